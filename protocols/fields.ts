@@ -131,14 +131,14 @@ let lastPeer: PeerId | undefined
 
 export function readPeerId(reader: Reader): PeerId {
   const bytes = reader.bytes(PEER_ID_SIZE_BYTES_MAX)
-  if (lastPeer !== undefined && spells(bytes, lastPeer)) return lastPeer
+  if (lastPeer !== undefined && matchesText(bytes, lastPeer)) return lastPeer
   const text = decodeUtf8(bytes)
   if (!isPeerId(text)) throw new DecodeError('malformed peer id')
   lastPeer = text as PeerId
   return lastPeer
 }
 
-function spells(bytes: Uint8Array, ascii: string): boolean {
+function matchesText(bytes: Uint8Array, ascii: string): boolean {
   if (bytes.length !== ascii.length) return false
   for (let at = bytes.length - 1; at >= 0; at--) if (bytes[at] !== ascii.charCodeAt(at)) return false
   return true

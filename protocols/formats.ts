@@ -21,18 +21,18 @@ import {
 import type { BucketRange, Lineage } from './types/index.js'
 
 export const FORMATS = {
-  MemberId: { what: 'member id', min: 1, max: 0xffffffff },
-  PartitionId: { what: 'partition id', max: PARTITION_ID_MAX },
-  PartitionCount: { what: 'number of partitions', test: isPartitionCount },
-  Bucket: { what: 'bucket', max: BUCKET_COUNT - 1 },
-  PeerId: { what: 'peer id', max: PEER_ID_SIZE_BYTES_MAX, test: isPeerId },
-  NodeName: { what: 'node name', max: NODE_NAME_SIZE_BYTES_MAX, test: isNodeName },
-  ZoneName: { what: 'zone', max: NODE_NAME_SIZE_BYTES_MAX, test: isNodeName },
-  ClusterId: { what: 'cluster id', max: CLUSTER_ID_SIZE_BYTES, test: isClusterId },
-  Multiaddr: { what: 'multiaddr', max: MULTIADDR_SIZE_BYTES_MAX, test: isMultiaddrText },
-  HttpAddress: { what: 'HTTP address', max: HTTP_SIZE_BYTES_MAX, test: isHttpText },
+  MemberId: { messageName: 'member id', min: 1, max: 0xffffffff },
+  PartitionId: { messageName: 'partition id', max: PARTITION_ID_MAX },
+  PartitionCount: { messageName: 'number of partitions', test: isPartitionCount },
+  Bucket: { messageName: 'bucket', max: BUCKET_COUNT - 1 },
+  PeerId: { messageName: 'peer id', max: PEER_ID_SIZE_BYTES_MAX, test: isPeerId },
+  NodeName: { messageName: 'node name', max: NODE_NAME_SIZE_BYTES_MAX, test: isNodeName },
+  ZoneName: { messageName: 'zone', max: NODE_NAME_SIZE_BYTES_MAX, test: isNodeName },
+  ClusterId: { messageName: 'cluster id', max: CLUSTER_ID_SIZE_BYTES, test: isClusterId },
+  Multiaddr: { messageName: 'multiaddr', max: MULTIADDR_SIZE_BYTES_MAX, test: isMultiaddrText },
+  HttpAddress: { messageName: 'HTTP address', max: HTTP_SIZE_BYTES_MAX, test: isHttpText },
   Reason: { max: REASON_SIZE_BYTES_MAX, cut: true },
-  Signature: { what: 'signature', min: SIGNATURE_SIZE_BYTES, max: SIGNATURE_SIZE_BYTES },
+  Signature: { messageName: 'signature', min: SIGNATURE_SIZE_BYTES, max: SIGNATURE_SIZE_BYTES },
   // Formats that span several fields.
   BucketRange: { test: ({ first, last }: BucketRange) => first <= last },
   Lineage: { test: ({ length, marks }: Lineage) => marks.length === Math.min(length, LINEAGE_MARK_COUNT_MAX) }

@@ -84,7 +84,7 @@ export function encodeFrame<Message>(codec: FrameCodec<Message>, messages: reado
  * Encodes all messages, in order, in as few frames as possible. A new frame begins when the next message would take the
  * current frame over the target size or over `FRAME_MESSAGE_COUNT_MAX` messages. A single message always fits into a
  * frame, because the sizes of its parts are limited. Returns no frame if there are no messages.
- * @param revokedEpoch see `revokedEpochOf`
+ * @param revokedEpoch see `readRevokedEpoch`
  */
 export function encodeFrames<Message>(
   codec: FrameCodec<Message>,
@@ -133,7 +133,7 @@ function splitIntoFrames<Message>(
 }
 
 /** The epoch of the last revocation in the map of a frame's sender, or 0 if there was none. @throws {DecodeError} */
-export function revokedEpochOf(payload: Uint8Array): number {
+export function readRevokedEpoch(payload: Uint8Array): number {
   if (payload[0] !== REVOKED_EPOCH << 3) return 0
   const reader = new Reader(payload)
   reader.field()

@@ -3,7 +3,7 @@
  * authoritative schemas, and the types and codecs of infrequent messages are generated from them (`options.proto`).
  */
 export * from './cluster/index.js'
-export { revokedEpochOf } from './frames.js'
+export { readRevokedEpoch } from './frames.js'
 export * from './kv/index.js'
 export * from './limits.js'
 export * from './membership/index.js'

@@ -14,13 +14,13 @@ export interface FieldCodec<Value> {
   /** Returns undefined for a value that only a newer version knows. @throws {DecodeError} */
   read(reader: Reader): Value | undefined
   /** Returns an error message if the value violates a limit, and otherwise undefined. */
-  problem?(value: Value): string | undefined
+  validate?(value: Value): string | undefined
 }
 
 /** A message can also be written and read without a tag and a length around it. */
 export interface MessageCodec<Value> extends FieldCodec<Value> {
   /** The message's name in error texts. */
-  readonly what: string
+  readonly messageName: string
   writeFields(writer: Writer, value: Value): void
   /** Like `read`, for a message without a tag and length. */
   readFields(reader: Reader): Value | undefined
@@ -35,7 +35,7 @@ export interface Conversion<Value, Encoded> {
 
 /** `min` and `max` limit a number, or the bytes of a string. */
 interface Limits<Value> {
-  readonly what?: string
+  readonly messageName?: string
   readonly min?: number
   readonly max?: number
   readonly test?: (value: Value) => boolean
@@ -79,18 +79,18 @@ interface Variant {
 
 type Properties = Record<string, unknown>
 
-function refuse(problem: string | undefined): void {
-  if (problem !== undefined) throw new DecodeError(problem)
+function throwIfInvalid(error: string | undefined): void {
+  if (error !== undefined) throw new DecodeError(error)
 }
 
-function assertNone(problem: string | undefined): void {
-  assert(problem === undefined, problem ?? '')
+function assertNone(error: string | undefined): void {
+  assert(error === undefined, error ?? '')
 }
 
-function limitProblem<Value>(limits: Limits<Value>, value: Value, size: number): string | undefined {
-  const { what = 'number or size', min = 0, max = Infinity, test } = limits
-  if (size < min || size > max) return `${what} out of range: ${size}`
-  return test?.(value) === false ? `malformed ${what}` : undefined
+function validateLimits<Value>(limits: Limits<Value>, value: Value, size: number): string | undefined {
+  const { messageName = 'number or size', min = 0, max = Infinity, test } = limits
+  if (size < min || size > max) return `${messageName} out of range: ${size}`
+  return test?.(value) === false ? `malformed ${messageName}` : undefined
 }
 
 export const bool: FieldCodec<boolean> = {
@@ -101,19 +101,19 @@ export const bool: FieldCodec<boolean> = {
 export const uint = (limits: Limits<number> = {}): FieldCodec<number> => ({
   write: (writer, field, value) => void writer.uint(field, value),
   read: (reader) => reader.uint(),
-  problem: (value) => limitProblem(limits, value, value)
+  validate: (value) => validateLimits(limits, value, value)
 })
 
 export const text = (limits: Limits<string> & { max: number; cut?: true }): FieldCodec<string> => ({
   write: (writer, field, value) => writeTruncatedString(writer, field, value, limits.max),
   read: (reader) => reader.string(limits.max),
-  problem: (value) => (limits.cut ? undefined : limitProblem(limits, value, Buffer.byteLength(value)))
+  validate: (value) => (limits.cut ? undefined : validateLimits(limits, value, Buffer.byteLength(value)))
 })
 
 export const bytes = (limits: Limits<Uint8Array> & { max: number; view?: true }): FieldCodec<Uint8Array> => ({
   write: (writer, field, value) => void writer.bytes(field, value),
   read: (reader) => (limits.view ? reader.bytes(limits.max) : new Uint8Array(reader.bytes(limits.max))),
-  problem: (value) => limitProblem(limits, value, value.length)
+  validate: (value) => validateLimits(limits, value, value.length)
 })
 
 export function enumeration<Name extends string>(numbers: Readonly<Record<Name, number>>): FieldCodec<Name> {
@@ -126,12 +126,12 @@ export function enumeration<Name extends string>(numbers: Readonly<Record<Name, 
 
 /** Builds a codec from the functions that write and read a message's fields. */
 export function messageCodec<Value>(
-  what: string,
+  messageName: string,
   writeFields: (writer: Writer, value: Value) => void,
   readFields: (reader: Reader) => Value | undefined
 ): MessageCodec<Value> {
   return {
-    what,
+    messageName,
     writeFields,
     readFields,
     write: (writer, field, value) => void writer.message(field, () => writeFields(writer, value)),
@@ -139,18 +139,18 @@ export function messageCodec<Value>(
   }
 }
 
-export function message<Value>(what: string, table: Table): MessageCodec<Value> {
+export function message<Value>(messageName: string, table: Table): MessageCodec<Value> {
   const fieldByNumber = new Map(table.fields.map((field) => [field.number, field]))
   return messageCodec(
-    what,
+    messageName,
     (writer, value) => {
-      assertNone(groupProblem(what, table, value as Properties))
+      assertNone(validateGroups(messageName, table, value as Properties))
       for (const field of table.fields) {
         const holder = holderOf(field, value as Properties)
-        if (holder !== undefined) writeField(what, writer, field, holder[field.name])
+        if (holder !== undefined) writeField(messageName, writer, field, holder[field.name])
       }
     },
-    (reader) => assemble(what, table, readItems(what, fieldByNumber, reader)) as Value | undefined
+    (reader) => assemble(messageName, table, readItems(messageName, fieldByNumber, reader)) as Value | undefined
   )
 }
 
@@ -162,31 +162,35 @@ const holderOf = ({ group }: Field, value: Properties): Properties | undefined =
 
 const isNone = ({ zeroIsNone }: Field, item: unknown): boolean => zeroIsNone === true && (item === 0 || item === false)
 
-const itemProblem = (field: Field, item: unknown): string | undefined =>
-  item === undefined || isNone(field, item) ? undefined : field.codec.problem?.(item)
+const validateItem = (field: Field, item: unknown): string | undefined =>
+  item === undefined || isNone(field, item) ? undefined : field.codec.validate?.(item)
 
-function countProblem(what: string, { name, countMin = 0, countMax = 1 }: Field, count: number): string | undefined {
-  if (count > countMax) return `too many ${name} in ${what}: more than ${countMax}`
-  return count < countMin ? `too few ${name} in ${what}` : undefined
+function validateCount(
+  messageName: string,
+  { name, countMin = 0, countMax = 1 }: Field,
+  count: number
+): string | undefined {
+  if (count > countMax) return `too many ${name} in ${messageName}: more than ${countMax}`
+  return count < countMin ? `too few ${name} in ${messageName}` : undefined
 }
 
-function groupProblem(what: string, { groups = [] }: Table, value: Properties): string | undefined {
+function validateGroups(messageName: string, { groups = [] }: Table, value: Properties): string | undefined {
   const wrong = groups.find((group) => value[group.name] !== undefined && group.test?.(value[group.name]) === false)
-  return wrong && `an invalid ${wrong.name} in ${what}`
+  return wrong && `an invalid ${wrong.name} in ${messageName}`
 }
 
-function writeField(what: string, writer: Writer, field: Field, value: unknown): void {
+function writeField(messageName: string, writer: Writer, field: Field, value: unknown): void {
   const { number, codec, list, absent } = field
   if (value === undefined && absent !== undefined) return
   if (list === undefined) {
-    assertNone(itemProblem(field, value))
+    assertNone(validateItem(field, value))
     if (absent === 'zero' && (value === 0 || value === false)) return
     codec.write(writer, number, field.zeroIsNone ? (value ?? 0) : value)
     return
   }
   const items = value as readonly unknown[]
-  assertNone(countProblem(what, field, items.length))
-  for (const item of items) assertNone(itemProblem(field, item))
+  assertNone(validateCount(messageName, field, items.length))
+  for (const item of items) assertNone(validateItem(field, item))
   if (list === 'repeated') for (const item of items) codec.write(writer, number, item)
   else if (items.length > 0 || absent === undefined) {
     const begun = writer.begin(number)
@@ -196,7 +200,11 @@ function writeField(what: string, writer: Writer, field: Field, value: unknown):
 }
 
 /** The values of each field that is present. A list is rejected as soon as it is too long. */
-function readItems(what: string, fieldByNumber: ReadonlyMap<number, Field>, reader: Reader): Map<Field, unknown[]> {
+function readItems(
+  messageName: string,
+  fieldByNumber: ReadonlyMap<number, Field>,
+  reader: Reader
+): Map<Field, unknown[]> {
   const found = new Map<Field, unknown[]>()
   for (let number = reader.field(); number !== 0; number = reader.field()) {
     const field = fieldByNumber.get(number)
@@ -208,8 +216,8 @@ function readItems(what: string, fieldByNumber: ReadonlyMap<number, Field>, read
     const items = found.get(field) ?? []
     found.set(field, items)
     const add = (item: unknown): void => {
-      if (items.push(item) > (field.countMax ?? 1)) refuse(countProblem(what, field, items.length))
-      refuse(itemProblem(field, item))
+      if (items.push(item) > (field.countMax ?? 1)) throwIfInvalid(validateCount(messageName, field, items.length))
+      throwIfInvalid(validateItem(field, item))
     }
     if (field.list !== 'packed') add(field.codec.read(reader))
     else for (const list = reader.message(); list.remaining > 0;) add(list.varint())
@@ -218,7 +226,7 @@ function readItems(what: string, fieldByNumber: ReadonlyMap<number, Field>, read
 }
 
 /** Builds a message of its fields' values. Returns undefined if only a newer version understands it. */
-function assemble(what: string, table: Table, found: ReadonlyMap<Field, unknown[]>): Properties | undefined {
+function assemble(messageName: string, table: Table, found: ReadonlyMap<Field, unknown[]>): Properties | undefined {
   const value: Properties = table.kind === undefined ? {} : { kind: table.kind }
   for (const { name, absent } of table.groups ?? []) {
     const isPresent = table.fields.some((field) => field.group === name && isRequired(field) && found.has(field))
@@ -229,29 +237,29 @@ function assemble(what: string, table: Table, found: ReadonlyMap<Field, unknown[
   for (const field of table.fields) {
     const holder = holderOf(field, value)
     if (holder === undefined) continue
-    if (!found.has(field) && isRequired(field)) throw new DecodeError(`${what} lacks field ${field.number}`)
-    const items = knownItems(what, field, found.get(field) ?? [])
+    if (!found.has(field) && isRequired(field)) throw new DecodeError(`${messageName} lacks field ${field.number}`)
+    const items = knownItems(messageName, field, found.get(field) ?? [])
     if (items === undefined) isKnown = false
     else {
-      refuse(countProblem(what, field, items.length))
-      const property = propertyOf(field, items, found.has(field))
+      throwIfInvalid(validateCount(messageName, field, items.length))
+      const property = buildProperty(field, items, found.has(field))
       if (property !== undefined || field.absent !== 'omitted') holder[field.name] = property
     }
   }
   if (!isKnown) return undefined
-  refuse(groupProblem(what, table, value))
+  throwIfInvalid(validateGroups(messageName, table, value))
   return value
 }
 
-function knownItems(what: string, { name, newer }: Field, items: unknown[]): unknown[] | undefined {
+function knownItems(messageName: string, { name, newer }: Field, items: unknown[]): unknown[] | undefined {
   const firstUnknown = items.indexOf(undefined)
   if (firstUnknown < 0) return items
-  if (newer === 'reject') throw new DecodeError(`${what} with an unknown ${name}`)
+  if (newer === 'reject') throw new DecodeError(`${messageName} with an unknown ${name}`)
   if (newer === 'skip-item') return items.filter((item) => item !== undefined)
   return newer === 'end-list' ? items.slice(0, firstUnknown) : undefined
 }
 
-function propertyOf(field: Field, items: readonly unknown[], isPresent: boolean): unknown {
+function buildProperty(field: Field, items: readonly unknown[], isPresent: boolean): unknown {
   const { list, absent, codec } = field
   if (list !== undefined) {
     const isLeftOut = absent === 'omitted' ? items.length === 0 : absent === 'undefined' && !isPresent
@@ -263,7 +271,7 @@ function propertyOf(field: Field, items: readonly unknown[], isPresent: boolean)
 
 /** A message that has exactly one of several kinds, with what a `FrameCodec` needs to know about them. */
 export function oneof<Value extends { readonly kind: string }>(
-  what: string,
+  messageName: string,
   variants: readonly Variant[]
 ): MessageCodec<Value> & { readonly kinds: Pick<FrameCodec<Value>, 'kindField' | 'write' | 'decoders'> } {
   const variantByKind = new Map(variants.map((variant) => [variant.kind, variant]))
@@ -281,7 +289,7 @@ export function oneof<Value extends { readonly kind: string }>(
     codec.writeFields(writer, name === undefined ? value : (value as Properties)[name])
   }
   const codec = messageCodec<Value>(
-    what,
+    messageName,
     (writer, value) => void writer.message(kindField(value), () => write(writer, value)),
     (reader) => decodeOneof(decoders, reader)
   )
@@ -293,7 +301,7 @@ export const converted = <Value, Encoded>(
   conversion: Conversion<Value, Encoded>
 ): MessageCodec<Value> =>
   messageCodec(
-    codec.what,
+    codec.messageName,
     (writer, value) => codec.writeFields(writer, conversion.toEncoded(value)),
     (reader) => {
       const encoded = codec.readFields(reader)
@@ -303,19 +311,19 @@ export const converted = <Value, Encoded>(
 
 /**
  * Adds cross-field validation to a codec.
- * @param problemOf returns an error message, or undefined if the message is valid
+ * @param validate returns an error message, or undefined if the message is valid
  */
 export const checked = <Value>(
   codec: MessageCodec<Value>,
-  problemOf: (value: Value) => string | undefined
+  validate: (value: Value) => string | undefined
 ): MessageCodec<Value> =>
   converted(codec, {
     toEncoded: (value: Value) => {
-      assertNone(problemOf(value))
+      assertNone(validate(value))
       return value
     },
     fromEncoded: (value) => {
-      refuse(problemOf(value))
+      throwIfInvalid(validate(value))
       return value
     }
   })
@@ -333,6 +341,6 @@ export function encode<Value>(codec: MessageCodec<Value>, value: Value): Buffer 
 /** @throws {DecodeError} also if only a newer version understands the message */
 export function decode<Value>(codec: MessageCodec<Value>, encoded: Uint8Array): Value {
   const value = codec.readFields(new Reader(encoded))
-  if (value === undefined) throw new DecodeError(`${codec.what} of an unknown kind`)
+  if (value === undefined) throw new DecodeError(`${codec.messageName} of an unknown kind`)
   return value
 }

@@ -61,7 +61,7 @@ async function main(filters: readonly string[]): Promise<number> {
   if (files.length >= FILES_MIN && existsSync('build.js'))
     spawnSync(process.execPath, ['build.js'], { stdio: 'inherit' })
   for (const file of files.filter((each) => !existsSync(compiledOf(each))))
-    tell(file, 0, '', [`${compiledOf(file)} is not there: run npm run build`])
+    reportResult(file, 0, '', [`${compiledOf(file)} is not there: run npm run build`])
   const queue = batchesOf(files.filter((file) => existsSync(compiledOf(file))))
   await Promise.all(
     Array.from({ length: CONCURRENCY }, async () => {
@@ -110,15 +110,15 @@ async function runBatch(files: string[]): Promise<void> {
   const args = [...(files.length > 1 ? [join(COMPILED_DIRECTORY, 'batch.js')] : []), ...files.map(compiledOf)]
   const child = spawn(process.execPath, args, { detached: true, stdio: ['ignore', 'pipe', 'pipe'], env })
   const { pid } = child
-  if (pid === undefined) return tell(files.shift() as string, 0, '', ['could not be started'])
+  if (pid === undefined) return reportResult(files.shift() as string, 0, '', ['could not be started'])
   running.add(pid)
   let [output, startMs, timedOut] = ['', performance.now(), false]
   const timer = setTimeout(() => {
     timedOut = true
     kill(pid)
   }, FILE_LIMIT_MS)
-  const endFile = (problems: string[], text: string): void => {
-    tell(files.shift() as string, performance.now() - startMs, text, problems)
+  const endFile = (errors: string[], text: string): void => {
+    reportResult(files.shift() as string, performance.now() - startMs, text, errors)
     startMs = performance.now()
   }
   for (const stream of [child.stdout, child.stderr]) {
@@ -135,9 +135,9 @@ async function runBatch(files: string[]): Promise<void> {
     child.on('exit', (code, signal) => {
       kill(pid)
       // The rest of the output comes before `close`, unless a process outside the group keeps the pipes open.
-      const patience = setTimeout(resolve, 2000, { code, signal, timedOut })
+      const closeTimer = setTimeout(resolve, 2000, { code, signal, timedOut })
       child.on('close', () => {
-        clearTimeout(patience)
+        clearTimeout(closeTimer)
         resolve({ code, signal, timedOut })
       })
     })
@@ -146,32 +146,32 @@ async function runBatch(files: string[]): Promise<void> {
   running.delete(pid)
   child.stdout.destroy()
   child.stderr.destroy()
-  endFile(problemsOf(ended), output)
+  endFile(errorsOf(ended), output)
 }
 
-function problemsOf({ code, signal, timedOut }: Ended): string[] {
+function errorsOf({ code, signal, timedOut }: Ended): string[] {
   if (timedOut) return [`was not over after ${FILE_LIMIT_MS / 1000} s and was killed`]
   if (signal !== null) return [`was ended by ${signal}`]
   return code === 0 ? [] : [`exited with ${code ?? 'nothing'}`]
 }
 
 /** Counts and prints the result of a file. */
-function tell(file: string, ms: number, output: string, problems: string[]): void {
+function reportResult(file: string, ms: number, output: string, errors: string[]): void {
   let [total, passed, skipped] = [0, 0, 0]
   for (const match of output.matchAll(/^ {2}Total: {5}(\d+)\n {2}Passed: {4}(\d+)\n {2}Skipped: {3}(\d+)$/gm)) {
     total += Number(match[1])
     passed += Number(match[2])
     skipped += Number(match[3])
   }
-  if (total === 0) problems.push('ran no case to its end')
-  if (skipped > 0) problems.push(`skipped ${skipped} cases`)
-  const failed = Math.max(total - passed, problems.length > 0 ? 1 : 0)
+  if (total === 0) errors.push('ran no case to its end')
+  if (skipped > 0) errors.push(`skipped ${skipped} cases`)
+  const failed = Math.max(total - passed, errors.length > 0 ? 1 : 0)
   totals.passed += passed
   totals.failed += failed
   console.log(`${failed === 0 ? 'ok  ' : 'FAIL'} ${file}  ${passed}/${passed + failed}  ${(ms / 1000).toFixed(1)} s`)
   for (const [line] of output.matchAll(/^skipped: .*$/gm)) console.log(`     ${line}`)
   if (failed === 0) return
-  for (const problem of problems) console.log(`     ${problem}`)
+  for (const error of errors) console.log(`     ${error}`)
   console.log(output.trimEnd().replace(/^/gm, '     | '))
 }
 

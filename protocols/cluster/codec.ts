@@ -69,6 +69,6 @@ export function writeSettingEdits(writer: Writer, field: number, edits: readonly
 export function readSettingEdit(reader: Reader, into: SettingEdit[]): void {
   const edit = settingEditCodec.readFields(reader)
   if (edit !== undefined) into.push(edit)
-  const problem = validateEdits({ edits: into })
-  if (problem !== undefined) throw new DecodeError(problem)
+  const error = validateEdits({ edits: into })
+  if (error !== undefined) throw new DecodeError(error)
 }

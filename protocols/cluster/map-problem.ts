@@ -10,7 +10,7 @@ import {
   SYSTEM_VOTER_COUNT_MAX,
   TOKEN_COUNT_MAX
 } from './limits.js'
-import { groupsProblem, tokenProblem } from './rules.js'
+import { validateGroups, validateToken } from './rules.js'
 import type { ClusterMap, ClusterShape, MapAdmission, MapMember, MapPartition } from './types.generated.js'
 
 /**
@@ -37,28 +37,28 @@ export function validateClusterMap(map: ClusterMap): string | undefined {
   if (Buffer.byteLength(map.clusterName) > CLUSTER_NAME_SIZE_BYTES_MAX) return 'the name of the cluster is too long'
   if (members.length > MAP_MEMBER_COUNT_MAX) return 'the cluster map has too many members'
   const misplaced =
-    bucketRangesProblem(map) ??
-    mergesProblem(map) ??
-    planProblem(map) ??
-    tokensProblem(map) ??
-    (map.admission && admissionProblem(map.admission))
+    validateBucketRanges(map) ??
+    validateMerges(map) ??
+    validatePlan(map) ??
+    validateTokens(map) ??
+    (map.admission && validateAdmission(map.admission))
   if (misplaced !== undefined) return misplaced
   const ids = new Set<MemberId>()
-  const problem =
-    membersProblem(members, ids) ??
-    groupProblem(systemVoters, ids, SYSTEM_VOTER_COUNT_MAX, 'the system partition') ??
-    initialVotersProblem(systemInitialVoters, memberIdMax, SYSTEM_VOTER_COUNT_MAX, 'the system partition')
-  if (problem !== undefined) return problem
+  const error =
+    validateMembers(members, ids) ??
+    validateGroup(systemVoters, ids, SYSTEM_VOTER_COUNT_MAX, 'the system partition') ??
+    validateInitialVoters(systemInitialVoters, memberIdMax, SYSTEM_VOTER_COUNT_MAX, 'the system partition')
+  if (error !== undefined) return error
   for (const id of ids)
     if (id > memberIdMax) return `member ${id} is above ${memberIdMax}, the highest id assigned so far`
   if (replicaCount > PARTITION_REPLICA_COUNT_MAX)
     return `${replicaCount} replicas per partition are more than ${PARTITION_REPLICA_COUNT_MAX}`
   for (const { id, replicas, initialVoters } of partitions) {
     const subject = `partition ${id}`
-    const problem =
-      groupProblem(replicas, ids, PARTITION_REPLICA_COUNT_MAX, subject) ??
-      initialVotersProblem(initialVoters, memberIdMax, PARTITION_REPLICA_COUNT_MAX, subject)
-    if (problem !== undefined) return problem
+    const error =
+      validateGroup(replicas, ids, PARTITION_REPLICA_COUNT_MAX, subject) ??
+      validateInitialVoters(initialVoters, memberIdMax, PARTITION_REPLICA_COUNT_MAX, subject)
+    if (error !== undefined) return error
   }
   return undefined
 }
@@ -67,7 +67,7 @@ export function validateClusterMap(map: ClusterMap): string | undefined {
  * Checks that the partitions cover all buckets without a gap. The size of each must be a power of two, and its first
  * bucket a multiple of its size.
  */
-function bucketRangesProblem({
+function validateBucketRanges({
   partitions,
   partitionIdMax,
   initialPartitionCount,
@@ -96,17 +96,17 @@ function bucketRangesProblem({
   }
   if (next !== BUCKET_COUNT) return `the partitions hold ${next} of ${BUCKET_COUNT} buckets`
   const isUneven = partitions.some(({ range: { first, last } }) => (last - first + 1) * count !== BUCKET_COUNT)
-  return isUneven && !isUnderWay(plan) ? `${count} partitions of different sizes although no plan runs` : undefined
+  return isUneven && !isInProgress(plan) ? `${count} partitions of different sizes although no plan runs` : undefined
 }
 
-const isUnderWay = (plan: ClusterMap['plan']): boolean =>
+const isInProgress = (plan: ClusterMap['plan']): boolean =>
   plan !== undefined && (plan.state === 'running' || plan.state === 'cancelling')
 
-function mergesProblem({ partitions, epoch, plan }: ClusterMap): string | undefined {
+function validateMerges({ partitions, epoch, plan }: ClusterMap): string | undefined {
   for (const [place, partition] of partitions.entries()) {
     const { id, merge } = partition
     if (merge === undefined) continue
-    if (!isUnderWay(plan)) return `partition ${id} is being merged although no plan runs`
+    if (!isInProgress(plan)) return `partition ${id} is being merged although no plan runs`
     if (merge.epoch < 1 || merge.epoch > epoch)
       return `partition ${id} is being merged since epoch ${merge.epoch}, which is not 1 to ${epoch}`
     const left = partitions[place - 1]
@@ -128,28 +128,28 @@ function isRightHalf({ range: { first, last } }: MapPartition, left: MapPartitio
   return left.range.first === first - size && left.range.first % (2 * size) === 0
 }
 
-function planProblem({ epoch, plan, memberIdMax }: ClusterMap): string | undefined {
+function validatePlan({ epoch, plan, memberIdMax }: ClusterMap): string | undefined {
   if (plan === undefined) return undefined
   if (plan.epoch < 1 || plan.epoch > epoch) return `a plan began with epoch ${plan.epoch}, which is not 1 to ${epoch}`
-  return shapeProblem(plan.from, memberIdMax) ?? shapeProblem(plan.to, memberIdMax)
+  return validateShape(plan.from, memberIdMax) ?? validateShape(plan.to, memberIdMax)
 }
 
 /**
  * Checks the layout that a plan starts from or leads to. Every id in its replica groups must belong to a current or
  * former member.
  */
-function shapeProblem(
+function validateShape(
   { partitionCount, replicaCount, groups }: ClusterShape,
   memberIdMax: MemberId
 ): string | undefined {
   if (!isPartitionCount(partitionCount)) return `a plan of ${partitionCount} partitions`
   if (groups.some((group) => group.some((id) => id > memberIdMax)))
     return 'a plan with a group that contains an id never assigned to a member'
-  return groupsProblem(replicaCount, groups, 'a plan')
+  return validateGroups(replicaCount, groups, 'a plan')
 }
 
 /** Checks the voters that a Raft group started with. Each must be a current or former member. */
-function initialVotersProblem(
+function validateInitialVoters(
   initial: readonly MemberId[],
   memberIdMax: MemberId,
   countMax: number,
@@ -162,7 +162,7 @@ function initialVotersProblem(
 }
 
 /** Checks the members, and adds their ids to `ids`. */
-function membersProblem(members: readonly MapMember[], ids: Set<MemberId>): string | undefined {
+function validateMembers(members: readonly MapMember[], ids: Set<MemberId>): string | undefined {
   const names = new Set<string>()
   const peers = new Set<string>()
   for (const { id, name, peer } of members) {
@@ -176,7 +176,7 @@ function membersProblem(members: readonly MapMember[], ids: Set<MemberId>): stri
   return undefined
 }
 
-function groupProblem(
+function validateGroup(
   replicas: readonly MemberId[],
   ids: ReadonlySet<MemberId>,
   countMax: number,
@@ -189,18 +189,18 @@ function groupProblem(
   return twice === undefined ? undefined : `${subject} has two replicas on member ${twice}`
 }
 
-function tokensProblem({ tokens = [] }: ClusterMap): string | undefined {
+function validateTokens({ tokens = [] }: ClusterMap): string | undefined {
   if (tokens.length > TOKEN_COUNT_MAX) return 'the cluster map has too many tokens'
   const isUnique = (field: 'name' | 'hash'): boolean =>
     new Set(tokens.map((token) => token[field])).size === tokens.length
   if (!isUnique('name') || !isUnique('hash')) return 'two tokens have the same name or hash'
   return tokens
-    .map(tokenProblem)
-    .find((problem) => problem !== undefined)
+    .map(validateToken)
+    .find((error) => error !== undefined)
     ?.join(' ')
 }
 
-function admissionProblem({ invites, revoked }: MapAdmission): string | undefined {
+function validateAdmission({ invites, revoked }: MapAdmission): string | undefined {
   if (invites.length > INVITE_COUNT_MAX || revoked.length > REVOKED_COUNT_MAX)
     return 'the cluster map has too many invites or revoked nodes'
   return new Set(invites.map(({ key }) => key)).size < invites.length ? 'two invites have the same key' : undefined

@@ -30,18 +30,18 @@ import type {
   MapToken
 } from './types.generated.js'
 
-const hasRepeats = (list: readonly unknown[]): boolean => new Set(list).size < list.length
+const hasDuplicates = (list: readonly unknown[]): boolean => new Set(list).size < list.length
 
 export const validateGroupPlacement = ({ voters, learners }: GroupPlacement): string | undefined =>
-  hasRepeats([...voters, ...learners]) ? 'a group that lists a member twice' : undefined
+  hasDuplicates([...voters, ...learners]) ? 'a group that lists a member twice' : undefined
 
 export const validateEdits = ({ edits }: Pick<FileSettings, 'edits'>): string | undefined =>
-  hasRepeats(edits.map(({ setting }) => setting)) ? 'two edits of the same setting' : undefined
+  hasDuplicates(edits.map(({ setting }) => setting)) ? 'two edits of the same setting' : undefined
 
 export function validatePlacement({ replicaCount, names, groups }: ConfiguredPlacement): string | undefined {
-  if (hasRepeats(names)) return 'a placement that names a node twice'
+  if (hasDuplicates(names)) return 'a placement that names a node twice'
   return (
-    groupsProblem(replicaCount, groups, 'a placement') ??
+    validateGroups(replicaCount, groups, 'a placement') ??
     (groups.some((group) => group.some((position) => position >= names.length))
       ? 'a placement with a group that contains an unnamed node'
       : undefined)
@@ -54,7 +54,7 @@ export function validatePlacement({ replicaCount, names, groups }: ConfiguredPla
  * replicas. No group may list a node twice.
  * @param subject the subject of the returned sentence
  */
-export function groupsProblem(
+export function validateGroups(
   replicaCount: number,
   groups: ReadonlyArray<readonly number[]>,
   subject: string
@@ -66,7 +66,7 @@ export function groupsProblem(
   for (const group of groups) {
     if (group.length < 1 || group.length > PARTITION_REPLICA_COUNT_MAX)
       return `${subject} with a group of ${group.length} nodes`
-    if (hasRepeats(group)) return `${subject} with a group that lists a node twice`
+    if (hasDuplicates(group)) return `${subject} with a group that lists a node twice`
   }
   return undefined
 }
@@ -77,7 +77,7 @@ const TOKEN_HASH = /^[0-9a-f]{64}$/
 export const isTokenName = (name: string): boolean => TOKEN_NAME.test(name)
 
 /** Validates a token. Returns the invalid field and a user-facing reason, or undefined if the token is valid. */
-export function tokenProblem({
+export function validateToken({
   name,
   hash,
   isAdmin,
@@ -121,7 +121,7 @@ export function tokenProblem({
 export const validateTokenRevocation = ({ name, hash }: Pick<MapToken, 'name' | 'hash'>): string | undefined =>
   TOKEN_NAME.test(name) && TOKEN_HASH.test(hash) ? undefined : 'a revocation with an invalid name or hash'
 
-export const validateTokenAddition = ({ token }: MapAddToken): string | undefined => tokenProblem(token)?.join(' ')
+export const validateTokenAddition = ({ token }: MapAddToken): string | undefined => validateToken(token)?.join(' ')
 
 export const changeReplyConversion: Conversion<ChangeReply, EncodedChangeReply> = {
   toEncoded: ({ outcome, ...rest }) =>

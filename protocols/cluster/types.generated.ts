@@ -366,7 +366,7 @@ export interface SettingRequest {
 }
 
 /**
- * What the cluster knows about a client's token. The secret itself is stored nowhere. `tokenProblem` has the rules.
+ * What the cluster knows about a client's token. The secret itself is stored nowhere. `validateToken` has the rules.
  */
 export interface MapToken {
   readonly name: string

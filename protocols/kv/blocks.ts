@@ -21,7 +21,7 @@ export const BLOCK_DEADLINE_MS_MAX = 5 * 60_000
 export const BLOCKS_BODY_BYTES_MAX = 4 * 1024 * 1024
 export const BLOCKS_COUNT_MAX = 1024
 /** Bytes of a block's header in the body of `POST /v1/blocks`. */
-export const BLOCK_HEAD_BYTES = 19
+export const BLOCK_HEADER_BYTES = 19
 
 const MODES = ['keep', 'replace'] as const
 
@@ -103,7 +103,7 @@ export function blockKeyCount({ keys }: Block): number {
 
 /** The body of `POST /v1/blocks`. */
 export function encodeSentBlocks(blocks: readonly SentBlock[]): Buffer<ArrayBuffer> {
-  const body = Buffer.allocUnsafe(blocks.reduce((sum, { keys }) => sum + BLOCK_HEAD_BYTES + keys.length, 0))
+  const body = Buffer.allocUnsafe(blocks.reduce((sum, { keys }) => sum + BLOCK_HEADER_BYTES + keys.length, 0))
   let at = 0
   for (const { slot, sequence, deadlineMs, mode, keys } of blocks) {
     at = body.writeUInt16BE(slot, at)
@@ -121,7 +121,7 @@ export function encodeSentBlocks(blocks: readonly SentBlock[]): Buffer<ArrayBuff
 export function decodeSentBlocks(body: Buffer): SentBlock[] {
   const blocks: SentBlock[] = []
   for (let at = 0; at < body.length;) {
-    const keysAt = at + BLOCK_HEAD_BYTES
+    const keysAt = at + BLOCK_HEADER_BYTES
     const end = keysAt > body.length ? Infinity : keysAt + body.readUInt32BE(at + 15)
     const name = `block ${blocks.length + 1}, at byte ${at},`
     if (end > body.length) throw new DecodeError(`${name} is truncated`)

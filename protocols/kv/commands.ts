@@ -276,7 +276,7 @@ export function readCommand(reader: Reader): Command | undefined {
   requireFields('command', seen, COMMAND_REQUIRED)
   if (op === undefined) return undefined
   let write: LoggedWrite
-  if (op === 'set' || op === 'delete') write = plainWriteOf(op, key, value)
+  if (op === 'set' || op === 'delete') write = createPlainWrite(op, key, value)
   else if (op === 'transaction' && transaction !== undefined) write = { op, transaction }
   else if (op === 'block' && block !== undefined) write = { op, block }
   else if (op === 'program' && program !== undefined) write = { op, program }
@@ -285,13 +285,13 @@ export function readCommand(reader: Reader): Command | undefined {
   else if (op === 'clear' && first !== undefined && last !== undefined && first <= last)
     write = { op, database, buckets: { first, last } }
   else throw new DecodeError(`a command "${op}" with the wrong fields`)
-  return commandOf(sequence, write, beganMs)
+  return createCommand(sequence, write, beganMs)
 }
 
-export const commandOf = (sequence: number, write: LoggedWrite, beganMs: number | undefined): Command =>
+export const createCommand = (sequence: number, write: LoggedWrite, beganMs: number | undefined): Command =>
   beganMs === undefined ? { sequence, write } : { sequence, write, beganMs }
 
-function plainWriteOf(
+function createPlainWrite(
   op: WriteOperation['op'],
   key: Uint8Array | undefined,
   value: Uint8Array | undefined

@@ -9,7 +9,7 @@ export {
   type ChangeSpan
 } from './changes.js'
 export * from './codec.js'
-export { commandOf, commandSizeGuess, decodeCommandEntry, encodeCommandEntry, writeValueBytes } from './commands.js'
+export { createCommand, commandSizeGuess, decodeCommandEntry, encodeCommandEntry, writeValueBytes } from './commands.js'
 export type {
   Command,
   CommandEntry,
@@ -28,7 +28,7 @@ export { querySizeGuess, queryResultSizeGuess, type Query, type QueryResult } fr
 export { decodeStoreResult, encodeStoreResult, resultValueBytes } from './result-codec.js'
 export * from './saved-keys.js'
 export * from './saved-parts.js'
-export { foundBytes, foundCollection, foundHead, foundKey } from './scans.js'
+export { foundBytes, foundCollection, foundKeyWithSize, foundKey } from './scans.js'
 export type { FoundKey, KeySpan, ScanQuery, ScanResult } from './scans.js'
 export * from './stored-value.js'
 export * from './transaction.js'

@@ -11,7 +11,7 @@ export type RepairMessage = Extract<SideMessage, { readonly kind: 'records-reque
 /** Messages that fetch log entries from another replica, to repair a damaged log record. */
 export type LogRepairMessage = Extract<SideMessage, { readonly kind: 'entries-request' | 'entries-reply' }>
 export type WatchMessage = Exclude<SideMessage, InquiryMessage | RepairMessage | LogRepairMessage>
-export type PullAnswer = Pulled | PullRejected
+export type PullResponse = Pulled | PullRejected
 
 /** The state machine's result for a command. */
 export type CommandResult =

@@ -71,7 +71,7 @@ type Arguments<Fields> = (Fields extends { value: 'required' } ? { readonly valu
  */
 export interface KeyEditor {
   /** Resolves an expiry to a Unix time in ms. Returns undefined for no expiry. */
-  endOf(expiry: Expiry | undefined): number | undefined
+  resolveExpiry(expiry: Expiry | undefined): number | undefined
   /** Gives the key a value, and a new revision. Without `typeTag` it is a string. */
   put(value: Uint8Array, expiresAtMs: number | undefined, typeTag?: number): void
   delete(): void
@@ -137,7 +137,7 @@ const OPERATIONS = {
     needsFreeSpace: true,
     foundBytes: 'ignored',
     evaluate({ value, expiry }, found, key) {
-      const expiresAtMs = expiry === 'keep' ? found?.expiresAtMs : key.endOf(expiry)
+      const expiresAtMs = expiry === 'keep' ? found?.expiresAtMs : key.resolveExpiry(expiry)
       key.put(value, expiresAtMs)
       return withExpiry({ kind: 'set', created: found === undefined }, expiresAtMs)
     }
@@ -164,11 +164,11 @@ const OPERATIONS = {
     foundBytes: 'read',
     evaluate({ by, expiry }, found, key) {
       if (found?.typeTag !== undefined) return invalid('wrong_type')
-      const before = found === undefined ? 0n : integerOf(found.value)
+      const before = found === undefined ? 0n : parseInteger(found.value)
       if (before === undefined) return invalid('not_an_integer')
       const sum = before + by
       if (sum < INTEGER_MIN || sum > INTEGER_MAX) return invalid('overflow')
-      const expiresAtMs = found === undefined ? key.endOf(expiry) : found.expiresAtMs
+      const expiresAtMs = found === undefined ? key.resolveExpiry(expiry) : found.expiresAtMs
       key.put(Buffer.from(String(sum), 'latin1'), expiresAtMs)
       return withExpiry({ kind: 'add', sum }, expiresAtMs)
     }
@@ -180,7 +180,7 @@ const OPERATIONS = {
     isWrite: true,
     needsFreeSpace: true,
     foundBytes: 'rewritten',
-    evaluate: ({ expiry }, found, key) => changeExpiry(found, key, key.endOf(expiry))
+    evaluate: ({ expiry }, found, key) => changeExpiry(found, key, key.resolveExpiry(expiry))
   }),
   persist: define({
     number: 6,
@@ -244,7 +244,7 @@ export function allowsExpiry({ expiry: allowed }: OperationFields, expiry: AnyOp
 }
 
 /** Builds an operation. The caller has checked that it has exactly the fields of its definition. */
-export function operationOf(
+export function createOperation(
   op: OperationName,
   key: Uint8Array,
   value: Uint8Array | undefined,
@@ -263,7 +263,7 @@ const INTEGER = /^(?:0|-?[1-9]\d{0,18})$/
 const INTEGER_BYTES_MAX = 20
 
 /** Parses a value for `add`. Returns undefined unless it is a signed 64-bit decimal integer. */
-export function integerOf(value: Uint8Array): bigint | undefined {
+export function parseInteger(value: Uint8Array): bigint | undefined {
   const text = value.length > INTEGER_BYTES_MAX ? '' : String.fromCharCode(...value)
   const integer = INTEGER.test(text) ? BigInt(text) : undefined
   return integer === undefined || integer < INTEGER_MIN || integer > INTEGER_MAX ? undefined : integer

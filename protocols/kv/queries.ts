@@ -1,6 +1,6 @@
 /**
  * Reads other than a plain get. To add a kind: add it to `Query` and `QueryResult` of `kv.proto`, give it a size below,
- * and serve it in `Queries` of src/node.
+ * and serve it in `QueryExecutor` of src/node.
  */
 import type { Reader, Writer } from '../types/index.js'
 import { decodeOneof } from '../frames.js'

@@ -25,7 +25,7 @@ const consistencyByNumber = namesByNumber<Consistency>(numberByConsistency)
 /**
  * Rounds down to integer ms, so that the receiver does not wait longer than the client. Returns 0 if no time is left.
  */
-const wholeTimeoutMs = (timeoutMs: number): number => Math.min(Math.max(Math.floor(timeoutMs), 0), KV_TIMEOUT_MS_MAX)
+const floorTimeoutMs = (timeoutMs: number): number => Math.min(Math.max(Math.floor(timeoutMs), 0), KV_TIMEOUT_MS_MAX)
 
 /** Writes the fields of `GetRequest`, `QueryRequest` or `WriteRequest`. */
 export function writeRequest(writer: Writer, request: KvRequestMessage): void {
@@ -33,7 +33,7 @@ export function writeRequest(writer: Writer, request: KvRequestMessage): void {
     .uint(1, request.id)
     .uint(2, request.partition)
     .uint(3, request.epoch)
-    .uint(4, wholeTimeoutMs(request.timeoutMs))
+    .uint(4, floorTimeoutMs(request.timeoutMs))
   if (request.op === 'get') {
     writeKey(writer, 5, request.key)
     writer.uint(6, numberByConsistency[request.consistency])
@@ -141,7 +141,7 @@ export function readQueryRequest(reader: Reader): KvMessage | undefined {
   if (query === undefined || consistency === undefined) return undefined
   return {
     kind: 'request',
-    request: traced(
+    request: withTracing(
       {
         id,
         partition: partitionFrom(partition),
@@ -157,7 +157,7 @@ export function readQueryRequest(reader: Reader): KvMessage | undefined {
   }
 }
 
-const traced = (request: KvRequestMessage, isTraced: boolean): KvRequestMessage =>
+const withTracing = (request: KvRequestMessage, isTraced: boolean): KvRequestMessage =>
   isTraced ? { ...request, isTraced } : request
 
 const WRITE_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7)
@@ -195,7 +195,10 @@ export function readWrite(reader: Reader): KvMessage | undefined {
         }
         if (isBatched) request.isBatched = true // a spread would cost microseconds
         const routed = origin === undefined ? request : { ...request, origin }
-        return { kind: 'request', request: traced(client === undefined ? routed : { ...routed, client }, isTraced) }
+        return {
+          kind: 'request',
+          request: withTracing(client === undefined ? routed : { ...routed, client }, isTraced)
+        }
       }
       case 1:
         id = reader.uint()

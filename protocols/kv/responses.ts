@@ -39,7 +39,7 @@ const failureByNumber = namesByNumber<KvFailureCode>(numberByFailure)
  * Rounds a read's age (how stale its result can be) up to integer ms, so that no value is reported as fresher than it
  * is.
  */
-const wholeAgeMs = (ageMs: number): number => Math.min(Math.ceil(ageMs), Number.MAX_SAFE_INTEGER)
+const ceilAgeMs = (ageMs: number): number => Math.min(Math.ceil(ageMs), Number.MAX_SAFE_INTEGER)
 
 /** Writes the fields of a response, which depend on its kind. */
 export function writeResponse(writer: Writer, response: KvResponseMessage): void {
@@ -58,17 +58,17 @@ export function writeResponse(writer: Writer, response: KvResponseMessage): void
       return
     }
     case 'query':
-      writer.uint(2, wholeAgeMs(response.ageMsMax))
+      writer.uint(2, ceilAgeMs(response.ageMsMax))
       writeQueryResult(writer, 3, response.result)
       if (response.trace !== undefined) replicaTraceCodec.write(writer, 4, response.trace)
       return
     case 'value':
-      writer.uint(2, response.revision).uint(3, wholeAgeMs(response.ageMsMax))
+      writer.uint(2, response.revision).uint(3, ceilAgeMs(response.ageMsMax))
       writeValue(writer, 4, response.value)
       if (response.expiresAtMs !== undefined) writer.uint(5, response.expiresAtMs)
       return
     case 'missing':
-      writer.uint(2, response.revision).uint(3, wholeAgeMs(response.ageMsMax))
+      writer.uint(2, response.revision).uint(3, ceilAgeMs(response.ageMsMax))
       return
     case 'failed':
       writer.uint(2, numberByFailure[response.code]).uint(3, response.master ?? 0)

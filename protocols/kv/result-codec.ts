@@ -36,8 +36,8 @@ const numberByOperation = {
 const operationByNumber = namesByNumber<OperationResult['kind']>(numberByOperation)
 const reasonByNumber: InvalidReason[] = []
 for (const [reason, { number }] of Object.entries(INVALID_REASONS)) reasonByNumber[number] = reason as InvalidReason
-const numberByRefusal = { idempotency_key_reused: 1, idempotency_full: 2, superseded: 3 } as const
-const refusalByNumber = namesByNumber(numberByRefusal)
+const numberByRejection = { idempotency_key_reused: 1, idempotency_full: 2, superseded: 3 } as const
+const rejectionByNumber = namesByNumber(numberByRejection)
 
 /** The bytes of the values in a result. */
 export function resultValueBytes(result: StoreResult): number {
@@ -67,7 +67,7 @@ export function writeStoreResult(writer: Writer, result: StoreResult): void {
       writer.uint(3, result.operation).uint(4, INVALID_REASONS[result.reason].number)
       return
     case 'rejected':
-      writer.uint(4, numberByRefusal[result.reason])
+      writer.uint(4, numberByRejection[result.reason])
       return
     case 'cleared':
       writer.uint(2, result.revision).uint(3, result.keyCount).uint(4, result.last)
@@ -157,7 +157,7 @@ export function readStoreResult(reader: Reader): StoreResult {
     case 'invalid':
       return { kind: 'invalid', operation: third, reason: known(reasonByNumber[fourth]) }
     case 'rejected':
-      return { kind: 'rejected', reason: known(refusalByNumber[fourth]) }
+      return { kind: 'rejected', reason: known(rejectionByNumber[fourth]) }
     case 'cleared':
       return { kind: 'cleared', revision, keyCount: third, last: bucketFrom(fourth) }
     case 'block':

@@ -250,7 +250,7 @@ function readFoundKey(reader: Reader): FoundKey {
   }
   if (key === undefined || revision === undefined) throw new DecodeError('a scan result lacks a key or its revision')
   if (type !== undefined) return foundCollection(key, revisionFrom(revision), type, expiresAtMs)
-  if (valueBytes !== undefined) return foundHead(key, revisionFrom(revision), valueBytes, expiresAtMs)
+  if (valueBytes !== undefined) return foundKeyWithSize(key, revisionFrom(revision), valueBytes, expiresAtMs)
   return foundKey(key, revisionFrom(revision), value, expiresAtMs)
 }
 
@@ -262,7 +262,7 @@ export const foundCollection = (
 ): FoundKey => withExpiry({ key, revision, type }, expiresAtMs)
 
 /** A key with the size of its value, in place of the value. */
-export const foundHead = (
+export const foundKeyWithSize = (
   key: Uint8Array,
   revision: Revision,
   valueBytes: number,

@@ -16,7 +16,7 @@ import {
   TRANSACTION_OPERATION_COUNT_MAX,
   TRANSACTION_SIZE_BYTES_MAX
 } from './limits.js'
-import { allowsExpiry, definitionOf, givenValueBytes, OPERATION_NAMES, operationOf } from './operations.js'
+import { allowsExpiry, definitionOf, givenValueBytes, OPERATION_NAMES, createOperation } from './operations.js'
 import type { AnyOperation, Expiry, Operation, OperationFields, OperationName } from './operations.js'
 import { transactionBytes } from './transaction.js'
 import type { Check, Transaction } from './transaction.js'
@@ -230,7 +230,7 @@ function readOperation(reader: Reader): Operation {
   const { fields } = definitionOf(op)
   if (!hasFieldsOf(fields, seen) || !allowsExpiry(fields, expiry))
     throw new DecodeError(`an operation "${op}" with the wrong fields`)
-  return operationOf(op, key, value, by, expiry)
+  return createOperation(op, key, value, by, expiry)
 }
 
 const [VALUE, BY, EXPIRY] = [fieldSet(3), fieldSet(4), fieldSet(5, 6, 7)]

@@ -173,7 +173,7 @@ export const decodeMembershipFrame = (payload: Uint8Array): MembershipMessage[] 
  * Whether the frame contains a response that its receiver waits for: a nack, or an ack of a ping. (An ack with sequence
  * 0 acknowledges no ping, and only spreads updates.) Returns false for a frame that cannot be decoded.
  */
-export function holdsAnswer(payload: Uint8Array): boolean {
+export function containsProbeResponse(payload: Uint8Array): boolean {
   try {
     return decodeMembershipFrame(payload).some(
       (message) => message.kind === 'nack' || (message.kind === 'ack' && message.sequence !== 0)

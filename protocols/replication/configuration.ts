@@ -5,7 +5,7 @@ import { CONFIGURATION_LEARNER_COUNT_MAX, CONFIGURATION_VOTER_COUNT_MAX } from '
 import type { Configuration } from './messages.js'
 
 /** Returns why a configuration is invalid, such as "has 0 voters", or undefined if it is valid. */
-export function findConfigurationProblem({ voters, learners }: Configuration): string | undefined {
+export function validateConfiguration({ voters, learners }: Configuration): string | undefined {
   if (voters.length < 1 || voters.length > CONFIGURATION_VOTER_COUNT_MAX) return `has ${voters.length} voters`
   if (learners.length > CONFIGURATION_LEARNER_COUNT_MAX) return `has ${learners.length} learners`
   const seen = new Set<MemberId>()
@@ -18,8 +18,8 @@ export function findConfigurationProblem({ voters, learners }: Configuration): s
 
 /** Returns the payload of a `configuration` log entry. The order of the members makes no difference to the bytes. */
 export function encodeConfiguration(configuration: Configuration): Buffer {
-  const problem = findConfigurationProblem(configuration)
-  assert(problem === undefined, `a configuration ${problem}`)
+  const error = validateConfiguration(configuration)
+  assert(error === undefined, `a configuration ${error}`)
   const writer = new Writer(64)
   writeMembers(writer, 1, configuration.voters)
   if (configuration.learners.length > 0) writeMembers(writer, 2, configuration.learners)
@@ -52,8 +52,8 @@ export function decodeConfiguration(payload: Uint8Array): Configuration {
     }
     seen = markSeen(seen, field)
   }
-  const problem = findConfigurationProblem({ voters, learners })
-  if (problem !== undefined) throw new DecodeError(`a configuration ${problem}`)
+  const error = validateConfiguration({ voters, learners })
+  if (error !== undefined) throw new DecodeError(`a configuration ${error}`)
   return { voters, learners }
 }
 

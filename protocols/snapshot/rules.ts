@@ -1,5 +1,5 @@
 /** The validation and conversion functions that the options in `snapshot.proto` name. */
-import { findConfigurationProblem } from '../replication/index.js'
+import { validateConfiguration } from '../replication/index.js'
 import type { Conversion, FieldCodec } from '../table-codec.js'
 import { checkCatalog, DecodeError, readCatalog, SYSTEM_PARTITION, writeCatalog } from '../types/index.js'
 import type { Catalog, MemberId } from '../types/index.js'
@@ -13,8 +13,8 @@ export const catalogCodec: FieldCodec<Catalog> = {
 export function validateHeader({ partition, slice, configuration }: SnapshotHeader): string | undefined {
   if ((partition === SYSTEM_PARTITION) !== (slice === undefined))
     return `a snapshot of partition ${partition} ${slice === undefined ? 'without' : 'with'} buckets`
-  const problem = findConfigurationProblem(configuration)
-  return problem && `a configuration ${problem}`
+  const error = validateConfiguration(configuration)
+  return error && `a configuration ${error}`
 }
 
 const sorted = (members: readonly MemberId[]): MemberId[] => members.toSorted((a, b) => a - b)

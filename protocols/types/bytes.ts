@@ -9,5 +9,5 @@ export interface ByteParts {
 export type Bytes = Uint8Array | ByteParts
 
 /** Returns the bytes in one buffer. They are only copied if they span several. */
-export const joinBytes = (bytes: Bytes): Uint8Array =>
+export const concatBytes = (bytes: Bytes): Uint8Array =>
   bytes instanceof Uint8Array ? bytes : Buffer.concat(bytes.parts, bytes.length)

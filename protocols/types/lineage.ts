@@ -14,7 +14,7 @@ export const LINEAGE_MARK_MAX = 2 ** 48
  * mark, later starts add none until a peer has accepted a process that runs on this disk.
  *
  * A peer stores the newest mark of each disk that it accepts, and later compares the node's lineage with that mark
- * (`descentOf`). It does not store the mark of a copy that it rejects. Otherwise that copy would match the stored mark
+ * (`compareLineage`). It does not store the mark of a copy that it rejects. Otherwise that copy would match the stored mark
  * at its next start and be accepted.
  */
 export interface Lineage {
@@ -50,7 +50,10 @@ export function newestMark({ length, marks }: Lineage): LineageMark | undefined 
  * - `unknown`: the lineage no longer contains the mark at the position of `seen`, because too many marks were added
  *   later.
  */
-export function descentOf({ length, marks }: Lineage, seen: LineageMark): 'descends' | 'behind' | 'forked' | 'unknown' {
+export function compareLineage(
+  { length, marks }: Lineage,
+  seen: LineageMark
+): 'descends' | 'behind' | 'forked' | 'unknown' {
   if (seen.position > length) return 'behind'
   const mark = marks[marks.length - 1 - (length - seen.position)]
   if (mark === undefined) return 'unknown'

@@ -8,7 +8,7 @@ export const isPartitionCount = (value: number): boolean =>
  * Returns why a requested number of partitions is invalid. The text omits the number itself, so a caller may append it,
  * as in "…, found 7". Returns undefined for a power of two from 1 to 1024. `NaN` is invalid too.
  */
-export function partitionCountProblem(value: number): string | undefined {
+export function validatePartitionCount(value: number): string | undefined {
   if (isPartitionCount(value)) return undefined
   return `must be a power of two from 1 to ${PARTITION_COUNT_MAX}${nearestPowers(value)}`
 }

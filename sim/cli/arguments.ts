@@ -87,12 +87,12 @@ function createCommand(): Command {
 export const formatUsage = (): string => createCommand().helpInformation()
 
 /** @returns the arguments, or an error message */
-export function parseArguments(args: readonly string[]): SimArguments | { readonly problem: string } {
+export function parseArguments(args: readonly string[]): SimArguments | { readonly error: string } {
   const command = createCommand()
   try {
     command.parse(args, { from: 'user' })
   } catch (error) {
-    if (error instanceof CommanderError) return { problem: error.message.replace(/^error: /, '') }
+    if (error instanceof CommanderError) return { error: error.message.replace(/^error: /, '') }
     throw error
   }
   const given = command.opts<Parsed>()
@@ -124,9 +124,9 @@ export function parseArguments(args: readonly string[]): SimArguments | { readon
     operationsPerSecond: given.ops,
     nodes: given.nodes
   }
-  const problem =
+  const error =
     parsed.scenario !== undefined || parsed.kept ? validateForFiles(parsed) : validateProfiles(profiles, parsed)
-  return problem === undefined ? parsed : { problem }
+  return error === undefined ? parsed : { error }
 }
 
 function validateForFiles({ nodes, operationsPerSecond, profiles }: SimArguments): string | undefined {

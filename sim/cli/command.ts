@@ -2,16 +2,16 @@ import { writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { TraceHash } from '../kernel/trace-hash.js'
 import { drawProfiles } from '../nemesis/index.js'
-import { segmentsProblem } from '../scenario/index.js'
-import { Totals } from '../store/index.js'
+import { validateForSegments } from '../scenario/index.js'
+import { EventCounters } from '../store/index.js'
 import { formatUsage, parseArguments } from './arguments.js'
 import type { SimArguments } from './arguments.js'
-import { commitOf, loadScenario, scenarioFiles, SCENARIOS, SEEDS, seedOfFile } from './files.js'
+import { readCommitHash, loadScenario, scenarioFiles, SCENARIOS, SEEDS, seedOfFile } from './files.js'
 import { keepFailure, shrinkFailure, writeReport } from './failures.js'
 import { runJob } from './jobs.js'
 import type { Job, JobResult } from './jobs.js'
-import { Progress } from './progress.js'
-import { runSideBySide, serveJobs, WORKER } from './workers.js'
+import { ProgressBar } from './progress.js'
+import { runInParallel, serveJobs, WORKER } from './workers.js'
 
 const OK = 0
 const FAILED = 1
@@ -30,14 +30,14 @@ export async function runCommand(args: readonly string[]): Promise<number> {
     return OK
   }
   const parsed = parseArguments(args)
-  if ('problem' in parsed) {
-    process.stderr.write(`${parsed.problem}\n--help lists the options.\n`)
+  if ('error' in parsed) {
+    process.stderr.write(`${parsed.error}\n--help lists the options.\n`)
     return BAD_USAGE
   }
   if (parsed.list) return list(parsed.json)
-  const jobs = jobsOf(parsed)
-  if ('problems' in jobs) {
-    process.stderr.write(`${jobs.problems.join('\n')}\n`)
+  const jobs = createJobs(parsed)
+  if ('errors' in jobs) {
+    process.stderr.write(`${jobs.errors.join('\n')}\n`)
     return BAD_USAGE
   }
   return await runJobs(jobs.jobs, parsed)
@@ -47,7 +47,7 @@ function list(json: boolean): number {
   for (const path of scenarioFiles(SCENARIOS)) {
     const loaded = loadScenario(path)
     const name = basename(path, '.yaml')
-    const about = 'scenario' in loaded ? loaded.scenario.about : (loaded.problems[0] ?? '')
+    const about = 'scenario' in loaded ? loaded.scenario.about : (loaded.errors[0] ?? '')
     const line = `${name.padEnd(34)} ${about.split('\n')[0] ?? ''}`
     const shown = line.length > LIST_COLUMNS_MAX ? `${line.slice(0, LIST_COLUMNS_MAX - 1)}…` : line
     process.stdout.write(`${json ? JSON.stringify({ name, about }) : shown}\n`)
@@ -58,9 +58,9 @@ function list(json: boolean): number {
 /**
  * Returns the simulation runs that the arguments select or, if the given scenario file cannot be loaded, its errors.
  */
-export function jobsOf(
+export function createJobs(
   args: SimArguments
-): { readonly jobs: readonly Job[] } | { readonly problems: readonly string[] } {
+): { readonly jobs: readonly Job[] } | { readonly errors: readonly string[] } {
   const options = {
     timeUs: args.timeUs,
     operationsPerSecond: args.operationsPerSecond,
@@ -77,16 +77,16 @@ export function jobsOf(
   const jobs: Job[] = []
   if (args.scenario !== undefined) {
     const loaded = loadScenario(args.scenario)
-    if ('problems' in loaded) return loaded
-    const unsupported = args.profiles.includes('segments') ? segmentsProblem(loaded.scenario) : undefined
-    if (unsupported !== undefined) return { problems: [`--segments: ${unsupported}`] }
+    if ('errors' in loaded) return loaded
+    const unsupported = args.profiles.includes('segments') ? validateForSegments(loaded.scenario) : undefined
+    if (unsupported !== undefined) return { errors: [`--segments: ${unsupported}`] }
     for (const seed of args.seeds.length > 0 ? args.seeds : [loaded.scenario.seed ?? '1'])
       jobs.push({ ...options, seed, file: args.scenario })
     return { jobs }
   }
   if (args.kept) for (const file of scenarioFiles(SEEDS)) jobs.push({ ...options, seed: seedOfFile(file), file })
   if (args.fresh !== undefined) {
-    for (const base of [commitOf(), new Date().toISOString().slice(0, 10)]) {
+    for (const base of [readCommitHash(), new Date().toISOString().slice(0, 10)]) {
       for (let i = 1; i <= args.fresh; i++) jobs.push(drawJob(`${base}-${i}`))
     }
   }
@@ -99,7 +99,7 @@ export function jobsOf(
 
 async function runJobs(jobs: readonly Job[], args: SimArguments): Promise<number> {
   const draws = args.progress ?? (process.stderr.isTTY && !args.trace)
-  const progress = new Progress(jobs.length, draws)
+  const progress = new ProgressBar(jobs.length, draws)
   const results = new Map<Job, JobResult>()
   let firstFailure: { readonly job: Job; readonly after: number } | undefined
   const done = (job: Job, result: JobResult): boolean => {
@@ -114,7 +114,7 @@ async function runJobs(jobs: readonly Job[], args: SimArguments): Promise<number
     return !(args.firstFailure && firstFailure !== undefined)
   }
   try {
-    if (args.jobs > 1) await runSideBySide(jobs, args.jobs, done)
+    if (args.jobs > 1) await runInParallel(jobs, args.jobs, done)
     else {
       for (const job of jobs) if (!done(job, await runJob(job, { trace: args.trace }))) break
     }
@@ -128,18 +128,18 @@ async function runJobs(jobs: readonly Job[], args: SimArguments): Promise<number
   }
   if (args.shrink !== undefined && firstFailure !== undefined)
     await shrinkFailure(firstFailure.job, args.shrink, draws ? process.stderr : undefined)
-  const totals = new Totals()
+  const totals = new EventCounters()
   for (const result of results.values()) totals.addAll(result.totals)
   for (const line of totals.lines()) process.stdout.write(`${line}\n`)
   process.stdout.write(`${progress.summary()}\n`)
   if (firstFailure !== undefined)
     process.stdout.write(`first failure seed ${firstFailure.job.seed} after ${firstFailure.after} seeds\n`)
-  process.stdout.write(`trace hash ${combined(jobs, results)}\n`)
+  process.stdout.write(`trace hash ${combineHashes(jobs, results)}\n`)
   return firstFailure === undefined ? OK : FAILED
 }
 
 /** The hash of a single run, or a hash of the hashes of all runs. */
-function combined(jobs: readonly Job[], results: ReadonlyMap<Job, JobResult>): string {
+function combineHashes(jobs: readonly Job[], results: ReadonlyMap<Job, JobResult>): string {
   const hashes = jobs.flatMap((job) => results.get(job)?.traceHash ?? [])
   if (hashes.length === 1) return hashes[0] as string
   const hash = new TraceHash()
@@ -154,6 +154,6 @@ function describe(result: JobResult): string {
   const lines = [`seed ${result.seed} failed: ${violations.length} violations`]
   if (first !== undefined) lines.push(`  violated ${first}`)
   if (last !== undefined && violations.length > 1) lines.push(`  last ${last}`)
-  lines.push(`  commit ${commitOf()}`, `  options ${result.options}`, `  again: ${result.again}`)
+  lines.push(`  commit ${readCommitHash()}`, `  options ${result.options}`, `  again: ${result.replayCommand}`)
   return `${lines.join('\n')}\n`
 }

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { writeScenario } from '../scenario/index.js'
 import { shrink } from '../shrink/index.js'
 import { describeFrame } from '../observe/index.js'
-import { Recorder, renderReport } from '../report/index.js'
-import { commitOf, SEEDS } from './files.js'
-import { again, runOnce, scenarioOf } from './jobs.js'
+import { RunRecorder, renderReport } from '../report/index.js'
+import { readCommitHash, SEEDS } from './files.js'
+import { formatReplayCommand, runOnce, buildScenario } from './jobs.js'
 import type { Job } from './jobs.js'
 
 /**
@@ -22,7 +22,7 @@ const SHRINK_RUNS_MAX = 2000
 export function keepFailure(job: Job): string {
   mkdirSync(SEEDS, { recursive: true })
   const path = join(SEEDS, `${job.seed.replace(/[^\w-]/g, '-')}.yaml`)
-  writeFileSync(path, writeScenario(scenarioOf(job)))
+  writeFileSync(path, writeScenario(buildScenario(job)))
   return path
 }
 
@@ -32,7 +32,7 @@ export async function shrinkFailure(
   path: string,
   bar: { write(text: string): unknown } | undefined
 ): Promise<void> {
-  const scenario = scenarioOf(job)
+  const scenario = buildScenario(job)
   const first = await runOnce(job, scenario, { stopAtFirst: true })
   if (first.violations.length === 0) {
     process.stdout.write(`seed ${job.seed} does not fail by itself: nothing to shrink\n`)
@@ -55,13 +55,13 @@ export async function shrinkFailure(
 
 /** Runs a job and renders the run as a web page. */
 export async function writeReport(job: Job): Promise<string> {
-  const scenario = scenarioOf(job)
-  const sink = new Recorder({ describe: describeFrame })
+  const scenario = buildScenario(job)
+  const sink = new RunRecorder({ describe: describeFrame })
   const { traceHash, linearizations, warmUpEndUs, healedUs, virtualUs } = await runOnce(job, scenario, { sink })
   return renderReport(
     sink.finish({
       seed: job.seed,
-      commit: commitOf(),
+      commit: readCommitHash(),
       scenario,
       traceHash,
       linearizations,
@@ -69,6 +69,6 @@ export async function writeReport(job: Job): Promise<string> {
       healedUs,
       endUs: virtualUs
     }),
-    again(job)
+    formatReplayCommand(job)
   )
 }

@@ -31,24 +31,24 @@ export function scenarioFiles(directory: string): string[] {
 /**
  * Reads a scenario file. Returns the scenario, or one line per error, in the form `file:line:column: what is wrong`.
  */
-export function loadScenario(path: string): { readonly scenario: Scenario } | { readonly problems: readonly string[] } {
+export function loadScenario(path: string): { readonly scenario: Scenario } | { readonly errors: readonly string[] } {
   let text: string
   try {
     text = readFileSync(path, 'utf8')
   } catch (error) {
-    return { problems: [`${path}: cannot be read: ${error instanceof Error ? error.message : String(error)}`] }
+    return { errors: [`${path}: cannot be read: ${error instanceof Error ? error.message : String(error)}`] }
   }
   const result = readScenario(text, path)
   return 'scenario' in result
     ? result
-    : { problems: result.problems.map(({ line, column, message }) => `${path}:${line}:${column}: ${message}`) }
+    : { errors: result.errors.map(({ line, column, message }) => `${path}:${line}:${column}: ${message}`) }
 }
 
 /** The seed of a failing scenario that was saved in `SEEDS`: the file's name without `.yaml`. */
 export const seedOfFile = (path: string): string => basename(path, '.yaml')
 
 /** The short hash of the checked-out commit; `unknown` outside a checkout. */
-export function commitOf(): string {
+export function readCommitHash(): string {
   try {
     return execFileSync('git', ['rev-parse', '--short=12', 'HEAD'], { cwd: ROOT, stdio: ['ignore', 'pipe', 'ignore'] })
       .toString()

@@ -38,13 +38,13 @@ export interface JobResult {
   /** The scenario's options as JSON, with the list of steps replaced by its length. */
   readonly options: string
   /** The command that repeats the run. */
-  readonly again: string
+  readonly replayCommand: string
 }
 
-export function scenarioOf({ seed, file, profiles, timeUs, ...options }: Job): Scenario {
+export function buildScenario({ seed, file, profiles, timeUs, ...options }: Job): Scenario {
   if (file === undefined) return combineProfiles(seed, profiles, { ...options, durationUs: timeUs ?? TIME_US_DEFAULT })
   const loaded = loadScenario(file)
-  if ('problems' in loaded) throw new Error(loaded.problems.join('\n'))
+  if ('errors' in loaded) throw new Error(loaded.errors.join('\n'))
   const scenario = { ...loaded.scenario, durationUs: timeUs ?? loaded.scenario.durationUs }
   return profiles.includes('segments') ? onSegments(seed, scenario) : scenario
 }
@@ -57,18 +57,18 @@ function countProfiles({ file, profiles }: Job, { segments }: Scenario): JobResu
 }
 
 export async function runJob(job: Job, { trace }: { readonly trace: boolean }): Promise<JobResult> {
-  const scenario = scenarioOf(job)
+  const scenario = buildScenario(job)
   const sink = trace ? new TraceSink(process.stdout) : undefined
   const result = await runOnce(job, scenario, sink === undefined ? {} : { sink })
   return {
     seed: job.seed,
-    violations: result.violations.map(violationText),
+    violations: result.violations.map(formatViolation),
     traceHash: result.traceHash,
     virtualUs: result.virtualUs,
     operations: result.operations,
     totals: { ...result.totals, ...countProfiles(job, scenario) },
-    options: optionsText(scenario),
-    again: again(job)
+    options: formatOptions(scenario),
+    replayCommand: formatReplayCommand(job)
   }
 }
 
@@ -80,10 +80,10 @@ export async function runOnce(
   return await runScenario(scenario, { ...options, seed: job.seed })
 }
 
-export const violationText = ({ invariant, atUs, node, partition, text }: Violation): string =>
+export const formatViolation = ({ invariant, atUs, node, partition, text }: Violation): string =>
   `${invariant}: at ${atUs / 1000} ms${node === undefined ? '' : ` on ${node}`}${partition === undefined ? '' : ` (${partition === SYSTEM_PARTITION ? 'system' : `partition ${partition}`})`}: ${text}`
 
-function optionsText({
+function formatOptions({
   nodes,
   partitions,
   replicas,
@@ -122,7 +122,15 @@ function optionsText({
 }
 
 /** The command that reproduces a job. It names the profiles, so it outlasts changes to their weights. */
-export function again({ seed, file, profiles, workload, timeUs, operationsPerSecond, nodes }: Job): string {
+export function formatReplayCommand({
+  seed,
+  file,
+  profiles,
+  workload,
+  timeUs,
+  operationsPerSecond,
+  nodes
+}: Job): string {
   const parts = [
     'npm run sim --',
     ...(file === undefined ? ['--only'] : ['--scenario', file]),

@@ -4,7 +4,7 @@ import { createProgressBar } from './progress-bar.js'
 /**
  * A one-line progress bar for the simulator: finished seeds (runs), failures, and simulated seconds per real second.
  */
-export class Progress {
+export class ProgressBar {
   readonly #total: number
   readonly #bar: SingleBar | undefined
   readonly #begunMs = performance.now()

@@ -12,7 +12,7 @@ export const WORKER = '--worker'
  * Runs jobs in `count` processes. `done` gets each result as soon as it is available, and returns whether to continue.
  * @throws {Error} if a process exits before its job is done
  */
-export async function runSideBySide(
+export async function runInParallel(
   jobs: readonly Job[],
   count: number,
   done: (job: Job, result: JobResult) => boolean

@@ -92,7 +92,7 @@ export class ByteMap implements ByteImage {
 }
 
 /** The range of one key. */
-export const only = (key: Uint8Array): KeyRange => ({ from: key, to: Buffer.concat([key, Buffer.of(0)]) })
+export const singleKeyRange = (key: Uint8Array): KeyRange => ({ from: key, to: Buffer.concat([key, Buffer.of(0)]) })
 
 /** Converts a key to latin1 text, which has the same equality and order as the bytes. */
 export function idOf(key: Uint8Array): string {

@@ -14,13 +14,13 @@ import type {
   ValueHead
 } from '../../src/ports/index.js'
 import type { SegmentLog } from '../../src/disk/log/index.js'
-import { only } from './byte-map.js'
+import { singleKeyRange } from './byte-map.js'
 import type { ByteMap } from './byte-map.js'
 import { readRanges } from './range-reads.js'
-import { ReadFaults } from './read-faults.js'
+import { ReadFaultInjector } from './read-faults.js'
 import type { OpenDisk } from './virtual-disk.js'
 
-const NO_FAULTS = new ReadFaults()
+const NO_FAULTS = new ReadFaultInjector()
 
 export interface Batch {
   /** The array that the node has passed. */
@@ -37,9 +37,9 @@ export interface LogHost {
   isAltered(range: KeyRange): boolean
   /** Reads a range of the log without taking virtual time. @throws {DiskError} */
   scan(range: KeyRange): DiskEntry[]
-  acknowledged(batch: Batch): void
+  onAcknowledged(batch: Batch): void
   /** Called with every error of the log. */
-  failed(error: DiskError): void
+  onError(error: DiskError): void
   broken(text: string): void
   count(thing: string): void
 }
@@ -53,7 +53,7 @@ const cutLike = ({ key, value }: DiskEntry, given: RangeEntry | undefined): Disk
 })
 
 /** The first difference between two lists of entries as text, or undefined if they are equal. */
-export function difference(found: readonly DiskEntry[], expected: readonly DiskEntry[]): string | undefined {
+export function findDifference(found: readonly DiskEntry[], expected: readonly DiskEntry[]): string | undefined {
   const name = (entry: DiskEntry | undefined): string => (entry === undefined ? 'nothing' : describeKey(entry.key))
   for (let at = 0; at < Math.max(found.length, expected.length); at++) {
     if (!isSame(found[at]?.key, expected[at]?.key)) return `${name(found[at])} in place of ${name(expected[at])}`
@@ -108,7 +108,7 @@ export class CheckedLog implements OpenDisk {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    return this.#checked(
+    return this.#checkValue(
       key,
       this.#read(() => this.#log.get(key)),
       this.#host.model
@@ -117,7 +117,7 @@ export class CheckedLog implements OpenDisk {
 
   peek(key: Uint8Array): Uint8Array | ValueHead | undefined {
     const found = this.#read(() => this.#log.peek(key))
-    if (found === undefined || found instanceof Uint8Array) return this.#checked(key, found, this.#host.model)
+    if (found === undefined || found instanceof Uint8Array) return this.#checkValue(key, found, this.#host.model)
     this.#host.count('heads of values read')
     if (!isSame(found.head, this.#host.model.get(key)?.subarray(0, -found.restBytes)))
       this.#host.broken(`the head or size of ${describeKey(key)} is wrong`)
@@ -133,8 +133,8 @@ export class CheckedLog implements OpenDisk {
     const batch = { operations, copy }
     this.#pending.push(batch)
     this.#log.write(operations, (error) => {
-      if (error !== undefined) this.#host.failed(error)
-      else if (this.#pending.shift() === batch) this.#host.acknowledged(batch)
+      if (error !== undefined) this.#host.onError(error)
+      else if (this.#pending.shift() === batch) this.#host.onAcknowledged(batch)
       else this.#host.broken('a batch was acknowledged before an earlier one')
       done(error)
     })
@@ -142,7 +142,7 @@ export class CheckedLog implements OpenDisk {
 
   clear(range: KeyRange, done: DiskDone): void {
     this.#log.clear(range, (error) => {
-      if (error !== undefined) this.#host.failed(error)
+      if (error !== undefined) this.#host.onError(error)
       else this.#compare('a clear', range, this.#host.model.entries(range), [])
       done(error)
     })
@@ -152,7 +152,7 @@ export class CheckedLog implements OpenDisk {
     const [real, model] = [this.#read(() => this.#log.readView()), this.#host.model.fork()]
     const readView: ReadView = {
       get: (key) =>
-        this.#checked(
+        this.#checkValue(
           key,
           this.#read(() => real.get(key)),
           model
@@ -189,7 +189,7 @@ export class CheckedLog implements OpenDisk {
     return await new Promise((resolve, reject) => {
       void this.#read(() => items.next())
         .then(resolve, (error: unknown) => {
-          reject(this.#noted(error))
+          reject(this.#recordError(error))
         })
         .finally(() => this.#waiting.delete(reject))
       this.#waiting.add(reject)
@@ -216,7 +216,7 @@ export class CheckedLog implements OpenDisk {
     this.#log.readRanges(
       reads,
       (found) => {
-        if (found instanceof DiskError) this.#host.failed(found)
+        if (found instanceof DiskError) this.#host.onError(found)
         else {
           for (const [at, { entries, unlimited }] of expected.entries()) {
             const given = found[at]?.entries ?? []
@@ -250,18 +250,18 @@ export class CheckedLog implements OpenDisk {
     try {
       return read()
     } catch (error) {
-      throw this.#noted(error)
+      throw this.#recordError(error)
     }
   }
 
-  #noted(error: unknown): Error {
-    if (error instanceof DiskError) this.#host.failed(error)
+  #recordError(error: unknown): Error {
+    if (error instanceof DiskError) this.#host.onError(error)
     else this.#host.broken(`a read threw ${String(error)}`)
     return error as Error
   }
 
-  #checked(key: Uint8Array, found: Uint8Array | undefined, model: ByteMap): Uint8Array | undefined {
-    if (!isSame(found, model.get(key)) && !this.#host.isAltered(only(key)))
+  #checkValue(key: Uint8Array, found: Uint8Array | undefined, model: ByteMap): Uint8Array | undefined {
+    if (!isSame(found, model.get(key)) && !this.#host.isAltered(singleKeyRange(key)))
       this.#host.broken(`a read gives a wrong value for ${describeKey(key)}`)
     return found
   }
@@ -270,10 +270,10 @@ export class CheckedLog implements OpenDisk {
   #compare(what: string, range: KeyRange, found: readonly RangeEntry[], expected: readonly DiskEntry[]): void {
     const known = found.map((entry, at) => {
       if (entry.damage === undefined) return entry
-      this.#host.failed(new DamageError(entry.damage))
+      this.#host.onError(new DamageError(entry.damage))
       return { key: entry.key, value: expected[at]?.value ?? entry.value }
     })
-    const wrong = difference(known, expected)
+    const wrong = findDifference(known, expected)
     if (wrong !== undefined && !this.#host.isAltered(range)) this.#host.broken(`${what} gives ${wrong}`)
   }
 }

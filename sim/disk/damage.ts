@@ -1,7 +1,7 @@
 import type { Prng } from '../../src/base/index.js'
 import { describeKey } from '../../src/core/disk-format/index.js'
 import type { DiskEntry } from '../../src/ports/index.js'
-import type { Medium } from './medium.js'
+import type { StorageMedium } from './medium.js'
 import { recordsOf } from './record-class.js'
 import type { RecordClass } from './record-class.js'
 
@@ -15,13 +15,13 @@ export interface Misdirection {
 }
 
 /** A random non-empty record of this class; undefined if there is none. */
-export function pickRecord(medium: Medium, recordClass: RecordClass, random: Prng): DiskEntry | undefined {
+export function pickRecord(medium: StorageMedium, recordClass: RecordClass, random: Prng): DiskEntry | undefined {
   const records = recordsOf(medium.visible, recordClass)
   return records.length === 0 ? undefined : records[random.below(records.length)]
 }
 
 /** Flips one bit of a value. Bits are counted from the lowest bit of the first byte, modulo the number of bits. */
-export function flipBit(medium: Medium, { key, value }: DiskEntry, bit: number): void {
+export function flipBit(medium: StorageMedium, { key, value }: DiskEntry, bit: number): void {
   const damaged = Buffer.from(value)
   const at = (bit >>> 3) % damaged.length
   damaged[at] = (damaged[at] as number) ^ (1 << (bit & 7))
@@ -32,7 +32,7 @@ export function flipBit(medium: Medium, { key, value }: DiskEntry, bit: number):
  * Moves a random record of a class to the key of another record, which is overwritten. Returns undefined if the class
  * has fewer than two records.
  */
-export function misdirect(medium: Medium, recordClass: RecordClass, random: Prng): Misdirection | undefined {
+export function misdirect(medium: StorageMedium, recordClass: RecordClass, random: Prng): Misdirection | undefined {
   const records = recordsOf(medium.visible, recordClass)
   if (records.length < 2) return undefined
   const [record] = records.splice(random.below(records.length), 1) as [DiskEntry]

@@ -2,10 +2,10 @@
 import type { Prng } from '../../src/base/index.js'
 import { toRevision } from '../../src/base/index.js'
 import { decodeValueRecord, encodeValueRecord } from '../../src/core/disk-format/index.js'
-import { isExtent, isReference, piecesOf, readCheckpoint } from '../../src/disk/log/index.js'
+import { isExtent, isReference, decodeChunks, readCheckpoint } from '../../src/disk/log/index.js'
 import type { DiskEntry } from '../../src/ports/index.js'
 import { FORGERIES } from '../scenario/faults.js'
-import type { Harm } from '../scenario/faults.js'
+import type { CorruptionKind } from '../scenario/faults.js'
 import type { VirtualDisk } from './virtual-disk.js'
 import type { VirtualFiles } from './virtual-files.js'
 
@@ -19,9 +19,9 @@ const FAR_EXPIRY_MS = 2 ** 44
  * refuse to start.
  * @returns an undo function, or undefined if this kind of corruption does not apply to the record
  */
-export function doHarm(
+export function corruptRecord(
   { database, files }: { readonly database: VirtualDisk; readonly files: VirtualFiles },
-  harm: Harm,
+  harm: CorruptionKind,
   { key, value }: DiskEntry,
   random: Prng
 ): (() => void) | undefined {
@@ -50,7 +50,7 @@ export function doHarm(
     }
     return replaceBy(encodeValueRecord(key, { ...stored, ...changes[harm as keyof typeof changes] }))
   }
-  const extent = piecesOf({ key, value }).find(isExtent)
+  const extent = decodeChunks({ key, value }).find(isExtent)
   if (extent === undefined) return undefined
   const { segment, offset, length } = extent
   const at = offset + random.below(length)

@@ -24,7 +24,7 @@ interface Failure {
  * The content of a disk, and its faults. A disk lies if it reports flushes as done without doing them. There are then
  * two maps: the data that processes read, and the data that remain after a power failure.
  */
-export class Medium {
+export class StorageMedium {
   readonly #hooks: MediumHooks
   #visible = new ByteMap()
   /**

@@ -36,7 +36,7 @@ export type WriteToMedium = (
  * range of keys in chunks, and writes outside the range may overtake it. After a failure, all pending and later writes
  * and clears fail with the same error, in the order of the calls.
  */
-export class PendingQueue {
+export class PendingWriteQueue {
   readonly #clearKeysMax: number
   readonly #keysIn: (range: KeyRange) => Uint8Array[]
   #jobs: Job[] = []

@@ -1,10 +1,10 @@
 import { RANGE_READS_BYTES_MAX } from '../../src/ports/index.js'
 import type { DiskEntry, RangeRead, RangeResult } from '../../src/ports/index.js'
 import type { ByteMap } from './byte-map.js'
-import type { ReadFaults } from './read-faults.js'
+import type { ReadFaultInjector } from './read-faults.js'
 
 /** The results of `Disk.readRanges` on a simulated disk. */
-export function readRanges(map: ByteMap, faults: ReadFaults, reads: readonly RangeRead[]): RangeResult[] {
+export function readRanges(map: ByteMap, faults: ReadFaultInjector, reads: readonly RangeRead[]): RangeResult[] {
   let totalBytes = 0
   return reads.map((read) => {
     if (totalBytes >= RANGE_READS_BYTES_MAX) return { entries: [], isExhausted: false }

@@ -2,7 +2,7 @@ import type { DiskEntry, DiskError } from '../../src/ports/index.js'
 import { idOf } from './byte-map.js'
 
 /** Injects read errors and short reads into a simulated disk. The stored data does not change. */
-export class ReadFaults {
+export class ReadFaultInjector {
   /** The error with which all reads fail, or undefined if reads succeed. */
   failure: DiskError | undefined
   /** For each key with short reads (indexed by `idOf(key)`), the number of bytes that a read returns. */

@@ -10,18 +10,18 @@ import type { ByteImage } from './byte-map.js'
 export type RecordClass = 'log' | 'data' | 'meta'
 
 /** Sorts after every key: it is longer than any key, and all its bytes have the highest value. */
-const BEHIND_ALL = Buffer.alloc(64, 0xff)
+const MAX_KEY = Buffer.alloc(64, 0xff)
 const META = metaRange()
 /** The log records of all partitions share their first byte. */
 const LOG_PREFIX = logRange(toPartitionId(0)).from[0] as number
 const LOG_FROM = Buffer.of(LOG_PREFIX)
 const LOG_TO = Buffer.of(LOG_PREFIX + 1)
 
-export const EVERYTHING: KeyRange = { from: Buffer.alloc(0), to: BEHIND_ALL }
+export const ALL_KEYS: KeyRange = { from: Buffer.alloc(0), to: MAX_KEY }
 
 const RANGES: Readonly<Record<RecordClass, readonly KeyRange[]>> = {
   log: [{ from: LOG_FROM, to: LOG_TO }],
-  data: [{ from: META.to, to: BEHIND_ALL }],
+  data: [{ from: META.to, to: MAX_KEY }],
   meta: [
     { from: META.from, to: LOG_FROM },
     { from: LOG_TO, to: META.to }

@@ -6,15 +6,15 @@ import { isDataKey, isHole } from '../../src/core/disk-format/index.js'
 import { attempt, isReference, SegmentLog, segmentLogOptions } from '../../src/disk/log/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import type { CrashLoss } from '../scenario/actions.js'
-import type { Harm } from '../scenario/faults.js'
+import type { CorruptionKind } from '../scenario/faults.js'
 import type { SegmentSetup } from '../scenario/scenario.js'
 import { idOf } from './byte-map.js'
 import type { ByteMap } from './byte-map.js'
-import { CheckedLog, difference } from './checked-log.js'
+import { CheckedLog, findDifference } from './checked-log.js'
 import type { Batch } from './checked-log.js'
-import { doHarm } from './harms.js'
+import { corruptRecord } from './harms.js'
 import type { MediumHooks } from './medium.js'
-import { EVERYTHING } from './record-class.js'
+import { ALL_KEYS } from './record-class.js'
 import type { DeferStep, StepKind } from './step-timer.js'
 import type { CrashOutcome } from './survival.js'
 import { AVAILABLE_BYTES, VirtualDisk } from './virtual-disk.js'
@@ -49,14 +49,14 @@ export class SegmentDisk extends VirtualDisk {
   readonly #files: VirtualFiles
   readonly #counts: Record<string, number> = {}
   /** The errors that were injected on purpose. */
-  readonly #planted = new Set<DiskError | undefined>()
+  readonly #injectedErrors = new Set<DiskError | undefined>()
   /** Undefined until a log has opened the database. */
   #model: ByteMap | undefined
   #process: CheckedLog | undefined
   /** The log of `#process`. While no process runs, a log that only `badRecords` reads. */
   #log: SegmentLog | undefined
   /** Once this is true, reads may fail as `corrupt`. */
-  #isHarmed = false
+  #isCorrupted = false
   /** The keys whose records were ever altered in the database, by `idOf`. */
   readonly #altered = new Set<string>()
   /** File operations that wait for a disk stall to end; undefined if the disk is not stalled. */
@@ -111,15 +111,15 @@ export class SegmentDisk extends VirtualDisk {
       // Handles damaged records like `SegmentLog.loadOrReport`.
       scan: (range) =>
         this.#scan(log, range).map((entry) => {
-          const bytes = entry.damage && log.remainsOf(entry.key)
+          const bytes = entry.damage && log.readUnverified(entry.key)
           return entry.damage && bytes ? { ...entry, damage: { ...entry.damage, bytes } } : entry
         }),
-      acknowledged: (batch) => {
+      onAcknowledged: (batch) => {
         this.#store(batch, false)
       },
-      failed: (error) => {
-        const isExpected = error.code === 'closed' || (error.code === 'corrupt' && this.#isHarmed)
-        if (!isExpected && !this.#planted.has(error)) broken(`it fails without a fault: ${error.message}`)
+      onError: (error) => {
+        const isExpected = error.code === 'closed' || (error.code === 'corrupt' && this.#isCorrupted)
+        if (!isExpected && !this.#injectedErrors.has(error)) broken(`it fails without a fault: ${error.message}`)
       }
     }))
     const tick = (): void => {
@@ -148,7 +148,7 @@ export class SegmentDisk extends VirtualDisk {
         segmentBytes,
         checkpointBytes,
         youngCount,
-        overlayBytesMax: 8 * checkpointBytes,
+        memtableBytesMax: 8 * checkpointBytes,
         replayedSegmentsMax: 4,
         spareCountMax: 2,
         moveBytes: segmentBytes / 8,
@@ -161,7 +161,7 @@ export class SegmentDisk extends VirtualDisk {
     const outcomes: Array<readonly RangeResult[] | DiskError> = []
     this.#isScanning = true
     log.readRanges(
-      [{ ...range, reverse: false, countMax: NO_LIMIT, bytesMax: NO_LIMIT, givesDamage: this.#isHarmed }],
+      [{ ...range, reverse: false, countMax: NO_LIMIT, bytesMax: NO_LIMIT, givesDamage: this.#isCorrupted }],
       (outcome) => {
         outcomes.push(outcome)
       }
@@ -201,19 +201,19 @@ export class SegmentDisk extends VirtualDisk {
   /**
    * Corrupts a record. @returns an undo function, or undefined if this kind of corruption does not apply to the record
    */
-  harm(harm: Harm, key: Uint8Array, random: Prng): (() => void) | undefined {
+  harm(harm: CorruptionKind, key: Uint8Array, random: Prng): (() => void) | undefined {
     const value = this.get(key)
     const parts = { database: this, files: this.#files }
-    const undo = value && attempt(() => doHarm(parts, harm, { key, value }, random))
+    const undo = value && attempt(() => corruptRecord(parts, harm, { key, value }, random))
     if (typeof undo !== 'function') return undefined
-    this.#isHarmed = true
+    this.#isCorrupted = true
     if (this.get(key) !== value) this.#altered.add(idOf(key))
     return undo
   }
 
   /** The holes, and the records that cannot be read as they were written. */
-  badRecords(range = EVERYTHING): DiskEntry[] {
-    const log = this.#isHarmed ? (this.#log ??= this.#openLog()) : undefined
+  badRecords(range = ALL_KEYS): DiskEntry[] {
+    const log = this.#isCorrupted ? (this.#log ??= this.#openLog()) : undefined
     return (this.#model?.entries(range) ?? []).filter(({ key, value }) => {
       if (isDataKey(key) && isHole(value)) return true
       const found = log === undefined ? value : attempt(() => log.get(key))
@@ -259,21 +259,21 @@ export class SegmentDisk extends VirtualDisk {
     if (loses !== 'everything') this.#files.cacheWrite()
     this.#files.crash(isKilled ? 'killed' : 'without power')
     const outcome = super.crash(loses === 'subset' ? 'tail' : loses, random)
-    if (this.#model !== undefined) this.#examine(unfinished, isKilled)
+    if (this.#model !== undefined) this.#checkRecovery(unfinished, isKilled)
     return outcome
   }
 
   /** Checks that a start would find all acknowledged batches, and the unfinished one completely or not at all. */
-  #examine(unfinished: Batch | undefined, isKilled: boolean): void {
+  #checkRecovery(unfinished: Batch | undefined, isKilled: boolean): void {
     const { readFailure } = this.#files
     this.failReads(undefined)
     try {
-      const found = this.#scan(this.#openLog(), EVERYTHING)
+      const found = this.#scan(this.#openLog(), ALL_KEYS)
       const harmed = new Set([...this.#altered, ...found.flatMap(({ key, damage }) => (damage ? idOf(key) : []))])
       const intact = (entries: DiskEntry[]): DiskEntry[] =>
         harmed.size === 0 ? entries : entries.filter(({ key }) => !harmed.has(idOf(key)))
       const compare = (): string | undefined =>
-        difference(intact(found), intact(this.#model?.entries(EVERYTHING) ?? []))
+        findDifference(intact(found), intact(this.#model?.entries(ALL_KEYS) ?? []))
       let wrong = compare()
       if (unfinished !== undefined)
         this.#count(wrong === undefined ? 'unfinished batches lost' : 'unfinished batches kept')
@@ -303,13 +303,13 @@ export class SegmentDisk extends VirtualDisk {
   override failNextWrite(error: DiskError, options: { readonly reachesDisk?: boolean } = {}): void {
     super.failNextWrite(error, options)
     this.#files.nextWriteFailure = error
-    this.#planted.add(error)
+    this.#injectedErrors.add(error)
   }
 
   override failReads(error: DiskError | undefined): void {
     super.failReads(error)
     this.#files.readFailure = error
-    this.#planted.add(error)
+    this.#injectedErrors.add(error)
   }
 
   #deferDatabase(step: () => void, kind: StepKind, factor: number): void {

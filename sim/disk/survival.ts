@@ -2,7 +2,7 @@ import { assert, unreachable } from '../../src/base/index.js'
 import type { Prng } from '../../src/base/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
 import type { CrashLoss } from '../scenario/actions.js'
-import type { Medium } from './medium.js'
+import type { StorageMedium } from './medium.js'
 import type { WriteToMedium } from './pending-queue.js'
 
 /** Which pending writes have survived a crash. A pending write is either a batch or one chunk of a range deletion. */
@@ -30,8 +30,8 @@ export interface CrashOutcome {
  * A crash can also tear a batch, so that only some of its operations survive. This cannot happen with an intact log
  * either, because its checksums cover whole batches.
  */
-export class Survival {
-  readonly #medium: Medium
+export class CrashLossModel {
+  readonly #medium: StorageMedium
   readonly #loses: CrashLoss
   readonly #random: Prng | undefined
   #tears: boolean
@@ -41,7 +41,7 @@ export class Survival {
   #torn: CrashOutcome['torn']
 
   /** @param tears whether the first lost batch with several operations is torn, so that some of them survive */
-  constructor(medium: Medium, loses: CrashLoss, random: Prng | undefined, tears: boolean) {
+  constructor(medium: StorageMedium, loses: CrashLoss, random: Prng | undefined, tears: boolean) {
     assert(
       random !== undefined || (loses !== 'tail' && loses !== 'subset' && !tears),
       'a crash that loses a random part needs a source of randomness'

@@ -19,17 +19,17 @@ import { ByteMap } from './byte-map.js'
 import type { ByteImage } from './byte-map.js'
 import { flipBit, misdirect, pickRecord } from './damage.js'
 import type { Misdirection } from './damage.js'
-import { Medium } from './medium.js'
+import { StorageMedium } from './medium.js'
 import type { MediumHooks } from './medium.js'
-import { PendingQueue } from './pending-queue.js'
+import { PendingWriteQueue } from './pending-queue.js'
 import type { WriteToMedium } from './pending-queue.js'
 import { readRanges } from './range-reads.js'
-import { ReadFaults } from './read-faults.js'
-import { EVERYTHING } from './record-class.js'
+import { ReadFaultInjector } from './read-faults.js'
+import { ALL_KEYS } from './record-class.js'
 import type { RecordClass } from './record-class.js'
 import { StepTimer } from './step-timer.js'
 import type { DeferStep } from './step-timer.js'
-import { Survival } from './survival.js'
+import { CrashLossModel } from './survival.js'
 import type { CrashOutcome } from './survival.js'
 import { VirtualReadView } from './virtual-read-view.js'
 
@@ -70,9 +70,9 @@ export class VirtualDisk implements Disk {
   readonly batchBytesMax = 256 * 1024
   readonly #timer: StepTimer | undefined
   readonly #defer: DeferStep | undefined
-  readonly #medium: Medium
-  readonly #pending: PendingQueue
-  readonly #reads = new ReadFaults()
+  readonly #medium: StorageMedium
+  readonly #pending: PendingWriteQueue
+  readonly #reads = new ReadFaultInjector()
   /**
    * The free space that `freeBytes` reports, unless `isFull` is set. If it is negative, `freeBytes` reports 0, and
    * `freeSpace` reports `none`.
@@ -86,8 +86,8 @@ export class VirtualDisk implements Disk {
   constructor(options: VirtualDiskOptions = {}) {
     this.#timer = options.defer === undefined ? undefined : new StepTimer(options.defer, this.#runStep)
     this.#defer = options.defer
-    this.#medium = new Medium(options)
-    this.#pending = new PendingQueue(options.clearKeysMax ?? 64, (range) =>
+    this.#medium = new StorageMedium(options)
+    this.#pending = new PendingWriteQueue(options.clearKeysMax ?? 64, (range) =>
       this.#medium.visible.entries(range).map(({ key }) => key)
     )
   }
@@ -168,7 +168,7 @@ export class VirtualDisk implements Disk {
    * A hash of a range, as 16 hex digits. Two disks with different content in the range have the same hash with a
    * probability of 2^-64.
    */
-  digest(range: KeyRange = EVERYTHING): string {
+  digest(range: KeyRange = ALL_KEYS): string {
     const hash = new TraceHash()
     for (const { key, value } of this.contents(range)) {
       hash.bytes(key)
@@ -205,7 +205,7 @@ export class VirtualDisk implements Disk {
 
   /**
    * Ends the process that uses the disk, and leaves the disk ready for the next process. The old process gets no more
-   * callbacks, and its read views can no longer be read. `Survival` decides which pending writes are lost. Data
+   * callbacks, and its read views can no longer be read. `CrashLossModel` decides which pending writes are lost. Data
    * that the disk reported as durable during a `lie` fault are lost too, except with `loses = 'nothing'`.
    * @param random decides which writes survive; not needed for `everything` and `nothing`
    * @param options `tears`: whether the first lost batch with several operations is torn, so that the first few of them
@@ -216,13 +216,13 @@ export class VirtualDisk implements Disk {
     random?: Prng,
     { tears = false }: { readonly tears?: boolean } = {}
   ): CrashOutcome {
-    const survival = new Survival(this.#medium, loses, random, tears)
+    const lossModel = new CrashLossModel(this.#medium, loses, random, tears)
     this.#medium.endProcess()
-    this.#pending.end(survival.write)
+    this.#pending.end(lossModel.write)
     if (loses !== 'nothing') this.#medium.losePower()
     this.#session++
     this.#timer?.reset()
-    return survival.outcome
+    return lossModel.outcome
   }
 
   /** Ends the process and deletes everything: the node starts again with an empty data directory. */

@@ -230,7 +230,7 @@ export class VirtualFiles implements SegmentFiles {
     else if (damage === 'cut-file') file.cut(at)
     else if (damage === 'flipped-bit')
       file.put(at, Buffer.of((file.cached[at] ?? 0) ^ (1 << this.#random.below(8))), true)
-    else if (damage === 'stray-write') this.#stray()
+    else if (damage === 'stray-write') this.#writeStrayRecord()
     else this.#nextDamage = damage
   }
 
@@ -256,7 +256,7 @@ export class VirtualFiles implements SegmentFiles {
   }
 
   /** Simulates a stray write: an earlier record is written again at the position of the next one. */
-  #stray(): void {
+  #writeStrayRecord(): void {
     const last = this.#lastWrite
     if (last !== undefined) this.#files.get(last.segment)?.put(last.offset + last.bytes.length, this.#bytesBefore, true)
   }

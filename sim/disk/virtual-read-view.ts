@@ -2,7 +2,7 @@ import { DiskError } from '../../src/ports/index.js'
 import type { DiskEntry, ReadView, KeyRange, RangeRead, RangeResult } from '../../src/ports/index.js'
 import type { ByteMap } from './byte-map.js'
 import { readRanges } from './range-reads.js'
-import type { ReadFaults } from './read-faults.js'
+import type { ReadFaultInjector } from './read-faults.js'
 
 /**
  * A read-only, point-in-time view of a `VirtualDisk`, valid until it is closed or the simulated process that took it
@@ -10,7 +10,7 @@ import type { ReadFaults } from './read-faults.js'
  */
 export class VirtualReadView implements ReadView {
   readonly #map: ByteMap
-  readonly #faults: ReadFaults
+  readonly #faults: ReadFaultInjector
   readonly #checkDisk: () => void
   #open = true
 
@@ -18,7 +18,7 @@ export class VirtualReadView implements ReadView {
    * @param map a copy-on-write copy of the disk's contents, used only by this read view
    * @param checkDisk throws if the disk cannot be read, or the process that took the read view has ended
    */
-  constructor(map: ByteMap, faults: ReadFaults, checkDisk: () => void) {
+  constructor(map: ByteMap, faults: ReadFaultInjector, checkDisk: () => void) {
     this.#map = map
     this.#faults = faults
     this.#checkDisk = checkDisk

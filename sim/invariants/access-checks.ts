@@ -8,7 +8,7 @@ import type { ViolationReporter } from './reporter.js'
  * The invariants of invites, revoked nodes and tokens. They assume that a closed cluster is not opened again, which no
  * scenario can do.
  */
-export class AccessChecks {
+export class AccessChecker {
   /**
    * The newest map that was durable on any node. Nodes skip epochs, so several changes may lie between two of these
    * maps.
@@ -27,12 +27,12 @@ export class AccessChecks {
   }
 
   /** To be called when a peer gets the invite with this key. */
-  invited(peer: PeerId, key: PeerId): void {
+  onInvited(peer: PeerId, key: PeerId): void {
     this.#held.set(peer, [...(this.#held.get(peer) ?? []), key])
   }
 
   /** A map has become durable on a node. */
-  stored(node: string, map: MapView): void {
+  onMapStored(node: string, map: MapView): void {
     const before = this.newest ?? map
     if (map.epoch < before.epoch) return
     this.newest = map
@@ -89,7 +89,7 @@ export class AccessChecks {
   }
 
   /** A node has passed a frame to its transport. */
-  sent({ name, map }: NodeModel, to: PeerId, channel: ChannelName, payload: Uint8Array): void {
+  onSent({ name, map }: NodeModel, to: PeerId, channel: ChannelName, payload: Uint8Array): void {
     if (map?.admission?.revoked.includes(to) !== true) return
     const what =
       channel === 'cluster'

@@ -11,7 +11,7 @@ import type { ReplicaModel } from './replica-model.js'
  * that each replica has stored, not from a cluster map. Each bucket has its own sum, so that a replica's sum can be
  * recomputed when its partition splits or absorbs another partition.
  *
- * On disk, a bucket has two key ranges, called its front and back sides (`BucketSides` in src/node). Only one side
+ * On disk, a bucket has two key ranges, called its front and back sides (`BucketDoubleBuffer` in src/node). Only one side
  * holds the current data. The other can receive a snapshot.
  */
 export class BucketTable {
@@ -39,7 +39,7 @@ export class BucketTable {
   }
 
   /** Changes which side of each bucket is current. @returns the replicas whose data have changed */
-  turn(sides: Sides): ReadonlySet<ReplicaModel> {
+  switchSides(sides: Sides): ReadonlySet<ReplicaModel> {
     const changed = new Set<ReplicaModel>()
     for (const [bucket, isBack] of sides.entries()) {
       const holder = this.#holders[bucket]
@@ -109,7 +109,7 @@ export class BucketTable {
   }
 
   /** Another replica that has taken over a bucket in the range of `replica`, or undefined if there is none. */
-  rival(replica: ReplicaModel): ReplicaModel | undefined {
+  findOverlapping(replica: ReplicaModel): ReplicaModel | undefined {
     const { range } = replica
     for (let bucket: number = range?.first ?? 0; range !== undefined && bucket <= range.last; bucket++) {
       const holder = this.#holders[bucket]

@@ -1,9 +1,9 @@
 import { SYSTEM_PARTITION, toPartitionId } from '../../src/base/index.js'
 import { decodeReplicaState } from '../../src/core/disk-format/index.js'
 import type { PartitionReport } from '../../src/ports/index.js'
-import { MemberNames } from './configurations.js'
+import { MemberNameTable } from './configurations.js'
 import type { SeenConfiguration } from './configurations.js'
-import { MessageChecks } from './message-checks.js'
+import { MessageChecker } from './message-checks.js'
 import type { ClusterHistory } from './message-checks.js'
 import type { MapView, NodeModel } from './node-model.js'
 import { PartitionHistory } from './partition-history.js'
@@ -11,16 +11,16 @@ import type { ReplicaModel } from './replica-model.js'
 import { CHANGED } from './replica-model.js'
 import type { ViolationReporter } from './reporter.js'
 import { firstDifference } from './term-runs.js'
-import type { TermRuns } from './term-runs.js'
+import type { RunLengthTermLog } from './term-runs.js'
 
 /**
  * Checks what the nodes have on their disks, and what they report about their replicas. `messages` checks the messages
  * that they send.
  */
-export class ClusterChecks implements ClusterHistory {
+export class ClusterChecker implements ClusterHistory {
   readonly nodes = new Map<string, NodeModel>()
-  readonly messages: MessageChecks
-  readonly memberNames = new MemberNames()
+  readonly messages: MessageChecker
+  readonly memberNames = new MemberNameTable()
   readonly #reporter: ViolationReporter
   readonly #histories = new Map<number, PartitionHistory>()
   #initialPartitionCount = Infinity
@@ -29,7 +29,7 @@ export class ClusterChecks implements ClusterHistory {
 
   constructor(reporter: ViolationReporter) {
     this.#reporter = reporter
-    this.messages = new MessageChecks(this, reporter)
+    this.messages = new MessageChecker(this, reporter)
   }
 
   /**
@@ -72,12 +72,12 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /** A node has submitted a batch (an atomic write) to its disk. */
-  submitted(node: string): void {
+  onSubmitted(node: string): void {
     for (const history of this.#histories.values()) history.settleDoubt(node)
   }
 
   /** A node has crashed. Everything that was only in its memory is lost. */
-  crashed(node: string): void {
+  onCrashed(node: string): void {
     for (const history of this.#histories.values()) history.forgetDoubt(node)
   }
 
@@ -121,7 +121,7 @@ export class ClusterChecks implements ClusterHistory {
    * violation: the snapshot should have been written beside the old state. The only exception is a disk that has no
    * free space for both.
    */
-  installs({ node, partition, installing, stateRecord, keyCount }: ReplicaModel): void {
+  checkInstall({ node, partition, installing, stateRecord, keyCount }: ReplicaModel): void {
     if (!installing && stateRecord !== undefined && keyCount > 0 && !this.shortOfSpace.has(node))
       this.#reporter.report(
         'replica-kept',
@@ -140,16 +140,16 @@ export class ClusterChecks implements ClusterHistory {
     seen: readonly SeenConfiguration[]
   ): void {
     const { entries, configurations } = this.history(replica.partition)
-    for (const configuration of seen) configurations.see(configuration)
+    for (const configuration of seen) configurations.record(configuration)
     let previousTerm = replica.log.lastTermAt(first - 1) ?? -1
     let run = 0
     for (let at = 0; at < hashes.length; at++) {
       const index = first + at
       while (runs[run + 2] !== undefined && index >= (runs[run + 2] as number)) run += 2
       const term = runs[run + 1] as number
-      const problem = entries.see(index, term, previousTerm, hashes[at] as number)
-      if (problem !== undefined)
-        this.#reporter.report('log-matching', replica.node, replica.partition, `on its disk ${problem}`)
+      const violation = entries.record(index, term, previousTerm, hashes[at] as number)
+      if (violation !== undefined)
+        this.#reporter.report('log-matching', replica.node, replica.partition, `on its disk ${violation}`)
       previousTerm = term
     }
   }
@@ -159,14 +159,14 @@ export class ClusterChecks implements ClusterHistory {
     const { changes, partition } = replica
     replica.changes = 0
     if ((changes & CHANGED.gone) !== 0) {
-      this.#gone(node, replica)
+      this.#checkDeleted(node, replica)
       return
     }
     const history = this.history(partition)
-    if ((changes & CHANGED.range) !== 0) this.#holds(node, replica)
+    if ((changes & CHANGED.range) !== 0) this.#checkBuckets(node, replica)
     if ((changes & CHANGED.log) !== 0) {
       const before = replica.log.settle()
-      if (before !== undefined) this.#removed(history, replica, before, node.map)
+      if (before !== undefined) this.#checkRemoved(history, replica, before, node.map)
     }
     if ((changes & (CHANGED.hardState | CHANGED.log)) !== 0) {
       history.checkFirstVote(replica)
@@ -180,7 +180,7 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /** A replica's term and vote were deleted, because its partition no longer exists. */
-  #gone(node: NodeModel, replica: ReplicaModel): void {
+  #checkDeleted(node: NodeModel, replica: ReplicaModel): void {
     const { partition, leftovers, log } = replica
     if (leftovers.length > 0)
       this.#reporter.report(
@@ -197,9 +197,9 @@ export class ClusterChecks implements ClusterHistory {
    * The buckets (hash slots) of a replica have changed: checks that no other replica on the disk holds any of them, and
    * that each bucket's recorded key count is right.
    */
-  #holds(node: NodeModel, replica: ReplicaModel): void {
+  #checkBuckets(node: NodeModel, replica: ReplicaModel): void {
     const { partition, range, stateRecord, installing } = replica
-    const rival = node.data.rival(replica)
+    const rival = node.data.findOverlapping(replica)
     if (rival !== undefined)
       this.#reporter.report(
         'one-holder',
@@ -233,7 +233,12 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /** Entries were removed from a disk, but not by compaction. */
-  #removed(history: PartitionHistory, replica: ReplicaModel, before: TermRuns, map: MapView | undefined): void {
+  #checkRemoved(
+    history: PartitionHistory,
+    replica: ReplicaModel,
+    before: RunLengthTermLog,
+    map: MapView | undefined
+  ): void {
     const { node, partition, term } = replica
     const { runs } = replica.log
     const different = firstDifference(before, runs, Math.max(before.base, runs.base) + 1, before.last)
@@ -279,7 +284,8 @@ export class ClusterChecks implements ClusterHistory {
       replica.log.runs.last >= replica.voteFloor
     ) {
       const voters = history.votersAt(replica.log.runs, replica.log.runs.last, map)
-      if (voters.length === 1 && voters[0] === node.name && map.nameOf(vote) === node.name) history.leads(replica, term)
+      if (voters.length === 1 && voters[0] === node.name && map.nameOf(vote) === node.name)
+        history.recordMaster(replica, term)
     }
     const { newest } = history
     if (newest !== undefined && newest.node === node.name && newest.term === term) newest.log.extendBy(replica.log.runs)
@@ -291,7 +297,7 @@ export class ClusterChecks implements ClusterHistory {
    */
   begin(node: NodeModel, replica: ReplicaModel): void {
     replica.changes = 0
-    if (bootProblem(replica) !== undefined || appliedBeyondCommit(replica)) {
+    if (validateBootState(replica) !== undefined || appliedBeyondCommit(replica)) {
       replica.isStateDamaged = true
       return
     }
@@ -303,7 +309,7 @@ export class ClusterChecks implements ClusterHistory {
 
   #claim(history: PartitionHistory, node: NodeModel, replica: ReplicaModel): void {
     if (replica.commitIndex <= replica.checkedCommit) return
-    history.commits(node.name, replica.log.runs, replica.commitIndex, node.map, this.nodes, replica.checkedCommit)
+    history.checkCommit(node.name, replica.log.runs, replica.commitIndex, node.map, this.nodes, replica.checkedCommit)
     replica.checkedCommit = replica.commitIndex
   }
 
@@ -316,8 +322,8 @@ export class ClusterChecks implements ClusterHistory {
         partition,
         `on the disk, entry ${appliedIndex} is applied, but only ${commitIndex} is committed`
       )
-    const problem = bootProblem(replica)
-    if (problem !== undefined) this.#reporter.report('bootable', node, partition, problem)
+    const violation = validateBootState(replica)
+    if (violation !== undefined) this.#reporter.report('bootable', node, partition, violation)
   }
 
   /** Checks the state that a replica has stored, which must be complete up to its applied index. */
@@ -342,7 +348,7 @@ export class ClusterChecks implements ClusterHistory {
         partition,
         `at applied index ${appliedIndex} it counts ${keyCount} keys, but has ${dataCount}`
       )
-    const problem = history.states.see(appliedIndex, {
+    const violation = history.states.record(appliedIndex, {
       node,
       appliedTerm,
       dataHash,
@@ -351,7 +357,7 @@ export class ClusterChecks implements ClusterHistory {
       revision,
       keyCount
     })
-    if (problem !== undefined) this.#reporter.report('state-hash', node, partition, problem)
+    if (violation !== undefined) this.#reporter.report('state-hash', node, partition, violation)
     if (replica.sealed !== 0) history.checkSealed(replica)
   }
 
@@ -365,7 +371,7 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /** Compares the replica that a new process finds on the disk with what was durable before the restart. */
-  restarted(before: ReplicaModel, found: ReplicaModel): void {
+  checkRestart(before: ReplicaModel, found: ReplicaModel): void {
     this.hardState(before, found.term, found.vote, found.commitIndex, ' across a restart')
     const { committed } = this.history(found.partition)
     const old = before.log.runs
@@ -415,7 +421,7 @@ export class ClusterChecks implements ClusterHistory {
     replica.reportedCommit = commitIndex
     if (role !== 'master') return false
     const history = this.history(partition)
-    const leadership = history.leads(replica, term)
+    const leadership = history.recordMaster(replica, term)
     if (leadership.node === node.name) this.messages.claim(history, leadership, node, commitIndex)
     return true
   }
@@ -425,10 +431,10 @@ const appliedBeyondCommit = ({ installing, appliedIndex, commitIndex }: ReplicaM
   !installing && appliedIndex > commitIndex
 
 /**
- * Returns the error with which a node would reject this disk at its next start, if any (`findBootProblem` in
+ * Returns the error with which a node would reject this disk at its next start, if any (`validateBoot` in
  * src/core/replication/boot.ts).
  */
-function bootProblem({
+function validateBootState({
   term,
   commitIndex,
   appliedIndex,

@@ -1,6 +1,6 @@
 import type { PeerId } from '../../src/base/index.js'
 import type { MapView } from './node-model.js'
-import type { TermRuns } from './term-runs.js'
+import type { RunLengthTermLog } from './term-runs.js'
 
 /** A log entry that sets the voters of a Raft group. */
 export interface SeenConfiguration {
@@ -13,11 +13,11 @@ export interface SeenConfiguration {
  * All configurations of one Raft group that were ever in a log. They determine which voters were in force at each
  * entry.
  */
-export class SeenConfigurations {
+export class ConfigurationHistory {
   /** Ascending by index. */
   readonly #seen: SeenConfiguration[] = []
 
-  see(configuration: SeenConfiguration): void {
+  record(configuration: SeenConfiguration): void {
     if (this.#seen.some(({ index, term }) => index === configuration.index && term === configuration.term)) return
     this.#seen.push(configuration)
     this.#seen.sort((a, b) => a.index - b.index || a.term - b.term)
@@ -27,7 +27,7 @@ export class SeenConfigurations {
    * The member ids of the voters in force at index `upTo` of `log`. Undefined if the group's initial voters are still
    * in force. Entries that `log` has compacted are looked up in `committed`.
    */
-  at(log: TermRuns, upTo: number, committed: TermRuns): readonly number[] | undefined {
+  at(log: RunLengthTermLog, upTo: number, committed: RunLengthTermLog): readonly number[] | undefined {
     let found: readonly number[] | undefined
     for (const { index, term, voters } of this.#seen) {
       if (index > upTo) break
@@ -42,7 +42,7 @@ export class SeenConfigurations {
  * The names of all members that were ever in a cluster map. Old names are kept because configurations may still contain
  * members that have left.
  */
-export class MemberNames {
+export class MemberNameTable {
   readonly #names = new Map<number, string>()
   readonly #peers = new Map<number, PeerId>()
 

@@ -1,4 +1,4 @@
-import { TermRuns } from './term-runs.js'
+import { RunLengthTermLog } from './term-runs.js'
 
 /**
  * A disk record with consecutive log entries. Without entries, it only marks where the log was truncated
@@ -23,7 +23,7 @@ export interface LogRecord {
  */
 export class DurableLog {
   /** The log that a restart would find. Valid after a call of `settle`. */
-  runs = new TermRuns()
+  runs = new RunLengthTermLog()
   /** The index of the first missing entry, or 0 if the log has no gap. A gap would keep the replica from starting. */
   gapAt = 0
   #records: LogRecord[] = []
@@ -80,11 +80,11 @@ export class DurableLog {
    * @returns the log before the change, if entries were replaced or removed; undefined if it was only extended or
    * compacted
    */
-  settle(): TermRuns | undefined {
+  settle(): RunLengthTermLog | undefined {
     if (!this.#isStale) return undefined
     this.#isStale = false
     const before = this.runs
-    const runs = new TermRuns(this.#start, this.#startTerm)
+    const runs = new RunLengthTermLog(this.#start, this.#startTerm)
     this.gapAt = 0
     for (const record of this.#records) {
       runs.truncate(record.first)
@@ -112,7 +112,7 @@ export class DurableLog {
   }
 }
 
-function appendRecord(runs: TermRuns, record: LogRecord, start: number): void {
+function appendRecord(runs: RunLengthTermLog, record: LogRecord, start: number): void {
   for (let at = 0; at < record.runs.length; at += 2) {
     const last = (record.runs[at + 2] ?? record.last + 1) - 1
     if (last > start) runs.extend(last, record.runs[at + 1] as number)

@@ -33,7 +33,7 @@ export class EntryTable {
    * @param previousTerm the term of the preceding entry, or -1 if it is not known
    * @returns how the entry differs from the first one seen with this index and term, or undefined if it does not differ
    */
-  see(index: number, term: number, previousTerm: number, hash: number): string | undefined {
+  record(index: number, term: number, previousTerm: number, hash: number): string | undefined {
     const first = this.#byIndex.get(index)
     for (let entry = first; entry !== undefined; entry = entry.next) {
       if (entry.term !== term) continue

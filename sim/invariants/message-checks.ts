@@ -1,10 +1,10 @@
 import type { NodeModel } from './node-model.js'
-import type { Leadership, PartitionHistory } from './partition-history.js'
+import type { MasterTerm, PartitionHistory } from './partition-history.js'
 import type { ReplicaModel } from './replica-model.js'
 import type { ViolationReporter } from './reporter.js'
 import type { SeenMessage } from './seen-message.js'
 
-/** The cluster state that the message checks need. Implemented by `ClusterChecks`. */
+/** The cluster state that the message checks need. Implemented by `ClusterChecker`. */
 export interface ClusterHistory {
   readonly nodes: ReadonlyMap<string, NodeModel>
   history(partition: number): PartitionHistory
@@ -14,7 +14,7 @@ export interface ClusterHistory {
  * Compares each replication message, when it is sent, with the durable content of the sender's disk and with earlier
  * messages.
  */
-export class MessageChecks {
+export class MessageChecker {
   readonly #checks: ClusterHistory
   readonly #reporter: ViolationReporter
 
@@ -23,7 +23,7 @@ export class MessageChecks {
     this.#reporter = reporter
   }
 
-  sent(node: NodeModel, replica: ReplicaModel, to: string, message: SeenMessage): void {
+  onSent(node: NodeModel, replica: ReplicaModel, to: string, message: SeenMessage): void {
     // Pre-vote requests, and replies that grant one, name a term that the sender has not entered.
     const bindsTerm =
       message.kind === 'vote-request'
@@ -47,9 +47,9 @@ export class MessageChecks {
     const { partition } = replica
     const { term, prevIndex, prevTerm, commitIndex, entryCount, entryTerms, entryHashes } = message
     const history = this.#checks.history(partition)
-    const leadership = history.leads(replica, term)
+    const leadership = history.recordMaster(replica, term)
     if (leadership.node !== node.name) return
-    for (const configuration of message.configurations) history.configurations.see(configuration)
+    for (const configuration of message.configurations) history.configurations.record(configuration)
     const { log } = leadership
     const knownTerm = log.termAt(prevIndex)
     if (prevIndex > log.last) log.extend(prevIndex, prevTerm)
@@ -61,14 +61,14 @@ export class MessageChecks {
       if (index > log.last) log.extend(index, entryTerm)
       else if (index > log.base && log.termAt(index) !== entryTerm)
         this.#rewritten(leadership, partition, index, entryTerm)
-      const problem = history.entries.see(index, entryTerm, previousTerm, entryHashes[at] as number)
-      if (problem !== undefined) this.#reporter.report('log-matching', node.name, partition, `it sends ${problem}`)
+      const violation = history.entries.record(index, entryTerm, previousTerm, entryHashes[at] as number)
+      if (violation !== undefined) this.#reporter.report('log-matching', node.name, partition, `it sends ${violation}`)
       previousTerm = entryTerm
     }
     this.claim(history, leadership, node, commitIndex)
   }
 
-  #rewritten(leadership: Leadership, partition: number, index: number, term: number): void {
+  #rewritten(leadership: MasterTerm, partition: number, index: number, term: number): void {
     this.#reporter.report(
       'leader-append-only',
       leadership.node,
@@ -78,7 +78,7 @@ export class MessageChecks {
   }
 
   /** Checks the commit index that a master has sent or reported. */
-  claim(history: PartitionHistory, leadership: Leadership, node: NodeModel, commitIndex: number): void {
+  claim(history: PartitionHistory, leadership: MasterTerm, node: NodeModel, commitIndex: number): void {
     if (commitIndex <= leadership.claimedCommit) return
     const { log, term } = leadership
     if (commitIndex > history.committed.last && commitIndex <= log.last && log.termAt(commitIndex) !== term) {
@@ -89,7 +89,7 @@ export class MessageChecks {
         `the master of term ${term} commits entry ${commitIndex} of term ${log.termAt(commitIndex)}, which was not committed before`
       )
     }
-    history.commits(node.name, log, commitIndex, node.map, this.#checks.nodes, leadership.claimedCommit)
+    history.checkCommit(node.name, log, commitIndex, node.map, this.#checks.nodes, leadership.claimedCommit)
     if (commitIndex <= log.last) leadership.claimedCommit = commitIndex
   }
 

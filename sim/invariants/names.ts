@@ -72,7 +72,7 @@ export const INVARIANTS = {
 } as const
 
 /** Further checks of a run, most of them after healing (when all injected faults have ended). */
-export const RUN_PROMISES = {
+export const RUN_GUARANTEES = {
   /** Every client history is linearizable (Herlihy and Wing 1990). */
   linearizability: 'every operation takes effect at one moment between its call and its response',
   /** Even if partitions split, merge and move, a later operation on a key never gets an earlier revision. */
@@ -169,7 +169,7 @@ export const RUN_PROMISES = {
 } as const
 
 /** The guarantees of the store. They are checked in runs that have a `store` load, by `sim/store`. */
-export const STORE_PROMISES = {
+export const STORE_GUARANTEES = {
   program: 'a program runs at most once, between its call and its response, with the replies and changes of the model',
   'reply-kept': 'the reply of a program is kept until its node has it',
   watched: 'a transaction after WATCH commits only if its key was not written since',

@@ -2,7 +2,7 @@ import type { PeerId } from '../../src/base/index.js'
 import type { MapAdmission, MapPartition, MapToken, ScalePlan } from '../../protocols/cluster/index.js'
 import { BucketTable } from './bucket-table.js'
 import { ReplicaModel } from './replica-model.js'
-import type { TermRuns } from './term-runs.js'
+import type { RunLengthTermLog } from './term-runs.js'
 
 /** The parts of the cluster map that the invariant checks need. Nodes are identified by name. */
 export interface MapView {
@@ -46,7 +46,7 @@ export class NodeModel {
    * Logs that this node no longer has, because its disk was lost or the replica was removed, by partition. Their
    * entries still count as stored by this node, because it had them on disk when it acknowledged them.
    */
-  readonly lostLogs = new Map<number, TermRuns>()
+  readonly lostLogs = new Map<number, RunLengthTermLog>()
   /** The virtual time at which the node's status reports about its replicas were last read, in µs. */
   reportsUs = -Infinity
   /** Whether the node's reports may have changed since they were last read. */

@@ -1,22 +1,22 @@
-import { SeenConfigurations } from './configurations.js'
-import type { MemberNames, SeenConfiguration } from './configurations.js'
+import { ConfigurationHistory } from './configurations.js'
+import type { MemberNameTable, SeenConfiguration } from './configurations.js'
 import { EntryTable } from './entry-table.js'
 import type { MapView, NodeModel } from './node-model.js'
 import type { ViolationReporter } from './reporter.js'
 import type { ReplicaModel } from './replica-model.js'
 import { StateTable } from './state-table.js'
-import { firstDifference, TermRuns } from './term-runs.js'
+import { firstDifference, RunLengthTermLog } from './term-runs.js'
 
 /** Maximum number of terms whose masters are remembered. */
 const LEADERSHIPS_MAX = 4096
 
 /** One term of a master, with as much of that master's log as the checker has seen. */
-export interface Leadership {
+export interface MasterTerm {
   readonly term: number
   readonly node: string
   /** The number of the process that was elected. Later processes of the same node are not the master. */
   readonly process: number
-  readonly log: TermRuns
+  readonly log: RunLengthTermLog
   /** The greatest commit index that the master has sent or reported. */
   claimedCommit: number
 }
@@ -32,9 +32,9 @@ export class PartitionHistory {
   readonly partition: number
   readonly entries = new EntryTable()
   readonly states = new StateTable()
-  readonly configurations = new SeenConfigurations()
+  readonly configurations = new ConfigurationHistory()
   /** The committed log, as far as any node has ever reported it. */
-  readonly committed: TermRuns
+  readonly committed: RunLengthTermLog
   /**
    * The partition's state when it was sealed (closed for reads and writes before a merge), keyed by the seal's epoch
    * (cluster map version).
@@ -43,22 +43,22 @@ export class PartitionHistory {
     number,
     { readonly node: string; readonly revision: number; readonly dataHash: number; readonly recordHash: number }
   >()
-  readonly #isBornOfSplit: boolean
+  readonly #isFromSplit: boolean
   /**
    * The initial voters of a partition that was created by a split, from the replicas' own records. Undefined if the
    * cluster map names the initial voters.
    */
-  #bornVoters: readonly number[] | undefined
+  #splitVoters: readonly number[] | undefined
   #firstMaster = 0
-  readonly #leaderships = new Map<number, Leadership>()
+  readonly #leaderships = new Map<number, MasterTerm>()
   readonly #reporter: ViolationReporter
-  readonly #names: MemberNames
-  #newest: Leadership | undefined
+  readonly #names: MemberNameTable
+  #newest: MasterTerm | undefined
   /**
    * A doubtful commit: a master has committed an entry that is not durable on a majority of the known voters. That may
    * still be correct, if the master counted the voters of a configuration that is only in its memory so far.
    */
-  #doubt:
+  #doubtfulCommit:
     | { readonly node: string; readonly text: string; readonly holds: (voters: readonly string[]) => boolean }
     | undefined
   /**
@@ -68,40 +68,40 @@ export class PartitionHistory {
   #mastersVoters: readonly number[] | undefined
 
   /**
-   * @param isBornOfSplit whether a split created the partition. Its first entry then stands for its initial state, and
+   * @param isFromSplit whether a split created the partition. Its first entry then stands for its initial state, and
    * the node that proposed the split is the master of term 2.
    */
-  constructor(partition: number, reporter: ViolationReporter, names: MemberNames, isBornOfSplit: boolean) {
+  constructor(partition: number, reporter: ViolationReporter, names: MemberNameTable, isFromSplit: boolean) {
     this.#names = names
-    this.#isBornOfSplit = isBornOfSplit
-    this.committed = isBornOfSplit ? new TermRuns(BIRTH.index, BIRTH.term) : new TermRuns()
+    this.#isFromSplit = isFromSplit
+    this.committed = isFromSplit ? new RunLengthTermLog(BIRTH.index, BIRTH.term) : new RunLengthTermLog()
     this.partition = partition
     this.#reporter = reporter
   }
 
-  leadership(term: number): Leadership | undefined {
+  leadership(term: number): MasterTerm | undefined {
     return this.#newest?.term === term ? this.#newest : this.#leaderships.get(term)
   }
 
   /** All replicas of a partition that was created by a split must have been created with the same voters. */
   checkInitialVoters(node: string, index: number, term: number, voters: readonly number[]): void {
-    if (!this.#isBornOfSplit || index !== BIRTH.index || term !== BIRTH.term) return
-    this.#bornVoters ??= voters
+    if (!this.#isFromSplit || index !== BIRTH.index || term !== BIRTH.term) return
+    this.#splitVoters ??= voters
     if (
-      voters.length !== this.#bornVoters.length ||
-      voters.some((voter) => this.#bornVoters?.includes(voter) === false)
+      voters.length !== this.#splitVoters.length ||
+      voters.some((voter) => this.#splitVoters?.includes(voter) === false)
     )
       this.#reporter.report(
         'born-alike',
         node,
         this.partition,
-        `it was created with the voters ${voters.join()}, but elsewhere with ${this.#bornVoters.join()}`
+        `it was created with the voters ${voters.join()}, but elsewhere with ${this.#splitVoters.join()}`
       )
   }
 
   /** All replicas of a partition that was created by a split must vote for the same first master. */
   checkFirstVote({ node, term, vote }: ReplicaModel): void {
-    if (!this.#isBornOfSplit || term !== BIRTH.firstTerm || vote === 0) return
+    if (!this.#isFromSplit || term !== BIRTH.firstTerm || vote === 0) return
     if (this.#firstMaster === 0) this.#firstMaster = vote
     if (vote !== this.#firstMaster)
       this.#reporter.report(
@@ -137,20 +137,21 @@ export class PartitionHistory {
    * sent.
    */
   inMemory(node: string, configuration: SeenConfiguration): void {
-    this.configurations.see(configuration)
+    this.configurations.record(configuration)
     if (this.#newest?.node !== node || this.#newest.term !== configuration.term) return
     this.#mastersVoters = configuration.voters
-    if (this.#doubt?.node === node && this.#doubt.holds(this.#names.of(configuration.voters))) this.#doubt = undefined
+    if (this.#doubtfulCommit?.node === node && this.#doubtfulCommit.holds(this.#names.of(configuration.voters)))
+      this.#doubtfulCommit = undefined
   }
 
   /**
-   * Called when a node submits a batch (an atomic write) to its disk. If the node has a doubtful commit (`#doubt`) that
+   * Called when a node submits a batch (an atomic write) to its disk. If the node has a doubtful commit (`#doubtfulCommit`) that
    * no configuration in this batch has explained, that commit is reported as a violation.
    */
   settleDoubt(node: string): void {
-    if (this.#doubt?.node !== node) return
-    this.#reporter.report('commit-durability', node, this.partition, this.#doubt.text)
-    this.#doubt = undefined
+    if (this.#doubtfulCommit?.node !== node) return
+    this.#reporter.report('commit-durability', node, this.partition, this.#doubtfulCommit.text)
+    this.#doubtfulCommit = undefined
   }
 
   /**
@@ -158,11 +159,11 @@ export class PartitionHistory {
    * memory.
    */
   forgetDoubt(node: string): void {
-    if (this.#doubt?.node === node) this.#doubt = undefined
+    if (this.#doubtfulCommit?.node === node) this.#doubtfulCommit = undefined
   }
 
   /** The mastership with the greatest term. */
-  get newest(): Leadership | undefined {
+  get newest(): MasterTerm | undefined {
     return this.#newest
   }
 
@@ -171,7 +172,7 @@ export class PartitionHistory {
    * entries. Its disk already holds the whole log with which it was elected, because a candidate's last entries reach
    * its disk no later than its vote for itself.
    */
-  leads(replica: ReplicaModel, term: number): Leadership {
+  recordMaster(replica: ReplicaModel, term: number): MasterTerm {
     const known = this.leadership(term)
     if (known !== undefined) {
       if (known.node !== replica.node) {
@@ -191,7 +192,7 @@ export class PartitionHistory {
       }
       return known
     }
-    const leadership: Leadership = {
+    const leadership: MasterTerm = {
       term,
       node: replica.node,
       process: replica.process,
@@ -213,7 +214,7 @@ export class PartitionHistory {
     return leadership
   }
 
-  #checkComplete(leadership: Leadership): void {
+  #checkComplete(leadership: MasterTerm): void {
     const { log, node, term } = leadership
     const { committed } = this
     // This master need not have entries that were committed in a later term.
@@ -243,9 +244,9 @@ export class PartitionHistory {
    * were committed before, and newly committed entries must be durable on a majority of the voters.
    * @param from the index up to which `log` has already been compared
    */
-  commits(
+  checkCommit(
     node: string,
-    log: TermRuns,
+    log: RunLengthTermLog,
     index: number,
     map: MapView | undefined,
     nodes: ReadonlyMap<string, NodeModel>,
@@ -278,14 +279,14 @@ export class PartitionHistory {
   }
 
   /** The names of the voters in force at an entry of a log. */
-  votersAt(log: TermRuns, index: number, map: MapView): readonly string[] {
+  votersAt(log: RunLengthTermLog, index: number, map: MapView): readonly string[] {
     this.#names.learn(map)
     return this.#names.of(this.membersAt(log, index, map))
   }
 
   /** The member ids of the voters in force at an entry of a log. */
-  membersAt(log: TermRuns, index: number, map: MapView): readonly number[] {
-    return this.configurations.at(log, index, this.committed) ?? this.#bornVoters ?? map.initial(this.partition)
+  membersAt(log: RunLengthTermLog, index: number, map: MapView): readonly number[] {
+    return this.configurations.at(log, index, this.committed) ?? this.#splitVoters ?? map.initial(this.partition)
   }
 
   /** Whether a committed entry is durable on a majority of the voters that were in force at that entry. */
@@ -310,7 +311,7 @@ export class PartitionHistory {
    */
   #checkMajority(
     node: string,
-    log: TermRuns,
+    log: RunLengthTermLog,
     index: number,
     term: number,
     map: MapView | undefined,
@@ -330,10 +331,11 @@ export class PartitionHistory {
       return
     if (this.#mastersVoters !== undefined && isMajority(this.#names.of(this.#mastersVoters))) return
     const text = `entry ${index} of term ${term} is reported as committed, but of ${voters.join(', ')} it is durable only on ${this.#holders(voters, index, term, nodes).join(', ') || 'none'}`
-    if (node === this.#newest?.node) this.#doubt ??= { node, text, holds: (some) => isMajority(some) }
+    if (node === this.#newest?.node) this.#doubtfulCommit ??= { node, text, holds: (some) => isMajority(some) }
     else this.#reporter.report('commit-durability', node, this.partition, text)
   }
 }
 
 /** Whether a log has an entry, or had it before compaction: only committed and applied entries are compacted. */
-const holds = (log: TermRuns, index: number, term: number): boolean => index < log.base || log.termAt(index) === term
+const holds = (log: RunLengthTermLog, index: number, term: number): boolean =>
+  index < log.base || log.termAt(index) === term

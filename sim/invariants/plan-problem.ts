@@ -6,7 +6,7 @@ import type { MapView } from './node-model.js'
  * no running plan. The number of partitions must match the outcome of the last plan, and all partitions must have the
  * same number of buckets (hash slots). Describes the violation, or returns undefined if there is none.
  */
-export function planProblem({ partitions, plan }: MapView): string | undefined {
+export function findPlanViolation({ partitions, plan }: MapView): string | undefined {
   if (plan?.state === 'running' || plan?.state === 'cancelling')
     return `the plan from ${plan.from.partitionCount} to ${plan.to.partitionCount} partitions is still ${plan.state}, with ${partitions.length} of them`
   const merging = partitions.find(({ merge }) => merge !== undefined)

@@ -60,14 +60,15 @@ export function compareReplicas(map: MapView, disks: ReadonlyMap<string, ReadDis
         report('a snapshot is still being installed')
         continue
       }
-      const { text: position, slice } = positionOf(id, read(single(replicaStateKey(id)))[0]?.value)
+      const { text: position, slice } = decodePosition(id, read(single(replicaStateKey(id)))[0]?.value)
       if (slice !== undefined && (slice.range.first !== range?.first || slice.range.last !== range.last))
         report(
           `it has buckets ${slice.range.first} to ${slice.range.last}, but the map gives it buckets ${range?.first} to ${range?.last}`
         )
       if (slice !== undefined && slice.sealed !== undefined && merge === undefined)
         report(`it is sealed by epoch ${slice.sealed}, but not about to be merged`)
-      const entries = range === undefined ? read(systemMapRange()) : [...dataOf(read, range), ...read(sessionRange(id))]
+      const entries =
+        range === undefined ? read(systemMapRange()) : [...readData(read, range), ...read(sessionRange(id))]
       if (first === undefined) {
         first = { node, position, entries }
         continue
@@ -79,7 +80,7 @@ export function compareReplicas(map: MapView, disks: ReadonlyMap<string, ReadDis
       if (text !== undefined) report(`compared with ${first.node}, ${text}`)
     }
   }
-  for (const [node, read] of disks) differences.push(...findRemains(map, node, read))
+  for (const [node, read] of disks) differences.push(...findLeftovers(map, node, read))
   return differences
 }
 
@@ -87,7 +88,7 @@ export function compareReplicas(map: MapView, disks: ReadonlyMap<string, ReadDis
  * Finds leftovers on a node's disk: records of partitions that no longer exist, and data that belong to none of its
  * replicas.
  */
-function findRemains(map: MapView, node: string, read: ReadDisk): ReplicaDifference[] {
+function findLeftovers(map: MapView, node: string, read: ReadDisk): ReplicaDifference[] {
   const over = new Map<PartitionId, string>()
   for (const { key } of read(metaRange())) {
     const meta = parseMetaKey(key)
@@ -105,13 +106,13 @@ function findRemains(map: MapView, node: string, read: ReadDisk): ReplicaDiffere
     text: `its partition no longer exists, but there still is ${what}`
   }))
   for (const { id, range } of map.partitions) {
-    const [stray] = map.replicas(id).includes(node) ? [] : dataOf(read, range)
+    const [stray] = map.replicas(id).includes(node) ? [] : readData(read, range)
     if (stray !== undefined)
       remains.push({ partition: id, node, text: `it has no replica, but there still is ${describeKey(stray.key)}` })
-    const [replaced] = dataOf(
+    const [replaced] = readData(
       read,
       range,
-      sidesOf(read).map((isBack) => !isBack)
+      readSides(read).map((isBack) => !isBack)
     )
     if (replaced !== undefined)
       remains.push({
@@ -123,7 +124,7 @@ function findRemains(map: MapView, node: string, read: ReadDisk): ReplicaDiffere
   return remains
 }
 
-function sidesOf(read: ReadDisk): Sides {
+function readSides(read: ReadDisk): Sides {
   const [record] = read(single(sidesKey()))
   return record === undefined ? ALL_FRONT : decodeSides(record.value)
 }
@@ -134,14 +135,14 @@ function sidesOf(read: ReadDisk): Sides {
  * different sides can be compared.
  * @param sides which side to read for each bucket; by default, the side that holds the current data
  */
-const dataOf = (read: ReadDisk, range: BucketRange, sides = sidesOf(read)): DiskEntry[] =>
+const readData = (read: ReadDisk, range: BucketRange, sides = readSides(read)): DiskEntry[] =>
   sideRuns(range, sides).flatMap((run) =>
     read(dataRange(run, run.isBack)).map(({ key, value }) => ({ key: dataKeyOn(false, key), value }))
   )
 
 const single = (key: Buffer): KeyRange => ({ from: key, to: Buffer.concat([key, Buffer.of(0)]) })
 
-function positionOf(partition: PartitionId, record: Uint8Array | undefined): Position {
+function decodePosition(partition: PartitionId, record: Uint8Array | undefined): Position {
   if (record === undefined) return { text: 'the very beginning', slice: undefined }
   try {
     const { appliedIndex, appliedTerm, revision, keyCount, slice } = decodeReplicaState(partition, record)

@@ -10,7 +10,7 @@ export class ViolationReporter {
   nowUs = 0
   readonly #onViolation: (violation: Violation) => void
   readonly #enabled: ReadonlySet<InvariantName> | undefined
-  readonly #said = new Set<string>()
+  readonly #reported = new Set<string>()
 
   /** @param enabled the invariants to report, or undefined to report all of them */
   constructor(onViolation: (violation: Violation) => void, enabled: ReadonlySet<InvariantName> | undefined) {
@@ -21,8 +21,8 @@ export class ViolationReporter {
   report(invariant: InvariantName, node: string | undefined, partition: number | undefined, text: string): void {
     if (this.#enabled !== undefined && !this.#enabled.has(invariant)) return
     const key = `${invariant}/${node ?? ''}/${partition ?? ''}`
-    if (this.#said.size >= VIOLATIONS_MAX || this.#said.has(key)) return
-    this.#said.add(key)
+    if (this.#reported.size >= VIOLATIONS_MAX || this.#reported.has(key)) return
+    this.#reported.add(key)
     this.#onViolation({ invariant, atUs: this.nowUs, node, partition, text })
   }
 }

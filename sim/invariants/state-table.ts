@@ -33,7 +33,7 @@ export class StateTable {
   }
 
   /** @returns how the state differs from the first one at this index, or undefined if they are equal */
-  see(applied: number, state: ReplicaStateDigest): string | undefined {
+  record(applied: number, state: ReplicaStateDigest): string | undefined {
     const first = this.#byApplied.get(applied)
     if (first === undefined) {
       this.#byApplied.set(applied, state)

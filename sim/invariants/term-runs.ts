@@ -3,7 +3,7 @@
  * log, so a few runs describe a log of any length. An entry's index and term identify the entry and all entries before
  * it (log matching).
  */
-export class TermRuns {
+export class RunLengthTermLog {
   #base: number
   #baseTerm: number
   #last: number
@@ -69,7 +69,7 @@ export class TermRuns {
    * Appends the entries of `other` whose index is above `this.last`. If that would leave a gap
    * (`other.base > this.last`), this log is first emptied and restarts at `other.base`.
    */
-  extendBy(other: TermRuns, upTo = other.last): void {
+  extendBy(other: RunLengthTermLog, upTo = other.last): void {
     const end = Math.min(upTo, other.last)
     if (other.base > this.#last) this.reset(other.base, other.baseTerm)
     while (this.#last < end) {
@@ -110,8 +110,8 @@ export class TermRuns {
     this.#terms = []
   }
 
-  clone(): TermRuns {
-    const copy = new TermRuns(this.#base, this.#baseTerm)
+  clone(): RunLengthTermLog {
+    const copy = new RunLengthTermLog(this.#base, this.#baseTerm)
     copy.#last = this.#last
     copy.#firsts = [...this.#firsts]
     copy.#terms = [...this.#terms]
@@ -120,7 +120,7 @@ export class TermRuns {
 }
 
 /** The first index between `from` and `to` at which the two logs have different entries; -1 if there is none. */
-export function firstDifference(left: TermRuns, right: TermRuns, from: number, to: number): number {
+export function firstDifference(left: RunLengthTermLog, right: RunLengthTermLog, from: number, to: number): number {
   let index = Math.max(from, left.base, right.base)
   const end = Math.min(to, left.last, right.last)
   while (index <= end) {

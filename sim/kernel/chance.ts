@@ -6,7 +6,7 @@ import { Prng } from '../../src/base/index.js'
  * other choice. The computation uses only integers: murmur3's finaliser is applied twice, each time with a different
  * word from the seed.
  */
-export class KeyedChance {
+export class KeyedRandom {
   readonly #a: number
   readonly #b: number
 

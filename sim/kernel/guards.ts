@@ -28,7 +28,7 @@ const GUARDED: readonly Guarded[] = [
  * because the step must depend only on the simulation's seed.
  * @throws {LeakError} if `step` uses one of them
  */
-export function guarded<Result>(step: () => Result): Result {
+export function runGuarded<Result>(step: () => Result): Result {
   const originals = GUARDED.map(({ holder, name }) => Object.getOwnPropertyDescriptor(holder, name))
   const OriginalDate = Date
   for (const { holder, name, what } of GUARDED) {

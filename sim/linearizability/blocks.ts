@@ -1,4 +1,4 @@
-import { written } from './register.js'
+import { writtenValue } from './register.js'
 import type { RegisterOperation } from './register.js'
 
 /**
@@ -43,7 +43,7 @@ export function toBlocks(history: readonly RegisterOperation[]): Block[] | undef
     const { kind, calledAt, returnedAt } = operation
     const isGet = kind === 'get'
     if (isGet && returnedAt === Infinity) continue
-    const value = isGet ? operation.value : written(operation)
+    const value = isGet ? operation.value : writtenValue(operation)
     if (value === undefined) {
       blocks.push({
         kind: isGet ? 'missing' : 'delete',

@@ -1,6 +1,6 @@
 import { DEFAULT_CHECK_LIMITS } from './model.js'
 import type { CheckLimits, CheckResult, Interval, Model, Verdict } from './model.js'
-import { registerModel, written } from './register.js'
+import { registerModel, writtenValue } from './register.js'
 import type { RegisterOperation } from './register.js'
 import { searchLinearization } from './search.js'
 import { orderUniqueWrites } from './unique-writes.js'
@@ -83,7 +83,7 @@ function searchRegister(history: readonly RegisterOperation[], limits: CheckLimi
   for (const { kind, value, returnedAt } of history) if (kind === 'get' && returnedAt !== Infinity) seen.add(value)
   const positions = [...history.keys()].filter((position) => {
     const operation = history[position] as RegisterOperation
-    return operation.returnedAt !== Infinity || (operation.kind !== 'get' && seen.has(written(operation)))
+    return operation.returnedAt !== Infinity || (operation.kind !== 'get' && seen.has(writtenValue(operation)))
   })
   const result = searchLinearization(
     registerModel,

@@ -11,7 +11,7 @@ const WORD_BYTES = 4
  * hashes are compared bit by bit. The state need not be stored: its number is mixed into the hash by a bijection, so
  * equal bits and equal hashes imply equal states.
  */
-export class Configurations {
+export class VisitedConfigurationSet {
   readonly #bits: Uint32Array
   /** The length of a row in 32-bit words: one for the hash, the rest for the bitset. */
   readonly #rowWords: number

@@ -1,7 +1,7 @@
 /** Checks whether the history of a key, or of another object, is linearizable. */
 export { checkByKey, checkParts, checkRegister, checkRegisterHistory } from './check.js'
 export type { KeysResult } from './check.js'
-export { DEFAULT_CHECK_LIMITS, REFUSED } from './model.js'
+export { DEFAULT_CHECK_LIMITS, REJECTED } from './model.js'
 export type { CheckLimits, CheckResult, Interval, Model, Verdict } from './model.js'
 export { appendModel, casRegisterModel } from './other-models.js'
 export type { AppendOperation, CasOperation } from './other-models.js'

@@ -9,16 +9,16 @@ export interface Interval {
 }
 
 /** Returned by `Model.apply` if the operation's recorded result is impossible in the given state. */
-export const REFUSED: unique symbol = Symbol('refused')
+export const REJECTED: unique symbol = Symbol('refused')
 
 /** The sequential specification against which a history is checked. States are compared like the keys of a `Map`. */
 export interface Model<State extends string | number | undefined, Operation extends Interval> {
   readonly initial: State
   /**
-   * The state after the operation, or `REFUSED`. If the operation's outcome is unknown, this method assumes that it
+   * The state after the operation, or `REJECTED`. If the operation's outcome is unknown, this method assumes that it
    * took effect. The search covers the other case by leaving the operation out.
    */
-  apply(state: State, operation: Operation): State | typeof REFUSED
+  apply(state: State, operation: Operation): State | typeof REJECTED
   /**
    * Whether the operation never changes the state. The search places such operations as early as possible in the
    * linearization.

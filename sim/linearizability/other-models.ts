@@ -1,4 +1,4 @@
-import { REFUSED } from './model.js'
+import { REJECTED } from './model.js'
 import type { Interval, Model } from './model.js'
 
 /** One operation on a compare-and-set register, as in Jepsen's tests of etcd. */
@@ -20,11 +20,11 @@ export const casRegisterModel: Model<number | undefined, CasOperation> = {
   apply(state, operation) {
     switch (operation.kind) {
       case 'read':
-        return operation.value === state ? state : REFUSED
+        return operation.value === state ? state : REJECTED
       case 'write':
         return operation.value
       case 'cas':
-        return (operation.from === state) !== operation.swapped ? REFUSED : operation.swapped ? operation.to : state
+        return (operation.from === state) !== operation.swapped ? REJECTED : operation.swapped ? operation.to : state
     }
   },
   isRead: (operation) => operation.kind === 'read' || (operation.kind === 'cas' && !operation.swapped)
@@ -46,7 +46,7 @@ export const appendModel: Model<string, AppendOperation> = {
   apply(state, { kind, value }) {
     switch (kind) {
       case 'get':
-        return value === state ? state : REFUSED
+        return value === state ? state : REJECTED
       case 'put':
         return value
       case 'append':

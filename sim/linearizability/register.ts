@@ -1,4 +1,4 @@
-import { REFUSED } from './model.js'
+import { REJECTED } from './model.js'
 import type { Interval, Model } from './model.js'
 
 /** One client operation on one key. */
@@ -14,11 +14,11 @@ export interface RegisterOperation extends Interval {
 export const registerModel: Model<string | undefined, RegisterOperation> = {
   initial: undefined,
   apply: (state, operation) =>
-    operation.kind === 'get' ? (operation.value === state ? state : REFUSED) : written(operation),
+    operation.kind === 'get' ? (operation.value === state ? state : REJECTED) : writtenValue(operation),
   isRead: ({ kind }) => kind === 'get'
 }
 
 /** The key's value after this write. */
-export function written({ kind, value }: RegisterOperation): string | undefined {
+export function writtenValue({ kind, value }: RegisterOperation): string | undefined {
   return kind === 'set' ? value : undefined
 }

@@ -1,7 +1,7 @@
 import { assert } from '../../src/base/index.js'
-import { Configurations } from './configurations.js'
+import { VisitedConfigurationSet } from './configurations.js'
 import { EventList } from './event-list.js'
-import { REFUSED } from './model.js'
+import { REJECTED } from './model.js'
 import type { CheckLimits, CheckResult, Interval, Model } from './model.js'
 import { StateTable } from './state-table.js'
 
@@ -18,10 +18,10 @@ export function searchLinearization<State extends string | number | undefined, O
   history: readonly Operation[],
   limits: CheckLimits
 ): CheckResult {
-  return new Search(model, history, limits).run()
+  return new LinearizationSearch(model, history, limits).run()
 }
 
-class Search<State extends string | number | undefined, Operation extends Interval> {
+class LinearizationSearch<State extends string | number | undefined, Operation extends Interval> {
   readonly #model: Model<State, Operation>
   readonly #limits: CheckLimits
   /** Sorted by time of call, without the reads that never returned. */
@@ -30,7 +30,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
   readonly #positions: readonly number[]
   readonly #isRead: Uint8Array
   readonly #events: EventList
-  readonly #configurations: Configurations
+  readonly #configurations: VisitedConfigurationSet
   readonly #states = new StateTable<State>()
   /** The placed operations, and the state before each. */
   readonly #placed: Int32Array
@@ -57,7 +57,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
     this.#isRead = Uint8Array.from(this.#operations, (operation) => (model.isRead(operation) ? 1 : 0))
     for (const { returnedAt } of this.#operations) if (returnedAt !== Infinity) this.#unplacedCount++
     this.#events = new EventList(this.#operations)
-    this.#configurations = new Configurations(this.#operations.length, limits.memoryBytesMax)
+    this.#configurations = new VisitedConfigurationSet(this.#operations.length, limits.memoryBytesMax)
     this.#placed = new Int32Array(this.#operations.length)
     this.#stateBefore = new Int32Array(this.#operations.length)
     this.#state = this.#states.number(model.initial)
@@ -78,7 +78,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
       // `node` is the return event of an unplaced operation. Only operations that were called before that return can be
       // placed next. All of them have been tried, so backtrack: undo the last write.
       this.#remember(node)
-      const write = this.#takeBack()
+      const write = this.#backtrack()
       if (write === undefined) return this.#end('illegal', undefined)
       node = this.#events.next(this.#events.call(write))
     }
@@ -89,7 +89,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
   #try(operation: number): 'placed' | 'rejected' | 'full' {
     this.#steps++
     const after = this.#model.apply(this.#states.state(this.#state), at(this.#operations, operation))
-    if (after === REFUSED) return 'rejected'
+    if (after === REJECTED) return 'rejected'
     const state = this.#states.number(after)
     // An operation with unknown outcome that would not change the state need not be placed.
     if (state === this.#state && at(this.#operations, operation).returnedAt === Infinity) return 'rejected'
@@ -98,7 +98,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
     if (this.#unplacedCount === 0) return 'placed'
     const added = this.#configurations.add(this.#state, this.#states.sizeBytes)
     if (added === 'new') return 'placed'
-    this.#takeBack()
+    this.#backtrack()
     return added === 'full' ? 'full' : 'rejected'
   }
 
@@ -110,7 +110,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
       node = this.#events.next(node)
       if (this.#isRead[operation] !== 1) continue
       this.#steps++
-      if (this.#model.apply(state, at(this.#operations, operation)) === REFUSED) continue
+      if (this.#model.apply(state, at(this.#operations, operation)) === REJECTED) continue
       // `#place` removes the read's call and return from the events, so `node` must not be that return.
       if (this.#events.returned(node) === operation) node = this.#events.next(node)
       this.#place(operation, this.#state)
@@ -128,7 +128,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
   }
 
   /** Removes the last write and the reads after it. @returns the write; undefined if there is none */
-  #takeBack(): number | undefined {
+  #backtrack(): number | undefined {
     while (this.#depth > 0) {
       this.#depth--
       const operation = this.#placed[this.#depth] as number

@@ -18,7 +18,7 @@ export function orderUniqueWrites(history: readonly RegisterOperation[]): CheckR
   if (blocks === undefined) return undefined
   const order = orderBlocks(blocks)
   return order === undefined
-    ? { verdict: 'illegal', ...longestBeginning(history), exhausted: undefined }
+    ? { verdict: 'illegal', ...findLongestPrefix(history), exhausted: undefined }
     : { verdict: 'ok', order, offender: undefined, exhausted: undefined }
 }
 
@@ -117,7 +117,7 @@ class BlockQueue {
  * operation whose return ends that prefix. Prefixes of linearizable histories are linearizable, so a binary search
  * finds the longest one.
  */
-function longestBeginning(history: readonly RegisterOperation[]): {
+function findLongestPrefix(history: readonly RegisterOperation[]): {
   readonly order: readonly number[]
   readonly offender: number | undefined
 } {

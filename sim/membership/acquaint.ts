@@ -10,14 +10,14 @@ import type { Mode } from './modes.js'
  * carry gossip about that batch. The acks are dropped. Without this function, every simulation would begin with all
  * members gossiping about all others, which takes half a minute with a thousand members.
  */
-export function acquaint(core: Membership, others: readonly MemberRecord[], mode: Mode, nowMs: number): void {
+export function preloadMembers(core: Membership, others: readonly MemberRecord[], mode: Mode, nowMs: number): void {
   const [first] = others
   if (first === undefined) return
-  const answers = mode.options.retransmitMultiplier * Math.ceil(Math.log10(others.length + 2))
+  const ackCount = mode.options.retransmitMultiplier * Math.ceil(Math.log10(others.length + 2))
   let sequence = 0
   for (let from = 0; from < others.length; from += PROBE_UPDATE_COUNT_MAX) {
     core.step(first.peer, { kind: 'sync', records: others.slice(from, from + PROBE_UPDATE_COUNT_MAX) }, nowMs)
-    for (let i = 0; i < answers; i++) {
+    for (let i = 0; i < ackCount; i++) {
       core.step(
         first.peer,
         { kind: 'ping', sequence: ++sequence, epoch: toEpoch(0), durableBatch: toBatchNumber(0), updates: [] },

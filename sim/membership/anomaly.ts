@@ -21,7 +21,7 @@ export interface Outgoing {
  * If stall detection is on, the released core sees that it has missed deadlines, and concludes that its own process was
  * paused.
  */
-export class Anomaly {
+export class BlockedMemberBuffer {
   readonly #outgoing: Outgoing[] = []
   readonly #incoming: Array<() => void> = []
   #isStalled = false

@@ -19,7 +19,7 @@ const FAILED = 1
 const BAD_USAGE = 2
 
 /** The output of a command. */
-export interface Outlet {
+export interface CommandOutput {
   out(text: string): void
   /** Output that differs between runs, such as the speed. */
   log(text: string): void
@@ -29,25 +29,25 @@ export interface Outlet {
  * `npm run sim -- membership`: measures the membership protocol, and compares the results with published ones.
  * @returns the exit code; 1 if a target is missed
  */
-export function runMembershipCommand(args: readonly string[], outlet: Outlet): number {
+export function runMembershipCommand(args: readonly string[], output: CommandOutput): number {
   const parsed = parse(args)
-  if ('problem' in parsed) {
-    outlet.log(`${parsed.problem}\n\n${MEMBERSHIP_USAGE}`)
+  if ('error' in parsed) {
+    output.log(`${parsed.error}\n\n${MEMBERSHIP_USAGE}`)
     return BAD_USAGE
   }
   let areAllMet = true
-  if (parsed.markdown) outlet.out(MARKDOWN_HEAD)
+  if (parsed.markdown) output.out(MARKDOWN_HEAD)
   for (const workload of parsed.chosen) {
     const beganMs = performance.now()
     const report = workload.run(parsed.request)
     const seconds = (performance.now() - beganMs) / 1000
     areAllMet &&= report.rows.every((row) => row.isMet !== false)
-    outlet.out(
+    output.out(
       parsed.markdown
         ? markdownRows(workload.id, report.rows)
         : `${workload.id} ${workload.title}\n${alignedTable(report.rows)}\n`
     )
-    outlet.log(
+    output.log(
       `${workload.id}: ${report.virtualS.toFixed(0)} virtual seconds in ${seconds.toFixed(1)} s: ${(report.virtualS / seconds).toFixed(1)} virtual seconds per second\n`
     )
   }
@@ -63,15 +63,15 @@ interface Parsed {
 const FLAGS = new Set(['--full', '--markdown'])
 const VALUES = new Set(['--workload', '--seed', '--seeds', '--mode', '--alpha', '--beta'])
 
-function parse(args: readonly string[]): Parsed | { readonly problem: string } {
+function parse(args: readonly string[]): Parsed | { readonly error: string } {
   const flags = new Set<string>()
   const values = new Map<string, string>()
   for (let i = 0; i < args.length; i++) {
     const [name = '', inline] = (args[i] as string).split(/=(.*)/s)
     const value = inline ?? args[i + 1]
     if (FLAGS.has(name)) flags.add(name)
-    else if (!VALUES.has(name)) return { problem: `${name}: there is no such option` }
-    else if (value === undefined || value === '') return { problem: `${name} wants a value` }
+    else if (!VALUES.has(name)) return { error: `${name}: there is no such option` }
+    else if (value === undefined || value === '') return { error: `${name} wants a value` }
     else {
       values.set(name, value)
       if (inline === undefined) i++
@@ -80,9 +80,9 @@ function parse(args: readonly string[]): Parsed | { readonly problem: string } {
   const ids = (values.get('--workload') ?? 'all').toUpperCase().split(',')
   const chosen = workloads.filter(({ id }) => ids.includes('ALL') || ids.includes(id))
   const unknown = ids.find((id) => id !== 'ALL' && !workloads.some((workload) => workload.id === id))
-  if (unknown !== undefined) return { problem: `--workload: there is no ${unknown}` }
+  if (unknown !== undefined) return { error: `--workload: there is no ${unknown}` }
   const mode = values.get('--mode')
-  if (mode !== undefined && !isModeName(mode)) return { problem: `--mode: ${mode} is none of ${MODES.join(', ')}` }
+  if (mode !== undefined && !isModeName(mode)) return { error: `--mode: ${mode} is none of ${MODES.join(', ')}` }
   const counts = new Map<string, number>()
   for (const [name, max] of [
     ['--seeds', 1000],
@@ -93,7 +93,7 @@ function parse(args: readonly string[]): Parsed | { readonly problem: string } {
     if (text === undefined) continue
     const count = Number(text)
     if (!Number.isInteger(count) || count < 1 || count > max)
-      return { problem: `${name}: ${text} is not an integer from 1 to ${max}` }
+      return { error: `${name}: ${text} is not an integer from 1 to ${max}` }
     counts.set(name, count)
   }
   return {

@@ -5,9 +5,9 @@ export const LOOPBACK_US = 250
 
 /**
  * The delays between two members, by their indexes. Streams are reliable and ordered: a message is at worst late, or
- * its stream is reset. The class `Streams` keeps the order, whatever the delays are.
+ * its stream is reset. The class `StreamNetwork` keeps the order, whatever the delays are.
  */
-export interface Links {
+export interface LinkModel {
   /**
    * How long a message that is sent now takes to arrive, in µs. Undefined if the message never arrives, in which case
    * its stream is reset.
@@ -31,7 +31,7 @@ const DIAL_DELAYS = 8
 const RESET_AFTER_US = 15_000_000
 
 /** Links without faults. */
-export class SteadyLinks implements Links {
+export class FaultlessLinkModel implements LinkModel {
   readonly resetAfterUs = RESET_AFTER_US
 
   delayUs(): number {
@@ -44,7 +44,7 @@ export class SteadyLinks implements Links {
 }
 
 /** The bad network of workload W7: one message in ten takes 200 to 400 ms longer, as after one retransmission. */
-export class RoughLinks implements Links {
+export class JitteryLinkModel implements LinkModel {
   readonly resetAfterUs = LOOPBACK_US
   readonly #random: Prng
   readonly #resets: boolean
@@ -71,7 +71,7 @@ export type Loss = (from: number, to: number, atUs: number) => number
 /** TCP's shortest retransmission timeout, µs (RFC 6298, as in Linux); it doubles with each retry. */
 const RETRANSMIT_US = 200_000
 /** How long TCP waits before it retransmits its first SYN, in µs (1 s). The wait doubles with each retry. */
-const DIAL_AGAIN_US = 1_000_000
+const SYN_RETRY_US = 1_000_000
 /** The timeout of a dial, in µs: `dialTimeoutMs` of src/net/transport/options.ts. */
 export const DIAL_TIMEOUT_US = 5_000_000
 
@@ -79,10 +79,10 @@ export const DIAL_TIMEOUT_US = 5_000_000
  * The effect of packet loss on a stream. A lost message is retransmitted after 200 ms, 400 ms, 800 ms … until it
  * arrives, and later messages wait for it. After 15 s, the stream is reset instead: both sides learn of that, and
  * messages in flight are lost. A dial is attempted at 0, 1 and 3 s, and succeeds if one message gets through in each
- * direction. If all attempts fail, `Streams` ends the dial after 5 s. Lost acknowledgements are not modelled, because
+ * direction. If all attempts fail, `StreamNetwork` ends the dial after 5 s. Lost acknowledgements are not modelled, because
  * they would only cost bandwidth.
  */
-export class LossyLinks implements Links {
+export class LossyLinkModel implements LinkModel {
   readonly resetAfterUs = RESET_AFTER_US
   readonly #random: Prng
   readonly #lossPerMille: Loss
@@ -103,7 +103,7 @@ export class LossyLinks implements Links {
 
   dialUs(from: number, to: number, nowUs: number): number | undefined {
     let waitUs = 0
-    for (let pauseUs = DIAL_AGAIN_US; waitUs < DIAL_TIMEOUT_US; pauseUs *= 2) {
+    for (let pauseUs = SYN_RETRY_US; waitUs < DIAL_TIMEOUT_US; pauseUs *= 2) {
       if (this.#passes(from, to, nowUs + waitUs) && this.#passes(to, from, nowUs + waitUs))
         return waitUs + DIAL_DELAYS * LOOPBACK_US
       waitUs += pauseUs

@@ -28,23 +28,23 @@ const NEVER_STALLED_MS = 1_000_000_000
  * @param tuning overrides α and β, the multipliers of the suspicion timeout. The defaults are 5 and 6 as in the paper,
  * or 4 and 6 for `gokeydb`.
  */
-export function modeOf(
+export function createMode(
   name: ModeName,
   tuning: { readonly alpha?: number | undefined; readonly beta?: number | undefined } = {}
 ): Mode {
   const isOurs = name === 'gokeydb'
-  const isWhole = isOurs || name === 'lifeguard'
+  const isFullLifeguard = isOurs || name === 'lifeguard'
   const alpha = tuning.alpha ?? (isOurs ? defaultMembershipOptions.suspicionMultiplier : 5)
   const beta =
-    isWhole || name === 'lha-suspicion' ? (tuning.beta ?? defaultMembershipOptions.suspicionMaxMultiplier) : 1
+    isFullLifeguard || name === 'lha-suspicion' ? (tuning.beta ?? defaultMembershipOptions.suspicionMaxMultiplier) : 1
   return {
     name: `${name} ${alpha}/${beta}`,
-    hasBuddies: isWhole || name === 'buddy',
+    hasBuddies: isFullLifeguard || name === 'buddy',
     options: {
       ...defaultMembershipOptions,
       suspicionMultiplier: alpha,
       suspicionMaxMultiplier: beta,
-      localHealthMax: isWhole || name === 'lha-probe' ? LOCAL_HEALTH_MAX : 0,
+      localHealthMax: isFullLifeguard || name === 'lha-probe' ? LOCAL_HEALTH_MAX : 0,
       stallMsMax: isOurs ? defaultMembershipOptions.stallMsMax : NEVER_STALLED_MS
     }
   }

@@ -15,7 +15,7 @@ interface Entry {
  * This class counts how often each update was sent. Once a suspicion is over the limit, the class removes it from
  * messages to the suspected member, and from ping requests that ask for a probe of that member (`target`).
  */
-export class NewsLedger {
+export class SuspicionFilter {
   readonly #self: PeerId
   readonly #options: MembershipOptions
   readonly #entries = new Map<PeerId, Entry>()

@@ -3,9 +3,9 @@ import type { Multiaddr, PeerId, Signatures } from '../../src/base/index.js'
 import { Membership } from '../../src/core/membership/index.js'
 import { SIGNATURE_SIZE_BYTES } from '../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
-import type { Anomaly } from './anomaly.js'
+import type { BlockedMemberBuffer } from './anomaly.js'
 import type { Mode } from './modes.js'
-import { NewsLedger } from './news-ledger.js'
+import { SuspicionFilter } from './news-ledger.js'
 
 /** One member of a simulation: its core (the production code of the membership protocol) and its connections. */
 export class MemberNode {
@@ -15,7 +15,7 @@ export class MemberNode {
   /** The member's protocol instance. Undefined before the start and after a crash. */
   core: Membership | undefined
   /** Set while the member is blocked, and can neither send nor handle messages. */
-  anomaly: Anomaly | undefined
+  anomaly: BlockedMemberBuffer | undefined
   /** Virtual time in ms at which the core is ticked next. */
   wakeMs = Infinity
   /**
@@ -38,7 +38,7 @@ export class MemberNode {
    * Keeps this member from telling a suspected member of the suspicion directly (the "buddy system"), so that the news
    * spreads only by gossip. Undefined in modes that use the buddy system.
    */
-  readonly ledger: NewsLedger | undefined
+  readonly suspicionFilter: SuspicionFilter | undefined
   sentCount = 0
   sentBytes = 0
   receivedBytes = 0
@@ -48,7 +48,7 @@ export class MemberNode {
     this.peer = peerOf(index)
     this.sessions = new Uint32Array(size)
     this.arrivalsUs = new Float64Array(size)
-    this.ledger = mode.hasBuddies ? undefined : new NewsLedger(this.peer, mode.options)
+    this.suspicionFilter = mode.hasBuddies ? undefined : new SuspicionFilter(this.peer, mode.options)
   }
 
   /** The core; throws if the member is not running. */

@@ -5,7 +5,7 @@ import type { MembershipWorld } from './world.js'
  * The results of the simulated workloads W9 to W12 (in `workloads/`), in which some members crash or have bad
  * connections.
  */
-export interface Removals {
+export interface RemovalCounts {
   /** How often a healthy member considered another healthy member dead. */
   healthyRemoved: number
   /**
@@ -22,8 +22,8 @@ export interface Removals {
 }
 
 /** Counts removals from now on. */
-export function watchRemovals(world: MembershipWorld, faulty: ReadonlySet<MemberNode>): Removals {
-  const removals: Removals = {
+export function watchRemovals(world: MembershipWorld, faulty: ReadonlySet<MemberNode>): RemovalCounts {
+  const removals: RemovalCounts = {
     healthyRemoved: 0,
     healthyRemovedAtFaulty: 0,
     faultyRemoved: 0,

@@ -3,11 +3,11 @@ import { encodeMembershipFrames } from '../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import { DIAL_TIMEOUT_US, LOOPBACK_US } from './links.js'
-import type { Links } from './links.js'
+import type { LinkModel } from './links.js'
 import type { MemberNode } from './node.js'
 
-/** The parts of the simulation that `Streams` uses. */
-export interface StreamsHost {
+/** The parts of the simulation that `StreamNetwork` uses. */
+export interface StreamNetworkHost {
   readonly queue: EventQueue
   /**
    * Passes an input to a member's core (its membership protocol), or holds the input back while the member is blocked
@@ -20,15 +20,15 @@ export interface StreamsHost {
  * The connections of all members: one reliable ordered stream in each direction, opened by the first member that sends
  * a message.
  */
-export class Streams {
-  readonly #host: StreamsHost
+export class StreamNetwork {
+  readonly #host: StreamNetworkHost
   readonly #queue: EventQueue
-  readonly #links: Links
+  readonly #links: LinkModel
   readonly #measuresBytes: boolean
   #sessionCount = 0
 
   /** @param measuresBytes whether every message is encoded to determine its size; otherwise sizes are 0 */
-  constructor(host: StreamsHost, links: Links, measuresBytes: boolean) {
+  constructor(host: StreamNetworkHost, links: LinkModel, measuresBytes: boolean) {
     this.#host = host
     this.#queue = host.queue
     this.#links = links
@@ -36,7 +36,7 @@ export class Streams {
   }
 
   get #nowMs(): number {
-    return wholeMs(this.#queue)
+    return flooredNowMs(this.#queue)
   }
 
   /** Connects all members with each other, without notifying the cores. */
@@ -72,7 +72,7 @@ export class Streams {
       if (to.core === undefined) {
         if (to.isHostUp)
           this.#host.input(from, (refused) => {
-            refused.connectionRefused(to.peer, this.#nowMs)
+            refused.onConnectionRefused(to.peer, this.#nowMs)
           })
         return
       }
@@ -95,7 +95,7 @@ export class Streams {
       this.#queue.after(delayUs, () => {
         if (here.sessions[there.index] === 0)
           this.#host.input(here, (core) => {
-            core.connectionClosed(there.peer, this.#nowMs)
+            core.onConnectionClosed(there.peer, this.#nowMs)
           })
       })
     }
@@ -107,10 +107,10 @@ export class Streams {
     from.sessions[to.index] = session
     to.sessions[from.index] = session
     this.#host.input(from, (core) => {
-      core.connectionOpened(to.peer, this.#nowMs)
+      core.onConnectionOpened(to.peer, this.#nowMs)
     })
     this.#host.input(to, (core) => {
-      core.connectionOpened(from.peer, this.#nowMs)
+      core.onConnectionOpened(from.peer, this.#nowMs)
     })
   }
 
@@ -145,7 +145,7 @@ export class Streams {
  * The simulated time as the cores see it. It is rounded down to whole milliseconds, so that a timer can fire at exactly
  * a core's deadline.
  */
-export const wholeMs = (queue: EventQueue): number => Math.floor(queue.nowUs / 1000)
+export const flooredNowMs = (queue: EventQueue): number => Math.floor(queue.nowUs / 1000)
 
 function sizeOf(message: MembershipMessage): number {
   let sizeBytes = 0

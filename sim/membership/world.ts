@@ -3,27 +3,27 @@ import type { PeerId } from '../../src/base/index.js'
 import type { Membership, MembershipEvent } from '../../src/core/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
 import { EventQueue } from '../kernel/event-queue.js'
-import { acquaint } from './acquaint.js'
-import { Anomaly } from './anomaly.js'
+import { preloadMembers } from './acquaint.js'
+import { BlockedMemberBuffer } from './anomaly.js'
 import type { Outgoing } from './anomaly.js'
-import { SteadyLinks } from './links.js'
-import type { Links } from './links.js'
+import { FaultlessLinkModel } from './links.js'
+import type { LinkModel } from './links.js'
 import type { Mode } from './modes.js'
 import { MemberNode } from './node.js'
-import { Streams, wholeMs } from './streams.js'
+import { StreamNetwork, flooredNowMs } from './streams.js'
 
 export interface WorldSettings {
   readonly seed: string
   readonly size: number
   readonly mode: Mode
-  /** Defaults to `SteadyLinks`. */
-  readonly links?: Links
+  /** Defaults to `FaultlessLinkModel`. */
+  readonly links?: LinkModel
   /** Whether every message is encoded to determine its size; otherwise sizes are 0. */
   readonly measuresBytes?: boolean
 }
 
 /** How long a member that knows no other member waits before it dials its seed node again, in virtual ms. */
-const JOIN_AGAIN_MS = 1000
+const JOIN_RETRY_MS = 1000
 
 /**
  * Simulates a cluster in virtual time. Each member runs only the membership protocol (its "core"). Messages are passed
@@ -35,7 +35,7 @@ export class MembershipWorld {
   readonly #byPeer = new Map<PeerId, MemberNode>()
   readonly #queue = new EventQueue()
   readonly #settings: WorldSettings
-  readonly #streams: Streams
+  readonly #streams: StreamNetwork
   /** Called for every membership event of any member. */
   onEvent: ((observer: MemberNode, subject: MemberNode, event: MembershipEvent, atUs: number) => void) | undefined
   /** Called for every message that is sent. */
@@ -43,14 +43,14 @@ export class MembershipWorld {
 
   constructor(settings: WorldSettings) {
     this.#settings = settings
-    this.#streams = new Streams(
+    this.#streams = new StreamNetwork(
       {
         queue: this.#queue,
         input: (node, input) => {
           this.#input(node, input)
         }
       },
-      settings.links ?? new SteadyLinks(),
+      settings.links ?? new FaultlessLinkModel(),
       settings.measuresBytes === true
     )
     this.nodes = Array.from(
@@ -65,7 +65,7 @@ export class MembershipWorld {
   }
 
   get nowMs(): number {
-    return wholeMs(this.#queue)
+    return flooredNowMs(this.#queue)
   }
 
   nodeOf(peer: PeerId): MemberNode {
@@ -86,7 +86,7 @@ export class MembershipWorld {
     const records = nodes.flatMap((node) => node.running.members()[0]?.record ?? [])
     this.#streams.connectAll(nodes)
     for (const node of nodes) {
-      acquaint(
+      preloadMembers(
         node.running,
         records.filter(({ peer }) => peer !== node.peer),
         this.#settings.mode,
@@ -100,7 +100,7 @@ export class MembershipWorld {
   join(node: MemberNode, seed: MemberNode): void {
     node.seed = seed
     this.#streams.dial(node, seed)
-    this.after(JOIN_AGAIN_MS, () => {
+    this.after(JOIN_RETRY_MS, () => {
       if (node.core?.aliveCount === 1) this.join(node, seed)
     })
   }
@@ -119,10 +119,10 @@ export class MembershipWorld {
   }
 
   /**
-   * Blocks a member until `release` is called: it neither sends nor handles messages. `Anomaly` describes this fault.
+   * Blocks a member until `release` is called: it neither sends nor handles messages. `BlockedMemberBuffer` describes this fault.
    */
   block(node: MemberNode): void {
-    node.anomaly ??= new Anomaly()
+    node.anomaly ??= new BlockedMemberBuffer()
   }
 
   release(node: MemberNode): void {
@@ -191,7 +191,8 @@ export class MembershipWorld {
 
   #transmitAll(node: MemberNode, sends: readonly Outgoing[]): void {
     for (const { to, message } of sends) {
-      const stripped = node.ledger === undefined ? message : node.ledger.strip(to, message, node.running.aliveCount)
+      const stripped =
+        node.suspicionFilter === undefined ? message : node.suspicionFilter.strip(to, message, node.running.aliveCount)
       this.#send(node, this.nodeOf(to), stripped)
     }
   }

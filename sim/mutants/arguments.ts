@@ -44,14 +44,14 @@ export const USAGE = createCommand().helpInformation()
 const CONTROL_DEFAULT = 100
 
 /** @returns the arguments, or an error message */
-export function parseArguments(args: readonly string[]): MutantArguments | { readonly problem: string } {
+export function parseArguments(args: readonly string[]): MutantArguments | { readonly error: string } {
   try {
     const given = createCommand().parse(args, { from: 'user' }).opts<Parsed>()
     const { only, seeds = Infinity, jobs, check = false, dry = false } = given
     const control = given.control ?? (only === undefined ? CONTROL_DEFAULT : 0)
     return { only: only?.split(','), seedsMax: seeds, control, jobs, check, isDry: dry }
   } catch (error) {
-    if (error instanceof CommanderError) return { problem: error.message }
+    if (error instanceof CommanderError) return { error: error.message }
     throw error
   }
 }

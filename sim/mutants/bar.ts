@@ -4,7 +4,7 @@ import { createProgressBar } from '../cli/progress-bar.js'
  * A progress bar in one line: how many mutants (planted bugs) are finished, and which ones are being tried. Other
  * output is printed above it.
  */
-export class Bar {
+export class MutantProgressBar {
   readonly #total: number
   readonly #bar = process.stderr.isTTY ? createProgressBar('mutants') : undefined
   readonly #trying = new Map<string, number>()

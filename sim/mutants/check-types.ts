@@ -2,12 +2,12 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { runCompiler } from './compile.js'
-import { editedFiles } from './edits.js'
+import { applyEdits } from './edits.js'
 import { editsOf } from './mutant.js'
 import type { Mutant } from './mutant.js'
 
 /** A type error that a mutant (a planted bug) causes. */
-export interface TypeProblem {
+export interface TypeError {
   readonly mutant: Mutant
   readonly text: string
 }
@@ -20,10 +20,10 @@ export async function checkTypes(
   root: string,
   mutants: readonly Mutant[],
   done: (count: number) => void
-): Promise<readonly TypeProblem[]> {
-  const problems: TypeProblem[] = []
+): Promise<readonly TypeError[]> {
+  const errors: TypeError[] = []
   let count = 0
-  for (const round of roundsOf(mutants)) {
+  for (const round of groupIntoRounds(mutants)) {
     const directory = mkdtempSync(join(tmpdir(), 'gokeydb-types-'))
     try {
       for (const folder of ['src', 'protocols', 'package.json'])
@@ -31,14 +31,14 @@ export async function checkTypes(
       symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'))
       writeFileSync(join(directory, 'tsconfig.json'), typesOnly(readFileSync(join(root, 'tsconfig.json'), 'utf8')))
       for (const mutant of round) {
-        for (const [file, text] of editedFiles(root, editsOf(mutant))) writeFileSync(join(directory, file), text)
+        for (const [file, text] of applyEdits(root, editsOf(mutant))) writeFileSync(join(directory, file), text)
       }
       const { code, output } = await runCompiler(directory, ['-p', 'tsconfig.json'])
       const found = output.split('\n').filter((line) => / error TS\d+: /.test(line))
       for (const line of found) {
         const mutant = round.find((each) => editsOf(each).some(({ file }) => line.startsWith(`${file}(`)))
         if (mutant === undefined) throw new Error(`an error outside every edited file: ${line}`)
-        problems.push({ mutant, text: line })
+        errors.push({ mutant, text: line })
       }
       if (code !== 0 && found.length === 0) throw new Error(`the compiler ended with ${code}:\n${output}`)
     } finally {
@@ -47,13 +47,13 @@ export async function checkTypes(
     count += round.length
     done(count)
   }
-  return problems
+  return errors
 }
 
 /**
  * Groups mutants into rounds. No two mutants in a round change the same file, so that each error belongs to one mutant.
  */
-function roundsOf(mutants: readonly Mutant[]): Mutant[][] {
+function groupIntoRounds(mutants: readonly Mutant[]): Mutant[][] {
   const rounds: Array<{ readonly mutants: Mutant[]; readonly files: Set<string> }> = []
   for (const mutant of mutants) {
     const files = editsOf(mutant).map(({ file }) => file)

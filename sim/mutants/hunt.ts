@@ -1,9 +1,9 @@
 import { editsOf } from './mutant.js'
 import type { Mutant } from './mutant.js'
-import { plant } from './plant.js'
-import type { Checkout, Planted } from './plant.js'
+import { buildMutant } from './plant.js'
+import type { Checkout, MutantBuild } from './plant.js'
 import { simulate } from './simulator.js'
-import type { Runs, Verdict } from './simulator.js'
+import type { RunRange, Verdict } from './simulator.js'
 import { scenarioFile } from './scenario-file.js'
 import { runTestFile } from './test-file.js'
 
@@ -30,7 +30,7 @@ const GROUP_SEEDS_MAX = 80
  * The unmodified program, for comparison. If it fails the same run, then that failure is no evidence that the mutant
  * was detected.
  */
-export class Control {
+export class BaselineRunner {
   readonly #simulator: string
   readonly #verdicts = new Map<string, Promise<Verdict>>()
   /** Failures without any mutant, by seed or scenario. */
@@ -41,7 +41,7 @@ export class Control {
   }
 
   /** Whether a run passes without any mutant. */
-  async passes(run: Runs): Promise<boolean> {
+  async passes(run: RunRange): Promise<boolean> {
     const name = nameOf(run, run.from)
     let verdict = this.#verdicts.get(name)
     if (verdict === undefined) {
@@ -55,7 +55,7 @@ export class Control {
   }
 
   /** Whether two processes run the same seeds identically without any mutant. */
-  async isSteady(runs: Runs): Promise<boolean> {
+  async isDeterministic(runs: RunRange): Promise<boolean> {
     const first = await simulate(this.#simulator, runs)
     const second = await simulate(this.#simulator, runs)
     const isSame = first.kind === 'passed' && second.kind === 'passed' && first.traceHash === second.traceHash
@@ -76,9 +76,9 @@ export class Control {
   }
 }
 
-export interface HuntOptions {
+export interface MutantTestOptions {
   readonly checkout: Checkout
-  readonly control: Control
+  readonly control: BaselineRunner
   /** Maximum number of seeds, even if the mutant's own limit is higher. */
   readonly seedsMax: number
   /** Called with the number of seeds that a mutant has survived so far. */
@@ -86,9 +86,9 @@ export interface HuntOptions {
 }
 
 /** Applies a mutant, and searches for the first run that detects it. */
-export async function hunt(mutant: Mutant, options: HuntOptions): Promise<Outcome> {
+export async function testMutant(mutant: Mutant, options: MutantTestOptions): Promise<Outcome> {
   const startMs = performance.now()
-  const planted = await plant(options.checkout, editsOf(mutant))
+  const planted = await buildMutant(options.checkout, editsOf(mutant))
   try {
     const result =
       mutant.testFile === undefined
@@ -101,7 +101,7 @@ export async function hunt(mutant: Mutant, options: HuntOptions): Promise<Outcom
 }
 
 /** A test file detects a mutant if it fails with the mutant and passes without it. */
-async function compareTestRuns(checkout: Checkout, file: string, planted: Planted): Promise<Outcome['result']> {
+async function compareTestRuns(checkout: Checkout, file: string, planted: MutantBuild): Promise<Outcome['result']> {
   const result = await runTestFile(checkout, file, planted)
   if (result.kind === 'passed') return { kind: 'survived', seeds: 0 }
   if (result.kind === 'unfinished') return { kind: 'unclear', reason: result.reason }
@@ -113,7 +113,7 @@ async function compareTestRuns(checkout: Checkout, file: string, planted: Plante
 async function search(
   mutant: Mutant,
   simulator: string,
-  { checkout, control, seedsMax, survived }: HuntOptions
+  { checkout, control, seedsMax, survived }: MutantTestOptions
 ): Promise<Outcome['result']> {
   const seeds = Math.min(mutant.seedsMax, seedsMax)
   const scenario = mutant.scenario === undefined ? undefined : scenarioFile(checkout.root, mutant.scenario)
@@ -145,8 +145,8 @@ async function search(
 async function searchRange(
   mutant: Mutant,
   simulator: string,
-  control: Control,
-  runs: Runs
+  control: BaselineRunner,
+  runs: RunRange
 ): Promise<Outcome['result'] | undefined> {
   const end = runs.from + runs.count
   for (let from = runs.from; from < end;) {
@@ -166,14 +166,14 @@ async function searchRange(
 /** Runs the same seeds in a second process. If its trace differs, the mutant has been detected. */
 async function compareTraces(
   simulator: string,
-  control: Control,
-  runs: Runs,
+  control: BaselineRunner,
+  runs: RunRange,
   traceHash: string
 ): Promise<Outcome['result'] | undefined> {
   const again = await simulate(simulator, runs)
   if (again.kind === 'unfinished') return { kind: 'unclear', reason: again.reason }
   if (again.kind === 'passed' && again.traceHash === traceHash) return undefined
-  if (!(await control.isSteady(runs))) return undefined
+  if (!(await control.isDeterministic(runs))) return undefined
   return {
     kind: 'killed',
     by: rangeOf(runs),
@@ -182,10 +182,10 @@ async function compareTraces(
   }
 }
 
-const rangeOf = ({ from, count }: Runs): string => `${from} … ${from + count - 1}`
+const rangeOf = ({ from, count }: RunRange): string => `${from} … ${from + count - 1}`
 
 /** A run's name in the table of results: its seed, or its scenario and seed. */
-function nameOf({ scenario, scenarioKind, segments }: Runs, seed: number): string {
+function nameOf({ scenario, scenarioKind, segments }: RunRange, seed: number): string {
   return scenario === undefined
     ? `${segments === true ? 'segments ' : ''}${scenarioKind === undefined ? '' : `${scenarioKind} `}${seed}`
     : `${/([^/\\]+)\.yaml$/.exec(scenario)?.[1] ?? scenario} (${seed})`

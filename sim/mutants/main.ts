@@ -3,18 +3,18 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArguments, USAGE } from './arguments.js'
 import type { MutantArguments } from './arguments.js'
-import { Bar } from './bar.js'
+import { MutantProgressBar } from './bar.js'
 import { checkTypes } from './check-types.js'
-import { editedFiles } from './edits.js'
-import { Control, hunt } from './hunt.js'
+import { applyEdits } from './edits.js'
+import { BaselineRunner, testMutant } from './hunt.js'
 import type { Outcome } from './hunt.js'
 import { MUTANTS } from './list/index.js'
 import { editsOf } from './mutant.js'
 import type { Mutant } from './mutant.js'
-import { plant } from './plant.js'
+import { buildMutant } from './plant.js'
 import type { Checkout } from './plant.js'
 import { scenarioFile } from './scenario-file.js'
-import { controlRow, lineOf, withRows } from './table.js'
+import { controlRow, formatLine, updateRows } from './table.js'
 
 const OK = 0
 const FAILED = 1
@@ -30,9 +30,9 @@ const README = join(checkout.root, 'sim', 'README.md')
  */
 async function main(args: readonly string[]): Promise<number> {
   const parsed = parseArguments(args)
-  if ('problem' in parsed || args.includes('--help')) {
-    process.stderr.write('problem' in parsed ? `${parsed.problem}\n\n${USAGE}` : USAGE)
-    return 'problem' in parsed ? BAD_USAGE : OK
+  if ('error' in parsed || args.includes('--help')) {
+    process.stderr.write('error' in parsed ? `${parsed.error}\n\n${USAGE}` : USAGE)
+    return 'error' in parsed ? BAD_USAGE : OK
   }
   if (!existsSync(join(checkout.root, 'src', 'node', 'driver.ts'))) {
     process.stderr.write('the sources are not here: run this in a checkout\n')
@@ -53,7 +53,7 @@ async function check(mutants: readonly Mutant[]): Promise<number> {
   let misfits = 0
   const fitting = mutants.filter((mutant) => {
     try {
-      editedFiles(checkout.root, editsOf(mutant))
+      applyEdits(checkout.root, editsOf(mutant))
       return true
     } catch (error) {
       misfits++
@@ -61,32 +61,32 @@ async function check(mutants: readonly Mutant[]): Promise<number> {
       return false
     }
   })
-  const problems = await checkTypes(checkout.root, fitting, (count) => {
+  const errors = await checkTypes(checkout.root, fitting, (count) => {
     if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${count}/${fitting.length} checked`)
   })
   if (process.stderr.isTTY) process.stderr.write('\r\u001b[K')
-  for (const { mutant, text } of problems) process.stdout.write(`${mutant.id}: ${text}\n`)
+  for (const { mutant, text } of errors) process.stdout.write(`${mutant.id}: ${text}\n`)
   process.stdout.write(
-    `${mutants.length} mutants, ${misfits} do not fit, ${new Set(problems.map(({ mutant }) => mutant)).size} have wrong types\n`
+    `${mutants.length} mutants, ${misfits} do not fit, ${new Set(errors.map(({ mutant }) => mutant)).size} have wrong types\n`
   )
-  return misfits === 0 && problems.length === 0 ? OK : FAILED
+  return misfits === 0 && errors.length === 0 ? OK : FAILED
 }
 
 async function run(
   mutants: readonly Mutant[],
   { seedsMax, control: controlSeeds, jobs, only, isDry }: MutantArguments
 ): Promise<number> {
-  const unmodified = await plant(checkout, [])
+  const unmodified = await buildMutant(checkout, [])
   try {
-    const control = new Control(unmodified.simulator)
+    const control = new BaselineRunner(unmodified.simulator)
     const controlled = await runControl(control, mutants, controlSeeds)
-    const bar = new Bar(mutants.length)
+    const bar = new MutantProgressBar(mutants.length)
     const outcomes: Outcome[] = []
     const waiting = [...mutants]
     const work = async (): Promise<void> => {
       for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
         bar.trying(mutant.id, 0)
-        const outcome = await hunt(mutant, {
+        const outcome = await testMutant(mutant, {
           checkout,
           control,
           seedsMax,
@@ -95,7 +95,7 @@ async function run(
           }
         })
         outcomes.push(outcome)
-        bar.done(mutant.id, outcome.result.kind === 'killed', lineOf(outcome))
+        bar.done(mutant.id, outcome.result.kind === 'killed', formatLine(outcome))
       }
     }
     await Promise.all(Array.from({ length: jobs }, work))
@@ -118,7 +118,7 @@ async function run(
 
 /** Runs the unmodified program with the scenarios of all mutants, and with random scenarios. */
 async function runControl(
-  control: Control,
+  control: BaselineRunner,
   mutants: readonly Mutant[],
   seeds: number
 ): Promise<{ readonly runs: number; readonly seconds: number }> {
@@ -136,7 +136,7 @@ async function runControl(
 
 function writeTable(outcomes: readonly Outcome[], control: string | undefined): void {
   const document = readFileSync(README, 'utf8')
-  const written = withRows(
+  const written = updateRows(
     document,
     outcomes,
     MUTANTS.map(({ id }) => id),

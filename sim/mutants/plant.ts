@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } fr
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { compileFiles } from './compile.js'
-import { editedFiles } from './edits.js'
+import { applyEdits } from './edits.js'
 import type { Edit } from './mutant.js'
 
 /** The directories of the program's sources and of the compiled program. */
@@ -14,7 +14,7 @@ export interface Checkout {
 }
 
 /** A copy of the compiled program in its own directory, with the edits applied. */
-export interface Planted {
+export interface MutantBuild {
   /** The directory of the copy. It contains `package.json`, `node_modules` and `dist`, but no sources. */
   readonly root: string
   readonly simulator: string
@@ -33,8 +33,8 @@ process.on('exit', () => {
  * Copies the compiled program and recompiles only the edited files, which takes one second instead of three for a full
  * build.
  */
-export async function plant({ root, compiled }: Checkout, edits: readonly Edit[]): Promise<Planted> {
-  const files = editedFiles(root, edits)
+export async function buildMutant({ root, compiled }: Checkout, edits: readonly Edit[]): Promise<MutantBuild> {
+  const files = applyEdits(root, edits)
   const directory = mkdtempSync(join(tmpdir(), 'gokeydb-mutant-'))
   standing.add(directory)
   const remove = (): void => {

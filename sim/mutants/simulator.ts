@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import type { Mutant } from './mutant.js'
 
 /** A range of runs: random scenarios, or a scenario file with different seeds. */
-export interface Runs {
+export interface RunRange {
   /** A scenario file, or undefined for random scenarios. */
   readonly scenario: string | undefined
   /** The kind of random scenarios, or undefined for the default kind. */
@@ -42,7 +42,7 @@ process.on('exit', () => {
  */
 export async function simulate(
   simulator: string,
-  { scenario, scenarioKind, segments, from, count }: Runs
+  { scenario, scenarioKind, segments, from, count }: RunRange
 ): Promise<Verdict> {
   const seeds = ['--seeds', String(count), '--from', String(from)]
   const kind = scenario !== undefined ? ['--scenario', scenario] : ['--only', `--${scenarioKind ?? 'faults'}`]

@@ -11,7 +11,7 @@ const HEAD = '| mutant | area | first run that shows it | what fired | seconds |
  * @param control the new row of the unmodified program, or undefined to keep its old row
  * @returns undefined if the document has no markers
  */
-export function withRows(
+export function updateRows(
   document: string,
   outcomes: readonly Outcome[],
   order: readonly string[],
@@ -27,13 +27,13 @@ export function withRows(
     if (id !== undefined) rows.set(id, line)
     else if (line.startsWith('| *unmodified*')) lastRow ??= line
   }
-  for (const outcome of outcomes) rows.set(outcome.mutant.id, rowOf(outcome))
+  for (const outcome of outcomes) rows.set(outcome.mutant.id, formatRow(outcome))
   const sorted = order.flatMap((id) => rows.get(id) ?? [])
   return `${document.slice(0, begin)}${[BEGIN, '', HEAD, ...sorted, ...(lastRow === undefined ? [] : [lastRow]), ''].join('\n')}\n${document.slice(end)}`
 }
 
 /** One line of the table. */
-export function rowOf({ mutant, result, seconds }: Outcome): string {
+export function formatRow({ mutant, result, seconds }: Outcome): string {
   return `| \`${mutant.id}\` | ${mutant.area} | ${cellsOf(result)} | ${seconds.toFixed(0)} |`
 }
 
@@ -54,11 +54,11 @@ export function controlRow(alarms: number, runs: number, seconds: number): strin
 }
 
 /** A result as one line for the terminal. */
-export function lineOf({ mutant, result, seconds }: Outcome): string {
-  return `${mutant.id.padEnd(44)} ${seconds.toFixed(1).padStart(7)} s  ${fateOf(mutant, result)}`
+export function formatLine({ mutant, result, seconds }: Outcome): string {
+  return `${mutant.id.padEnd(44)} ${seconds.toFixed(1).padStart(7)} s  ${describeOutcome(mutant, result)}`
 }
 
-function fateOf(mutant: Mutant, result: Outcome['result']): string {
+function describeOutcome(mutant: Mutant, result: Outcome['result']): string {
   switch (result.kind) {
     case 'killed':
       return `killed by ${result.by}: ${result.invariant}: ${result.text}`

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Checkout, Planted } from './plant.js'
+import type { Checkout, MutantBuild } from './plant.js'
 
 const TIMEOUT_MS = 300_000
 const REASON_SIZE = 600
@@ -16,7 +16,11 @@ export type TestResult =
  * Runs a test file, such as `test/core/kv/patches.test.ts`, in a separate process.
  * @param planted the program to test; the unmodified one by default
  */
-export async function runTestFile({ root, compiled }: Checkout, file: string, planted?: Planted): Promise<TestResult> {
+export async function runTestFile(
+  { root, compiled }: Checkout,
+  file: string,
+  planted?: MutantBuild
+): Promise<TestResult> {
   const dist = planted === undefined ? compiled : join(planted.root, 'dist')
   // Node.js would resolve a link, and so import the unmodified program.
   if (planted !== undefined) cpSync(join(compiled, 'test'), join(dist, 'test'), { recursive: true })

@@ -1,6 +1,6 @@
 import { Prng } from '../../src/base/index.js'
 import type { Scenario, Step, Workload } from '../scenario/index.js'
-import { cheapened, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
+import { makeCheap, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { onSegments, withWideLinks } from './segments.js'
 import { addWorkloads, withShortHistory } from './store.js'
@@ -18,7 +18,7 @@ export function blocksScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/blocks`)
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
   const nodes = options.nodes ?? pick(random, [1, 1, 1, 2, 3, 3, 3, 3])
-  const scaling = cheapened(scalingScenario(seed, { ...options, durationUs, nodes }))
+  const scaling = makeCheap(scalingScenario(seed, { ...options, durationUs, nodes }))
   const base = random.chance(3, 4) ? withTwoPartitionsAtMost(scaling) : scaling
   const others = pick<Workload[]>(random, [['scans'], ['scans'], ['backups'], ['clears'], ['clears', 'scans']])
   const freeze: Step = {

@@ -1,11 +1,11 @@
 import { Prng } from '../../src/base/index.js'
-import { BREAKAGES } from '../scenario/faults.js'
+import { DETECTABLE_CORRUPTIONS } from '../scenario/faults.js'
 import { nodeNames } from '../scenario/index.js'
 import type { Action, Scenario, Step, StoreLoad } from '../scenario/index.js'
 import { calmLink } from '../network/link-options.js'
 import { ORDERLY_ACTIONS } from '../store/index.js'
 import { damagingScenario } from './damage.js'
-import { CHEAP_TIMING, cheapened, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
+import { CHEAP_TIMING, makeCheap, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { onSegments, withWideLinks } from './segments.js'
 import { at, numberSteps } from './steps.js'
@@ -27,7 +27,11 @@ export function collectionsScenario(seed: string, options: DrawOptions): Scenari
     timeoutUsMin: 200_000,
     timeoutUsMax: pick(random, [300_000, 1_000_000, 4_000_000])
   }
-  const base = (share < 2 ? orderly : share === 2 ? damaged : troubled)(seed, options, random)
+  const base = (share < 2 ? drawOrderlyScenario : share === 2 ? drawDamagedScenario : drawFaultyScenario)(
+    seed,
+    options,
+    random
+  )
   const about = 'Clients use collections and blocking commands.'
   return { ...base, name: `collections ${seed}`, about, clients: undefined, store }
 }
@@ -39,14 +43,14 @@ export const addCollections = (_seed: string, base: Scenario, options: DrawOptio
 function scaling(seed: string, options: DrawOptions, random: Prng): Scenario {
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
   const nodes = options.nodes ?? pick(random, [1, 1, 2, 3, 3, 3, 3])
-  const drawn = cheapened(scalingScenario(seed, { ...options, durationUs, nodes }))
+  const drawn = makeCheap(scalingScenario(seed, { ...options, durationUs, nodes }))
   const base = random.chance(3, 4) ? withTwoPartitionsAtMost(drawn) : drawn
   const guests = at(0, { do: 'without-replicas', count: pick(random, [1, 2]), lifeUs: 1_000_000 })
   return random.chance(1, 4) ? { ...base, steps: numberSteps([...base.steps, guests]) } : base
 }
 
 /** Adds a frozen node and lost responses, and to some seeds full disks or the real log. */
-function troubled(seed: string, options: DrawOptions, random: Prng): Scenario {
+function drawFaultyScenario(seed: string, options: DrawOptions, random: Prng): Scenario {
   const base = scaling(seed, options, random)
   const some = (action: Action): Omit<Step, 'id'> => at(random.below(base.durationUs), action)
   const steps = [...base.steps, some({ do: 'pause', node: 'any running', forUs: random.between(100_000, 1_000_000) })]
@@ -63,7 +67,7 @@ function troubled(seed: string, options: DrawOptions, random: Prng): Scenario {
  * Draws a scenario in which processes end and partitions split, merge and move, but without message delays or clock
  * faults.
  */
-function orderly(seed: string, options: DrawOptions, random: Prng): Scenario {
+function drawOrderlyScenario(seed: string, options: DrawOptions, random: Prng): Scenario {
   const base = scaling(seed, options, random)
   const node = 'master of 0'
   const failover = pick<Action>(random, [
@@ -87,9 +91,9 @@ function orderly(seed: string, options: DrawOptions, random: Prng): Scenario {
  * Draws a scenario with damaged records. Omits forged and destroyed values: they affect only the cold keys, which
  * `--damage` covers.
  */
-function damaged(seed: string, options: DrawOptions): Scenario {
+function drawDamagedScenario(seed: string, options: DrawOptions): Scenario {
   const base = damagingScenario(seed, { ...options, durationUs: Math.min(options.durationUs, 2 * DURATION_US_MAX) })
   const isKept = ({ action }: Step): boolean =>
-    action.do === 'damage' ? BREAKAGES.some((kind) => kind === action.kind) : action.do !== 'cold-keys'
+    action.do === 'damage' ? DETECTABLE_CORRUPTIONS.some((kind) => kind === action.kind) : action.do !== 'cold-keys'
   return { ...base, steps: numberSteps(base.steps.filter(isKept)) }
 }

@@ -1,8 +1,8 @@
 import { Prng } from '../../src/base/index.js'
 import { calmLink } from '../network/link-options.js'
-import { BREAKAGES, FORGERIES } from '../scenario/faults.js'
+import { DETECTABLE_CORRUPTIONS, FORGERIES } from '../scenario/faults.js'
 import type { Action, Scenario, Step } from '../scenario/index.js'
-import { cheapened, drawScenario, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
+import { makeCheap, drawScenario, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { onSegments } from './segments.js'
 import { addSteps, at, hasAction, removeActions } from './steps.js'
@@ -34,7 +34,7 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
   const flavour = pick(random, ['moving', 'moving', 'moving', 'moving', 'still', 'forging'] as const)
   const nodes = options.nodes ?? pick(random, flavour === 'moving' ? [3, 3, 4] : [3])
   const base = withTwoPartitionsAtMost(
-    cheapened((flavour === 'moving' ? scalingScenario : drawScenario)(seed, { ...options, durationUs, nodes }))
+    makeCheap((flavour === 'moving' ? scalingScenario : drawScenario)(seed, { ...options, durationUs, nodes }))
   )
   const later = (action: Action): Drawn => ({
     when: { kind: 'at', atUs: random.between(Math.min(FIRST_DAMAGE_US, durationUs), durationUs) },
@@ -46,7 +46,7 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
   const steps: Drawn[] = [
     ...base.steps.filter(({ action }) => flavour === 'moving' || !isLateStart(base, action)),
     { when: { kind: 'at', atUs: 0 }, action: { do: 'cold-keys', count: COLD_KEY_COUNT } },
-    ...damage(pick(random, [6, 12, 20]), BREAKAGES),
+    ...damage(pick(random, [6, 12, 20]), DETECTABLE_CORRUPTIONS),
     ...damage(destroys ? 3 : 0, ['every-replica']),
     ...damage(flavour === 'forging' ? 3 : 0, random.chance(1, 4) ? ['no-majority'] : [pick(random, FORGERIES)])
   ]
@@ -104,7 +104,7 @@ export function addDamage(seed: string, base: Scenario): Scenario {
     at(random.between(Math.min(FIRST_DAMAGE_US, durationUs >> 1), durationUs), {
       do: 'damage',
       node: 'any',
-      kind: pick(random, BREAKAGES),
+      kind: pick(random, DETECTABLE_CORRUPTIONS),
       key: undefined
     })
   )

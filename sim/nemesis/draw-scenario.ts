@@ -32,7 +32,7 @@ export function drawScenario(seed: string, options: DrawOptions): Scenario {
     nodes === 6
       ? [names.slice(0, 3), names.slice(3)]
       : nodes >= 4 && random.chance(1, 3)
-        ? overlapping(names)
+        ? overlappingGroups(names)
         : undefined
   const late = drawLate(new Prng(`${seed}/late`), names, groups ?? [], options.durationUs)
   const scenario: Omit<Scenario, 'steps'> = {
@@ -297,7 +297,7 @@ export const CHEAP_TIMING = {
 }
 
 /** The same scenario with few partitions and slow timers, so that thousands of seeds can be run. */
-export const cheapened = (base: Scenario): Scenario => ({
+export const makeCheap = (base: Scenario): Scenario => ({
   ...base,
   partitions: Math.min(base.partitions, CHEAP_PARTITIONS_MAX),
   tuning: { ...base.tuning, ...CHEAP_TIMING },
@@ -331,7 +331,7 @@ export function makeSmall(seed: string, base: Scenario, { operationsPerSecond }:
   })
   const hasMany = base.partitions > 2 || base.steps.some(({ action }) => action.do === 'scale' && action.partitions > 2)
   return {
-    ...cheapened(hasMany && new Prng(`${seed}/small`).chance(2, 3) ? withTwoPartitionsAtMost(base) : base),
+    ...makeCheap(hasMany && new Prng(`${seed}/small`).chance(2, 3) ? withTwoPartitionsAtMost(base) : base),
     ...((tuning.heartbeatMs ?? 0) > CHEAP_TIMING.heartbeatMs ? { tuning } : {}),
     clients: clients && limit(clients, SMALL_RATES.clients),
     store: store && limit(store, SMALL_RATES.store)
@@ -345,7 +345,7 @@ export function steadyScenario(durationUs: number): Scenario {
     about: 'Five nodes, four partitions, 200 operations a second, nothing breaks.',
     nodes: 5,
     partitions: 4,
-    groups: overlapping(['node1', 'node2', 'node3', 'node4', 'node5']),
+    groups: overlappingGroups(['node1', 'node2', 'node3', 'node4', 'node5']),
     replicas: 0,
     tuning: {},
     addresses: 1,
@@ -378,7 +378,7 @@ export function steadyScenario(durationUs: number): Scenario {
 /**
  * Groups of three nodes that overlap: node1 to node3, node3 to node5 and so on. The last group wraps around to node1.
  */
-function overlapping(names: readonly string[]): string[][] {
+function overlappingGroups(names: readonly string[]): string[][] {
   const groups: string[][] = []
   for (let first = 0; first < names.length; first += 2)
     groups.push([0, 1, 2].map((i) => names[(first + i) % names.length] as string))

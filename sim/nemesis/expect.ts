@@ -1,7 +1,7 @@
 import { Prng } from '../../src/base/index.js'
 import { calmLink } from '../network/link-options.js'
 import type { Action } from '../scenario/actions.js'
-import type { Alike, Scenario, Step, When } from '../scenario/scenario.js'
+import type { ExpectBootstrapSetup, Scenario, Step, When } from '../scenario/scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { pick } from './losses.js'
 
@@ -24,7 +24,7 @@ export function expectingScenario(seed: string, options: DrawOptions): Scenario 
   const nodes = isCrowd
     ? 2 * expected + random.below(expected < 3 ? 2 : 1)
     : random.between(expected, Math.min(5, 2 * expected - (losesDisk ? 2 : 1)))
-  const finds = pick<Alike['finds']>(
+  const finds = pick<ExpectBootstrapSetup['finds']>(
     random,
     isCrowd ? ['name', 'name', 'list'] : ['name', 'name', 'name', 'list', 'chain', 'first']
   )
@@ -127,7 +127,12 @@ export function expectingScenario(seed: string, options: DrawOptions): Scenario 
   }
 }
 
-function drawFault(random: Prng, node: string, names: readonly string[], finds: Alike['finds']): Action[] {
+function drawFault(
+  random: Prng,
+  node: string,
+  names: readonly string[],
+  finds: ExpectBootstrapSetup['finds']
+): Action[] {
   const forUs = pick(random, [1, 30, 500]) * random.between(1, 4) * US_PER_MS
   const loses = pick(random, ['everything', 'tail', 'nothing'] as const)
   const crash: Action = { do: 'crash', node, loses, restartUs: forUs, effects: random.below(6) }

@@ -22,7 +22,7 @@ const US_PER_S = 1_000_000
 const COPY_NOTICED_US = 3 * US_PER_S
 
 /** The nodes with which a cluster begins. */
-interface Beginning {
+interface InitialCluster {
   /** How many nodes the configuration file lists. These nodes create the cluster. */
   readonly named: number
   /** How many nodes join later. */
@@ -31,7 +31,7 @@ interface Beginning {
   readonly replicas: number
 }
 
-const BEGINNINGS: readonly Beginning[] = [
+const BEGINNINGS: readonly InitialCluster[] = [
   { named: 1, joiners: 2, replicas: 3 },
   { named: 1, joiners: 3, replicas: 2 },
   { named: 1, joiners: 4, replicas: 3 },

@@ -32,7 +32,7 @@ import { relayingScenario } from './relays.js'
 import { addRestores, restoresScenario } from './restores.js'
 import { onSegments } from './segments.js'
 import { addStore, storeScenario } from './store.js'
-import { addMembersWithoutCopies, withoutCopiesScenario } from './without-copies.js'
+import { addMembersWithoutReplicas, withoutReplicasScenario } from './without-copies.js'
 import { addZones, zonedScenario } from './zones.js'
 
 export interface ProfileOptions extends DrawOptions {
@@ -234,10 +234,10 @@ const ROWS = [
     name: 'no-replicas',
     streamName: 'no-copies',
     help: 'members without replicas come, pause and vanish; at most 4s',
-    generate: withoutCopiesScenario,
+    generate: withoutReplicasScenario,
     seeds: 12,
     isCostly: true,
-    decorate: addMembersWithoutCopies,
+    decorate: addMembersWithoutReplicas,
     percent: 8,
     excludes: {
       access: 'simulated members without replicas have no invite',

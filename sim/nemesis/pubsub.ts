@@ -3,7 +3,7 @@ import { calmLink } from '../network/link-options.js'
 import type { LinkOptions } from '../network/link-options.js'
 import type { Action, Scenario, Step } from '../scenario/index.js'
 import { drawFaults, drawForgottenFlows } from './draw-faults.js'
-import { cheapened, drawScenario, pick } from './draw-scenario.js'
+import { makeCheap, drawScenario, pick } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { addSteps, at, removeActions } from './steps.js'
 
@@ -22,7 +22,7 @@ export function pubSubScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/pubsub`)
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
   const nodes = options.nodes ?? pick(random, [2, 2, 2, 2, 3, 3, 3, 4])
-  const base = cheapened(drawScenario(seed, { durationUs, nodes }))
+  const base = makeCheap(drawScenario(seed, { durationUs, nodes }))
   const names = Array.from({ length: nodes }, (_, i) => `node${i + 1}`)
   const kinds = [...KINDS, ...LINK_KINDS].filter(() => random.chance(1, 3))
   const drawn = drawFaults(random, { names, partitions: 1, durationUs, electionUs: 800_000 }, [...kinds, 'heal']).steps

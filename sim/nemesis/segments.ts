@@ -30,10 +30,10 @@ export function onSegments(seed: string, scenario: Scenario): Scenario {
 export const withWideLinks = (scenario: Scenario): Scenario => ({
   ...scenario,
   network: { ...scenario.network, bandwidth: BANDWIDTH_FACTOR * scenario.network.bandwidth },
-  steps: scenario.steps.map(widened)
+  steps: scenario.steps.map(widenLinkStep)
 })
 
-function widened(step: Step): Step {
+function widenLinkStep(step: Step): Step {
   const { action } = step
   if (action.do !== 'link' || action.set.bandwidth === undefined) return step
   return { ...step, action: { ...action, set: { ...action.set, bandwidth: BANDWIDTH_FACTOR * action.set.bandwidth } } }

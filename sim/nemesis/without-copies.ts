@@ -1,6 +1,6 @@
 import { Prng } from '../../src/base/index.js'
 import type { Scenario, Workload } from '../scenario/index.js'
-import { cheapened, scalingScenario } from './draw-scenario.js'
+import { makeCheap, scalingScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { addSteps, at, hasAction } from './steps.js'
 
@@ -11,12 +11,12 @@ const DURATION_US_MAX = 4_000_000
  * Members without replicas come and go, and take about half of the store's requests, among the faults of
  * `scalingScenario`. The cluster forgets them much sooner than their requests time out.
  */
-export function withoutCopiesScenario(seed: string, options: DrawOptions): Scenario {
+export function withoutReplicasScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/without-copies`)
   const pick = <Item>(items: readonly Item[]): Item => items[random.below(items.length)] as Item
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
   const nodes = options.nodes ?? pick([1, 1, 2, 3, 3, 3])
-  const base = cheapened(scalingScenario(seed, { ...options, durationUs, nodes }))
+  const base = makeCheap(scalingScenario(seed, { ...options, durationUs, nodes }))
   const { steps } = base
   const action = { do: 'without-replicas', count: pick([2, 3]), lifeUs: pick([500_000, 2_000_000]) } as const
   return {
@@ -36,7 +36,7 @@ export function withoutCopiesScenario(seed: string, options: DrawOptions): Scena
 }
 
 /** Adds members without replicas, which take a share of the clients' requests. */
-export function addMembersWithoutCopies(seed: string, base: Scenario): Scenario {
+export function addMembersWithoutReplicas(seed: string, base: Scenario): Scenario {
   if (hasAction(base, 'without-replicas')) return base
   const random = new Prng(`${seed}/without-copies`)
   return addSteps(base, [

@@ -1,9 +1,9 @@
 import type { PeerId } from '../../src/base/index.js'
 import type { ChannelName } from '../../src/ports/index.js'
-import { TCP_GIVES_UP_US } from './connection.js'
-import type { End } from './connection.js'
+import { TCP_TIMEOUT_US } from './connection.js'
+import type { ConnectionEnd } from './connection.js'
 import type { LinkEnd } from './in-flight.js'
-import { Link } from './link.js'
+import { VirtualLink } from './link.js'
 import type { LinkHost } from './link.js'
 
 /** Size of the message that ends a relayed connection. */
@@ -13,24 +13,24 @@ const RESET_BYTES = 16
  * One direction of a relayed connection. Its bytes travel over two ordinary connections, the legs, and share their
  * delays and faults.
  */
-export class Circuit extends Link {
+export class RelayedLink extends VirtualLink {
   override readonly relay: PeerId
   /** The sender's end of its connection to the relay, and the relay's end of its connection to the receiver. */
-  readonly #legs: readonly [End, End]
+  readonly #legs: readonly [ConnectionEnd, ConnectionEnd]
 
-  constructor(host: LinkHost, seed: string, first: End, second: End) {
+  constructor(host: LinkHost, seed: string, first: ConnectionEnd, second: ConnectionEnd) {
     super(host, `${seed}/through ${first.link.to}`, first.link.from, second.link.to, first.link.options)
     this.relay = first.peer.id
     this.#legs = [first, second]
   }
 
   /** Makes the relayed connection end with either leg, and tells the receiver when `end` is closed. */
-  bind(end: End): void {
+  bind(end: ConnectionEnd): void {
     const [first, second] = this.#legs
     const closeOther = (): void => {
       end.other.close('the relayed connection was closed')
     }
-    const whenClosed = (watched: End, then: () => void): void => {
+    const whenClosed = (watched: ConnectionEnd, then: () => void): void => {
       watched.streams.push({ receiver: undefined, endClosed: then })
     }
     whenClosed(end, () => {
@@ -48,7 +48,7 @@ export class Circuit extends Link {
 
   /** The other side learns that the connection has closed only through the relay, or not at all. */
   override endDelayUs(): number {
-    return TCP_GIVES_UP_US
+    return TCP_TIMEOUT_US
   }
 
   override send(end: LinkEnd, channel: ChannelName, payload: Uint8Array): void {

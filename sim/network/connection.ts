@@ -2,14 +2,14 @@ import type { PeerId } from '../../src/base/index.js'
 import type { ChannelName, TransportInput } from '../../src/ports/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import type { ChannelQueue, Queued } from './channel-queue.js'
-import { InFlight } from './in-flight.js'
+import { InFlightFrameQueue } from './in-flight.js'
 import type { LinkEnd } from './in-flight.js'
-import type { Link } from './link.js'
+import type { VirtualLink } from './link.js'
 
 /**
  * How long Linux retransmits without an acknowledgement before it drops a connection (`tcp_retries2`), in virtual µs.
  */
-export const TCP_GIVES_UP_US = 924_600_000
+export const TCP_TIMEOUT_US = 924_600_000
 
 export interface WaitingFrame extends Queued {
   readonly channel: ChannelName
@@ -17,12 +17,12 @@ export interface WaitingFrame extends Queued {
 }
 
 /** A transport's state for one peer. */
-export class Peer {
+export class PeerState {
   readonly id: PeerId
   /** The peer's known addresses, in the order in which they are dialled. */
   addresses: readonly string[] = []
   /** Connections that this side considers open, the oldest first. The oldest one is used for sending. */
-  readonly ends: End[] = []
+  readonly ends: ConnectionEnd[] = []
   connectionCount = 0
   /**
    * For each channel, the number of the newest connection that has delivered a frame, or 0 if none has. Connections are
@@ -51,7 +51,7 @@ export class Peer {
    * Whether the peer rejects this process, because the peer is already connected to another process with our peer id.
    * The peer will soon close the connection.
    */
-  isRefusing = false
+  isRejecting = false
 
   constructor(id: PeerId) {
     this.id = id
@@ -65,29 +65,29 @@ export interface EndOwner {
   readonly isAlive: boolean
   notify(input: TransportInput): void
   receive(peer: PeerId, channel: ChannelName, payload: Uint8Array): void
-  closed(peer: Peer, reason: string): void
+  onClosed(peer: PeerState, reason: string): void
 }
 
-/** A stream on a connection: a `SnapshotStream`, or a relayed connection (`Circuit`). */
+/** A stream on a connection: a `SnapshotStream`, or a relayed connection (`RelayedLink`). */
 export interface EndStream {
   /** The end that receives a snapshot; undefined for other streams. */
-  readonly receiver: End | undefined
+  readonly receiver: ConnectionEnd | undefined
   /** To be called when one side's connection has closed. */
-  endClosed(end: End): void
+  endClosed(end: ConnectionEnd): void
 }
 
 /** The parts of one end of a connection. The owner is the process at this end. */
 export interface EndParts {
   readonly owner: EndOwner
   /** The owner's state about the process at the other end. */
-  readonly peer: Peer
+  readonly peer: PeerState
   /** The link from the owner to the other side. */
-  readonly link: Link
+  readonly link: VirtualLink
 }
 
 /** Creates an open connection: each owner gets one end of it. */
-export function joinEnds(own: EndParts, others: EndParts): End {
-  const end = new End(own, others)
+export function connectEnds(own: EndParts, others: EndParts): ConnectionEnd {
+  const end = new ConnectionEnd(own, others)
   own.peer.ends.push(end)
   others.peer.ends.push(end.other)
   own.peer.wasRelayed = others.peer.wasRelayed = own.link.relay !== undefined
@@ -98,12 +98,12 @@ export function joinEnds(own: EndParts, others: EndParts): End {
  * One end of a connection. As with TCP, each side has its own view of whether the connection is open. If one side
  * closes it, the other side learns this after a delay, or notices only that its frames are not acknowledged.
  */
-export class End implements LinkEnd {
+export class ConnectionEnd implements LinkEnd {
   readonly owner: EndOwner
-  readonly peer: Peer
-  readonly link: Link
-  readonly other: End
-  readonly inFlight: InFlight
+  readonly peer: PeerState
+  readonly link: VirtualLink
+  readonly other: ConnectionEnd
+  readonly inFlight: InFlightFrameQueue
   readonly streams: EndStream[] = []
   /** Whether the owner considers the connection open. */
   isOpen = true
@@ -128,19 +128,19 @@ export class End implements LinkEnd {
   readonly #number: number
 
   /** Creates both ends: the first one creates the second, and passes itself as `other`. */
-  constructor(own: EndParts, others: EndParts, other?: End) {
+  constructor(own: EndParts, others: EndParts, other?: ConnectionEnd) {
     this.owner = own.owner
     this.peer = own.peer
     this.link = own.link
-    this.inFlight = new InFlight(own.owner.events, (frame) => {
+    this.inFlight = new InFlightFrameQueue(own.owner.events, (frame) => {
       own.link.arrive(frame)
     })
     this.#number = ++own.peer.connectionCount
-    this.other = other ?? new End(others, own, this)
+    this.other = other ?? new ConnectionEnd(others, own, this)
   }
 
   /** Whether both sides consider the connection open, and it has lost no frame. */
-  get isSound(): boolean {
+  get isHealthy(): boolean {
     return this.isOpen && !this.isSilent && !this.isBroken && !this.#isHalfOpen && this.other.isOpen
   }
 
@@ -170,7 +170,7 @@ export class End implements LinkEnd {
   close(reason: string): void {
     if (!this.isOpen) return
     this.#shut()
-    this.owner.closed(this.peer, reason)
+    this.owner.onClosed(this.peer, reason)
     this.#tellOther(reason)
   }
 
@@ -205,11 +205,11 @@ export class End implements LinkEnd {
    * Simulates a firewall that has forgotten the connection. Nothing gets through, and the owner notices this only after
    * a quarter of an hour.
    */
-  forgotten(): void {
+  blackhole(): void {
     this.isSilent = true
     this.isBroken = true
     this.#isHalfOpen = true
-    this.owner.events.after(TCP_GIVES_UP_US, () => {
+    this.owner.events.after(TCP_TIMEOUT_US, () => {
       if (this.#isHalfOpen) this.close('no response')
     })
   }
@@ -218,8 +218,8 @@ export class End implements LinkEnd {
    * To be called when faults have ended. If the connection has lost frames or is half-open, it is reset. Otherwise it
    * continues.
    */
-  mend(): void {
-    if (this.isSound) return
+  repair(): void {
+    if (this.isHealthy) return
     this.#isHalfOpen = false
     this.noticeIn(this.link.controlDelayUs(), 'reset after a fault')
   }
@@ -237,5 +237,5 @@ export class End implements LinkEnd {
 }
 
 /** Whether the other end of this connection would respond to a ping. */
-export const answers = (end: End): boolean =>
-  end.isSound && end.other.owner.isAlive && !end.link.isCut && !end.other.link.isCut
+export const isResponsive = (end: ConnectionEnd): boolean =>
+  end.isHealthy && end.other.owner.isAlive && !end.link.isCut && !end.other.link.isCut

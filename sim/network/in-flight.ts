@@ -4,7 +4,7 @@ import type { ChannelName } from '../../src/ports/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import type { Queued } from './channel-queue.js'
 
-/** One end of a connection, as seen by a link (one direction of the connection). `End` implements this interface. */
+/** One end of a connection, as seen by a link (one direction of the connection). `ConnectionEnd` implements this interface. */
 export interface LinkEnd {
   readonly owner: { readonly self: PeerId }
   readonly peer: { readonly id: PeerId }
@@ -16,7 +16,7 @@ export interface LinkEnd {
     receive(channel: ChannelName, payload: Uint8Array): void
     close(reason: string): void
   }
-  readonly inFlight: InFlight
+  readonly inFlight: InFlightFrameQueue
   readonly isOpen: boolean
   isSilent: boolean
   isBroken: boolean
@@ -57,7 +57,7 @@ export class Frame implements Queued {
 }
 
 /** The frames in flight in one direction of one connection. They arrive in order. */
-export class InFlight {
+export class InFlightFrameQueue {
   readonly #events: EventQueue
   readonly #arrive: (frame: Frame) => void
   #lastArrivalUs = 0
@@ -81,11 +81,11 @@ export class InFlight {
     if (this.#last === undefined) this.#first = frame
     else this.#last.next = frame
     this.#last = frame
-    this.#events.after(atUs - this.#events.nowUs, this.#arrived)
+    this.#events.after(atUs - this.#events.nowUs, this.#onArrived)
     return atUs
   }
 
-  readonly #arrived = (): void => {
+  readonly #onArrived = (): void => {
     const frame = this.#first
     assert(frame !== undefined, 'each arrival has its frame')
     this.#first = frame.next

@@ -1,15 +1,15 @@
 import { assert } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import type { ChannelLimits, ChannelName } from '../../src/ports/index.js'
-import { exponential, heavyTail, KeyedChance } from '../kernel/chance.js'
+import { exponential, heavyTail, KeyedRandom } from '../kernel/chance.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import { ChannelQueue } from './channel-queue.js'
 import { Frame } from './in-flight.js'
 import type { LinkEnd } from './in-flight.js'
 import type { LinkOptions } from './link-options.js'
-import { Recorder } from './recorder.js'
-import { StreamTurns } from './stream-turns.js'
-import type { Piece } from './stream-turns.js'
+import { FrameReplayer } from './recorder.js'
+import { StreamScheduler } from './stream-turns.js'
+import type { Chunk } from './stream-turns.js'
 
 /** The parts of the network that a link uses. */
 export interface LinkHost {
@@ -21,7 +21,7 @@ export interface LinkHost {
    * Delivers a frame to the process at the link's end, if that process is still the peer `to` and has an open
    * connection with `from`.
    */
-  inject(link: Link, from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array): void
+  inject(link: VirtualLink, from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array): void
 }
 
 /**
@@ -65,7 +65,7 @@ const LOSS_NOTICED_US = 200_000
  * The simulated one-way network path from one address to another. The link and its faults outlive connections and
  * processes.
  */
-export class Link {
+export class VirtualLink {
   readonly from: string
   readonly to: string
   /** The peer through which the link leads; undefined for a direct one. */
@@ -76,11 +76,11 @@ export class Link {
   #override: Partial<LinkOptions> | undefined
   readonly #host: LinkHost
   readonly #events: EventQueue
-  readonly #chance: KeyedChance
+  readonly #chance: KeyedRandom
   #frameCount = 0
   #controlCount = 0
   /** Frames that wait until the limited bandwidth allows their transmission. */
-  readonly #waiting: StreamTurns
+  readonly #waiting: StreamScheduler
   /**
    * Frames that were sent at the current instant on a link without a bandwidth limit. This queue does not delay them,
    * but only enforces the real transport's limits. The real transport queues frames until the sender's turn has ended,
@@ -90,21 +90,21 @@ export class Link {
   /** The time at which the frames in `#turn` were sent. */
   #turnUs = -1
   /** The chunk of a frame that is currently being transmitted with limited bandwidth. */
-  #transmitting: Piece | undefined
-  readonly #recorder: Recorder
+  #transmitting: Chunk | undefined
+  readonly #replayer: FrameReplayer
 
   constructor(host: LinkHost, seed: string, from: string, to: string, options: LinkOptions) {
     this.from = from
     this.to = to
     this.#host = host
     this.#events = host.events
-    this.#chance = new KeyedChance(`${seed}/link ${from} ${to}`)
-    this.#options = checked(options)
-    this.#waiting = new StreamTurns(host.limits)
+    this.#chance = new KeyedRandom(`${seed}/link ${from} ${to}`)
+    this.#options = validateOptions(options)
+    this.#waiting = new StreamScheduler(host.limits)
     this.#turn = new ChannelQueue(host.limits, true, (frame) => {
       frame.isDropped = true
     })
-    this.#recorder = new Recorder(host.events, (sender, receiver, channel, payload) => {
+    this.#replayer = new FrameReplayer(host.events, (sender, receiver, channel, payload) => {
       host.inject(this, sender, receiver, channel, payload)
     })
   }
@@ -119,12 +119,12 @@ export class Link {
    */
   configure(common: LinkOptions, override: Partial<LinkOptions> | undefined): void {
     this.#override = override === undefined ? undefined : { ...this.#override, ...override }
-    this.#options = checked({ ...common, ...this.#override })
+    this.#options = validateOptions({ ...common, ...this.#override })
   }
 
   /** To be called when the common options have changed. This link's own options remain. */
   rebase(common: LinkOptions): void {
-    this.#options = checked({ ...common, ...this.#override })
+    this.#options = validateOptions({ ...common, ...this.#override })
   }
 
   /** The delay of anything other than a frame: a step of a dial, or the end of a connection. */
@@ -141,7 +141,7 @@ export class Link {
   }
 
   send(end: LinkEnd, channel: ChannelName, payload: Uint8Array): void {
-    if (this.#recorder.isRecording) this.#recorder.take(end.owner.self, end.peer.id, channel, payload)
+    if (this.#replayer.isRecording) this.#replayer.take(end.owner.self, end.peer.id, channel, payload)
     this.#enqueue(new Frame(end, channel, payload, payload.length + FRAME_OVERHEAD_BYTES, undefined))
   }
 
@@ -158,7 +158,7 @@ export class Link {
    * was sent.
    */
   record(channel: ChannelName, forUs: number, delayUs: number): void {
-    this.#recorder.record(channel, forUs, delayUs)
+    this.#replayer.record(channel, forUs, delayUs)
   }
 
   #enqueue(frame: Frame): void {
@@ -175,17 +175,17 @@ export class Link {
   }
 
   #transmitNext(): void {
-    const piece = this.#waiting.nextPiece()
-    this.#transmitting = piece
-    if (piece === undefined) return
+    const chunk = this.#waiting.nextChunk()
+    this.#transmitting = chunk
+    if (chunk === undefined) return
     const { bandwidth } = this.#options
-    this.#events.after(bandwidth === 0 ? 0 : Math.ceil((piece.sizeBytes * 1_000_000) / bandwidth), this.#transmitted)
+    this.#events.after(bandwidth === 0 ? 0 : Math.ceil((chunk.sizeBytes * 1_000_000) / bandwidth), this.#onTransmitted)
   }
 
-  readonly #transmitted = (): void => {
-    const piece = this.#transmitting
-    if (piece !== undefined) this.#count(piece.frame, piece.sizeBytes)
-    if (piece?.isLast === true) this.#launch(piece.frame)
+  readonly #onTransmitted = (): void => {
+    const chunk = this.#transmitting
+    if (chunk !== undefined) this.#count(chunk.frame, chunk.sizeBytes)
+    if (chunk?.isLast === true) this.#launch(chunk.frame)
     this.#transmitNext()
   }
 
@@ -201,7 +201,7 @@ export class Link {
     const number = this.#frameCount++
     const { end, channel } = frame
     if (this.isCut || end.isSilent || end.isBroken || !end.other.isOpen) {
-      this.#vanish(end)
+      this.#loseFrame(end)
       return
     }
     const options = this.#options
@@ -235,7 +235,7 @@ export class Link {
   }
 
   /** Loses a frame. Its sender will notice this later. */
-  #vanish(end: LinkEnd): void {
+  #loseFrame(end: LinkEnd): void {
     if (this.isCut) {
       end.isSilent = true
       end.noticeIn(this.#options.cutNoticedUs, 'no response')
@@ -276,7 +276,7 @@ export class Link {
 /** Maximum delay in µs, almost nine minutes, so that all intermediate results are exact integers. */
 const DELAY_US_MAX = 2 ** 29 - 1
 
-function checked(options: LinkOptions): LinkOptions {
+function validateOptions(options: LinkOptions): LinkOptions {
   for (const value of Object.values(options))
     assert(Number.isSafeInteger(value) && value >= 0, "a link's options must be non-negative integers")
   assert(

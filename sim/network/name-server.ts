@@ -31,7 +31,7 @@ export class NameServer {
     return [...this.#faults].find(({ fault }) => fault === wanted)?.cached
   }
 
-  answer(source: AddressSource): Resolution {
+  respond(source: AddressSource): Resolution {
     if (this.#find('failing') !== undefined)
       return { multiaddrs: [], error: `the name server gives no response for ${source}` }
     const addresses = this.#find('stale')?.get(source) ?? this.records.get(source)?.() ?? []

@@ -13,7 +13,7 @@ interface Recording {
 }
 
 /** Records the frames of one direction of a link, and replays them later. */
-export class Recorder {
+export class FrameReplayer {
   readonly #events: EventQueue
   readonly #again: (from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array) => void
   #recordings: Recording[] = []

@@ -2,7 +2,7 @@ import { SNAPSHOT_FRAME_SIZE_BYTES_MAX } from '../../protocols/snapshot/index.js
 import { snapshotLimits } from '../../src/ports/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import type { SnapshotFrames } from '../../src/ports/index.js'
-import type { End, EndStream } from './connection.js'
+import type { ConnectionEnd, EndStream } from './connection.js'
 
 /** How long a stream can go without progress before it is aborted, in µs. */
 const STALL_US = snapshotLimits.stallMs * 1000
@@ -20,8 +20,8 @@ export interface SnapshotHost {
 /** One snapshot in transfer. The receiver requests each frame, and ends the stream with a response. */
 export class SnapshotStream implements EndStream {
   readonly number: number
-  readonly sender: End
-  readonly receiver: End
+  readonly sender: ConnectionEnd
+  readonly receiver: ConnectionEnd
   readonly #host: SnapshotHost
   readonly #frames: ReturnType<SnapshotFrames[typeof Symbol.asyncIterator]>
   readonly #done: (error: string | undefined) => void
@@ -32,7 +32,7 @@ export class SnapshotStream implements EndStream {
   constructor(
     host: SnapshotHost,
     number: number,
-    sender: End,
+    sender: ConnectionEnd,
     frames: SnapshotFrames,
     done: (error: string | undefined) => void
   ) {
@@ -49,7 +49,7 @@ export class SnapshotStream implements EndStream {
       if (this.#isReceiverOver) return
       if (this.receiver.peer.isTrusted)
         this.receiver.owner.notify({ kind: 'snapshot-opened', stream: number, peer: this.receiver.peer.id })
-      else this.answer('the sender is not accepted here')
+      else this.respond('the sender is not accepted here')
     })
     this.#watch()
   }
@@ -77,7 +77,7 @@ export class SnapshotStream implements EndStream {
             return
           }
           this.sender.link.carry(this.sender, payload.length, () => {
-            this.#arrived(payload)
+            this.#onArrived(payload)
           })
         }
       },
@@ -99,7 +99,7 @@ export class SnapshotStream implements EndStream {
    * Ends the stream from the receiver's side.
    * @param error why the receiver aborts, or undefined if it has received everything
    */
-  answer(error: string | undefined): void {
+  respond(error: string | undefined): void {
     if (this.#isReceiverOver) return
     this.#isReceiverOver = true
     this.receiver.link.carry(this.receiver, SIGNAL_BYTES, () => {
@@ -112,13 +112,13 @@ export class SnapshotStream implements EndStream {
    * Called when the connection has closed at `end`. Ends the stream for that side only: the other side will notice the
    * closure on its own.
    */
-  endClosed(end: End): void {
+  endClosed(end: ConnectionEnd): void {
     const reason = 'the connection closed before the end'
     if (end === this.sender) this.#endSender(reason)
     else this.#endReceiver(reason)
   }
 
-  #arrived(payload: Uint8Array): void {
+  #onArrived(payload: Uint8Array): void {
     if (this.#isReceiverOver) return
     this.#progressUs = this.#host.events.nowUs
     this.receiver.owner.notify({ kind: 'snapshot-frame', stream: this.number, payload })

@@ -6,10 +6,10 @@ import type { Frame } from './in-flight.js'
  * The real transport sends at most this many bytes of one stream before the next stream has its turn
  * (`src/net/transport/write-scheduler.ts`).
  */
-const PIECE_BYTES = 64 * 1024
+const CHUNK_BYTES = 64 * 1024
 
 /** Bytes of one frame that are transmitted together. */
-export interface Piece {
+export interface Chunk {
   readonly sizeBytes: number
   readonly frame: Frame
   /** Whether this is the frame's last chunk. */
@@ -27,10 +27,10 @@ interface Stream {
 
 /**
  * The frames that wait for a link with limited bandwidth. Each channel has its own stream, and all snapshots share one
- * more stream. The streams take turns, and each sends up to `PIECE_BYTES` per turn. So a frame waits for the earlier
+ * more stream. The streams take turns, and each sends up to `CHUNK_BYTES` per turn. So a frame waits for the earlier
  * frames of its own channel, but it can overtake a large frame of another channel.
  */
-export class StreamTurns {
+export class StreamScheduler {
   readonly #limits: ChannelLimits
   /** The streams that have something to send, in the order of their turns. */
   readonly #streams = new Map<ChannelName | undefined, Stream>()
@@ -44,7 +44,7 @@ export class StreamTurns {
       queue: new ChannelQueue<Frame>(this.#limits, true),
       begun: undefined,
       leftBytes: 0,
-      turnBytes: PIECE_BYTES
+      turnBytes: CHUNK_BYTES
     }
     this.#streams.set(frame.channel, stream)
     stream.queue.push(frame)
@@ -53,7 +53,7 @@ export class StreamTurns {
   /**
    * Removes and returns the next chunk, or undefined if no frame is waiting. Frames of closed connections are dropped.
    */
-  nextPiece(): Piece | undefined {
+  nextChunk(): Chunk | undefined {
     for (const [channel, stream] of this.#streams) {
       while (stream.begun?.end.isOpen !== true && stream.queue.count > 0) {
         stream.begun = stream.queue.shift()
@@ -78,7 +78,7 @@ export class StreamTurns {
     const isEmpty = stream.begun === undefined && stream.queue.count === 0
     if (!isEmpty && stream.turnBytes > 0) return
     this.#streams.delete(channel)
-    stream.turnBytes = PIECE_BYTES
+    stream.turnBytes = CHUNK_BYTES
     if (!isEmpty) this.#streams.set(channel, stream)
   }
 }

@@ -2,10 +2,10 @@ import type { Multiaddr, PeerId, Prng } from '../../src/base/index.js'
 import { channelLimits, snapshotLimits } from '../../src/ports/index.js'
 import type { ChannelLimits, ChannelName, SnapshotFrames } from '../../src/ports/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
-import { Circuit } from './circuit.js'
-import { answers, joinEnds } from './connection.js'
-import type { End } from './connection.js'
-import { Link } from './link.js'
+import { RelayedLink } from './circuit.js'
+import { isResponsive, connectEnds } from './connection.js'
+import type { ConnectionEnd } from './connection.js'
+import { VirtualLink } from './link.js'
 import type { LinkHost } from './link.js'
 import { calmLink } from './link-options.js'
 import type { LinkOptions } from './link-options.js'
@@ -20,7 +20,7 @@ export { VirtualTransport } from './virtual-transport.js'
  * If a connected peer connects again, the process on the older connection has this many µs to respond. Otherwise the
  * newer connection replaces the older one. The real transport has the same limit (src/net/transport/processes.ts).
  */
-const INCUMBENT_ANSWER_US = 1_500_000
+const INCUMBENT_RESPONSE_US = 1_500_000
 /** Maximum size of a garbage frame in bytes. */
 const GARBLE_BYTES_MAX = 512
 
@@ -40,8 +40,8 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   #common: LinkOptions
   readonly #endpoints = new Map<string, VirtualTransport>()
   readonly #unreachable = new Set<string>()
-  readonly #links = new Map<string, Map<string, Link>>()
-  readonly #cuts = new Set<Link>()
+  readonly #links = new Map<string, Map<string, VirtualLink>>()
+  readonly #cuts = new Set<VirtualLink>()
   readonly #snapshots = new Map<number, SnapshotStream>()
   /** For each address behind NAT, the number of its private network ("home"). */
   #homes: ReadonlyMap<string, number> | undefined
@@ -100,7 +100,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     this.#homes = new Map(homes.flatMap((addresses, home) => addresses.map((address) => [address, home] as const)))
     for (const endpoint of this.#endpoints.values())
       for (const end of endpoint.ends())
-        if (end.link.relay === undefined && !this.hasDirectWay(end.link.from, end.link.to)) end.reset('reset')
+        if (end.link.relay === undefined && !this.hasDirectRoute(end.link.from, end.link.to)) end.reset('reset')
   }
 
   isHidden(address: string, from: string): boolean {
@@ -109,7 +109,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   }
 
   /** Whether NAT lets at least one of two addresses dial the other. */
-  hasDirectWay(one: string, other: string): boolean {
+  hasDirectRoute(one: string, other: string): boolean {
     return !this.isHidden(one, other) || !this.isHidden(other, one)
   }
 
@@ -127,19 +127,19 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     const endpoint = this.at(from)
     if (endpoint === undefined) return
     for (const end of endpoint.ends()) {
-      end.forgotten()
-      end.other.forgotten()
+      end.blackhole()
+      end.other.blackhole()
     }
     this.detach(endpoint)
     endpoint.address = to
     this.attach(endpoint)
   }
 
-  lookUp(asker: VirtualTransport, peer: PeerId): VirtualTransport | undefined {
-    const reached = new Set([asker])
+  lookUp(requester: VirtualTransport, peer: PeerId): VirtualTransport | undefined {
+    const reached = new Set([requester])
     for (const endpoint of reached) {
       for (const end of endpoint.ends()) {
-        const other = answers(end) ? this.at(end.link.to) : undefined
+        const other = isResponsive(end) ? this.at(end.link.to) : undefined
         if (other?.self === peer) return other
         if (other !== undefined) reached.add(other)
       }
@@ -147,7 +147,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     return undefined
   }
 
-  link(from: string, to: string): Link {
+  link(from: string, to: string): VirtualLink {
     let links = this.#links.get(from)
     if (links === undefined) {
       links = new Map()
@@ -155,7 +155,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     }
     let link = links.get(to)
     if (link === undefined) {
-      link = new Link(this, this.#seed, from, to, this.#common)
+      link = new VirtualLink(this, this.#seed, from, to, this.#common)
       links.set(to, link)
     }
     return link
@@ -203,7 +203,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   heal(): void {
     for (const link of this.#cuts) link.isCut = false
     this.#cuts.clear()
-    for (const endpoint of this.#endpoints.values()) for (const end of endpoint.ends()) end.mend()
+    for (const endpoint of this.#endpoints.values()) for (const end of endpoint.ends()) end.repair()
   }
 
   /** Breaks the connections between two addresses; frames in flight are lost. */
@@ -225,8 +225,8 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
    */
   forgetFlows(from: string, to: string): void {
     for (const end of this.#ends(from, to)) {
-      end.forgotten()
-      end.other.forgotten()
+      end.blackhole()
+      end.other.blackhole()
     }
   }
 
@@ -257,13 +257,13 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     })
   }
 
-  inject(link: Link, from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array): void {
+  inject(link: VirtualLink, from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array): void {
     const receiver = this.at(link.to)
     if (link.isCut || this.at(link.from)?.self !== from || receiver?.self !== to) return
-    if (this.#ends(link.from, link.to).some((end) => end.isSound)) receiver.receive(from, channel, payload)
+    if (this.#ends(link.from, link.to).some((end) => end.isHealthy)) receiver.receive(from, channel, payload)
   }
 
-  connect(dialler: VirtualTransport, dialled: VirtualTransport, isAsked: boolean, legs?: Legs): void {
+  connect(dialler: VirtualTransport, dialled: VirtualTransport, isRequested: boolean, legs?: Legs): void {
     const own = dialler.peer(dialled.self)
     const others = dialled.peer(dialler.self)
     const rivals = [
@@ -272,36 +272,36 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     ]
     if (rivals.length > 0) {
       this.#compete(dialler, dialled, rivals, () => {
-        if (legs?.every(answers) !== false) this.connect(dialler, dialled, isAsked, legs)
+        if (legs?.every(isResponsive) !== false) this.connect(dialler, dialled, isRequested, legs)
       })
       return
     }
-    const isConnected = own.ends.some((end) => end.isSound && (legs !== undefined || end.link.relay === undefined))
+    const isConnected = own.ends.some((end) => end.isHealthy && (legs !== undefined || end.link.relay === undefined))
     const dead = [...own.ends, ...others.ends]
     if (!isConnected) {
       // Each side pings the other on the old connection, gets no response, and closes it. A relayed connection is
       // closed in favour of a direct one even if it responds.
-      this.events.after(INCUMBENT_ANSWER_US, () => {
+      this.events.after(INCUMBENT_RESPONSE_US, () => {
         for (const end of dead) end.close('this connection does not respond, but a newer one does')
       })
-      const back = legs && new Circuit(this, this.#seed, legs[1].other, legs[0].other)
-      const forth = legs && new Circuit(this, this.#seed, ...legs)
+      const back = legs && new RelayedLink(this, this.#seed, legs[1].other, legs[0].other)
+      const forth = legs && new RelayedLink(this, this.#seed, ...legs)
       const otherEnd = { owner: dialled, peer: others, link: back ?? this.link(dialled.address, dialler.address) }
-      const end = joinEnds(
+      const end = connectEnds(
         { owner: dialler, peer: own, link: forth ?? this.link(dialler.address, dialled.address) },
         otherEnd
       )
       forth?.bind(end)
       back?.bind(end.other)
       if (legs !== undefined) {
-        dialler.seekDirectWay(end)
-        dialled.seekDirectWay(end.other)
+        dialler.seekDirectRoute(end)
+        dialled.seekDirectRoute(end.other)
       }
     }
     const remote = ({ address, self }: VirtualTransport): string =>
       legs === undefined ? address : `${legs[0].link.to}/p2p/${legs[0].peer.id}/p2p-circuit/p2p/${self}`
-    dialler.connected(own, remote(dialled), isAsked || (!isConnected && own.ends.length === 1))
-    if (!isConnected) dialled.connected(others, remote(dialler), others.ends.length === 1)
+    dialler.onConnected(own, remote(dialled), isRequested || (!isConnected && own.ends.length === 1))
+    if (!isConnected) dialled.onConnected(others, remote(dialler), others.ends.length === 1)
   }
 
   /**
@@ -309,14 +309,19 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
    * the first one responds, it stays, and the second one is rejected. Otherwise the second one replaces it, after the
    * same timeout as in the real transport.
    */
-  #compete(dialler: VirtualTransport, dialled: VirtualTransport, rivals: readonly End[], again: () => void): void {
-    if (rivals.some(answers)) {
-      if (rivals.some((end) => end.owner === dialler && answers(end))) this.#refuse(dialler, dialled)
-      if (rivals.some((end) => end.owner === dialled && answers(end))) this.#refuse(dialled, dialler)
+  #compete(
+    dialler: VirtualTransport,
+    dialled: VirtualTransport,
+    rivals: readonly ConnectionEnd[],
+    again: () => void
+  ): void {
+    if (rivals.some(isResponsive)) {
+      if (rivals.some((end) => end.owner === dialler && isResponsive(end))) this.#reject(dialler, dialled)
+      if (rivals.some((end) => end.owner === dialled && isResponsive(end))) this.#reject(dialled, dialler)
       return
     }
     const isSilent = rivals.some((end) => end.other.owner.isAlive || end.link.isCut || end.other.link.isCut)
-    this.events.after(isSilent ? INCUMBENT_ANSWER_US : 0, () => {
+    this.events.after(isSilent ? INCUMBENT_RESPONSE_US : 0, () => {
       for (const end of rivals) end.close('replaced by a later process of this peer')
       if (dialler.isAlive && dialled.isAlive) again()
     })
@@ -326,36 +331,36 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
    * Tells the process `by` that a second process has the identity of one of its peers. `by` can then send one frame to
    * that process.
    */
-  #refuse(by: VirtualTransport, rival: VirtualTransport): void {
+  #reject(by: VirtualTransport, rival: VirtualTransport): void {
     const back = this.link(by.address, rival.address)
     by.notify({
       kind: 'duplicate-connected',
       peer: rival.self,
       remote: rival.address as Multiaddr,
-      refuse: (frame) => {
+      reject: (frame) => {
         this.events.after(back.controlDelayUs(), () => {
-          rival.refused(by.self, by.address, frame)
+          rival.onRejected(by.self, by.address, frame)
         })
       }
     })
   }
 
-  openSnapshot(sender: End, frames: SnapshotFrames, done: (error: string | undefined) => void): void {
+  openSnapshot(sender: ConnectionEnd, frames: SnapshotFrames, done: (error: string | undefined) => void): void {
     const { other: receiver, link } = sender
-    const refuse = (reason: string): void => {
+    const reject = (reason: string): void => {
       this.events.after(2 * link.controlDelayUs(), () => {
         if (sender.owner.isAlive) done(reason)
       })
     }
     if (receiver.streams.filter((stream) => stream.receiver === receiver).length >= snapshotLimits.perPeerMax) {
-      refuse('the other side takes no more streams of this kind')
+      reject('the other side takes no more streams of this kind')
       return
     }
     if (
       [...this.#snapshots.values()].filter((stream) => stream.receiver.owner === receiver.owner).length >=
       snapshotLimits.totalMax
     ) {
-      refuse('the receiver aborted: too many snapshots at once')
+      reject('the receiver aborted: too many snapshots at once')
       return
     }
     const number = ++this.#snapshotCount
@@ -385,7 +390,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     )
   }
 
-  #ends(from: string, to: string): End[] {
+  #ends(from: string, to: string): ConnectionEnd[] {
     const sender = this.at(from)
     const receiver = this.at(to)
     return sender === undefined || receiver === undefined
@@ -393,7 +398,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
       : sender.peer(receiver.self).ends.filter((end) => end.other.owner === receiver)
   }
 
-  *#allLinks(): Generator<Link, void, undefined> {
+  *#allLinks(): Generator<VirtualLink, void, undefined> {
     for (const links of this.#links.values()) yield* links.values()
   }
 }

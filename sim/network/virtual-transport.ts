@@ -1,6 +1,6 @@
-import { assert, joinBytes } from '../../src/base/index.js'
+import { assert, concatBytes } from '../../src/base/index.js'
 import type { Bytes, Multiaddr, PeerId } from '../../src/base/index.js'
-import { DIALLED_SELF, OTHER_NODE_ANSWERS, OTHER_RELAYS_MAX, RELAYS_MAX } from '../../src/ports/index.js'
+import { DIALLED_SELF, UNEXPECTED_PEER, OTHER_RELAYS_MAX, RELAYS_MAX } from '../../src/ports/index.js'
 import type {
   AddressSource,
   ChannelLimits,
@@ -12,9 +12,9 @@ import type {
 import { UNTRUSTED_FRAME_SIZE_BYTES_MAX } from '../../protocols/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import { ChannelQueue } from './channel-queue.js'
-import { answers, Peer } from './connection.js'
-import type { End, EndOwner, WaitingFrame } from './connection.js'
-import type { Link } from './link.js'
+import { isResponsive, PeerState } from './connection.js'
+import type { ConnectionEnd, EndOwner, WaitingFrame } from './connection.js'
+import type { VirtualLink } from './link.js'
 import type { NameServer } from './name-server.js'
 import type { SnapshotStream } from './snapshot-stream.js'
 
@@ -29,9 +29,9 @@ const FIND_TRIPS = 10
 const DIRECT_EVERY_US = 10_000_000
 
 /** A dialler's end of its connection to a relay, and the relay's end of its connection to the dialled peer. */
-export type Legs = readonly [End, End]
+export type Legs = readonly [ConnectionEnd, ConnectionEnd]
 
-/** Called when a dial has failed. @param refused whether the dialled machine refused the connection */
+/** Called when a dial has failed. @param onRejected whether the dialled machine refused the connection */
 type DialFailed = (reason: string, refused: boolean) => void
 
 /** The network, as a process's transport uses it. `VirtualNetwork` implements this interface. */
@@ -55,20 +55,20 @@ export interface TransportNetwork {
   isHidden(address: string, from: string): boolean
   /** Whether transports relay for each other. */
   readonly hasRelays: boolean
-  /** The process with this peer id, if a chain of working connections leads to it from `asker`; otherwise undefined. */
-  lookUp(asker: VirtualTransport, peer: PeerId): VirtualTransport | undefined
+  /** The process with this peer id, if a chain of working connections leads to it from `requester`; otherwise undefined. */
+  lookUp(requester: VirtualTransport, peer: PeerId): VirtualTransport | undefined
   /** One direction between two addresses. */
-  link(from: string, to: string): Link
+  link(from: string, to: string): VirtualLink
   /**
    * Connects two processes after a dial has succeeded, unless they are already connected.
-   * @param isAsked true if the node called `dial` and must be told the result; false if the transport dialled on its
+   * @param isRequested true if the node called `dial` and must be told the result; false if the transport dialled on its
    * own to send a frame
    * @param legs given if the connection is relayed
    */
-  connect(dialler: VirtualTransport, dialled: VirtualTransport, isAsked: boolean, legs?: Legs): void
-  openSnapshot(sender: End, frames: SnapshotFrames, done: (error: string | undefined) => void): void
+  connect(dialler: VirtualTransport, dialled: VirtualTransport, isRequested: boolean, legs?: Legs): void
+  openSnapshot(sender: ConnectionEnd, frames: SnapshotFrames, done: (error: string | undefined) => void): void
   /** Looks up one of the incoming snapshot streams of `receiver` by its number. */
-  snapshot(receiver: VirtualTransport, number: number): Pick<SnapshotStream, 'next' | 'answer'> | undefined
+  snapshot(receiver: VirtualTransport, number: number): Pick<SnapshotStream, 'next' | 'respond'> | undefined
 }
 
 /**
@@ -85,14 +85,14 @@ export class VirtualTransport implements Transport, EndOwner {
   readonly #unreachable: readonly Multiaddr[]
   readonly #network: TransportNetwork
   readonly #deliver: (input: TransportInput) => void
-  readonly #peers = new Map<PeerId, Peer>()
+  readonly #peers = new Map<PeerId, PeerState>()
   /** Addresses that `dial` is trying. Another call with such an address starts no second dial. */
   readonly #dials = new Set<Multiaddr>()
   /** The process that accepted the last `dial` of each address. */
-  readonly #answered = new Map<string, VirtualTransport>()
+  readonly #lastDialled = new Map<string, VirtualTransport>()
   #relays: readonly PeerId[] = []
   /** The number of relay requests sent to members that are not among `#relays`. */
-  #askedCount = 0
+  #relayRequestCount = 0
   #isAlive = true
 
   constructor(
@@ -138,21 +138,21 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   /** All connections that this side considers open, in the order in which their peers were first seen. */
-  ends(): End[] {
+  ends(): ConnectionEnd[] {
     return [...this.#peers.values()].flatMap((peer) => peer.ends)
   }
 
-  peer(id: PeerId): Peer {
+  peer(id: PeerId): PeerState {
     let peer = this.#peers.get(id)
     if (peer === undefined) {
-      peer = new Peer(id)
+      peer = new PeerState(id)
       this.#peers.set(id, peer)
     }
     return peer
   }
 
   /** To be called when a connection has ended. If it was the last one with this peer, the node is notified. */
-  closed(peer: Peer, reason: string): void {
+  onClosed(peer: PeerState, reason: string): void {
     if (peer.ends.length > 0) return
     peer.isTrusted = false
     peer.isMember = false
@@ -161,12 +161,12 @@ export class VirtualTransport implements Transport, EndOwner {
 
   /**
    * To be called when a connection is open. Sends the frames that have waited for it.
-   * @param isNews whether to notify the node. True if this is the only connection with the peer, or if the node
+   * @param shouldNotify whether to notify the node. True if this is the only connection with the peer, or if the node
    * requested the dial.
    */
-  connected(peer: Peer, remote: string, isNews: boolean): void {
-    peer.isRefusing = false
-    if (isNews) this.notify({ kind: 'peer-connected', peer: peer.id, remote: remote as Multiaddr })
+  onConnected(peer: PeerState, remote: string, shouldNotify: boolean): void {
+    peer.isRejecting = false
+    if (shouldNotify) this.notify({ kind: 'peer-connected', peer: peer.id, remote: remote as Multiaddr })
     const { waiting } = peer
     peer.waiting = undefined
     const [end] = peer.ends
@@ -178,17 +178,17 @@ export class VirtualTransport implements Transport, EndOwner {
    * To be called when the peer `by` rejects this process, because `by` is already connected to another process with our
    * peer id. `frame` has the reason.
    */
-  refused(by: PeerId, remote: string, frame: Uint8Array): void {
+  onRejected(by: PeerId, remote: string, frame: Uint8Array): void {
     const peer = this.peer(by)
     peer.waiting = undefined
     // This process is connected to another process with that peer's identity, so the rejection does not matter.
     if (peer.ends.length > 0) return
-    peer.isRefusing = true
+    peer.isRejecting = true
     this.notify({ kind: 'peer-connected', peer: by, remote: remote as Multiaddr })
     this.receive(by, 'cluster', frame)
     this.events.after(this.#network.link(remote, this.address).controlDelayUs(), () => {
-      if (!peer.isRefusing) return
-      peer.isRefusing = false
+      if (!peer.isRejecting) return
+      peer.isRejecting = false
       this.notify({ kind: 'peer-disconnected', peer: by, reason: 'closed by the other side' })
     })
   }
@@ -199,7 +199,7 @@ export class VirtualTransport implements Transport, EndOwner {
 
   isConnected(peer: PeerId): boolean {
     const known = this.#peers.get(peer)
-    return known !== undefined && (known.ends.length > 0 || known.isRefusing)
+    return known !== undefined && (known.ends.length > 0 || known.isRejecting)
   }
 
   arrivedValueBytes(peer: PeerId): number {
@@ -226,13 +226,13 @@ export class VirtualTransport implements Transport, EndOwner {
     else if (known !== undefined && known.ends.length > 0) {
       this.events.after(0, () => {
         this.#dials.delete(multiaddr)
-        if (known.ends.length > 0) this.connected(known, address, true)
+        if (known.ends.length > 0) this.onConnected(known, address, true)
         else this.dial(multiaddr)
       })
     } else {
       this.#dialOne(address, expected, failed, (other) => {
         this.#dials.delete(multiaddr)
-        this.#answered.set(address, other)
+        this.#lastDialled.set(address, other)
         this.#network.connect(this, other, true)
       })
     }
@@ -241,14 +241,14 @@ export class VirtualTransport implements Transport, EndOwner {
   peerAt(multiaddr: Multiaddr): PeerId | undefined {
     const [address, named] = multiaddr.split('/p2p/') as [string, PeerId | undefined]
     if (named !== undefined) return this.isConnected(named) ? named : undefined
-    const other = this.#answered.get(address)
+    const other = this.#lastDialled.get(address)
     const ends = other === undefined ? [] : this.peer(other.self).ends
     return ends.some((end) => end.other.owner === other && end.link.to === address) ? other?.self : undefined
   }
 
   resolve(source: AddressSource): void {
     const { names } = this.#network
-    const resolution = names.answer(source)
+    const resolution = names.respond(source)
     this.events.after(names.delayUs, () => {
       this.notify({ kind: 'resolved', source, ...resolution })
     })
@@ -256,20 +256,20 @@ export class VirtualTransport implements Transport, EndOwner {
 
   send(peerId: PeerId, channel: ChannelName, bytes: Bytes): void {
     if (!this.#isAlive || peerId === this.self) return
-    const frame = joinBytes(bytes)
+    const frame = concatBytes(bytes)
     const network = this.#network
     assert(frame.length <= network.limits[channel].frameBytesMax, `a frame of ${frame.length} bytes on ${channel}`)
     network.onSent?.(this, peerId, channel, frame)
     const peer = this.peer(peerId)
     const end = peer.ends[0]
     if (end !== undefined) end.link.send(end, channel, frame)
-    else if (peer.isRefusing) return
+    else if (peer.isRejecting) return
     else if (peer.waiting !== undefined) peer.waiting.push({ channel, payload: frame })
     else this.#dialFor(peer, { channel, payload: frame })
   }
 
   /** Dials a peer to send a frame; frames that are sent in the meantime wait for the same dial. */
-  #dialFor(peer: Peer, frame: WaitingFrame): void {
+  #dialFor(peer: PeerState, frame: WaitingFrame): void {
     const waiting = new ChannelQueue<WaitingFrame>(this.#network.limits, false)
     waiting.push(frame)
     peer.waiting = waiting
@@ -280,7 +280,7 @@ export class VirtualTransport implements Transport, EndOwner {
     }
     const failedDirectly = (reason: string, refused: boolean): void => {
       if (!this.#network.hasRelays || peer.waiting !== waiting) return failed(reason, refused)
-      this.#dialThrough(this.#relaysToAsk(), peer, () => {
+      this.#dialThrough(this.#relayCandidates(), peer, () => {
         failed(reason, refused && !peer.wasRelayed)
       })
     }
@@ -295,20 +295,20 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   /** This side's end of the direct connection with a member. */
-  #legTo(member: PeerId): End | undefined {
+  #legTo(member: PeerId): ConnectionEnd | undefined {
     const peer = this.#peers.get(member)
     return peer?.isMember === true ? peer.ends.findLast(({ link }) => link.relay === undefined) : undefined
   }
 
-  #relaysToAsk(): PeerId[] {
+  #relayCandidates(): PeerId[] {
     const others = [...this.#peers.keys()].filter((id) => !this.#relays.includes(id) && this.#legTo(id) !== undefined)
-    const from = this.#askedCount % Math.max(1, others.length)
-    this.#askedCount += OTHER_RELAYS_MAX
+    const from = this.#relayRequestCount % Math.max(1, others.length)
+    this.#relayRequestCount += OTHER_RELAYS_MAX
     return [...this.#relays, ...[...others.slice(from), ...others.slice(0, from)].slice(0, OTHER_RELAYS_MAX)]
   }
 
   /** Dials a peer through each relay in turn. */
-  #dialThrough([relay, ...later]: readonly PeerId[], peer: Peer, failed: () => void): void {
+  #dialThrough([relay, ...later]: readonly PeerId[], peer: PeerState, failed: () => void): void {
     if (relay === undefined) return failed()
     const first = this.#legTo(relay)
     const next = (): void => {
@@ -321,7 +321,7 @@ export class VirtualTransport implements Transport, EndOwner {
       const other = second && this.#network.at(second.link.to)
       // A reservation lives as long as the connection on which it was made, so it is lost when the relay restarts.
       const isReserved = other !== undefined && other.#relays.includes(relay) && second?.other.peer.isMember === true
-      if (!answers(first) || (isReserved && !answers(second))) return this.events.after(DIAL_TIMEOUT_US, next)
+      if (!isResponsive(first) || (isReserved && !isResponsive(second))) return this.events.after(DIAL_TIMEOUT_US, next)
       if (!isReserved) return next()
       this.#network.connect(this, other, false, [first, second])
       // The connection may wait for an older one of the peer to time out, and lose its legs meanwhile.
@@ -330,7 +330,7 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   /** Dials a peer directly now and then, for as long as this relayed connection is open. */
-  seekDirectWay(end: End): void {
+  seekDirectRoute(end: ConnectionEnd): void {
     this.events.after(DIRECT_EVERY_US, () => {
       if (!end.isOpen) return
       this.#dial(
@@ -341,7 +341,7 @@ export class VirtualTransport implements Transport, EndOwner {
           this.#network.connect(this, other, false)
         }
       )
-      this.seekDirectWay(end)
+      this.seekDirectRoute(end)
     })
   }
 
@@ -392,7 +392,7 @@ export class VirtualTransport implements Transport, EndOwner {
         })
       else if (other === this) failed(DIALLED_SELF, false)
       else if (other === undefined) failed(`nothing listens at ${address}`, true)
-      else if (expected !== undefined && other.self !== expected) failed(OTHER_NODE_ANSWERS, false)
+      else if (expected !== undefined && other.self !== expected) failed(UNEXPECTED_PEER, false)
       else reached(other)
     })
   }
@@ -446,6 +446,6 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   snapshotClose(stream: number, error: string | undefined): void {
-    this.#network.snapshot(this, stream)?.answer(error)
+    this.#network.snapshot(this, stream)?.respond(error)
   }
 }

@@ -1,7 +1,7 @@
 import type { BucketRange } from '../../src/base/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
 import type { SeenConfiguration } from '../invariants/configurations.js'
-import type { ClusterChecks } from '../invariants/cluster-checks.js'
+import type { ClusterChecker } from '../invariants/cluster-checks.js'
 import type { LogRecord } from '../invariants/durable-log.js'
 import type { FactReporter } from './fact-reporter.js'
 import { ModelWriter } from './model-writer.js'
@@ -19,7 +19,7 @@ export class BatchChecker extends ModelWriter implements RecordVisitor {
   numbered = 0
   /** Whether the batch contains only its number. */
   #isBare = false
-  readonly #checks: ClusterChecks
+  readonly #checks: ClusterChecker
   readonly #facts: FactReporter
   /**
    * Partitions whose replicas the batch retires. The Raft group has removed such a replica, and only its term and vote
@@ -27,7 +27,7 @@ export class BatchChecker extends ModelWriter implements RecordVisitor {
    */
   readonly #retiring = new Set<number>()
 
-  constructor(node: NodeModel, checks: ClusterChecks, facts: FactReporter) {
+  constructor(node: NodeModel, checks: ClusterChecker, facts: FactReporter) {
     super(node)
     this.#checks = checks
     this.#facts = facts
@@ -89,16 +89,16 @@ export class BatchChecker extends ModelWriter implements RecordVisitor {
   }
 
   override installing(partition: number, range: BucketRange | undefined): void {
-    this.#checks.installs(this.node.replica(partition))
+    this.#checks.checkInstall(this.node.replica(partition))
     super.installing(partition, range)
   }
 
   override draft(partition: number, isReplaced: boolean): void {
-    if (isReplaced) this.#facts.installed(this.atUs, this.node.replica(partition))
+    if (isReplaced) this.#facts.onInstalled(this.atUs, this.node.replica(partition))
   }
 
   override installingGone(partition: number): void {
-    if (this.node.replica(partition).installing) this.#facts.installed(this.atUs, this.node.replica(partition))
+    if (this.node.replica(partition).installing) this.#facts.onInstalled(this.atUs, this.node.replica(partition))
     super.installingGone(partition)
   }
 }

@@ -15,7 +15,7 @@ const SLICE_KIND = 5
  * Reads only the parts of an encoded log entry that the checks need (protocols/replication/log.ts): its term, and
  * a hash of its kind and payload, without decoding them. One instance is reused for all entries.
  */
-export class EntryScan {
+export class LogEntryScanner {
   term = 0
   hash = 0
   /** The voters of a configuration entry; undefined for any other entry. */

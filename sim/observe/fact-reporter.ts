@@ -15,11 +15,11 @@ export class FactReporter {
     this.#report = report
   }
 
-  started(atUs: number, node: string): void {
+  onStarted(atUs: number, node: string): void {
     this.#report?.({ kind: 'started', atUs, node })
   }
 
-  crashed(atUs: number, node: string): void {
+  onCrashed(atUs: number, node: string): void {
     this.#report?.({ kind: 'crashed', atUs, node })
   }
 
@@ -73,16 +73,16 @@ export class FactReporter {
   }
 
   /** A record that marks the replica as installing a snapshot was passed to the disk. */
-  installing(atUs: number, { node, partition }: ReplicaModel): void {
+  onInstalling(atUs: number, { node, partition }: ReplicaModel): void {
     this.#report?.({ kind: 'installing', atUs, node, partition })
   }
 
   /** The disk write that completes a snapshot's installation is durable. */
-  installed(atUs: number, { node, partition }: ReplicaModel): void {
+  onInstalled(atUs: number, { node, partition }: ReplicaModel): void {
     this.#report?.({ kind: 'installed', atUs, node, partition })
   }
 
-  sent(atUs: number, replica: ReplicaModel, peer: string, message: SeenMessage): void {
+  onSent(atUs: number, replica: ReplicaModel, peer: string, message: SeenMessage): void {
     const { node, partition } = replica
     switch (message.kind) {
       case 'append':
@@ -106,7 +106,7 @@ export class FactReporter {
     }
   }
 
-  reported(atUs: number, replica: ReplicaModel, isMaster: boolean, term: number, commitIndex: number): void {
+  onReported(atUs: number, replica: ReplicaModel, isMaster: boolean, term: number, commitIndex: number): void {
     if (isMaster) this.#won(atUs, replica, term)
     else if (replica.leads !== 0) this.#deposed(atUs, replica)
     this.#committed(atUs, replica, commitIndex)

@@ -2,7 +2,7 @@ import { Reader } from '../../src/base/index.js'
 import type { ReplicationMessage } from '../../protocols/replication/index.js'
 import type { SeenConfiguration } from '../invariants/configurations.js'
 import type { SeenMessage } from '../invariants/seen-message.js'
-import { EntryScan } from './entry-scan.js'
+import { LogEntryScanner } from './entry-scan.js'
 
 /** The kinds of messages, by field number (protocols/replication/codec.ts). Other kinds are not checked. */
 const KINDS: ReadonlyArray<ReplicationMessage['kind'] | undefined> = [
@@ -20,7 +20,7 @@ const KINDS: ReadonlyArray<ReplicationMessage['kind'] | undefined> = [
  * Decodes replication frames like `decodeReplicationFrame`, but only the fields that are checked, and into one reused
  * message object. That takes a third of the time, and creates no garbage.
  */
-export class FrameScan implements SeenMessage {
+export class FrameScanner implements SeenMessage {
   kind: ReplicationMessage['kind'] = 'append'
   partition = 0
   term = 0
@@ -35,7 +35,7 @@ export class FrameScan implements SeenMessage {
   readonly entryTerms: number[] = []
   readonly entryHashes: number[] = []
   readonly configurations: SeenConfiguration[] = []
-  readonly #entry = new EntryScan()
+  readonly #entry = new LogEntryScanner()
 
   /**
    * Calls `visit` for every message. The message is valid only until `visit` returns, because its object is reused.

@@ -1,6 +1,6 @@
 /** Observes a simulated cluster from outside: reports events on its nodes ("facts") and violated invariants. */
 export { describeFrame, describeMessages } from './describe-frame.js'
 export type { Fact, Violation } from './facts.js'
-export { Observer } from './observer.js'
+export { ClusterObserver } from './observer.js'
 export type { ObserverOptions } from './observer.js'
 export { logRecordSpan } from './record-scan.js'

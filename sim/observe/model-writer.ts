@@ -131,7 +131,7 @@ export class ModelWriter implements RecordVisitor {
   }
 
   sides(sides: Sides): void {
-    for (const { partition } of this.node.data.turn(sides)) this.#touch(partition, CHANGED.state)
+    for (const { partition } of this.node.data.switchSides(sides)) this.#touch(partition, CHANGED.state)
   }
 
   draft(_partition: number, _isReplaced: boolean): void {}

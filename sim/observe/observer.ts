@@ -1,11 +1,11 @@
 import { DecodeError } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import type { ChannelName, DiskEntry, DiskOperation, KeyRange, PartitionReport } from '../../src/ports/index.js'
-import { AccessChecks } from '../invariants/access-checks.js'
-import { ClusterChecks } from '../invariants/cluster-checks.js'
+import { AccessChecker } from '../invariants/access-checks.js'
+import { ClusterChecker } from '../invariants/cluster-checks.js'
 import type { InvariantName } from '../invariants/names.js'
 import { NodeModel } from '../invariants/node-model.js'
-import { planProblem } from '../invariants/plan-problem.js'
+import { findPlanViolation } from '../invariants/plan-problem.js'
 import { compareReplicas } from '../invariants/replicas-equal.js'
 import type { ReplicaDifference } from '../invariants/replicas-equal.js'
 import { ViolationReporter } from '../invariants/reporter.js'
@@ -14,9 +14,9 @@ import type { Watcher } from '../world/watcher.js'
 import { BatchChecker } from './batch-checker.js'
 import { FactReporter } from './fact-reporter.js'
 import type { Fact, Violation } from './facts.js'
-import { FrameScan } from './frame-scan.js'
+import { FrameScanner } from './frame-scan.js'
 import { loadDisk } from './load-disk.js'
-import { ScannedLogs, scanRecord, scanSubmitted } from './record-scan.js'
+import { DecodedLogCache, scanRecord, scanSubmitted } from './record-scan.js'
 import type { ScannedLog, SubmittedVisitor } from './record-scan.js'
 
 /**
@@ -45,32 +45,32 @@ type ReadDisk = (range: KeyRange) => DiskEntry[]
  * messages and reports of each node with everything that any node has stored and sent before. It has no influence on
  * the run.
  */
-export class Observer implements Watcher {
-  readonly access: AccessChecks
+export class ClusterObserver implements Watcher {
+  readonly access: AccessChecker
   /**
-   * Maps a written value to the value that the checks see. `Damage` uses this to treat a hole as the value that it
+   * Maps a written value to the value that the checks see. `DamageInjector` uses this to treat a hole as the value that it
    * replaces.
    */
   asWritten = (_key: Uint8Array, value: Uint8Array): Uint8Array => value
   readonly #reporter: ViolationReporter
-  readonly #checks: ClusterChecks
+  readonly #checks: ClusterChecker
   readonly #facts: FactReporter
-  readonly #frames = new FrameScan()
+  readonly #frames = new FrameScanner()
   readonly #batch: BatchChecker
   /** Functions that read the nodes' disks. */
   readonly #disks = new Map<string, ReadDisk>()
   /** Batches that are not durable yet, by node, with their log records. */
-  readonly #submitted = new Map<string, Map<readonly DiskOperation[], ScannedLogs>>()
+  readonly #submitted = new Map<string, Map<readonly DiskOperation[], DecodedLogCache>>()
   // The following fields describe the event that is being checked.
   #atUs = 0
   #node = new NodeModel('')
   #to = ''
-  #logs = new ScannedLogs()
+  #logs = new DecodedLogCache()
 
   constructor({ onFact, onViolation, invariants }: ObserverOptions) {
     this.#reporter = new ViolationReporter(onViolation, invariants)
-    this.#checks = new ClusterChecks(this.#reporter)
-    this.access = new AccessChecks(this.#reporter)
+    this.#checks = new ClusterChecker(this.#reporter)
+    this.access = new AccessChecker(this.#reporter)
     this.#facts = new FactReporter(onFact)
     this.#batch = new BatchChecker(this.#node, this.#checks, this.#facts)
   }
@@ -94,7 +94,7 @@ export class Observer implements Watcher {
     this.#node = node
   }
 
-  started(atUs: number, node: string, _peer: PeerId, entries: ReadDisk): void {
+  onStarted(atUs: number, node: string, _peer: PeerId, entries: ReadDisk): void {
     const before = this.#beginEvent(atUs, node)
     const found = loadDisk(node, entries, before)
     found.process = before.process + 1
@@ -114,31 +114,31 @@ export class Observer implements Watcher {
       }
       const replica = found.replica(partition)
       if (replica === known) continue
-      this.#checks.restarted(known, replica)
+      this.#checks.checkRestart(known, replica)
       replica.follow(known)
     }
     for (const replica of found.replicas.values()) {
       replica.beginProcess(found.process)
       if (onDisk.has(replica)) this.#checks.begin(found, replica)
     }
-    this.#facts.started(atUs, node)
+    this.#facts.onStarted(atUs, node)
   }
 
-  crashed(atUs: number, node: string, _entries: ReadDisk): void {
+  onCrashed(atUs: number, node: string, _entries: ReadDisk): void {
     const model = this.#beginEvent(atUs, node)
     this.#submitted.delete(node)
     for (const replica of model.replicas.values()) replica.leads = 0
-    this.#checks.crashed(node)
-    this.#facts.crashed(atUs, node)
+    this.#checks.onCrashed(node)
+    this.#facts.onCrashed(atUs, node)
   }
 
-  submitted(atUs: number, node: string, operations: readonly DiskOperation[]): void {
+  onSubmitted(atUs: number, node: string, operations: readonly DiskOperation[]): void {
     this.#beginEvent(atUs, node)
-    const logs = new ScannedLogs()
+    const logs = new DecodedLogCache()
     this.#logs = logs
     let submitted = this.#submitted.get(node)
     if (submitted === undefined)
-      this.#submitted.set(node, (submitted = new Map<readonly DiskOperation[], ScannedLogs>()))
+      this.#submitted.set(node, (submitted = new Map<readonly DiskOperation[], DecodedLogCache>()))
     submitted.set(operations, logs)
     for (const operation of operations) {
       try {
@@ -147,7 +147,7 @@ export class Observer implements Watcher {
         this.#unreadable(error)
       }
     }
-    this.#checks.submitted(node)
+    this.#checks.onSubmitted(node)
   }
 
   readonly #submittedVisitor: SubmittedVisitor = {
@@ -159,7 +159,7 @@ export class Observer implements Watcher {
       this.#appended(log)
     },
     installing: (partition) => {
-      this.#facts.installing(this.#atUs, this.#node.replica(partition))
+      this.#facts.onInstalling(this.#atUs, this.#node.replica(partition))
     },
     replaced: (partition) => {
       this.#node.replica(partition).submittedSlice = undefined
@@ -177,7 +177,7 @@ export class Observer implements Watcher {
       this.#facts.command(this.#atUs, this.#node.replica(partition), index, command)
   }
 
-  durable(atUs: number, node: string, operations: readonly DiskOperation[]): void {
+  onDurable(atUs: number, node: string, operations: readonly DiskOperation[]): void {
     const model = this.#beginEvent(atUs, node)
     const submitted = this.#submitted.get(node)
     const logs = submitted?.get(operations)
@@ -192,7 +192,7 @@ export class Observer implements Watcher {
         this.#unreadable(error)
       }
     }
-    if (model.map !== undefined && model.map !== map) this.access.stored(node, model.map)
+    if (model.map !== undefined && model.map !== map) this.access.onMapStored(node, model.map)
     // If `operations` is not in `submitted`, it counts as a torn batch, of which only a part reached the disk. Skip the
     // checks below, because the disk is to blame. Whether the node notices the damage becomes clear at its next start.
     if (submitted?.delete(operations) === true) {
@@ -218,7 +218,7 @@ export class Observer implements Watcher {
     )
   }
 
-  cleared(atUs: number, node: string, keys: readonly Uint8Array[]): void {
+  onCleared(atUs: number, node: string, keys: readonly Uint8Array[]): void {
     const model = this.#beginEvent(atUs, node)
     const batch = this.#batch
     batch.begin(atUs, model, [])
@@ -226,9 +226,9 @@ export class Observer implements Watcher {
     for (const replica of batch.touched) this.#checks.settle(model, replica)
   }
 
-  sent(atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer?: PeerId): void {
+  onSent(atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer?: PeerId): void {
     if (peer !== undefined && this.access.newest?.admission !== undefined)
-      this.access.sent(this.#beginEvent(atUs, node), peer, channel, payload)
+      this.access.onSent(this.#beginEvent(atUs, node), peer, channel, payload)
     if (channel !== 'replication' && channel !== 'urgent') return
     this.#beginEvent(atUs, node).isReportDue = true
     this.#to = to
@@ -247,14 +247,14 @@ export class Observer implements Watcher {
 
   readonly #message = (message: SeenMessage): void => {
     const replica = this.#node.replica(message.partition)
-    this.#checks.messages.sent(this.#node, replica, this.#to, message)
-    this.#facts.sent(this.#atUs, replica, this.#to, message)
+    this.#checks.messages.onSent(this.#node, replica, this.#to, message)
+    this.#facts.onSent(this.#atUs, replica, this.#to, message)
   }
 
   /** Nothing to check: the effects of a frame show in the node's batches and messages. */
-  delivered(): void {}
+  onDelivered(): void {}
 
-  turned(atUs: number, node: string, reports: () => readonly PartitionReport[]): void {
+  onTurnEnded(atUs: number, node: string, reports: () => readonly PartitionReport[]): void {
     const model = this.#beginEvent(atUs, node)
     if (!model.isReportDue || (!model.isReportUrgent && atUs - model.reportsUs < REPORTS_EVERY_US)) return
     model.reportsUs = atUs
@@ -265,7 +265,7 @@ export class Observer implements Watcher {
       if (role === 'none' || role === 'failed' || term === undefined) continue
       const replica = model.replica(id)
       const isMaster = this.#checks.report(model, replica, report)
-      this.#facts.reported(atUs, replica, isMaster, term, commitIndex ?? 0)
+      this.#facts.onReported(atUs, replica, isMaster, term, commitIndex ?? 0)
     }
   }
 
@@ -312,12 +312,12 @@ export class Observer implements Watcher {
    * Returns undefined if there is none.
    * @param count the expected number of partitions. By default, the number that the last plan led to.
    */
-  planProblem(nodes: readonly string[], count?: number): string | undefined {
+  findPlanViolation(nodes: readonly string[], count?: number): string | undefined {
     for (const node of nodes) {
       const map = this.#checks.nodes.get(node)?.map
       if (map === undefined) return `${node} has no map`
-      const problem = planProblem(map)
-      if (problem !== undefined) return `by the map of ${node}, ${problem}`
+      const violation = findPlanViolation(map)
+      if (violation !== undefined) return `by the map of ${node}, ${violation}`
       if (count !== undefined && map.partitions.length !== count)
         return `by the map of ${node}, there are ${map.partitions.length} partitions instead of ${count}`
     }

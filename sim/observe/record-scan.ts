@@ -28,7 +28,7 @@ import type { LogRecord } from '../invariants/durable-log.js'
 import type { SeenConfiguration } from '../invariants/configurations.js'
 import type { CommandName } from './facts.js'
 import type { MapView } from '../invariants/node-model.js'
-import { EntryScan } from './entry-scan.js'
+import { LogEntryScanner } from './entry-scan.js'
 import { viewMap } from './map-view.js'
 import { hashBytes } from './record-hash.js'
 
@@ -93,7 +93,7 @@ export interface RecordVisitor {
   state(partition: number, key: number, hash: number): void
   /**
    * Some buckets have switched sides. Each bucket has two key ranges on disk, its front and back sides, and only one
-   * holds the current data (`BucketSides` in src/node).
+   * holds the current data (`BucketDoubleBuffer` in src/node).
    */
   sides(sides: Sides): void
   /**
@@ -126,7 +126,7 @@ export interface ScannedState {
   readonly record: Uint8Array
 }
 
-const entryScan = new EntryScan()
+const entryScan = new LogEntryScanner()
 const numbers = [0, 0, 0, 0, 0, 0, 0, 0, 0]
 
 /**
@@ -139,7 +139,7 @@ export function scanRecord(
   key: Uint8Array,
   value: Uint8Array | undefined,
   visitor: RecordVisitor,
-  logs?: ScannedLogs
+  logs?: DecodedLogCache
 ): void {
   if (isDataKey(key)) {
     const keyHash = hashBytes(key)
@@ -341,7 +341,7 @@ export interface ScannedLog {
  * The decoded log records of one batch. They are kept until the batch is durable, because decoding them again would be
  * expensive.
  */
-export class ScannedLogs {
+export class DecodedLogCache {
   readonly #logs: ScannedLog[] = []
   #at = 0
 

@@ -1,11 +1,11 @@
-import type { RUN_PROMISES } from '../invariants/index.js'
-import type { Totals } from '../store/index.js'
+import type { RUN_GUARANTEES } from '../invariants/index.js'
+import type { EventCounters } from '../store/index.js'
 import { matches, messageText, timeText, topicText } from './history.js'
 import type { Call, History, Message, Name, Process, Subscription } from './history.js'
 import { ARRIVAL_US } from './links.js'
-import type { Links } from './links.js'
+import type { LinkStateTracker } from './links.js'
 
-export type Violate = (promise: keyof typeof RUN_PROMISES, text: string, node?: string) => void
+export type Violate = (guarantee: keyof typeof RUN_GUARANTEES, text: string, node?: string) => void
 
 /**
  * A call that returns within this many µs cannot have timed out on a node whose link was steady when the call began.
@@ -16,13 +16,13 @@ const CONFIRMED_US_MAX = 1_500_000
 type Reason = 'on the same node' | 'confirmed' | 'caught up'
 
 /** Checks the pub/sub clients' history against the recorded states of links and processes. */
-export class Checks {
+export class DeliveryChecker {
   readonly #history: History
-  readonly #links: Links
-  readonly #totals: Totals
+  readonly #links: LinkStateTracker
+  readonly #totals: EventCounters
   readonly #violate: Violate
 
-  constructor(history: History, links: Links, totals: Totals, violate: Violate) {
+  constructor(history: History, links: LinkStateTracker, totals: EventCounters, violate: Violate) {
     this.#history = history
     this.#links = links
     this.#totals = totals
@@ -40,7 +40,7 @@ export class Checks {
       arrivals.set(process, reached)
       for (const [to, atUs] of message.arrivals) reached.set(to, atUs)
       const matching = subscriptions.filter(({ topic }) => matches(topic, message.channel))
-      for (const each of matching) this.#checkPromise(message, each, reached.get(each.process) ?? Infinity)
+      for (const each of matching) this.#checkDelivery(message, each, reached.get(each.process) ?? Infinity)
       for (const each of matching) this.#checkGap(message, each)
       this.#checkReceivers(message, matching)
       if (receiverCount !== undefined)
@@ -49,7 +49,7 @@ export class Checks {
     for (const each of subscriptions) this.#checkNeedlessGaps(each, firstLossUs)
     for (const { process, topic, atUs, count } of counts) {
       const same = subscriptions.filter((each) => each.topic === topic)
-      this.#checkCount(process, { calledUs: atUs, answeredUs: atUs }, same, count, () => countText(topic, atUs))
+      this.#checkCount(process, { calledUs: atUs, respondedUs: atUs }, same, count, () => countText(topic, atUs))
     }
   }
 
@@ -59,30 +59,30 @@ export class Checks {
    */
   #knows(at: Process, of: Process, call: Call, fromUs: number, untilUs: number): Reason | undefined {
     const links = this.#links
-    const { calledUs, answeredUs } = call
+    const { calledUs, respondedUs } = call
     if (at === of)
       return calledUs < fromUs && untilUs <= (links.seen.get(at)?.runningUs ?? 0) ? 'on the same node' : undefined
     const connectedUs = links.since('connected', at, of, fromUs, untilUs)
     const isCaughtUp = (sinceUs: number): boolean => links.caughtUpUs(at, of, Math.max(connectedUs, sinceUs)) <= fromUs
-    if (connectedUs <= calledUs && answeredUs < fromUs && links.caughtUpUs(at, of, calledUs) === calledUs)
-      if (answeredUs - calledUs < CONFIRMED_US_MAX || isCaughtUp(calledUs + ARRIVAL_US)) return 'confirmed'
+    if (connectedUs <= calledUs && respondedUs < fromUs && links.caughtUpUs(at, of, calledUs) === calledUs)
+      if (respondedUs - calledUs < CONFIRMED_US_MAX || isCaughtUp(calledUs + ARRIVAL_US)) return 'confirmed'
     return isCaughtUp(calledUs + ARRIVAL_US) ? 'caught up' : undefined
   }
 
   /** Whether process `at` is allowed to count the subscription at some time during the call. */
-  #mayKnow(at: Process, { process, begin, end }: Subscription, { calledUs, answeredUs }: Call): boolean {
-    if (begin.calledUs > answeredUs) return false
-    if (at !== process && this.#links.since('apart', at, process, calledUs, answeredUs) <= calledUs) return false
+  #mayKnow(at: Process, { process, begin, end }: Subscription, { calledUs, respondedUs }: Call): boolean {
+    if (begin.calledUs > respondedUs) return false
+    if (at !== process && this.#links.since('apart', at, process, calledUs, respondedUs) <= calledUs) return false
     return end === undefined || this.#knows(at, process, end, calledUs, calledUs) === undefined
   }
 
   /** @param overtakenUs when this message or a later one of its publisher reached the subscriber's node */
-  #checkPromise(message: Message, { process, topic, begin, end, got }: Subscription, overtakenUs: number): void {
-    const { calledUs, answeredUs, process: from } = message
+  #checkDelivery(message: Message, { process, topic, begin, end, got }: Subscription, overtakenUs: number): void {
+    const { calledUs, respondedUs, process: from } = message
     const links = this.#links
     const dueUs = Math.min(
       overtakenUs,
-      from === process ? answeredUs : links.caughtUpUs(from, process, answeredUs + ARRIVAL_US)
+      from === process ? respondedUs : links.caughtUpUs(from, process, respondedUs + ARRIVAL_US)
     )
     if (message.receiverCount === undefined || (end !== undefined && end.calledUs < dueUs)) return
     const known = this.#knows(from, process, begin, calledUs, dueUs)
@@ -91,7 +91,7 @@ export class Checks {
     if (from !== process && links.since('steady', from, process, calledUs, dueUs) === Infinity)
       this.#totals.add('pubsub: guaranteed deliveries that met a fault')
     if (got.has(message)) return
-    const subscriber = `the subscriber of ${topicText(topic)} since ${timeText(begin.answeredUs)}`
+    const subscriber = `the subscriber of ${topicText(topic)} since ${timeText(begin.respondedUs)}`
     this.#violate('pubsub-promise', `${subscriber} (${known}) did not get ${messageText(message)}`, process.node.name)
   }
 
@@ -100,7 +100,7 @@ export class Checks {
    * reloads at each gap would stay stale.
    */
   #checkGap(message: Message, { process, topic, begin, end, got, gapsUs }: Subscription): void {
-    if (got.has(message) || message.receiverCount === undefined || message.calledUs < begin.answeredUs) return
+    if (got.has(message) || message.receiverCount === undefined || message.calledUs < begin.respondedUs) return
     const dueUs = this.#findGapDeadlineUs(message, process)
     if (dueUs > (end?.calledUs ?? Infinity) || dueUs === Infinity) return
     this.#totals.add('pubsub: missed messages that need a gap')
@@ -141,8 +141,8 @@ export class Checks {
   #checkCount(at: Process, call: Call, all: readonly Subscription[], count: number, what: () => string): void {
     const min = all.filter(
       ({ process, begin, end }) =>
-        (end === undefined || end.calledUs > call.answeredUs) &&
-        this.#knows(at, process, begin, call.calledUs, call.answeredUs) !== undefined
+        (end === undefined || end.calledUs > call.respondedUs) &&
+        this.#knows(at, process, begin, call.calledUs, call.respondedUs) !== undefined
     ).length
     const max = all.filter((each) => this.#mayKnow(at, each, call)).length
     this.#totals.add(`pubsub counts: ${min === max ? 'exact' : 'within bounds'}`)

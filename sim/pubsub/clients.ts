@@ -1,14 +1,14 @@
 import type { Prng } from '../../src/base/index.js'
 import type { PubSubApi, Subscriber, Topic } from '../../src/ports/index.js'
 import { pick } from '../nemesis/draw-scenario.js'
-import type { Totals } from '../store/index.js'
+import type { EventCounters } from '../store/index.js'
 import type { World } from '../world/world.js'
 import type { Violate } from './checks.js'
 import { CHANNELS, matches, messageText, pauseEndUs, TOPICS, topicText } from './history.js'
 import type { Call, History, Message, Name, Process, Subscription } from './history.js'
 
 /** How long `SUBSCRIBE` and `UNSUBSCRIBE` may take, in µs: 2 s, and two turns of a slow node. */
-const ANSWER_US_MAX = 2_015_000
+const RESPONSE_US_MAX = 2_015_000
 const SUBSCRIBERS_PER_PROCESS = 3
 /** The prefix of every payload, followed by the message's number. Also used to find payloads in frames. */
 const MARK = '<message '
@@ -26,17 +26,17 @@ const named = (kind: Topic['kind'], bytes: Uint8Array): Name | undefined =>
 /**
  * Publishers and subscribers. They record a history, and immediately run the checks that do not depend on link states.
  */
-export class PubSubClients {
+export class PubSubWorkload {
   readonly history: History = { subscriptions: [], messages: [], counts: [] }
   readonly #world: World
   readonly #random: Prng
-  readonly #totals: Totals
+  readonly #totals: EventCounters
   readonly #violate: Violate
   readonly #clients = new Map<Process, Client[]>()
   readonly #permanentClients: Client[] = []
   #lastUs = 0
 
-  constructor(world: World, random: Prng, totals: Totals, violate: Violate) {
+  constructor(world: World, random: Prng, totals: EventCounters, violate: Violate) {
     this.#world = world
     this.#random = random
     this.#totals = totals
@@ -104,7 +104,7 @@ export class PubSubClients {
     /** The received messages. Kept across subscriptions, to detect duplicates after resubscribing. */
     const got = new Map<Name, Set<Message>>()
     const deliver: Subscriber['deliver'] = ({ kind, channel, payload }, { kind: topicKind, name }) => {
-      const fail: Violate = (promise, text) => this.#violate(promise, `a subscriber got ${text}`, process.node.name)
+      const fail: Violate = (guarantee, text) => this.#violate(guarantee, `a subscriber got ${text}`, process.node.name)
       const [message] = this.messagesIn(payload)
       if (message === undefined || message.channel !== named(kind, channel) || !message.payload.equals(payload))
         return fail('pubsub-delivery', 'a message that no client has published')
@@ -146,30 +146,30 @@ export class PubSubClients {
   #timed(process: Process, what: string, then: () => void): [Call, () => void] {
     const { node, transport } = process
     const { events } = this.#world
-    const call: Call = { calledUs: this.#nowUs(), answeredUs: Infinity }
+    const call: Call = { calledUs: this.#nowUs(), respondedUs: Infinity }
     const check = (): void => {
-      if (call.answeredUs < Infinity || !transport.isAlive) return
+      if (call.respondedUs < Infinity || !transport.isAlive) return
       // A pause may have begun before the call's first turn, in which the node starts its timeout.
-      const leftUs = pauseEndUs(process) + ANSWER_US_MAX - events.nowUs
+      const leftUs = pauseEndUs(process) + RESPONSE_US_MAX - events.nowUs
       if (leftUs > 0) events.after(leftUs, check)
       else this.#violate('pubsub-reply', `${what} got no reply within 2 s`, node.name)
     }
-    events.after(ANSWER_US_MAX, check)
+    events.after(RESPONSE_US_MAX, check)
     this.#totals.add(`pubsub: calls of ${what}`)
-    const answered = (): void => {
-      if (call.answeredUs < Infinity) this.#violate('pubsub-reply', `${what} got two replies`, node.name)
-      call.answeredUs = this.#nowUs()
-      if (call.answeredUs - call.calledUs > 1_900_000) this.#totals.add('pubsub: replies that took 2 s')
+    const responded = (): void => {
+      if (call.respondedUs < Infinity) this.#violate('pubsub-reply', `${what} got two replies`, node.name)
+      call.respondedUs = this.#nowUs()
+      if (call.respondedUs - call.calledUs > 1_900_000) this.#totals.add('pubsub: replies that took 2 s')
       then()
     }
-    return [call, answered]
+    return [call, responded]
   }
 
   #subscribe(client: Client, topics: readonly Name[], then: () => void): void {
     const { process, active } = client
     const api = this.#api(process)
     if (api === undefined) return
-    const [begin, answered] = this.#timed(process, 'SUBSCRIBE', then)
+    const [begin, responded] = this.#timed(process, 'SUBSCRIBE', then)
     for (const topic of topics) {
       if (active.has(topic)) continue
       const subscription: Subscription = { process, topic, begin, end: undefined, got: new Set(), gapsUs: [] }
@@ -177,7 +177,7 @@ export class PubSubClients {
       this.history.subscriptions.push(subscription)
     }
     api.subscribe(client, topics.map(topicOf), (failure) => {
-      if (failure === undefined) return answered()
+      if (failure === undefined) return responded()
       this.#violate('pubsub-reply', `SUBSCRIBE failed: ${JSON.stringify(failure.detail)}`, process.node.name)
     })
   }
@@ -186,13 +186,13 @@ export class PubSubClients {
     const { process, active } = client
     const api = this.#api(process)
     if (api === undefined) return
-    const [end, answered] = this.#timed(process, 'UNSUBSCRIBE', then)
+    const [end, responded] = this.#timed(process, 'UNSUBSCRIBE', then)
     for (const [topic, subscription] of active) {
       if (topics !== 'all' && !topics.includes(topic)) continue
       subscription.end = end
       active.delete(topic)
     }
-    api.unsubscribe(client, topics === 'all' ? topics : topics.map(topicOf), answered)
+    api.unsubscribe(client, topics === 'all' ? topics : topics.map(topicOf), responded)
   }
 
   /** Gives the process a subscriber of a few more topics. */
@@ -227,22 +227,26 @@ export class PubSubClients {
       channel,
       payload,
       calledUs: this.#nowUs(),
-      answeredUs: Infinity,
+      respondedUs: Infinity,
       receiverCount: undefined,
       arrivals: new Map(),
       sentTo: new Set()
     }
     messages.push(message)
     this.#totals.add('pubsub: calls of PUBLISH')
-    api.publish({ kind: channel.kind, channel: Buffer.from(channel.name), payload }, { timeoutMs: 5000 }, (answer) => {
-      const fail = (text: string): void =>
-        this.#violate('pubsub-reply', `${messageText(message)} ${text}`, process.node.name)
-      if (message.answeredUs < Infinity) fail('got two replies')
-      message.answeredUs = this.#nowUs()
-      if (message.answeredUs - message.calledUs > 10_000) this.#totals.add('pubsub: publishers held back')
-      if (answer.kind === 'published') message.receiverCount = answer.receiverCount
-      else fail(`failed: ${JSON.stringify(answer.detail)}`)
-    })
+    api.publish(
+      { kind: channel.kind, channel: Buffer.from(channel.name), payload },
+      { timeoutMs: 5000 },
+      (response) => {
+        const fail = (text: string): void =>
+          this.#violate('pubsub-reply', `${messageText(message)} ${text}`, process.node.name)
+        if (message.respondedUs < Infinity) fail('got two replies')
+        message.respondedUs = this.#nowUs()
+        if (message.respondedUs - message.calledUs > 10_000) this.#totals.add('pubsub: publishers held back')
+        if (response.kind === 'published') message.receiverCount = response.receiverCount
+        else fail(`failed: ${JSON.stringify(response.detail)}`)
+      }
+    )
   }
 
   /** Queries a topic's subscriber count, and checks that `subscriberCount` and `topics` agree. */

@@ -22,7 +22,7 @@ export const pauseEndUs = (process: Process): number =>
 /** A call of a client. No two events have the same time, and Infinity means that one has not happened. */
 export interface Call {
   readonly calledUs: number
-  answeredUs: number
+  respondedUs: number
 }
 
 export interface Name<Kind = Topic['kind']> {

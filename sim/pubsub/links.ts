@@ -1,6 +1,6 @@
 import type { PeerId } from '../../src/base/index.js'
 import type { ChannelName } from '../../src/ports/index.js'
-import { answers } from '../network/connection.js'
+import { isResponsive } from '../network/connection.js'
 import type { VirtualTransport } from '../network/virtual-network.js'
 import type { World } from '../world/world.js'
 import { pauseEndUs } from './history.js'
@@ -13,7 +13,7 @@ export const ARRIVAL_US = 5 * STALL_US_MAX
 /** Once a link has been steady for this many µs, all retransmissions and subscription updates have arrived. */
 export const CATCH_UP_US = 1_000_000 + ARRIVAL_US
 /** How often the links are sampled, in µs. A slow node has had a turn by then. */
-export const LOOK_EVERY_US = 20_000
+export const SAMPLE_EVERY_US = 20_000
 
 /**
  * - `connected`: both processes keep the same connection open, whatever happens to them or to their frames.
@@ -33,7 +33,7 @@ interface Span {
 }
 
 /** One direction of the link between two processes. */
-interface Way {
+interface DirectedLink {
   readonly spans: Record<State, Span[]>
   /** The frames that have not arrived yet, the oldest first. */
   inFlight: Array<{ readonly payload: Uint8Array; readonly sentUs: number }>
@@ -41,7 +41,7 @@ interface Way {
   disturbedUs: number
 }
 
-type Sight = Record<State, boolean> & { readonly stamp: number }
+type LinkSample = Record<State, boolean> & { readonly stamp: number }
 
 /** The channels on which a lost frame can delay a message: pub/sub itself, and the handshake's channel. */
 const isWatched = (channel: ChannelName): boolean => channel === 'pubsub' || channel === 'cluster'
@@ -50,14 +50,14 @@ const isWatched = (channel: ChannelName): boolean => channel === 'pubsub' || cha
  * Records when each pair of processes was connected. Reads only the virtual network and machines, never a node's own
  * state.
  */
-export class Links {
+export class LinkStateTracker {
   /** The processes that were running at the last sample. */
   readonly running = new Map<VirtualTransport, Process>()
   /** All processes that there have been: when each was last seen running, and last seen not paused. */
   readonly seen = new Map<Process, { readonly runningUs: number; readonly awakeUs: number }>()
-  lookedUs = -1
+  sampledUs = -1
   readonly #world: World
-  readonly #ways = new Map<Process, Map<Process, Way>>()
+  readonly #directedLinks = new Map<Process, Map<Process, DirectedLink>>()
 
   constructor(world: World) {
     this.#world = world
@@ -65,13 +65,13 @@ export class Links {
 
   /** When the state began, if it lasted from `fromUs` to `untilUs`; otherwise Infinity. */
   since(state: State, at: Process, of: Process, fromUs: number, untilUs = fromUs): number {
-    const span = this.#way(at, of).spans[state].findLast((each) => each.fromUs <= fromUs)
+    const span = this.#directedLink(at, of).spans[state].findLast((each) => each.fromUs <= fromUs)
     return span !== undefined && untilUs <= span.untilUs ? span.fromUs : Infinity
   }
 
   /** The first time from `fromUs` on at which the link had been steady for `CATCH_UP_US`, or Infinity. */
   caughtUpUs(at: Process, of: Process, fromUs: number): number {
-    for (const span of this.#way(at, of).spans.steady) {
+    for (const span of this.#directedLink(at, of).spans.steady) {
       const atUs = Math.max(fromUs, span.fromUs + CATCH_UP_US)
       if (atUs <= span.untilUs) return atUs
     }
@@ -80,7 +80,7 @@ export class Links {
 
   /** The first time after `fromUs` at which `at` had been disconnected from `of` for `ARRIVAL_US`, or Infinity. */
   apartUs(at: Process, of: Process, fromUs: number): number {
-    const span = this.#way(at, of).spans.apart.find(
+    const span = this.#directedLink(at, of).spans.apart.find(
       (each) => each.fromUs > fromUs && each.untilUs >= each.fromUs + ARRIVAL_US
     )
     return (span?.fromUs ?? Infinity) + ARRIVAL_US
@@ -88,19 +88,20 @@ export class Links {
 
   /** Whether all processes that had started by then have had steady links since the first sample. */
   wasHealthyUntil(atUs: number): boolean {
-    const started = [...this.seen.keys()].filter(({ startedUs }) => startedUs <= atUs + LOOK_EVERY_US)
+    const started = [...this.seen.keys()].filter(({ startedUs }) => startedUs <= atUs + SAMPLE_EVERY_US)
     return started.every((at) => started.every((of) => at === of || this.since('steady', at, of, atUs) === -Infinity))
   }
 
   sent(from: VirtualTransport, to: PeerId, channel: ChannelName, payload: Uint8Array): void {
     const [sender, receiver] = isWatched(channel) ? [this.running.get(from), this.#find(to)] : []
-    if (sender && receiver) this.#way(sender, receiver).inFlight.push({ payload, sentUs: this.#world.events.nowUs })
+    if (sender && receiver)
+      this.#directedLink(sender, receiver).inFlight.push({ payload, sentUs: this.#world.events.nowUs })
   }
 
   delivered(to: VirtualTransport, from: PeerId, channel: ChannelName, payload: Uint8Array): void {
     const [sender, receiver] = isWatched(channel) ? [this.#find(from), this.running.get(to)] : []
     if (sender === undefined || receiver === undefined) return
-    const way = this.#way(sender, receiver)
+    const way = this.#directedLink(sender, receiver)
     const at = way.inFlight.findIndex((frame) => frame.payload === payload)
     if (at >= 0) way.inFlight.splice(at, 1)
     if (at > 0) way.disturbedUs = this.#world.events.nowUs
@@ -111,59 +112,61 @@ export class Links {
     return undefined
   }
 
-  #way(from: Process, to: Process): Way {
-    let ways = this.#ways.get(from)
-    if (ways === undefined) this.#ways.set(from, (ways = new Map<Process, Way>()))
+  #directedLink(from: Process, to: Process): DirectedLink {
+    let ways = this.#directedLinks.get(from)
+    if (ways === undefined) this.#directedLinks.set(from, (ways = new Map<Process, DirectedLink>()))
     let way = ways.get(to)
     if (way === undefined)
       ways.set(to, (way = { spans: { connected: [], steady: [], apart: [] }, inFlight: [], disturbedUs: -Infinity }))
     return way
   }
 
-  /** Samples the state of all links. To be called every `LOOK_EVERY_US`. */
-  look(): void {
-    const { nodes, withoutCopies, events } = this.#world
+  /** Samples the state of all links. To be called every `SAMPLE_EVERY_US`. */
+  sample(): void {
+    const { nodes, withoutReplicas, events } = this.#world
     const { nowUs } = events
     for (const transport of this.running.keys()) if (!transport.isAlive) this.running.delete(transport)
-    for (const node of [...nodes.values(), ...withoutCopies]) {
+    for (const node of [...nodes.values(), ...withoutReplicas]) {
       const { transport } = node
       if (transport === undefined) continue
       const process = this.running.get(transport) ?? { node, transport, startedUs: nowUs, pausedUntilUs: 0 }
       this.running.set(transport, process)
-      const awakeUs = pauseEndUs(process) <= Math.max(0, this.lookedUs) ? nowUs : (this.seen.get(process)?.awakeUs ?? 0)
+      const awakeUs =
+        pauseEndUs(process) <= Math.max(0, this.sampledUs) ? nowUs : (this.seen.get(process)?.awakeUs ?? 0)
       this.seen.set(process, { runningUs: nowUs, awakeUs })
-      for (const way of this.#ways.get(process)?.values() ?? []) {
+      for (const way of this.#directedLinks.get(process)?.values() ?? []) {
         if (nowUs - (way.inFlight[0]?.sentUs ?? nowUs) <= STALL_US_MAX) continue
         way.disturbedUs = nowUs
         way.inFlight = way.inFlight.filter(({ sentUs }) => nowUs - sentUs <= STALL_US_MAX)
       }
     }
     for (const at of this.running.values()) for (const of of this.seen.keys()) if (of !== at) this.#record(at, of)
-    this.lookedUs = nowUs
+    this.sampledUs = nowUs
   }
 
   #record(at: Process, of: Process): void {
     const { nowUs } = this.#world.events
     const isIndirect = at.node.hasNoReplicas && of.node.hasNoReplicas
-    const sight = isIndirect ? this.#seeThroughMembers(at, of) : this.#see(at, of)
+    const sample = isIndirect ? this.#seeThroughMembers(at, of) : this.#see(at, of)
     for (const state of STATES) {
-      if (!sight[state]) continue
-      const spans = this.#way(at, of).spans[state]
+      if (!sample[state]) continue
+      const spans = this.#directedLink(at, of).spans[state]
       const last = spans.at(-1)
-      if (last?.untilUs === this.lookedUs && last.stamp === sight.stamp) last.untilUs = nowUs
+      if (last?.untilUs === this.sampledUs && last.stamp === sample.stamp) last.untilUs = nowUs
       else {
-        const noticeUs = isIndirect && state === 'apart' ? CATCH_UP_US : LOOK_EVERY_US
+        const noticeUs = isIndirect && state === 'apart' ? CATCH_UP_US : SAMPLE_EVERY_US
         // Before the first sample there are no subscriptions to catch up with.
-        spans.push({ stamp: sight.stamp, fromUs: this.lookedUs < 0 ? -Infinity : nowUs + noticeUs, untilUs: nowUs })
+        spans.push({ stamp: sample.stamp, fromUs: this.sampledUs < 0 ? -Infinity : nowUs + noticeUs, untilUs: nowUs })
       }
     }
   }
 
-  #see(at: Process, of: Process): Sight {
+  #see(at: Process, of: Process): LinkSample {
     const own = at.transport.peer(of.transport.self)
     const end = own.ends.find(({ other }) => other.owner === of.transport)
     const isOpen = end?.other.isOpen === true && own.ends.length === 1 && end.other.peer.ends.length === 1
-    const steady = isOpen && answers(end) && answers(end.other) && this.#isPrompt(at, of) && this.#isPrompt(of, at)
+    const steady =
+      isOpen && isResponsive(end) && isResponsive(end.other) && this.#isPrompt(at, of) && this.#isPrompt(of, at)
     return {
       stamp: own.connectionCount,
       connected: isOpen,
@@ -174,14 +177,14 @@ export class Links {
 
   #isPrompt(from: Process, to: Process): boolean {
     const pausedUs = this.#world.events.nowUs - (this.seen.get(from)?.awakeUs ?? 0)
-    return pausedUs <= STALL_US_MAX && this.#way(from, to).disturbedUs < this.lookedUs
+    return pausedUs <= STALL_US_MAX && this.#directedLink(from, to).disturbedUs < this.sampledUs
   }
 
-  #seeThroughMembers(at: Process, of: Process): Sight {
+  #seeThroughMembers(at: Process, of: Process): LinkSample {
     const members = [...this.running.values()].filter(({ node }) => !node.hasNoReplicas)
     const [near, far] = [members.map((each) => this.#see(each, at)), members.map((each) => this.#see(each, of))]
     const hasAll = members.length === this.#world.nodes.size
-    const all = (sights: readonly Sight[], state: State): boolean => hasAll && sights.every((each) => each[state])
+    const all = (sights: readonly LinkSample[], state: State): boolean => hasAll && sights.every((each) => each[state])
     const both = [...near, ...far]
     return {
       stamp:

@@ -1,19 +1,19 @@
 import type { Prng } from '../../src/base/index.js'
 import { decodePubSubFrame } from '../../protocols/pubsub/index.js'
 import { pick } from '../nemesis/draw-scenario.js'
-import { Totals } from '../store/index.js'
+import { EventCounters } from '../store/index.js'
 import type { World } from '../world/world.js'
-import { Checks } from './checks.js'
+import { DeliveryChecker } from './checks.js'
 import type { Violate } from './checks.js'
-import { PubSubClients } from './clients.js'
+import { PubSubWorkload } from './clients.js'
 import { CHANNELS, matches, messageText, pauseEndUs, TOPICS } from './history.js'
 import type { Process } from './history.js'
-import { ARRIVAL_US, Links, LOOK_EVERY_US } from './links.js'
+import { ARRIVAL_US, LinkStateTracker, SAMPLE_EVERY_US } from './links.js'
 
 /** How long a healed cluster may take to connect all its nodes, in virtual ms. */
 const SETTLE_MS = 90_000
 /** How long a call of a client may take in a healed cluster, in virtual ms. Its links have no long delays. */
-const CALM_ANSWER_MS = 200
+const CALM_RESPONSE_MS = 200
 /**
  * One in this many calls floods its links, at most once in a run. While a node is paused, a flood causes backpressure
  * on publishers.
@@ -24,23 +24,23 @@ const FLOOD_BYTES = 2_400_000
 
 /** Executes the scenario step `pubsub`. */
 export class PubSubRun {
-  readonly totals = new Totals()
+  readonly totals = new EventCounters()
   readonly #world: World
   readonly #violate: Violate
-  readonly #links: Links
-  readonly #clients: PubSubClients
+  readonly #links: LinkStateTracker
+  readonly #clients: PubSubWorkload
   readonly #random: Prng
-  #isLooking = true
+  #isSampling = true
   #hasFlooded = false
 
   constructor(world: World, random: Prng, violate: Violate) {
     this.#world = world
     this.#random = random
     this.#violate = violate
-    this.#links = new Links(world)
-    this.#clients = new PubSubClients(world, random, this.totals, violate)
+    this.#links = new LinkStateTracker(world)
+    this.#clients = new PubSubWorkload(world, random, this.totals, violate)
     this.#tapFrames()
-    this.#look()
+    this.#sample()
   }
 
   #tapFrames(): void {
@@ -59,9 +59,9 @@ export class PubSubRun {
     }
   }
 
-  readonly #look = (): void => {
-    this.#links.look()
-    if (this.#isLooking) this.#world.events.after(LOOK_EVERY_US, this.#look)
+  readonly #sample = (): void => {
+    this.#links.sample()
+    if (this.#isSampling) this.#world.events.after(SAMPLE_EVERY_US, this.#sample)
   }
 
   readonly #running = (): Process[] => [...this.#links.running.values()].filter(({ transport }) => transport.isAlive)
@@ -106,43 +106,44 @@ export class PubSubRun {
     const world = this.#world
     const clients = this.#clients
     const present = (): Process[] => this.#running().filter(({ node }) => !lost.has(node.name))
-    for (let waitedMs = 0; this.#unsteady(present(), lost) !== undefined; waitedMs += 100) {
-      if (waitedMs >= SETTLE_MS) return this.#violate('liveness', `after healing, ${this.#unsteady(present(), lost)}`)
+    for (let waitedMs = 0; this.#findUnsteadyPair(present(), lost) !== undefined; waitedMs += 100) {
+      if (waitedMs >= SETTLE_MS)
+        return this.#violate('liveness', `after healing, ${this.#findUnsteadyPair(present(), lost)}`)
       await world.run(100)
     }
     const { messages, subscriptions } = clients.history
     for (const process of present()) clients.subscribeSome(process)
-    await world.run(CALM_ANSWER_MS)
+    await world.run(CALM_RESPONSE_MS)
     for (const { process, begin } of subscriptions)
-      if (process.transport.isAlive && begin.answeredUs === Infinity)
+      if (process.transport.isAlive && begin.respondedUs === Infinity)
         this.#violate('pubsub-reply', 'after healing, SUBSCRIBE is not acknowledged at once', process.node.name)
     for (const process of present()) {
       for (const channel of CHANNELS) clients.publish(process, channel)
       for (const topic of TOPICS) clients.count(process, topic)
     }
-    await world.run(ARRIVAL_US / 1000 + CALM_ANSWER_MS)
+    await world.run(ARRIVAL_US / 1000 + CALM_RESPONSE_MS)
     for (const process of present()) clients.unsubscribeAll(process)
-    await world.run(CALM_ANSWER_MS)
+    await world.run(CALM_RESPONSE_MS)
     for (const message of messages)
-      if (message.process.transport.isAlive && message.answeredUs === Infinity)
+      if (message.process.transport.isAlive && message.respondedUs === Infinity)
         this.#violate('pubsub-reply', `${messageText(message)} never got a response`, message.process.node.name)
     for (const process of present()) this.#checkNothingLeft(process)
   }
 
   /** Finds two nodes that need not know each other's subscriptions yet, or may still count those of an ended one. */
-  #unsteady(present: readonly Process[], lost: ReadonlySet<string>): string | undefined {
+  #findUnsteadyPair(present: readonly Process[], lost: ReadonlySet<string>): string | undefined {
     const links = this.#links
-    const { lookedUs } = links
+    const { sampledUs } = links
     for (const { name } of this.#world.nodes.values())
       if (!lost.has(name) && !present.some(({ node }) => node.name === name)) return `${name} does not run`
     for (const at of present) {
       // A pause that has just begun still counts as steady.
       if (pauseEndUs(at) > this.#world.events.nowUs) return `${at.node.name} is paused`
       for (const of of present)
-        if (at !== of && links.caughtUpUs(at, of, lookedUs) > lookedUs)
+        if (at !== of && links.caughtUpUs(at, of, sampledUs) > sampledUs)
           return `${at.node.name} has no steady connection to ${of.node.name}`
       for (const of of links.seen.keys())
-        if (!of.transport.isAlive && links.since('apart', at, of, lookedUs) > lookedUs)
+        if (!of.transport.isAlive && links.since('apart', at, of, sampledUs) > sampledUs)
           return `${at.node.name} has not noticed that a process of ${of.node.name} has ended`
     }
     return undefined
@@ -158,9 +159,9 @@ export class PubSubRun {
       this.#violate('pubsub-forgotten', `all clients have unsubscribed, but it has ${JSON.stringify(left)}`, name)
   }
 
-  /** To be called once, at the end. @param firstLossUs see `Checks.run` */
+  /** To be called once, at the end. @param firstLossUs see `DeliveryChecker.run` */
   check(firstLossUs = Infinity): void {
-    this.#isLooking = false
-    new Checks(this.#clients.history, this.#links, this.totals, this.#violate).run(firstLossUs)
+    this.#isSampling = false
+    new DeliveryChecker(this.#clients.history, this.#links, this.totals, this.#violate).run(firstLossUs)
   }
 }

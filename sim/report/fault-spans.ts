@@ -16,7 +16,7 @@ const CUTS: ReadonlySet<Action['do']> = new Set([
   'flap'
 ])
 /** Disk faults that persist until they are ended. */
-const LASTING: ReadonlySet<DiskFault> = new Set(['stall', 'slow', 'full', 'out-of-space', 'read-error', 'lies'])
+const PERSISTENT: ReadonlySet<DiskFault> = new Set(['stall', 'slow', 'full', 'out-of-space', 'read-error', 'lies'])
 /** The text that is recorded when the network heals. */
 const HEAL = 'heal'
 
@@ -74,6 +74,6 @@ function endOf(
   if (!isFirst) return atUs
   const forUs = 'forUs' in action ? action.forUs : undefined
   if (forUs !== undefined) return Math.min(atUs + forUs, worldEndUs)
-  if (action.do === 'link' || (action.do === 'disk' && LASTING.has(action.fault))) return worldEndUs
+  if (action.do === 'link' || (action.do === 'disk' && PERSISTENT.has(action.fault))) return worldEndUs
   return atUs
 }

@@ -83,10 +83,10 @@ const place = ({
 }): string => `${kind} ${partitionText(partition)} t${term}`
 
 /** A request and its response, e.g. `#17 set key-3 = "v12" → ok after 3.200 ms`. */
-export function operationText({ number, kind, key, value, calledUs, returnedUs, answer }: RecordedOperation): string {
-  const asked = `#${number} ${kind} ${key}${kind === 'set' ? ` = ${valueText(value)}` : ''}`
-  const got = kind === 'get' && answer === 'ok' ? valueText(value) : answer
-  return `${asked} → ${got}${returnedUs === undefined ? '' : ` after ${msText(returnedUs - calledUs)} ms`}`
+export function operationText({ number, kind, key, value, calledUs, returnedUs, response }: RecordedOperation): string {
+  const request = `#${number} ${kind} ${key}${kind === 'set' ? ` = ${valueText(value)}` : ''}`
+  const got = kind === 'get' && response === 'ok' ? valueText(value) : response
+  return `${request} → ${got}${returnedUs === undefined ? '' : ` after ${msText(returnedUs - calledUs)} ms`}`
 }
 
 export const valueText = (value: string | undefined): string =>

@@ -1,10 +1,10 @@
-import { INVARIANTS, RUN_PROMISES, STORE_PROMISES } from '../invariants/names.js'
+import { INVARIANTS, RUN_GUARANTEES, STORE_GUARANTEES } from '../invariants/names.js'
 import type { Recording } from '../run/recording.js'
 import { writeScenario } from '../scenario/index.js'
 import { escapeHtml, escapeShell } from './escape.js'
 import { msText } from './format.js'
 import { optionRows } from './options-table.js'
-import type { KeyStory, PageData, PageViolation } from './page-data.js'
+import type { KeyVerdict, PageData, PageViolation } from './page-data.js'
 
 /**
  * The header lists at most this many violations, and this many keys that did not pass the linearizability check. The
@@ -15,14 +15,14 @@ const LISTED_MAX = 200
  * The command that repeats the run. A scenario that was not generated from the seed is assumed to be in
  * `sim/scenarios/<name>.yaml`.
  */
-export function againCommand({ scenario, seed }: Pick<Recording, 'scenario' | 'seed'>): string {
+export function formatReplayCommand({ scenario, seed }: Pick<Recording, 'scenario' | 'seed'>): string {
   if (scenario.name === `seed ${seed}`)
     return `npm run sim -- --only --seed ${escapeShell(seed)} --time ${scenario.durationUs / 1000}ms`
   return `npm run sim -- --scenario ${escapeShell(`sim/scenarios/${scenario.name}.yaml`)} --seed ${escapeShell(seed)}`
 }
 
 /** The header: the run's options, and the violated invariants. */
-export function headerHtml(recording: Recording, data: PageData, again: string): string {
+export function headerHtml(recording: Recording, data: PageData, replayCommand: string): string {
   const { scenario, seed, commit, traceHash, omitted } = recording
   const { violations, messages, operations, endUs } = data
   const count = violations.length
@@ -43,7 +43,7 @@ export function headerHtml(recording: Recording, data: PageData, again: string):
   return `<header>
 <div class="title"><h1>${escapeHtml(scenario.name)}</h1>${pill}<span class="facts">${figures.map(([name, value]) => `<span>${name} <b>${escapeHtml(value)}</b></span>`).join('')}</span><button id="theme" type="button">light / dark</button></div>
 <p class="about">${escapeHtml(scenario.about)}</p>
-<div class="again"><code id="again">${escapeHtml(again)}</code><button id="copy" type="button">copy</button></div>
+<div class="again"><code id="again">${escapeHtml(replayCommand)}</code><button id="copy" type="button">copy</button></div>
 ${violationEnds(violations)}
 ${broken.length === 0 ? '' : `<ul class="broken">${broken.slice(0, LISTED_MAX).map(keyHtml).join('')}</ul>`}
 <div class="more">${allViolations(violations)}<details><summary>Options</summary><dl class="options">${optionRows(
@@ -73,13 +73,13 @@ function allViolations(violations: readonly PageViolation[]): string {
 }
 
 function violationHtml({ invariant, atUs, text }: PageViolation, i: number, which: string): string {
-  const promise = Object.entries({ ...INVARIANTS, ...RUN_PROMISES, ...STORE_PROMISES }).find(
+  const promise = Object.entries({ ...INVARIANTS, ...RUN_GUARANTEES, ...STORE_GUARANTEES }).find(
     ([name]) => name === invariant
   )?.[1]
   return `<li><span class="which">${which}</span> <b>${escapeHtml(invariant)}</b> <a href="#" data-violation="${i}">${msText(atUs)} ms</a> ${escapeHtml(text)}${promise === undefined ? '' : ` <span class="promise">(required: ${escapeHtml(promise)})</span>`}</li>`
 }
 
-function keyHtml({ key, blocked, text }: KeyStory): string {
+function keyHtml({ key, blocked, text }: KeyVerdict): string {
   const name = blocked < 0 ? escapeHtml(key) : `<a href="#" data-operation="${blocked}">${escapeHtml(key)}</a>`
   return `<li><span class="which">key</span> ${name} ${escapeHtml(text)}</li>`
 }

@@ -1,19 +1,19 @@
 import type { RecordedOperation, Recording } from '../run/recording.js'
 import { operationText, valueText } from './format.js'
-import type { KeyStory } from './page-data.js'
+import type { KeyVerdict } from './page-data.js'
 
 /** The linearizability checker's result for each key: keys with violations first, then by name. */
-export function keyStories({
+export function buildKeyVerdicts({
   operations,
   linearizations
-}: Pick<Recording, 'operations' | 'linearizations'>): KeyStory[] {
+}: Pick<Recording, 'operations' | 'linearizations'>): KeyVerdict[] {
   const byKey = new Map<string, RecordedOperation[]>()
   for (const operation of operations) {
     const list = byKey.get(operation.key)
     if (list === undefined) byKey.set(operation.key, [operation])
     else list.push(operation)
   }
-  const stories = [...byKey].map(([key, list]): KeyStory => {
+  const stories = [...byKey].map(([key, list]): KeyVerdict => {
     const found = linearizations.get(key)
     if (found === undefined) return { key, verdict: 'unchecked', order: [], blocked: -1, text: '' }
     if (found.verdict === 'ok') return { key, verdict: 'ok', order: found.order, blocked: -1, text: '' }
@@ -22,15 +22,15 @@ export function keyStories({
   return stories.sort((a, b) => rank(a) - rank(b) || byName(a.key, b.key))
 }
 
-const RANKS: Readonly<Record<KeyStory['verdict'], number>> = { illegal: 0, unknown: 1, ok: 2, unchecked: 2 }
-const rank = ({ verdict }: KeyStory): number => RANKS[verdict]
+const RANKS: Readonly<Record<KeyVerdict['verdict'], number>> = { illegal: 0, unknown: 1, ok: 2, unchecked: 2 }
+const rank = ({ verdict }: KeyVerdict): number => RANKS[verdict]
 /** `key-2` before `key-10`. */
 const byName = (a: string, b: string): number => a.length - b.length || (a < b ? -1 : a > b ? 1 : 0)
 
 function broken(
   { verdict, order }: { readonly verdict: 'illegal' | 'unknown' | 'ok'; readonly order: readonly number[] },
   operations: readonly RecordedOperation[]
-): Omit<KeyStory, 'key'> {
+): Omit<KeyVerdict, 'key'> {
   const placed = new Set(order)
   const byNumber = new Map(operations.map((operation) => [operation.number, operation]))
   const inOrder = order.map((number) => byNumber.get(number)).filter((operation) => operation !== undefined)
@@ -76,7 +76,7 @@ function reason(
   if (source === undefined) return `${now} No client ever wrote ${valueText(blocked.value)}.`
   if (source.calledUs > (blocked.returnedUs ?? Infinity))
     return `${now} ${valueText(blocked.value)} was written by #${source.number} only later.`
-  return `${now} ${valueText(blocked.value)} was written by #${source.number} (${source.answer}), which cannot come before it.`
+  return `${now} ${valueText(blocked.value)} was written by #${source.number} (${source.response}), which cannot come before it.`
 }
 
 const effectOf = ({ kind, value }: RecordedOperation): string | undefined => (kind === 'set' ? value : undefined)

@@ -3,12 +3,12 @@ import type { Recording } from '../run/recording.js'
 import { encodeFacts, encodeMessages } from './columns.js'
 import { faultSpans, pauseSpans } from './fault-spans.js'
 import { SYSTEM } from './format.js'
-import { keyStories } from './key-story.js'
-import type { KeyStory, PageData, PageViolation } from './page-data.js'
+import { buildKeyVerdicts } from './key-story.js'
+import type { KeyVerdict, PageData, PageViolation } from './page-data.js'
 import { processSpans, roleSpans } from './roles.js'
 
 /** A table of interned strings. */
-class Table {
+class StringTable {
   readonly texts: string[] = []
   readonly #positions = new Map<string, number>()
 
@@ -30,12 +30,12 @@ class Table {
 /** Converts a recording to the data that the page draws. */
 export function pageData(recording: Recording): PageData {
   const { facts, messages, operations, endUs } = recording
-  const nodes = new Table(Array.from({ length: recording.scenario.nodes }, (_, i) => `node${i + 1}`))
-  const texts = new Table([])
+  const nodes = new StringTable(Array.from({ length: recording.scenario.nodes }, (_, i) => `node${i + 1}`))
+  const texts = new StringTable([])
   const nodeOf = nodes.intern
   const encodedFacts = encodeFacts(facts, nodeOf, texts.intern)
   const encodedMessages = encodeMessages(messages, nodeOf, texts.intern)
-  const keys = keyStories(recording)
+  const keys = buildKeyVerdicts(recording)
   const data: Omit<PageData, 'nodes' | 'texts' | 'replicas'> = {
     warmUpEndUs: recording.warmUpEndUs,
     healedUs: recording.healedUs ?? -1,
@@ -60,7 +60,7 @@ export function pageData(recording: Recording): PageData {
  */
 function pageViolation(
   { atUs, invariant, node, partition, text }: Violation,
-  keys: readonly KeyStory[],
+  keys: readonly KeyVerdict[],
   nodeOf: (name: string) => number
 ): PageViolation {
   const story =

@@ -23,7 +23,7 @@ export interface PageData {
   readonly facts: FactColumns
   readonly messages: MessageColumns
   readonly operations: readonly RecordedOperation[]
-  readonly keys: readonly KeyStory[]
+  readonly keys: readonly KeyVerdict[]
 }
 
 export interface PageViolation {
@@ -92,7 +92,7 @@ export interface MessageColumns {
 }
 
 /** The linearizability checker's result for one key. */
-export interface KeyStory {
+export interface KeyVerdict {
   readonly key: string
   /** `unchecked` means that the run ended before the histories were checked. */
   readonly verdict: 'ok' | 'illegal' | 'unknown' | 'unchecked'

@@ -1,7 +1,7 @@
 import type { ChannelName } from '../../src/ports/index.js'
 import type { Fact, Violation } from '../observe/facts.js'
 import type { RecordedFault, RecordedMessage, RecordedOperation, Recording } from '../run/recording.js'
-import { Window } from './window.js'
+import { BoundedEventBuffer } from './window.js'
 
 export interface RecorderOptions {
   /** Describes a frame as readable text; called only for frames that are kept. */
@@ -68,13 +68,13 @@ interface Numbered {
  * ones before the first violation, because they explain it better than the beginning of the run. Facts about roles and
  * processes are rare and have a limit of their own, so that the report shows each replica's role for the whole run.
  */
-export class Recorder {
+export class RunRecorder {
   readonly #describe: RecorderOptions['describe']
   readonly #operationsMax: number
   readonly #focusUs: number | undefined
-  readonly #messages: Window<Entry>
-  readonly #entryFacts: Window<Numbered>
-  readonly #roleFacts: Window<Numbered>
+  readonly #messages: BoundedEventBuffer<Entry>
+  readonly #entryFacts: BoundedEventBuffer<Numbered>
+  readonly #roleFacts: BoundedEventBuffer<Numbered>
   readonly #faults: RecordedFault[] = []
   readonly #operations: RecordedOperation[] = []
   readonly #violations: Violation[] = []
@@ -88,9 +88,9 @@ export class Recorder {
     this.#describe = options.describe
     this.#operationsMax = options.operationsMax ?? OPERATIONS_MAX
     this.#focusUs = options.focusUs
-    this.#messages = new Window(options.messagesMax ?? MESSAGES_MAX)
-    this.#entryFacts = new Window(options.factsMax ?? FACTS_MAX)
-    this.#roleFacts = new Window(options.factsMax ?? FACTS_MAX)
+    this.#messages = new BoundedEventBuffer(options.messagesMax ?? MESSAGES_MAX)
+    this.#entryFacts = new BoundedEventBuffer(options.factsMax ?? FACTS_MAX)
+    this.#roleFacts = new BoundedEventBuffer(options.factsMax ?? FACTS_MAX)
   }
 
   fact(fact: Fact): void {

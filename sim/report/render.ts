@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import type { Recording } from '../run/recording.js'
 import { BODY } from './body.js'
 import { escapeHtml, escapeJson } from './escape.js'
-import { againCommand, headerHtml } from './header.js'
+import { formatReplayCommand, headerHtml } from './header.js'
 import { pageData } from './page-build.js'
 import { STYLE } from './styles.js'
 
@@ -12,9 +12,9 @@ import { STYLE } from './styles.js'
  * policy allows only the page's own style and script, identified by their hashes, so text recorded during the run
  * cannot inject another script or style.
  *
- * @param again the command that repeats the run; by default derived from the recording
+ * @param replayCommand the command that repeats the run; by default derived from the recording
  */
-export function renderReport(recording: Recording, again: string = againCommand(recording)): string {
+export function renderReport(recording: Recording, replayCommand: string = formatReplayCommand(recording)): string {
   const data = pageData(recording)
   const script = readFileSync(new URL('./script/main.js', import.meta.url), 'utf8') // build.js bundles it from ./page
   const policy = `default-src 'none'; style-src '${hashOf(STYLE)}'; script-src '${hashOf(script)}'; base-uri 'none'; form-action 'none'`
@@ -28,7 +28,7 @@ export function renderReport(recording: Recording, again: string = againCommand(
 <style>${STYLE}</style>
 </head>
 <body>
-${headerHtml(recording, data, again)}
+${headerHtml(recording, data, replayCommand)}
 ${BODY}
 <script type="application/json" id="data">${escapeJson(data)}</script>
 <script>${script}</script>

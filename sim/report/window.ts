@@ -9,7 +9,7 @@ const BEFORE_SHARE = 0.8
  * Keeps a bounded part of a long series: the last items before the moment of interest (such as the first violation),
  * and the items after it until the window is full. Dropped items are counted.
  */
-export class Window<Item> {
+export class BoundedEventBuffer<Item> {
   readonly #max: number
   readonly #beforeMax: number
   #items: Item[] = []

@@ -1,24 +1,24 @@
 import { Prng, unreachable } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import { NEW_INVITE_ADVICE, REVOKED_TEXT } from '../../src/core/cluster-map/index.js'
-import type { Observer } from '../observe/index.js'
+import type { ClusterObserver } from '../observe/index.js'
 import type { AccessAction, Action } from '../scenario/actions.js'
 import type { Scenario } from '../scenario/scenario.js'
-import { askForInvite, giveInvite } from '../world/invites.js'
+import { requestInvite, giveInvite } from '../world/invites.js'
 import type { SimulatedInvite } from '../world/invites.js'
 import { SimulatedDriver } from '../world/virtual-node.js'
 import type { VirtualNode } from '../world/world.js'
-import type { Commands } from './commands.js'
+import type { AdminCommandRunner } from './commands.js'
 import { canSpare } from './safety.js'
 import { selectNode } from './selectors.js'
 import type { SelectionContext } from './selectors.js'
-import { TokenHolders } from './token-holders.js'
-import type { HoldersContext } from './token-holders.js'
+import { TokenWorkload } from './token-holders.js'
+import type { TokenWorkloadContext } from './token-holders.js'
 
 /** How often the operators poll the nodes, in virtual µs. */
 const CHECK_EVERY_US = 100_000
 /** How long the operators wait before they retry a command, or restart a stolen node, in virtual µs. */
-const AGAIN_US = 2_000_000
+const RETRY_US = 2_000_000
 /** How long the invites that operators make on their own are valid, in ms. */
 const TTL_MS = 600_000
 const TIMEOUT = { timeoutMs: 5000 }
@@ -28,18 +28,18 @@ const TIMEOUT = { timeoutMs: 5000 }
  */
 const ADMITTED_MS = 120_000
 
-export interface AccessContext extends HoldersContext {
+export interface AccessContext extends TokenWorkloadContext {
   readonly scenario: Scenario
-  readonly observer: Observer
-  readonly commands: Commands
+  readonly observer: ClusterObserver
+  readonly commands: AdminCommandRunner
 }
 
 /**
  * Simulates the operators who invite nodes and revoke nodes and tokens. If a scenario can close its cluster, they also
  * invite every node that reports that it needs an invite, such as a replacement, or the loser of a race for one invite.
  */
-export class Access {
-  readonly holders: TokenHolders
+export class AccessOperator {
+  readonly holders: TokenWorkload
   readonly #context: AccessContext
   readonly #lost: Set<string>
   readonly #random: Prng
@@ -58,7 +58,7 @@ export class Access {
   constructor(context: AccessContext, lost: Set<string>) {
     this.#context = context
     this.#lost = lost
-    this.holders = new TokenHolders(context)
+    this.holders = new TokenWorkload(context)
     this.#random = new Prng(`${context.seed}/operators`)
     this.#canClose = context.scenario.steps.some(({ action }) => action.do === 'invite' || action.do === 'revoke')
     if (!this.#canClose) return
@@ -70,10 +70,10 @@ export class Access {
         }
       }
     }
-    this.#look()
+    this.#poll()
   }
 
-  carryOut(
+  execute(
     action: AccessAction,
     selection: SelectionContext,
     note: (text: string, nodes: readonly string[]) => void
@@ -96,7 +96,7 @@ export class Access {
         return through.driver.changeAdmission(
           { kind: 'cancel-invites', reopens: false },
           TIMEOUT,
-          commands.ask(action.do, through, () => undefined)
+          commands.recordCommand(action.do, through, () => undefined)
         )
       case 'add-token': {
         const { name } = action
@@ -118,7 +118,7 @@ export class Access {
         return through.driver.changeTokens(
           { kind: 'add', token },
           TIMEOUT,
-          commands.ask(`add-token ${name}`, through, broken)
+          commands.recordCommand(`add-token ${name}`, through, broken)
         )
       }
       case 'revoke-token': {
@@ -127,10 +127,10 @@ export class Access {
         this.#unwanted.add(name)
         const broken = (nodes: readonly VirtualNode[]): string | undefined =>
           hash && nodes.find((node) => hashOf(node, name) === hash)?.name.concat(' has it')
-        const answered = commands.ask(`revoke-token ${name}`, through, broken)
+        const responded = commands.recordCommand(`revoke-token ${name}`, through, broken)
         return through.driver.changeTokens({ kind: 'revoke', name }, TIMEOUT, (failure) => {
           if (failure === undefined && hash !== undefined) this.holders.revoked(hash)
-          answered(failure)
+          responded(failure)
         })
       }
       default:
@@ -164,17 +164,17 @@ export class Access {
       nodes
         .find(({ driver }) => driver?.accessList()?.admission?.revoked.includes(peer) !== true)
         ?.name.concat(' does not know that')
-    const ask = (): void => {
+    const sendRequest = (): void => {
       if (!this.#revoking.has(peer) || isOver()) return
       const through = canSpare(this.#context, node) ? this.#anyMember() : undefined
       through?.driver?.changeAdmission(
         { kind: 'revoke-node', node: peer, force: false },
         TIMEOUT,
-        commands.ask(`revoke ${name}`, through, broken)
+        commands.recordCommand(`revoke ${name}`, through, broken)
       )
-      world.events.after(AGAIN_US, ask)
+      world.events.after(RETRY_US, sendRequest)
     }
-    ask()
+    sendRequest()
   }
 
   /**
@@ -193,7 +193,7 @@ export class Access {
     if (certificate !== undefined && certificate.expiresAtMs <= node.clock.wallMs(world.events.nowUs) + 1000)
       return true
     // A rejection may be based on a map that is not durable yet, so the check is deferred.
-    world.events.after(AGAIN_US, () => {
+    world.events.after(RETRY_US, () => {
       const isUnused =
         observer.access.newest?.admission?.invites.find(({ key }) => key === certificate?.key)?.state === 'unused'
       if (isUnused) violate('no-crash', `its invite is valid, but it stopped: ${reason}`, node.name)
@@ -226,25 +226,25 @@ export class Access {
   /** Gives one invite to all of these nodes that are not members, and starts them with it. */
   #invite(through: VirtualNode, nodes: readonly VirtualNode[], ttlMs: number): void {
     const { world, observer, commands } = this.#context
-    const answered = commands.ask('invite', through, () => undefined)
+    const responded = commands.recordCommand('invite', through, () => undefined)
     const give = (invite: SimulatedInvite): void => {
       for (const node of nodes.filter((each) => !this.#lost.has(each.name) && !this.#isListed(each))) {
         if (node.isUp) world.crash(node.name, 'nothing')
         giveInvite(world, node, { ...invite, members: invite.members.filter((name) => name !== node.name) })
-        observer.access.invited(node.peer, invite.certificate.key)
+        observer.access.onInvited(node.peer, invite.certificate.key)
         world.startIfStopped(node.name)
       }
     }
-    askForInvite(world, through.name, String(++this.#count), ttlMs, (answer) => {
-      answered('code' in answer ? answer : undefined)
-      if (!('code' in answer))
+    requestInvite(world, through.name, String(++this.#count), ttlMs, (response) => {
+      responded('code' in response ? response : undefined)
+      if (!('code' in response))
         world.events.after(0, () => {
-          give(answer)
+          give(response)
         })
     })
   }
 
-  #look(): void {
+  #poll(): void {
     const { world, observer } = this.#context
     const { nowUs } = world.events
     for (const peer of observer.access.newest?.admission?.revoked ?? []) {
@@ -264,10 +264,10 @@ export class Access {
       )
         world.startIfStopped(node.name)
       else continue
-      this.#leftUntilUs.set(node, nowUs + AGAIN_US)
+      this.#leftUntilUs.set(node, nowUs + RETRY_US)
     }
     world.events.after(CHECK_EVERY_US, () => {
-      this.#look()
+      this.#poll()
     })
   }
 

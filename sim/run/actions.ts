@@ -2,36 +2,36 @@ import { Prng, unreachable } from '../../src/base/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import { AVAILABLE_BYTES } from '../disk/virtual-disk.js'
 import type { DiskImage } from '../disk/virtual-disk.js'
-import type { Observer } from '../observe/index.js'
+import type { ClusterObserver } from '../observe/index.js'
 import { PubSubRun } from '../pubsub/index.js'
 import type { Action, DiskFault } from '../scenario/actions.js'
 import type { Scenario, Step } from '../scenario/scenario.js'
 import { namedOrigin } from '../world/identities.js'
 import type { VirtualNode, World } from '../world/world.js'
-import { Access } from './access.js'
+import { AccessOperator } from './access.js'
 import { sendBatch } from './batch-step.js'
-import { patienceUs, problemOf } from './checks.js'
-import type { Clients } from './clients.js'
-import type { Commands } from './commands.js'
-import { Damage } from './damage.js'
+import { checkTimeoutUs, evaluateCheck } from './checks.js'
+import type { ClientWorkload } from './clients.js'
+import type { AdminCommandRunner } from './commands.js'
+import { DamageInjector } from './damage.js'
 import { RollingDeployRunner } from './deploys.js'
-import { answerText } from './history.js'
+import { respondText } from './history.js'
 import type { Request } from './history.js'
-import { LastingFaults } from './lasting-faults.js'
-import { addressesOf, NetworkFaults } from './network-faults.js'
+import { ActiveFaultSet } from './lasting-faults.js'
+import { addressesOf, NetworkFaultInjector } from './network-faults.js'
 import { canSpare } from './safety.js'
 import { selectNode } from './selectors.js'
 import type { SelectionContext } from './selectors.js'
-import { Strangers } from './strangers.js'
-import { WithoutCopies } from './without-copies.js'
+import { NonMemberTrafficInjector } from './strangers.js'
+import { NoReplicaMemberRunner } from './without-copies.js'
 
 export interface ActionContext {
   readonly world: World
   readonly seed: string
   readonly scenario: Scenario
-  readonly clients: Clients
-  readonly observer: Observer
-  readonly commands: Commands
+  readonly clients: ClientWorkload
+  readonly observer: ClusterObserver
+  readonly commands: AdminCommandRunner
   /**
    * The node that last became master of the system partition, which replicates the cluster map. Undefined if there has
    * been no master yet.
@@ -67,7 +67,7 @@ type ImageAction = Extract<Action, { readonly do: 'image' | 'restore' | 'copy' }
 type RequestAction = Extract<Action, { readonly do: 'set' | 'delete' | 'get' }>
 
 /** Executes the steps of a scenario: faults, repairs and requests. */
-export class Actions {
+export class StepExecutor {
   /** Number of steps executed, by action. */
   readonly counts = new Map<string, number>()
   /**
@@ -75,31 +75,33 @@ export class Actions {
    * allows them to be missing.
    */
   readonly lost: Set<string>
-  readonly access: Access
-  readonly damage: Damage
+  readonly access: AccessOperator
+  readonly damage: DamageInjector
   readonly deploys: RollingDeployRunner
-  readonly withoutCopies: WithoutCopies
+  readonly withoutReplicas: NoReplicaMemberRunner
   /** Undefined until a step `pubsub`. */
   pubSub: PubSubRun | undefined
   readonly #context: ActionContext
   readonly #images = new Map<string, DiskImage>()
   /** Nodes that are allowed to exit on their own, because their disk was damaged or restored to an earlier state. */
   readonly #excused = new Set<string>()
-  readonly #lasting: LastingFaults
-  readonly #network: NetworkFaults
-  readonly #strangers: Strangers
+  readonly #activeFaults: ActiveFaultSet
+  readonly #network: NetworkFaultInjector
+  readonly #nonMembers: NonMemberTrafficInjector
   #isOver = false
 
   constructor(context: ActionContext) {
     this.#context = context
     this.lost = new Set(context.scenario.expect.lost)
-    this.access = new Access(context, this.lost)
-    this.damage = new Damage(context)
+    this.access = new AccessOperator(context, this.lost)
+    this.damage = new DamageInjector(context)
     this.deploys = new RollingDeployRunner(context, this.lost)
-    this.#lasting = new LastingFaults(context.world)
-    this.#network = new NetworkFaults(context.world, this.#lasting)
-    this.withoutCopies = new WithoutCopies(context.world, this.#lasting, (...given) => context.violate(...given))
-    this.#strangers = new Strangers(context.world, this.#lasting)
+    this.#activeFaults = new ActiveFaultSet(context.world)
+    this.#network = new NetworkFaultInjector(context.world, this.#activeFaults)
+    this.withoutReplicas = new NoReplicaMemberRunner(context.world, this.#activeFaults, (...given) =>
+      context.violate(...given)
+    )
+    this.#nonMembers = new NonMemberTrafficInjector(context.world, this.#activeFaults)
   }
 
   /** Whether a node is allowed to exit on its own, because its disk was damaged or restored to an earlier state. */
@@ -110,11 +112,11 @@ export class Actions {
   /** Ends all faults that are still active. */
   end(): void {
     this.#isOver = true
-    this.#lasting.endAll()
+    this.#activeFaults.endAll()
   }
 
   /** @param triggerNode the node on which the step's trigger occurred, or undefined if the step has a fixed time */
-  carryOut(step: Step, triggerNode: string | undefined): void {
+  execute(step: Step, triggerNode: string | undefined): void {
     const { action } = step
     const { world, seed } = this.#context
     const selection: SelectionContext = {
@@ -191,13 +193,13 @@ export class Actions {
         return note(`${name} gets the address ${node.address}`)
       case 'non-members':
         note(`${action.count} non-members connect to ${name} for ${ms(action.forUs)}`)
-        this.#strangers.visit(node, action, selection.random)
+        this.#nonMembers.visit(node, action, selection.random)
         return
       case 'disk':
         this.#toDisk(action, node, note)
         return
       case 'damage':
-        return this.damage.carryOut(action, node, selection.random, note)
+        return this.damage.execute(action, node, selection.random, note)
       case 'image':
       case 'restore':
       case 'copy':
@@ -240,7 +242,7 @@ export class Actions {
       base?.kind !== 'named' ||
       node.driver === undefined ||
       node.hasDeparted ||
-      settings.isUnanswered(name)
+      settings.isPending(name)
     )
       return
     const partitions = action.partitions ?? base.partitions
@@ -256,7 +258,7 @@ export class Actions {
       base.peers.map((peer) => peer.name),
       { partitions, groups, replicas, configuration: 'simulated', world: [...world.nodes.keys()] }
     )
-    settings.edited(name, before, node.origin)
+    settings.onEdited(name, before, node.origin)
     world.startIfStopped(name)
   }
 
@@ -268,26 +270,26 @@ export class Actions {
       case 'pause':
         note(`pause ${name} for ${ms(action.forUs)}`)
         world.pause(name, action.forUs)
-        this.#lasting.endLater(action.forUs, () => {
+        this.#activeFaults.endLater(action.forUs, () => {
           note(`${name} continues`)
         })
         return
       case 'slow':
         note(`${name} is ${action.factor} times slower for ${ms(action.forUs)}`)
         node.slowness = action.factor
-        this.#lasting.endLater(action.forUs, () => {
+        this.#activeFaults.endLater(action.forUs, () => {
           node.slowness = this.#context.scenario.slowness[name] ?? 1
         })
         return
       case 'clock-jump':
         note(`the clock of ${name} jumps ${ms(action.byUs)}`)
         node.clock.jump(action.byUs)
-        node.clockChanged()
+        node.onClockChanged()
         return
       case 'clock-drift':
         note(`the clock of ${name} drifts by ${action.ppm} ppm`)
         node.clock.drift(action.ppm, world.events.nowUs)
-        node.clockChanged()
+        node.onClockChanged()
         return
       case 'wall-clock':
         node.clock.wallErrorMs = (action.aheadUs - action.behindUs) / 1000
@@ -346,7 +348,7 @@ export class Actions {
     world.lose(name)
     this.lost.add(name)
     if (declaredUs !== undefined) {
-      this.#lasting.endLater(declaredUs, () => {
+      this.#activeFaults.endLater(declaredUs, () => {
         note(`${name} is declared gone`)
         commands.declareGone(name, peer)
       })
@@ -372,7 +374,7 @@ export class Actions {
   #replaceLater(node: VirtualNode, replacedUs: number, note: (text: string) => void): void {
     const { world, observer } = this.#context
     const { name } = node
-    this.#lasting.endLater(replacedUs, () => {
+    this.#activeFaults.endLater(replacedUs, () => {
       note(`an empty machine takes the place of ${name}`)
       world.wipe(name)
       observer.forget(name, world.events.nowUs, (range) => node.disk.contents(range))
@@ -418,12 +420,12 @@ export class Actions {
         return
       case 'without-replicas':
         note(`${action.count} members without replicas come and go`)
-        this.withoutCopies.begin(action, selection.random)
+        this.withoutReplicas.begin(action, selection.random)
         return
       case 'pubsub':
         note('clients publish and subscribe')
         this.pubSub ??= new PubSubRun(world, selection.random, (...given) => this.#context.violate(...given))
-        return this.#lasting.add(this.pubSub.start(action.operationsPerSecond))
+        return this.#activeFaults.add(this.pubSub.start(action.operationsPerSecond))
       case 'deploy':
         return this.deploys.begin(action, selection.random, note)
       case 'cold-keys':
@@ -477,7 +479,7 @@ export class Actions {
       case 'cancel-invites':
       case 'add-token':
       case 'revoke-token':
-        return this.access.carryOut(action, selection, note)
+        return this.access.execute(action, selection, note)
       case 'set':
       case 'delete':
       case 'get':
@@ -497,11 +499,11 @@ export class Actions {
 
   #check(action: Action & { readonly do: 'check' }, selection: SelectionContext): void {
     const { world } = this.#context
-    const untilUs = world.events.nowUs + patienceUs(action.check)
+    const untilUs = world.events.nowUs + checkTimeoutUs(action.check)
     const check = (): void => {
-      const problem = problemOf(action.check, this.#context, selection)
-      if (problem === undefined) return
-      if (world.events.nowUs >= untilUs) this.#context.violate('expectation', problem)
+      const violation = evaluateCheck(action.check, this.#context, selection)
+      if (violation === undefined) return
+      if (world.events.nowUs >= untilUs) this.#context.violate('expectation', violation)
       else world.events.after(CHECK_EVERY_US, check)
     }
     check()
@@ -522,8 +524,8 @@ export class Actions {
     const lasts = (text: string, begin: () => void, end: () => void): void => {
       note(`${text}${action.forUs === undefined ? '' : ` for ${ms(action.forUs)}`}`)
       begin()
-      if (action.forUs !== undefined) this.#lasting.endLater(action.forUs, end)
-      else this.#lasting.add(end)
+      if (action.forUs !== undefined) this.#activeFaults.endLater(action.forUs, end)
+      else this.#activeFaults.add(end)
     }
     switch (fault) {
       case 'stall':
@@ -614,7 +616,7 @@ export class Actions {
 
   #request(step: Step, action: RequestAction, selection: SelectionContext): void {
     const node = selectNode(this.#context.world, action.through, selection)
-    const expected = action.answer
+    const expected = action.response
     if (node?.driver === undefined) {
       if (expected !== undefined)
         this.#context.violate(
@@ -631,10 +633,10 @@ export class Actions {
       timeoutUs: action.timeoutUs,
       consistency: action.do === 'get' ? action.consistency : 'linearizable'
     }
-    this.#context.clients.send(node, request, (answer) => {
+    this.#context.clients.send(node, request, (response) => {
       if (expected === undefined) return
-      const text = answer === undefined ? 'lost' : answerText(answer)
-      const value = answer?.kind === 'value' ? Buffer.from(answer.value).toString() : undefined
+      const text = response === undefined ? 'lost' : respondText(response)
+      const value = response?.kind === 'value' ? Buffer.from(response.value).toString() : undefined
       const isMet = expected.startsWith('value:')
         ? value === expected.slice('value:'.length)
         : expected === 'failed'

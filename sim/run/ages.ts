@@ -1,7 +1,7 @@
-import type { KvAnswer } from '../../src/ports/index.js'
+import type { KvResponse } from '../../src/ports/index.js'
 import { bucketOf, partitionOf } from '../../src/core/placement/index.js'
 import type { World } from '../world/world.js'
-import type { Clients } from './clients.js'
+import type { ClientWorkload } from './clients.js'
 
 /**
  * The response to a local read states the maximum age (staleness) of its data. While every master can be reached, that
@@ -19,9 +19,9 @@ const QUIET_AGE_HEARTBEATS_MAX = 10
  */
 const QUIET_MS = QUIET_AGE_MS_MAX + 1000
 /** Virtual ms between two rounds of reads. */
-const ASK_AGAIN_MS = 500
+const RETRY_MS = 500
 /** Timeout of a read, virtual ms. */
-const ANSWER_MS = 5000
+const RESPONSE_MS = 5000
 
 /** A key of the given partition, different for each node. */
 export function keyIn(partition: number, partitions: number, name: string): string {
@@ -37,29 +37,29 @@ export function keyIn(partition: number, partitions: number, name: string): stri
  * @returns a description of a node that still states no useful age after `limitMs`, with its response, or undefined if
  * all nodes state a useful age
  */
-export async function vagueAge(
+export async function findExcessiveAge(
   world: World,
-  clients: Clients,
+  clients: ClientWorkload,
   names: readonly string[],
   limitMs: number,
   heartbeatMs: number
 ): Promise<string | undefined> {
   const ageMsMax = Math.max(QUIET_AGE_MS_MAX, QUIET_AGE_HEARTBEATS_MAX * heartbeatMs)
   await world.run(QUIET_MS)
-  for (const untilMs = world.nowMs + limitMs; ; await world.run(ASK_AGAIN_MS)) {
-    const problem = await vagueAgeNow(world, clients, names, ageMsMax)
-    if (problem === undefined || world.nowMs >= untilMs) return problem
+  for (const untilMs = world.nowMs + limitMs; ; await world.run(RETRY_MS)) {
+    const violation = await findExcessiveAgeNow(world, clients, names, ageMsMax)
+    if (violation === undefined || world.nowMs >= untilMs) return violation
   }
 }
 
 /** Reads a key of each partition through every node, and sends all these requests at the same time. */
-async function vagueAgeNow(
+async function findExcessiveAgeNow(
   world: World,
-  clients: Clients,
+  clients: ClientWorkload,
   names: readonly string[],
   ageMsMax: number
 ): Promise<string | undefined> {
-  const problems: string[] = []
+  const violations: string[] = []
   let waiting = 0
   for (const name of names) {
     const node = world.node(name)
@@ -69,26 +69,28 @@ async function vagueAgeNow(
       const key = keyIn(partition, partitions, name)
       clients.send(
         node,
-        { kind: 'get', key, value: undefined, through: name, timeoutUs: ANSWER_MS * 1000, consistency: 'local' },
-        (answer) => {
+        { kind: 'get', key, value: undefined, through: name, timeoutUs: RESPONSE_MS * 1000, consistency: 'local' },
+        (response) => {
           waiting--
-          const vagueness = answer === undefined ? undefined : vaguenessOf(answer, ageMsMax)
+          const vagueness = response === undefined ? undefined : validateAge(response, ageMsMax)
           if (vagueness !== undefined)
-            problems.push(`${name} serves a local read of partition ${partition} with ${vagueness}`)
+            violations.push(`${name} serves a local read of partition ${partition} with ${vagueness}`)
         }
       )
     }
   }
-  await world.until(() => waiting === 0, 2 * ANSWER_MS)
-  return waiting === 0 ? problems[0] : `${waiting} local reads got no response`
+  await world.until(() => waiting === 0, 2 * RESPONSE_MS)
+  return waiting === 0 ? violations[0] : `${waiting} local reads got no response`
 }
 
 /**
  * Describes the error or the excessive age in a response to a local read. Returns undefined if the response states a
  * useful age.
  */
-function vaguenessOf(answer: KvAnswer, ageMsMax: number): string | undefined {
-  if (answer.kind === 'failed') return JSON.stringify(answer.detail)
-  if (!('ageMsMax' in answer) || answer.ageMsMax < ageMsMax) return undefined
-  return answer.ageMsMax === Number.MAX_SAFE_INTEGER ? 'an unknown age' : `an age of up to ${answer.ageMsMax / 1000} s`
+function validateAge(response: KvResponse, ageMsMax: number): string | undefined {
+  if (response.kind === 'failed') return JSON.stringify(response.detail)
+  if (!('ageMsMax' in response) || response.ageMsMax < ageMsMax) return undefined
+  return response.ageMsMax === Number.MAX_SAFE_INTEGER
+    ? 'an unknown age'
+    : `an age of up to ${response.ageMsMax / 1000} s`
 }

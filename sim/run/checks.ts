@@ -1,19 +1,19 @@
 import { SYSTEM_PARTITION, unreachable } from '../../src/base/index.js'
-import type { Observer } from '../observe/index.js'
+import type { ClusterObserver } from '../observe/index.js'
 import type { Check } from '../scenario/actions.js'
 import { selectNode } from './selectors.js'
 import type { SelectionContext } from './selectors.js'
 import type { VirtualNode, World } from '../world/world.js'
 
 /** How long a scenario's check waits at most for its condition to hold, in virtual µs. */
-export function patienceUs(check: Check): number {
+export function checkTimeoutUs(check: Check): number {
   return check.kind === 'running' ? 0 : check.withinUs
 }
 
 /** Describes why a check's condition does not hold. Returns undefined if it holds. */
-export function problemOf(
+export function evaluateCheck(
   check: Check,
-  { world, observer }: { readonly world: World; readonly observer: Observer },
+  { world, observer }: { readonly world: World; readonly observer: ClusterObserver },
   context: SelectionContext
 ): string | undefined {
   switch (check.kind) {
@@ -45,7 +45,7 @@ export function problemOf(
         : `${node?.name ?? check.node} ${isRunning ? 'runs' : `does not run${node?.fatal === undefined ? '' : `: ${node.fatal}`}`}`
     }
     case 'caught-up':
-      return lag(world, check.partition)
+      return describeLag(world, check.partition)
     case 'other-clusters': {
       const countAt = ({ driver }: VirtualNode): number => driver?.clusterState()?.otherClusters.length ?? 0
       const wrong = world.running().find((node) => countAt(node) !== check.count)
@@ -59,7 +59,7 @@ export function problemOf(
       return wrong && `${wrong.name} has ${bytesAt(wrong)} ${counter}, more than ${check.sizeBytes}`
     }
     case 'partitions':
-      return observer.planProblem(
+      return observer.findPlanViolation(
         world.running().map(({ name }) => name),
         check.count
       )
@@ -81,7 +81,11 @@ function mastersOf(world: World, partition: number): string[] {
  * not, must be ready and have the same version of the map.
  * @param except nodes that are ignored
  */
-export function lag(world: World, partition: number, except: ReadonlySet<string> = new Set()): string | undefined {
+export function describeLag(
+  world: World,
+  partition: number,
+  except: ReadonlySet<string> = new Set()
+): string | undefined {
   if (partition === SYSTEM_PARTITION) return mapLag(world.running().filter((node) => !except.has(node.name)))
   const states = new Map<string, string>()
   for (const node of world.running()) {

@@ -1,9 +1,9 @@
 import { Prng } from '../../src/base/index.js'
-import type { KvAnswer } from '../../src/ports/index.js'
-import { padded, unpadded } from '../scenario/index.js'
+import type { KvResponse } from '../../src/ports/index.js'
+import { padValue, unpadValue } from '../scenario/index.js'
 import type { ClientLoad } from '../scenario/scenario.js'
 import type { VirtualNode, World } from '../world/world.js'
-import { answerText, History } from './history.js'
+import { respondText, OperationHistory } from './history.js'
 import type { Request } from './history.js'
 
 /** The longest that a client waits before it retries an operation, in µs of simulated time. */
@@ -27,12 +27,12 @@ interface Waiting {
   /** Identifies the process that received the request: the value of `node.processNumber` at that time. */
   readonly processNumber: number
   readonly node: VirtualNode
-  readonly over: (answer: KvAnswer | undefined) => void
+  readonly over: (response: KvResponse | undefined) => void
 }
 
 /** The clients of a simulated cluster: they send requests to nodes, record the responses, and retry. */
-export class Clients {
-  readonly history = new History()
+export class ClientWorkload {
+  readonly history = new OperationHistory()
   readonly #world: World
   readonly #seed: string
   readonly #listener: ClientsListener
@@ -80,7 +80,7 @@ export class Clients {
   #operation(load: ClientLoad, number: number, attempt: number): void {
     const random = new Prng(`${this.#seed}/operation ${number}/${attempt}`)
     // Clients do not know that a node was revoked.
-    const running = [...this.#world.nodes.values(), ...this.#world.withoutCopies].filter(
+    const running = [...this.#world.nodes.values(), ...this.#world.withoutReplicas].filter(
       ({ driver }) => driver !== undefined
     )
     const node = running.length === 0 ? undefined : running[random.below(running.length)]
@@ -104,8 +104,8 @@ export class Clients {
       timeoutUs: random.between(load.timeoutUsMin, load.timeoutUsMax),
       consistency: 'linearizable'
     }
-    this.send(node, request, (answer) => {
-      if (answer?.kind === 'failed') retry()
+    this.send(node, request, (response) => {
+      if (response?.kind === 'failed') retry()
     })
     // The response to this local read includes an upper bound on its staleness. That bound is checked at the end of the
     // run.
@@ -117,22 +117,22 @@ export class Clients {
    * Sends one request to a running node. `over` gets the response, or undefined if the process ended before it
    * responded.
    */
-  send(node: VirtualNode, request: Request, over: (answer: KvAnswer | undefined) => void): void {
+  send(node: VirtualNode, request: Request, over: (response: KvResponse | undefined) => void): void {
     const { events } = this.#world
     const number = this.history.call(request, events.nowUs)
     this.#waiting.set(number, { node, processNumber: node.processNumber, over })
-    const answer = (given: KvAnswer): void => {
+    const respond = (given: KvResponse): void => {
       this.#checkLastValue()
       if (given.kind === 'value') this.#lastValue = { number, view: given.value, copy: Buffer.from(given.value) }
       const result =
         given.kind === 'value'
-          ? { ...given, value: Buffer.from(unpadded(Buffer.from(given.value).toString(), this.#paddedOneIn)) }
+          ? { ...given, value: Buffer.from(unpadValue(Buffer.from(given.value).toString(), this.#paddedOneIn)) }
           : given
       if (!this.#waiting.delete(number)) {
-        this.#listener.broken(`operation ${number} got two responses, now with ${answerText(result)}`)
+        this.#listener.broken(`operation ${number} got two responses, now with ${respondText(result)}`)
         return
       }
-      const isDone = this.history.answered(number, result, events.nowUs)
+      const isDone = this.history.recordResponse(number, result, events.nowUs)
       if (isDone && request.kind !== 'get') this.#listener.acknowledged(node.name)
       if (result.kind === 'failed' && result.detail.code === 'internal')
         this.#listener.broken(`operation ${number}: ${result.detail.reason}`)
@@ -146,14 +146,14 @@ export class Clients {
     const isSent =
       request.kind === 'get'
         ? isNearby
-          ? node.getNearby([Buffer.from(`other-${number}`), key], timeoutMs, answer)
-          : node.get(key, { consistency: request.consistency, timeoutMs }, answer)
+          ? node.getNearby([Buffer.from(`other-${number}`), key], timeoutMs, respond)
+          : node.get(key, { consistency: request.consistency, timeoutMs }, respond)
         : node.write(
             request.kind === 'set'
-              ? { op: 'set', key, value: Buffer.from(padded(request.value ?? '', this.#paddedOneIn)) }
+              ? { op: 'set', key, value: Buffer.from(padValue(request.value ?? '', this.#paddedOneIn)) }
               : { op: 'delete', key },
             { timeoutMs },
-            answer
+            respond
           )
     if (!isSent) this.#lose(number)
   }
@@ -167,7 +167,7 @@ export class Clients {
   }
 
   /** A process has ended: its in-flight requests get no response, and their outcome is unknown. */
-  nodeEnded(node: VirtualNode): void {
+  onNodeEnded(node: VirtualNode): void {
     for (const [number, waiting] of this.#waiting)
       if (waiting.node === node && waiting.processNumber !== node.processNumber) this.#lose(number)
   }
@@ -176,7 +176,7 @@ export class Clients {
     const waiting = this.#waiting.get(number)
     if (waiting === undefined) return
     this.#waiting.delete(number)
-    this.history.lost(number)
+    this.history.recordLost(number)
     waiting.over(undefined)
   }
 }

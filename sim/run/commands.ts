@@ -2,7 +2,7 @@ import { describeKvError, Prng } from '../../src/base/index.js'
 import type { KvErrorDetail, PeerId } from '../../src/base/index.js'
 import type { MapReport } from '../../src/ports/index.js'
 import type { VirtualNode, World } from '../world/world.js'
-import { SettingsWatch } from './settings-watch.js'
+import { SettingsChecker } from './settings-watch.js'
 
 const DONE = 'done'
 /** The timeout of every command, in virtual ms. */
@@ -12,7 +12,7 @@ const TIMEOUT_MS = 5000
  * the cluster has accepted a new number of partitions, the plan for that change must appear in some node's cluster map
  * within this time.
  */
-const ASK_AGAIN_US = 2_000_000
+const RETRY_US = 2_000_000
 /** How often the nodes' maps are checked, in virtual µs. */
 const CHECK_EVERY_US = 100_000
 /**
@@ -27,7 +27,7 @@ type Member = MapReport['members'][number]
 interface Command {
   readonly text: string
   /** `DONE`, or the reason why the cluster rejected the command. Undefined until the response arrives. */
-  answer: string | undefined
+  response: string | undefined
   /** Whether the cluster accepted the command but later undid it. */
   isRevoked: boolean
   /**
@@ -42,16 +42,16 @@ interface Command {
 }
 
 /** The operators of a simulated cluster: they give commands to change it, and record the responses. */
-export class Commands {
-  readonly settings: SettingsWatch
+export class AdminCommandRunner {
+  readonly settings: SettingsChecker
   readonly #world: World
   readonly #seed: string
-  readonly #asked: Command[] = []
+  readonly #commands: Command[] = []
   /** The names of the lost machines whose removal the operators request, by peer id. */
   readonly #declared = new Map<PeerId, string>()
 
   constructor(world: World, seed: string) {
-    this.settings = new SettingsWatch(world)
+    this.settings = new SettingsChecker(world)
     this.#world = world
     this.#seed = seed
   }
@@ -61,13 +61,13 @@ export class Commands {
    */
   leave(name: string, through: VirtualNode): void {
     const member = memberAs(name, through)
-    this.settings.askedToLeave(name)
-    const command = this.#ask(`leave ${name}`, through, (nodes) => {
+    this.settings.onLeaveRequested(name)
+    const command = this.#recordCommand(`leave ${name}`, through, (nodes) => {
       // The map can list a name that no node has joined with yet. Such a name may stay in the map after "done", so
       // there is nothing to check.
       return member === undefined || member.peer === undefined
         ? undefined
-        : staying(nodes, ({ memberId }) => memberId === member.memberId)
+        : findRemainingMember(nodes, ({ memberId }) => memberId === member.memberId)
     })
     through.driver?.changeMember(name, 'leave', { timeoutMs: TIMEOUT_MS }, (failure) => {
       settle(command, failure)
@@ -84,8 +84,8 @@ export class Commands {
     let wasLeaving = false
     const check = (): void => {
       if (
-        command.answer !== DONE &&
-        (command.answer !== undefined || command.through.processNumber !== command.processNumber)
+        command.response !== DONE &&
+        (command.response !== undefined || command.through.processNumber !== command.processNumber)
       )
         return
       const maps = this.#world.running().flatMap(({ driver }) => driver?.map() ?? [])
@@ -104,7 +104,7 @@ export class Commands {
 
   scale(partitions: number, through: VirtualNode): void {
     let hasBegun = false
-    const command = this.#ask(`scale ${partitions}`, through, () =>
+    const command = this.#recordCommand(`scale ${partitions}`, through, () =>
       hasBegun ? undefined : "no node's map ever had such a plan"
     )
     /**
@@ -127,20 +127,20 @@ export class Commands {
     // may get the response only after this plan has ended and another has begun.
     const watch = (): void => {
       check(0)
-      if (!hasBegun && command.answer === undefined && through.processNumber === command.processNumber)
+      if (!hasBegun && command.response === undefined && through.processNumber === command.processNumber)
         this.#world.events.after(CHECK_EVERY_US, watch)
     }
     this.#world.events.after(CHECK_EVERY_US, watch)
-    const decided = this.settings.scaled(partitions, through.name)
+    const decided = this.settings.recordScale(partitions, through.name)
     through.driver?.scale(partitions, { timeoutMs: TIMEOUT_MS }, (failure) => {
       settle(command, failure, decided)
-      if (failure === undefined) check(ASK_AGAIN_US)
+      if (failure === undefined) check(RETRY_US)
     })
   }
 
   cancelPlan(through: VirtualNode): void {
-    const command = this.#ask('cancel the plan', through, () => undefined)
-    const decided = this.settings.cancelled()
+    const command = this.#recordCommand('cancel the plan', through, () => undefined)
+    const decided = this.settings.recordCancellation()
     through.driver?.cancelPlan({ timeoutMs: TIMEOUT_MS }, (failure) => {
       settle(command, failure, decided)
     })
@@ -153,53 +153,57 @@ export class Commands {
   declareGone(name: string, peer: PeerId): void {
     this.#declared.set(peer, name)
     const random = new Prng(`${this.#seed}/gone ${peer}`)
-    const ask = (): void => {
+    const sendRequest = (): void => {
       if (!this.#declared.has(peer)) return
       const running = this.#world.running()
       const through = running[random.below(Math.max(1, running.length))]
       if (through !== undefined && memberAs(name, through)?.peer === peer) this.leave(name, through)
-      this.#world.events.after(ASK_AGAIN_US, ask)
+      this.#world.events.after(RETRY_US, sendRequest)
     }
-    ask()
+    sendRequest()
   }
 
   /**
    * Finds a lost machine that is still a member, a command without a response, or a "done" response that these nodes'
    * maps contradict. Returns undefined if there is none.
    */
-  problem(nodes: readonly VirtualNode[]): string | undefined {
+  findViolation(nodes: readonly VirtualNode[]): string | undefined {
     for (const [peer, name] of this.#declared) {
-      const problem = staying(nodes, (member) => member.peer === peer)
-      if (problem !== undefined)
-        return `${name} is lost and was declared gone: ${problem}; the last response was "${this.#asked.findLast(({ text }) => text === `leave ${name}`)?.answer}"`
+      const violation = findRemainingMember(nodes, (member) => member.peer === peer)
+      if (violation !== undefined)
+        return `${name} is lost and was declared gone: ${violation}; the last response was "${this.#commands.findLast(({ text }) => text === `leave ${name}`)?.response}"`
     }
-    for (const { text, answer, isRevoked, through, processNumber, broken } of this.#asked) {
-      if (answer === undefined && through.processNumber === processNumber)
+    for (const { text, response, isRevoked, through, processNumber, broken } of this.#commands) {
+      if (response === undefined && through.processNumber === processNumber)
         return `"${text}" through ${through.name} never got a response`
-      const problem = answer === DONE && !isRevoked ? broken(nodes) : undefined
-      if (problem !== undefined) return `"${text}" through ${through.name} returned "done": ${problem}`
+      const violation = response === DONE && !isRevoked ? broken(nodes) : undefined
+      if (violation !== undefined) return `"${text}" through ${through.name} returned "done": ${violation}`
     }
     return undefined
   }
 
   /** Records a command that the caller gives to a node. @returns the callback for the response */
-  ask(text: string, through: VirtualNode, broken: Command['broken']): (failure: KvErrorDetail | undefined) => void {
-    const command = this.#ask(text, through, broken)
+  recordCommand(
+    text: string,
+    through: VirtualNode,
+    broken: Command['broken']
+  ): (failure: KvErrorDetail | undefined) => void {
+    const command = this.#recordCommand(text, through, broken)
     return (failure) => {
       settle(command, failure)
     }
   }
 
-  #ask(text: string, through: VirtualNode, broken: Command['broken']): Command {
+  #recordCommand(text: string, through: VirtualNode, broken: Command['broken']): Command {
     const command: Command = {
       text,
-      answer: undefined,
+      response: undefined,
       isRevoked: false,
       broken,
       through,
       processNumber: through.processNumber
     }
-    this.#asked.push(command)
+    this.#commands.push(command)
     return command
   }
 }
@@ -207,7 +211,7 @@ export class Commands {
 /** Records the response to a command. If the outcome is known, also tells `decided` whether the command succeeded. */
 function settle(command: Command, failure: KvErrorDetail | undefined, decided?: (isDone: boolean) => void): void {
   if (failure?.code !== 'change_unknown') decided?.(failure === undefined)
-  command.answer = failure === undefined ? DONE : describeKvError(failure)
+  command.response = failure === undefined ? DONE : describeKvError(failure)
 }
 
 /** The member with this name in the node's map. */
@@ -218,7 +222,7 @@ const memberAs = (name: string, { driver }: VirtualNode): Member | undefined =>
  * Finds a member that should have left but is still in a node's map. A node that left and rejoined does not count,
  * because it is a new member.
  */
-function staying(nodes: readonly VirtualNode[], isMeant: (member: Member) => boolean): string | undefined {
+function findRemainingMember(nodes: readonly VirtualNode[], isMeant: (member: Member) => boolean): string | undefined {
   for (const { name: through, driver } of nodes) {
     const member = driver?.map()?.members.find(isMeant)
     if (member !== undefined)

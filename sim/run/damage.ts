@@ -3,7 +3,7 @@ import type { Prng } from '../../src/base/index.js'
 import {
   dataKeyOn,
   decodeReplicaState,
-  decodeValueHead,
+  decodeValueHeader,
   describeKey,
   encodeReplicaState,
   isDataKey,
@@ -12,25 +12,25 @@ import {
   parseMetaKey,
   replicaStateKey
 } from '../../src/core/disk-format/index.js'
-import type { DiskEntry, KvAnswer } from '../../src/ports/index.js'
-import { idOf, only } from '../disk/byte-map.js'
+import type { DiskEntry, KvResponse } from '../../src/ports/index.js'
+import { idOf, singleKeyRange } from '../disk/byte-map.js'
 import { isForgery } from '../disk/harms.js'
 import { SegmentDisk } from '../disk/segment-disk.js'
 import { logRecordSpan } from '../observe/index.js'
-import type { Observer } from '../observe/index.js'
-import { BREAKAGES } from '../scenario/faults.js'
-import type { Harm } from '../scenario/faults.js'
+import type { ClusterObserver } from '../observe/index.js'
+import { DETECTABLE_CORRUPTIONS } from '../scenario/faults.js'
+import type { CorruptionKind } from '../scenario/faults.js'
 import type { Action, Scenario } from '../scenario/index.js'
-import { replicasOf, Totals } from '../store/index.js'
+import { readReplicas, EventCounters } from '../store/index.js'
 import type { VirtualNode, World } from '../world/world.js'
-import type { Clients } from './clients.js'
+import type { ClientWorkload } from './clients.js'
 import type { Request } from './history.js'
 
 interface DamageContext {
   readonly world: World
   readonly scenario: Scenario
-  readonly clients: Clients
-  readonly observer: Observer
+  readonly clients: ClientWorkload
+  readonly observer: ClusterObserver
   violate(invariant: string, text: string, node?: string): void
 }
 
@@ -46,7 +46,7 @@ const POLL_MS = 500
 const LOG_DROP_US = 3_000_000
 
 /** A node's disk at one moment. Records are indexed by `nameOf`. */
-interface Copy {
+interface DiskState {
   readonly node: VirtualNode
   readonly disk: SegmentDisk
   /** The records of the node's complete replicas, as they were written. */
@@ -60,7 +60,7 @@ const mayMove = ({ replicas, late, steps }: Scenario): boolean =>
   replicas > 0 || late.length > 0 || steps.some(({ action }) => action.do === 'scale')
 
 /** A shortened log leads to snapshots, which can spread a forgery to a majority before any comparison. */
-const needsWholeLogs = ({ steps }: Scenario): boolean =>
+const needsCompleteLogs = ({ steps }: Scenario): boolean =>
   steps.some(({ action }) => action.do === 'damage' && (isForgery(action.kind) || action.kind === 'no-majority'))
 
 /**
@@ -91,13 +91,13 @@ function withoutSize(key: Uint8Array, value: Uint8Array): Uint8Array {
 const nameOf = (storageKey: Uint8Array): string => idOf(dataKeyOn(false, storageKey))
 /** The key as clients know it, if it is in database 0. */
 const keyOf = (storageKey: Uint8Array): string => idOf(parseDataKey(storageKey).key)
-const revisionOf = ({ key, value }: DiskEntry): number => decodeValueHead(key, value).revision
+const revisionOf = ({ key, value }: DiskEntry): number => decodeValueHeader(key, value).revision
 
 /**
  * Damages the records of clients on the real log, and checks that the cluster repairs them (`sim/README.md`, "Damage").
  */
-export class Damage {
-  readonly totals = new Totals()
+export class DamageInjector {
+  readonly totals = new EventCounters()
   readonly #context: DamageContext
   /** The cold keys that were written exactly once. */
   readonly #cold = new Set<string>()
@@ -108,17 +108,17 @@ export class Damage {
   /** Keys that have a different value on every node. */
   readonly #disputed = new Set<string>()
   /** The keys that were damaged on any replica, and whether further damage to each is forbidden. */
-  readonly #harmed = new Map<string, boolean>()
+  readonly #corrupted = new Map<string, boolean>()
   /** Nodes that have had a forged value, on which the majority disagrees with them. */
   readonly #outvoted = new Set<string>()
   /**
    * Nodes that may need a resync: clients may overwrite their damaged value on all other nodes before a log entry needs
    * it here.
    */
-  readonly #mayNeedRefill = new Set<string>()
+  readonly #mayNeedResync = new Set<string>()
   readonly #isUsed: boolean
   /** The time at which the check of the latest snapshot installation is due, in µs. */
-  #judgedUntilUs = 0
+  #checkDueUs = 0
   /** When each replica last began to install a snapshot. */
   readonly #installedAtUs = new Map<string, number>()
 
@@ -160,8 +160,8 @@ export class Damage {
         })
       }
       if (running.length === 0) return again()
-      this.#send(pick(random, running), 'set', key, `${key}.${attempt}`, (answer) => {
-        if (answer?.kind !== 'set') again()
+      this.#send(pick(random, running), 'set', key, `${key}.${attempt}`, (response) => {
+        if (response?.kind !== 'set') again()
         else if (attempt === 0) this.#cold.add(key)
       })
     }
@@ -173,18 +173,18 @@ export class Damage {
     kind: Request['kind'],
     key: string,
     value: string | undefined,
-    over: (answer: KvAnswer | undefined) => void
+    over: (response: KvResponse | undefined) => void
   ): void {
     const request = { kind, key, value, through: node.name, timeoutUs: 3_000_000, consistency: 'linearizable' } as const
     this.#context.clients.send(node, request, over)
   }
 
   /** Executes a `damage` step. Does nothing if the node has no record that can take this damage within the rules. */
-  carryOut({ kind, key }: DamageAction, node: VirtualNode, random: Prng, note: (text: string) => void): void {
-    const copies = [...this.#context.world.nodes.values()].flatMap(copyOf)
-    const own = copies.find((copy) => copy.node === node)
+  execute({ kind, key }: DamageAction, node: VirtualNode, random: Prng, note: (text: string) => void): void {
+    const replicas = [...this.#context.world.nodes.values()].flatMap(readDiskState)
+    const own = replicas.find((replica) => replica.node === node)
     if (own === undefined) return
-    const needsCold = !BREAKAGES.some((each) => each === kind)
+    const needsCold = !DETECTABLE_CORRUPTIONS.some((each) => each === kind)
     const needsLarge = !needsCold && kind !== 'record-bit'
     const candidates = [...own.records.values()].filter(
       (record) =>
@@ -194,37 +194,44 @@ export class Damage {
     const done = random
       .shuffle(candidates)
       .slice(0, TRIES_MAX)
-      .filter((record) => own.disk.badRecords(only(record.key)).length === 0)
+      .filter((record) => own.disk.badRecords(singleKeyRange(record.key)).length === 0)
       .find((record) => {
-        if (kind === 'every-replica') return this.#destroy(copies, record, random)
-        if (kind === 'no-majority') return this.#dispute(copies, own, record, random)
-        return this.#harm(copies, own, kind, record, random)
+        if (kind === 'every-replica') return this.#destroy(replicas, record, random)
+        if (kind === 'no-majority') return this.#dispute(replicas, own, record, random)
+        return this.#corrupt(replicas, own, kind, record, random)
       })
     this.totals.add(done === undefined ? 'damage: steps skipped' : `damage: ${kind}`)
     if (done !== undefined) note(`${kind} on ${node.name}: ${describeKey(done.key)}`)
     else if (key !== undefined) this.#context.violate('expectation', `${key} cannot take ${kind} on ${node.name}`)
   }
 
-  #harm(copies: readonly Copy[], own: Copy, harm: Harm, record: DiskEntry, random: Prng): boolean {
+  #corrupt(
+    replicas: readonly DiskState[],
+    own: DiskState,
+    harm: CorruptionKind,
+    record: DiskEntry,
+    random: Prng
+  ): boolean {
     const { name } = own.node
     const isForged = isForgery(harm)
-    const keepersOf = (victim: DiskEntry): Copy[] => copies.filter((copy) => copy !== own && this.#keeps(copy, victim))
+    const keepersOf = (victim: DiskEntry): DiskState[] =>
+      replicas.filter((replica) => replica !== own && this.#keeps(replica, victim))
     const isAllowed = (victim: DiskEntry): boolean => {
       const key = keyOf(victim.key)
       // Without a head or a checksum, the last good replica is of use only if its node is not behind the logs.
       const keepersMin = !own.disk.hasOnlyKey(victim.key) ? 1 : mayMove(this.#context.scenario) ? Infinity : 2
-      if (!isForged) return this.#harmed.get(key) !== true && keepersOf(victim).length >= keepersMin
+      if (!isForged) return this.#corrupted.get(key) !== true && keepersOf(victim).length >= keepersMin
       const honest = keepersOf(victim).filter(({ node }) => !this.#outvoted.has(node.name))
-      const holders = copies.filter(({ records }) => records.has(nameOf(victim.key)))
-      return !this.#harmed.has(key) && 2 * honest.length > holders.length
+      const holders = replicas.filter(({ records }) => records.has(nameOf(victim.key)))
+      return !this.#corrupted.has(key) && 2 * honest.length > holders.length
     }
-    const sparesLogs = !isForged && needsWholeLogs(this.#context.scenario)
-    const victims = tryHarm(own, harm, record, random, isAllowed, sparesLogs)?.victims
+    const sparesLogs = !isForged && needsCompleteLogs(this.#context.scenario)
+    const victims = tryCorrupt(own, harm, record, random, isAllowed, sparesLogs)?.victims
     if (victims === undefined) return false
     for (const victim of victims) {
-      this.#harmed.set(keyOf(victim.key), isForged)
+      this.#corrupted.set(keyOf(victim.key), isForged)
       if (!keyOf(victim.key).startsWith(COLD_PREFIX)) {
-        this.#mayNeedRefill.add(name)
+        this.#mayNeedResync.add(name)
         if (hasOneVoter(this.#context.scenario)) this.#replayed.set(keyOf(victim.key), victim.value)
       }
       if (keepersOf(victim).length === 1) this.totals.add('damage: values with one good copy left')
@@ -238,9 +245,13 @@ export class Damage {
    * Whether a replica has this value or a later one, and is not being removed. The cluster verifies the remaining
    * replicas once a removal is due, so it cannot know of damage that comes after that.
    */
-  #keeps({ node, disk, records }: Copy, record: DiskEntry): boolean {
+  #keeps({ node, disk, records }: DiskState, record: DiskEntry): boolean {
     const own = records.get(nameOf(record.key))
-    if (own === undefined || revisionOf(own) < revisionOf(record) || disk.badRecords(only(own.key)).length > 0)
+    if (
+      own === undefined ||
+      revisionOf(own) < revisionOf(record) ||
+      disk.badRecords(singleKeyRange(own.key)).length > 0
+    )
       return false
     const { bucket } = parseDataKey(record.key)
     const placements = this.#context.world
@@ -250,40 +261,40 @@ export class Damage {
     return placements.length > 0 && placements.every(({ replicas }) => replicas.includes(node.name))
   }
 
-  #destroy(copies: readonly Copy[], record: DiskEntry, random: Prng): boolean {
-    const harms: Harm[] = ['value-bit', 'value-zeros', 'record-bit']
-    const isDone = this.#harmEach(copies, record, random, (disk, key) =>
+  #destroy(replicas: readonly DiskState[], record: DiskEntry, random: Prng): boolean {
+    const harms: CorruptionKind[] = ['value-bit', 'value-zeros', 'record-bit']
+    const isDone = this.#corruptEach(replicas, record, random, (disk, key) =>
       disk.isInSegment(key) ? pick(random, harms) : 'record-bit'
     )
     if (isDone) this.#destroyed.set(keyOf(record.key), record.value)
     return isDone
   }
 
-  #dispute(copies: readonly Copy[], own: Copy, record: DiskEntry, random: Prng): boolean {
-    const others = copies.filter((copy) => copy !== own)
-    const isEverywhere = copies.every(({ records }) => records.has(nameOf(record.key)))
+  #dispute(replicas: readonly DiskState[], own: DiskState, record: DiskEntry, random: Prng): boolean {
+    const others = replicas.filter((replica) => replica !== own)
+    const isEverywhere = replicas.every(({ records }) => records.has(nameOf(record.key)))
     const isDone =
-      isEverywhere && this.#outvoted.size === 0 && this.#harmEach(others, record, random, () => 'other-value')
+      isEverywhere && this.#outvoted.size === 0 && this.#corruptEach(others, record, random, () => 'other-value')
     if (isDone) this.#disputed.add(keyOf(record.key))
     return isDone
   }
 
   /** Corrupts exactly this record, either on all of these replicas that have it or on none. */
-  #harmEach(
-    copies: readonly Copy[],
+  #corruptEach(
+    replicas: readonly DiskState[],
     record: DiskEntry,
     random: Prng,
-    harmFor: (disk: SegmentDisk, key: Uint8Array) => Harm
+    harmFor: (disk: SegmentDisk, key: Uint8Array) => CorruptionKind
   ): boolean {
-    if (this.#harmed.has(keyOf(record.key))) return false
-    const sparesLogs = needsWholeLogs(this.#context.scenario)
-    const outcomes = copies.flatMap((copy) => {
-      const own = copy.records.get(nameOf(record.key))
+    if (this.#corrupted.has(keyOf(record.key))) return false
+    const sparesLogs = needsCompleteLogs(this.#context.scenario)
+    const outcomes = replicas.flatMap((replica) => {
+      const own = replica.records.get(nameOf(record.key))
       if (own === undefined) return []
-      return [tryHarm(copy, harmFor(copy.disk, own.key), own, random, (hit) => hit === own, sparesLogs)]
+      return [tryCorrupt(replica, harmFor(replica.disk, own.key), own, random, (hit) => hit === own, sparesLogs)]
     })
     const isDone = outcomes.length > 0 && !outcomes.includes(undefined)
-    if (isDone) this.#harmed.set(keyOf(record.key), true)
+    if (isDone) this.#corrupted.set(keyOf(record.key), true)
     else for (const outcome of outcomes) outcome?.undo()
     return isDone
   }
@@ -296,14 +307,14 @@ export class Damage {
     const { scenario, observer, world } = this.#context
     if (!this.#isUsed || partition === SYSTEM_PARTITION) return
     this.totals.add('damage: snapshots installed')
-    if (mayMove(scenario) || this.#outvoted.has(name) || this.#mayNeedRefill.has(name)) return
+    if (mayMove(scenario) || this.#outvoted.has(name) || this.#mayNeedResync.has(name)) return
     // A master resends a snapshot whose response was lost in a crash (seed 10050).
-    const copy = `${name} ${partition}`
-    const isRepeated = world.events.nowUs < (this.#installedAtUs.get(copy) ?? -Infinity) + LOG_DROP_US
-    this.#installedAtUs.set(copy, world.events.nowUs)
+    const replica = `${name} ${partition}`
+    const isRepeated = world.events.nowUs < (this.#installedAtUs.get(replica) ?? -Infinity) + LOG_DROP_US
+    this.#installedAtUs.set(replica, world.events.nowUs)
     if (isRepeated) return
     const { commitIndex } = observer.logOf(name, partition)
-    this.#judgedUntilUs = world.events.nowUs + LOG_DROP_US
+    this.#checkDueUs = world.events.nowUs + LOG_DROP_US
     world.events.after(LOG_DROP_US, () => {
       const others = [...world.nodes.keys()].filter((other) => other !== name)
       if (others.every((other) => observer.logOf(other, partition).base <= commitIndex))
@@ -331,12 +342,12 @@ export class Damage {
       const mistaken = present().find(
         ({ driver }) => (driver?.status().integrity.lostValues ?? 0) > this.#destroyed.size
       )
-      if (mistaken === undefined) return unrepaired(present(), unhealable)
+      if (mistaken === undefined) return findUnrepaired(present(), unhealable)
       violate('nothing-lost', 'it reports a lost value, but a good copy was left', mistaken.name)
       return undefined
     })
     if (!isRepaired) return
-    await this.#settles(() => falseTolerance(present(), unhealable), POLL_MS, 'status')
+    await this.#settles(() => findFalseTolerance(present(), unhealable), POLL_MS, 'status')
     // Wait, so that a wrong scrub verdict has time to overwrite data and be detected.
     if (this.#disputed.size > 0) await world.run(LOG_DROP_US / 1000)
     for (const key of this.#disputed) {
@@ -345,36 +356,40 @@ export class Damage {
     }
     for (const [at, key] of unhealable.entries()) {
       if (this.#destroyed.has(key))
-        for (const { name } of present()) await this.#insist(() => world.node(name), 'get', key)
-      await this.#insist(() => present()[0], this.#destroyed.has(key) && at % 2 === 1 ? 'delete' : 'set', key)
+        for (const { name } of present()) await this.#retry(() => world.node(name), 'get', key)
+      await this.#retry(() => present()[0], this.#destroyed.has(key) && at % 2 === 1 ? 'delete' : 'set', key)
     }
-    await this.#settles(() => unrepaired(present(), []) ?? openDamage(present()))
-    await world.run(Math.max(0, this.#judgedUntilUs - world.events.nowUs) / 1000)
+    await this.#settles(() => findUnrepaired(present(), []) ?? openDamage(present()))
+    await world.run(Math.max(0, this.#checkDueUs - world.events.nowUs) / 1000)
   }
 
   /** Retries a request until it succeeds, or a get is told that the value is lost. The history checks the rest. */
-  async #insist(through: () => VirtualNode | undefined, kind: Request['kind'], key: string): Promise<void> {
-    let problem: string | undefined = `${kind} ${key} got no response`
+  async #retry(through: () => VirtualNode | undefined, kind: Request['kind'], key: string): Promise<void> {
+    let violation: string | undefined = `${kind} ${key} got no response`
     let attempt = 0
     let isOpen = false
     await this.#settles(() => {
       const node = through()
-      if (problem === undefined || isOpen) return problem
-      if (node?.driver === undefined) return kind === 'get' ? undefined : problem
+      if (violation === undefined || isOpen) return violation
+      if (node?.driver === undefined) return kind === 'get' ? undefined : violation
       isOpen = true
-      this.#send(node, kind, key, kind === 'set' ? `healed.${attempt++}` : undefined, (answer) => {
+      this.#send(node, kind, key, kind === 'set' ? `healed.${attempt++}` : undefined, (response) => {
         isOpen = false
-        const code = answer?.kind === 'failed' ? answer.detail.code : undefined
-        const isOver = answer !== undefined && (code === undefined || (kind === 'get' && code === 'value_lost'))
-        problem = isOver ? undefined : `${kind} ${key} through ${node.name} gives ${JSON.stringify(answer)}`
+        const code = response?.kind === 'failed' ? response.detail.code : undefined
+        const isOver = response !== undefined && (code === undefined || (kind === 'get' && code === 'value_lost'))
+        violation = isOver ? undefined : `${kind} ${key} through ${node.name} gives ${JSON.stringify(response)}`
       })
-      return problem
+      return violation
     }, 20)
   }
 
-  async #settles(problem: () => string | undefined, pollMs = POLL_MS, promise = 'damage-healed'): Promise<boolean> {
+  async #settles(
+    findViolation: () => string | undefined,
+    pollMs = POLL_MS,
+    promise = 'damage-healed'
+  ): Promise<boolean> {
     for (let waitedMs = 0; ; waitedMs += pollMs) {
-      const found = problem()
+      const found = findViolation()
       if (found === undefined) return true
       if (waitedMs >= REPAIR_MS) {
         this.#context.violate(promise, `${REPAIR_MS / 1000} s after healing, ${found}`)
@@ -385,10 +400,10 @@ export class Damage {
   }
 }
 
-function copyOf(node: VirtualNode): Copy[] {
+function readDiskState(node: VirtualNode): DiskState[] {
   const { disk } = node
   if (!(disk instanceof SegmentDisk) || node.isGone || node.hasDeparted) return []
-  const replicas = replicasOf(node, 0, () => false)
+  const replicas = readReplicas(node, 0, () => false)
   const records = new Map(replicas.flatMap((each) => each.records).map((record) => [nameOf(record.key), record]))
   const appliedIndexes = new Map(replicas.map(({ partition, index }) => [partition, index]))
   return [{ node, disk, records, appliedIndexes }]
@@ -398,9 +413,9 @@ function copyOf(node: VirtualNode): Copy[] {
  * Corrupts a record, and undoes that if it affects a record that is not allowed. Allowed are the values of complete
  * replicas for which `isAllowed` is true and, unless `sparesLogs`, log entries that the stored state contains.
  */
-function tryHarm(
-  { disk, records, appliedIndexes }: Copy,
-  harm: Harm,
+function tryCorrupt(
+  { disk, records, appliedIndexes }: DiskState,
+  harm: CorruptionKind,
   { key }: DiskEntry,
   random: Prng,
   isAllowed: (victim: DiskEntry) => boolean,
@@ -430,7 +445,7 @@ const badRecordsOf = ({ disk }: VirtualNode): DiskEntry[] =>
 const hasBad = (node: VirtualNode, key: string): boolean =>
   badRecordsOf(node).some((record) => keyOf(record.key) === key)
 
-function unrepaired(nodes: readonly VirtualNode[], except: readonly string[]): string | undefined {
+function findUnrepaired(nodes: readonly VirtualNode[], except: readonly string[]): string | undefined {
   for (const node of nodes) {
     const record = badRecordsOf(node).find(({ key }) => !except.includes(keyOf(key)))
     if (record !== undefined) return `${describeKey(record.key)} is still damaged on ${node.name}`
@@ -451,7 +466,7 @@ function openDamage(nodes: readonly VirtualNode[]): string | undefined {
  * Finds a node that reports that a node failure is tolerated, although one of these keys has fewer than two good
  * replicas.
  */
-function falseTolerance(nodes: readonly VirtualNode[], keys: readonly string[]): string | undefined {
+function findFalseTolerance(nodes: readonly VirtualNode[], keys: readonly string[]): string | undefined {
   const key = keys.find((each) => nodes.filter((node) => hasBad(node, each)).length >= 2)
   const node = nodes.find(({ driver }) => (driver?.status().failureTolerance ?? 0) > 0)
   return key === undefined || node === undefined

@@ -3,9 +3,9 @@ import { defaultTuning } from '../../src/ports/index.js'
 import type { MemberReport } from '../../src/ports/index.js'
 import type { Action } from '../scenario/actions.js'
 import type { Scenario } from '../scenario/scenario.js'
-import { Totals } from '../store/index.js'
+import { EventCounters } from '../store/index.js'
 import type { VirtualNode } from '../world/world.js'
-import { groupsOf, hasWholeReplica, newestMap } from './safety.js'
+import { groupsOf, hasIntactReplica, newestMap } from './safety.js'
 import type { SafetyContext } from './safety.js'
 
 interface DeployContext extends SafetyContext {
@@ -45,7 +45,7 @@ function* waitLonger(what: string): Procedure {
  * `deploy` and `deploy-ends`. A deploy continues after the healing.
  */
 export class RollingDeployRunner {
-  readonly totals = new Totals()
+  readonly totals = new EventCounters()
   readonly #context: DeployContext
   readonly #lost: Set<string>
   /** The nodes that were told to stop. */
@@ -61,7 +61,7 @@ export class RollingDeployRunner {
   /** Whether any node has been considered dead that the deploy did not stop. */
   #hadOtherFailure = false
 
-  /** @param lost `Actions.lost`, to which the stopped nodes are added */
+  /** @param lost `StepExecutor.lost`, to which the stopped nodes are added */
   constructor(context: DeployContext, lost: Set<string>) {
     this.#context = context
     this.#lost = lost
@@ -176,7 +176,7 @@ export class RollingDeployRunner {
         machines.map(({ name }) => name)
       )
       const voters = machines.flatMap(({ name, peer }) => (committed.includes(peer) ? name : []))
-      const intact = machines.filter((node) => node !== old && hasWholeReplica(node, id))
+      const intact = machines.filter((node) => node !== old && hasIntactReplica(node, id))
       return observer
         .votersOf(id, voters)
         .every((peers) => 2 * intact.filter(({ peer }) => peers.includes(peer)).length > peers.length)

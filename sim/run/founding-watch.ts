@@ -1,31 +1,31 @@
 import type { ClusterId, PeerId } from '../../src/base/index.js'
-import { decodeFoundingRecord, foundingKey, mapKey, verifiedPayload } from '../../src/core/disk-format/index.js'
-import type { FoundingRecord } from '../../src/core/disk-format/index.js'
+import { decodeBootstrapRecord, bootstrapKey, mapKey, verifiedPayload } from '../../src/core/disk-format/index.js'
+import type { BootstrapRecord } from '../../src/core/disk-format/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
 import { decodeClusterMap } from '../../protocols/cluster/index.js'
 import type { World } from '../world/world.js'
 
-export interface FoundingWatchContext {
+export interface BootstrapCheckerContext {
   readonly world: World
   /** How many nodes must agree. */
   readonly expected: number
   violate(invariant: 'one-cluster' | 'bootstrap-agreed', text: string, node: string): void
   /** Reports a bootstrap event. `node` is the proposer. */
-  occurred(event: 'promised' | 'bootstrapped', node: string): void
+  onEvent(event: 'promised' | 'bootstrapped', node: string): void
 }
 
 /**
  * Checks, from their disk writes, how identically configured nodes bootstrap their cluster
  * (`src/core/cluster-map/BOOTSTRAP.md`).
  */
-export class FoundingWatch {
-  readonly #context: FoundingWatchContext
+export class BootstrapChecker {
+  readonly #context: BootstrapCheckerContext
   /** The last durable record of each identity, also of those whose disks are lost. */
-  readonly #records = new Map<PeerId, FoundingRecord>()
+  readonly #records = new Map<PeerId, BootstrapRecord>()
   /** For each cluster, the peer that first stored its map. */
-  readonly #founders = new Map<ClusterId, PeerId>()
+  readonly #bootstrappers = new Map<ClusterId, PeerId>()
 
-  constructor(context: FoundingWatchContext) {
+  constructor(context: BootstrapCheckerContext) {
     this.#context = context
   }
 
@@ -33,20 +33,20 @@ export class FoundingWatch {
     for (const operation of operations) {
       if (operation.kind !== 'put') continue
       const { key, value } = operation
-      if (Buffer.compare(key, foundingKey()) === 0) this.#recorded(node, decodeFoundingRecord(value))
+      if (Buffer.compare(key, bootstrapKey()) === 0) this.#recorded(node, decodeBootstrapRecord(value))
       else if (Buffer.compare(key, mapKey()) === 0)
         this.#stored(node, decodeClusterMap(verifiedPayload(key, value)).clusterId)
     }
   }
 
-  #recorded(node: string, record: FoundingRecord): void {
-    const { world, violate, occurred } = this.#context
+  #recorded(node: string, record: BootstrapRecord): void {
+    const { world, violate, onEvent } = this.#context
     const { peer } = world.node(node)
     const before = this.#records.get(peer)
     this.#records.set(peer, record)
-    const founder = before?.accepted && this.#founders.get(before.accepted)
-    const round = founder && this.#records.get(founder)?.round
-    const hasCounted = before?.promised?.promises.some((each) => each.proposer === founder && each.round === round)
+    const bootstrapper = before?.accepted && this.#bootstrappers.get(before.accepted)
+    const round = bootstrapper && this.#records.get(bootstrapper)?.round
+    const hasCounted = before?.promised?.promises.some((each) => each.proposer === bootstrapper && each.round === round)
     if (hasCounted === true && record.accepted !== before?.accepted)
       violate(
         'bootstrap-agreed',
@@ -54,16 +54,16 @@ export class FoundingWatch {
         node
       )
     const proposer = world.running().find((each) => each.peer === record.promised?.promises.at(-1)?.proposer)
-    if (proposer !== undefined) occurred('promised', proposer.name)
+    if (proposer !== undefined) onEvent('promised', proposer.name)
   }
 
   #stored(node: string, clusterId: ClusterId): void {
-    if (this.#founders.has(clusterId)) return
-    const { world, expected, violate, occurred } = this.#context
+    if (this.#bootstrappers.has(clusterId)) return
+    const { world, expected, violate, onEvent } = this.#context
     const { peer } = world.node(node)
-    const [first] = this.#founders.keys()
+    const [first] = this.#bootstrappers.keys()
     if (first !== undefined) violate('one-cluster', `it has bootstrapped cluster ${clusterId} after ${first}`, node)
-    this.#founders.set(clusterId, peer)
+    this.#bootstrappers.set(clusterId, peer)
     const count =
       1 + [...this.#records].filter(([other, { accepted }]) => other !== peer && accepted === clusterId).length
     if (count < expected)
@@ -72,6 +72,6 @@ export class FoundingWatch {
         `only ${count} of ${expected} nodes have durably agreed to cluster ${clusterId}`,
         node
       )
-    occurred('bootstrapped', node)
+    onEvent('bootstrapped', node)
   }
 }

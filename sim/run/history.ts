@@ -1,5 +1,5 @@
 import { outcomeByCode } from '../../src/base/index.js'
-import type { KvAnswer } from '../../src/ports/index.js'
+import type { KvResponse } from '../../src/ports/index.js'
 import type { RegisterOperation } from '../linearizability/index.js'
 import type { RecordedOperation } from './recording.js'
 
@@ -19,7 +19,7 @@ interface Entry {
   readonly request: Request
   readonly calledUs: number
   returnedUs: number | undefined
-  answer: string
+  response: string
   value: string | undefined
   /** The revision of the key, or of its partition if the key was missing. Undefined if the response had no revision. */
   revision: number | undefined
@@ -47,7 +47,7 @@ const unseen = (known: readonly Entry[], writes: readonly Entry[]): Entry | unde
   )
 
 /** All requests of clients, with their responses. */
-export class History {
+export class OperationHistory {
   readonly #entries: Entry[] = []
   #acknowledgedCount = 0
 
@@ -68,7 +68,7 @@ export class History {
       request,
       calledUs,
       returnedUs: undefined,
-      answer: 'open',
+      response: 'open',
       value: request.kind === 'set' ? request.value : undefined,
       revision: undefined,
       ageMsMax: 0
@@ -77,9 +77,9 @@ export class History {
   }
 
   /** @returns whether the operation succeeded */
-  answered(number: number, result: KvAnswer, atUs: number): boolean {
+  recordResponse(number: number, result: KvResponse, atUs: number): boolean {
     const entry = this.#entries[number] as Entry
-    entry.answer = answerText(result)
+    entry.response = respondText(result)
     if (result.kind === 'failed') return false
     entry.returnedUs = atUs
     if ('revision' in result) entry.revision = result.revision
@@ -90,8 +90,8 @@ export class History {
   }
 
   /** The process that received the request has ended without responding. */
-  lost(number: number): void {
-    ;(this.#entries[number] as Entry).answer = 'lost'
+  recordLost(number: number): void {
+    ;(this.#entries[number] as Entry).response = 'lost'
   }
 
   /**
@@ -101,11 +101,11 @@ export class History {
    */
   byKey(): Map<string, Array<RegisterOperation & { readonly number: number }>> {
     const histories = new Map<string, Array<RegisterOperation & { readonly number: number }>>()
-    for (const { number, request, calledUs, returnedUs, answer, value } of this.#entries) {
+    for (const { number, request, calledUs, returnedUs, response, value } of this.#entries) {
       if (request.consistency === 'local') continue
       if (
         returnedUs === undefined &&
-        (request.kind === 'get' || (answer !== 'unknown' && answer !== 'lost' && answer !== 'open'))
+        (request.kind === 'get' || (response !== 'unknown' && response !== 'lost' && response !== 'open'))
       )
         continue
       let history = histories.get(request.key)
@@ -123,7 +123,7 @@ export class History {
    * it. An operation is compared with the operations that returned before it was sent. Returns the first pair that
    * breaks the rule, or undefined if there is none.
    */
-  revisionProblem(): string | undefined {
+  findRevisionViolation(): string | undefined {
     const told = new Map<string, Entry[]>()
     for (const entry of this.#entries) {
       if (entry.revision === undefined || entry.request.consistency === 'local') continue
@@ -161,7 +161,7 @@ export class History {
    * Finds a local read that was staler than the node claimed: its value had been overwritten more than `ageMsMax`
    * before the read.
    */
-  ageProblem(): string | undefined {
+  findAgeViolation(): string | undefined {
     const writes = new Map<string, Entry[]>()
     for (const entry of this.#entries) {
       if (entry.request.kind === 'get') continue
@@ -190,15 +190,15 @@ export class History {
     const {
       request: { kind, key, through },
       calledUs,
-      answer,
+      response,
       value
     } = this.#entries[number] as Entry
     const what = value === undefined ? '' : ` ${JSON.stringify(value)}`
-    return `#${number} ${kind} ${key}${kind === 'get' ? '' : what} through ${through} at ${calledUs / 1000} ms, returned ${answer}${kind === 'get' ? what : ''}`
+    return `#${number} ${kind} ${key}${kind === 'get' ? '' : what} through ${through} at ${calledUs / 1000} ms, returned ${response}${kind === 'get' ? what : ''}`
   }
 
   records(): RecordedOperation[] {
-    return this.#entries.map(({ number, request, calledUs, returnedUs, answer, value }) => ({
+    return this.#entries.map(({ number, request, calledUs, returnedUs, response, value }) => ({
       number,
       kind: request.kind,
       key: request.key,
@@ -206,7 +206,7 @@ export class History {
       through: request.through,
       calledUs,
       returnedUs,
-      answer
+      response
     }))
   }
 
@@ -220,7 +220,7 @@ export class History {
 }
 
 /** `ok`, `missing`, `unknown` (a write may or may not have taken effect) or `unavailable` (nothing was changed). */
-export function answerText(result: KvAnswer): string {
+export function respondText(result: KvResponse): string {
   switch (result.kind) {
     case 'set':
     case 'delete':

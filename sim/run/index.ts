@@ -1,5 +1,5 @@
 /** Runs a scenario on a simulated cluster, and checks the results. */
-export { History } from './history.js'
+export { OperationHistory } from './history.js'
 export type { Recording, RecordedFault, RecordedMessage, RecordedOperation } from './recording.js'
 export { runScenario } from './run.js'
 export type { RunOptions, RunResult } from './run.js'

@@ -4,7 +4,7 @@ import type { World } from '../world/world.js'
  * Faults that last for a while. Each is stored as the function that ends it, which is called when the fault expires or
  * all faults end.
  */
-export class LastingFaults {
+export class ActiveFaultSet {
   readonly #world: World
   readonly #ends = new Set<() => void>()
 

@@ -5,7 +5,7 @@ import { bridge, chain, isolate, ring, split, star } from '../network/topology.j
 import type { DirectedCut } from '../network/topology.js'
 import type { Action } from '../scenario/actions.js'
 import type { VirtualNode, World } from '../world/world.js'
-import type { LastingFaults } from './lasting-faults.js'
+import type { ActiveFaultSet } from './lasting-faults.js'
 import { rumourFrame } from './rumour.js'
 import { selectNode } from './selectors.js'
 import type { SelectionContext } from './selectors.js'
@@ -44,14 +44,14 @@ interface Loss {
 export const addressesOf = (world: World): Multiaddr[] => [...world.nodes.values()].map((node) => node.address)
 
 /** Executes the network faults of a scenario. */
-export class NetworkFaults {
+export class NetworkFaultInjector {
   readonly #world: World
-  readonly #lasting: LastingFaults
+  readonly #activeFaults: ActiveFaultSet
   #losses: Loss[] = []
 
-  constructor(world: World, lasting: LastingFaults) {
+  constructor(world: World, activeFaults: ActiveFaultSet) {
     this.#world = world
-    this.#lasting = lasting
+    this.#activeFaults = activeFaults
   }
 
   cut(cuts: readonly DirectedCut[]): void {
@@ -133,7 +133,7 @@ export class NetworkFaults {
       }
       case 'name-server':
         note(`the name server is ${action.fault} for ${ms(action.forUs)}`)
-        this.#lasting.endLater(action.forUs, world.network.names.disturb(action.fault))
+        this.#activeFaults.endLater(action.forUs, world.network.names.disturb(action.fault))
         return
       case 'lose-frames': {
         const nodes = names([action.to])
@@ -145,7 +145,7 @@ export class NetworkFaults {
         this.#losses.push(...losses)
         world.network.isLost = (_from, to, channel) =>
           this.#losses.some((loss) => loss.to === to && loss.channel === channel)
-        this.#lasting.endLater(action.forUs, () => {
+        this.#activeFaults.endLater(action.forUs, () => {
           this.#losses = this.#losses.filter((loss) => !losses.includes(loss))
         })
         return
@@ -162,8 +162,8 @@ export class NetworkFaults {
         const end = (): void => {
           for (const [a, b] of pairs) world.network.setLink(a.address, b.address, undefined)
         }
-        if (action.forUs !== undefined) this.#lasting.endLater(action.forUs, end)
-        else this.#lasting.add(end)
+        if (action.forUs !== undefined) this.#activeFaults.endLater(action.forUs, end)
+        else this.#activeFaults.add(end)
         return
       }
       default:
@@ -181,7 +181,7 @@ export class NetworkFaults {
     const endUs = world.events.nowUs + action.forUs
     let isCut = false
     const flip = (): void => {
-      if (!this.#lasting.has(end)) return
+      if (!this.#activeFaults.has(end)) return
       if (world.events.nowUs >= endUs) {
         end()
         return
@@ -193,10 +193,10 @@ export class NetworkFaults {
       world.events.after(action.everyUs, flip)
     }
     const end = (): void => {
-      this.#lasting.delete(end)
+      this.#activeFaults.delete(end)
       if (isCut) world.network.heal()
     }
-    this.#lasting.add(end)
+    this.#activeFaults.add(end)
     flip()
   }
 

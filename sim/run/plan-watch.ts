@@ -2,7 +2,7 @@ import type { PlanReport } from '../../src/ports/index.js'
 import type { World } from '../world/world.js'
 
 /** Virtual ms between two requests for the status of the plan (a change to the number of partitions). */
-const ASK_EVERY_MS = 1000
+const POLL_EVERY_MS = 1000
 /**
  * How long a plan may go without progress before it must report what it is waiting for, in virtual ms. A snapshot
  * transfer takes less time than this in the simulator.
@@ -13,13 +13,13 @@ const EXPLAINED_AFTER_MS = 10_000
  * Finds plans (changes to another number of partitions) that make no progress for a long time and do not report what
  * they are waiting for.
  */
-export class PlanWatch {
+export class StalledPlanDetector {
   readonly #world: World
   readonly #through: () => string | undefined
-  #askAtMs = -Infinity
+  #pollAtMs = -Infinity
   #progress = ''
   #sinceMs = 0
-  #problem: string | undefined
+  #violation: string | undefined
 
   /** @param through returns the name of the node to query, or undefined if there is none */
   constructor(world: World, through: () => string | undefined) {
@@ -28,18 +28,18 @@ export class PlanWatch {
   }
 
   /** The first violation that was found, or undefined if there has been none. */
-  get problem(): string | undefined {
-    return this.#problem
+  get violation(): string | undefined {
+    return this.#violation
   }
 
   /** Called repeatedly while plans run. */
   tick(): void {
     const { nowMs } = this.#world
     const name = this.#through()
-    if (nowMs < this.#askAtMs || name === undefined) return
-    this.#askAtMs = nowMs + ASK_EVERY_MS
-    this.#world.node(name).driver?.plan({ partitions: undefined, timeoutMs: ASK_EVERY_MS }, (answer) => {
-      if (answer.kind === 'plan') this.#told(answer.plan)
+    if (nowMs < this.#pollAtMs || name === undefined) return
+    this.#pollAtMs = nowMs + POLL_EVERY_MS
+    this.#world.node(name).driver?.plan({ partitions: undefined, timeoutMs: POLL_EVERY_MS }, (response) => {
+      if (response.kind === 'plan') this.#told(response.plan)
     })
   }
 
@@ -50,6 +50,6 @@ export class PlanWatch {
       this.#progress = progress
       this.#sinceMs = nowMs
     } else if (nowMs - this.#sinceMs >= EXPLAINED_AFTER_MS)
-      this.#problem ??= `for ${EXPLAINED_AFTER_MS / 1000} s, a plan made no progress and did not say what it waits for: ${progress}`
+      this.#violation ??= `for ${EXPLAINED_AFTER_MS / 1000} s, a plan made no progress and did not say what it waits for: ${progress}`
   }
 }

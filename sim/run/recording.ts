@@ -19,7 +19,7 @@ export interface RecordedOperation {
    * `ok`, `missing`, `unavailable` (nothing was changed), `unknown`, `open` (in flight) or `lost` (the node's process
    * ended).
    */
-  readonly answer: string
+  readonly response: string
 }
 
 export interface RecordedMessage {

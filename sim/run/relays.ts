@@ -5,7 +5,7 @@ const possibleRelays = (
   { network }: World,
   nodes: readonly VirtualNode[],
   pair: readonly VirtualNode[]
-): VirtualNode[] => nodes.filter((node) => pair.every(({ address }) => network.hasDirectWay(address, node.address)))
+): VirtualNode[] => nodes.filter((node) => pair.every(({ address }) => network.hasDirectRoute(address, node.address)))
 
 const pairsOf = (nodes: readonly VirtualNode[]): Array<[VirtualNode, VirtualNode]> =>
   nodes.flatMap((one, at) => nodes.slice(at + 1).map((other): [VirtualNode, VirtualNode] => [one, other]))
@@ -14,7 +14,7 @@ const pairsOf = (nodes: readonly VirtualNode[]): Array<[VirtualNode, VirtualNode
 export const spareRelays = (world: World, nodes: readonly VirtualNode[]): number =>
   Math.min(
     ...pairsOf(nodes)
-      .filter(([one, other]) => !world.network.hasDirectWay(one.address, other.address))
+      .filter(([one, other]) => !world.network.hasDirectRoute(one.address, other.address))
       .map((pair) => possibleRelays(world, nodes, pair).length - 1)
   )
 
@@ -22,13 +22,13 @@ export const spareRelays = (world: World, nodes: readonly VirtualNode[]): number
  * Finds two nodes that are disconnected, that are relayed although they could connect directly, or whose route a node
  * reports incorrectly.
  */
-export function routeProblem(world: World, nodes: readonly VirtualNode[]): string | undefined {
+export function findRouteViolation(world: World, nodes: readonly VirtualNode[]): string | undefined {
   const reports = nodes.map(({ name, driver }) => ({ name, members: driver?.members() ?? [] }))
   for (const [one, other] of pairsOf(nodes)) {
     const pair = `${one.name} and ${other.name}`
     if (one.transport?.isConnected(other.peer) !== true) return `${pair} are not connected`
     const relay = nodes.find(({ peer }) => peer === one.transport?.relayOf(other.peer))?.name
-    if (relay !== undefined && world.network.hasDirectWay(one.address, other.address))
+    if (relay !== undefined && world.network.hasDirectRoute(one.address, other.address))
       return `${pair} are relayed by ${relay}, although a direct way is open`
     for (const { name, members } of reports) {
       const said = members.find(({ peer }) => peer === one.peer)?.relayed.find(({ to }) => to === other.name)

@@ -5,7 +5,7 @@ import type { World } from '../world/world.js'
  * That is enough for several attempts to reconnect to members that are considered dead, and to exchange membership
  * lists with them.
  */
-const REUNION_MS = 60_000
+const CONVERGENCE_MS = 60_000
 /**
  * How long all nodes must then continue to consider each other alive, in virtual ms. This is five times the longest
  * probe interval that a run can pick at random. A node probes a different node in each interval.
@@ -14,7 +14,7 @@ const CALM_MS = 5000
 /** The time between two checks, in virtual ms. */
 const CHECK_EVERY_MS = 100
 
-export interface ReunionContext {
+export interface ConvergenceContext {
   readonly world: World
   /** Nodes that are no longer expected to run: lost machines, and nodes that have left the cluster. */
   readonly lost: ReadonlySet<string>
@@ -27,22 +27,22 @@ export interface ReunionContext {
  * suspicion does not fail the check, but the period of `CALM_MS` starts again.
  * @returns a description of the violation, or undefined if there is none
  */
-export async function findReunionProblem(context: ReunionContext): Promise<string | undefined> {
+export async function checkMembershipConvergence(context: ConvergenceContext): Promise<string | undefined> {
   const { world } = context
-  let last = disagreement(context)
+  let last = findDisagreement(context)
   let calmMs = 0
-  for (let waitedMs = 0; waitedMs - calmMs <= REUNION_MS; waitedMs += CHECK_EVERY_MS) {
+  for (let waitedMs = 0; waitedMs - calmMs <= CONVERGENCE_MS; waitedMs += CHECK_EVERY_MS) {
     if (calmMs >= CALM_MS) return undefined
     await world.run(CHECK_EVERY_MS)
-    const problem = disagreement(context)
-    calmMs = problem === undefined ? calmMs + CHECK_EVERY_MS : 0
-    last = problem ?? last
+    const violation = findDisagreement(context)
+    calmMs = violation === undefined ? calmMs + CHECK_EVERY_MS : 0
+    last = violation ?? last
   }
-  return `the nodes did not all consider each other alive for ${CALM_MS / 1000} s in a row, although they had ${REUNION_MS / 1000} s without faults to settle; the last error: ${last}`
+  return `the nodes did not all consider each other alive for ${CALM_MS / 1000} s in a row, although they had ${CONVERGENCE_MS / 1000} s without faults to settle; the last error: ${last}`
 }
 
 /** Finds a running node that does not consider another running node alive. */
-function disagreement({ world, lost }: ReunionContext): string | undefined {
+function findDisagreement({ world, lost }: ConvergenceContext): string | undefined {
   const running = world.running().filter((node) => !lost.has(node.name))
   for (const node of running) {
     const health = new Map(node.driver?.members().map((member) => [member.peer, member.health]))

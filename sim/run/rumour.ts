@@ -5,7 +5,7 @@ import type { MemberHealth } from '../../protocols/membership/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 
 /** The sequence number of the forged acknowledgement. It matches no probe. */
-const UNASKED_SEQUENCE = 0
+const UNSOLICITED_SEQUENCE = 0
 /**
  * The forged frame claims that the sender has written no batch to its disk. If it claimed too high a batch number, the
  * receiver would later conclude that the sender's disk was rolled back.
@@ -44,7 +44,7 @@ export function rumourFrame(
   return encodeMembershipFrame([
     {
       kind: 'ack',
-      sequence: UNASKED_SEQUENCE,
+      sequence: UNSOLICITED_SEQUENCE,
       epoch: toEpoch(status.epoch),
       durableBatch: NOTHING_DURABLE,
       updates: [record]

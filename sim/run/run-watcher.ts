@@ -1,10 +1,10 @@
 import type { PeerId } from '../../src/base/index.js'
 import type { ChannelName, DiskEntry, DiskOperation, KeyRange, PartitionReport } from '../../src/ports/index.js'
 import type { TraceHash } from '../kernel/trace-hash.js'
-import type { Fact, Observer, Violation } from '../observe/index.js'
+import type { Fact, ClusterObserver, Violation } from '../observe/index.js'
 import type { StoreRun } from '../store/index.js'
 import type { Watcher } from '../world/watcher.js'
-import type { FoundingWatch } from './founding-watch.js'
+import type { BootstrapChecker } from './founding-watch.js'
 import type { RecordedFault, RecordedOperation } from './recording.js'
 
 /** Receives everything that happens in a run, for a trace or a report. */
@@ -24,75 +24,75 @@ const MARK = { started: 1, crashed: 2, submitted: 3, durable: 4, cleared: 5, sen
  * Passes everything that happens in a simulated cluster to the trace hash (a fingerprint of the run), the observer and
  * the sink.
  */
-export class RunWatcher implements Watcher {
+export class RunEventDispatcher implements Watcher {
   readonly #hash: TraceHash
-  readonly #observer: Observer
+  readonly #observer: ClusterObserver
   readonly #sink: RunSink | undefined
   readonly #store: StoreRun | undefined
-  readonly #founding: FoundingWatch | undefined
+  readonly #bootstrap: BootstrapChecker | undefined
 
   constructor(
     hash: TraceHash,
-    observer: Observer,
+    observer: ClusterObserver,
     sink: RunSink | undefined,
     store: StoreRun | undefined,
-    founding?: FoundingWatch
+    bootstrap?: BootstrapChecker
   ) {
-    this.#founding = founding
+    this.#bootstrap = bootstrap
     this.#hash = hash
     this.#observer = observer
     this.#sink = sink
     this.#store = store
   }
 
-  started(atUs: number, node: string, peer: PeerId, entries: (range: KeyRange) => DiskEntry[]): void {
+  onStarted(atUs: number, node: string, peer: PeerId, entries: (range: KeyRange) => DiskEntry[]): void {
     this.#mark(MARK.started, atUs, node)
-    this.#observer.started(atUs, node, peer, entries)
+    this.#observer.onStarted(atUs, node, peer, entries)
     this.#store?.started(node)
   }
 
-  crashed(atUs: number, node: string, entries: (range: KeyRange) => DiskEntry[]): void {
+  onCrashed(atUs: number, node: string, entries: (range: KeyRange) => DiskEntry[]): void {
     this.#mark(MARK.crashed, atUs, node)
-    this.#observer.crashed(atUs, node, entries)
+    this.#observer.onCrashed(atUs, node, entries)
   }
 
-  submitted(atUs: number, node: string, operations: readonly DiskOperation[]): void {
+  onSubmitted(atUs: number, node: string, operations: readonly DiskOperation[]): void {
     this.#mark(MARK.submitted, atUs, node)
     for (const operation of operations) {
       this.#hash.bytes(operation.key)
       if (operation.kind === 'put') this.#hash.bytes(operation.value)
     }
-    this.#observer.submitted(atUs, node, operations)
+    this.#observer.onSubmitted(atUs, node, operations)
     this.#store?.submitted(atUs, operations)
   }
 
-  durable(atUs: number, node: string, operations: readonly DiskOperation[]): void {
+  onDurable(atUs: number, node: string, operations: readonly DiskOperation[]): void {
     this.#mark(MARK.durable, atUs, node)
-    this.#founding?.durable(node, operations)
-    this.#observer.durable(atUs, node, operations)
+    this.#bootstrap?.durable(node, operations)
+    this.#observer.onDurable(atUs, node, operations)
   }
 
-  cleared(atUs: number, node: string, keys: readonly Uint8Array[]): void {
+  onCleared(atUs: number, node: string, keys: readonly Uint8Array[]): void {
     this.#mark(MARK.cleared, atUs, node)
-    this.#observer.cleared(atUs, node, keys)
+    this.#observer.onCleared(atUs, node, keys)
   }
 
-  sent(atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer: PeerId): void {
+  onSent(atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer: PeerId): void {
     this.#mark(MARK.sent, atUs, node)
     this.#hash.bytes(payload)
-    this.#observer.sent(atUs, node, to, channel, payload, peer)
+    this.#observer.onSent(atUs, node, to, channel, payload, peer)
     this.#sink?.sent(atUs, node, to, channel, payload)
   }
 
-  delivered(atUs: number, node: string, from: string, channel: ChannelName, payload: Uint8Array): void {
+  onDelivered(atUs: number, node: string, from: string, channel: ChannelName, payload: Uint8Array): void {
     this.#mark(MARK.delivered, atUs, node)
-    this.#observer.delivered()
+    this.#observer.onDelivered()
     this.#sink?.delivered(atUs, from, node, channel, payload)
   }
 
-  turned(atUs: number, node: string, reports: () => readonly PartitionReport[]): void {
+  onTurnEnded(atUs: number, node: string, reports: () => readonly PartitionReport[]): void {
     this.#mark(MARK.turned, atUs, node)
-    this.#observer.turned(atUs, node, reports)
+    this.#observer.onTurnEnded(atUs, node, reports)
   }
 
   #mark(mark: number, atUs: number, node: string): void {

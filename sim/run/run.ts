@@ -7,26 +7,26 @@ import { TraceHash } from '../kernel/trace-hash.js'
 import { LeakError } from '../kernel/guards.js'
 import { calmLink } from '../network/link-options.js'
 import { NODES_NAME } from '../network/name-server.js'
-import { Observer } from '../observe/index.js'
+import { ClusterObserver } from '../observe/index.js'
 import type { Fact, Violation } from '../observe/index.js'
 import type { Scenario } from '../scenario/scenario.js'
-import { StoreRun, Totals } from '../store/index.js'
+import { StoreRun, EventCounters } from '../store/index.js'
 import { addressAt, namedOrigin } from '../world/identities.js'
 import { World } from '../world/world.js'
 import type { VirtualNode } from '../world/world.js'
-import { Actions } from './actions.js'
-import { Clients } from './clients.js'
-import { Commands } from './commands.js'
-import { FoundingWatch } from './founding-watch.js'
-import type { History } from './history.js'
-import { RunWatcher } from './run-watcher.js'
+import { StepExecutor } from './actions.js'
+import { ClientWorkload } from './clients.js'
+import { AdminCommandRunner } from './commands.js'
+import { BootstrapChecker } from './founding-watch.js'
+import type { OperationHistory } from './history.js'
+import { RunEventDispatcher } from './run-watcher.js'
 import type { RunSink } from './run-watcher.js'
 import { tappedLogger } from './settings-watch.js'
-import { Triggers } from './triggers.js'
+import { StepTriggerTable } from './triggers.js'
 import type { Occurrence } from './triggers.js'
 import { isBrief, verify } from './verify.js'
 import type { Linearizations } from './verify.js'
-import { hasZones, SpreadWatch } from './zones.js'
+import { hasZones, ZoneSpreadChecker } from './zones.js'
 
 export interface RunOptions {
   readonly seed: string
@@ -50,7 +50,7 @@ export interface RunResult {
   readonly faults: ReadonlyMap<string, number>
   /** Event counters of the store's clients and the real logs. Empty if the scenario has neither. */
   readonly totals: Readonly<Record<string, number>>
-  readonly history: History
+  readonly history: OperationHistory
   readonly linearizations: Linearizations
   readonly warmUpEndUs: number
   /**
@@ -75,23 +75,23 @@ const SUPERVISOR_US = 500_000
  * checked throughout the run and at its end. The result depends only on the scenario and the seed.
  */
 export async function runScenario(scenario: Scenario, options: RunOptions): Promise<RunResult> {
-  const run = new Run(scenario, options)
+  const run = new ScenarioRun(scenario, options)
   return await run.go()
 }
 
-class Run {
+class ScenarioRun {
   readonly #scenario: Scenario
   readonly #options: RunOptions
   readonly #world: World
   readonly #names: readonly string[]
   readonly #violations: Violation[] = []
   readonly #hash = new TraceHash()
-  readonly #observer: Observer
-  readonly #clients: Clients
+  readonly #observer: ClusterObserver
+  readonly #clients: ClientWorkload
   readonly #store: StoreRun | undefined
-  readonly #commands: Commands
-  readonly #actions: Actions
-  readonly #triggers: Triggers
+  readonly #commands: AdminCommandRunner
+  readonly #actions: StepExecutor
+  readonly #triggers: StepTriggerTable
   /**
    * Nodes that have left their cluster and were not started again. If such a node is started again, it joins as a new
    * member.
@@ -118,7 +118,7 @@ class Run {
       segments: scenario.segments,
       log: (node) =>
         tappedLogger(options.log?.(node) ?? silentLogger, (fields) => {
-          this.#commands.settings.logged(node, fields)
+          this.#commands.settings.onLogged(node, fields)
         })
     })
     const world = this.#world
@@ -132,12 +132,12 @@ class Run {
       node.slowness = scenario.slowness[name] ?? 1
       node.zones = scenario.zones[name] ?? {}
     }
-    this.#observer = new Observer({
+    this.#observer = new ClusterObserver({
       onFact: (fact) => {
         this.#fact(fact)
       },
       onViolation: (violation) => {
-        this.#violated(violation)
+        this.#onViolation(violation)
       }
     })
     this.#store =
@@ -150,28 +150,28 @@ class Run {
             load: scenario.store,
             observer: this.#observer,
             violate: (invariant, atUs, text) => {
-              this.#violated({ invariant, atUs, node: undefined, partition: undefined, text })
+              this.#onViolation({ invariant, atUs, node: undefined, partition: undefined, text })
             }
           })
-    const founding =
+    const bootstrap =
       scenario.alike &&
-      new FoundingWatch({
+      new BootstrapChecker({
         world,
         expected: scenario.alike.expected,
         violate: (invariant, text, node) => {
           this.#violate(invariant, text, node)
         },
-        occurred: (event, node) => {
-          this.#occurred({ event, node, partition: undefined })
+        onEvent: (event, node) => {
+          this.#onEvent({ event, node, partition: undefined })
         }
       })
-    world.watch(new RunWatcher(this.#hash, this.#observer, options.sink, this.#store, founding))
-    this.#clients = new Clients(
+    world.watch(new RunEventDispatcher(this.#hash, this.#observer, options.sink, this.#store, bootstrap))
+    this.#clients = new ClientWorkload(
       world,
       seed,
       {
         acknowledged: (node) => {
-          this.#occurred({ event: 'write-succeeded', node, partition: undefined })
+          this.#onEvent({ event: 'write-succeeded', node, partition: undefined })
         },
         broken: (text) => {
           this.#violate('client-contract', text)
@@ -179,8 +179,8 @@ class Run {
       },
       scenario.segments?.paddedOneIn
     )
-    this.#commands = new Commands(world, seed)
-    this.#actions = new Actions({
+    this.#commands = new AdminCommandRunner(world, seed)
+    this.#actions = new StepExecutor({
       world,
       seed,
       scenario,
@@ -196,13 +196,13 @@ class Run {
         options.sink?.fault({ atUs: world.events.nowUs, step, text, nodes })
       }
     })
-    this.#triggers = new Triggers(scenario.steps, (step, node, delayUs) => {
+    this.#triggers = new StepTriggerTable(scenario.steps, (step, node, delayUs) => {
       world.events.after(delayUs, () => {
-        if (this.#isChaos) this.#actions.carryOut(step, node)
+        if (this.#isChaos) this.#actions.execute(step, node)
       })
     })
     world.onEnd = (node) => {
-      this.#ended(node)
+      this.#onEnded(node)
     }
     world.onBrokenDisk = (name, text) => {
       this.#violate('disk-contract', text, name)
@@ -237,7 +237,7 @@ class Run {
         if (scenario.expect.heals) await this.#actions.access.settle()
         if (scenario.expect.heals) await this.#actions.pubSub?.settle(this.#actions.lost)
         this.#actions.pubSub?.check(this.#store?.firstUnknownScriptUs)
-        if (scenario.expect.heals) await this.#actions.withoutCopies.settle()
+        if (scenario.expect.heals) await this.#actions.withoutReplicas.settle()
         if (scenario.expect.heals) await this.#actions.damage.settle(this.#actions.lost)
       }
       if (!this.#isOver) {
@@ -255,7 +255,7 @@ class Run {
           }
         })
         if (scenario.expect.heals && !isBrief(scenario))
-          await this.#actions.withoutCopies.checkForgotten(this.#actions.lost)
+          await this.#actions.withoutReplicas.checkForgotten(this.#actions.lost)
         this.#store?.checkDisks()
         this.#cutPower()
       }
@@ -290,9 +290,9 @@ class Run {
   }
 
   #totals(): RunResult['totals'] {
-    const totals = new Totals()
+    const totals = new EventCounters()
     totals.addAll(this.#store?.totals.counts ?? {})
-    totals.addAll(this.#actions.withoutCopies.totals.counts)
+    totals.addAll(this.#actions.withoutReplicas.totals.counts)
     totals.addAll(this.#actions.pubSub?.totals.counts ?? {})
     totals.addAll(this.#actions.deploys.totals.counts)
     totals.addAll(this.#actions.damage.totals.counts)
@@ -390,7 +390,7 @@ class Run {
     this.#isChaos = true
     this.#masterChanges = 0
     if (hasZones(scenario))
-      new SpreadWatch(
+      new ZoneSpreadChecker(
         { world, observer: this.#observer },
         scenario,
         () => this.#coordinator,
@@ -402,7 +402,7 @@ class Run {
     for (const step of scenario.steps)
       if (step.when.kind === 'at')
         world.events.after(step.when.atUs, () => {
-          if (this.#isChaos) this.#actions.carryOut(step, undefined)
+          if (this.#isChaos) this.#actions.execute(step, undefined)
         })
     if (scenario.clients !== undefined) this.#clients.run(scenario.clients, scenario.durationUs)
     this.#store?.start()
@@ -420,12 +420,12 @@ class Run {
     this.#actions.end()
     world.network.heal()
     world.network.setDefault(calmLink)
-    for (const node of world.withoutCopies) node.pausedUntilUs = 0
+    for (const node of world.withoutReplicas) node.pausedUntilUs = 0
     for (const node of world.nodes.values()) {
       node.pausedUntilUs = 0
       node.slowness = 1
       node.clock.drift(0, world.events.nowUs)
-      node.clockChanged()
+      node.onClockChanged()
       if (node.driver === undefined && !this.#actions.lost.has(node.name)) world.startIfStopped(node.name)
     }
   }
@@ -443,11 +443,11 @@ class Run {
       case 'term':
         return
       case 'command':
-        if (fact.command === 'map-cancel' || fact.command === 'map-finish') this.#commands.settings.planChanged()
-        this.#occurred({ event: `${fact.command}-${fact.stage}`, node: fact.node, partition: fact.partition })
+        if (fact.command === 'map-cancel' || fact.command === 'map-finish') this.#commands.settings.onPlanChanged()
+        this.#onEvent({ event: `${fact.command}-${fact.stage}`, node: fact.node, partition: fact.partition })
         return
       default:
-        this.#occurred({
+        this.#onEvent({
           event: fact.kind,
           node: fact.node,
           partition: 'partition' in fact ? fact.partition : undefined
@@ -455,17 +455,17 @@ class Run {
     }
   }
 
-  #occurred(occurrence: Occurrence): void {
-    this.#triggers.occurred(occurrence, this.#world.events.nowUs)
+  #onEvent(occurrence: Occurrence): void {
+    this.#triggers.onEvent(occurrence, this.#world.events.nowUs)
   }
 
   /**
    * A process has ended, and its in-flight requests get no response. If it exited on its own, that is a violation,
    * unless a disk fault could have caused the exit or the scenario expects the exit.
    */
-  #ended(node: VirtualNode): void {
-    this.#clients.nodeEnded(node)
-    this.#store?.nodeEnded(node)
+  #onEnded(node: VirtualNode): void {
+    this.#clients.onNodeEnded(node)
+    this.#store?.onNodeEnded(node)
     const { fatal, processNumber } = node
     if (node.hasNoReplicas) {
       if (fatal !== undefined) this.#violate('no-crash', `${node.name} stopped by itself: ${fatal}`, node.name)
@@ -513,10 +513,10 @@ class Run {
   }
 
   #violate(invariant: string, text: string, node?: string): void {
-    this.#violated({ invariant, atUs: this.#world.events.nowUs, node, partition: undefined, text })
+    this.#onViolation({ invariant, atUs: this.#world.events.nowUs, node, partition: undefined, text })
   }
 
-  #violated(violation: Violation): void {
+  #onViolation(violation: Violation): void {
     this.#options.sink?.violation(violation)
     if (this.#violations.length < VIOLATIONS_MAX) this.#violations.push(violation)
   }

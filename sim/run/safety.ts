@@ -1,7 +1,7 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import type { MapReport } from '../../src/ports/index.js'
-import type { Observer } from '../observe/index.js'
+import type { ClusterObserver } from '../observe/index.js'
 import { SimulatedDriver } from '../world/virtual-node.js'
 import type { VirtualNode, World } from '../world/world.js'
 
@@ -11,7 +11,7 @@ import type { VirtualNode, World } from '../world/world.js'
  */
 export interface SafetyContext {
   readonly world: World
-  readonly observer: Observer
+  readonly observer: ClusterObserver
 }
 
 const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1
@@ -39,7 +39,7 @@ export function groupsOf(nodes: readonly VirtualNode[]): number[] {
  * @param isPresent whether a node runs and can take part
  * @param countsAsVoter whether a present node's replica can vote; without this parameter, all of them can
  */
-export function toleranceOf(
+export function computeTolerance(
   { world, observer }: SafetyContext,
   partition: number,
   isPresent: (node: VirtualNode) => boolean,
@@ -58,8 +58,8 @@ export function toleranceOf(
  * Whether a node's replica of a group has its log and its state, and so counts towards a majority. Also true if the
  * node has no such replica.
  */
-export function hasWholeReplica({ driver }: VirtualNode, partition: number): boolean {
-  if (partition === SYSTEM_PARTITION) return !(driver instanceof SimulatedDriver) || driver.hasWholeMapReplica
+export function hasIntactReplica({ driver }: VirtualNode, partition: number): boolean {
+  if (partition === SYSTEM_PARTITION) return !(driver instanceof SimulatedDriver) || driver.hasIntactMapReplica
   const report = driver?.partitions().find(({ id }) => id === partition)
   return report?.role !== 'failed' && report?.role !== 'installing'
 }
@@ -80,12 +80,12 @@ export function canSpare({ world, observer }: SafetyContext, lost: VirtualNode):
   return (
     map !== undefined &&
     groupsIn(map).every((partition) => {
-      const whole = new Set<PeerId | undefined>(
-        members.filter((node) => hasWholeReplica(node, partition)).map(({ peer }) => peer)
+      const intact = new Set<PeerId | undefined>(
+        members.filter((node) => hasIntactReplica(node, partition)).map(({ peer }) => peer)
       )
       return observer
         .votersOf(partition, names)
-        .every((voters) => voters.filter((peer) => whole.has(peer)).length >= quorumOf(voters.length))
+        .every((voters) => voters.filter((peer) => intact.has(peer)).length >= quorumOf(voters.length))
     })
   )
 }
@@ -113,7 +113,7 @@ function systemVotersMax({ partitions }: MapReport, able: readonly VirtualNode[]
  * specific nodes, so that no other node can hold one
  * @returns the group and its weakness, as readable text, or undefined if there is no such group
  */
-export function weakness(
+export function findWeakGroup(
   context: SafetyContext,
   replicas: number,
   isPresent: (node: VirtualNode) => boolean
@@ -125,7 +125,7 @@ export function weakness(
   const able = present.filter(({ peer }) => map.members.some((member) => member.peer === peer && !member.leaving))
   for (const id of groupsIn(map)) {
     const desired = map.partitions.find((partition) => partition.id === id)?.replicas ?? []
-    const possibleCopies =
+    const possibleReplicas =
       id === SYSTEM_PARTITION
         ? Math.min(systemVotersMax(map, able), able.length)
         : replicas > 0
@@ -133,22 +133,22 @@ export function weakness(
           : able.filter(({ name }) => desired.includes(name)).length
     const possibleTolerance =
       id !== SYSTEM_PARTITION && replicas === 0
-        ? possibleCopies - quorumOf(desired.length)
-        : Math.floor((possibleCopies - 1) / 2)
-    const tolerance = toleranceOf(context, id, isPresent)
+        ? possibleReplicas - quorumOf(desired.length)
+        : Math.floor((possibleReplicas - 1) / 2)
+    const tolerance = computeTolerance(context, id, isPresent)
     const what = id === SYSTEM_PARTITION ? 'the cluster map' : `partition ${id}`
     if (tolerance < possibleTolerance)
       return `${what} tolerates the loss of ${tolerance} more nodes, but with ${able.length} present members it could tolerate ${possibleTolerance}`
-    const copyCount =
+    const replicaCount =
       id === SYSTEM_PARTITION
-        ? possibleCopies
+        ? possibleReplicas
         : able.filter(({ driver }) =>
             driver
               ?.partitions()
               .some((report) => report.id === id && (report.role === 'master' || report.role === 'slave'))
           ).length
-    if (copyCount < possibleCopies)
-      return `${what} has ${copyCount} replicas, but there are members for ${possibleCopies}`
+    if (replicaCount < possibleReplicas)
+      return `${what} has ${replicaCount} replicas, but there are members for ${possibleReplicas}`
   }
   return undefined
 }

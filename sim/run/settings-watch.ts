@@ -31,7 +31,7 @@ interface Request {
   readonly beginUs: number
   /** When the request got its response; Infinity as long as its outcome is unknown. */
   endUs: number
-  isRefused: boolean
+  isRejected: boolean
   /** Whether the node has logged that this edit has to wait. */
   wasPostponed?: boolean
 }
@@ -40,51 +40,51 @@ interface Request {
  * Whether a request is new or only repeats an earlier edit. `open` means that this depends on the order of requests
  * that overlap in time.
  */
-type Standing = 'new' | 'repeated' | 'open'
+type RequestNovelty = 'new' | 'repeated' | 'open'
 
 /**
  * Checks that the cluster follows the newest request for each setting (`src/core/cluster-map/SETTINGS.md`, "Files and
  * commands"). It only knows what operators know: what they did and when, the responses to their commands, and when a
  * node logged the outcome of an edit. Requests that overlap in time may take effect in any order.
  */
-export class SettingsWatch {
+export class SettingsChecker {
   readonly #world: World
   readonly #requests: Request[] = []
   /** When each request to cancel a plan got its response. Rejected requests are removed. */
   readonly #cancellations = new Set<{ endUs: number }>()
   /** The epochs of the plans that the coordinator has cancelled by itself. */
-  readonly #givenUp = new Set<number>()
+  readonly #aborted = new Set<number>()
   /** Nodes whose removal was requested. They may be gone before their edits are decided or executed. */
   readonly #leaving = new Set<string>()
 
   /** @param world a world in which no node's configuration file has been edited yet */
   constructor(world: World) {
     this.#world = world
-    const founding = [...world.nodes.values()].find(({ origin }) => origin.kind !== 'joiner')?.origin ?? {
+    const bootstrap = [...world.nodes.values()].find(({ origin }) => origin.kind !== 'joiner')?.origin ?? {
       kind: 'joiner'
     }
     for (const setting of SETTINGS) {
       this.#requests.push({
         setting,
-        value: valueIn(founding, setting),
+        value: valueIn(bootstrap, setting),
         before: undefined,
         node: 'the bootstrap',
         beginUs: -2,
         endUs: -1,
-        isRefused: false
+        isRejected: false
       })
     }
   }
 
   /** Whether an edit of this node's file has no logged outcome yet. */
-  isUnanswered(node: string): boolean {
+  isPending(node: string): boolean {
     return this.#requests.some(
       (request) => request.node === node && request.before !== undefined && request.endUs === Infinity
     )
   }
 
   /** A node is restarted with an edited configuration file. */
-  edited(node: string, before: NodeOrigin, after: NodeOrigin): void {
+  onEdited(node: string, before: NodeOrigin, after: NodeOrigin): void {
     for (const setting of SETTINGS) {
       if (valueIn(before, setting) !== valueIn(after, setting))
         this.#add(setting, valueIn(after, setting), valueIn(before, setting), node)
@@ -92,7 +92,7 @@ export class SettingsWatch {
   }
 
   /** A node has written a line to its log. A line with a setting and an outcome completes the node's edit. */
-  logged(node: string, fields: LogFields | undefined): void {
+  onLogged(node: string, fields: LogFields | undefined): void {
     if (fields?.['outcome'] === undefined) return
     const request = this.#requests.findLast(
       (each) => each.node === node && each.before !== undefined && each.setting === fields['setting']
@@ -105,16 +105,16 @@ export class SettingsWatch {
    * An operator runs `gokeydb scale`.
    * @returns a function to call once the command is known to be done or known to be rejected
    */
-  scaled(partitions: number, through: string): (isDone: boolean) => void {
+  recordScale(partitions: number, through: string): (isDone: boolean) => void {
     const request = this.#add('partitions', String(partitions), undefined, through)
     return (isDone) => {
       request.endUs = this.#world.events.nowUs
-      request.isRefused = !isDone
+      request.isRejected = !isDone
     }
   }
 
-  /** An operator cancels a plan. @returns as for `scaled` */
-  cancelled(): (isDone: boolean) => void {
+  /** An operator cancels a plan. @returns as for `recordScale` */
+  recordCancellation(): (isDone: boolean) => void {
     const cancellation = { endUs: Infinity }
     this.#cancellations.add(cancellation)
     return (isDone) => {
@@ -124,38 +124,38 @@ export class SettingsWatch {
   }
 
   /** A plan was cancelled or has ended. The coordinator cancels one that makes no progress, as an operator would. */
-  planChanged(): void {
+  onPlanChanged(): void {
     for (const { driver } of this.#world.running()) {
       const plan = driver?.map()?.plan
-      if (plan?.reason.startsWith('it waited too long') !== true || this.#givenUp.has(plan.epoch)) continue
-      this.#givenUp.add(plan.epoch)
+      if (plan?.reason.startsWith('it waited too long') !== true || this.#aborted.has(plan.epoch)) continue
+      this.#aborted.add(plan.epoch)
       this.#cancellations.add({ endUs: this.#world.events.nowUs })
     }
   }
 
-  askedToLeave(node: string): void {
+  onLeaveRequested(node: string): void {
     this.#leaving.add(node)
   }
 
   /**
    * Runs a healed cluster until its settings are final. Returns what is wrong with them, or undefined if nothing is.
    */
-  async findProblem(present: () => readonly VirtualNode[]): Promise<string | undefined> {
+  async findViolation(present: () => readonly VirtualNode[]): Promise<string | undefined> {
     const world = this.#world
-    const unanswered = (): VirtualNode | undefined =>
-      present().find(({ name }) => this.isUnanswered(name) && !this.#leaving.has(name))
+    const findPending = (): VirtualNode | undefined =>
+      present().find(({ name }) => this.isPending(name) && !this.#leaving.has(name))
     const maps = (): MapReport[] => present().flatMap(({ driver }) => driver?.map() ?? [])
     const untilMs = world.nowMs + LIMIT_MS
     let lastPlan: number | undefined
     for (let quietMs = 0; quietMs < QUIET_MS; quietMs += CHECK_EVERY_MS) {
       if (world.nowMs > untilMs)
-        return unanswered() === undefined
+        return findPending() === undefined
           ? 'plans do not end'
-          : `the edit of the file of ${unanswered()?.name} never got an outcome in its log`
+          : `the edit of the file of ${findPending()?.name} never got an outcome in its log`
       await world.run(CHECK_EVERY_MS)
       const newestPlan = Math.max(0, ...maps().map(({ plan }) => plan?.epoch ?? 0))
       if (
-        unanswered() !== undefined ||
+        findPending() !== undefined ||
         newestPlan !== lastPlan ||
         maps().some(({ plan }) => plan?.state === 'running' || plan?.state === 'cancelling')
       )
@@ -163,17 +163,19 @@ export class SettingsWatch {
       lastPlan = newestPlan
     }
     const [map] = maps().sort((one, other) => other.epoch - one.epoch)
-    return map && SETTINGS.map((setting) => this.#problemOf(setting, map)).find((problem) => problem !== undefined)
+    return (
+      map && SETTINGS.map((setting) => this.#checkSetting(setting, map)).find((violation) => violation !== undefined)
+    )
   }
 
-  #problemOf(setting: Setting, map: MapReport): string | undefined {
+  #checkSetting(setting: Setting, map: MapReport): string | undefined {
     const all = this.#requests.filter((request) => request.setting === setting)
     // A command whose response is lost is retried. If another command has begun a plan since, the retry is rejected.
     const mayBeDone = (request: Request): boolean =>
-      !request.isRefused || all.some(({ beginUs }) => request.beginUs < beginUs && beginUs < request.endUs)
+      !request.isRejected || all.some(({ beginUs }) => request.beginUs < beginUs && beginUs < request.endUs)
     const requests = all.filter(mayBeDone)
-    const standings = new Map<Request, Standing>()
-    for (const request of requests) standings.set(request, standingOf(request, requests, standings))
+    const standings = new Map<Request, RequestNovelty>()
+    for (const request of requests) standings.set(request, classifyRequest(request, requests, standings))
     // A leaving node may be gone before it can retry its postponed edit. An earlier postponed edit that it has replaced
     // is not executed either.
     const mayBeAbandoned = (request: Request): boolean =>
@@ -184,7 +186,7 @@ export class SettingsWatch {
     // A cancellation may have reverted any earlier request.
     const isCertain = (request: Request): boolean =>
       standings.get(request) === 'new' &&
-      !request.isRefused &&
+      !request.isRejected &&
       request.endUs < Infinity &&
       !mayBeAbandoned(request) &&
       !mayBeReplaced(request) &&
@@ -210,7 +212,7 @@ export class SettingsWatch {
       node,
       beginUs: this.#world.events.nowUs,
       endUs: Infinity,
-      isRefused: false
+      isRejected: false
     }
     this.#requests.push(request)
     return request
@@ -222,7 +224,11 @@ export class SettingsWatch {
  * then.
  * @param known the standings of the requests that began earlier
  */
-function standingOf(request: Request, requests: readonly Request[], known: ReadonlyMap<Request, Standing>): Standing {
+function classifyRequest(
+  request: Request,
+  requests: readonly Request[],
+  known: ReadonlyMap<Request, RequestNovelty>
+): RequestNovelty {
   if (request.before === undefined) return 'new'
   const editsTo = (value: string | undefined): Request[] =>
     requests.filter(

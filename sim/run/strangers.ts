@@ -1,10 +1,10 @@
 import type { Multiaddr, Prng } from '../../src/base/index.js'
 import type { ChannelName } from '../../src/ports/index.js'
 import type { Action } from '../scenario/actions.js'
-import { isStrangerAddress, peerOf, strangerAddressAt } from '../world/identities.js'
-import { Stranger } from '../world/stranger.js'
+import { isNonMemberAddress, peerOf, nonMemberAddressAt } from '../world/identities.js'
+import { NonMemberPeer } from '../world/stranger.js'
 import type { VirtualNode, World } from '../world/world.js'
-import type { LastingFaults } from './lasting-faults.js'
+import type { ActiveFaultSet } from './lasting-faults.js'
 
 /** Number of real frames that are kept for each channel. */
 const RECORDED_MAX = 32
@@ -35,9 +35,9 @@ const REPLAYED: Readonly<Record<Role, readonly ChannelName[]>> = {
  * Injects the fault `non-members`: peers from outside the cluster connect to a node and send it replayed, damaged or
  * random frames.
  */
-export class Strangers {
+export class NonMemberTrafficInjector {
   readonly #world: World
-  readonly #lasting: LastingFaults
+  readonly #activeFaults: ActiveFaultSet
   /**
    * The most recent frames that nodes have sent on each channel. Recording starts when the first non-member peer
    * arrives.
@@ -45,9 +45,9 @@ export class Strangers {
   readonly #recorded = new Map<ChannelName, Uint8Array[]>()
   #count = 0
 
-  constructor(world: World, lasting: LastingFaults) {
+  constructor(world: World, activeFaults: ActiveFaultSet) {
     this.#world = world
-    this.#lasting = lasting
+    this.#activeFaults = activeFaults
   }
 
   visit(node: VirtualNode, { count, forUs }: Extract<Action, { readonly do: 'non-members' }>, random: Prng): void {
@@ -60,7 +60,7 @@ export class Strangers {
     const { onSent } = network
     network.onSent = (from, to, channel, payload) => {
       onSent?.(from, to, channel, payload)
-      if (!isStrangerAddress(from.address))
+      if (!isNonMemberAddress(from.address))
         this.#recorded.set(channel, [...(this.#recorded.get(channel) ?? []), payload].slice(-RECORDED_MAX))
     }
   }
@@ -68,32 +68,32 @@ export class Strangers {
   #add(node: VirtualNode, forUs: number, random: Prng): void {
     const world = this.#world
     const role = ROLES[this.#count++ % ROLES.length] as Role
-    const address = strangerAddressAt(this.#count)
+    const address = nonMemberAddressAt(this.#count)
     // Peer ids cannot contain the digit 0, so the number is written without it.
-    const stranger = new Stranger(world, node.name, {
+    const nonMember = new NonMemberPeer(world, node.name, {
       peer: peerOf(`stranger${String(this.#count).replaceAll('0', 'o')}`),
       address
     })
     let isGone = false
     const act = (): void => {
       if (isGone) return
-      this.#act(stranger, role, node.address, random)
+      this.#act(nonMember, role, node.address, random)
       world.events.after(random.between(1, GAP_US_MAX), act)
     }
     act()
-    this.#lasting.endLater(forUs, () => {
+    this.#activeFaults.endLater(forUs, () => {
       isGone = true
       if (random.chance(1, 2)) world.network.forgetFlows(address, node.address)
-      stranger.leave()
+      nonMember.leave()
     })
   }
 
-  #act(stranger: Stranger, role: Role, victim: Multiaddr, random: Prng): void {
-    if (!stranger.isConnected) stranger.dial(victim) // a node hangs up on a frame that it cannot decode
+  #act(nonMember: NonMemberPeer, role: Role, victim: Multiaddr, random: Prng): void {
+    if (!nonMember.isConnected) nonMember.dial(victim) // a node hangs up on a frame that it cannot decode
     else if (role === 'mute') return
-    else if (role === 'impostor' && random.chance(1, 4)) stranger.greet()
+    else if (role === 'impostor' && random.chance(1, 4)) nonMember.greet()
     else if (random.chance(1, 10))
-      stranger.send(
+      nonMember.send(
         pick(random, CHANNELS),
         Uint8Array.from({ length: random.between(1, RANDOM_BYTES_MAX) }, () => random.below(256))
       )
@@ -101,13 +101,13 @@ export class Strangers {
       const channel = pick(random, REPLAYED[role])
       const frames = this.#recorded.get(channel)
       if (frames !== undefined)
-        stranger.send(channel, random.chance(1, 3) ? damaged(pick(random, frames), random) : pick(random, frames))
+        nonMember.send(channel, random.chance(1, 3) ? corruptFrame(pick(random, frames), random) : pick(random, frames))
     }
   }
 }
 
 /** A copy of a frame that is cut short, or has one bit flipped. */
-function damaged(frame: Uint8Array, random: Prng): Uint8Array {
+function corruptFrame(frame: Uint8Array, random: Prng): Uint8Array {
   const copy = Buffer.from(frame)
   const at = random.below(copy.length)
   if (at > 0 && random.chance(1, 4)) return copy.subarray(0, at)

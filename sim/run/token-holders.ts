@@ -1,8 +1,8 @@
 import { Prng } from '../../src/base/index.js'
 import type { KvErrorDetail } from '../../src/base/index.js'
 import { ownHolder } from '../../src/ports/index.js'
-import type { KvAnswer, Requester } from '../../src/ports/index.js'
-import { Totals } from '../store/totals.js'
+import type { KvResponse, Requester } from '../../src/ports/index.js'
+import { EventCounters } from '../store/totals.js'
 import type { VirtualNode, World } from '../world/world.js'
 
 /** The longest gap between two rounds of requests, in virtual µs: for a valid token, and for one that is revoked. */
@@ -12,7 +12,7 @@ const KEY_COUNT = 8
 /** Only requests that begin after a revocation write these keys, so they must never exist. */
 const lateKey = (number: number): Buffer => Buffer.from(`late-${number}`)
 
-export interface HoldersContext {
+export interface TokenWorkloadContext {
   readonly world: World
   readonly seed: string
   violate(invariant: string, text: string, node?: string): void
@@ -22,16 +22,16 @@ export interface HoldersContext {
  * Clients that use tokens, and keep trying after the revocation at every node that accepts them. As in production, a
  * node accepts a token while its own map has it.
  */
-export class TokenHolders {
-  readonly totals = new Totals()
-  readonly #context: HoldersContext
+export class TokenWorkload {
+  readonly totals = new EventCounters()
+  readonly #context: TokenWorkloadContext
   readonly #random: Prng
   /** The hashes of the tokens whose revocation was acknowledged with "done". */
   readonly #revoked = new Set<string>()
   #hasTriedLate = false
   #isOver = false
 
-  constructor(context: HoldersContext) {
+  constructor(context: TokenWorkloadContext) {
     this.#context = context
     this.#random = new Prng(`${context.seed}/token holders`)
   }
@@ -74,10 +74,10 @@ export class TokenHolders {
 
   #request(node: VirtualNode, hash: string, isLate: boolean): void {
     const { driver } = node
-    const lapse = (): KvErrorDetail | undefined =>
+    const invalidation = (): KvErrorDetail | undefined =>
       driver?.accessList()?.tokens?.some((token) => token.hash === hash) === true ? undefined : REVOKED
-    if (driver === undefined || lapse() !== undefined) return
-    const requester: Requester = { client: ownHolder(), lapse }
+    if (driver === undefined || invalidation() !== undefined) return
+    const requester: Requester = { client: ownHolder(), invalidation }
     const options = { requester, timeoutMs: this.#random.between(50, 2000), consistency: 'linearizable' } as const
     const [number, way] = [this.#random.below(KEY_COUNT), this.#random.below(4)]
     const key = isLate ? lateKey(number) : Buffer.from(`token-${number}`)
@@ -90,17 +90,17 @@ export class TokenHolders {
           node.name
         )
     }
-    const answered =
+    const responded =
       (what: string) =>
-      ({ kind }: Pick<KvAnswer, 'kind'>): void => {
+      ({ kind }: Pick<KvResponse, 'kind'>): void => {
         ended(what, kind !== 'failed')
       }
     this.#hasTriedLate ||= isLate
-    if (way === 0) node.get(key, options, answered('a get'))
+    if (way === 0) node.get(key, options, responded('a get'))
     else if (way === 1)
       driver.getNearby({ ...options, database: 0, keys: [key], bytesMax: Infinity }, ([found]) => {
         ended('a get from the own replica', found !== undefined)
       })
-    else node.write({ op: 'set', key, value: key }, options, answered('a set'))
+    else node.write({ op: 'set', key, value: key }, options, responded('a set'))
   }
 }

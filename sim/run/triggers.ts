@@ -21,7 +21,7 @@ interface WaitingStep {
 }
 
 /** The steps of a scenario that wait for an event. Each fires once, and only between `start` and `stop`. */
-export class Triggers {
+export class StepTriggerTable {
   readonly #waiting = new Map<TriggerEvent, WaitingStep[]>()
   readonly #fire: (step: Step, node: string, delayUs: number) => void
   /** Time zero of the scenario; Infinity until `start`. */
@@ -53,7 +53,7 @@ export class Triggers {
   }
 
   /** Counts an event, and fires the steps for which it has now occurred often enough. */
-  occurred({ event, node, partition }: Occurrence, nowUs: number): void {
+  onEvent({ event, node, partition }: Occurrence, nowUs: number): void {
     const waiting = this.#waiting.get(event)
     if (waiting === undefined || nowUs < this.#startUs) return
     const fired: WaitingStep[] = []

@@ -1,21 +1,21 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import { defaultTuning } from '../../src/ports/index.js'
-import type { KvAnswer, NodeCounts, PlanAnswer } from '../../src/ports/index.js'
+import type { KvResponse, NodeCounts, PlanResponse } from '../../src/ports/index.js'
 import { checkByKey } from '../linearizability/index.js'
-import type { Observer } from '../observe/index.js'
+import type { ClusterObserver } from '../observe/index.js'
 import type { Scenario } from '../scenario/scenario.js'
 import type { StoreRun } from '../store/index.js'
 import type { VirtualNode, World } from '../world/world.js'
-import { keyIn, vagueAge } from './ages.js'
-import { lag } from './checks.js'
-import type { Clients } from './clients.js'
-import type { Commands } from './commands.js'
+import { keyIn, findExcessiveAge } from './ages.js'
+import { describeLag } from './checks.js'
+import type { ClientWorkload } from './clients.js'
+import type { AdminCommandRunner } from './commands.js'
 import { hasDamage } from './damage.js'
-import { PlanWatch } from './plan-watch.js'
-import { dispensableRelay, routeProblem, spareRelays } from './relays.js'
-import { findReunionProblem } from './reunion.js'
-import { groupsOf, hasWholeReplica, toleranceOf, weakness } from './safety.js'
-import { claimedZones, claimProblem, hasZones, spreadProblem } from './zones.js'
+import { StalledPlanDetector } from './plan-watch.js'
+import { dispensableRelay, findRouteViolation, spareRelays } from './relays.js'
+import { checkMembershipConvergence } from './reunion.js'
+import { groupsOf, hasIntactReplica, computeTolerance, findWeakGroup } from './safety.js'
+import { claimedZones, findClaimViolation, hasZones, findSpreadViolation } from './zones.js'
 
 /**
  * For each key: the linearizability checker's verdict, and the numbers of the key's operations in a valid order. If no
@@ -29,9 +29,9 @@ export type Linearizations = ReadonlyMap<
 export interface VerifyContext {
   readonly world: World
   readonly scenario: Scenario
-  readonly clients: Clients
-  readonly observer: Observer
-  readonly commands: Commands
+  readonly clients: ClientWorkload
+  readonly observer: ClusterObserver
+  readonly commands: AdminCommandRunner
   readonly store?: StoreRun | undefined
   /** Nodes that are no longer expected to run: lost machines, and nodes that have left the cluster. */
   readonly lost: ReadonlySet<string>
@@ -66,12 +66,12 @@ const PLAN_MS = 120_000
  */
 const BROKEN_LINK_MS = 300_000
 /** The interval between requests about plans, and the timeout of each request, in virtual ms. */
-const ASK_EVERY_MS = 5000
+const POLL_EVERY_MS = 5000
 /**
  * Time limit for lost replicas and voters to be replaced and for leaving members to leave, in virtual ms.
  * `replaceAfterMs` is added to it.
  */
-const WHOLE_MS = 60_000
+const RECOVERY_MS = 60_000
 /**
  * Time allowed for a node to notice a silently broken connection and redial, on top of the election timeouts, in
  * virtual ms.
@@ -101,8 +101,8 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
     if (!(await world.until(() => clients.waitingCount === 0, 60_000)))
       context.violate('liveness', `${clients.waitingCount} requests never got a response`)
     await checkReads(context)
-    const disagreement = isBrief(scenario) ? undefined : await findReunionProblem(context)
-    if (disagreement !== undefined) context.violate('membership', disagreement)
+    const findDisagreement = isBrief(scenario) ? undefined : await checkMembershipConvergence(context)
+    if (findDisagreement !== undefined) context.violate('membership', findDisagreement)
     await context.store?.verify(lost)
     addLateClears(context, beginUs)
     const partitions =
@@ -111,8 +111,8 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
         .find((node) => !lost.has(node.name))
         ?.driver?.partitions().length ?? scenario.partitions
     for (const partition of [...Array.from({ length: partitions }).keys(), SYSTEM_PARTITION]) {
-      if (!(await settles(world, () => lag(world, partition, lost) === undefined, CATCH_UP_MS))) {
-        context.violate('replicas-equal', `after healing: ${lag(world, partition, lost)}`)
+      if (!(await settles(world, () => describeLag(world, partition, lost) === undefined, CATCH_UP_MS))) {
+        context.violate('replicas-equal', `after healing: ${describeLag(world, partition, lost)}`)
       }
     }
     const compared = world
@@ -122,20 +122,20 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
     // Applied values must reach the disks first.
     await settles(world, () => context.observer.areEqual(compared), CATCH_UP_MS)
     context.observer.atEnd(compared, world.events.nowUs)
-    const untrue = (): string | undefined => statusProblem(context, compared)
+    const untrue = (): string | undefined => findStatusViolation(context, compared)
     if (!(await settles(world, () => untrue() === undefined, CATCH_UP_MS)))
       context.violate('status', `after healing, ${untrue()}`)
     const { heartbeatMs = defaultTuning.heartbeatMs } = scenario.tuning
     const vague =
-      isBrief(scenario) || clocksAreWild(scenario)
+      isBrief(scenario) || hasExcessiveDrift(scenario)
         ? undefined
-        : await vagueAge(world, clients, compared, CATCH_UP_MS, heartbeatMs)
+        : await findExcessiveAge(world, clients, compared, CATCH_UP_MS, heartbeatMs)
     if (vague !== undefined) context.violate('vague-age', `after healing, ${vague}`)
     for (const name of compared) {
       const unstoredBytes = (): number => world.node(name).driver?.status().storage.unstoredBytes ?? 0
       if (!(await settles(world, () => unstoredBytes() === 0, CATCH_UP_MS)))
         context.violate('all-stored', `${unstoredBytes()} bytes were applied but never reached the disk`, name)
-      const left = (): string => leftBehind(world.node(name).driver?.counts())
+      const left = (): string => describeLeaks(world.node(name).driver?.counts())
       if (!(await settles(world, () => left() === '', CATCH_UP_MS)))
         context.violate('counted-out', `nothing is in progress, but there are still ${left()}`, name)
     }
@@ -154,10 +154,10 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
       `mastership changed ${context.masterChanges} times; at most ${expect.masterChangesMax} are expected`
     )
   }
-  const outOfOrder = clients.history.revisionProblem()
+  const outOfOrder = clients.history.findRevisionViolation()
   if (outOfOrder !== undefined) context.violate('revision-order', outOfOrder)
-  const tooOld = clients.history.ageProblem()
-  if (tooOld !== undefined && !clocksAreWild(scenario) && !replaysReplication(scenario))
+  const tooOld = clients.history.findAgeViolation()
+  if (tooOld !== undefined && !hasExcessiveDrift(scenario) && !replaysReplication(scenario))
     context.violate('stated-age', tooOld)
   return linearizable(context)
 }
@@ -168,8 +168,8 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
 async function checkRelays(context: VerifyContext): Promise<void> {
   const { world, lost, violate } = context
   const nodes = world.running().filter(({ name }) => !lost.has(name))
-  if (!(await settles(world, () => routeProblem(world, nodes) === undefined, CATCH_UP_MS)))
-    violate('routes', `after healing, ${routeProblem(world, nodes)}`)
+  if (!(await settles(world, () => findRouteViolation(world, nodes) === undefined, CATCH_UP_MS)))
+    violate('routes', `after healing, ${findRouteViolation(world, nodes)}`)
   const relay = dispensableRelay(nodes)
   if (relay === undefined) return
   world.lose(relay.name)
@@ -178,8 +178,8 @@ async function checkRelays(context: VerifyContext): Promise<void> {
     violate('routes', `the relay ${relay.name} was killed, as the reported tolerance allowed: ${text}`)
   }
   await checkWrites({ ...context, lost: new Set([...lost, relay.name]), violate: without })
-  if (!(await settles(world, () => routeProblem(world, left) === undefined, CATCH_UP_MS)))
-    without('routes', `${routeProblem(world, left)}`)
+  if (!(await settles(world, () => findRouteViolation(world, left) === undefined, CATCH_UP_MS)))
+    without('routes', `${findRouteViolation(world, left)}`)
 }
 
 /**
@@ -189,10 +189,10 @@ async function checkRelays(context: VerifyContext): Promise<void> {
 async function checkZones(context: VerifyContext): Promise<void> {
   const { world, scenario, lost, violate } = context
   const nodes = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
-  const problem = (): string | undefined => spreadProblem(context, nodes())
-  if (!(await settles(world, () => problem() === undefined, BROKEN_LINK_MS)))
-    violate('zones', `after healing, ${problem()}`)
-  const untrue = (): string | undefined => claimProblem(context, nodes())
+  const findViolation = (): string | undefined => findSpreadViolation(context, nodes())
+  if (!(await settles(world, () => findViolation() === undefined, BROKEN_LINK_MS)))
+    violate('zones', `after healing, ${findViolation()}`)
+  const untrue = (): string | undefined => findClaimViolation(context, nodes())
   if (!(await settles(world, () => untrue() === undefined, CATCH_UP_MS)))
     violate('zone-claim', `after healing, ${untrue()}`)
   const claimed = claimedZones(nodes())
@@ -219,7 +219,7 @@ async function checkZones(context: VerifyContext): Promise<void> {
 function addLateClears({ store, clients: { history } }: VerifyContext, sinceUs: number): void {
   for (const key of history.keys()) {
     for (const atUs of store?.clearedUs(key).filter((each) => each >= sinceUs) ?? []) {
-      history.lost(
+      history.recordLost(
         history.call(
           { kind: 'delete', key, value: undefined, through: 'a late clear', timeoutUs: 0, consistency: 'linearizable' },
           atUs
@@ -230,7 +230,7 @@ function addLateClears({ store, clients: { history } }: VerifyContext, sinceUs: 
 }
 
 /** Whether a clock drifts so much that reported ages mean nothing, because nodes measure them with their own clocks. */
-const clocksAreWild = ({ clocks, steps }: Scenario): boolean =>
+const hasExcessiveDrift = ({ clocks, steps }: Scenario): boolean =>
   [
     ...Object.values(clocks).map(({ driftPpm }) => driftPpm),
     ...steps.map(({ action }) => (action.do === 'clock-drift' ? action.ppm : 0))
@@ -249,7 +249,7 @@ const replaysReplication = ({ steps }: Scenario): boolean =>
  * Finds a node whose reported failure tolerance or master is wrong although the cluster is idle. Returns undefined if
  * there is none.
  */
-function statusProblem({ world, observer }: VerifyContext, compared: readonly string[]): string | undefined {
+function findStatusViolation({ world, observer }: VerifyContext, compared: readonly string[]): string | undefined {
   const isPresent = ({ driver, isGone }: VirtualNode): boolean => driver !== undefined && !isGone
   const nodes = compared.map((name) => world.node(name))
   const tolerance = Math.max(
@@ -257,7 +257,7 @@ function statusProblem({ world, observer }: VerifyContext, compared: readonly st
     Math.min(
       spareRelays(world, nodes),
       ...groupsOf(nodes).map((partition) =>
-        toleranceOf({ world, observer }, partition, isPresent, (node) => hasWholeReplica(node, partition))
+        computeTolerance({ world, observer }, partition, isPresent, (node) => hasIntactReplica(node, partition))
       )
     )
   )
@@ -278,7 +278,7 @@ function statusProblem({ world, observer }: VerifyContext, compared: readonly st
  * Lists a node's leaks: state kept for finished requests, and per-peer state with more entries than there are peers.
  * Empty if there are none.
  */
-export function leftBehind(counts: NodeCounts | undefined): string {
+export function describeLeaks(counts: NodeCounts | undefined): string {
   if (counts === undefined) return ''
   const { inFlight, perPeer, peers } = counts
   return [
@@ -294,10 +294,10 @@ const hasEdits = ({ steps }: Scenario): boolean => steps.some(({ action }) => ac
  * checks that give commands.
  */
 async function checkSettings({ world, scenario, commands, lost, violate }: VerifyContext): Promise<void> {
-  const problem = hasEdits(scenario)
-    ? await commands.settings.findProblem(() => world.running().filter(({ name }) => !lost.has(name)))
+  const violation = hasEdits(scenario)
+    ? await commands.settings.findViolation(() => world.running().filter(({ name }) => !lost.has(name)))
     : undefined
-  if (problem !== undefined) violate('newest-request', `after healing, ${problem}`)
+  if (violation !== undefined) violate('newest-request', `after healing, ${violation}`)
 }
 
 /**
@@ -307,22 +307,22 @@ async function checkSettings({ world, scenario, commands, lost, violate }: Verif
 async function checkPlanEnds({ world, scenario, observer, lost, violate }: VerifyContext): Promise<void> {
   if (!scenario.steps.some(({ action }) => action.do === 'scale')) return
   const limitMs = PLAN_MS + 3 * (scenario.tuning.planStallMsMax ?? defaultTuning.planStallMsMax)
-  const problem = (): string | undefined =>
-    observer.planProblem(
+  const findViolation = (): string | undefined =>
+    observer.findPlanViolation(
       world
         .running()
         .filter(({ name }) => !lost.has(name))
         .map(({ name }) => name)
     )
-  const watch = new PlanWatch(world, () => world.running().find(({ name }) => !lost.has(name))?.name)
+  const watch = new StalledPlanDetector(world, () => world.running().find(({ name }) => !lost.has(name))?.name)
   const hasEnded = (): boolean => {
     watch.tick()
-    return problem() === undefined
+    return findViolation() === undefined
   }
   const isOver = await settles(world, hasEnded, limitMs)
-  if (watch.problem !== undefined) violate('plan', watch.problem)
+  if (watch.violation !== undefined) violate('plan', watch.violation)
   if (!isOver) {
-    violate('plan', `${limitMs / 1000} s after healing, ${problem()}`)
+    violate('plan', `${limitMs / 1000} s after healing, ${findViolation()}`)
     return
   }
   for (const node of world.running()) {
@@ -333,7 +333,7 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
       told !== undefined && world.nowMs < untilMs;
       told = await planReportedBy(world, node)
     )
-      await world.run(ASK_EVERY_MS)
+      await world.run(POLL_EVERY_MS)
     if (told !== undefined)
       violate('status', `after healing no plan is running, but ${node.name} says: ${told}`, node.name)
   }
@@ -342,16 +342,16 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
   // request may take effect late and replace the new plan.
   const goal = (world.running()[0]?.driver?.partitions().length ?? 0) > 2 ? 1 : 4
   const isPresent = (): boolean =>
-    problem() === undefined &&
+    findViolation() === undefined &&
     world.running().every(({ name, driver }) => lost.has(name) || driver?.partitions().length === goal)
-  let askAtMs = 0
-  let answer = 'no response'
+  let requestAtMs = 0
+  let response = 'no response'
   const isDone = (): boolean => {
     const through = world.running().find(({ name }) => !lost.has(name))
-    if (world.nowMs >= askAtMs && problem() === undefined && !isPresent()) {
-      askAtMs = world.nowMs + ASK_EVERY_MS
-      through?.driver?.scale(goal, { timeoutMs: ASK_EVERY_MS }, (failure) => {
-        answer = failure === undefined ? 'accepted' : JSON.stringify(failure)
+    if (world.nowMs >= requestAtMs && findViolation() === undefined && !isPresent()) {
+      requestAtMs = world.nowMs + POLL_EVERY_MS
+      through?.driver?.scale(goal, { timeoutMs: POLL_EVERY_MS }, (failure) => {
+        response = failure === undefined ? 'accepted' : JSON.stringify(failure)
       })
     }
     return isPresent()
@@ -364,7 +364,7 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
   if ((lost.size === 0 || scenario.replicas > 0) && !(await settles(world, isDone, nextMs)))
     violate(
       'plan',
-      `${nextMs / 1000} s after a healed cluster was told to scale to ${goal} partitions (${answer}), ${problem() ?? 'it has others'}`
+      `${nextMs / 1000} s after a healed cluster was told to scale to ${goal} partitions (${response}), ${findViolation() ?? 'it has others'}`
     )
 }
 
@@ -374,12 +374,12 @@ async function checkPlanEnds({ world, scenario, observer, lost, violate }: Verif
  * meantime.
  */
 async function planReportedBy(world: World, node: VirtualNode): Promise<string | undefined> {
-  const answers: PlanAnswer[] = []
-  node.driver?.plan({ partitions: undefined, timeoutMs: ASK_EVERY_MS }, (answer) => {
-    answers.push(answer)
+  const responses: PlanResponse[] = []
+  node.driver?.plan({ partitions: undefined, timeoutMs: POLL_EVERY_MS }, (response) => {
+    responses.push(response)
   })
-  await world.until(() => answers.length > 0 || node.driver === undefined, 2 * ASK_EVERY_MS)
-  const [told] = answers
+  await world.until(() => responses.length > 0 || node.driver === undefined, 2 * POLL_EVERY_MS)
+  const [told] = responses
   if (told === undefined || node.hasDeparted)
     return node.driver === undefined || node.hasDeparted ? undefined : 'nothing'
   if (told.kind === 'failed') return JSON.stringify(told.detail)
@@ -406,14 +406,14 @@ async function checkFaultTolerance({
   violate
 }: VerifyContext): Promise<void> {
   const isPresent = ({ name, driver }: VirtualNode): boolean => driver !== undefined && !lost.has(name)
-  const limitMs = WHOLE_MS + (scenario.tuning.replaceAfterMs ?? defaultTuning.replaceAfterMs)
+  const limitMs = RECOVERY_MS + (scenario.tuning.replaceAfterMs ?? defaultTuning.replaceAfterMs)
   const replicas = hasEdits(scenario)
     ? (world.running().find(isPresent)?.driver?.map()?.replicas ?? 0)
     : scenario.replicas
-  const weak = (): string | undefined => weakness({ world, observer }, replicas, isPresent)
+  const weak = (): string | undefined => findWeakGroup({ world, observer }, replicas, isPresent)
   if (!(await settles(world, () => weak() === undefined, limitMs)))
     violate('safety', `${limitMs / 1000} s after healing, ${weak()}`)
-  const broken = (): string | undefined => commands.problem(world.running().filter(isPresent))
+  const broken = (): string | undefined => commands.findViolation(world.running().filter(isPresent))
   if (!(await settles(world, () => broken() === undefined, limitMs)))
     violate('commands', `${limitMs / 1000} s after healing, ${broken()}`)
 }
@@ -428,7 +428,9 @@ function knowsOnlyLostMembers(world: World, { peer, address, driver }: VirtualNo
   if (map === undefined) return false
   const others = world.running().filter((other) => other.peer !== peer)
   const newer = others.filter((other) => (other.driver?.map()?.epoch ?? 0) > map.epoch)
-  const informants = network.hasRelays ? newer.filter((other) => network.hasDirectWay(address, other.address)) : others
+  const informants = network.hasRelays
+    ? newer.filter((other) => network.hasDirectRoute(address, other.address))
+    : others
   return newer.length > 0 && !informants.some((other) => map.members.some((member) => member.peer === other.peer))
 }
 
@@ -462,7 +464,7 @@ async function checkWrites({ world, scenario, clients, lost, violate }: VerifyCo
     for (let partition = 0; partition < partitions; partition++) {
       const key = keyIn(partition, partitions, node.name)
       for (let attempt = 0; node.driver !== undefined && !node.hasDeparted; attempt++) {
-        let answer: KvAnswer | undefined | 'open' = 'open'
+        let response: KvResponse | undefined | 'open' = 'open'
         const leftUs = startUs + limitMs * 1000 - world.events.nowUs
         if (leftUs <= 0) {
           violate(
@@ -483,18 +485,19 @@ async function checkWrites({ world, scenario, clients, lost, violate }: VerifyCo
             consistency: 'linearizable'
           },
           (result) => {
-            answer = result
+            response = result
           }
         )
-        await world.until(() => answer !== 'open', 60_000)
-        if (isDone(answer)) break
+        await world.until(() => response !== 'open', 60_000)
+        if (isDone(response)) break
         await world.run(20)
       }
     }
   }
 }
 
-const isDone = (answer: KvAnswer | undefined | 'open'): boolean => typeof answer === 'object' && answer.kind === 'set'
+const isDone = (response: KvResponse | undefined | 'open'): boolean =>
+  typeof response === 'object' && response.kind === 'set'
 
 /**
  * Reads every key that was ever used. With these reads, the linearizability checker notices a lost acknowledged write,
@@ -506,8 +509,8 @@ async function checkReads({ world, clients, violate }: VerifyContext): Promise<v
       const running = world.running()
       // A node may still be stopping, so the next attempt uses another node.
       const node = running[(i + attempt) % running.length]
-      let answer: KvAnswer | undefined | 'open' = 'open'
-      if (node === undefined) answer = undefined
+      let response: KvResponse | undefined | 'open' = 'open'
+      if (node === undefined) response = undefined
       else
         clients.send(
           node,
@@ -520,11 +523,11 @@ async function checkReads({ world, clients, violate }: VerifyContext): Promise<v
             consistency: 'linearizable'
           },
           (result) => {
-            answer = result
+            response = result
           }
         )
-      await world.until(() => answer !== 'open', 60_000)
-      const got = answer as KvAnswer | undefined | 'open'
+      await world.until(() => response !== 'open', 60_000)
+      const got = response as KvResponse | undefined | 'open'
       if (typeof got === 'object' && got.kind !== 'failed') break
       if (attempt === READ_RETRIES_MAX) {
         violate(

@@ -1,11 +1,11 @@
 import { recordRanges } from '../../src/core/disk-format/index.js'
 import type { Prng } from '../../src/base/index.js'
-import type { KvAnswer } from '../../src/ports/index.js'
+import type { KvResponse } from '../../src/ports/index.js'
 import type { Action } from '../scenario/actions.js'
-import { Totals } from '../store/index.js'
+import { EventCounters } from '../store/index.js'
 import { peerOf } from '../world/identities.js'
 import type { VirtualNode, World } from '../world/world.js'
-import type { LastingFaults } from './lasting-faults.js'
+import type { ActiveFaultSet } from './lasting-faults.js'
 
 type Visits = Extract<Action, { readonly do: 'without-replicas' }>
 
@@ -25,16 +25,20 @@ const SETTLE_MS = 200_000
  * Executes the step `without-replicas`: members without replicas start, take clients' requests, pause, are isolated, and
  * end with or without notifying the cluster. Checks the invariants `no-replicas` and `forgotten`.
  */
-export class WithoutCopies {
-  readonly totals = new Totals()
+export class NoReplicaMemberRunner {
+  readonly totals = new EventCounters()
   readonly #world: World
-  readonly #lasting: LastingFaults
+  readonly #activeFaults: ActiveFaultSet
   readonly #violate: (invariant: string, text: string, node?: string) => void
   #count = 0
 
-  constructor(world: World, lasting: LastingFaults, violate: (invariant: string, text: string, node?: string) => void) {
+  constructor(
+    world: World,
+    activeFaults: ActiveFaultSet,
+    violate: (invariant: string, text: string, node?: string) => void
+  ) {
     this.#world = world
-    this.#lasting = lasting
+    this.#activeFaults = activeFaults
     this.#violate = violate
   }
 
@@ -42,10 +46,10 @@ export class WithoutCopies {
   begin({ count, lifeUs }: Visits, random: Prng): void {
     const { events } = this.#world
     let isOver = false
-    this.#lasting.add(() => (isOver = true))
+    this.#activeFaults.add(() => (isOver = true))
     const live = (): void => {
       if (isOver) return
-      const node = this.#world.startWithoutCopies(`${NAME}${++this.#count}`)
+      const node = this.#world.startWithoutReplicas(`${NAME}${++this.#count}`)
       node.clock.wallErrorMs = WALL_ERRORS_MS[random.below(WALL_ERRORS_MS.length)] ?? 0
       this.totals.add('members without replicas: starts')
       const step = (): void => {
@@ -68,7 +72,7 @@ export class WithoutCopies {
     for (const other of [...nodes.values()].map((node) => node.address)) {
       network.cut(other, address)
       if (isBothWays) network.cut(address, other)
-      this.#lasting.endLater(forUs, () => {
+      this.#activeFaults.endLater(forUs, () => {
         network.link(other, address).isCut = network.link(address, other).isCut = false
         network.reset(other, address)
       })
@@ -77,7 +81,7 @@ export class WithoutCopies {
 
   #end(node: VirtualNode, random: Prng, over: () => void): void {
     const end = (): void => {
-      this.#world.endWithoutCopies(node)
+      this.#world.endWithoutReplicas(node)
       over()
     }
     if (node.driver !== undefined && random.chance(1, 3)) return node.stop(end)
@@ -107,25 +111,25 @@ export class WithoutCopies {
   async settle(): Promise<void> {
     const world = this.#world
     const untilMs = world.nowMs + SETTLE_MS
-    for (const node of [...world.withoutCopies]) {
-      const answers: KvAnswer[] = []
+    for (const node of [...world.withoutReplicas]) {
+      const responses: KvResponse[] = []
       const write = { op: 'set', key: Buffer.from(`through-${node.name}`), value: Buffer.from('') } as const
-      while (world.nowMs < untilMs && world.withoutCopies.has(node) && answers.at(-1)?.kind !== 'set') {
-        const count = answers.length
-        if (node.write(write, { timeoutMs: 5000 }, (answer) => answers.push(answer)))
-          await world.until(() => answers.length > count || node.driver === undefined, SETTLE_MS)
+      while (world.nowMs < untilMs && world.withoutReplicas.has(node) && responses.at(-1)?.kind !== 'set') {
+        const count = responses.length
+        if (node.write(write, { timeoutMs: 5000 }, (response) => responses.push(response)))
+          await world.until(() => responses.length > count || node.driver === undefined, SETTLE_MS)
         await world.run(50)
       }
-      if (!world.withoutCopies.has(node)) continue // the node was stopping
-      if (answers.at(-1)?.kind !== 'set')
+      if (!world.withoutReplicas.has(node)) continue // the node was stopping
+      if (responses.at(-1)?.kind !== 'set')
         this.#violate(
           'liveness',
-          `after healing, ${node.name} cannot write: ${JSON.stringify(answers.at(-1))}`,
+          `after healing, ${node.name} cannot write: ${JSON.stringify(responses.at(-1))}`,
           node.name
         )
       this.#checkHoldsNothing(node)
       this.#unplug(node)
-      world.endWithoutCopies(node)
+      world.endWithoutReplicas(node)
     }
   }
 

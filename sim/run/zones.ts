@@ -1,10 +1,10 @@
 /** Checks of zone-aware placement. They share no code with `src/core/placement`. */
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
-import { overviewOf } from '../../src/overview/index.js'
+import { buildOverview } from '../../src/overview/index.js'
 import type { MapReport } from '../../src/ports/index.js'
 import type { Scenario } from '../scenario/scenario.js'
 import type { VirtualNode } from '../world/world.js'
-import { groupsOf, hasWholeReplica, newestMap, toleranceOf } from './safety.js'
+import { groupsOf, hasIntactReplica, newestMap, computeTolerance } from './safety.js'
 import type { SafetyContext } from './safety.js'
 
 /** The polling interval, in virtual µs. Shorter than the time between two steps of a replica move. */
@@ -56,7 +56,7 @@ function votersAmong(
  * Finds changes that needlessly worsen the spread of replicas over zones. Considers only *steady* nodes: those that
  * have run since the warm-up, and whose removal was never requested. The coordinator has no reason to avoid them.
  */
-export class SpreadWatch {
+export class ZoneSpreadChecker {
   readonly #context: SafetyContext
   readonly #coordinator: () => string | undefined
   readonly #violate: (text: string) => void
@@ -173,7 +173,7 @@ function preferredBy(nodes: ReadonlyArray<{ readonly preferredZone?: string }>):
 }
 
 /** Finds a zone that the map lacks, a group that could be spread more evenly, or a master in the wrong place. */
-export function spreadProblem(context: SafetyContext, nodes: readonly VirtualNode[]): string | undefined {
+export function findSpreadViolation(context: SafetyContext, nodes: readonly VirtualNode[]): string | undefined {
   const map = newestMap(nodes)
   if (map === undefined) return 'no node has a map'
   for (const { name, peer, zones } of nodes) {
@@ -189,12 +189,12 @@ export function spreadProblem(context: SafetyContext, nodes: readonly VirtualNod
   for (const id of map.replicas === undefined ? [SYSTEM_PARTITION] : groupsOf(nodes)) {
     const voters = votersAmong(context, id, nodes)
     if (voters === undefined) continue // the group keeps a lost voter: no replacement exists
-    const copies = nodes.filter((node) =>
+    const replicas = nodes.filter((node) =>
       reports.get(node)?.some((report) => report.id === id && report.role !== 'none')
     )
     for (const [group, others] of [
-      [copies, nodes],
-      [voters, id === SYSTEM_PARTITION ? nodes : copies]
+      [replicas, nodes],
+      [voters, id === SYSTEM_PARTITION ? nodes : replicas]
     ] as const) {
       const [better] = group.flatMap((node) => betterThan(node, group, others) ?? [])
       if (better !== undefined) return `${groupName(id)} is on ${text(group)}, although ${text([better])} is free`
@@ -202,7 +202,7 @@ export function spreadProblem(context: SafetyContext, nodes: readonly VirtualNod
     const master = voters.find((node) =>
       id === SYSTEM_PARTITION ? node.driver?.status().coordinator === node.name : mastered(node).includes(id)
     )
-    const choices = (id === SYSTEM_PARTITION ? nodes : copies).filter(isPreferred)
+    const choices = (id === SYSTEM_PARTITION ? nodes : replicas).filter(isPreferred)
     if (choices.length === 0) continue
     if (master === undefined || !isPreferred(master))
       return `the master of ${groupName(id)} is ${master?.name}, although ${text(choices)} is in the preferred zone`
@@ -218,10 +218,10 @@ export function spreadProblem(context: SafetyContext, nodes: readonly VirtualNod
 }
 
 /** The overview that `gokeydb check` would get from a node. */
-function checked({ driver }: VirtualNode): ReturnType<typeof overviewOf> | undefined {
+function readOverview({ driver }: VirtualNode): ReturnType<typeof buildOverview> | undefined {
   return (
     driver &&
-    overviewOf({
+    buildOverview({
       status: driver.status(),
       state: driver.clusterState(),
       surveyed: [],
@@ -236,28 +236,28 @@ function checked({ driver }: VirtualNode): ReturnType<typeof overviewOf> | undef
 export const claimedZones = (nodes: readonly VirtualNode[]): string[] =>
   nodes
     .slice(0, 1)
-    .flatMap((node) => checked(node)?.zones ?? [])
+    .flatMap((node) => readOverview(node)?.zones ?? [])
     .flatMap(({ name, mayFail }) => (mayFail === true && nodes.some(({ zones }) => zones.zone === name) ? name : []))
 
 /**
  * Finds a node whose status or overview is wrong about whether a zone may fail, according to the voters on the disks.
  */
-export function claimProblem(context: SafetyContext, nodes: readonly VirtualNode[]): string | undefined {
+export function findClaimViolation(context: SafetyContext, nodes: readonly VirtualNode[]): string | undefined {
   const names = [...new Set(newestMap(nodes)?.members.flatMap(({ zone }) => zone ?? []))].sort()
   const truth = names.map((name) => ({
     name,
     mayFail: groupsOf(nodes).every(
       (id) =>
-        toleranceOf(
+        computeTolerance(
           context,
           id,
           (node) => nodes.includes(node),
-          (node) => node.zones.zone !== name && hasWholeReplica(node, id)
+          (node) => node.zones.zone !== name && hasIntactReplica(node, id)
         ) >= 0
     )
   }))
   for (const node of nodes) {
-    const overview = checked(node)
+    const overview = readOverview(node)
     const warns = overview?.health.findings.some(({ code }) => code === 'zone_needed')
     for (const said of [node.driver?.status().zones ?? [], overview?.zones ?? []])
       if (JSON.stringify(said) !== JSON.stringify(truth))

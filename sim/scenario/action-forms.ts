@@ -2,8 +2,8 @@ import type { ChannelName } from '../../src/ports/index.js'
 import { PARTITION_REPLICA_COUNT_MAX } from '../../protocols/index.js'
 import { NAME_FAULTS } from '../network/name-server.js'
 import { check } from './check-forms.js'
-import { BREAKAGES, DEPLOY_ORDERS, DEPLOY_STOPS, FORGERIES } from './faults.js'
-import { defaulted, form, Mapping, required, withoutDefaults, writeFields, writeFlow } from './form.js'
+import { DETECTABLE_CORRUPTIONS, DEPLOY_ORDERS, DEPLOY_STOPS, FORGERIES } from './faults.js'
+import { defaulted, form, YamlMappingReader, required, withoutDefaults, writeFields, writeFlow } from './form.js'
 import {
   count,
   duration,
@@ -28,7 +28,7 @@ import type { Located } from './yaml-tree.js'
 type ActionOf<Name extends Action['do']> = Omit<Extract<Action, { readonly do: Name }>, 'do'>
 
 const NODES_MAX = 16
-const STRANGERS_MAX = 100
+const NON_MEMBERS_MAX = 100
 const GENERATIONS_MAX = 10
 const COLD_KEYS_MAX = 10_000
 const CALLS_MAX = 32
@@ -83,7 +83,7 @@ const through = defaulted('through', selector, 'any running')
 const request = {
   through,
   timeoutUs: defaulted('timeout', period, REQUEST_TIMEOUT_US),
-  answer: defaulted('answer', optional(text(1, VALUE_SIZE_MAX)), undefined)
+  response: defaulted('answer', optional(text(1, VALUE_SIZE_MAX)), undefined)
 }
 const replaced = defaulted('replaced', optional(duration), undefined)
 const token = form({ name: required('name', text(1, NAME_SIZE_MAX)), through }, 'name')
@@ -108,7 +108,7 @@ const linkEnds = {
 /** The arguments of `link`: which links to change, and their new options. */
 const link: Kind<ActionOf<'link'>> = {
   read(located, name, context) {
-    const mapping = new Mapping(name, located, context.report)
+    const mapping = new YamlMappingReader(name, located, context.report)
     const ends = mapping.readAll(linkEnds, context)
     const set = mapping.readSome(linkFields, context)
     mapping.finish(context)
@@ -177,7 +177,10 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
     about: required('about', selector),
     says: required('says', oneOf(['alive', 'suspect', 'dead', 'left']))
   }),
-  'without-replicas': form({ count: defaulted('count', count(1, STRANGERS_MAX), 1), lifeUs: required('life', period) }),
+  'without-replicas': form({
+    count: defaulted('count', count(1, NON_MEMBERS_MAX), 1),
+    lifeUs: required('life', period)
+  }),
   deploy: form({
     order: required('order', oneOf(DEPLOY_ORDERS)),
     stop: defaulted('stop', oneOf(DEPLOY_STOPS), 'graceful'),
@@ -185,7 +188,11 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
     generations: defaulted('generations', count(1, GENERATIONS_MAX), 1)
   }),
   pubsub: form({ operationsPerSecond: required('rate', rate) }, 'rate'),
-  'non-members': form({ node, count: defaulted('count', count(1, STRANGERS_MAX), 1), forUs: required('for', period) }),
+  'non-members': form({
+    node,
+    count: defaulted('count', count(1, NON_MEMBERS_MAX), 1),
+    forUs: required('for', period)
+  }),
   disk: form({
     node,
     fault: required('fault', oneOf(FAULTS)),
@@ -196,7 +203,7 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
   'cold-keys': form({ count: required('count', count(1, COLD_KEYS_MAX)) }, 'count'),
   damage: form({
     node,
-    kind: required('kind', oneOf([...BREAKAGES, ...FORGERIES, 'every-replica', 'no-majority'])),
+    kind: required('kind', oneOf([...DETECTABLE_CORRUPTIONS, ...FORGERIES, 'every-replica', 'no-majority'])),
     key: defaulted('key', optional(key.kind), undefined)
   }),
   image: form({ node, as: required('as', imageName) }),

@@ -52,14 +52,14 @@ export type Action =
       readonly value: string
       readonly through: NodeSelector
       readonly timeoutUs: number
-      readonly answer: AnswerExpectation | undefined
+      readonly response: ResponseExpectation | undefined
     }
   | {
       readonly do: 'delete'
       readonly key: string
       readonly through: NodeSelector
       readonly timeoutUs: number
-      readonly answer: AnswerExpectation | undefined
+      readonly response: ResponseExpectation | undefined
     }
   | {
       readonly do: 'get'
@@ -67,7 +67,7 @@ export type Action =
       readonly through: NodeSelector
       readonly consistency: 'linearizable' | 'local'
       readonly timeoutUs: number
-      readonly answer: AnswerExpectation | undefined
+      readonly response: ResponseExpectation | undefined
     }
   /** Sends Redis commands on keys with one hash tag at once, each from its own client, so that the node batches them. */
   | {
@@ -97,7 +97,7 @@ export type AccessAction =
  * The expected response: `ok`, `unavailable`, `unknown`, `missing`, `failed` (any error), or `value:TEXT`. With any
  * other response, the run has failed.
  */
-export type AnswerExpectation = string
+export type ResponseExpectation = string
 
 export type Check =
   /** Within `withinUs`, exactly one running node considers itself the master of the partition. */

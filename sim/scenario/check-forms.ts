@@ -1,4 +1,4 @@
-import { defaulted, Mapping, required, writeFields, writeFlow } from './form.js'
+import { defaulted, YamlMappingReader, required, writeFields, writeFlow } from './form.js'
 import type { Fields } from './form.js'
 import { bytes, count, duration, listOf, partitionCount } from './kinds.js'
 import type { Context, Kind, Read } from './kinds.js'
@@ -86,7 +86,7 @@ const FORMS: Readonly<Record<string, CheckForm<unknown>>> = {
 /** A check is written as a mapping, such as `{one-master: 0, within: 3s}`. */
 export const check: Kind<Check> = {
   read(located, name, context) {
-    const mapping = new Mapping(name, located, context.report)
+    const mapping = new YamlMappingReader(name, located, context.report)
     const names = mapping.keys().filter((key) => Object.hasOwn(FORMS, key))
     if (names.length !== 1) {
       const found = names.length === 0 ? describe(located) : names.join(' and ')
@@ -103,7 +103,11 @@ export const check: Kind<Check> = {
   }
 }
 
-function readCheck(mapping: Mapping, { constants, fields }: CheckForm<unknown>, context: Context): Read<Check> {
+function readCheck(
+  mapping: YamlMappingReader,
+  { constants, fields }: CheckForm<unknown>,
+  context: Context
+): Read<Check> {
   const read: Read<unknown> = mapping.readAll(fields, context)
   mapping.finish(context)
   // The constants and the fields of a form together have all properties of a `Check`.

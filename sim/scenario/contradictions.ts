@@ -1,15 +1,15 @@
 import { PARTITION_REPLICA_COUNT_MAX } from '../../protocols/index.js'
-import type { Mapping } from './form.js'
+import type { YamlMappingReader } from './form.js'
 import { writeDuration } from './kinds.js'
 import { reportJoiners, reportLate } from './late.js'
 import { quote } from './problem.js'
 import type { Report } from './problem.js'
 import type { Scenario } from './scenario.js'
-import { tuningProblems } from './setup-forms.js'
+import { validateTuning } from './setup-forms.js'
 import type { LocatedStep } from './step-form.js'
 
 /** Why a scenario cannot run on the real log, or undefined if it can. */
-export function segmentsProblem({ steps }: Scenario): string | undefined {
+export function validateForSegments({ steps }: Scenario): string | undefined {
   const fault = steps
     .flatMap(({ action }) => (action.do === 'disk' ? action.fault : []))
     .find((each) => each === 'lies' || each.startsWith('bit-rot'))
@@ -20,7 +20,7 @@ export function segmentsProblem({ steps }: Scenario): string | undefined {
 export function findContradictions(
   scenario: Scenario,
   steps: readonly LocatedStep[],
-  file: Mapping,
+  file: YamlMappingReader,
   report: Report
 ): void {
   const { groups, nodes, clients, durationUs } = scenario
@@ -50,12 +50,12 @@ export function findContradictions(
   reportJoiners(scenario, (message) => {
     report(at('joiners'), message)
   })
-  for (const problem of tuningProblems(scenario.tuning)) report(at('tuning'), `tuning: ${problem}`)
+  for (const error of validateTuning(scenario.tuning)) report(at('tuning'), `tuning: ${error}`)
   if (clients !== undefined && clients.sets + clients.deletes + clients.gets === 0)
     report(at('clients'), 'clients have no operations: give sets, deletes or gets a weight above 0')
   if (clients !== undefined && scenario.store?.workloads.includes('clears') === true)
     report(at('store'), 'the workload "clears" would delete the keys of the other clients')
-  const unsupported = scenario.segments && segmentsProblem(scenario)
+  const unsupported = scenario.segments && validateForSegments(scenario)
   if (unsupported !== undefined) report(at('segments'), unsupported)
   const images = new Set(steps.map(({ step: { action } }) => (action.do === 'image' ? action.as : undefined)))
   for (const {

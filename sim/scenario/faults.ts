@@ -20,13 +20,19 @@ export type CrashLoss = 'everything' | 'tail' | 'subset' | 'nothing'
  * Kinds of corruption that a checksum or a failed read detects. All but the last need a large value, and may hit other
  * records of its file.
  */
-export const BREAKAGES = ['value-bit', 'value-zeros', 'missing-segment', 'cut-segment', 'record-bit'] as const
+export const DETECTABLE_CORRUPTIONS = [
+  'value-bit',
+  'value-zeros',
+  'missing-segment',
+  'cut-segment',
+  'record-bit'
+] as const
 /**
  * Kinds of corruption that leave a well-formed state, so that only a comparison of replicas or a count detects them.
  * They need a small value.
  */
 export const FORGERIES = ['other-value', 'older-value', 'other-expiry', 'missing-record'] as const
-export type Harm = (typeof BREAKAGES)[number] | (typeof FORGERIES)[number]
+export type CorruptionKind = (typeof DETECTABLE_CORRUPTIONS)[number] | (typeof FORGERIES)[number]
 
 /** The faults of machines, disks and the network, and their repairs. `sim/README.md` says how to add a fault. */
 export type Fault =
@@ -189,7 +195,7 @@ export type Fault =
   | {
       readonly do: 'damage'
       readonly node: NodeSelector
-      readonly kind: Harm | 'every-replica' | 'no-majority'
+      readonly kind: CorruptionKind | 'every-replica' | 'no-majority'
       readonly key: string | undefined
     }
   /** Saves the durable content of the node's disk under a name, for `restore` and `copy`. */

@@ -26,11 +26,11 @@ export const defaulted = <Value>(key: string, kind: Kind<Value>, value: Value): 
 })
 
 /** Reads the keys of one YAML mapping. Any key that has not been read is reported as unknown by `finish`. */
-export class Mapping {
+export class YamlMappingReader {
   readonly name: string
   readonly located: Located
   readonly #entries: ReadonlyMap<string, LocatedEntry>
-  readonly #asked = new Set<string>()
+  readonly #readKeys = new Set<string>()
 
   /**
    * @param name the mapping's name in messages; empty for the whole file
@@ -52,7 +52,7 @@ export class Mapping {
 
   /** The entry of a key; undefined if the mapping does not have the key. */
   entry(key: string): LocatedEntry | undefined {
-    this.#asked.add(key)
+    this.#readKeys.add(key)
     return this.#entries.get(key)
   }
 
@@ -99,10 +99,10 @@ export class Mapping {
   /** Reports every key that was not read. */
   finish(context: Context): void {
     for (const key of this.keys()) {
-      if (this.#asked.has(key)) continue
+      if (this.#readKeys.has(key)) continue
       context.report(
         this.#entries.get(key)?.keyAt ?? this.located.at,
-        `there is no key ${quote(key)}${this.name === '' ? '' : ` in ${this.name}`}${didYouMean(key, this.#asked)}`
+        `there is no key ${quote(key)}${this.name === '' ? '' : ` in ${this.name}`}${didYouMean(key, this.#readKeys)}`
       )
     }
   }
@@ -148,7 +148,7 @@ export function writeFlow(written: ReadonlyArray<readonly [key: string, text: st
 export function form<Value>(fields: Fields<Value>, shorthand?: string): Kind<Value> {
   return {
     read(located, name, context) {
-      const mapping = new Mapping(name, located, context.report, shorthand)
+      const mapping = new YamlMappingReader(name, located, context.report, shorthand)
       const read = mapping.readAll(fields, context)
       mapping.finish(context)
       return read
@@ -161,7 +161,7 @@ export function form<Value>(fields: Fields<Value>, shorthand?: string): Kind<Val
 export function partialForm<Value>(fields: Fields<Value>): Kind<Partial<Value>> {
   return {
     read(located, name, context) {
-      const mapping = new Mapping(name, located, context.report)
+      const mapping = new YamlMappingReader(name, located, context.report)
       const read = mapping.readSome(fields, context)
       mapping.finish(context)
       return read
@@ -184,7 +184,7 @@ export function withoutDefaults<Value>(fields: Fields<Value>): Fields<Value> {
 export function perNode<Value>(key: Kind<string>, kind: Kind<Value>): Kind<Readonly<Record<string, Value>>> {
   return {
     read(located, name, context) {
-      const mapping = new Mapping(name, located, context.report)
+      const mapping = new YamlMappingReader(name, located, context.report)
       const values: Record<string, Value> = {}
       let complete = located.kind === 'mapping' || located.kind === 'nothing'
       for (const each of mapping.keys()) {

@@ -1,10 +1,10 @@
 /** Scenarios for the simulator, as data and as YAML files. */
-export { segmentsProblem } from './contradictions.js'
+export { validateForSegments } from './contradictions.js'
 export { lateMax } from './late.js'
-export { padded, unpadded } from './padding.js'
-export { formatProblem, readScenario } from './read.js'
-export type { Problem } from './read.js'
-export type { Action, AnswerExpectation, Check, CrashLoss, DiskFault, NodeSelector } from './actions.js'
+export { padValue, unpadValue } from './padding.js'
+export { formatError, readScenario } from './read.js'
+export type { ScenarioError } from './read.js'
+export type { Action, ResponseExpectation, Check, CrashLoss, DiskFault, NodeSelector } from './actions.js'
 export type {
   ClientLoad,
   Clock,

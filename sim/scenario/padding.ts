@@ -14,15 +14,15 @@ const SIZES = [
 ] as const
 
 /** Makes one in `oneIn` values long by repeating it; none with 0. The result depends only on the arguments. */
-export function padded(value: string, oneIn: number): string {
+export function padValue(value: string, oneIn: number): string {
   if (oneIn === 0 || value.includes(SEPARATOR)) return value
   const random = new Prng(`padding/${value}`)
   const [min, max] = SIZES[random.below(SIZES.length)] ?? SIZES[0]
   return random.chance(1, oneIn) ? value.padEnd(random.between(min, max), SEPARATOR + value) : value
 }
 
-/** The inverse of `padded`. Returns any other text unchanged. */
-export function unpadded(text: string, oneIn: number): string {
+/** The inverse of `padValue`. Returns any other text unchanged. */
+export function unpadValue(text: string, oneIn: number): string {
   const [value = ''] = text.split(SEPARATOR, 1)
-  return padded(value, oneIn) === text ? value : text
+  return padValue(value, oneIn) === text ? value : text
 }

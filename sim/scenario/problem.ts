@@ -1,5 +1,5 @@
 /** One error in a scenario file. */
-export interface Problem {
+export interface ScenarioError {
   /** Counted from 1. */
   readonly line: number
   /** Counted from 1, in UTF-16 units. */
@@ -9,28 +9,28 @@ export interface Problem {
 }
 
 /** A position in the file. */
-export type Place = Omit<Problem, 'message'>
+export type Place = Omit<ScenarioError, 'message'>
 
 /** Records an error. The caller continues checking, so that all errors are reported together. */
 export type Report = (at: Place, message: string) => void
 
 /** `file:line:column: message` */
-export function formatProblem(file: string, { line, column, message }: Problem): string {
+export function formatError(file: string, { line, column, message }: ScenarioError): string {
   return `${file}:${line}:${column}: ${message}`
 }
 
 /** Number of errors that are reported for one file; further ones are only counted. */
-const PROBLEMS_MAX = 100
+const ERRORS_MAX = 100
 /** Maximum characters of one message. Messages of the YAML parser may be long, because they quote whole lines. */
 const MESSAGE_SIZE_MAX = 400
 
 /** A `Report` that collects errors, and returns them sorted by position. */
-export function gatherProblems(): { readonly report: Report; readonly problems: () => readonly Problem[] } {
-  const kept: Problem[] = []
+export function collectErrors(): { readonly report: Report; readonly errors: () => readonly ScenarioError[] } {
+  const kept: ScenarioError[] = []
   let more = 0
   return {
     report: ({ line, column }, message) => {
-      if (kept.length < PROBLEMS_MAX)
+      if (kept.length < ERRORS_MAX)
         kept.push({
           line,
           column,
@@ -38,7 +38,7 @@ export function gatherProblems(): { readonly report: Report; readonly problems: 
         })
       else more++
     },
-    problems: () => {
+    errors: () => {
       const sorted = [...kept].sort((a, b) => a.line - b.line || a.column - b.column)
       const last = sorted[sorted.length - 1]
       return more === 0 || last === undefined ? sorted : [...sorted, { ...last, message: `and ${more} more errors` }]

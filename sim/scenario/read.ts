@@ -1,12 +1,12 @@
 import { MULTIADDR_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX } from '../../protocols/index.js'
 import { calmLink } from '../network/link-options.js'
 import { findContradictions } from './contradictions.js'
-import { defaulted, form, Mapping, partialForm, perNode } from './form.js'
+import { defaulted, form, YamlMappingReader, partialForm, perNode } from './form.js'
 import type { Fields } from './form.js'
 import { count, listOf, optional, partitionCount, PARTITIONS_MAX, period, text } from './kinds.js'
 import type { Context } from './kinds.js'
-import { gatherProblems } from './problem.js'
-import type { Problem, Report } from './problem.js'
+import { collectErrors } from './problem.js'
+import type { ScenarioError, Report } from './problem.js'
 import type { Scenario } from './scenario.js'
 import { nodeName } from './selector.js'
 import {
@@ -29,8 +29,8 @@ import type { LocatedStep } from './step-form.js'
 import { readTree } from './yaml-tree.js'
 import type { Located } from './yaml-tree.js'
 
-export { formatProblem } from './problem.js'
-export type { Problem } from './problem.js'
+export { formatError } from './problem.js'
+export type { ScenarioError } from './problem.js'
 
 export const NODES_DEFAULT = 3
 const NODES_MAX = 16
@@ -83,15 +83,15 @@ export const setupFields: Fields<Setup> = {
 export function readScenario(
   source: string,
   file: string
-): { readonly scenario: Scenario } | { readonly problems: readonly Problem[] } {
-  const { report, problems } = gatherProblems()
+): { readonly scenario: Scenario } | { readonly errors: readonly ScenarioError[] } {
+  const { report, errors } = collectErrors()
   const root = readTree(source, report)
   const scenario = root === undefined ? undefined : readRoot(root, file, report)
-  return scenario === undefined || problems().length > 0 ? { problems: problems() } : { scenario }
+  return scenario === undefined || errors().length > 0 ? { errors: errors() } : { scenario }
 }
 
 function readRoot(root: Located, file: string, report: Report): Scenario | undefined {
-  const mapping = new Mapping('', root, report)
+  const mapping = new YamlMappingReader('', root, report)
   // If `nodes` or `partitions` is invalid, its maximum is used instead, so that one mistake does not make other values
   // look invalid.
   const loose: Context = { report, nodes: NODES_MAX, partitions: PARTITIONS_MAX, hasIt: false }

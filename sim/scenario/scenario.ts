@@ -73,12 +73,12 @@ export interface Scenario {
    */
   readonly joiners: readonly string[]
   /** If given, all nodes start with `--expect`. There is no warm-up then: steps start the nodes. */
-  readonly alike?: Alike | undefined
+  readonly alike?: ExpectBootstrapSetup | undefined
   readonly steps: readonly Step[]
   readonly expect: Expectation
 }
 
-export interface Alike {
+export interface ExpectBootstrapSetup {
   /** The N of `--expect N`. */
   readonly expected: number
   /**

@@ -1,6 +1,6 @@
-import { membershipOptionProblems } from '../../src/core/membership/index.js'
+import { validateMembershipOptions } from '../../src/core/membership/index.js'
 import { defaultTuning } from '../../src/ports/index.js'
-import { membershipOptionsOf } from '../../src/node/index.js'
+import { buildMembershipOptions } from '../../src/node/index.js'
 import type { NodeTuning } from '../../src/ports/index.js'
 import { calmLink } from '../network/link-options.js'
 import type { LinkOptions } from '../network/link-options.js'
@@ -28,7 +28,7 @@ import {
 import type { Kind } from './kinds.js'
 import { WORKLOADS } from './scenario.js'
 import type {
-  Alike,
+  ExpectBootstrapSetup,
   ClientLoad,
   Clock,
   DiskSpeed,
@@ -101,20 +101,20 @@ export const tuningFields: Fields<NodeTuning> = {
 }
 
 /** Returns the errors for which a node would reject this tuning, one message each. */
-export function tuningProblems(given: Partial<NodeTuning>): string[] {
-  const problems: string[] = []
+export function validateTuning(given: Partial<NodeTuning>): string[] {
+  const errors: string[] = []
   const tuning = { ...defaultTuning, ...given }
   if (tuning.heartbeatMs * 2 > tuning.electionTimeoutMsMin) {
-    problems.push(
+    errors.push(
       `election-timeout-min (${tuning.electionTimeoutMsMin}ms) must be at least two heartbeats (${tuning.heartbeatMs}ms each)`
     )
   }
   if (tuning.electionTimeoutMsMin > tuning.electionTimeoutMsMax) {
-    problems.push(
+    errors.push(
       `election-timeout-min (${tuning.electionTimeoutMsMin}ms) must be at most election-timeout-max (${tuning.electionTimeoutMsMax}ms)`
     )
   }
-  return [...problems, ...membershipOptionProblems(membershipOptionsOf(tuning))]
+  return [...errors, ...validateMembershipOptions(buildMembershipOptions(tuning))]
 }
 
 export const diskSpeed: Kind<DiskSpeed> = mapped(
@@ -179,7 +179,7 @@ const NODES_MAX = 16
 const NAMES_MAX = 100
 const TEXT_SIZE_MAX = 1000
 
-export const alike: Kind<Alike> = form<Alike>({
+export const alike: Kind<ExpectBootstrapSetup> = form<ExpectBootstrapSetup>({
   expected: required('expected', count(1, NODES_MAX)),
   finds: defaulted('finds', oneOf(['name', 'list', 'chain', 'first'] as const), 'name')
 })

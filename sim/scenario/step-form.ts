@@ -2,7 +2,7 @@ import { didYouMean, SYSTEM_PARTITION } from '../../src/base/index.js'
 import type { MapCommand } from '../../protocols/cluster/index.js'
 import { ACTION_NAMES, readAction, writeAction } from './action-forms.js'
 import { partition } from './check-forms.js'
-import { defaulted, Mapping, required, writeFields } from './form.js'
+import { defaulted, YamlMappingReader, required, writeFields } from './form.js'
 import type { Fields } from './form.js'
 import { count, duration, oneOf, optional, PARTITIONS_MAX, writeDuration } from './kinds.js'
 import type { Context, Kind, Read } from './kinds.js'
@@ -124,7 +124,7 @@ export function readSteps(located: Located, context: Context): LocatedStep[] {
   const ids = new Set<number>()
   let previous: When | undefined = { kind: 'at', atUs: 0 }
   for (const [index, item] of located.items.entries()) {
-    const mapping = new Mapping('step', item, context.report)
+    const mapping = new YamlMappingReader('step', item, context.report)
     const id = mapping.read(defaulted('id', count(0, ID_MAX), index + 1), context)
     const when: Read<When> = item.kind === 'mapping' ? readWhen(mapping, previous, context) : undefined
     const action =
@@ -142,7 +142,7 @@ export function readSteps(located: Located, context: Context): LocatedStep[] {
   return steps
 }
 
-function readWhen(mapping: Mapping, previous: When | undefined, context: Context): Read<When> {
+function readWhen(mapping: YamlMappingReader, previous: When | undefined, context: Context): Read<When> {
   const given = WHEN_KEYS.filter((key) => mapping.entry(key) !== undefined)
   const [key] = given
   if (key === undefined || given.length > 1) {
@@ -174,7 +174,7 @@ function readWhen(mapping: Mapping, previous: When | undefined, context: Context
   }
 }
 
-function readOnlyAction(mapping: Mapping, context: Context): ReturnType<typeof readAction> {
+function readOnlyAction(mapping: YamlMappingReader, context: Context): ReturnType<typeof readAction> {
   const known = ['id', ...WHEN_KEYS, ...ON_KEYS]
   const others = mapping.keys().filter((key) => !known.includes(key))
   const entries = others.flatMap((key) => mapping.entry(key) ?? [])

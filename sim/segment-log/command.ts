@@ -5,7 +5,7 @@ import { runLog } from './run.js'
 const USAGE =
   'npm run sim -- segment-log [--seeds 100] [--from 1]    one disk through crashes and faults; ends at the first seed that fails\n'
 
-function seedsOf(args: readonly string[]): readonly [from: number, count: number] | undefined {
+function parseSeeds(args: readonly string[]): readonly [from: number, count: number] | undefined {
   const {
     values: { from = '1', seeds = '100', ...unknown },
     positionals
@@ -21,7 +21,7 @@ export function runLogCommand(
   args: readonly string[],
   { out, log }: Readonly<Record<'out' | 'log', (text: string) => void>>
 ): number {
-  const seeds = seedsOf(args)
+  const seeds = parseSeeds(args)
   if (seeds === undefined) {
     log(USAGE)
     return args.includes('--help') ? 0 : 2

@@ -2,7 +2,7 @@ import { DiskError, touches } from '../../src/ports/index.js'
 import type { Disk, DiskOperation, KeyRange, RangeRead, RangeResult } from '../../src/ports/index.js'
 import { ByteMap, idOf } from '../disk/byte-map.js'
 import { readRanges } from '../disk/range-reads.js'
-import { ReadFaults } from '../disk/read-faults.js'
+import { ReadFaultInjector } from '../disk/read-faults.js'
 
 export class Violation extends Error {
   constructor(invariant: 'durability' | 'reads' | 'errors' | 'progress' | 'space', text: string) {
@@ -14,7 +14,7 @@ type Reader = Pick<Disk, 'get'>
 
 const isSame = (one: Uint8Array | undefined, other: Uint8Array | undefined): boolean =>
   one === undefined || other === undefined ? one === other : Buffer.compare(one, other) === 0
-const printed = (results: readonly RangeResult[]): string =>
+const formatResults = (results: readonly RangeResult[]): string =>
   results
     .map(
       ({ entries, isExhausted }) => `${entries.map(({ key, value }) => idOf(key) + idOf(value)).join()} ${isExhausted}`
@@ -22,7 +22,7 @@ const printed = (results: readonly RangeResult[]): string =>
     .join()
 
 /** A reference model of the disk: its acknowledged contents and pending writes. Its checks throw a `Violation`. */
-export class Model {
+export class DiskModel {
   acknowledged = new ByteMap()
   /** The unacknowledged batches, oldest first. */
   readonly batches: Array<readonly DiskOperation[]> = []
@@ -82,7 +82,7 @@ export class Model {
 
   checkRanges(found: readonly RangeResult[] | DiskError, expected: ByteMap, reads: readonly RangeRead[]): void {
     if (found instanceof DiskError) this.checkError(found)
-    else if (printed(found) !== printed(readRanges(expected, new ReadFaults(), reads)))
+    else if (formatResults(found) !== formatResults(readRanges(expected, new ReadFaultInjector(), reads)))
       throw new Violation('reads', 'a range does not have the entries of its moment')
   }
 

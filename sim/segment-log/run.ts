@@ -7,8 +7,8 @@ import type { ByteMap } from '../disk/byte-map.js'
 import { VirtualDisk } from '../disk/virtual-disk.js'
 import { FILE_DAMAGES, VirtualFiles } from '../disk/virtual-files.js'
 import { Timeline } from '../kernel/event-queue.js'
-import { Model, Violation } from './model.js'
-import { drawOptions, Workload } from './workload.js'
+import { DiskModel, Violation } from './model.js'
+import { drawOptions, DiskRequestGenerator } from './workload.js'
 
 const ACTION_COUNT = 1200
 /** At the end, the disk gets this many ticks to free its space, and this many steps for the work of each. */
@@ -24,7 +24,7 @@ export interface LogRunResult {
 
 /** Runs one seed. */
 export function runLog(seed: number): LogRunResult {
-  const run = new LogRun(new Prng(`segment log ${seed}`))
+  const run = new SegmentLogSimulation(new Prng(`segment log ${seed}`))
   let violation: string | undefined
   try {
     run.run()
@@ -37,14 +37,14 @@ export function runLog(seed: number): LogRunResult {
   return { violation, counts: { ...run.counts, ...run.files.counts }, traceHash: run.database.digest() }
 }
 
-class LogRun {
-  readonly counts = { batches: 0, crashes: 0, crashesInStarts: 0, damages: 0, refusedStarts: 0, damagedTails: 0 }
+class SegmentLogSimulation {
+  readonly counts = { batches: 0, crashes: 0, crashesInStarts: 0, damages: 0, rejectedStarts: 0, damagedTails: 0 }
   readonly files: VirtualFiles
   readonly database: VirtualDisk
   readonly #random: Prng
   readonly #time = new Timeline()
-  readonly #model = new Model()
-  readonly #workload: Workload
+  readonly #model = new DiskModel()
+  readonly #workload: DiskRequestGenerator
   readonly #options: SegmentLogOptions
   #disk!: SegmentLog
   /**
@@ -57,7 +57,7 @@ class LogRun {
 
   constructor(random: Prng) {
     this.#random = random
-    this.#workload = new Workload(random)
+    this.#workload = new DiskRequestGenerator(random)
     this.#options = drawOptions(random)
     const deferring =
       (usual: number) =>
@@ -118,7 +118,7 @@ class LogRun {
       )
     } catch (error) {
       this.#model.checkError(error)
-      this.counts.refusedStarts++
+      this.counts.rejectedStarts++
       return
     }
     this.#state = 'starting'

@@ -1,6 +1,6 @@
 import type { Prng } from '../../src/base/index.js'
 import { KEY_PREFIX } from '../../src/core/disk-format/index.js'
-import { PutOfParts } from '../../src/ports/index.js'
+import { MultipartPut } from '../../src/ports/index.js'
 import type { DiskOperation, KeyRange, RangeRead } from '../../src/ports/index.js'
 import type { SegmentLogOptions } from '../../src/disk/log/index.js'
 
@@ -15,7 +15,7 @@ export function drawOptions(random: Prng): SegmentLogOptions {
     largeValueBytes: LARGE_BYTES,
     extentBytesMin: 24,
     checkpointBytes,
-    overlayBytesMax: checkpointBytes * random.between(2, 8),
+    memtableBytesMax: checkpointBytes * random.between(2, 8),
     replayedSegmentsMax: random.between(2, 8),
     spareCountMax: random.below(4),
     youngCount: random.below(4),
@@ -28,7 +28,7 @@ export function drawOptions(random: Prng): SegmentLogOptions {
  * Random requests in the shapes that a node makes: records of a log, and values that are often views of those records'
  * memory.
  */
-export class Workload {
+export class DiskRequestGenerator {
   readonly keys: readonly Buffer[]
   readonly #random: Prng
   readonly #dataKeyCount: number
@@ -91,10 +91,10 @@ export class Workload {
       case 3: {
         const payload = this.#bytes(LARGE_BYTES, 400)
         this.#payloads.push(payload)
-        return new PutOfParts(Buffer.of(KEY_PREFIX.log, random.below(LOG_KEY_COUNT)), [this.#bytes(1, 12), payload])
+        return new MultipartPut(Buffer.of(KEY_PREFIX.log, random.below(LOG_KEY_COUNT)), [this.#bytes(1, 12), payload])
       }
       default:
-        return new PutOfParts(
+        return new MultipartPut(
           this.#dataKey(),
           Array.from({ length: random.between(1, 2) }, () => [this.#bytes(0, 12), this.#view()]).flat()
         )

@@ -95,11 +95,11 @@ function withOperations(scenario: Scenario, first: RunResult): Scenario {
     const id = OPERATION_ID_MIN + number
     switch (kind) {
       case 'set':
-        return { id, when, action: { do: 'set', key, value: value ?? '', through, timeoutUs, answer: undefined } }
+        return { id, when, action: { do: 'set', key, value: value ?? '', through, timeoutUs, response: undefined } }
       case 'delete':
-        return { id, when, action: { do: 'delete', key, through, timeoutUs, answer: undefined } }
+        return { id, when, action: { do: 'delete', key, through, timeoutUs, response: undefined } }
       case 'get':
-        return { id, when, action: { do: 'get', key, through, consistency, timeoutUs, answer: undefined } }
+        return { id, when, action: { do: 'get', key, through, consistency, timeoutUs, response: undefined } }
     }
   })
   return { ...scenario, clients: undefined, steps: [...scenario.steps, ...steps] }

@@ -1,20 +1,20 @@
 import { outcomeByCode } from '../../src/base/index.js'
 import type { KvErrorCode, PeerId } from '../../src/base/index.js'
 import type {
-  BlockAnswer,
+  BlockResponse,
   BlockingRequest,
-  ClearAnswer,
+  ClearResponse,
   ClearRequest,
-  CountAnswer,
-  ProgramAnswer,
+  CountResponse,
+  ProgramResponse,
   ProgramRequest,
-  ScanAnswer,
+  ScanResponse,
   ScanRequest,
-  ExportAnswer,
+  ExportResponse,
   ExportRequest,
   StoreApi,
   StoreOptions,
-  TransactionAnswer
+  TransactionResponse
 } from '../../src/ports/index.js'
 import type { Block, Transaction } from '../../protocols/kv/index.js'
 import type { VirtualNode, World } from '../world/world.js'
@@ -22,10 +22,17 @@ import { DEADLINE_MS_MAX } from './model/blocks.js'
 import { show } from './text.js'
 import { trueWallMs } from './wall-time.js'
 
-type Answer = TransactionAnswer | BlockAnswer | ScanAnswer | ClearAnswer | CountAnswer | ExportAnswer | ProgramAnswer
+type StoreResponse =
+  | TransactionResponse
+  | BlockResponse
+  | ScanResponse
+  | ClearResponse
+  | CountResponse
+  | ExportResponse
+  | ProgramResponse
 
 /** One request of a client, and its response. */
-export interface Call<Request = unknown, Answered extends Answer = Answer> {
+export interface Call<Request = unknown, Result extends StoreResponse = StoreResponse> {
   readonly number: number
   readonly request: Request
   readonly isLocal: boolean
@@ -35,32 +42,32 @@ export interface Call<Request = unknown, Answered extends Answer = Answer> {
   /** Infinity as long as there is no response. */
   returnedUs: number
   /** Stays undefined if the process ends before it responds. */
-  answer: Answered | undefined
+  response: Result | undefined
 }
 
-export type TransactionCall = Call<Transaction, TransactionAnswer>
-export type BlockCall = Call<Block, BlockAnswer>
+export type TransactionCall = Call<Transaction, TransactionResponse>
+export type BlockCall = Call<Block, BlockResponse>
 /** A blocking command is a program of one step. `isRead` says that it is not logged. */
 export type SentProgram = ProgramRequest & { readonly bucket: number; readonly isRead: boolean }
-export type ProgramCall = Call<SentProgram, ProgramAnswer>
-export type ScanCall = Call<ScanRequest, ScanAnswer>
-export type ClearCall = Call<ClearRequest, ClearAnswer>
-export type CountCall = Call<number, CountAnswer>
+export type ProgramCall = Call<SentProgram, ProgramResponse>
+export type ScanCall = Call<ScanRequest, ScanResponse>
+export type ClearCall = Call<ClearRequest, ClearResponse>
+export type CountCall = Call<number, CountResponse>
 
 /**
  * `succeeded`: it has a result. `unchanged`: it failed, and was certainly not applied. `unknown`: it may have been
  * applied, but at most once.
  */
-export function outcomeOf({ answer }: Call): 'succeeded' | 'unchanged' | 'unknown' {
-  if (answer === undefined) return 'unknown'
-  return answer.kind === 'failed' ? outcomeByCode[answer.detail.code] : 'succeeded'
+export function outcomeOf({ response }: Call): 'succeeded' | 'unchanged' | 'unknown' {
+  if (response === undefined) return 'unknown'
+  return response.kind === 'failed' ? outcomeByCode[response.detail.code] : 'succeeded'
 }
 
-export const describeCall = ({ number, request, isLocal, through, calledUs, returnedUs, answer }: Call): string =>
-  `#${number} ${isLocal ? 'local ' : ''}${show(request)} through ${through} at ${calledUs / 1000} ms, ${answer === undefined ? 'no response' : `completed at ${returnedUs / 1000} ms with ${show(answer)}`}`
+export const describeCall = ({ number, request, isLocal, through, calledUs, returnedUs, response }: Call): string =>
+  `#${number} ${isLocal ? 'local ' : ''}${show(request)} through ${through} at ${calledUs / 1000} ms, ${response === undefined ? 'no response' : `completed at ${returnedUs / 1000} ms with ${show(response)}`}`
 
 /** Error codes that indicate a bug in the store, because the workloads send only valid requests. */
-export const NEVER_DESERVED: ReadonlySet<KvErrorCode> = new Set([
+export const UNEXPECTED_ERRORS: ReadonlySet<KvErrorCode> = new Set([
   'internal',
   'bad_request',
   'keys_apart',
@@ -70,14 +77,14 @@ export const NEVER_DESERVED: ReadonlySet<KvErrorCode> = new Set([
   'not_implemented'
 ])
 
-/** The one exception to `NEVER_DESERVED`: some blocks deliberately have a deadline that is too far ahead. */
-const isRightlyRefused = ({ request, answer, calledUs }: Call): boolean =>
-  answer?.kind === 'failed' &&
-  answer.detail.code === 'bad_request' &&
+/** The one exception to `UNEXPECTED_ERRORS`: some blocks deliberately have a deadline that is too far ahead. */
+const isRightlyRejected = ({ request, response, calledUs }: Call): boolean =>
+  response?.kind === 'failed' &&
+  response.detail.code === 'bad_request' &&
   ((request as Partial<Block>).deadlineMs ?? 0) > trueWallMs(calledUs) + DEADLINE_MS_MAX
 
 /** Sends the workloads' requests to nodes, and records them with their responses and times. */
-export class StoreClients {
+export class RecordingStoreClient {
   readonly transactions: TransactionCall[] = []
   readonly blocks: BlockCall[] = []
   readonly programs: ProgramCall[] = []
@@ -119,22 +126,24 @@ export class StoreClients {
     over: (call: TransactionCall) => void
   ): void {
     this.transactions.push(
-      this.#send(node, request, options, over, (store, answer) => {
-        store.transact(request, options, answer)
+      this.#send(node, request, options, over, (store, callback) => {
+        store.transact(request, options, callback)
       })
     )
   }
 
   writeBlock(node: VirtualNode, request: Block, options: StoreOptions, over: (call: BlockCall) => void): void {
     this.blocks.push(
-      this.#send(node, request, options, over, (store, answer) => {
-        store.writeBlock(request, options, answer)
+      this.#send(node, request, options, over, (store, callback) => {
+        store.writeBlock(request, options, callback)
       })
     )
   }
 
   run(node: VirtualNode, request: SentProgram, options: StoreOptions, over: (call: ProgramCall) => void): void {
-    this.programs.push(this.#send(node, request, options, over, (store, answer) => store.run(request, options, answer)))
+    this.programs.push(
+      this.#send(node, request, options, over, (store, callback) => store.run(request, options, callback))
+    )
   }
 
   runBlocking(
@@ -144,8 +153,8 @@ export class StoreClients {
     over: (call: ProgramCall) => void
   ): { readonly call: ProgramCall; readonly cancel: () => void } {
     let cancel: (() => void) | undefined
-    const call = this.#send<SentProgram, ProgramAnswer>(node, request, options, over, (store, answer) => {
-      cancel = store.runBlocking(request, options, answer)
+    const call = this.#send<SentProgram, ProgramResponse>(node, request, options, over, (store, callback) => {
+      cancel = store.runBlocking(request, options, callback)
     })
     this.programs.push(call)
     if (this.#waiting.has(call)) this.#blocking.add(call)
@@ -154,24 +163,24 @@ export class StoreClients {
 
   scan(node: VirtualNode, request: ScanRequest, options: StoreOptions, over: (call: ScanCall) => void): void {
     this.pages.push(
-      this.#send(node, request, options, over, (store, answer) => {
-        store.scan(request, options, answer)
+      this.#send(node, request, options, over, (store, callback) => {
+        store.scan(request, options, callback)
       })
     )
   }
 
   clear(node: VirtualNode, request: ClearRequest, options: StoreOptions, over: (call: ClearCall) => void): void {
     this.clears.push(
-      this.#send(node, request, options, over, (store, answer) => {
-        store.clear(request, options, answer)
+      this.#send(node, request, options, over, (store, callback) => {
+        store.clear(request, options, callback)
       })
     )
   }
 
   countKeys(node: VirtualNode, database: number, options: StoreOptions, over: (call: CountCall) => void): void {
     this.counts.push(
-      this.#send(node, database, options, over, (store, answer) => {
-        store.count(database, options, answer)
+      this.#send(node, database, options, over, (store, callback) => {
+        store.count(database, options, callback)
       })
     )
   }
@@ -180,22 +189,22 @@ export class StoreClients {
     node: VirtualNode,
     request: ExportRequest,
     options: StoreOptions,
-    over: (call: Call<ExportRequest, ExportAnswer>) => void
+    over: (call: Call<ExportRequest, ExportResponse>) => void
   ): void {
-    this.#send(node, request, options, over, (store, answer) => {
-      store.export(request, options, answer)
+    this.#send(node, request, options, over, (store, callback) => {
+      store.export(request, options, callback)
     })
   }
 
-  #send<Request, Answered extends Answer>(
+  #send<Request, Result extends StoreResponse>(
     node: VirtualNode,
     request: Request,
     options: StoreOptions,
-    over: (call: Call<Request, Answered>) => void,
-    ask: (store: StoreApi, answer: (answer: Answered) => void) => void
-  ): Call<Request, Answered> {
+    over: (call: Call<Request, Result>) => void,
+    sendRequest: (store: StoreApi, callback: (response: Result) => void) => void
+  ): Call<Request, Result> {
     const { events } = this.#world
-    const call: Call<Request, Answered> = {
+    const call: Call<Request, Result> = {
       number: this.#count++,
       request,
       isLocal: options.consistency === 'local',
@@ -203,7 +212,7 @@ export class StoreClients {
       peer: node.peer,
       calledUs: events.nowUs,
       returnedUs: Infinity,
-      answer: undefined
+      response: undefined
     }
     const end = (): void => {
       this.#waiting.delete(call)
@@ -215,13 +224,15 @@ export class StoreClients {
     const store = node.clientStore
     if (store === undefined) throw new Error(`${node.name} takes no requests`)
     this.#waiting.set(call, { node, over: end })
-    ask(store, (answer) => {
-      if (!this.#waiting.has(call)) return this.#broken(`${describeCall(call)} got a second response: ${show(answer)}`)
-      call.answer = answer
+    sendRequest(store, (response) => {
+      if (!this.#waiting.has(call))
+        return this.#broken(`${describeCall(call)} got a second response: ${show(response)}`)
+      call.response = response
       call.returnedUs = events.nowUs
-      if (answer.kind === 'failed') this.#lastFailed = call
-      if (answer.kind === 'failed' && answer.detail.code === 'value_lost') this.#world.onValueLost(answer.detail.key)
-      if (answer.kind === 'failed' && NEVER_DESERVED.has(answer.detail.code) && !isRightlyRefused(call))
+      if (response.kind === 'failed') this.#lastFailed = call
+      if (response.kind === 'failed' && response.detail.code === 'value_lost')
+        this.#world.onValueLost(response.detail.key)
+      if (response.kind === 'failed' && UNEXPECTED_ERRORS.has(response.detail.code) && !isRightlyRejected(call))
         this.#broken(describeCall(call))
       end()
     })
@@ -229,7 +240,7 @@ export class StoreClients {
   }
 
   /** A process has ended: its in-flight requests get no response. */
-  nodeEnded(node: VirtualNode): void {
+  onNodeEnded(node: VirtualNode): void {
     for (const waiting of this.#waiting.values()) if (waiting.node === node) waiting.over()
   }
 }

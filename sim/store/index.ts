@@ -3,6 +3,6 @@
  * store", says how.
  */
 export { StoreRun } from './store-run.js'
-export { Totals } from './totals.js'
-export { replicasOf } from './checks/disks.js'
+export { EventCounters } from './totals.js'
+export { readReplicas } from './checks/disks.js'
 export { ORDERLY_ACTIONS } from './workloads/queues.js'

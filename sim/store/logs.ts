@@ -26,7 +26,7 @@ export const needsVersion2 = ({ kind, payload }: LogEntry): boolean =>
  * Every entry that any node has written to a partition's log. Nodes drop the heads of their logs, so entries are copied
  * as they are written.
  */
-export class Logs {
+export class LogEntryArchive {
   readonly #entries = new Map<string, LoggedEntry>()
   /** The seals that committed merges have named, by partition. */
   readonly #seals = new Map<number, { readonly index: number; readonly term: number }>()

@@ -1,33 +1,33 @@
 import type { DiskOperation } from '../../src/ports/index.js'
-import type { Observer } from '../observe/index.js'
+import type { ClusterObserver } from '../observe/index.js'
 import type { Scenario, StoreLoad, Workload } from '../scenario/index.js'
 import { NEXT_CLUSTER_VERSION } from '../world/world.js'
 import type { VirtualNode, World } from '../world/world.js'
-import { checkAnswers } from './checks/answers.js'
-import { DiskSamples } from './checks/disks.js'
+import { checkResponses } from './checks/answers.js'
+import { DiskStateChecker } from './checks/disks.js'
 import type { Report } from './checks/evidence.js'
-import { overtakingProblem, sleeperProblem } from './checks/programs.js'
-import { counterProblem, fencingProblem } from './checks/promises.js'
+import { findOvertakingPop, findMissedWakeUp } from './checks/programs.js'
+import { checkCounter, checkFencing } from './checks/promises.js'
 import type { FinalValues } from './checks/promises.js'
-import { TimeRules } from './checks/time.js'
+import { ExpiryTimeChecker } from './checks/time.js'
 import { checkWatch } from './checks/watches.js'
-import { outcomeOf, StoreClients } from './clients.js'
+import { outcomeOf, RecordingStoreClient } from './clients.js'
 import type { ProgramCall } from './clients.js'
-import { needsVersion2, Logs } from './logs.js'
-import { bucketFor, Model } from './model/model.js'
+import { needsVersion2, LogEntryArchive } from './logs.js'
+import { bucketFor, StoreModel } from './model/model.js'
 import { show } from './text.js'
-import { Totals } from './totals.js'
-import type { Stage } from './workloads/actor.js'
+import { EventCounters } from './totals.js'
+import type { WorkloadContext } from './workloads/actor.js'
 import { runBackups } from './workloads/backups.js'
 import type { ReadExport } from './workloads/backups.js'
-import { BlockClients } from './workloads/blocks.js'
-import { CollectionClients } from './workloads/collections.js'
+import { BlockWorkload } from './workloads/blocks.js'
+import { CollectionWorkload } from './workloads/collections.js'
 import { runCounters } from './workloads/counters.js'
 import type { Counter } from './workloads/counters.js'
-import { Finale } from './workloads/finale.js'
+import { FinalCheckClient } from './workloads/finale.js'
 import { runLocks } from './workloads/locks.js'
 import type { Lock } from './workloads/locks.js'
-import { isOrderly, QueueClients } from './workloads/queues.js'
+import { isOrderly, QueueWorkload } from './workloads/queues.js'
 import { RestoreClient } from './workloads/restores.js'
 import { runScans } from './workloads/scans.js'
 import type { Scan } from './workloads/scans.js'
@@ -41,7 +41,7 @@ export interface StoreContext {
   readonly seed: string
   readonly scenario: Scenario
   readonly load: StoreLoad
-  readonly observer: Observer
+  readonly observer: ClusterObserver
   readonly violate: (invariant: string, atUs: number, text: string) => void
 }
 
@@ -55,22 +55,22 @@ const SETTLE_MS = 120_000
 /** A healed cluster wakes a blocked command within this many virtual ms. After 60 s, it would wake by itself. */
 const WAKE_MS = 30_000
 /** Maximum number of reported violations per guarantee. */
-const VIOLATIONS_PER_PROMISE_MAX = 5
+const VIOLATIONS_PER_GUARANTEE_MAX = 5
 
 /** The store's part of a run: starts the workloads, collects logs and disks, and checks everything at the end. */
 export class StoreRun {
-  readonly totals = new Totals()
+  readonly totals = new EventCounters()
   readonly #context: StoreContext
-  readonly #stage: Stage
-  readonly #logs: Logs
-  readonly #model: Model
-  readonly #disks = new DiskSamples()
+  readonly #stage: WorkloadContext
+  readonly #logs: LogEntryArchive
+  readonly #model: StoreModel
+  readonly #disks = new DiskStateChecker()
   readonly #violationCounts = new Map<string, number>()
   readonly #scans: Scan[] = []
   readonly #readExports: ReadExport[] = []
-  #blockClients: BlockClients | undefined
-  #collectionClients: CollectionClients | undefined
-  #queueClients: QueueClients | undefined
+  #blockClients: BlockWorkload | undefined
+  #collectionClients: CollectionWorkload | undefined
+  #queueClients: QueueWorkload | undefined
   #watchers: StoreWatcher[] = []
   #counters: readonly Counter[] = []
   #locks: readonly Lock[] = []
@@ -83,13 +83,13 @@ export class StoreRun {
       seed,
       load,
       paddedOneIn: scenario.segments?.paddedOneIn ?? 0,
-      clients: new StoreClients(world, this.#broken),
+      clients: new RecordingStoreClient(world, this.#broken),
       totals: this.totals,
       isClosing: false,
       busyCount: 0
     }
-    this.#logs = new Logs((partition, index) => observer.committedTerm(partition, index))
-    this.#model = new Model(this.#logs, scenario.partitions, this.totals, this.#stage.clients)
+    this.#logs = new LogEntryArchive((partition, index) => observer.committedTerm(partition, index))
+    this.#model = new StoreModel(this.#logs, scenario.partitions, this.totals, this.#stage.clients)
     if (!this.#has('upgrade')) return
     // A node that is added later runs the next version, because an older one could not join after the upgrade.
     world.knownClusterVersion = NEXT_CLUSTER_VERSION
@@ -104,7 +104,8 @@ export class StoreRun {
     const { programs } = this.#stage.clients
     return (
       programs.find(
-        (call) => (call.request.scripts?.length ?? 0) > 0 && call.answer !== undefined && outcomeOf(call) === 'unknown'
+        (call) =>
+          (call.request.scripts?.length ?? 0) > 0 && call.response !== undefined && outcomeOf(call) === 'unknown'
       )?.calledUs ?? Infinity
     )
   }
@@ -116,7 +117,7 @@ export class StoreRun {
   readonly #violate = (invariant: string, atUs: number, text: string): void => {
     const count = this.#violationCounts.get(invariant) ?? 0
     this.#violationCounts.set(invariant, count + 1)
-    if (count < VIOLATIONS_PER_PROMISE_MAX) this.#context.violate(invariant, atUs, text)
+    if (count < VIOLATIONS_PER_GUARANTEE_MAX) this.#context.violate(invariant, atUs, text)
   }
 
   readonly #report: Report = this.#violate
@@ -142,11 +143,11 @@ export class StoreRun {
     if (this.#has('counters')) this.#counters = runCounters(stage)
     if (this.#has('slots')) this.#counters = [...this.#counters, ...runSlots(stage)]
     if (this.#has('locks')) this.#locks = runLocks(stage)
-    if (this.#has('blocks')) this.#blockClients = new BlockClients(stage, this.#scans)
-    if (this.#has('collections')) this.#collectionClients = new CollectionClients(stage, this.#report)
+    if (this.#has('blocks')) this.#blockClients = new BlockWorkload(stage, this.#scans)
+    if (this.#has('collections')) this.#collectionClients = new CollectionWorkload(stage, this.#report)
     if (this.#collectionClients !== undefined) this.#watchers.push(this.#collectionClients.startWatcher(this.#broken))
     if (this.#has('queues'))
-      this.#queueClients = new QueueClients(stage, isOrderly(this.#context.scenario), this.#report)
+      this.#queueClients = new QueueWorkload(stage, isOrderly(this.#context.scenario), this.#report)
     const sample = (): void => {
       for (const node of stage.world.running()) this.#disks.take(node, this.#nowUs)
       if (this.#has('upgrade')) this.#checkClusterVersion()
@@ -185,9 +186,9 @@ export class StoreRun {
     if (this.#has('upgrade') && entries.some(needsVersion2)) this.#reportOldMember('the cluster logs a kind of effect')
   }
 
-  nodeEnded(node: VirtualNode): void {
-    this.#stage.clients.nodeEnded(node)
-    for (const watcher of this.#watchers) watcher.nodeEnded(node)
+  onNodeEnded(node: VirtualNode): void {
+    this.#stage.clients.onNodeEnded(node)
+    for (const watcher of this.#watchers) watcher.onNodeEnded(node)
   }
 
   /** Lets the clients finish what they have begun. To be called when the faults have ended. */
@@ -211,8 +212,8 @@ export class StoreRun {
   async verify(lost: ReadonlySet<string>): Promise<void> {
     const { world, scenario } = this.#context
     const stage = this.#stage
-    const time = new TimeRules(scenario, this.#nowUs)
-    const finale = new Finale(
+    const time = new ExpiryTimeChecker(scenario, this.#nowUs)
+    const finalClient = new FinalCheckClient(
       stage,
       this.#scans,
       (watcher) => {
@@ -221,35 +222,35 @@ export class StoreRun {
       this.#broken
     )
     const isHealed = scenario.expect.heals && stage.busyCount === 0
-    const problem = isHealed ? await finale.run(this.#counters, time, SETTLE_MS) : undefined
-    if (problem !== undefined) this.#violate(problem.invariant, this.#nowUs, problem.text)
+    const violation = isHealed ? await finalClient.run(this.#counters, time, SETTLE_MS) : undefined
+    if (violation !== undefined) this.#violate(violation.invariant, this.#nowUs, violation.text)
     if (isHealed && this.#collectionClients !== undefined) await this.#endCollections(this.#collectionClients, lost)
     if (isHealed && this.#queueClients !== undefined) await this.#endQueues(this.#queueClients, lost)
     const leapUs = isHealed && this.#blockClients !== undefined ? this.#nowUs : Infinity
-    if (isHealed && (await this.#blockClients?.deliverOldCopies(SETTLE_MS)) === false)
+    if (isHealed && (await this.#blockClients?.deliverOldDuplicates(SETTLE_MS)) === false)
       this.#violate('liveness', this.#nowUs, `a calm cluster does not accept blocks: ${stage.clients.lastFailure}`)
     // The observer learns of commits from batches and reports, which may follow the responses.
     await world.run(1000)
     this.#model.advance()
     time.check(this.#model, stage.clients, this.#report, leapUs)
-    if (isHealed && problem === undefined) this.#checkPromises(finale.values)
-    for (const lock of this.#locks) this.#reportAny('fencing', fencingProblem(lock))
+    if (isHealed && violation === undefined) this.#checkGuarantees(finalClient.values)
+    for (const lock of this.#locks) this.#reportAny('fencing', checkFencing(lock))
     const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
-    if (isHealed) await this.#settles('expiry', () => this.#unremoved(time))
+    if (isHealed) await this.#settles('expiry', () => this.#findUnremoved(time))
     if (isHealed) await this.#settles('visible-state', () => this.#disks.leftover(present()))
     if (isHealed && this.#has('collections', 'restores'))
       await this.#settles('trees', () => this.#disks.garbage(present()))
     await this.#checkWatches(isHealed)
     for (const watcher of this.#watchers) watcher.stop()
     if (this.#has('blocks')) this.#checkScrubs()
-    const placed = checkAnswers(
+    const placed = checkResponses(
       { model: this.#model, report: this.#report, totals: this.totals, isOverdue: time.isOverdue },
       stage.clients,
       this.#scans,
       this.#readExports
     )
     if (this.#queueClients?.isOrderly === true)
-      this.#reportAny('in-line', overtakingProblem(this.#model, this.#queueClients.pops, placed, this.totals))
+      this.#reportAny('in-line', findOvertakingPop(this.#model, this.#queueClients.pops, placed, this.totals))
   }
 
   /**
@@ -269,8 +270,8 @@ export class StoreRun {
     this.#disks.check(this.#model, this.#report, this.totals)
   }
 
-  #reportAny(promise: Parameters<Report>[0], problem: string | undefined): void {
-    if (problem !== undefined) this.#report(promise, this.#nowUs, problem)
+  #reportAny(guarantee: Parameters<Report>[0], violation: string | undefined): void {
+    if (violation !== undefined) this.#report(guarantee, this.#nowUs, violation)
   }
 
   async #wake(clients: { readonly blocked: readonly ProgramCall[] }, lost: ReadonlySet<string>): Promise<void> {
@@ -278,10 +279,10 @@ export class StoreRun {
     this.#model.advance()
     // A revoked node may keep running, and its clients must not be served.
     const waiting = (): ProgramCall[] => clients.blocked.filter(({ through }) => !lost.has(through))
-    await this.#settles('woken', () => sleeperProblem(this.#model, waiting()), WAKE_MS, 100)
+    await this.#settles('woken', () => findMissedWakeUp(this.#model, waiting()), WAKE_MS, 100)
   }
 
-  async #endQueues(clients: QueueClients, lost: ReadonlySet<string>): Promise<void> {
+  async #endQueues(clients: QueueWorkload, lost: ReadonlySet<string>): Promise<void> {
     const { world } = this.#context
     const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
     await this.#wake(clients, lost)
@@ -297,7 +298,7 @@ export class StoreRun {
   /**
    * Checks that blocked commands receive both existing and newly pushed elements. Then cancels the remaining commands.
    */
-  async #endCollections(clients: CollectionClients, lost: ReadonlySet<string>): Promise<void> {
+  async #endCollections(clients: CollectionWorkload, lost: ReadonlySet<string>): Promise<void> {
     const { world } = this.#context
     clients.block()
     await this.#wake(clients, lost)
@@ -322,17 +323,17 @@ export class StoreRun {
     }
   }
 
-  #checkPromises(values: FinalValues): void {
+  #checkGuarantees(values: FinalValues): void {
     const isCleared = (database: number): boolean =>
       this.#model.clears.some((clear) => clear.database === 'all' || clear.database === database)
     for (const counter of this.#counters.filter(({ database }) => !isCleared(database))) {
-      this.#reportAny('counter', counterProblem(counter, values))
+      this.#reportAny('counter', checkCounter(counter, values))
       this.totals.add('counters: increments', counter.raisedCount)
     }
   }
 
   /** Finds a key that has expired by the true time, but is still stored. */
-  #unremoved(time: TimeRules): string | undefined {
+  #findUnremoved(time: ExpiryTimeChecker): string | undefined {
     const timeline = this.#model.timelines.all.find(({ now }) => time.isDueSoon(now?.expiresAtMs))
     return timeline === undefined
       ? undefined
@@ -350,7 +351,7 @@ export class StoreRun {
       let waitMs = 250;
       waitMs < SETTLE_MS &&
       verdicts.some(
-        ({ problem, awaited }) => (problem !== undefined && waitMs === 250) || (isHealed && awaited !== undefined)
+        ({ violation, awaited }) => (violation !== undefined && waitMs === 250) || (isHealed && awaited !== undefined)
       );
       waitMs *= 2
     ) {
@@ -358,24 +359,24 @@ export class StoreRun {
       this.#model.advance()
       verdicts = check()
     }
-    for (const { problem, awaited, changeCount, resetCount } of verdicts) {
-      if (problem !== undefined) this.#report('watch', problem.atUs, problem.text)
+    for (const { violation, awaited, changeCount, resetCount } of verdicts) {
+      if (violation !== undefined) this.#report('watch', violation.atUs, violation.text)
       if (isHealed) this.#reportAny('watch', awaited)
       this.totals.addAll({ 'watches: changes': changeCount, 'watches: resets': resetCount })
     }
   }
 
-  /** Waits until `problem` finds nothing, and reports what it still finds after `limitMs`. */
+  /** Waits until `violation` finds nothing, and reports what it still finds after `limitMs`. */
   async #settles(
-    promise: Parameters<Report>[0],
-    problem: () => string | undefined,
+    guarantee: Parameters<Report>[0],
+    violation: () => string | undefined,
     limitMs = SETTLE_MS,
     everyMs = 500
   ): Promise<void> {
-    for (let waitedMs = 0; waitedMs < limitMs && problem() !== undefined; waitedMs += everyMs) {
+    for (let waitedMs = 0; waitedMs < limitMs && violation() !== undefined; waitedMs += everyMs) {
       await this.#context.world.run(everyMs)
       this.#model.advance()
     }
-    this.#reportAny(promise, problem())
+    this.#reportAny(guarantee, violation())
   }
 }

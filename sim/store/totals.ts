@@ -1,5 +1,5 @@
 /** Named event counters. The command line adds up the totals of all seeds, so that an idle workload is noticed. */
-export class Totals {
+export class EventCounters {
   readonly #counts = new Map<string, number>()
 
   /** @param name of the form `group: thing`. With a `count` of 0, the name is listed although nothing happened. */

@@ -23,20 +23,20 @@ export const addressAt = (index: number): Multiaddr => `/ip4/10.0.0.${index + 1}
 export const newAddressAt = (index: number, change: number): Multiaddr =>
   `/ip4/10.0.${change}.${index + 1}/tcp/9080` as Multiaddr
 
-const STRANGERS_HOST = '/ip4/10.9.9.9/'
+const NON_MEMBER_HOST = '/ip4/10.9.9.9/'
 
 /**
  * The address of a non-member: a peer that is not one of the simulated nodes.
  * @param number distinguishes these peers, from 1
  */
-export const strangerAddressAt = (number: number): Multiaddr => `${STRANGERS_HOST}tcp/${number}` as Multiaddr
+export const nonMemberAddressAt = (number: number): Multiaddr => `${NON_MEMBER_HOST}tcp/${number}` as Multiaddr
 
 /**
  * The address of a member without replicas. Like a non-member, it is invisible to the `Watcher`. @param number from 1
  */
-export const addressWithoutCopiesAt = (number: number): Multiaddr => strangerAddressAt(10_000 + number)
+export const addressWithoutReplicasAt = (number: number): Multiaddr => nonMemberAddressAt(10_000 + number)
 
-export const isStrangerAddress = (address: string): boolean => address.startsWith(STRANGERS_HOST)
+export const isNonMemberAddress = (address: string): boolean => address.startsWith(NON_MEMBER_HOST)
 
 /** A node's addresses in networks that no other node is on, such as the container networks of its machine. */
 export const unreachableAddressesAt = (index: number, count: number): Multiaddr[] =>

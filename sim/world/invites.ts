@@ -12,12 +12,12 @@ export type SimulatedInvite = Pick<Invite, 'clusterId' | 'certificate'> & { read
  * Requests an invite from a running node, as `POST /v1/invites` does.
  * @param label gives the invite's key, so it must be unique
  */
-export function askForInvite(
+export function requestInvite(
   world: World,
   at: string,
   label: string,
   ttlMs: number,
-  answer: (invite: SimulatedInvite | KvErrorDetail) => void
+  callback: (invite: SimulatedInvite | KvErrorDetail) => void
 ): void {
   const { driver, peer: issuer } = world.node(at)
   assert(driver !== undefined, `${at} is not running`)
@@ -28,14 +28,14 @@ export function askForInvite(
     const { clusterId, epoch } = driver.status() as unknown as Pick<Invite, 'clusterId'> &
       Pick<Invite['certificate'], 'epoch'>
     if (driver.accessList()?.admission?.invites.some((each) => each.key === key) !== true)
-      return answer(failure ?? { code: 'change_unknown', reason: 'not seen in time' })
+      return callback(failure ?? { code: 'change_unknown', reason: 'not seen in time' })
     const signature = world.signaturesOfPeer(issuer).sign(certificateStatement(clusterId, { key, expiresAtMs, epoch }))
     const members = driver
       .members()
       .flatMap(({ name, memberId, leaving }) =>
         memberId === undefined || leaving || !world.nodes.has(name) ? [] : name
       )
-    answer({ clusterId, members, certificate: { key, expiresAtMs, epoch, issuer, signature } })
+    callback({ clusterId, members, certificate: { key, expiresAtMs, epoch, issuer, signature } })
   })
 }
 

@@ -25,12 +25,12 @@ export interface Machine {
  * One process's event loop in virtual time. A turn begins a little after it was requested, and also handles the inputs
  * that arrive in the meantime. On a slow or paused machine, a turn begins later.
  */
-export class ProcessTiming implements Scheduler {
+export class VirtualScheduler implements Scheduler {
   readonly #events: EventQueue
   readonly #machine: Machine
   readonly #turnUs: number
   readonly #run: (nowMs: number) => void
-  #turnAsked = false
+  #isTurnRequested = false
   #busyUntilUs = 0
   #wakeMs = Infinity
   /** Time of the earliest scheduled wake-up. */
@@ -46,8 +46,8 @@ export class ProcessTiming implements Scheduler {
   }
 
   requestTurn(): void {
-    if (this.#turnAsked) return
-    this.#turnAsked = true
+    if (this.#isTurnRequested) return
+    this.#isTurnRequested = true
     const { nowUs } = this.#events
     this.#events.after(
       Math.max(nowUs + this.#turnUs, this.#busyUntilUs, this.#machine.pausedUntilUs) - nowUs,
@@ -79,7 +79,7 @@ export class ProcessTiming implements Scheduler {
   }
 
   /** To be called when the machine's clock has changed, because deadlines may then be due. */
-  clockChanged(): void {
+  onClockChanged(): void {
     this.#wakeEventUs = Infinity
     this.wakeAt(this.#wakeMs)
   }
@@ -100,7 +100,7 @@ export class ProcessTiming implements Scheduler {
       this.#events.after(pausedUntilUs - nowUs, this.#turn)
       return
     }
-    this.#turnAsked = false
+    this.#isTurnRequested = false
     if (slowness > 1) this.#busyUntilUs = nowUs + slowness * TURN_COST_US
     this.#run(clock.nowMs(nowUs))
   }

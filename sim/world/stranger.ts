@@ -5,13 +5,13 @@ import { decodeClusterFrame, encodeClusterFrames } from '../../protocols/cluster
 import type { ClusterMessage } from '../../protocols/cluster/index.js'
 import { CLUSTER_VERSION_KNOWN } from '../../protocols/kv/index.js'
 import { VirtualTransport } from '../network/virtual-transport.js'
-import { strangerAddressAt } from './identities.js'
+import { nonMemberAddressAt } from './identities.js'
 import type { World } from './world.js'
 
 export type Hello = Extract<ClusterMessage, { readonly kind: 'hello' }>
 
-/** The peer id and address with which a `Stranger` connects. */
-export interface StrangerIdentity {
+/** The peer id and address with which a `NonMemberPeer` connects. */
+export interface NonMemberIdentity {
   readonly peer?: PeerId
   readonly address?: Multiaddr
 }
@@ -20,7 +20,7 @@ export interface StrangerIdentity {
  * A simulated peer from outside the cluster. It connects to a node's port, reads the node's handshake and can send
  * anything.
  */
-export class Stranger {
+export class NonMemberPeer {
   readonly #transport: VirtualTransport
   #to: PeerId | undefined
   /** The node's handshake. */
@@ -30,7 +30,7 @@ export class Stranger {
   constructor(
     world: World,
     victim: string,
-    { peer = toPeerId('12D3KooW'.padEnd(52, 's')), address = strangerAddressAt(1) }: StrangerIdentity = {}
+    { peer = toPeerId('12D3KooW'.padEnd(52, 's')), address = nonMemberAddressAt(1) }: NonMemberIdentity = {}
   ) {
     this.#transport = new VirtualTransport(world.network, peer, address, (input) => {
       if (input.kind === 'peer-connected') this.#to = input.peer
@@ -69,7 +69,7 @@ export class Stranger {
 
   /** Opens a snapshot stream. The result tells how many frames the node has read, and why the stream has ended. */
   sendSnapshot(): { frameCount: number; outcome: string | undefined } {
-    const sent: ReturnType<Stranger['sendSnapshot']> = { frameCount: 0, outcome: undefined }
+    const sent: ReturnType<NonMemberPeer['sendSnapshot']> = { frameCount: 0, outcome: undefined }
     const frames = async function* (): AsyncGenerator<Uint8Array> {
       for (;;) {
         sent.frameCount++

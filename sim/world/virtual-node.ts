@@ -3,9 +3,9 @@ import { DecodeError, Prng, silentLogger, SYSTEM_PARTITION, toClusterId, toNodeN
 import type { Logger, Multiaddr, PeerId } from '../../src/base/index.js'
 import { metaRange } from '../../src/core/disk-format/index.js'
 import { LuaEngine } from '../../src/lua/index.js'
-import { claimDisk, loadBoot, NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from '../../src/node/index.js'
+import { claimDisk, loadBoot, NodeDriver, GracefulShutdown, SHUTDOWN_CHECK_MS } from '../../src/node/index.js'
 import { defaultTuning, DiskError, EffectRunner } from '../../src/ports/index.js'
-import type { AnswerCallback, Disk, NodeOptions, NodeOrigin, NodeTuning, StoreApi } from '../../src/ports/index.js'
+import type { ResponseCallback, Disk, NodeOptions, NodeOrigin, NodeTuning, StoreApi } from '../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { NamedClient } from '../../protocols/cluster/index.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
@@ -18,12 +18,12 @@ import { EffectBudget, ProcessDisk, ProcessTransport } from './effects.js'
 import { peerOf } from './identities.js'
 import type { NodeClock } from './node-clock.js'
 import { simulatedSignatures } from './signatures.js'
-import { ProcessTiming } from './process-timing.js'
+import { VirtualScheduler } from './process-timing.js'
 import type { Machine } from './process-timing.js'
 import type { Watcher } from './watcher.js'
 
 /** The settings, objects and callbacks that all nodes of a simulation share. */
-export interface NodeSurroundings {
+export interface NodeEnvironment {
   readonly seed: string
   /** The seed of all signing keys (`simulatedSignatures`). */
   readonly signaturesKey: string
@@ -46,7 +46,7 @@ export interface NodeSurroundings {
 interface Process {
   readonly driver: NodeDriver
   readonly transport: VirtualTransport
-  readonly timing: ProcessTiming
+  readonly timing: VirtualScheduler
   readonly budget: EffectBudget
 }
 
@@ -55,7 +55,7 @@ interface Process {
  * if the node has no such replica.
  */
 export class SimulatedDriver extends NodeDriver {
-  get hasWholeMapReplica(): boolean {
+  get hasIntactMapReplica(): boolean {
     return this.parts.replicas.get(SYSTEM_PARTITION)?.serves !== false
   }
 }
@@ -81,7 +81,7 @@ export class VirtualNode implements Machine {
   knownClusterVersion: number | undefined
   /** The invite that the next process is started with (`invites.ts`). */
   invite: NodeOptions['invite']
-  /** Whether the node is a member without replicas (`World.startWithoutCopies`). */
+  /** Whether the node is a member without replicas (`World.startWithoutReplicas`). */
   hasNoReplicas = false
   /** Memory is not simulated, but a test can set `isShort` to signal a shortage. */
   readonly memory = { isShort: false }
@@ -110,17 +110,17 @@ export class VirtualNode implements Machine {
   namedClients: readonly NamedClient[] = []
   /** Incremented whenever a process starts or ends, so that each process has its own number. */
   processNumber = 0
-  readonly #surroundings: NodeSurroundings
+  readonly #environment: NodeEnvironment
   #process: Process | undefined
   #isStarting = false
   /** Whether the port for clients is closed, because the process is stopping. */
   #isClosed = false
 
   constructor(
-    surroundings: NodeSurroundings,
+    environment: NodeEnvironment,
     node: Pick<VirtualNode, 'name' | 'address' | 'unreachable' | 'disk' | 'clock' | 'chance' | 'origin' | 'join'>
   ) {
-    this.#surroundings = surroundings
+    this.#environment = environment
     this.name = node.name
     this.address = node.address
     this.unreachable = node.unreachable
@@ -148,7 +148,7 @@ export class VirtualNode implements Machine {
 
   /** Starts a process with the disk's current content. It may exit immediately with a fatal error (`fatal`). */
   start(): void {
-    const { events, seed, tuning, log } = this.#surroundings
+    const { events, seed, tuning, log } = this.#environment
     const processNumber = ++this.processNumber
     this.#isStarting = true
     this.#isClosed = false
@@ -156,7 +156,7 @@ export class VirtualNode implements Machine {
     const logger = log?.(this.name) ?? silentLogger
     const name = toNodeName(this.name)
     try {
-      this.#surroundings.watcher?.started(events.nowUs, this.name, this.peer, (range) => this.disk.contents(range))
+      this.#environment.watcher?.onStarted(events.nowUs, this.name, this.peer, (range) => this.disk.contents(range))
       const disk = this.disk.open()
       const loaded = loadBoot(disk.entries(metaRange()), this.knownClusterVersion)
       const figures = {
@@ -188,7 +188,7 @@ export class VirtualNode implements Machine {
         seed: `${seed}/${this.name}/${processNumber}`,
         freshClusterId: toClusterId(hex32(new Prng(`${seed}/${this.name}/${processNumber}/id`)))
       }
-      this.#surroundings.watcher?.submitted(events.nowUs, this.name, operations)
+      this.#environment.watcher?.onSubmitted(events.nowUs, this.name, operations)
       disk.write(operations, (error) => {
         if (this.processNumber !== processNumber) return
         if (error !== undefined) this.#end(error.message)
@@ -206,19 +206,19 @@ export class VirtualNode implements Machine {
   #end(reason: string): void {
     this.fatal ??= reason
     const { processNumber } = this
-    this.#surroundings.events.after(0, () => {
-      if (this.processNumber === processNumber) this.#surroundings.ended(this)
+    this.#environment.events.after(0, () => {
+      if (this.processNumber === processNumber) this.#environment.ended(this)
     })
   }
 
   #run(options: NodeOptions, boot: ConstructorParameters<typeof NodeDriver>[1], disk: Disk, log: Logger): void {
-    const { events, network } = this.#surroundings
+    const { events, network } = this.#environment
     const processNumber = this.processNumber
     let running: Process | undefined
     const isOver = (): boolean => this.processNumber !== processNumber || running === undefined
     const budget = new EffectBudget(() => {
       events.after(0, () => {
-        if (this.processNumber === processNumber) this.#surroundings.ended(this)
+        if (this.processNumber === processNumber) this.#environment.ended(this)
       })
     })
     const transport = new VirtualTransport(
@@ -230,12 +230,12 @@ export class VirtualNode implements Machine {
       },
       this.unreachable
     )
-    const timing = new ProcessTiming(events, this, this.#surroundings.turnUs, (nowMs) => {
+    const timing = new VirtualScheduler(events, this, this.#environment.turnUs, (nowMs) => {
       if (!isOver()) this.#turn(nowMs)
     })
     const adapters = {
       disk: new ProcessDisk(disk, budget, (operations) => {
-        this.#surroundings.watcher?.submitted(events.nowUs, this.name, operations)
+        this.#environment.watcher?.onSubmitted(events.nowUs, this.name, operations)
       }),
       transport: new ProcessTransport(transport, budget)
     }
@@ -254,13 +254,13 @@ export class VirtualNode implements Machine {
         wallClock: { offsetMs: () => this.clock.wallMs(events.nowUs) - this.clock.nowMs(events.nowUs) },
         newHasher: () => createHash('sha256'),
         scripts: new LuaEngine(),
-        signatures: simulatedSignatures(this.#surroundings.signaturesKey, this.peer),
+        signatures: simulatedSignatures(this.#environment.signaturesKey, this.peer),
         fatal: (reason) => {
           this.#end(reason)
         },
-        departed: () => {
+        onDeparted: () => {
           this.hasDeparted = true
-          this.#surroundings.departed(this)
+          this.#environment.departed(this)
         }
       },
       this.clock.nowMs(events.nowUs)
@@ -286,7 +286,7 @@ export class VirtualNode implements Machine {
     this.#attempt(() => {
       driver.turn(nowMs)
     })
-    this.#surroundings.watcher?.turned(this.#surroundings.events.nowUs, this.name, () => driver.partitions())
+    this.#environment.watcher?.onTurnEnded(this.#environment.events.nowUs, this.name, () => driver.partitions())
   }
 
   /**
@@ -316,8 +316,8 @@ export class VirtualNode implements Machine {
     this.#process?.budget.limit(count)
   }
 
-  clockChanged(): void {
-    this.#process?.timing.clockChanged()
+  onClockChanged(): void {
+    this.#process?.timing.onClockChanged()
   }
 
   /**
@@ -326,10 +326,10 @@ export class VirtualNode implements Machine {
    */
   stop(over: () => void): void {
     const { driver } = this
-    const { events } = this.#surroundings
+    const { events } = this.#environment
     const processNumber = this.processNumber
     if (driver === undefined) return
-    const shutdown = new Shutdown(
+    const shutdown = new GracefulShutdown(
       driver,
       () => {
         this.#isClosed = true
@@ -352,11 +352,11 @@ export class VirtualNode implements Machine {
   get(
     key: Uint8Array,
     options: { readonly consistency: Consistency; readonly timeoutMs: number },
-    answer: AnswerCallback
+    callback: ResponseCallback
   ): boolean {
     const running = this.#process
     if (running === undefined || this.#isClosed) return false
-    running.driver.get(key, options, this.#answering(running, answer))
+    running.driver.get(key, options, this.#wrapCallback(running, callback))
     return true
   }
 
@@ -364,12 +364,12 @@ export class VirtualNode implements Machine {
    * A linearizable `get` as the Redis port does it: by `NodeApi.getNearby`, here together with other keys, and by the
    * normal path if that omits the key.
    */
-  getNearby(keys: readonly [...Uint8Array[], Uint8Array], timeoutMs: number, answer: AnswerCallback): boolean {
+  getNearby(keys: readonly [...Uint8Array[], Uint8Array], timeoutMs: number, callback: ResponseCallback): boolean {
     const running = this.#process
     if (running === undefined || this.#isClosed) return false
     const { driver } = running
-    const { events } = this.#surroundings
-    const [deadlineMs, told] = [events.nowMs + timeoutMs, this.#answering(running, answer)]
+    const { events } = this.#environment
+    const [deadlineMs, told] = [events.nowMs + timeoutMs, this.#wrapCallback(running, callback)]
     driver.getNearby({ database: 0, keys, bytesMax: Infinity, timeoutMs: timeoutMs / 4 }, (values) => {
       const found = values.at(-1)
       if (found === undefined)
@@ -388,10 +388,10 @@ export class VirtualNode implements Machine {
     return true
   }
 
-  write(operation: WriteOperation, options: { readonly timeoutMs: number }, answer: AnswerCallback): boolean {
+  write(operation: WriteOperation, options: { readonly timeoutMs: number }, callback: ResponseCallback): boolean {
     const running = this.#process
     if (running === undefined || this.#isClosed) return false
-    running.driver.write(operation, options, this.#answering(running, answer))
+    running.driver.write(operation, options, this.#wrapCallback(running, callback))
     return true
   }
 
@@ -409,27 +409,28 @@ export class VirtualNode implements Machine {
     if (running === undefined || this.#isClosed) return undefined
     const { store } = running.driver
     return {
-      transact: (transaction, options, answer) => {
-        store.transact(transaction, options, this.#answering(running, answer))
+      transact: (transaction, options, callback) => {
+        store.transact(transaction, options, this.#wrapCallback(running, callback))
       },
-      run: (request, options, answer) => {
-        store.run(request, options, this.#answering(running, answer))
+      run: (request, options, callback) => {
+        store.run(request, options, this.#wrapCallback(running, callback))
       },
-      runBlocking: (request, options, answer) => store.runBlocking(request, options, this.#answering(running, answer)),
-      scan: (request, options, answer) => {
-        store.scan(request, options, this.#answering(running, answer))
+      runBlocking: (request, options, callback) =>
+        store.runBlocking(request, options, this.#wrapCallback(running, callback)),
+      scan: (request, options, callback) => {
+        store.scan(request, options, this.#wrapCallback(running, callback))
       },
-      clear: (request, options, answer) => {
-        store.clear(request, options, this.#answering(running, answer))
+      clear: (request, options, callback) => {
+        store.clear(request, options, this.#wrapCallback(running, callback))
       },
-      count: (database, options, answer) => {
-        store.count(database, options, this.#answering(running, answer))
+      count: (database, options, callback) => {
+        store.count(database, options, this.#wrapCallback(running, callback))
       },
-      writeBlock: (block, options, answer) => {
-        store.writeBlock(block, options, this.#answering(running, answer))
+      writeBlock: (block, options, callback) => {
+        store.writeBlock(block, options, this.#wrapCallback(running, callback))
       },
-      export: (request, options, answer) => {
-        store.export(request, options, this.#answering(running, answer))
+      export: (request, options, callback) => {
+        store.export(request, options, this.#wrapCallback(running, callback))
       },
       watch: (request, reader) =>
         store.watch(request, {
@@ -438,9 +439,9 @@ export class VirtualNode implements Machine {
     }
   }
 
-  #answering<Answer>(running: Process, answer: (result: Answer) => void): (result: Answer) => void {
+  #wrapCallback<Result>(running: Process, callback: (result: Result) => void): (result: Result) => void {
     return (result) => {
-      if (this.#process === running && running.budget.take()) answer(result)
+      if (this.#process === running && running.budget.take()) callback(result)
     }
   }
 }

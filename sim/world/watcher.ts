@@ -4,22 +4,22 @@ import type { ChannelName, DiskEntry, DiskOperation, KeyRange, PartitionReport }
 /** Callbacks for the events of a simulation, called at their virtual time. They have no influence on the run. */
 export interface Watcher {
   /** A process starts with the content of its disk, which `entries` reads. */
-  started(atUs: number, node: string, peer: PeerId, entries: (range: KeyRange) => DiskEntry[]): void
+  onStarted(atUs: number, node: string, peer: PeerId, entries: (range: KeyRange) => DiskEntry[]): void
   /** The process has ended; `entries` reads the disk as it is now (unflushed batches may have survived). */
-  crashed(atUs: number, node: string, entries: (range: KeyRange) => DiskEntry[]): void
+  onCrashed(atUs: number, node: string, entries: (range: KeyRange) => DiskEntry[]): void
   /** A batch was passed to the disk. */
-  submitted(atUs: number, node: string, operations: readonly DiskOperation[]): void
+  onSubmitted(atUs: number, node: string, operations: readonly DiskOperation[]): void
   /**
-   * The disk has reported a batch as durable. `operations` is the same array as in `submitted`. Called even if the disk
+   * The disk has reported a batch as durable. `operations` is the same array as in `onSubmitted`. Called even if the disk
    * ignores fsync.
    */
-  durable(atUs: number, node: string, operations: readonly DiskOperation[]): void
+  onDurable(atUs: number, node: string, operations: readonly DiskOperation[]): void
   /** These keys were deleted durably, as a part of deleting a range. */
-  cleared(atUs: number, node: string, keys: readonly Uint8Array[]): void
+  onCleared(atUs: number, node: string, keys: readonly Uint8Array[]): void
   /** A frame was passed to the transport. `peer` is the receiver's id, which tells a node from its replacement. */
-  sent(atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer: PeerId): void
+  onSent(atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer: PeerId): void
   /** A frame has reached the node. */
-  delivered(atUs: number, node: string, from: string, channel: ChannelName, payload: Uint8Array): void
+  onDelivered(atUs: number, node: string, from: string, channel: ChannelName, payload: Uint8Array): void
   /** A turn has ended. `reports` is a function, because creating the reports is expensive. */
-  turned(atUs: number, node: string, reports: () => readonly PartitionReport[]): void
+  onTurnEnded(atUs: number, node: string, reports: () => readonly PartitionReport[]): void
 }

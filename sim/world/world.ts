@@ -1,6 +1,6 @@
 import { assert, Prng, silentLogger } from '../../src/base/index.js'
 import type { Logger, Multiaddr, PeerId, Signatures } from '../../src/base/index.js'
-import type { AnswerCallback, KvAnswer, NodeOrigin, NodeTuning } from '../../src/ports/index.js'
+import type { ResponseCallback, KvResponse, NodeOrigin, NodeTuning } from '../../src/ports/index.js'
 import { CLUSTER_VERSION_KNOWN } from '../../protocols/kv/index.js'
 import type { MediumHooks } from '../disk/medium.js'
 import { SegmentDisk } from '../disk/segment-disk.js'
@@ -8,7 +8,7 @@ import { VirtualDisk } from '../disk/virtual-disk.js'
 import type { DiskImage } from '../disk/virtual-disk.js'
 import type { DeferStep } from '../disk/step-timer.js'
 import { EventQueue } from '../kernel/event-queue.js'
-import { guarded } from '../kernel/guards.js'
+import { runGuarded } from '../kernel/guards.js'
 import { calmLink } from '../network/link-options.js'
 import type { LinkOptions } from '../network/link-options.js'
 import { NODES_NAME } from '../network/name-server.js'
@@ -17,15 +17,15 @@ import type { CrashLoss } from '../scenario/actions.js'
 import type { Clock, SegmentSetup } from '../scenario/scenario.js'
 import {
   addressAt,
-  addressWithoutCopiesAt,
-  isStrangerAddress,
+  addressWithoutReplicasAt,
+  isNonMemberAddress,
   newAddressAt,
   unreachableAddressesAt
 } from './identities.js'
 import { NodeClock } from './node-clock.js'
 import { simulatedSignatures } from './signatures.js'
 import { VirtualNode } from './virtual-node.js'
-import type { NodeSurroundings } from './virtual-node.js'
+import type { NodeEnvironment } from './virtual-node.js'
 import type { Watcher } from './watcher.js'
 
 export { VirtualNode } from './virtual-node.js'
@@ -86,7 +86,7 @@ export class World {
    */
   readonly #copyEnds: Array<() => void> = []
   /** The members without replicas that are running or starting. They are not in `nodes`. */
-  readonly withoutCopies = new Set<VirtualNode>()
+  readonly withoutReplicas = new Set<VirtualNode>()
   /** Called when a process has ended for any reason. */
   onEnd: (node: VirtualNode) => void = () => {}
   /** Called when a node has left its cluster, so that its process can be shut down permanently. */
@@ -98,17 +98,17 @@ export class World {
   /** Called by clients that are told that a value is lost. */
   onValueLost: (key: string) => void = () => {}
   readonly #options: WorldOptions
-  readonly #surroundings: NodeSurroundings
+  readonly #environment: NodeEnvironment
   /** Node names by address and by peer id. */
   readonly #names = new Map<string, string>()
   #addressChangeCount = 0
-  #withoutCopiesCount = 0
+  #withoutReplicasCount = 0
 
   constructor(options: WorldOptions) {
     this.#options = options
     this.network = new VirtualNetwork(this.events, `${options.seed}/network`, options.network ?? calmLink)
     this.network.names.records.set(NODES_NAME, () => [...this.nodes.values()].map(({ address }) => address))
-    this.#surroundings = {
+    this.#environment = {
       seed: options.seed,
       signaturesKey: options.seed,
       events: this.events,
@@ -131,16 +131,16 @@ export class World {
    * which may break any rule.
    */
   watch(watcher: Watcher): void {
-    this.#surroundings.watcher = watcher
+    this.#environment.watcher = watcher
     const isOutsider = ({ address }: { readonly address: string }): boolean =>
-      isStrangerAddress(address) || this.copies.some((copy) => copy.address === address)
+      isNonMemberAddress(address) || this.copies.some((copy) => copy.address === address)
     this.network.onSent = (from, to, channel, payload) => {
       if (!isOutsider(from))
-        watcher.sent(this.events.nowUs, this.#nameAt(from.address), this.#nameOf(to), channel, payload, to)
+        watcher.onSent(this.events.nowUs, this.#nameAt(from.address), this.#nameOf(to), channel, payload, to)
     }
     this.network.onDelivered = (to, from, channel, payload) => {
       if (!isOutsider(to))
-        watcher.delivered(this.events.nowUs, this.#nameAt(to.address), this.#nameOf(from), channel, payload)
+        watcher.onDelivered(this.events.nowUs, this.#nameAt(to.address), this.#nameOf(from), channel, payload)
     }
   }
 
@@ -171,16 +171,16 @@ export class World {
   ): VirtualNode {
     const disk = this.#newDisk(name, {
       onDurable: (operations) => {
-        this.#surroundings.watcher?.durable(this.events.nowUs, name, operations)
+        this.#environment.watcher?.onDurable(this.events.nowUs, name, operations)
       },
       onCleared: (keys) => {
-        this.#surroundings.watcher?.cleared(this.events.nowUs, name, keys)
+        this.#environment.watcher?.onCleared(this.events.nowUs, name, keys)
       }
     })
     const address = addressAt(this.nodes.size)
     const unreachable = unreachableAddressesAt(this.nodes.size, (this.#options.addresses ?? 1) - 1)
     for (const each of unreachable) this.network.makeUnreachable(each)
-    const node = new VirtualNode(this.#surroundings, {
+    const node = new VirtualNode(this.#environment, {
       name,
       address,
       unreachable,
@@ -254,15 +254,15 @@ export class World {
       copy.disk.crash('tail', copy.chance)
       startLater(copy)
     }
-    const surroundings: NodeSurroundings = {
-      ...this.#surroundings,
+    const environment: NodeEnvironment = {
+      ...this.#environment,
       seed,
       watcher: undefined,
       log: (node) => this.#options.log?.(`copy ${number} of ${node}`) ?? silentLogger,
       ended: end,
       departed: () => {}
     }
-    const copy = new VirtualNode(surroundings, {
+    const copy = new VirtualNode(environment, {
       name,
       address: `/ip4/10.1.0.${number}/tcp/9080` as Multiaddr,
       unreachable: [],
@@ -286,15 +286,15 @@ export class World {
    * be unique. Watchers do not see it.
    * @param prepare may change the node before it starts
    */
-  startWithoutCopies(name: string, prepare: (node: VirtualNode) => void = () => {}): VirtualNode {
+  startWithoutReplicas(name: string, prepare: (node: VirtualNode) => void = () => {}): VirtualNode {
     const ended = (node: VirtualNode): void => {
-      this.endWithoutCopies(node)
+      this.endWithoutReplicas(node)
     }
     const node = new VirtualNode(
-      { ...this.#surroundings, watcher: undefined, ended },
+      { ...this.#environment, watcher: undefined, ended },
       {
         name,
-        address: addressWithoutCopiesAt(++this.#withoutCopiesCount),
+        address: addressWithoutReplicasAt(++this.#withoutReplicasCount),
         unreachable: [],
         disk: new VirtualDisk({ defer: this.#diskSpeed(name) }),
         clock: new NodeClock({ offsetUs: 0, driftPpm: 0 }),
@@ -306,15 +306,15 @@ export class World {
     node.hasNoReplicas = true
     node.knownClusterVersion = this.knownClusterVersion
     prepare(node)
-    this.withoutCopies.add(node)
+    this.withoutReplicas.add(node)
     node.start()
     return node
   }
 
   /** Ends the process of a member without replicas, which never returns. */
-  endWithoutCopies(node: VirtualNode): void {
+  endWithoutReplicas(node: VirtualNode): void {
     node.end()
-    if (this.withoutCopies.delete(node)) this.onEnd(node)
+    if (this.withoutReplicas.delete(node)) this.onEnd(node)
   }
 
   /** Starts a node's process with the disk's current content. */
@@ -335,7 +335,7 @@ export class World {
     const node = this.node(name)
     node.end()
     node.disk.crash(loses, node.chance)
-    this.#surroundings.watcher?.crashed(this.events.nowUs, name, (range) => node.disk.contents(range))
+    this.#environment.watcher?.onCrashed(this.events.nowUs, name, (range) => node.disk.contents(range))
     for (const endIfUnknown of this.#copyEnds) endIfUnknown()
     this.onEnd(node)
   }
@@ -405,7 +405,7 @@ export class World {
   }
 
   signaturesOfPeer(peer: PeerId): Signatures {
-    return simulatedSignatures(this.#surroundings.seed, peer)
+    return simulatedSignatures(this.#environment.seed, peer)
   }
 
   node(name: string): VirtualNode {
@@ -445,7 +445,7 @@ export class World {
   async until(condition: () => boolean, ms: number): Promise<boolean> {
     const endUs = this.events.nowUs + Math.round(ms * 1000)
     for (;;) {
-      const outcome = guarded(() => this.#runSome(condition, endUs))
+      const outcome = runGuarded(() => this.#runSome(condition, endUs))
       if (outcome !== undefined) return outcome
       await new Promise((resolve) => {
         setImmediate(resolve)
@@ -469,15 +469,15 @@ export class World {
   }
 
   /** Sets a key through a node and waits for the response. */
-  async set(through: string, key: string, value: string, timeoutMs = 5000): Promise<KvAnswer> {
-    return await this.#ask(through, (node, answer) =>
-      node.write({ op: 'set', key: Buffer.from(key), value: Buffer.from(value) }, { timeoutMs }, answer)
+  async set(through: string, key: string, value: string, timeoutMs = 5000): Promise<KvResponse> {
+    return await this.#request(through, (node, callback) =>
+      node.write({ op: 'set', key: Buffer.from(key), value: Buffer.from(value) }, { timeoutMs }, callback)
     )
   }
 
-  async delete(through: string, key: string, timeoutMs = 5000): Promise<KvAnswer> {
-    return await this.#ask(through, (node, answer) =>
-      node.write({ op: 'delete', key: Buffer.from(key) }, { timeoutMs }, answer)
+  async delete(through: string, key: string, timeoutMs = 5000): Promise<KvResponse> {
+    return await this.#request(through, (node, callback) =>
+      node.write({ op: 'delete', key: Buffer.from(key) }, { timeoutMs }, callback)
     )
   }
 
@@ -485,21 +485,24 @@ export class World {
     through: string,
     key: string,
     options: { timeoutMs?: number; consistency?: 'linearizable' | 'local' } = {}
-  ): Promise<KvAnswer> {
-    return await this.#ask(through, (node, answer) =>
+  ): Promise<KvResponse> {
+    return await this.#request(through, (node, callback) =>
       node.get(
         Buffer.from(key),
         { timeoutMs: options.timeoutMs ?? 5000, consistency: options.consistency ?? 'linearizable' },
-        answer
+        callback
       )
     )
   }
 
-  async #ask(through: string, send: (node: VirtualNode, answer: AnswerCallback) => boolean): Promise<KvAnswer> {
-    let got: KvAnswer | undefined
-    const isSent = send(this.node(through), (answer) => {
+  async #request(
+    through: string,
+    send: (node: VirtualNode, callback: ResponseCallback) => boolean
+  ): Promise<KvResponse> {
+    let got: KvResponse | undefined
+    const isSent = send(this.node(through), (response) => {
       assert(got === undefined, 'a request got two responses')
-      got = answer
+      got = response
     })
     assert(isSent, `${through} is not running`)
     await this.until(() => got !== undefined, 120_000)

@@ -1,25 +1,25 @@
 /** Maps a number of consecutive failures (at least 1) to a delay. */
-export type Delays = (failureCount: number) => number
+export type DelaySchedule = (failureCount: number) => number
 
 /** Delays that begin with `first`, and double up to `max`. */
-export const doubling =
-  (first: number, max: number): Delays =>
+export const exponentialDelays =
+  (first: number, max: number): DelaySchedule =>
   (failureCount) =>
     Math.min(max, first * 2 ** Math.min(failureCount - 1, 64)) // 0 times Infinity would be NaN
 
 /**
  * Scales a delay to 50–100 %, so that callers that failed together do not retry together.
- * @param chance a random number from 0 to 1
+ * @param random a random number from 0 to 1
  */
-export const jittered = (delayMs: number, chance: number): number => (delayMs * (1 + chance)) / 2
+export const withJitter = (delayMs: number, random: number): number => (delayMs * (1 + random)) / 2
 
 /** A delay that grows with each failure in a row. Times are in ms, by any one clock. */
 export class Backoff {
-  readonly #delays: Delays
+  readonly #delays: DelaySchedule
   #failureCount = 0
   #untilMs = -Infinity
 
-  constructor(delays: Delays) {
+  constructor(delays: DelaySchedule) {
     this.#delays = delays
   }
 
@@ -39,11 +39,11 @@ export class Backoff {
 
   /**
    * Counts a failure, and begins its delay.
-   * @param chance for `jittered`. By default the delay is exact
+   * @param random for `withJitter`. By default the delay is exact
    */
-  failed(nowMs: number, chance = 1): void {
+  recordFailure(nowMs: number, random = 1): void {
     this.#failureCount++
-    this.#untilMs = nowMs + jittered(this.delayMs, chance)
+    this.#untilMs = nowMs + withJitter(this.delayMs, random)
   }
 
   /** Ends the current delay no later than `atMs`. The next delay still grows. */

@@ -128,7 +128,7 @@ export class KvError extends Error {
  * Describes a failed step of a larger operation. The usual descriptions say that nothing was changed, which may be
  * false for the larger operation.
  */
-export const causeOf = (detail: KvErrorDetail): string =>
+export const describeCause = (detail: KvErrorDetail): string =>
   'reason' in detail ? detail.reason : detail.code === 'stopping' ? 'this node is stopping' : describeKvError(detail)
 
 /** Returns a human-readable sentence that says what went wrong, where, and what to do. */

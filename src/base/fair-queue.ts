@@ -1,7 +1,7 @@
 /** A round-robin queue with one FIFO queue per owner, so that no owner can starve the others. */
 export class FairQueue<Owner, Item> {
   /** The owners' queues, in round-robin order. None is empty. */
-  readonly #lines = new Map<Owner, Set<Item>>()
+  readonly #queues = new Map<Owner, Set<Item>>()
   #size = 0
 
   get size(): number {
@@ -10,24 +10,24 @@ export class FairQueue<Owner, Item> {
 
   /** An item that is waiting already keeps its place. */
   add(owner: Owner, item: Item): void {
-    const line = this.#lines.get(owner) ?? new Set()
-    if (!line.has(item)) this.#size++
-    this.#lines.set(owner, line.add(item))
+    const queue = this.#queues.get(owner) ?? new Set()
+    if (!queue.has(item)) this.#size++
+    this.#queues.set(owner, queue.add(item))
   }
 
   delete(owner: Owner, item: Item): void {
-    const line = this.#lines.get(owner)
-    if (line?.delete(item) !== true) return
+    const queue = this.#queues.get(owner)
+    if (queue?.delete(item) !== true) return
     this.#size--
-    if (line.size === 0) this.#lines.delete(owner)
+    if (queue.size === 0) this.#queues.delete(owner)
   }
 
   /** Removes the oldest item of the owner whose turn it is (round robin). Undefined if the queue is empty. */
   take(): Item | undefined {
-    for (const [owner, line] of this.#lines) {
-      const [item] = line
+    for (const [owner, queue] of this.#queues) {
+      const [item] = queue
       this.delete(owner, item as Item)
-      if (this.#lines.delete(owner)) this.#lines.set(owner, line)
+      if (this.#queues.delete(owner)) this.#queues.set(owner, queue)
       return item
     }
     return undefined
@@ -36,7 +36,7 @@ export class FairQueue<Owner, Item> {
   /** The oldest item of the owner that has the most items. Undefined if the queue is empty. */
   oldestOfLongest(): Item | undefined {
     let longest: ReadonlySet<Item> = new Set()
-    for (const line of this.#lines.values()) if (line.size > longest.size) longest = line
+    for (const queue of this.#queues.values()) if (queue.size > longest.size) longest = queue
     const [item] = longest
     return item
   }

@@ -18,7 +18,7 @@ export class Histogram {
   }
 
   /** The position in `counts` to which a value belongs. */
-  placeOf(value: number): number {
+  bucketIndexOf(value: number): number {
     let low = 0
     let high = this.bounds.length
     while (low < high) {
@@ -29,15 +29,16 @@ export class Histogram {
     return low
   }
 
-  /** @param place may be given to save the search */
-  add(value: number, times = 1, place = this.placeOf(value)): void {
-    this.counts[place] = (this.counts[place] as number) + times
+  /** @param bucketIndex may be given to save the search */
+  add(value: number, times = 1, bucketIndex = this.bucketIndexOf(value)): void {
+    this.counts[bucketIndex] = (this.counts[bucketIndex] as number) + times
     this.sum += value * times
   }
 
   /** Adds the counts of a histogram with the same bounds. `sum` stays as it is. */
   addCounts(counts: readonly number[]): void {
-    for (const [place, count] of counts.entries()) this.counts[place] = (this.counts[place] as number) + count
+    for (const [bucketIndex, count] of counts.entries())
+      this.counts[bucketIndex] = (this.counts[bucketIndex] as number) + count
   }
 
   /**
@@ -46,9 +47,9 @@ export class Histogram {
    */
   quantile(share: number): number | undefined {
     let rest = share * this.count
-    for (const [place, count] of this.counts.entries()) {
-      const low = this.bounds[place - 1] ?? 0
-      if (count > 0 && rest <= count) return low + (((this.bounds[place] ?? low) - low) * rest) / count
+    for (const [bucketIndex, count] of this.counts.entries()) {
+      const low = this.bounds[bucketIndex - 1] ?? 0
+      if (count > 0 && rest <= count) return low + (((this.bounds[bucketIndex] ?? low) - low) * rest) / count
       rest -= count
     }
     return undefined

@@ -10,7 +10,7 @@ let usedBytes = 0
  * Returns equal bytes that are cheap to retain for seconds. A small `Buffer` pins its entire slab of Node's buffer
  * pool, which only a full garbage collection then frees. So small buffers are copied to a separate pool.
  */
-export function lastingBytes(bytes: Uint8Array): Uint8Array {
+export function toLongLivedBytes(bytes: Uint8Array): Uint8Array {
   if (bytes.length >= SLAB_BYTES / 2) return bytes
   if (usedBytes + bytes.length > slab.length) {
     slab = Buffer.allocUnsafeSlow(SLAB_BYTES)

@@ -26,7 +26,7 @@ export class LeakyCounter {
     this.#ms = Math.min(this.#msMax, this.#ms + toMs - fromMs)
   }
 
-  payOff(goodMs: number): void {
+  drain(goodMs: number): void {
     this.#ms = Math.max(0, this.#ms - goodMs / this.#goodPerBad)
   }
 }

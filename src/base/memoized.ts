@@ -1,5 +1,5 @@
 /** Caches the result for each argument object, for that object's lifetime. Both must be immutable. */
-export function memoized<Given extends object, Result>(compute: (given: Given) => Result): (given: Given) => Result {
+export function memoize<Given extends object, Result>(compute: (given: Given) => Result): (given: Given) => Result {
   const results = new WeakMap<Given, Result>()
   return (given) => {
     if (!results.has(given)) results.set(given, compute(given))

@@ -1,6 +1,6 @@
 import { messageOf } from '../base/index.js'
-import { formatProblem } from '../config/index.js'
-import { presentedBy } from './asking/access.js'
+import { formatConfigError } from '../config/index.js'
+import { loadCredentials } from './asking/access.js'
 import { COMMANDS } from './commands/index.js'
 import { EXIT } from './data/exit-codes.js'
 import { parseCommandLine } from './parsing/command-line.js'
@@ -15,12 +15,12 @@ import { helpText } from './parsing/help.js'
 export async function runCommandLine(argv: readonly string[], host: Host): Promise<number> {
   const line = parseCommandLine(argv, host.env)
   if (line.kind === 'usage-error') {
-    for (const problem of line.problems) host.stdio.stderr.write(`${formatProblem(problem)}\n`)
+    for (const error of line.errors) host.stdio.stderr.write(`${formatConfigError(error)}\n`)
     host.stdio.stderr.write('gokeydb --help lists the commands, and gokeydb COMMAND --help the options of one\n')
     return line.exitCode
   }
   try {
-    const result = await resultOf(line, host)
+    const result = await execute(line, host)
     if (typeof result === 'number') return result
     host.stdio.stdout.write(result)
     return EXIT.done
@@ -30,10 +30,10 @@ export async function runCommandLine(argv: readonly string[], host: Host): Promi
   }
 }
 
-function resultOf(line: Exclude<CommandLine, UsageError>, host: Host): Promise<string | number> | string {
+function execute(line: Exclude<CommandLine, UsageError>, host: Host): Promise<string | number> | string {
   if (line.kind === 'help') return helpText(line.command)
   if (line.kind === 'version') return `gokeydb ${host.version}\n`
   const command: Command<object> = COMMANDS[line.kind]
-  const present: Context['present'] = (withKey = true) => presentedBy(line.access, withKey, host)
-  return command.run(line, { ...host, commands: COMMANDS, present })
+  const getCredentials: Context['getCredentials'] = (withKey = true) => loadCredentials(line.access, withKey, host)
+  return command.run(line, { ...host, commands: COMMANDS, getCredentials })
 }

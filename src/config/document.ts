@@ -44,10 +44,10 @@ export function readDocument(text: string, file: string, report: Report): Locate
   for (const { pos, code, message } of errors) report(originAt(pos[0]), describeSyntax(code, message))
   if (errors.length > 0) return undefined
   try {
-    return new Walker(document, originAt, report).locate(document.contents, start, 0)
-  } catch (problem) {
-    if (!(problem instanceof TooLargeError)) throw problem
-    report(start, problem.message)
+    return new YamlTreeWalker(document, originAt, report).locate(document.contents, start, 0)
+  } catch (error) {
+    if (!(error instanceof TooLargeError)) throw error
+    report(start, error.message)
     return undefined
   }
 }
@@ -96,7 +96,7 @@ const TOO_DEEP = `the file nests deeper than ${DEPTH_MAX} levels`
 class TooLargeError extends Error {}
 
 /** Converts the tree of the `yaml` package to `Located` and expands aliases, within limits. */
-class Walker {
+class YamlTreeWalker {
   readonly #targets = new Map<Alias, Node | undefined>()
   readonly #originAt: (offset: number) => Origin
   readonly #report: Report

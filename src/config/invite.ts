@@ -15,7 +15,7 @@ const CHECKSUM_BYTES = 4
 const checksumOf = (bytes: Uint8Array): Buffer =>
   createHash('sha256').update(bytes).digest().subarray(0, CHECKSUM_BYTES)
 
-export function inviteText(invite: Invite): string {
+export function formatInvite(invite: Invite): string {
   const bytes = encodeInvite(invite)
   return PREFIX + Buffer.concat([bytes, checksumOf(bytes)]).toString('base64url')
 }

@@ -1,7 +1,7 @@
 import { MIB } from '../base/index.js'
 import { MEMORY_BYTES_MIN } from '../ports/index.js'
 import { originOf } from './problem.js'
-import type { ConfigProblem } from './problem.js'
+import type { ConfigError } from './problem.js'
 import { MEMORY_MIN_TEXT } from './schema.js'
 
 const mibText = (bytes: number): string => `${Math.floor(bytes / MIB)}MiB`
@@ -9,7 +9,7 @@ const mibText = (bytes: number): string => `${Math.floor(bytes / MIB)}MiB`
 /** The memory limit that a node runs with, in bytes (Infinity for none), or why it cannot start. */
 export type MemoryChoice =
   | { readonly ok: true; readonly bytes: number; readonly warning: string | undefined }
-  | { readonly ok: false; readonly problem: ConfigProblem }
+  | { readonly ok: false; readonly error: ConfigError }
 
 /**
  * Chooses a node's memory limit. `storage.memory` overrides the container's limit, which might be only a soft limit
@@ -20,7 +20,7 @@ export type MemoryChoice =
 export function chooseMemory(givenBytes: number | undefined, containerBytes: number): MemoryChoice {
   if (givenBytes === undefined && containerBytes < MEMORY_BYTES_MIN) {
     const message = `allows ${mibText(containerBytes)} of memory, but a node needs at least ${MEMORY_MIN_TEXT}; raise the limit, or start with --memory ${MEMORY_MIN_TEXT} and accept that the node may be killed under load`
-    return { ok: false, problem: { ...originOf('the container (cgroup)'), message } }
+    return { ok: false, error: { ...originOf('the container (cgroup)'), message } }
   }
   const bytes = givenBytes ?? containerBytes
   const warning = `storage.memory (--memory) is more than the ${mibText(containerBytes)} that the container allows, so this node may be killed under load; remove the setting or raise the container's limit`

@@ -3,7 +3,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { isPeerId } from '../base/index.js'
 import type { Multiaddr } from '../base/index.js'
 import { MULTIADDR_SIZE_BYTES_MAX } from '../../protocols/index.js'
-import { isHarmless, show } from './quoting.js'
+import { isSafeToQuote, show } from './quoting.js'
 
 /** The parts of a multiaddr (a libp2p address) that GoKeyDB supports: `/ip4/10.0.0.4/tcp/9080/p2p/12D3KooW…`. */
 export interface TcpAddress {
@@ -29,9 +29,9 @@ export function parseTcpAddress(text: string): TcpAddressResult {
   let components
   try {
     components = multiaddr(text).getComponents()
-  } catch (problem) {
-    if (!isHarmless(text)) return { ok: false, reason: 'is malformed' } // the library's message quotes a part of the text
-    return { ok: false, reason: `is malformed (${problem instanceof Error ? problem.message : String(problem)})` }
+  } catch (error) {
+    if (!isSafeToQuote(text)) return { ok: false, reason: 'is malformed' } // the library's message quotes a part of the text
+    return { ok: false, reason: `is malformed (${error instanceof Error ? error.message : String(error)})` }
   }
   const [host, tcp, p2p, ...rest] = components
   const protocol = PROTOCOLS.find((known) => known === host?.name)

@@ -7,8 +7,8 @@ import { readKeys } from './keys.js'
 import { dialableIp, formatTcpAddress, parseTcpAddress } from './multiaddr.js'
 import { commonSettings, storagePathOf } from './parse.js'
 import type { ClusterConfig, CommonSettings } from './parse.js'
-import { gatherProblems, originOf } from './problem.js'
-import type { ConfigProblem, Report } from './problem.js'
+import { collectErrors, originOf } from './problem.js'
+import type { ConfigError, Report } from './problem.js'
 import { checkValue } from './reader.js'
 import type { KeyOverride } from './reader.js'
 import { LIST_ITEMS_MAX, multiaddrSchema, portSchema } from './schema.js'
@@ -120,10 +120,10 @@ export function standaloneSettings(
   overrides: readonly KeyOverride[]
 ):
   | { readonly ok: true; readonly settings: NodeSettings }
-  | { readonly ok: false; readonly problems: readonly ConfigProblem[] } {
-  const { report, problems } = gatherProblems()
+  | { readonly ok: false; readonly errors: readonly ConfigError[] } {
+  const { report, errors } = collectErrors()
   const keys = readKeys({ kind: 'scalar', at: originOf('the environment and flags'), value: null }, overrides, report)
-  if (problems().length > 0) return { ok: false, problems: problems() }
+  if (errors().length > 0) return { ok: false, errors: errors() }
   const bindIp = effectiveBindIp(keys)
   const expected = keys['cluster.expect']
   const settings: NodeSettings = {

@@ -9,8 +9,8 @@ import { readKeys } from './keys.js'
 import type { ConfigKeys, Fallback, SecretSource } from './keys.js'
 import { formatTcpAddress } from './multiaddr.js'
 import { checkPorts } from './ports.js'
-import { gatherProblems } from './problem.js'
-import type { ConfigProblem, Origin, Report } from './problem.js'
+import { collectErrors } from './problem.js'
+import type { ConfigError, Origin, Report } from './problem.js'
 import type { Field, KeyOverride } from './reader.js'
 import { NODES_MAX } from './schema.js'
 import { SETTINGS } from './settings.js'
@@ -89,16 +89,16 @@ export interface NodeNames {
 export type ParseResult =
   | { readonly ok: true; readonly config: ClusterConfig; readonly named: NodeNames }
   /** `named` is defined if the nodes' names could be read. */
-  | { readonly ok: false; readonly problems: readonly ConfigProblem[]; readonly named: NodeNames | undefined }
+  | { readonly ok: false; readonly errors: readonly ConfigError[]; readonly named: NodeNames | undefined }
 
 /**
  * Parses a configuration file, with overrides from the environment and flags. Reports all errors together, repairs
  * nothing, and touches no other file.
  */
 export function parseConfig(text: string, file: string, overrides: readonly KeyOverride[] = []): ParseResult {
-  const { report, problems } = gatherProblems()
+  const { report, errors } = collectErrors()
   const root = readDocument(text, file, report)
-  if (root === undefined) return { ok: false, problems: problems(), named: undefined }
+  if (root === undefined) return { ok: false, errors: errors(), named: undefined }
   const keys = readKeys(root, overrides, report)
   const partitions = keys['cluster.nodes']?.value
   if (!keys.partitionsGiven)
@@ -113,8 +113,8 @@ export function parseConfig(text: string, file: string, overrides: readonly KeyO
   const nodes = named === undefined ? [] : placeNodes(named.names, keys)
   if (nodes.length > NODES_MAX) report(named?.at ?? keys.at.cluster, tooManyNodes(nodes.length, keys))
   else if (keys.networkComplete) checkPorts(nodes, keys, report)
-  if (problems().length > 0 || named === undefined || partitions === undefined)
-    return { ok: false, problems: problems(), named }
+  if (errors().length > 0 || named === undefined || partitions === undefined)
+    return { ok: false, errors: errors(), named }
   const config: ClusterConfig = {
     file,
     partitions,

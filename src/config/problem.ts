@@ -1,5 +1,5 @@
 /** One error in the configuration: its position, what is wrong, and what to do about it. */
-export interface ConfigProblem {
+export interface ConfigError {
   /** The file's path, the environment variable or the flag. */
   readonly source: string
   /** Counted from 1. Undefined if the source is not a file. */
@@ -10,7 +10,7 @@ export interface ConfigProblem {
 }
 
 /** Where a value came from. */
-export type Origin = Omit<ConfigProblem, 'message'>
+export type Origin = Omit<ConfigError, 'message'>
 
 /** The origin for a flag or an environment variable, which has no line or column. */
 export const originOf = (source: string): Origin => ({ source, line: undefined, column: undefined })
@@ -19,7 +19,7 @@ export const originOf = (source: string): Origin => ({ source, line: undefined, 
 export type Report = (at: Origin, message: string) => void
 
 /** `file:line:column: message`, or `--flag: message`. */
-export function formatProblem({ source, line, column, message }: ConfigProblem): string {
+export function formatConfigError({ source, line, column, message }: ConfigError): string {
   const text = line === undefined ? `${source}: ${message}` : `${source}:${line}:${column ?? 1}: ${message}`
   // Names and paths are quoted as they were given (for values see `quoting.ts`), but an invite, a token and a URL's
   // password are recognised and redacted.
@@ -27,18 +27,18 @@ export function formatProblem({ source, line, column, message }: ConfigProblem):
 }
 
 /** Sorts by source, then line, then column. */
-function byPosition(a: ConfigProblem, b: ConfigProblem): number {
+function byPosition(a: ConfigError, b: ConfigError): number {
   if (a.source !== b.source) return a.source < b.source ? -1 : 1
   return (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0)
 }
 
 /** A `Report` that collects errors, and returns them sorted by position. */
-export function gatherProblems(): { readonly report: Report; readonly problems: () => readonly ConfigProblem[] } {
-  const problems: ConfigProblem[] = []
+export function collectErrors(): { readonly report: Report; readonly errors: () => readonly ConfigError[] } {
+  const errors: ConfigError[] = []
   return {
     report: (at, message) => {
-      problems.push({ ...at, message })
+      errors.push({ ...at, message })
     },
-    problems: () => [...problems].sort(byPosition)
+    errors: () => [...errors].sort(byPosition)
   }
 }

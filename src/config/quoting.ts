@@ -3,7 +3,7 @@
  * put a secret anywhere: a missing space makes it a key, and wrong indentation a part of the value above. A secret has
  * no recognisable shape, so text is quoted only if it has the shape of something else.
  */
-const HARMLESS: readonly RegExp[] = [
+const SAFE_TO_QUOTE: readonly RegExp[] = [
   /^.{0,5}$/, // too short to be a secret
   /^[a-z./_-]{1,10}$/, // a word
   /^-?(\d{1,6}(\.\d{1,3})? ?[a-z]{0,3}|Infinity)$/i, // a number, perhaps with its unit
@@ -12,7 +12,7 @@ const HARMLESS: readonly RegExp[] = [
   /^\/(ip[46]|dns[46]?|dnsaddr)\/[a-z\d.:-]+(\/(tcp|udp)\/\d{1,6})?(\/p2p\/\w+)?$/ // a multiaddr
 ]
 
-export const isHarmless = (text: string): boolean => HARMLESS.some((shape) => shape.test(text))
+export const isSafeToQuote = (text: string): boolean => SAFE_TO_QUOTE.some((shape) => shape.test(text))
 
 /**
  * Describes a value for an error message. What could be a secret is not quoted, and the rest is cut after 60
@@ -22,8 +22,8 @@ export function show(value: unknown): string {
   if (value === null || value === undefined) return 'nothing'
   if (Array.isArray(value)) return `a list of ${value.length}`
   if (typeof value === 'object') return 'a mapping'
-  if (typeof value === 'string' && !isHarmless(value)) return `text of ${value.length} characters`
-  if (typeof value === 'number' && !isHarmless(String(value))) return 'a long number'
+  if (typeof value === 'string' && !isSafeToQuote(value)) return `text of ${value.length} characters`
+  if (typeof value === 'number' && !isSafeToQuote(String(value))) return 'a long number'
   const text = typeof value === 'number' ? String(value) : JSON.stringify(value)
   return text.length > 60 ? `${text.slice(0, 60)}…` : text
 }

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import * as v from 'valibot'
-import { isNodeName, MIB, partitionCountProblem, toNodeName } from '../base/index.js'
+import { isNodeName, MIB, validatePartitionCount, toNodeName } from '../base/index.js'
 import type { NodeName } from '../base/index.js'
 import { MEMORY_BYTES_MIN } from '../ports/index.js'
 import { MAP_MEMBER_COUNT_MAX, MULTIADDR_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX } from '../../protocols/index.js'
@@ -21,7 +21,7 @@ export const LIST_ITEMS_MAX = MULTIADDR_COUNT_MAX
 export const TEXT_SIZE_MAX = 4096
 export const SECRET_SIZE_MAX = 1024
 
-export function wholeNumber(min: number, max: number): ValueSchema<number> {
+export function integerSchema(min: number, max: number): ValueSchema<number> {
   const message = `must be an integer from ${min} to ${max}`
   return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), v.maxValue(max, message))
 }
@@ -66,13 +66,13 @@ export const memorySchema: ValueSchema<number> = v.pipe(
   })
 )
 
-export const portSchema = wholeNumber(0, 65535)
+export const portSchema = integerSchema(0, 65535)
 
 export const partitionsSchema: ValueSchema<number> = v.pipe(
-  v.number(partitionCountProblem(NaN)),
+  v.number(validatePartitionCount(NaN)),
   v.check(
-    (count) => partitionCountProblem(count) === undefined,
-    ({ input }) => partitionCountProblem(input) ?? ''
+    (count) => validatePartitionCount(count) === undefined,
+    ({ input }) => validatePartitionCount(input) ?? ''
   )
 )
 
@@ -157,11 +157,11 @@ const ORIGIN_MESSAGE =
  */
 export const originSchema: ValueSchema<string> = v.pipe(
   v.string(ORIGIN_MESSAGE),
-  v.check((text) => text === '*' || webOriginOf(text) === text.toLowerCase(), ORIGIN_MESSAGE),
+  v.check((text) => text === '*' || parseWebOrigin(text) === text.toLowerCase(), ORIGIN_MESSAGE),
   v.transform((text) => text.toLowerCase())
 )
 
-function webOriginOf(text: string): string | undefined {
+function parseWebOrigin(text: string): string | undefined {
   if (!URL.canParse(text) || text.includes('*')) return undefined
   const { protocol, host, origin } = new URL(text)
   // Pages inside an app have their own scheme, such as capacitor://localhost or tauri://localhost.
@@ -182,7 +182,7 @@ export function multiaddrSchema(use: MultiaddrUse): ValueSchema<TcpAddress> {
     v.string(EXAMPLES[use]),
     v.rawTransform(({ dataset, addIssue, NEVER }) => {
       const parsed = (use === 'join' ? parsePeerAddress : parseTcpAddress)(dataset.value)
-      const reason = parsed.ok ? unfit(parsed.address, use) : parsed.reason
+      const reason = parsed.ok ? validateAddressUse(parsed.address, use) : parsed.reason
       if (parsed.ok && reason === undefined) return parsed.address
       addIssue({ message: `${EXAMPLES[use]}; it ${reason ?? ''}` })
       return NEVER
@@ -191,7 +191,7 @@ export function multiaddrSchema(use: MultiaddrUse): ValueSchema<TcpAddress> {
 }
 
 /** Why a well-formed address cannot be used in this way, or undefined if it can. */
-function unfit({ protocol, port, peer }: TcpAddress, use: MultiaddrUse): string | undefined {
+function validateAddressUse({ protocol, port, peer }: TcpAddress, use: MultiaddrUse): string | undefined {
   if (port === undefined && protocol !== 'dnsaddr') return 'has no /tcp/PORT'
   if (use === 'listen' && protocol.startsWith('dns')) return 'names a host; a node listens at an IP address'
   if (use !== 'listen' && port === 0) return 'has port 0, which cannot be dialled'

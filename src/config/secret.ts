@@ -19,10 +19,10 @@ export function readSecret(
   let text: string
   try {
     text = readFile(path)
-  } catch (problem) {
+  } catch (error) {
     // Neither the path nor the system's message is quoted, because the secret itself may have been given instead of its
     // path.
-    const code = (problem as NodeJS.ErrnoException).code ?? 'failed'
+    const code = (error as NodeJS.ErrnoException).code ?? 'failed'
     report(
       source.at,
       `cannot read the secret file (${code}); give the path of a file that this user may read, not the secret itself`

@@ -19,7 +19,7 @@ import {
   SECRET_SIZE_MAX,
   secretSchema,
   textSchema,
-  wholeNumber
+  integerSchema
 } from './schema.js'
 import type { ValueSchema } from './schema.js'
 import { snakeCase } from './tuning.js'
@@ -85,14 +85,14 @@ export const SETTINGS = {
   'cluster.replicas': {
     usedIn: 'src/node/cluster/founding-setup.ts',
     usedAs: 'replicas',
-    ...number(wholeNumber(1, REPLICAS_MAX)),
+    ...number(integerSchema(1, REPLICAS_MAX)),
     default: 3,
     comment: `Replicas of each partition if master_slaves is not given: 1 to ${REPLICAS_MAX}, default {default}. With 2n + 1 replicas any n may fail. If the number is even, one replica does not vote. More replicas survive more failures, but each write waits for more disks.`
   },
   'cluster.expect': {
     usedIn: 'src/program/node-options.ts',
     usedAs: 'expectedCount',
-    ...number(wholeNumber(1, EXPECTED_NODE_COUNT_MAX)),
+    ...number(integerSchema(1, EXPECTED_NODE_COUNT_MAX)),
     comment: `Only for nodes without this file, as --expect or GOKEYDB_CLUSTER_EXPECT: they join the cluster that they find, or else bootstrap one once this many of them have met, 1 to ${EXPECTED_NODE_COUNT_MAX}. A file names its nodes, and the first of them bootstraps the cluster. Default: none.`
   },
   'cluster.name': {
@@ -207,7 +207,7 @@ export const SETTINGS = {
   'network.redis_database': {
     usedIn: 'src/program/client-ports.ts',
     usedAs: 'redisDatabase',
-    ...number(wholeNumber(0, DATABASE_MAX)),
+    ...number(integerSchema(0, DATABASE_MAX)),
     default: 0,
     comment: `The database in which a Redis connection begins: 0 to ${DATABASE_MAX}, default {default}. Database 0 is spread over all partitions, so the keys of a transaction need a common hash tag. Each other database lies in one partition and needs no tags. Give all nodes the same number.`
   },
@@ -235,19 +235,19 @@ export const SETTINGS = {
   'network.client_requests_per_second': {
     usedIn: 'src/program/client-ports.ts',
     usedAs: 'quota',
-    ...number(wholeNumber(1, QUOTA_MAX)),
+    ...number(integerSchema(1, QUOTA_MAX)),
     comment: '' // described together with the next keys
   },
   'network.client_bytes_per_second': {
     usedIn: 'src/program/client-ports.ts',
     usedAs: 'quota',
-    ...number(wholeNumber(1, QUOTA_MAX)),
+    ...number(integerSchema(1, QUOTA_MAX)),
     comment: '' // described together with the next key
   },
   'network.client_connections_max': {
     usedIn: 'src/program/client-ports.ts',
     usedAs: 'quota',
-    ...number(wholeNumber(1, QUOTA_MAX)),
+    ...number(integerSchema(1, QUOTA_MAX)),
     comment:
       'What each client may use of each node, with HTTP and Redis together; beyond that it gets 429 or -BUSY. A client is a token, or else an address. Bytes count in both directions. Default: none, so a client may use all that the node has, except a reserve for the others (docs/reference/security.md).'
   },

@@ -39,6 +39,6 @@ export function readTls(
   if (paths === undefined) return undefined
   const result = checkCredentials({ cert: paths.cert.value, key: paths.key.value, ca: paths.ca?.value }, readFile)
   if (result.ok) return result.credentials
-  for (const { file, message } of result.problems) report((paths[file] ?? paths.cert).at, message)
+  for (const { file, message } of result.errors) report((paths[file] ?? paths.cert).at, message)
   return undefined
 }

@@ -2,7 +2,7 @@ import { mapTuning } from '../ports/index.js'
 import type { Tuning } from '../ports/index.js'
 import type { Report } from './problem.js'
 import type { MappingReader } from './reader.js'
-import { wholeNumber } from './schema.js'
+import { integerSchema } from './schema.js'
 
 /** `heartbeatMs` is `heartbeat_ms` in the file. */
 export const snakeCase = (name: string): string => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
@@ -26,7 +26,7 @@ const probeRoundMs = (probeTimeoutMs: number): number => probeTimeoutMs + Math.f
 
 /** Reads the `tuning` section and checks the relations between its numbers. */
 export function readTuning(reader: MappingReader, report: Report): Tuning {
-  const given = mapTuning(({ min, max }, name) => reader.number(snakeCase(name), wholeNumber(min, max)))
+  const given = mapTuning(({ min, max }, name) => reader.number(snakeCase(name), integerSchema(min, max)))
   reader.finish()
   const tuning: Tuning = mapTuning((row, name) => given[name]?.value ?? row.default)
   if (tuning.electionTimeoutMs < HEARTBEATS_PER_ELECTION_MIN * tuning.heartbeatMs) {

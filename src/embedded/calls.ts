@@ -5,7 +5,7 @@ import {
   isWrite,
   nowMs,
   onAbort,
-  refusal,
+  unchangedError,
   TIMEOUT_MS_DEFAULT
 } from '../client/database/index.js'
 import type { RequestOptions } from '../client/database/index.js'
@@ -34,7 +34,7 @@ interface PendingCall {
 }
 
 /** The host's pending calls: those in flight to the worker, and a queue of the rest. */
-export class Calls {
+export class WorkerCallQueue {
   readonly #send: (command: Command) => void
   readonly #onIdle: () => void
   /** Ids count up, so the queue is the calls from `#nextSentId` on. */
@@ -42,7 +42,7 @@ export class Calls {
   #nextId = 0
   #nextSentId = 0
   #inFlightBytes = 0
-  #answeredMs = -Infinity
+  #respondedMs = -Infinity
 
   constructor(send: (command: Command) => void, onIdle: () => void) {
     this.#send = send
@@ -86,8 +86,8 @@ export class Calls {
     })
   }
 
-  answer(id: number, result: unknown): void {
-    this.#answeredMs = nowMs()
+  resolveCall(id: number, result: unknown): void {
+    this.#respondedMs = nowMs()
     this.#take(id)?.resolve(result)
   }
 
@@ -136,20 +136,20 @@ export class Calls {
   #leftMs({ options: { timeoutMs }, waiting, id }: PendingCall): number {
     if (waiting === undefined) return timeoutMs ?? TIMEOUT_MS_DEFAULT
     if (id < this.#nextSentId) return 0
-    const sinceMs = timeoutMs === undefined ? Math.max(waiting.sinceMs, this.#answeredMs) : waiting.sinceMs
+    const sinceMs = timeoutMs === undefined ? Math.max(waiting.sinceMs, this.#respondedMs) : waiting.sinceMs
     return sinceMs + (timeoutMs ?? TIMEOUT_MS_DEFAULT) - nowMs()
   }
 
   #expireLater(pending: PendingCall): void {
-    const look = (): void => {
+    const checkTimeout = (): void => {
       if (this.#leftMs(pending) > 0) this.#expireLater(pending)
       else
         this.fail(
           pending.id,
-          refusal('overloaded', 'the call waited behind earlier ones until its timeout; nothing was changed')
+          unchangedError('overloaded', 'the call waited behind earlier ones until its timeout; nothing was changed')
         )
     }
-    if (pending.waiting !== undefined) pending.waiting.stopTimer = afterInput(this.#leftMs(pending), look)
+    if (pending.waiting !== undefined) pending.waiting.stopTimer = afterInput(this.#leftMs(pending), checkTimeout)
   }
 }
 

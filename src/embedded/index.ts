@@ -1,4 +1,4 @@
-export { batching } from './messages.js'
+export { createBatcher } from './messages.js'
 export type { Call, Command, Failure, Notice, ThreadData } from './messages.js'
 export { startThread } from './node-thread.js'
 export type { NodeThread } from './node-thread.js'

@@ -83,7 +83,7 @@ export type Notice =
   | { readonly kind: 'ending'; readonly failure: Failure }
 
 /** Batches the items of one tick into one message. `flush` posts them at once. */
-export function batching<Item>(port: { postMessage(items: Item[]): void }): {
+export function createBatcher<Item>(port: { postMessage(items: Item[]): void }): {
   readonly send: (item: Item) => void
   readonly flush: () => void
 } {

@@ -1,6 +1,14 @@
 import { existsSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
-import { abortError, after, closedError, GoKeyDbError, messageOf, onAbort, refusal } from '../client/database/index.js'
+import {
+  abortError,
+  after,
+  closedError,
+  GoKeyDbError,
+  messageOf,
+  onAbort,
+  unchangedError
+} from '../client/database/index.js'
 import type {
   Addresses,
   Backend,
@@ -15,12 +23,12 @@ import type {
   StoreEvent,
   SubscribeRequest,
   Transaction,
-  TransactionAnswer,
+  TransactionResponse,
   WatchRequest
 } from '../client/database/index.js'
-import { runtimeProblem } from '../runtime/runtime-problem.js'
-import { Calls } from './calls.js'
-import { batching } from './messages.js'
+import { validateRuntime } from '../runtime/runtime-problem.js'
+import { WorkerCallQueue } from './calls.js'
+import { createBatcher } from './messages.js'
 import type { Call, Command, Failure, Notice, ThreadData } from './messages.js'
 import { checkOpenOptions } from './options.js'
 import { follow } from './test-clock.js'
@@ -28,7 +36,7 @@ import type { TestClock } from './test-clock.js'
 import type { Logger, OpenOptions } from './options.js'
 
 /** The timeouts of the shutdown steps add up to 9 s. A thread that fails to open and takes longer is terminated. */
-const GIVE_UP_MS_MAX = 10_000
+const ABORT_TIMEOUT_MS = 10_000
 
 /** The notices of one watch or subscription that have not been read. The worker's credit bounds them. */
 interface Inbox {
@@ -62,7 +70,7 @@ function workerFile(): URL {
     const file = URL.canParse(path, import.meta.url) ? new URL(path, import.meta.url) : undefined
     if (file?.protocol === 'file:' && existsSync(file)) return file
   }
-  throw refusal(
+  throw unchangedError(
     'open_failed',
     'the files of the node are missing, probably because gokeydb was bundled into the application; mark it as external ' +
       '(for esbuild: --external:gokeydb), and install it where the application runs'
@@ -70,8 +78,8 @@ function workerFile(): URL {
 }
 
 function newWorker(workerData: ThreadData, resourceLimits: Readonly<Record<string, number>>): Worker {
-  const problem = runtimeProblem()
-  if (problem !== undefined) throw refusal('open_failed', problem)
+  const error = validateRuntime()
+  if (error !== undefined) throw unchangedError('open_failed', error)
   const file = workerFile()
   try {
     // The host's flags and NODE_OPTIONS are meant for its own code: `--input-type` would stop the worker, and loaders
@@ -86,7 +94,7 @@ function newWorker(workerData: ThreadData, resourceLimits: Readonly<Record<strin
       stderr: true
     })
   } catch (error) {
-    throw refusal('open_failed', `no worker thread can be started: ${messageOf(error)}`, error)
+    throw unchangedError('open_failed', `no worker thread can be started: ${messageOf(error)}`, error)
   }
 }
 
@@ -98,7 +106,7 @@ export class NodeThread implements Backend {
   readonly #worker: Worker
   readonly #logger: Logger | undefined
   readonly #send: (command: Command) => void
-  readonly #calls: Calls
+  readonly #calls: WorkerCallQueue
   readonly #streams = new Map<number, Inbox>()
   readonly #exited: Promise<void>
   #onReady = (): void => {}
@@ -110,8 +118,8 @@ export class NodeThread implements Backend {
   constructor(worker: Worker, logger: Logger | undefined) {
     this.#worker = worker
     this.#logger = logger
-    this.#send = batching<Command>(worker).send
-    this.#calls = new Calls(this.#send, () => {
+    this.#send = createBatcher<Command>(worker).send
+    this.#calls = new WorkerCallQueue(this.#send, () => {
       this.#reference()
     })
     worker.on('message', (notices: readonly Notice[]) => {
@@ -135,24 +143,24 @@ export class NodeThread implements Backend {
   /** Waits until the node is ready. */
   async start(timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
     let stopTimer = (): void => {}
-    const giveUp = (): void => {
+    const abortStart = (): void => {
       stopTimer()
-      stopTimer = after(GIVE_UP_MS_MAX, () => void this.#worker.terminate())
-      this.#askToClose()
+      stopTimer = after(ABORT_TIMEOUT_MS, () => void this.#worker.terminate())
+      this.#requestClose()
     }
-    stopTimer = after(timeoutMs, giveUp)
-    const stopListening = onAbort(signal, giveUp)
+    stopTimer = after(timeoutMs, abortStart)
+    const stopListening = onAbort(signal, abortStart)
     await Promise.race([this.#exited, new Promise<void>((resolve) => (this.#onReady = resolve))])
     stopTimer()
     stopListening()
     if (this.addresses !== undefined) return
     if (signal?.aborted === true) throw abortError(signal, 'unchanged')
     throw this.#end === undefined || this.#end.code === 'closed'
-      ? refusal('open_failed', 'the node was not ready within options.timeout')
+      ? unchangedError('open_failed', 'the node was not ready within options.timeout')
       : this.#end
   }
 
-  transact(transaction: Transaction, options: RequestOptions): Promise<TransactionAnswer> {
+  transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse> {
     return this.#call({ method: 'transact', transaction }, options)
   }
 
@@ -220,7 +228,7 @@ export class NodeThread implements Backend {
 
   /** Resolves when the thread has ended, also if it crashed before. */
   async close(): Promise<void> {
-    this.#askToClose()
+    this.#requestClose()
     await this.#exited
   }
 
@@ -230,7 +238,7 @@ export class NodeThread implements Backend {
     this.#reference()
     // `terminate` is the last resort (`docs/internals/measurements.md`, "A terminated thread can abort the process").
     this.#send({ kind: 'kill' })
-    const stopTimer = after(GIVE_UP_MS_MAX, () => void this.#worker.terminate())
+    const stopTimer = after(ABORT_TIMEOUT_MS, () => void this.#worker.terminate())
     await this.#exited
     stopTimer()
   }
@@ -257,12 +265,12 @@ export class NodeThread implements Backend {
 
   #call<Result>(call: Call, options: RequestOptions): Promise<Result> {
     if (this.#end !== undefined) return Promise.reject(this.#end)
-    const answered = this.#calls.make(call, options)
+    const responded = this.#calls.make(call, options)
     this.#reference()
-    return answered as Promise<Result>
+    return responded as Promise<Result>
   }
 
-  #askToClose(): void {
+  #requestClose(): void {
     this.#isClosing = true
     this.#reference()
     this.#send({ kind: 'close' })
@@ -288,7 +296,7 @@ export class NodeThread implements Backend {
   #receive(notice: Notice): void {
     switch (notice.kind) {
       case 'response':
-        this.#calls.answer(notice.id, notice.result)
+        this.#calls.resolveCall(notice.id, notice.result)
         break
       case 'failed':
         if (this.#streams.has(notice.id)) this.#endStream(notice.id, errorOf(notice.failure))
@@ -328,8 +336,8 @@ export class NodeThread implements Backend {
 
   #crash(reason: string, cause?: unknown): GoKeyDbError {
     return this.addresses === undefined
-      ? refusal('open_failed', `the node could not start: ${reason}`, cause)
-      : refusal('crashed', `the node has crashed, and must be opened again: ${reason}`, cause)
+      ? unchangedError('open_failed', `the node could not start: ${reason}`, cause)
+      : unchangedError('crashed', `the node has crashed, and must be opened again: ${reason}`, cause)
   }
 
   #log(level: keyof Logger, message: string, fields: Record<string, unknown>): void {

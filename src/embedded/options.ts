@@ -245,7 +245,7 @@ export function checkOpenOptions(given: OpenOptions | undefined): CheckedOptions
     resourceLimits: Object.fromEntries(
       limits.flatMap(([name, size]) => (size === undefined ? [] : [[name, checkLimit(name, size)]]))
     ),
-    settings: Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, copyOf(name, value)]))
+    settings: Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, cloneOption(name, value)]))
   }
 }
 
@@ -274,7 +274,7 @@ function checkLimit(name: string, size: unknown): number {
   throw mustBe(`options.resourceLimits.${name}`, `a number of MiB from ${min} to ${max}`, size)
 }
 
-function copyOf(name: string, value: unknown): unknown {
+function cloneOption(name: string, value: unknown): unknown {
   try {
     return structuredClone(value)
   } catch {

@@ -1,10 +1,10 @@
 import { TIME_MS_MAX } from '../../protocols/kv/limits.js'
-import { checkWhole } from '../client/database/index.js'
+import { checkInteger } from '../client/database/index.js'
 
 /** Sets a store's time, and resolves once the store has applied it. */
-type Follower = (timeMs: number) => Promise<void>
+type ClockListener = (timeMs: number) => Promise<void>
 
-const followers = new WeakMap<TestClock, Set<Follower>>()
+const followers = new WeakMap<TestClock, Set<ClockListener>>()
 
 /**
  * A manual clock for tests of in-memory stores. It stands still until it is advanced.
@@ -28,7 +28,7 @@ export class TestClock {
    * @throws {GoKeyDbError} `invalid_argument`
    */
   constructor(startMs: number = Date.now()) {
-    this.#timeMs = checkWhole('startMs', startMs, 0, TIME_MS_MAX)
+    this.#timeMs = checkInteger('startMs', startMs, 0, TIME_MS_MAX)
     followers.set(this, new Set())
   }
 
@@ -43,13 +43,13 @@ export class TestClock {
    * @throws {GoKeyDbError} `invalid_argument`
    */
   async advance(ms: number): Promise<void> {
-    this.#timeMs += checkWhole('ms', ms, 0, TIME_MS_MAX - this.#timeMs)
-    await Promise.all([...(followers.get(this) ?? [])].map((follower) => follower(this.#timeMs)))
+    this.#timeMs += checkInteger('ms', ms, 0, TIME_MS_MAX - this.#timeMs)
+    await Promise.all([...(followers.get(this) ?? [])].map((listener) => listener(this.#timeMs)))
   }
 }
 
-/** Calls `follower` at each advance, until the returned function is called. */
-export function follow(clock: TestClock, follower: Follower): () => void {
-  followers.get(clock)?.add(follower)
-  return () => followers.get(clock)?.delete(follower)
+/** Calls `listener` at each advance, until the returned function is called. */
+export function follow(clock: TestClock, listener: ClockListener): () => void {
+  followers.get(clock)?.add(listener)
+  return () => followers.get(clock)?.delete(listener)
 }

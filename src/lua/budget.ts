@@ -1,5 +1,5 @@
 import { LimitError, STEP_WORK_MAX } from '../core/programs/index.js'
-import type { Work } from '../core/programs/index.js'
+import type { WorkMeter } from '../core/programs/index.js'
 
 /**
  * Estimated costs in µs: a value passed between Lua and JavaScript, a byte of such a value, a copied byte, and an
@@ -21,15 +21,15 @@ const SLOWNESS_MAX = 40
 const SHORT_WORK_MAX = 50_000
 
 /** Charges a script's time to the work of its step. */
-export class Budget {
-  readonly #work: Work
+export class ScriptTimeBudget {
+  readonly #work: WorkMeter
   readonly #stopwatch: (() => number) | undefined
   readonly #shortUntil: number
   #timedWork: number
   #timedMs: number
 
   /** @param stopwatch in ms. Without it, work is only counted, so that a run can be repeated exactly */
-  constructor(work: Work, stopwatch: (() => number) | undefined) {
+  constructor(work: WorkMeter, stopwatch: (() => number) | undefined) {
     this.#work = work
     this.#stopwatch = stopwatch
     this.#shortUntil = work.spent + SHORT_WORK_MAX

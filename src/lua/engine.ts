@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { errorReply, LimitError, Work } from '../core/programs/index.js'
+import { errorReply, LimitError, WorkMeter } from '../core/programs/index.js'
 import type { Reply, ScriptCall, ScriptEngine } from '../core/programs/index.js'
 import type { ByteString } from '../../protocols/kv/index.js'
-import { Budget } from './budget.js'
+import { ScriptTimeBudget } from './budget.js'
 import { Interpreter } from './interpreter.js'
-import { Run } from './run.js'
-import { sourceOf } from './shebang.js'
+import { ScriptRunState } from './run.js'
+import { parseShebang } from './shebang.js'
 import type { Source } from './shebang.js'
 
 /** The size of the LRU cache of script sources. The scripts of one program take less than half of it. */
@@ -40,7 +40,7 @@ export class LuaEngine implements ScriptEngine {
 
   add(sum: string, text: ByteString): void {
     if (this.has(sum)) return
-    const source = sourceOf(text)
+    const source = parseShebang(text)
     this.#sources.set(sum, source)
     this.#sourceBytes += keptBytes(source)
     for (const [oldest, each] of this.#sources) {
@@ -56,14 +56,14 @@ export class LuaEngine implements ScriptEngine {
    */
   check(text: ByteString, done: (error: ByteString | undefined) => void): void {
     this.#checks = this.#checks.then(() => {
-      const work = new Work()
+      const work = new WorkMeter()
       work.beginStep()
-      done(this.#problemOf(sourceOf(text), work))
+      done(this.#findCompileError(parseShebang(text), work))
       return delay(work.spent / 1000)
     })
   }
 
-  #problemOf({ body, error }: Source, work: Work): ByteString | undefined {
+  #findCompileError({ body, error }: Source, work: WorkMeter): ByteString | undefined {
     try {
       return error ?? this.#use(work, (interpreter, budget) => interpreter.check(body, budget))
     } catch (thrown) {
@@ -79,21 +79,21 @@ export class LuaEngine implements ScriptEngine {
     if (error !== undefined) return errorReply(error)
     if (mayWrite === true && call.isReadOnly)
       return errorReply('ERR Can not execute a script with write flag using *_ro command.')
-    const run = new Run(call, call.isReadOnly || mayWrite === false)
+    const run = new ScriptRunState(call, call.isReadOnly || mayWrite === false)
     const reply = this.#use(call.work, (interpreter, budget) => interpreter.run(run, body, budget))
     if (run.interruption !== undefined) throw run.interruption.thrown
     return reply
   }
 
   /** Keeps the interpreter only if `act` returns: it may have been stopped in the middle of anything. */
-  #use<Result>(work: Work, act: (interpreter: Interpreter, budget: Budget) => Result): Result {
+  #use<Result>(work: WorkMeter, act: (interpreter: Interpreter, budget: ScriptTimeBudget) => Result): Result {
     if (this.#interpreter === undefined) work.spend(START_WORK)
     const interpreter = this.#interpreter ?? start()
     this.#interpreter = undefined
     try {
-      const budget = new Budget(work, this.#stopwatch)
+      const budget = new ScriptTimeBudget(work, this.#stopwatch)
       const result = act(interpreter, budget)
-      if (interpreter.tidy()) this.#interpreter = interpreter
+      if (interpreter.collectGarbage()) this.#interpreter = interpreter
       budget.chargeTime()
       return result
     } catch (error) {

@@ -1,16 +1,16 @@
 import { errorReply } from '../core/programs/index.js'
 import type { Reply } from '../core/programs/index.js'
 import type { ByteString } from '../../protocols/kv/index.js'
-import type { Budget } from './budget.js'
+import type { ScriptTimeBudget } from './budget.js'
 import { GC, REGISTRY, TYPE } from './c-api.js'
-import { Machine } from './machine.js'
+import { LuaWasmInstance } from './machine.js'
 import { asLine, pushList, replyAt, textField } from './replies.js'
-import type { Run } from './run.js'
+import type { ScriptRunState } from './run.js'
 import { openSandbox, SANDBOX_SOURCE } from './sandbox.js'
-import { Stack } from './stack.js'
+import { LuaStack } from './stack.js'
 
 /** An interpreter is replaced once it has compiled this much text, or needed this much memory, which never shrinks. */
-const WORN_BYTES = { compiled: 4 * 2 ** 20, memory: 32 * 2 ** 20 } as const
+const RECYCLE_BYTES = { compiled: 4 * 2 ** 20, memory: 32 * 2 ** 20 } as const
 /** The most memory that earlier scripts may still occupy when the next one starts. */
 const LEFT_BYTES_MAX = 8 * 2 ** 20
 /** The bytes charged for a compiled script in addition to its text. */
@@ -21,27 +21,27 @@ const [PREPARE, ON_ERROR] = [1, 2]
 
 /** A Lua state with the scripts that it has compiled. If a method throws, it must not be used again. */
 export class Interpreter {
-  readonly #lua: Stack
+  readonly #lua: LuaStack
   /** The references of compiled scripts in Lua's registry, by SHA-1. */
   readonly #compiled = new Map<string, number>()
   #compiledBytes = 0
-  #run: Run | undefined
+  #run: ScriptRunState | undefined
 
   constructor() {
-    const machine = new Machine()
-    this.#lua = new Stack(machine, machine.c.luaL_newstate())
-    openSandbox(this.#lua, () => this.#run as Run)
-    this.#lua.pushFunction((lua) => noteError(lua, this.#run as Run))
+    const machine = new LuaWasmInstance()
+    this.#lua = new LuaStack(machine, machine.c.luaL_newstate())
+    openSandbox(this.#lua, () => this.#run as ScriptRunState)
+    this.#lua.pushFunction((lua) => recordError(lua, this.#run as ScriptRunState))
   }
 
   /**
    * Collects garbage if scripts have left much of it. Lua by itself waits until its memory has doubled.
    * @returns false if the interpreter has to be replaced instead
    */
-  tidy(): boolean {
+  collectGarbage(): boolean {
     const lua = this.#lua
     const { c, state, machine } = lua
-    if (this.#compiledBytes > WORN_BYTES.compiled || machine.memoryBytes > WORN_BYTES.memory) return false
+    if (this.#compiledBytes > RECYCLE_BYTES.compiled || machine.memoryBytes > RECYCLE_BYTES.memory) return false
     machine.budget = undefined
     if (this.#usedBytes <= LEFT_BYTES_MAX) return true
     // `KEYS` and `ARGV` may hold anything.
@@ -57,14 +57,14 @@ export class Interpreter {
   }
 
   /** @returns the error, if the text does not compile */
-  check(text: ByteString, budget: Budget): ByteString | undefined {
+  check(text: ByteString, budget: ScriptTimeBudget): ByteString | undefined {
     this.#lua.machine.budget = budget
     const error = this.#load(text)
     if (error === undefined) this.#lua.pop()
     return error
   }
 
-  run(run: Run, text: ByteString, budget: Budget): Reply {
+  run(run: ScriptRunState, text: ByteString, budget: ScriptTimeBudget): Reply {
     const lua = this.#lua
     const { c, state } = lua
     const { sum, keys, args } = run.call
@@ -101,14 +101,14 @@ export class Interpreter {
 }
 
 /** The error handler for uncaught errors. Runs before the stack unwinds, while the line number is still known. */
-function noteError(lua: Stack, run: Run): number {
+function recordError(lua: LuaStack, run: ScriptRunState): number {
   const type = lua.type(1)
   const other = type === TYPE.boolean ? String(lua.isTrue(1)) : lua.typeName(1)
   const text =
     type === TYPE.table
       ? (textField(lua, 1, 'err') ?? 'ERR unknown error')
       : `ERR ${type === TYPE.string || type === TYPE.number ? lua.string(1) : other}`
-  const places = [1, 2, 3].map((level) => lua.place(level))
+  const places = [1, 2, 3].map((level) => lua.sourcePosition(level))
   const place = places.find((each) => each !== undefined && each.line > 0 && each.source !== SANDBOX_SOURCE)
   run.error = `${asLine(lua, text)} script: ${run.call.sum}, on ${place?.source ?? SOURCE}:${place?.line ?? '?'}.`
   return 1

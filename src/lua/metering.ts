@@ -23,7 +23,7 @@ const OP = {
 const HEADER_BYTES = 8
 const [I32, NO_RESULT, MUTABLE] = [0x7f, 0x40, 1]
 
-class Reader {
+class WasmReader {
   at = 0
   readonly bytes: Buffer
 
@@ -68,26 +68,26 @@ const sized = (bytes: Buffer): Buffer => Buffer.concat([Buffer.from(leb(bytes.le
  * Each call of a function and each round of a loop is a step. When none is left, the module calls `refill`.
  * @param refill the name of a function that the module imports. It returns the next number of steps, or throws
  */
-export function metered(module: Buffer, refill: string): Buffer {
+export function addMetering(module: Buffer, refill: string): Buffer {
   const parts = [module.subarray(0, HEADER_BYTES)]
   let [refillIndex, counter] = [-1, -1]
-  for (const sections = new Reader(module.subarray(HEADER_BYTES)); !sections.isDone;) {
+  for (const sections = new WasmReader(module.subarray(HEADER_BYTES)); !sections.isDone;) {
     const id = sections.byte()
     let content = sections.sized()
-    const reader = new Reader(content)
+    const reader = new WasmReader(content)
     if (id === SECTION.import) refillIndex = importedNames(reader).indexOf(refill)
     if (id === SECTION.global) {
       counter = reader.number()
       const added = Buffer.from([I32, MUTABLE, OP.i32Const, 1, OP.end])
       content = Buffer.concat([Buffer.from(leb(counter + 1)), reader.rest(), added])
     }
-    if (id === SECTION.code) content = meteredCode(reader, stepCode(counter, refillIndex))
+    if (id === SECTION.code) content = instrumentCode(reader, stepCode(counter, refillIndex))
     parts.push(Buffer.from([id]), sized(content))
   }
   return Buffer.concat(parts)
 }
 
-function importedNames(reader: Reader): string[] {
+function importedNames(reader: WasmReader): string[] {
   return Array.from({ length: reader.number() }, () => {
     reader.sized()
     const name = reader.sized().toString()
@@ -105,10 +105,10 @@ function stepCode(counter: number, refill: number): Buffer {
   return Buffer.from([...decrement, ...get, OP.i32Eqz, OP.if, NO_RESULT, OP.call, ...leb(refill), ...set, OP.end])
 }
 
-function meteredCode(functions: Reader, step: Buffer): Buffer {
+function instrumentCode(functions: WasmReader, step: Buffer): Buffer {
   const bodies: Buffer[] = [Buffer.from(leb(functions.number()))]
   while (!functions.isDone) {
-    const body = new Reader(functions.sized())
+    const body = new WasmReader(functions.sized())
     for (let numbers = 2 * body.number(); numbers > 0; numbers--) body.number() // the local variables
     const parts = [body.bytes.subarray(0, body.at), step]
     let copied = body.at
@@ -119,7 +119,7 @@ function meteredCode(functions: Reader, step: Buffer): Buffer {
   return Buffer.concat(bodies)
 }
 
-function readInstruction(reader: Reader): number {
+function readInstruction(reader: WasmReader): number {
   const op = reader.byte()
   if (op > OP.last) throw new Error(`unknown instruction ${op}`)
   if (op === OP.f32Const || op === OP.f64Const) reader.at += op === OP.f32Const ? 4 : 8

@@ -4,7 +4,7 @@ import type { Protocol, Reply } from '../core/programs/index.js'
 import { INTEGER_MIN } from '../../protocols/kv/index.js'
 import type { ByteString } from '../../protocols/kv/index.js'
 import { TYPE } from './c-api.js'
-import type { Stack } from './stack.js'
+import type { LuaStack } from './stack.js'
 
 /** Tables are nested at most this deep in a reply. One that contains itself would have no end. */
 const DEPTH_MAX = 200
@@ -13,7 +13,7 @@ const ENCODING_WORK = 0.2
 /** The cost in µs per byte of removing line breaks from a text. */
 const LINE_BYTE_WORK = 0.05
 
-export function pushList(lua: Stack, replies: readonly Reply[], protocol: Protocol): void {
+export function pushList(lua: LuaStack, replies: readonly Reply[], protocol: Protocol): void {
   lua.reserve(1)
   lua.pushTable(replies.length)
   for (let at = 0; at < replies.length; at++) {
@@ -23,7 +23,7 @@ export function pushList(lua: Stack, replies: readonly Reply[], protocol: Protoc
 }
 
 /** @param protocol the version of RESP that the script has chosen */
-export function pushReply(lua: Stack, reply: Reply, protocol: Protocol): unknown {
+export function pushReply(lua: LuaStack, reply: Reply, protocol: Protocol): unknown {
   if (typeof reply === 'string' || typeof reply === 'number') return lua.push(reply)
   if (typeof reply === 'bigint') return lua.push(Number(reply))
   if (reply === null || reply === NO_ARRAY) return lua.push(protocol === 2 ? false : undefined)
@@ -51,13 +51,13 @@ export function pushReply(lua: Stack, reply: Reply, protocol: Protocol): unknown
 }
 
 /** Converts the Lua value at an absolute stack index to a reply. */
-export function replyAt(lua: Stack, index: number, protocol: Protocol, depth = 0): Reply {
+export function replyAt(lua: LuaStack, index: number, protocol: Protocol, depth = 0): Reply {
   lua.machine.spend(ENCODING_WORK)
   switch (lua.type(index)) {
     case TYPE.string:
       return lua.string(index)
     case TYPE.number:
-      return integerOf(lua.number(index))
+      return toInteger(lua.number(index))
     case TYPE.boolean:
       return lua.isTrue(index) ? 1 : protocol === 2 ? null : 0
     case TYPE.table:
@@ -70,25 +70,25 @@ export function replyAt(lua: Stack, index: number, protocol: Protocol, depth = 0
 }
 
 /** Converts a double to an integer as x86 does: an out-of-range value becomes the lowest integer. */
-export function integerOf(number: number): number | bigint {
-  const whole = Math.trunc(number) + 0
-  return Number.isSafeInteger(whole) ? whole : Math.abs(whole) < 2 ** 63 ? BigInt(whole) : INTEGER_MIN
+export function toInteger(number: number): number | bigint {
+  const integer = Math.trunc(number) + 0
+  return Number.isSafeInteger(integer) ? integer : Math.abs(integer) < 2 ** 63 ? BigInt(integer) : INTEGER_MIN
 }
 
 /** A table's field, if it is a string. */
-export function textField(lua: Stack, table: number, name: string): ByteString | undefined {
+export function textField(lua: LuaStack, table: number, name: string): ByteString | undefined {
   const text = lua.pushField(table, name) === TYPE.string ? lua.string(-1) : undefined
   lua.pop()
   return text
 }
 
 /** Charges for a text that will be sent as one line. */
-export function asLine(lua: Stack, text: ByteString): ByteString {
+export function asLine(lua: LuaStack, text: ByteString): ByteString {
   lua.machine.spend(LINE_BYTE_WORK * text.length)
   return text
 }
 
-function tableReply(lua: Stack, table: number, inner: (index: number) => Reply): Reply {
+function tableReply(lua: LuaStack, table: number, inner: (index: number) => Reply): Reply {
   const top = lua.top
   const special = specialReply(lua, table, inner)
   lua.pop(lua.top - top)
@@ -103,7 +103,7 @@ function tableReply(lua: Stack, table: number, inner: (index: number) => Reply):
  * Converts a table with a special field, such as `err` or `ok`. Returns undefined for a plain array. Leaves values on
  * the stack.
  */
-function specialReply(lua: Stack, table: number, inner: (index: number) => Reply): Reply | undefined {
+function specialReply(lua: LuaStack, table: number, inner: (index: number) => Reply): Reply | undefined {
   const error = textField(lua, table, 'err')
   if (error !== undefined) return errorReply(asLine(lua, error))
   const text = textField(lua, table, 'ok')

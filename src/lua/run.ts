@@ -2,7 +2,7 @@ import type { Protocol, ScriptCall } from '../core/programs/index.js'
 import type { ByteString } from '../../protocols/kv/index.js'
 
 /** The state that a script can change outside Lua's memory. It lasts for one run, so scripts never share it. */
-export class Run {
+export class ScriptRunState {
   readonly call: ScriptCall
   readonly isReadOnly: boolean
   /** The RESP version chosen with `redis.setresp`. */

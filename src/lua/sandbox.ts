@@ -7,8 +7,8 @@ import { REDIS_CONSTANTS, redisLibrary } from './libraries/redis.js'
 import { baseLibrary, mathLibrary, stringLibrary } from './libraries/standard.js'
 import type { Originals } from './libraries/standard.js'
 import { STRUCT } from './libraries/struct.js'
-import type { Run } from './run.js'
-import type { LuaFunction, Stack } from './stack.js'
+import type { ScriptRunState } from './run.js'
+import type { LuaFunction, LuaStack } from './stack.js'
 
 export const SANDBOX_SOURCE = '=sandbox'
 
@@ -65,7 +65,7 @@ return function(keys, args) globals.KEYS, globals.ARGV = keys, args end`
 type Fields = Readonly<Record<string, LuaFunction | string | number | null>>
 
 /** Adds fields to a global table, which it creates if need be. Null is the value that JSON's null becomes. */
-function extend(lua: Stack, name: string, fieldsOf: (original: Originals) => Fields): void {
+function extend(lua: LuaStack, name: string, fieldsOf: (original: Originals) => Fields): void {
   const { c, state, machine } = lua
   lua.pushCopy(GLOBALS)
   lua.push(name)
@@ -91,7 +91,7 @@ function extend(lua: Stack, name: string, fieldsOf: (original: Originals) => Fie
 }
 
 /** Sets up the globals, and pushes the function that has to be called with `KEYS` and `ARGV` before each script. */
-export function openSandbox(lua: Stack, run: () => Run): void {
+export function openSandbox(lua: LuaStack, run: () => ScriptRunState): void {
   lua.c.luaL_openlibs(lua.state)
   extend(lua, '_G', baseLibrary)
   extend(lua, 'string', stringLibrary)

@@ -16,17 +16,17 @@ export interface Source {
   readonly error?: ByteString
 }
 
-export function sourceOf(text: ByteString): Source {
+export function parseShebang(text: ByteString): Source {
   if (!text.startsWith('#!')) return { body: text }
-  const refused = (error: ByteString): Source => ({ body: text, error: `ERR ${error}` })
+  const rejected = (error: ByteString): Source => ({ body: text, error: `ERR ${error}` })
   const end = text.indexOf('\n')
-  if (end < 0 || end > LINE_BYTES_MAX) return refused('Invalid script shebang')
+  if (end < 0 || end > LINE_BYTES_MAX) return rejected('Invalid script shebang')
   const [engine, ...options] = text.slice(0, end).trim().split(/\s+/)
-  if (engine !== '#!lua') return refused(`Unexpected engine in script shebang: ${engine}`)
+  if (engine !== '#!lua') return rejected(`Unexpected engine in script shebang: ${engine}`)
   const option = options.find((each) => !each.startsWith('flags='))
-  if (option !== undefined) return refused(`Unknown lua shebang option: ${option}`)
+  if (option !== undefined) return rejected(`Unknown lua shebang option: ${option}`)
   const flags = options.flatMap((each) => (each === 'flags=' ? [] : each.slice('flags='.length).split(',')))
   const flag = flags.find((each) => !FLAGS.includes(each))
-  if (flag !== undefined) return refused(`Unexpected flag in script shebang: ${flag}`)
+  if (flag !== undefined) return rejected(`Unexpected flag in script shebang: ${flag}`)
   return { body: text.slice(end), mayWrite: !flags.includes('no-writes') }
 }

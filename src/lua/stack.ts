@@ -2,28 +2,28 @@ import type { ByteString } from '../../protocols/kv/index.js'
 import { COST } from './budget.js'
 import { DEBUG, TYPE } from './c-api.js'
 import type { CApi, Pointer } from './c-api.js'
-import type { Machine } from './machine.js'
+import type { LuaWasmInstance } from './machine.js'
 
 /** Takes its arguments from the stack, and pushes its results. @returns their number */
-export type LuaFunction = (lua: Stack) => number
+export type LuaFunction = (lua: LuaStack) => number
 export type Library = Readonly<Record<string, LuaFunction>>
 
 const TYPE_NAMES = ['nil', 'boolean', 'userdata', 'number', 'string', 'table', 'function', 'userdata', 'thread']
 /** The first byte of compiled code. Lua does not check such code, so it could read and write all memory. */
 const BYTECODE = '\u001b'
 /** `reserve` leaves this many extra stack slots, for a key, a value and an error. */
-const SPARE_PLACES = 8
+const SPARE_SLOTS = 8
 
 /**
  * The stack of one Lua thread. Indexes count from 1 at its bottom, or from -1 at its top. No method here runs a
  * metamethod, and so none runs code of a script.
  */
-export class Stack {
-  readonly machine: Machine
+export class LuaStack {
+  readonly machine: LuaWasmInstance
   readonly c: CApi
   readonly state: Pointer
 
-  constructor(machine: Machine, state: Pointer) {
+  constructor(machine: LuaWasmInstance, state: Pointer) {
     this.machine = machine
     this.c = machine.c
     this.state = state
@@ -39,7 +39,7 @@ export class Stack {
 
   /** Makes room for more values, or raises an error. */
   reserve(count: number): void {
-    if (this.c.lua_checkstack(this.state, count + SPARE_PLACES) === 0) this.fail('stack overflow')
+    if (this.c.lua_checkstack(this.state, count + SPARE_SLOTS) === 0) this.fail('stack overflow')
   }
 
   type(index: number): number {
@@ -110,7 +110,7 @@ export class Stack {
 
   pushFunction(run: LuaFunction): void {
     const { machine } = this
-    const code = machine.addFunction((state) => run(state === this.state ? this : new Stack(machine, state)))
+    const code = machine.addFunction((state) => run(state === this.state ? this : new LuaStack(machine, state)))
     this.c.lua_pushcclosure(this.state, code, 0)
   }
 
@@ -164,7 +164,7 @@ export class Stack {
   }
 
   /** Concatenates strings and charges for the bytes, because each level of nested tables copies its text again. */
-  joined(parts: readonly ByteString[], separator: string): ByteString {
+  concatenate(parts: readonly ByteString[], separator: string): ByteString {
     const text = parts.join(separator)
     this.machine.spend(COST.copiedByte * text.length)
     return text
@@ -187,7 +187,7 @@ export class Stack {
   }
 
   /** The source and line of a function on the call stack, where 0 is the present one. The line is -1 outside Lua. */
-  place(level: number): { readonly source: ByteString; readonly line: number } | undefined {
+  sourcePosition(level: number): { readonly source: ByteString; readonly line: number } | undefined {
     const { c, state, machine } = this
     if (c.lua_getstack(state, level, machine.out) === 0) return undefined
     c.lua_getinfo(state, machine.write('Sl'), machine.out)

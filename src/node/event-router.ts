@@ -8,13 +8,13 @@ import type { Comparing, Query } from '../../protocols/kv/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
 import type { Completion, Damage, StoreCall, TimeEstimate } from '../ports/index.js'
 import type { NodeParts, PartListener } from './assembly.js'
-import type { Admission, Joining } from './cluster/admission.js'
+import type { Admission, JoinRequest } from './cluster/admission.js'
 import type { Hello } from './connections/link.js'
-import { unsearched } from './peers/unsearched.js'
+import { findBootstrapBlocker } from './peers/unsearched.js'
 import type { ChangeListener } from './replicas/change-listener.js'
 import type { AppliedPosition } from './replicas/machine.js'
 import type { PendingRead, ReadMoment } from './replicas/pending-request.js'
-import { mendRecord } from './scrub/mend-record.js'
+import { repairMetadataRecord } from './scrub/mend-record.js'
 
 /** Reads wait at most this many ms for the master to log its time. Then they are routed again. */
 const LOG_TIME_TIMEOUT_MS = 1000
@@ -65,26 +65,26 @@ export class EventRouter implements PartListener {
     return this.#parts.cluster.entry.revokedEpoch
   }
 
-  answerQuery(partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void {
+  serveQuery(partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void {
     const queue = this.#parts.replicas.queue(partition)
     assert(queue !== undefined, 'a replica that serves has a queue')
-    this.#parts.queries.answer(queue, work, query, moment)
+    this.#parts.queries.respond(queue, work, query, moment)
   }
 
-  logTime(bucket: Bucket, deadlineMs: number, done: (problem: string | undefined) => void): void {
+  logTime(bucket: Bucket, deadlineMs: number, done: (error: string | undefined) => void): void {
     const timeoutMs = Math.min(LOG_TIME_TIMEOUT_MS, Math.max(1, Math.ceil(deadlineMs - this.nowMs)))
     this.#parts.gateway.command(
       bucket,
       { op: 'time', bucket },
       { timeoutMs },
-      (answer) => {
-        done(answer.kind === 'failed' ? describeKvError(answer.detail) : undefined)
+      (response) => {
+        done(response.kind === 'failed' ? describeKvError(response.detail) : undefined)
       },
       this.nowMs
     )
   }
 
-  snapshotWanted(partition: PartitionId, to: MemberId): void {
+  requestSnapshot(partition: PartitionId, to: MemberId): void {
     this.#parts.snapshotSender.send(partition, to)
   }
 
@@ -104,11 +104,11 @@ export class EventRouter implements PartListener {
 
   /** A slave sees the writes of other nodes' clients only as changes that it has yet to store. */
   hasClients(nowMs: number): boolean {
-    return this.#parts.overlay.sizeBytes > 0 || this.#parts.meter.rates(nowMs).reads.length > 0
+    return this.#parts.writeBuffer.sizeBytes > 0 || this.#parts.meter.rates(nowMs).reads.length > 0
   }
 
-  mend(key: Uint8Array, reason: string): boolean {
-    return mendRecord(this.#parts, key, reason)
+  repair(key: Uint8Array, reason: string): boolean {
+    return repairMetadataRecord(this.#parts, key, reason)
   }
 
   mapApplied(map: ClusterMap, command: MapCommand | undefined): void {
@@ -119,8 +119,8 @@ export class EventRouter implements PartListener {
    * A partition's hash buckets have changed, or it was sealed (closed for a merge) or unsealed. The next step of a move
    * or merge may now be possible.
    */
-  resliced(): void {
-    this.#parts.watches.resliced()
+  onSliceChanged(): void {
+    this.#parts.watches.onSliceChanged()
     this.#parts.rebalancer.checkSoon()
   }
 
@@ -148,32 +148,32 @@ export class EventRouter implements PartListener {
   /** Frames that arrived from the peer before its handshake are handled now. */
   peerAccepted(peer: PeerId, hello: Hello): void {
     const { nowMs } = this
-    this.#parts.peerManager.accepted(peer, hello, nowMs)
-    this.#parts.watches.accepted(peer)
-    this.#parts.pubsub.links.accepted(peer, hello.hasNoReplicas === true)
+    this.#parts.peerManager.onAccepted(peer, hello, nowMs)
+    this.#parts.watches.onPeerAccepted(peer)
+    this.#parts.pubsub.links.onAccepted(peer, hello.hasNoReplicas === true)
     const member = this.#parts.cluster.memberOf(peer)
     if (member !== undefined) {
       this.#parts.replicas.memberConnected(member, nowMs)
-      this.#parts.rebalancer.memberConnected(member)
+      this.#parts.rebalancer.onMemberConnected(member)
       this.#parts.integrity.reportSoon()
     }
     for (const { channel, payload } of this.#parts.early.take(peer))
       this.#parts.turn.input({ kind: 'frame', peer, channel, payload })
   }
 
-  unsearched(): string | undefined {
+  findUnsearchedAddress(): string | undefined {
     const { cluster, peerManager } = this.#parts
-    return unsearched(
-      peerManager.bootstrap.sources.discovery(this.nowMs),
+    return findBootstrapBlocker(
+      peerManager.discovery.sources.discovery(this.nowMs),
       (peer) => cluster.disks.helloOf(peer) !== undefined
     )
   }
 
-  foreignerMet(peer: PeerId, hello: Hello): void {
-    this.#parts.otherClusters.met(peer, hello, this.nowMs)
+  onForeignPeer(peer: PeerId, hello: Hello): void {
+    this.#parts.otherClusters.onForeignPeer(peer, hello, this.nowMs)
   }
 
-  memberMarked(peer: PeerId): void {
+  onMemberMarked(peer: PeerId): void {
     this.#parts.peerManager.remember(peer)
   }
 
@@ -182,28 +182,28 @@ export class EventRouter implements PartListener {
    * newer map has replaced it.
    */
   mapStored(map: ClusterMap): void {
-    this.#parts.mapWatches.changed(map, this.nowMs)
+    this.#parts.mapWatches.onMapStored(map, this.nowMs)
     if (map !== this.#parts.cluster.map) return
-    this.#parts.time.mapChanged(map)
-    this.#parts.peerManager.mapChanged()
+    this.#parts.time.onMapChanged(map)
+    this.#parts.peerManager.onMapChanged()
     this.#startReplicas(map)
     this.#parts.rebalancer.checkSoon()
   }
 
-  changesHeard(after: Epoch, commands: readonly MapCommand[]): void {
-    this.#parts.mapWatches.hear(after, commands, this.nowMs)
+  onMapChanges(after: Epoch, commands: readonly MapCommand[]): void {
+    this.#parts.mapWatches.onChanges(after, commands, this.nowMs)
   }
 
-  callArrived(from: PeerId, message: RebalancingMessage): void {
+  onCall(from: PeerId, message: RebalancingMessage): void {
     this.#parts.calls.step(from, message, this.nowMs)
   }
 
-  admissionOf(map: ClusterMap, joining: Joining): Admission {
-    return this.#parts.rebalancer.service.admissionOf(map, joining, this.nowMs)
+  decideAdmission(map: ClusterMap, joining: JoinRequest): Admission {
+    return this.#parts.rebalancer.service.decideAdmission(map, joining, this.nowMs)
   }
 
-  passAdmission(joining: Joining): void {
-    this.#parts.rebalancer.client.passAdmission(joining, this.nowMs)
+  forwardAdmission(joining: JoinRequest): void {
+    this.#parts.rebalancer.client.forwardAdmission(joining, this.nowMs)
   }
 
   memberRevoked(member: MemberId): void {
@@ -211,10 +211,10 @@ export class EventRouter implements PartListener {
   }
 
   departed(): void {
-    const { log, departed } = this.#parts.ports
+    const { log, onDeparted } = this.#parts.ports
     this.#parts.replicas.hasLeft = true
     log.info('this node has left its cluster; if it is started again, it joins as a new node')
-    departed()
+    onDeparted()
   }
 
   #startReplicas(map: ClusterMap): void {
@@ -224,27 +224,27 @@ export class EventRouter implements PartListener {
 }
 
 /** Dispatches a `StoreApi` call to the part that executes it. */
-export function takeCall(parts: NodeParts, call: StoreCall): void {
+export function dispatchCall(parts: NodeParts, call: StoreCall): void {
   if ('reader' in call) parts.watches.take(call)
   else if (call.call === 'export')
-    parts.exportCalls.take(call.request, call.options, parts.answers.deferred(call.answer, call))
+    parts.exportCalls.take(call.request, call.options, parts.responses.defer(call.respond, call))
   else parts.store.take(call)
 }
 
 /** Gives a damaged record to the part that can repair it or do without it. */
-function takeDamage(parts: NodeParts, { key, reason }: Damage): void {
+function dispatchDamage(parts: NodeParts, { key, reason }: Damage): void {
   if (isDataKey(key)) {
     const record = parseDataKey(key)
     // The bucket's other side is about to be deleted, or is checked again when it is read.
     if (parts.sides.dataKey(record.bucket, record.key).equals(key))
-      parts.repairs.found(record.bucket, record.key, reason, 'disk')
-  } else mendRecord(parts, key, reason)
+      parts.repairs.reportDamage(record.bucket, record.key, reason, 'disk')
+  } else repairMetadataRecord(parts, key, reason)
 }
 
 /**
  * A step of background work has finished. Tells the part that is responsible for that work, so that it can continue.
  */
-export function completed(parts: NodeParts, completion: Completion, nowMs: number): void {
+export function dispatchCompletion(parts: NodeParts, completion: Completion, nowMs: number): void {
   switch (completion.kind) {
     case 'retired-range-cleared':
       parts.replicas.retired.clearRanges(completion.partition, completion.rest)
@@ -253,21 +253,21 @@ export function completed(parts: NodeParts, completion: Completion, nowMs: numbe
       parts.sides.rangeCleared(completion.partition, completion.at)
       return
     case 'ranges-read':
-      parts.ranges.completed(completion)
+      parts.ranges.onCompleted(completion)
       return
     case 'damage-found':
-      for (const damage of completion.found) takeDamage(parts, damage)
+      for (const damage of completion.found) dispatchDamage(parts, damage)
       return
     case 'large-page-due':
-      parts.queries.scans.answerLargePage()
+      parts.queries.scans.deliverLargePage()
       return
     case 'snapshot-unreadable':
       parts.replicas.get(completion.partition)?.readFailed(completion.reason)
       return
     case 'snapshot-sent':
-      parts.snapshotSender.sent(completion.transfer, completion.error, nowMs)
+      parts.snapshotSender.onSent(completion.transfer, completion.error, nowMs)
       return
     default:
-      parts.snapshots.completed(completion, nowMs)
+      parts.snapshots.onCompleted(completion, nowMs)
   }
 }

@@ -1,7 +1,7 @@
 import { DecodeError, toEpoch } from '../base/index.js'
 import type { PeerId } from '../base/index.js'
 import { decodeClusterFrame } from '../../protocols/cluster/index.js'
-import { revokedEpochOf } from '../../protocols/index.js'
+import { readRevokedEpoch } from '../../protocols/index.js'
 import { decodeKvFrame } from '../../protocols/kv/index.js'
 import { decodeMembershipFrame } from '../../protocols/membership/index.js'
 import { decodePubSubFrame } from '../../protocols/pubsub/index.js'
@@ -10,7 +10,7 @@ import type { NodeParts } from './assembly.js'
 import type { EarlyFrame } from './connections/early-frames.js'
 
 /** Decodes the frames of peers, and gives each message to the part that handles it. */
-export class IncomingFrames {
+export class FrameDispatcher {
   readonly #parts: NodeParts
   /** The map's epoch when a frame was last held back for a newer one. */
   #heldAtEpoch = 0
@@ -19,17 +19,17 @@ export class IncomingFrames {
     this.#parts = parts
   }
 
-  take(peer: PeerId, frame: EarlyFrame, nowMs: number): void {
-    this.#parts.peerManager.heard(peer)
-    this.takeHeld(nowMs) // the new frame must not overtake held frames
+  dispatch(peer: PeerId, frame: EarlyFrame, nowMs: number): void {
+    this.#parts.peerManager.onFrameReceived(peer)
+    this.dispatchHeld(nowMs) // the new frame must not overtake held frames
     this.#handle(peer, frame, nowMs)
   }
 
   /** Handles the frames that have waited for the current map. */
-  takeHeld(nowMs: number): void {
-    const { cluster, ahead } = this.#parts
-    if (ahead.peerCount === 0 || cluster.epoch === this.#heldAtEpoch) return
-    for (const peer of ahead.peers) for (const frame of ahead.take(peer)) this.#handle(peer, frame, nowMs)
+  dispatchHeld(nowMs: number): void {
+    const { cluster, heldFrames } = this.#parts
+    if (heldFrames.peerCount === 0 || cluster.epoch === this.#heldAtEpoch) return
+    for (const peer of heldFrames.peers) for (const frame of heldFrames.take(peer)) this.#handle(peer, frame, nowMs)
   }
 
   #handle(peer: PeerId, frame: EarlyFrame, nowMs: number): void {
@@ -55,7 +55,7 @@ export class IncomingFrames {
           const member = this.#parts.cluster.memberOf(peer)
           if (member === undefined || this.#holdsBack(peer, frame)) return
           for (const message of decodeReplicationFrame(payload)) {
-            if (message.kind === 'vote-request') this.#parts.replicas.voteWanted(message.partition, nowMs)
+            if (message.kind === 'vote-request') this.#parts.replicas.onVoteRequest(message.partition, nowMs)
             this.#parts.replicas.step(member, message, nowMs)
           }
           return
@@ -74,7 +74,7 @@ export class IncomingFrames {
           for (const message of decodeKvFrame(payload)) {
             if (message.kind === 'request') this.#parts.receivedRequests.request(peer, message.request, nowMs)
             else if (message.kind === 'response') {
-              if (!calls.answered(peer, message.response)) this.#parts.gateway.response(peer, message.response)
+              if (!calls.onResponse(peer, message.response)) this.#parts.gateway.response(peer, message.response)
             } else if (message.kind === 'inquiry') this.#parts.receivedRequests.inquiry(peer, message.ids)
             else if (message.kind === 'inquiry-reply')
               this.#parts.gateway.inquiryReply(peer, channel, message.ids, nowMs)
@@ -92,7 +92,7 @@ export class IncomingFrames {
         channel,
         reason: error.message
       })
-      this.#parts.effects.ask({ kind: 'hang-up', peer })
+      this.#parts.effects.emit({ kind: 'hang-up', peer })
     }
   }
 
@@ -101,11 +101,11 @@ export class IncomingFrames {
    * "Revoking permissions").
    */
   #holdsBack(peer: PeerId, frame: EarlyFrame): boolean {
-    const { cluster, ahead } = this.#parts
-    const revokedEpoch = revokedEpochOf(frame.payload)
+    const { cluster, heldFrames } = this.#parts
+    const revokedEpoch = readRevokedEpoch(frame.payload)
     if (revokedEpoch <= cluster.epoch) return false
     this.#heldAtEpoch = cluster.epoch
-    ahead.keep(peer, frame)
+    heldFrames.keep(peer, frame)
     cluster.compare(peer, toEpoch(revokedEpoch))
     return true
   }

@@ -1,9 +1,9 @@
-import { memoized } from '../base/index.js'
+import { memoize } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
-import { callMethods, storeApiOf } from '../ports/index.js'
+import { callMethods, createStoreApi } from '../ports/index.js'
 import type {
-  AnswerCallback,
-  AnswerOf,
+  ResponseCallback,
+  ResponseOf,
   ApiCall,
   CallInput,
   CallMethods,
@@ -29,21 +29,21 @@ import type {
 import type { NodeParts } from './assembly.js'
 import { changeAdmission } from './coordinator/admission-changes.js'
 import type { SeenChangeParts } from './coordinator/seen-changes.js'
-import type { Findings, SurveyAnswer, SurveySource } from './status/survey.js'
+import type { SurveyResults, SurveyResponse, SurveySource } from './status/survey.js'
 import { changeTokens } from './coordinator/token-changes.js'
-import { ClusterStates, masterNews } from './status/cluster-state.js'
-import { measurementsOf } from './status/measurements.js'
+import { ClusterStateCache, masterNews } from './status/cluster-state.js'
+import { collectMeasurements } from './status/measurements.js'
 import { readinessReport } from './status/readiness.js'
 import { memberReports, partitionReports } from './status/reports.js'
 import type { NodeView } from './status/reports.js'
 import { settingsReport } from './status/settings-report.js'
 import { statusReport } from './status/status.js'
-import { surveyAnswer, surveyedMembers, surveyedPartitions } from './status/surveyed-reports.js'
+import { surveyResponse, surveyedMembers, surveyedPartitions } from './status/surveyed-reports.js'
 
 type Handlers = {
   readonly [Name in CallName]: (
     request: RequestOf<Name>,
-    answer: (answer: AnswerOf<Name>) => void,
+    callback: (response: ResponseOf<Name>) => void,
     nowMs: number
   ) => ResultOf<Name>
 }
@@ -63,76 +63,77 @@ export abstract class LocalApi implements NodeApi, SurveySource {
   }
 
   protected abstract readonly parts: NodeParts
-  readonly #clusterStates = new ClusterStates()
-  readonly #surveyedMembers = memoized((findings: Findings) => surveyedMembers(this.view(), findings))
-  readonly #surveyedPartitions = memoized((findings: Findings) => surveyedPartitions(this.view(), findings))
-  readonly store = storeApiOf((call) => {
+  readonly #clusterStates = new ClusterStateCache()
+  readonly #surveyedMembers = memoize((findings: SurveyResults) => surveyedMembers(this.view(), findings))
+  readonly #surveyedPartitions = memoize((findings: SurveyResults) => surveyedPartitions(this.view(), findings))
+  readonly store = createStoreApi((call) => {
     this.input({ kind: 'store', call })
   })
 
   readonly #handlers: Handlers = {
-    changeMember: ([name, change, options], answer, nowMs) => {
-      this.parts.rebalancer.client.changeMember(name, change, options, nowMs, answer)
+    changeMember: ([name, change, options], callback, nowMs) => {
+      this.parts.rebalancer.client.changeMember(name, change, options, nowMs, callback)
     },
-    recover: ([lost, options], answer, nowMs) => {
-      this.parts.rebalancer.client.recover(lost, options, nowMs, answer)
+    recover: ([lost, options], callback, nowMs) => {
+      this.parts.rebalancer.client.recover(lost, options, nowMs, callback)
     },
-    plan: ([options], answer, nowMs) => {
-      this.parts.rebalancer.client.plan(options.partitions, options, nowMs, answer)
+    plan: ([options], callback, nowMs) => {
+      this.parts.rebalancer.client.plan(options.partitions, options, nowMs, callback)
     },
-    scale: ([partitions, options], answer, nowMs) => {
-      this.parts.rebalancer.client.scale(partitions, options, nowMs, answer)
+    scale: ([partitions, options], callback, nowMs) => {
+      this.parts.rebalancer.client.scale(partitions, options, nowMs, callback)
     },
-    cancelPlan: ([options], answer, nowMs) => {
-      this.parts.rebalancer.client.cancelPlan(options, nowMs, answer)
+    cancelPlan: ([options], callback, nowMs) => {
+      this.parts.rebalancer.client.cancelPlan(options, nowMs, callback)
     },
-    changeTokens: ([change, options], answer) => {
-      changeTokens(this.#changing, change, options, answer)
+    changeTokens: ([change, options], callback) => {
+      changeTokens(this.#changing, change, options, callback)
     },
-    changeAdmission: ([change, options], answer) => {
+    changeAdmission: ([change, options], callback) => {
       const peers = { self: this.view().options.peer, known: this }
-      changeAdmission(this.#changing, peers, change, options, answer)
+      changeAdmission(this.#changing, peers, change, options, callback)
     },
-    settings: ([{ timeoutMs }], answer, nowMs) => {
+    settings: ([{ timeoutMs }], callback, nowMs) => {
       const { cluster, rebalancer } = this.parts
-      if (cluster.map === undefined) answer(undefined)
+      if (cluster.map === undefined) callback(undefined)
       else
-        rebalancer.settings.ask({ file: undefined }, timeoutMs, nowMs, (found) => {
-          answer(cluster.map && settingsReport(cluster.map, this.view().options, found))
+        rebalancer.settings.request({ file: undefined }, timeoutMs, nowMs, (found) => {
+          callback(cluster.map && settingsReport(cluster.map, this.view().options, found))
         })
     },
-    watchMap: ([{ after, timeoutMs }], answer, nowMs) => this.parts.mapWatches.watch(after, timeoutMs, nowMs, answer),
-    scrub: ([run], answer, nowMs) => {
-      this.parts.scrubRuns.ask(run, nowMs, answer)
+    watchMap: ([{ after, timeoutMs }], callback, nowMs) =>
+      this.parts.mapWatches.watch(after, timeoutMs, nowMs, callback),
+    scrub: ([run], callback, nowMs) => {
+      this.parts.scrubRuns.request(run, nowMs, callback)
     },
-    surveyMembers: (_request, answer, nowMs) => {
-      this.parts.surveys.ask('members', nowMs, (findings) => {
-        answer(this.#surveyedMembers(findings))
+    surveyMembers: (_request, callback, nowMs) => {
+      this.parts.surveys.request('members', nowMs, (findings) => {
+        callback(this.#surveyedMembers(findings))
       })
     },
-    surveyPartitions: (_request, answer, nowMs) => {
-      this.parts.surveys.ask('partitions', nowMs, (findings) => {
-        answer(this.#surveyedPartitions(findings))
+    surveyPartitions: (_request, callback, nowMs) => {
+      this.parts.surveys.request('partitions', nowMs, (findings) => {
+        callback(this.#surveyedPartitions(findings))
       })
     },
-    surveyMasters: ([names], answer, nowMs) => {
+    surveyMasters: ([names], callback, nowMs) => {
       const wanted = new Set(
         this.parts.cluster.map?.members.flatMap(({ id, name }) => (names.includes(name) ? id : []))
       )
-      this.parts.surveys.ask(
+      this.parts.surveys.request(
         'masters',
         nowMs,
         (findings) => {
-          answer(masterNews(this.view(), findings))
+          callback(masterNews(this.view(), findings))
         },
         (member) => wanted.has(member)
       )
     },
-    activity: (_request, answer, nowMs) => {
-      this.parts.activity.ask(nowMs, answer)
+    activity: (_request, callback, nowMs) => {
+      this.parts.activity.request(nowMs, callback)
     },
-    namedClients: (_request, answer, nowMs) => {
-      this.parts.clientSurvey.ask(nowMs, answer)
+    namedClients: (_request, callback, nowMs) => {
+      this.parts.clientSurvey.request(nowMs, callback)
     }
   }
 
@@ -146,23 +147,23 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     return this.parts.pubsub
   }
 
-  get(key: Uint8Array, options: CallOptions & { readonly consistency: Consistency }, answer: AnswerCallback): void {
+  get(key: Uint8Array, options: CallOptions & { readonly consistency: Consistency }, respond: ResponseCallback): void {
     this.input({
       kind: 'get',
       key,
       consistency: options.consistency,
       timeoutMs: options.timeoutMs,
       requester: options.requester,
-      answer
+      respond
     })
   }
 
-  getNearby(request: NearbyRequest, answer: (values: readonly NearbyValue[]) => void): void {
-    this.input({ kind: 'get-nearby', request, answer })
+  getNearby(request: NearbyRequest, respond: (values: readonly NearbyValue[]) => void): void {
+    this.input({ kind: 'get-nearby', request, respond })
   }
 
-  write(operation: WriteOperation, options: CallOptions, answer: AnswerCallback): void {
-    this.input({ kind: 'write', operation, timeoutMs: options.timeoutMs, requester: options.requester, answer })
+  write(operation: WriteOperation, options: CallOptions, respond: ResponseCallback): void {
+    this.input({ kind: 'write', operation, timeoutMs: options.timeoutMs, requester: options.requester, respond })
   }
 
   #queue(call: ApiCall): () => void {
@@ -176,11 +177,11 @@ export abstract class LocalApi implements NodeApi, SurveySource {
 
   /** Begins a queued call. */
   protected handle<Name extends CallName>(
-    { name, request, answer }: ApiCall<Name>,
+    { name, request, respond }: ApiCall<Name>,
     progress: CallInput['progress'],
     nowMs: number
   ): void {
-    if (!progress.isCancelled) progress.cancel = this.#handlers[name](request, answer, nowMs)
+    if (!progress.isCancelled) progress.cancel = this.#handlers[name](request, respond, nowMs)
   }
 
   get #changing(): SeenChangeParts {
@@ -188,8 +189,8 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     return { cluster, client: rebalancer.client, watches, gateway, turn: this.parts.turn }
   }
 
-  surveyAnswer(wantsReported: boolean): SurveyAnswer {
-    return surveyAnswer(this.view(), wantsReported)
+  surveyResponse(wantsReported: boolean): SurveyResponse {
+    return surveyResponse(this.view(), wantsReported)
   }
 
   /** Counts the requests and the peers for which this node keeps state in memory. */
@@ -202,13 +203,13 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     ])
     return {
       inFlight: {
-        ...this.parts.gateway.underWay,
+        ...this.parts.gateway.inFlight,
         requestsOfOthers: this.parts.receivedRequests.waiting,
-        ...this.parts.replicas.underWay,
-        ...this.parts.rebalancer.underWay,
+        ...this.parts.replicas.inFlight,
+        ...this.parts.rebalancer.inFlight,
         surveyClients: this.parts.surveys.count + this.parts.activity.count,
-        ...this.parts.watches.underWay,
-        ...this.parts.pubsub.underWay,
+        ...this.parts.watches.inFlight,
+        ...this.parts.pubsub.inFlight,
         mapWatchers: this.parts.mapWatches.watcherCount,
         snapshotsInstalling: this.parts.snapshots.count,
         disksOfForgottenPeers: [...cluster.knownDisks].filter((peer) => !peers.has(peer)).length
@@ -218,7 +219,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
         ...peerManager.perPeer,
         ...this.parts.pubsub.links.perPeer,
         framesBeforeHandshake: this.parts.early.peerCount,
-        framesBeforeMap: this.parts.ahead.peerCount
+        framesBeforeMap: this.parts.heldFrames.peerCount
       },
       peers: peers.size
     }
@@ -238,7 +239,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
   }
 
   measurements(): Measurements {
-    return measurementsOf(this.view(), this.parts)
+    return collectMeasurements(this.view(), this.parts)
   }
 
   map(): MapReport | undefined {

@@ -1,7 +1,7 @@
-/** Milliseconds between two calls of `Shutdown.proceed`. */
+/** Milliseconds between two calls of `GracefulShutdown.proceed`. */
 export const SHUTDOWN_CHECK_MS = 10
 /** Maximum time in ms that a stopping node spends on leadership transfers. */
-const HAND_OVER_MS_MAX = 2000
+const LEADERSHIP_TRANSFER_MS_MAX = 2000
 /**
  * Timeout in ms for pending requests to finish and the disk to be flushed. It applies twice: before and after the node
  * announces its stop.
@@ -12,9 +12,9 @@ const ANNOUNCE_MS = 100
 
 /** The node that stops: a `NodeDriver`. */
 export interface StoppingNode {
-  readonly canHandOver: boolean
+  readonly canTransferLeadership: boolean
   readonly settled: boolean
-  handOver(): void
+  transferLeadership(): void
   announceStop(): void
 }
 
@@ -30,14 +30,14 @@ interface Step {
  * closed, the last requests are served, the other members are informed, and the disk is flushed. Real nodes and the
  * simulator's nodes stop in the same steps.
  */
-export class Shutdown {
+export class GracefulShutdown {
   readonly #steps: Step[]
   readonly #onStep: (name: string) => void
   #stepSinceMs: number
 
   /**
    * @param closeClients stops accepting clients, and returns a function that tells whether all client connections are
-   * closed. The caller must enforce its own time limit, because `Shutdown` waits indefinitely.
+   * closed. The caller must enforce its own time limit, because `GracefulShutdown` waits indefinitely.
    * @param onStep is called with the name of each step when that step begins
    * @param hasOthers false for a lone node, whose announcement reaches nobody
    */
@@ -54,9 +54,9 @@ export class Shutdown {
       {
         name: 'transferring leadership',
         begin: () => {
-          node.handOver()
+          node.transferLeadership()
         },
-        isOver: (elapsedMs) => !node.canHandOver || elapsedMs >= HAND_OVER_MS_MAX
+        isOver: (elapsedMs) => !node.canTransferLeadership || elapsedMs >= LEADERSHIP_TRANSFER_MS_MAX
       },
       {
         name: 'closing the connections of clients',

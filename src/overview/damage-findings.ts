@@ -1,7 +1,7 @@
 import type { ClusterState, PartitionState } from '../ports/index.js'
 import type { Facts, SurveyedFacts } from './facts.js'
 import type { Finding } from './overview.js'
-import { agreeing, listed, partitionsText, roughly, sentence } from './words.js'
+import { pluralize, formatList, partitionsText, formatRoughDuration, toSentence } from './words.js'
 
 /** A scrub is overdue at twice its period plus this many ms. docs/monitoring/alerts.yml has the same rule. */
 const OVERDUE_SLACK_MS = 3_600_000
@@ -12,8 +12,8 @@ type Kind = keyof NonNullable<SurveyedFacts['faults']>
 /** Findings about replicas that are not intact, and about replicas that have not been read for too long. */
 export function* damageFindings({ surveyed }: Facts, { members, partitions }: ClusterState): Iterable<Finding> {
   const running = new Set(members.flatMap((member) => (member.running ? member.name : [])))
-  const told = surveyed.filter(({ name }) => running.has(name))
-  const faulty = told.filter(({ faults }) => faults !== undefined)
+  const reported = surveyed.filter(({ name }) => running.has(name))
+  const faulty = reported.filter(({ faults }) => faults !== undefined)
   const having = (kind: Kind, { id }: PartitionState): string[] =>
     faulty.flatMap(({ name, faults }) => (faults?.[kind].some((each) => each === id) === true ? name : []))
   /** The partitions with this kind of fault, and the members whose replicas have it. */
@@ -28,7 +28,7 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
       )
     }
   }
-  const hasTrustedCopy = (partition: PartitionState): boolean => {
+  const hasTrustedReplica = (partition: PartitionState): boolean => {
     const doubted = [...having('differing', partition), ...having('damaged', partition)]
     return partition.holders.some((name) => running.has(name) && !doubted.includes(name))
   }
@@ -42,46 +42,46 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
       next: `Set or delete each of those keys, or take their values from a backup. All other keys work ${GUIDE}.`
     }
   }
-  const undecided = where('differing', (partition) => !hasTrustedCopy(partition))
+  const undecided = where('differing', (partition) => !hasTrustedReplica(partition))
   if (undecided !== undefined) {
     yield {
       code: 'replicas_differ',
       severity: 'critical',
-      what: sentence(
-        `the replicas of ${undecided.text} on ${listed(undecided.names)} differ, and no majority tells which is right`
+      what: toSentence(
+        `the replicas of ${undecided.text} on ${formatList(undecided.names)} differ, and no majority tells which is right`
       ),
       next: `Nothing is overwritten. Start any node that is missing, and run "gokeydb scrub". If they still differ, choose the replica to keep ${GUIDE}.`
     }
   }
-  const outvoted = where('differing', hasTrustedCopy)
+  const outvoted = where('differing', hasTrustedReplica)
   if (outvoted !== undefined) {
     yield {
       code: 'replicas_outvoted',
       severity: 'warning',
-      what: `${listed(outvoted.names)} ${agreeing(outvoted.names, 'has', 'have')} other data than the majority in ${outvoted.text}.`,
+      what: `${formatList(outvoted.names)} ${pluralize(outvoted.names, 'has', 'have')} other data than the majority in ${outvoted.text}.`,
       next: `Those replicas are replaced, and do not count towards the failure tolerance until then. Check the memory and the disk there ${GUIDE}.`
     }
   }
-  const unmended = told.flatMap(({ name, scrub }) => (scrub?.hasOwnDamage === true ? name : []))
+  const unrepaired = reported.flatMap(({ name, scrub }) => (scrub?.hasOwnDamage === true ? name : []))
   // Members with unrepaired damage outside the buckets report all their replicas as damaged, and no repair will come.
-  const damaged = where('damaged', (each) => having('damaged', each).some((name) => !unmended.includes(name)))
+  const damaged = where('damaged', (each) => having('damaged', each).some((name) => !unrepaired.includes(name)))
   if (damaged !== undefined) {
     yield {
       code: 'replicas_damaged',
       severity: 'warning',
-      what: `${listed(damaged.names)} ${agreeing(damaged.names, 'has', 'have')} damaged or missing data in ${damaged.text}.`,
+      what: `${formatList(damaged.names)} ${pluralize(damaged.names, 'has', 'have')} damaged or missing data in ${damaged.text}.`,
       next: `The data are fetched from other nodes. Until then, those replicas do not count towards the failure tolerance, so stop no node ${GUIDE}.`
     }
   }
-  if (unmended.length > 0) {
+  if (unrepaired.length > 0) {
     yield {
       code: 'records_damaged',
       severity: 'warning',
-      what: `${listed(unmended)} cannot repair some of ${agreeing(unmended, 'its', 'their')} own records or files, and may not start again.`,
+      what: `${formatList(unrepaired)} cannot repair some of ${pluralize(unrepaired, 'its', 'their')} own records or files, and may not start again.`,
       next: `"gokeydb scrub" says which. Add a new node, and let the damaged one leave while it runs ${GUIDE}.`
     }
   }
-  const overdue = told.filter(
+  const overdue = reported.filter(
     ({ scrub }) => scrub !== undefined && scrub.intervalMs > 0 && scrub.ageMs > 2 * scrub.intervalMs + OVERDUE_SLACK_MS
   )
   if (overdue.length > 0) {
@@ -89,7 +89,7 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
     yield {
       code: 'scrub_overdue',
       severity: 'warning',
-      what: `Some data on ${listed(overdue.map(({ name }) => name))} have not been scrubbed for ${roughly(ageMs / 1000)}.`,
+      what: `Some data on ${formatList(overdue.map(({ name }) => name))} have not been scrubbed for ${formatRoughDuration(ageMs / 1000)}.`,
       next: `Damage there would go unnoticed. Run "gokeydb scrub", which also says what is in the way ${GUIDE}.`
     }
   }

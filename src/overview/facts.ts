@@ -1,7 +1,7 @@
 import type { ClusterState, StatusReport, SurveyedMember } from '../ports/index.js'
 
 /** A replica transfer that has not advanced for this many ms is stalled. A failed snapshot is tried again sooner. */
-export const COPY_IDLE_MS_MAX = 60_000
+export const TRANSFER_IDLE_MS_MAX = 60_000
 
 /** A member's own status report, without figures that change constantly. */
 export interface SurveyedFacts extends Pick<
@@ -30,7 +30,7 @@ export function surveyedFacts(member: SurveyedMember): SurveyedFacts {
     replicaTransfer: replicaTransfer && {
       done: replicaTransfer.done,
       total: replicaTransfer.total,
-      isIdle: replicaTransfer.idleMs >= COPY_IDLE_MS_MAX
+      isIdle: replicaTransfer.idleMs >= TRANSFER_IDLE_MS_MAX
     }
   }
 }

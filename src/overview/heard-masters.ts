@@ -1,12 +1,12 @@
 import type { ClusterState, MasterNews, PartitionState } from '../ports/index.js'
-import { Votes } from './votes.js'
+import { QuorumCalculator } from './votes.js'
 
 /** Caches the reports of other members about the masters of partitions that have no replica on this node. */
-export class HeardMasters {
+export class RemoteMasterCache {
   #news = new Map<number, MasterNews>()
 
   /** Keeps the newest claim for each partition of `state`, and forgets all other partitions. */
-  hear(news: readonly MasterNews[], state: ClusterState): void {
+  record(news: readonly MasterNews[], state: ClusterState): void {
     for (const each of news) {
       const known = this.#news.get(each.id)
       this.#news.set(each.id, {
@@ -44,10 +44,10 @@ export class HeardMasters {
 
 /**
  * The running members that may know of masters which this node does not know.
- * @param state as `HeardMasters.complete` returns it
+ * @param state as `RemoteMasterCache.complete` returns it
  */
-export function informants(state: ClusterState): string[] {
-  const votes = new Votes(state)
+export function selectMembersToQuery(state: ClusterState): string[] {
+  const votes = new QuorumCalculator(state)
   const unknown = state.partitions.filter(
     (partition) => !partition.isLocal && partition.master === undefined && votes.spare(partition) >= 0
   )

@@ -4,19 +4,19 @@ import { damageFindings } from './damage-findings.js'
 import { withoutFreshDoubts } from './elections.js'
 import type { Facts } from './facts.js'
 import { agreementFindings, conditionFindings, otherClusterFindings, presenceFindings } from './member-findings.js'
-import { Moves } from './moves.js'
+import { ReplicaMoveSummary } from './moves.js'
 import type { Finding, Health, Overview, OverviewMember, OverviewPartition } from './overview.js'
 import { availabilityFindings, safetyFindings } from './partition-findings.js'
 import { relayFindings, spareRelays, withoutSeparatedMasters } from './separations.js'
-import { Votes, healthOf } from './votes.js'
-import { counted, sentence } from './words.js'
-import { Zones } from './zones.js'
+import { QuorumCalculator, healthOf } from './votes.js'
+import { formatQuantity, toSentence } from './words.js'
+import { ZoneToleranceEvaluator } from './zones.js'
 
 /** The summary repeats at most this many findings. */
 const SUMMARY_FINDINGS_MAX = 2
 
 /** Builds the overview of the cluster, and evaluates its health. */
-export function overviewOf(gathered: Facts): Overview {
+export function buildOverview(gathered: Facts): Overview {
   const facts = withoutSeparatedMasters(gathered)
   const { status } = facts
   const state = facts.state && withoutFreshDoubts(facts.state, facts.overdue)
@@ -26,13 +26,13 @@ export function overviewOf(gathered: Facts): Overview {
       ...own,
       epoch: 0,
       failureTolerance: undefined,
-      health: verdict([...ownFindings(facts)], ''),
+      health: evaluateHealth([...ownFindings(facts)], ''),
       members: [],
       partitions: [],
       plan: undefined
     }
   }
-  const votes = new Votes(state, facts.surveyed)
+  const votes = new QuorumCalculator(state, facts.surveyed)
   const partitions = state.partitions.map((group, partition): OverviewPartition => {
     const master = votes.masterOf(group)
     const isSlave = (name: string): boolean => name !== master
@@ -47,8 +47,8 @@ export function overviewOf(gathered: Facts): Overview {
     }
   })
   const failureTolerance = toleranceOf(facts, state, votes)
-  const zones = new Zones(facts, state, votes)
-  const moves = new Moves(facts, state)
+  const zones = new ZoneToleranceEvaluator(facts, state, votes)
+  const moves = new ReplicaMoveSummary(facts, state)
   const findings = [
     ...otherClusterFindings(facts, state),
     ...availabilityFindings(facts, state, votes),
@@ -63,7 +63,7 @@ export function overviewOf(gathered: Facts): Overview {
     ...planFindings(facts, state),
     ...agreementFindings(facts, state)
   ]
-  const health = verdict(findings, allIsWell(state, failureTolerance, zones))
+  const health = evaluateHealth(findings, healthySummary(state, failureTolerance, zones))
   return {
     ...own,
     epoch: state.epoch,
@@ -72,14 +72,14 @@ export function overviewOf(gathered: Facts): Overview {
     ...(state.preferredZone === undefined ? {} : { preferredZone: state.preferredZone }),
     health: { ...health, summary: health.summary + moves.summary },
     members: membersOf(facts, state, partitions, moves),
-    ...(state.withoutCopies && { withoutReplicas: state.withoutCopies }),
+    ...(state.withoutReplicas && { withoutReplicas: state.withoutReplicas }),
     partitions,
     plan: state.plan
   }
 }
 
 /** `/status` says 0 until a new partition's master has reported, which would make the number flicker during splits. */
-function toleranceOf({ status }: Facts, state: ClusterState, votes: Votes): number | undefined {
+function toleranceOf({ status }: Facts, state: ClusterState, votes: QuorumCalculator): number | undefined {
   const lowest = Math.max(
     0,
     Math.min(
@@ -97,7 +97,7 @@ function membersOf(
   { surveyed }: Facts,
   { members, relayed }: ClusterState,
   partitions: readonly OverviewPartition[],
-  moves: Moves
+  moves: ReplicaMoveSummary
 ): OverviewMember[] {
   const masters = new Map<string | undefined, number>()
   const slaves = new Map<string | undefined, number>()
@@ -145,7 +145,7 @@ function* ownFindings({ status, state, certificate }: Facts): Iterable<Finding> 
       code: 'certificate',
       severity: 'warning',
       what: `The TLS certificate of ${status.name} needs attention.`,
-      next: sentence(certificate.warning)
+      next: toSentence(certificate.warning)
     }
   }
   if (certificate?.reloadError !== undefined) {
@@ -153,7 +153,7 @@ function* ownFindings({ status, state, certificate }: Facts): Iterable<Finding> 
       code: 'certificate_reload',
       severity: 'warning',
       what: `${status.name} cannot use its changed TLS files, and keeps the old ones.`,
-      next: sentence(certificate.reloadError)
+      next: toSentence(certificate.reloadError)
     }
   }
 }
@@ -163,7 +163,7 @@ function* planFindings({ planWaitsFor }: Facts, { plan }: ClusterState): Iterabl
   yield {
     code: 'plan_stalled',
     severity: 'warning',
-    what: `The change from ${plan.from} to ${counted(plan.to, 'partition')} is held up: ${planWaitsFor}.`,
+    what: `The change from ${plan.from} to ${formatQuantity(plan.to, 'partition')} is held up: ${planWaitsFor}.`,
     next:
       plan.state === 'running'
         ? 'It continues when that is resolved, and is reverted if that takes too long (by default ten minutes).'
@@ -174,21 +174,25 @@ function* planFindings({ planWaitsFor }: Facts, { plan }: ClusterState): Iterabl
 export const isPlanActive = (plan: ClusterState['plan']): boolean =>
   plan?.state === 'running' || plan?.state === 'cancelling'
 
-function allIsWell({ members, partitions, plan }: ClusterState, tolerance: number | undefined, zones: Zones): string {
+function healthySummary(
+  { members, partitions, plan }: ClusterState,
+  tolerance: number | undefined,
+  zones: ZoneToleranceEvaluator
+): string {
   const safety =
     tolerance === undefined || members.length === 1
       ? ''
       : tolerance === 0
         ? '; too few replicas for a node to fail'
-        : `; any ${counted(tolerance, 'node')} may fail`
+        : `; any ${formatQuantity(tolerance, 'node')} may fail`
   const change =
     plan !== undefined && isPlanActive(plan)
-      ? ` Changing to ${counted(plan.state === 'running' ? plan.to : plan.from, 'partition')}.`
+      ? ` Changing to ${formatQuantity(plan.state === 'running' ? plan.to : plan.from, 'partition')}.`
       : ''
-  return `Healthy: ${counted(members.length, 'node')}, ${counted(partitions.length, 'partition')}${safety}${zones.summary}.${change}`
+  return `Healthy: ${formatQuantity(members.length, 'node')}, ${formatQuantity(partitions.length, 'partition')}${safety}${zones.summary}.${change}`
 }
 
-function verdict(found: readonly Finding[], summaryIfWell: string): Health {
+function evaluateHealth(found: readonly Finding[], summaryIfHealthy: string): Health {
   const findings = [
     ...found.filter(({ severity }) => severity === 'critical'),
     ...found.filter(({ severity }) => severity === 'warning')
@@ -198,6 +202,10 @@ function verdict(found: readonly Finding[], summaryIfWell: string): Health {
     findings
       .slice(0, SUMMARY_FINDINGS_MAX)
       .map(({ what }) => what)
-      .join(' ') + (more > 0 ? ` (${counted(more, 'more finding')})` : '')
-  return { status: findings[0]?.severity ?? 'ok', summary: findings.length === 0 ? summaryIfWell : summary, findings }
+      .join(' ') + (more > 0 ? ` (${formatQuantity(more, 'more finding')})` : '')
+  return {
+    status: findings[0]?.severity ?? 'ok',
+    summary: findings.length === 0 ? summaryIfHealthy : summary,
+    findings
+  }
 }

@@ -1,22 +1,23 @@
 import type { ClusterState, GroupState, MemberState } from '../ports/index.js'
 import type { Facts } from './facts.js'
 import type { Finding } from './overview.js'
-import { type Votes, healthOf, isWorking } from './votes.js'
-import { agreeing, counted, listed, roughly, sentence } from './words.js'
+import { type QuorumCalculator, healthOf, isWorking } from './votes.js'
+import { pluralize, formatQuantity, formatList, formatRoughDuration, toSentence } from './words.js'
 
 /** A clock is reported from this distance to the cluster's time, as in the node's own log. */
 const CLOCK_FAR_SECONDS = 2
 
-const namesOf = (members: ReadonlyArray<{ readonly name: string }>): string => listed(members.map(({ name }) => name))
+const namesOf = (members: ReadonlyArray<{ readonly name: string }>): string =>
+  formatList(members.map(({ name }) => name))
 const are = (members: ReadonlyArray<{ readonly name: string }>): string =>
-  `${namesOf(members)} ${agreeing(members, 'is', 'are')}`
+  `${namesOf(members)} ${pluralize(members, 'is', 'are')}`
 const have = (members: ReadonlyArray<{ readonly name: string }>): string =>
-  `${namesOf(members)} ${agreeing(members, 'has', 'have')}`
-const them = (members: readonly unknown[]): string => agreeing(members, 'it', 'them')
+  `${namesOf(members)} ${pluralize(members, 'has', 'have')}`
+const them = (members: readonly unknown[]): string => pluralize(members, 'it', 'them')
 const warning = (code: string, what: string, next: string): Finding => ({ code, severity: 'warning', what, next })
 
 /** Findings about members that do not run, or were revoked. */
-export function* presenceFindings(state: ClusterState, votes: Votes): Iterable<Finding> {
+export function* presenceFindings(state: ClusterState, votes: QuorumCalculator): Iterable<Finding> {
   const staying = state.members.filter(({ leaving, revoked }) => !leaving && !revoked)
   const joined = staying.filter(({ hasJoined }) => hasJoined)
   const [dead = [], stopped = [], unknown = [], suspect = []] = (['dead', 'left', 'unknown', 'suspect'] as const).map(
@@ -43,7 +44,7 @@ export function* presenceFindings(state: ClusterState, votes: Votes): Iterable<F
   if (suspect.length > 0) {
     yield warning(
       'member_suspect',
-      `${namesOf(suspect)} ${agreeing(suspect, 'does', 'do')} not respond.`,
+      `${namesOf(suspect)} ${pluralize(suspect, 'does', 'do')} not respond.`,
       'A member that stays silent for some more seconds is declared dead.'
     )
   }
@@ -58,7 +59,7 @@ export function* presenceFindings(state: ClusterState, votes: Votes): Iterable<F
 }
 
 /** Describes what happens to the replicas of members that are gone. */
-function replacement(gone: readonly MemberState[], state: ClusterState, votes: Votes): string {
+function replacement(gone: readonly MemberState[], state: ClusterState, votes: QuorumCalculator): string {
   const isHeld = ({ holders }: GroupState): boolean => gone.some(({ name }) => holders.includes(name))
   const groups = [state.system, ...state.partitions].filter(isHeld)
   const stuck = votes.spare(state.system) < 0 ? groups : groups.filter((group) => votes.spare(group) < 0)
@@ -68,7 +69,7 @@ function replacement(gone: readonly MemberState[], state: ClusterState, votes: V
   const start =
     stuck.length > 0 || votes.spare(state.system) < 0 ? `${again}.` : `${again}, or if the disk is lost: ${leave}.`
   if (groups.length === 0) return `No replicas depend on ${them(gone)}. ${start}`
-  const their = agreeing(gone, 'Its', 'Their')
+  const their = pluralize(gone, 'Its', 'Their')
   if (state.isPlacedByFile && state.partitions.some(isHeld)) {
     const ifLost = stuck.length > 0 ? '' : `, or if the disk is lost: ${leave}, and start a new node with that name`
     return `${their} replicas are not moved to other nodes, because master_slaves places them. ${again}${ifLost}.`
@@ -80,14 +81,14 @@ function replacement(gone: readonly MemberState[], state: ClusterState, votes: V
     return `There is no other node to take over ${their.toLowerCase()} replicas. ${start}`
   const leftSeconds = state.replaceAfterMs / 1000 - Math.max(...gone.map(({ goneSeconds }) => goneSeconds ?? 0))
   if (leftSeconds <= 0) return `${their} replicas are being replaced on other nodes. ${start}`
-  return `${their} replicas will be replaced on other nodes in ${roughly(leftSeconds)}, unless ${agreeing(gone, 'it returns', 'they return')} first.`
+  return `${their} replicas will be replaced on other nodes in ${formatRoughDuration(leftSeconds)}, unless ${pluralize(gone, 'it returns', 'they return')} first.`
 }
 
 /** Findings about members that run: their disks, connections and readiness. */
 export function* conditionFindings({ surveyed }: Facts, state: ClusterState): Iterable<Finding> {
   const others = new Set(state.members.filter((member) => isWorking(member) && !member.self).map(({ name }) => name))
   const running = new Set(state.members.filter((member) => member.running).map(({ name }) => name))
-  const told = surveyed.filter(({ name }) => running.has(name))
+  const reported = surveyed.filter(({ name }) => running.has(name))
   const hanging = state.members.filter((member) => member.running && member.diskHangs)
   if (hanging.length > 0)
     yield warning(
@@ -95,21 +96,21 @@ export function* conditionFindings({ surveyed }: Facts, state: ClusterState): It
       `${have(hanging)} a disk that does not finish its writes.`,
       "Other nodes take over as masters. Check the disk and the kernel's log."
     )
-  const full = told.filter(({ freeSpace }) => freeSpace === 'none')
+  const full = reported.filter(({ freeSpace }) => freeSpace === 'none')
   if (full.length > 0)
     yield warning(
       'disk_full',
       `${have(full)} a full disk.`,
       'The replicas there fall behind. Free disk space, or add nodes.'
     )
-  const short = told.filter(({ freeSpace }) => freeSpace === 'short')
+  const short = reported.filter(({ freeSpace }) => freeSpace === 'short')
   if (short.length > 0)
     yield warning(
       'disk_short',
       `${are(short)} down to the reserve of disk space.`,
       'No new values are stored there. Free disk space, delete keys, or add nodes.'
     )
-  const unready = told.filter(({ name, ready, isNew }) => ready === false && isNew !== true && others.has(name))
+  const unready = reported.filter(({ name, ready, isNew }) => ready === false && isNew !== true && others.has(name))
   if (unready.length > 0) {
     yield warning(
       'member_not_ready',
@@ -117,7 +118,7 @@ export function* conditionFindings({ surveyed }: Facts, state: ClusterState): It
       `That is normal for a moment after a start. If it lasts, a disk may have failed: "gokeydb check" on ${them(unready)} says why.`
     )
   }
-  const silent = told.filter(({ name, response }) => response === 'silent' && others.has(name))
+  const silent = reported.filter(({ name, response }) => response === 'silent' && others.has(name))
   if (silent.length > 0)
     yield warning(
       'member_silent',
@@ -125,14 +126,14 @@ export function* conditionFindings({ surveyed }: Facts, state: ClusterState): It
       'The process may be frozen or overloaded. If it stays silent, it is declared dead.'
     )
   const pairs = new Set(
-    told.flatMap(({ name, cannotReach = [] }) =>
+    reported.flatMap(({ name, cannotReach = [] }) =>
       cannotReach.filter((other) => running.has(other)).map((other) => [name, other].sort().join('–'))
     )
   )
   if (pairs.size > 0) {
     yield warning(
       'members_separated',
-      `Some members run but cannot connect to each other: ${listed([...pairs].sort())}.`,
+      `Some members run but cannot connect to each other: ${formatList([...pairs].sort())}.`,
       'Check the firewalls between them, and the addresses that they announce.'
     )
   }
@@ -149,7 +150,7 @@ export function* agreementFindings(
   if (far.length > 0) {
     yield warning(
       'clock_skew',
-      `The clock is off on ${listed(far)}.`,
+      `The clock is off on ${formatList(far)}.`,
       'Set the clocks, for instance with NTP. Keys expire by the time of the majority, and late if no majority agrees.'
     )
   }
@@ -160,7 +161,7 @@ export function* agreementFindings(
     )
     yield warning(
       'mixed_versions',
-      `The members run different versions: ${listed(groups)}.`,
+      `The members run different versions: ${formatList(groups)}.`,
       'Finish the upgrade, one node at a time (docs/how-to/upgrade.md).'
     )
   }
@@ -168,7 +169,7 @@ export function* agreementFindings(
     yield warning(
       'cluster_version_held_back',
       `The cluster version stays at ${clusterVersion.current} of ${clusterVersion.known} because of ${namesOf(clusterVersion.heldBackBy)}.`,
-      sentence(clusterVersion.advice ?? 'see docs/how-to/upgrade.md')
+      toSentence(clusterVersion.advice ?? 'see docs/how-to/upgrade.md')
     )
   }
 }
@@ -177,13 +178,15 @@ export function* agreementFindings(
 export function* otherClusterFindings({ status }: Facts, { members, otherClusters }: ClusterState): Iterable<Finding> {
   if (otherClusters.length === 0) return
   const others = otherClusters.map(({ memberCount, nodes }) => {
-    const met = listed(nodes.map(({ name, multiaddr }) => (multiaddr === undefined ? name : `${name} at ${multiaddr}`)))
-    return `another has ${counted(memberCount, 'member')} (${nodes.length < memberCount ? 'among them ' : ''}${met})`
+    const met = formatList(
+      nodes.map(({ name, multiaddr }) => (multiaddr === undefined ? name : `${name} at ${multiaddr}`))
+    )
+    return `another has ${formatQuantity(memberCount, 'member')} (${nodes.length < memberCount ? 'among them ' : ''}${met})`
   })
   yield {
     code: 'two_clusters',
     severity: 'critical',
-    what: `There are ${otherClusters.length + 1} clusters named "${status.clusterName}", each with its own data: this one has ${counted(members.length, 'member')} (${namesOf(members)}), ${others.join(', ')}. Keep one, and let the other nodes join it with empty data directories.`,
+    what: `There are ${otherClusters.length + 1} clusters named "${status.clusterName}", each with its own data: this one has ${formatQuantity(members.length, 'member')} (${namesOf(members)}), ${others.join(', ')}. Keep one, and let the other nodes join it with empty data directories.`,
     next: 'Nothing is merged or deleted by itself. Send all clients to one cluster. Save what you need from the other, stop its nodes, move their data directories away, and start them with --join. Clusters that are meant to be separate need different secrets (docs/how-to/health-checks.md).'
   }
 }

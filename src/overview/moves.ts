@@ -1,14 +1,14 @@
 import type { ClusterState } from '../ports/index.js'
 import type { Facts } from './facts.js'
 import type { Finding, OverviewMember } from './overview.js'
-import { agreeing, counted, listed } from './words.js'
+import { pluralize, formatQuantity, formatList } from './words.js'
 
 type Progress = NonNullable<OverviewMember['replicaTransfer']>
 
 /**
  * The running members that are receiving or shedding replicas. Such moves are healthy as long as they make progress.
  */
-export class Moves {
+export class ReplicaMoveSummary {
   /** The progress of each member that is receiving replicas, by name. */
   readonly replicaTransfer = new Map<string, Progress>()
   /** New members that have their replicas, and wait until no others are missing. */
@@ -21,11 +21,11 @@ export class Moves {
   readonly #isStalled: boolean
 
   constructor({ surveyed }: Facts, { members }: ClusterState) {
-    const told = new Map(surveyed.map(({ name, replicaTransfer }) => [name, replicaTransfer]))
+    const reported = new Map(surveyed.map(({ name, replicaTransfer }) => [name, replicaTransfer]))
     const idle: boolean[] = []
     for (const { name, running, leaving } of members) {
       if (!running) continue
-      const replicaTransfer = told.get(name)
+      const replicaTransfer = reported.get(name)
       if (replicaTransfer !== undefined) idle.push(replicaTransfer.isIdle)
       if (leaving) this.#leaving.push(name)
       else if (replicaTransfer === undefined) continue
@@ -58,14 +58,14 @@ export class Moves {
 
   get #clauses(): string[] {
     const are = (names: readonly string[], doing: string): string[] =>
-      names.length === 0 ? [] : [`${listed(names)} ${agreeing(names, 'is', 'are')} ${doing}`]
+      names.length === 0 ? [] : [`${formatList(names)} ${pluralize(names, 'is', 'are')} ${doing}`]
     const sum = (field: keyof Progress): number =>
       [...this.replicaTransfer.values()].reduce((count, progress) => count + progress[field], 0)
     const together = this.replicaTransfer.size > 1 ? ' in all' : ''
     return [
       ...are(
         [...this.replicaTransfer.keys()],
-        `receiving replicas, ${sum('done')} of ${counted(sum('total'), 'partition')}${together}`
+        `receiving replicas, ${sum('done')} of ${formatQuantity(sum('total'), 'partition')}${together}`
       ),
       ...are(this.#joining, 'joining'),
       ...are(this.#leaving, 'leaving')

@@ -1,10 +1,10 @@
 import type { ClusterState, PartitionState } from '../ports/index.js'
 import type { Facts } from './facts.js'
-import type { Moves } from './moves.js'
+import type { ReplicaMoveSummary } from './moves.js'
 import type { Finding } from './overview.js'
 import { outOfReach } from './separations.js'
-import { type Votes, isWorking } from './votes.js'
-import { agreeing, listed, partitionsText, sentence } from './words.js'
+import { type QuorumCalculator, isWorking } from './votes.js'
+import { pluralize, formatList, partitionsText, toSentence } from './words.js'
 
 /** With fewer voters than this, a group tolerates no failure by design. */
 const SAFE_VOTER_COUNT = 3
@@ -30,7 +30,7 @@ function affected(
   return {
     partitions: positions.map((position) => all[position] as PartitionState),
     text,
-    subject: (one, many) => `${text} ${agreeing(positions, one, many)}`
+    subject: (one, many) => `${text} ${pluralize(positions, one, many)}`
   }
 }
 
@@ -38,7 +38,7 @@ const namesIn = <Group>(groups: readonly Group[], pick: (group: Group) => readon
   [...new Set(groups.flatMap(pick))].sort()
 
 /** Findings about partitions whose keys cannot be used at the moment. */
-export function* availabilityFindings(facts: Facts, state: ClusterState, votes: Votes): Iterable<Finding> {
+export function* availabilityFindings(facts: Facts, state: ClusterState, votes: QuorumCalculator): Iterable<Finding> {
   const { overdue, status } = facts
   const lost = affected(state, (partition) => votes.spare(partition) < 0)
   const reached = state.members.filter(({ running }) => running).length
@@ -55,10 +55,10 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
     yield {
       code: 'no_quorum',
       severity: 'critical',
-      what: sentence(
-        `${lost.subject('has', 'have')} no quorum without ${listed(missing)}, so ${agreeing(lost.partitions, 'its', 'their')} keys cannot be read or written`
+      what: toSentence(
+        `${lost.subject('has', 'have')} no quorum without ${formatList(missing)}, so ${pluralize(lost.partitions, 'its', 'their')} keys cannot be read or written`
       ),
-      next: `Bring ${listed(missing)} back; the cluster cannot repair this by itself. Only if the disks are permanently lost: ${RECOVER}`
+      next: `Bring ${formatList(missing)} back; the cluster cannot repair this by itself. Only if the disks are permanently lost: ${RECOVER}`
     }
   }
   const far = affected(state, outOfReach(facts, state, votes))
@@ -75,8 +75,10 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
     yield {
       code: 'no_master',
       severity: 'critical',
-      what: sentence(`${stuck.subject('has', 'have')} had no master for several seconds, although enough members run`),
-      next: `Elections continue. If this lasts, look for slow disks or blocked connections in the logs of ${listed(namesIn(stuck.partitions, ({ voters }) => voters))}. ${RECOVER_DAMAGED}`
+      what: toSentence(
+        `${stuck.subject('has', 'have')} had no master for several seconds, although enough members run`
+      ),
+      next: `Elections continue. If this lasts, look for slow disks or blocked connections in the logs of ${formatList(namesIn(stuck.partitions, ({ voters }) => voters))}. ${RECOVER_DAMAGED}`
     }
   }
   // While all members work, a short time without a master belongs to a split or a leadership transfer.
@@ -90,7 +92,7 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
     yield {
       code: 'election',
       severity: 'warning',
-      what: sentence(`${electing.subject('is', 'are')} electing a master`),
+      what: toSentence(`${electing.subject('is', 'are')} electing a master`),
       next: 'Requests wait for it, usually for less than two seconds.'
     }
   }
@@ -99,8 +101,8 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
     yield {
       code: 'writes_rejected',
       severity: 'critical',
-      what: sentence(
-        `${full.subject('takes', 'take')} no new values, for lack of disk space on ${listed(namesIn(full.partitions, (partition) => partition.full))}`
+      what: toSentence(
+        `${full.subject('takes', 'take')} no new values, for lack of disk space on ${formatList(namesIn(full.partitions, (partition) => partition.full))}`
       ),
       next: 'Reads and deletes still work. Free disk space, delete keys, or add nodes.'
     }
@@ -108,14 +110,18 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
 }
 
 /** Findings about partitions that work, but are less safe than they should be. */
-export function* safetyFindings(state: ClusterState, votes: Votes, moves: Moves): Iterable<Finding> {
+export function* safetyFindings(
+  state: ClusterState,
+  votes: QuorumCalculator,
+  moves: ReplicaMoveSummary
+): Iterable<Finding> {
   const { system } = state
   if (votes.spare(system) < 0) {
     yield {
       code: 'no_coordinator',
       severity: 'warning',
-      what: `The cluster map has no quorum without ${listed(votes.missing(system))}, so no replicas are replaced and no node can join or leave.`,
-      next: `Bring ${listed(votes.missing(system))} back. Only if the disks are permanently lost: ${RECOVER}`
+      what: `The cluster map has no quorum without ${formatList(votes.missing(system))}, so no replicas are replaced and no node can join or leave.`,
+      next: `Bring ${formatList(votes.missing(system))} back. Only if the disks are permanently lost: ${RECOVER}`
     }
   }
   const exposed = affected(
@@ -139,7 +145,7 @@ export function* safetyFindings(state: ClusterState, votes: Votes, moves: Moves)
     yield {
       code: 'replicas_unavailable',
       severity: 'warning',
-      what: `${listed(names)} ${agreeing(names, 'runs', 'run')}, but ${agreeing(names, 'its', 'their')} replicas of ${behind.text} lack data or do not respond to the master.`,
+      what: `${formatList(names)} ${pluralize(names, 'runs', 'run')}, but ${pluralize(names, 'its', 'their')} replicas of ${behind.text} lack data or do not respond to the master.`,
       next: 'They catch up by themselves. Replicas that stay unusable are moved to other nodes, if there are any.'
     }
   }

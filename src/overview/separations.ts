@@ -5,8 +5,8 @@
 import type { ClusterState, PartitionState } from '../ports/index.js'
 import type { Facts } from './facts.js'
 import type { Finding } from './overview.js'
-import { Votes } from './votes.js'
-import { agreeing, listed } from './words.js'
+import { QuorumCalculator } from './votes.js'
+import { pluralize, formatList } from './words.js'
 
 const unreachedBy = ({ surveyed }: Facts, member: string | undefined): readonly string[] =>
   surveyed.find(({ name }) => name === member)?.cannotReach ?? []
@@ -18,7 +18,7 @@ const unreachedBy = ({ surveyed }: Facts, member: string | undefined): readonly 
 export function withoutSeparatedMasters(facts: Facts): Facts {
   const { state } = facts
   if (state === undefined) return facts
-  const votes = new Votes(state)
+  const votes = new QuorumCalculator(state)
   const overdue = new Set(facts.overdue)
   const partitions = state.partitions.map((partition): PartitionState => {
     const unreached = partition.isLocal ? [] : unreachedBy(facts, partition.master)
@@ -36,7 +36,7 @@ export function withoutSeparatedMasters(facts: Facts): Facts {
 export function outOfReach(
   facts: Facts,
   { members }: ClusterState,
-  votes: Votes
+  votes: QuorumCalculator
 ): (partition: PartitionState) => boolean {
   const unreached = unreachedBy(facts, facts.status.name)
   const reached = new Set(
@@ -59,7 +59,7 @@ export function* relayFindings({ relayed }: ClusterState): Iterable<Finding> {
   yield {
     code: 'single_relay',
     severity: 'warning',
-    what: `${listed(relays)} must not fail: ${agreeing(relays, 'it is the only relay', 'each is the only relay')} between members that cannot connect directly (${listed(pairs)}). Add a second node that all can reach.`,
+    what: `${formatList(relays)} must not fail: ${pluralize(relays, 'it is the only relay', 'each is the only relay')} between members that cannot connect directly (${formatList(pairs)}). Add a second node that all can reach.`,
     next: 'A hidden node becomes one if its router forwards the peer port, and it is given that address with --announce.'
   }
 }

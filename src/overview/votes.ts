@@ -2,7 +2,7 @@ import type { ClusterState, GroupState, MemberState, PartitionState } from '../p
 import type { SurveyedFacts } from './facts.js'
 
 /** Counts the votes that a cluster's Raft groups can rely on. */
-export class Votes {
+export class QuorumCalculator {
   readonly #working: ReadonlySet<string>
   /** By the partition's id, the members whose replicas are not intact. */
   readonly #faulty = new Map<number, string[]>()

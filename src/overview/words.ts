@@ -4,16 +4,16 @@
 const NAMED_MAX = 5
 
 /** `a`, `a and b`, `a, b, c, d, e and 3 more`. */
-export function listed(things: ReadonlyArray<string | number>): string {
+export function formatList(things: ReadonlyArray<string | number>): string {
   if (things.length > NAMED_MAX) return `${things.slice(0, NAMED_MAX).join(', ')} and ${things.length - NAMED_MAX} more`
   return things.length < 2 ? things.join('') : `${things.slice(0, -1).join(', ')} and ${things.at(-1)}`
 }
 
 /** `1 node`, `2 nodes`. */
-export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+export const formatQuantity = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 /** Chooses the singular or the plural form for the number of things. */
-export const agreeing = (things: readonly unknown[], one: string, many: string): string =>
+export const pluralize = (things: readonly unknown[], one: string, many: string): string =>
   things.length === 1 ? one : many
 
 /** `partition 3`, `partitions 1 and 3`, `40 of 64 partitions`, `all 4 partitions`. */
@@ -21,18 +21,18 @@ export function partitionsText(positions: readonly number[], total: number): str
   if (positions.length === total && total > 1) return `all ${total} partitions`
   return positions.length > NAMED_MAX
     ? `${positions.length} of ${total} partitions`
-    : `${agreeing(positions, 'partition', 'partitions')} ${listed(positions)}`
+    : `${pluralize(positions, 'partition', 'partitions')} ${formatList(positions)}`
 }
 
 /** A rough duration. It changes at most once a minute, because each new text is sent to every reader. */
-export function roughly(seconds: number): string {
+export function formatRoughDuration(seconds: number): string {
   if (seconds < 60) return 'less than a minute'
-  if (seconds < 2 * 3600) return `about ${counted(Math.round(seconds / 60), 'minute')}`
+  if (seconds < 2 * 3600) return `about ${formatQuantity(Math.round(seconds / 60), 'minute')}`
   return seconds < 48 * 3600
     ? `about ${Math.round(seconds / 3600)} hours`
     : `about ${Math.round(seconds / 86_400)} days`
 }
 
 /** Ends a text with a full stop, and begins it with a capital. Not for texts that begin with a member's name. */
-export const sentence = (text: string): string =>
+export const toSentence = (text: string): string =>
   `${text.charAt(0).toUpperCase()}${text.slice(1)}${text.endsWith('.') ? '' : '.'}`

@@ -2,15 +2,15 @@ import { zonesOfRelays } from '../ports/index.js'
 import type { ClusterState, GroupState, MemberState, ZoneReport } from '../ports/index.js'
 import type { Facts } from './facts.js'
 import type { Finding } from './overview.js'
-import { isWorking, type Votes } from './votes.js'
-import { agreeing, listed, partitionsText } from './words.js'
+import { isWorking, type QuorumCalculator } from './votes.js'
+import { pluralize, formatList, partitionsText } from './words.js'
 
 /** With fewer zones, one of them has at least half of the votes of each group. */
 const SAFE_ZONE_COUNT = 3
 const GUIDE = '(docs/how-to/zones.md)'
 
 /** Evaluates which zones may fail, from the voters that each group has now. */
-export class Zones {
+export class ZoneToleranceEvaluator {
   /** The zones, sorted by name. Empty if no member has a zone. */
   readonly reports: readonly ZoneReport[]
   readonly #state: ClusterState
@@ -22,7 +22,7 @@ export class Zones {
   /** Whether some group does not work even now, which other findings report. */
   readonly #isBroken: boolean
 
-  constructor({ status }: Facts, state: ClusterState, votes: Votes) {
+  constructor({ status }: Facts, state: ClusterState, votes: QuorumCalculator) {
     const zoneOf = new Map(
       state.members.flatMap(({ name, zone }) => (zone === undefined ? [] : [[name, zone] as const]))
     )
@@ -47,10 +47,11 @@ export class Zones {
     this.#isBroken = isBroken
     const needed = [...this.#neededByMap, ...this.#neededAsRelays]
     // A node to which masters do not report knows only the desired voters, so the coordinator takes precedence.
-    const told = new Map(status.zones?.map(({ name, mayFail }) => [name, mayFail]))
+    const reported = new Map(status.zones?.map(({ name, mayFail }) => [name, mayFail]))
     this.reports = [...this.#stopped].map(([name, stopped]) => ({
       name,
-      mayFail: isBroken || stopped.length > 0 || needed.includes(name) ? false : state.hearsMasters || told.get(name)
+      mayFail:
+        isBroken || stopped.length > 0 || needed.includes(name) ? false : state.hearsMasters || reported.get(name)
     }))
   }
 
@@ -76,7 +77,7 @@ export class Zones {
       yield {
         code: 'zone_missing',
         severity: 'warning',
-        what: `${listed(without)} ${agreeing(without, 'has', 'have')} no zone, unlike the other members.`,
+        what: `${formatList(without)} ${pluralize(without, 'has', 'have')} no zone, unlike the other members.`,
         next: `A member without a zone counts as the only one in its zone, which may be wrong. Restart it with --zone ${GUIDE}.`
       }
     }
@@ -91,7 +92,7 @@ export class Zones {
       ...(this.#neededAsRelays.length === 0 ? [] : ['relayed connections'])
     ]
     const subject = needed.length === 1 ? 'zone' : 'one of the zones'
-    return `The loss of ${subject} ${listed(needed)} can stop ${stopped.join(', and ') || 'some partitions'}.`
+    return `The loss of ${subject} ${formatList(needed)} can stop ${stopped.join(', and ') || 'some partitions'}.`
   }
 
   #remedy(): string {
@@ -118,7 +119,7 @@ function* preferenceFindings(members: readonly MemberState[], preferred: string 
     yield {
       code: 'zone_preferences_differ',
       severity: 'warning',
-      what: `The cluster prefers zone ${preferred}, but ${listed(others.map(({ name, preferredZone }) => `${name} prefers ${preferredZone}`))}.`,
+      what: `The cluster prefers zone ${preferred}, but ${formatList(others.map(({ name, preferredZone }) => `${name} prefers ${preferredZone}`))}.`,
       next: 'The zone that most members name counts, and in a tie the first by name. Restart the others with the same --prefer-zone, or without one.'
     }
   }

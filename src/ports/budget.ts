@@ -1,16 +1,16 @@
-/** The resources that clients hold, each with a `Budget`. The numbers are positions in `Holder.held`. */
+/** The resources that clients hold, each with a `ResourceBudget`. The numbers are positions in `Holder.held`. */
 export const RESOURCES = {
   // Resources of the client-facing ports.
   connections: 0,
   requests: 1,
-  lastingRequests: 2,
+  longLivedRequests: 2,
   bodyBytes: 3,
   responseBytes: 4,
   redisConnections: 5,
   commandBytes: 6,
   replyBytes: 7,
   reports: 8,
-  questions: 9,
+  peerQueries: 9,
   // Resources inside the node.
   routedRequests: 10,
   listings: 11,
@@ -53,7 +53,7 @@ export const fitsReserve = (max: number, own: number, all: number, isAdmin: bool
  * still have the reserve, and what the first one gives back goes to them first, because it gets nothing while the limit
  * is exceeded.
  */
-export class Budget {
+export class ResourceBudget {
   /** The limit, in the unit of the resource, without the reserve. */
   readonly max: number
   readonly resource: Resource

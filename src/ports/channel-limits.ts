@@ -6,7 +6,7 @@ import {
   PUBSUB_FRAME_SIZE_BYTES_MAX,
   REPLICATION_FRAME_SIZE_BYTES_MAX
 } from '../../protocols/index.js'
-import { holdsAnswer } from '../../protocols/membership/index.js'
+import { containsProbeResponse } from '../../protocols/membership/index.js'
 import type { ChannelName } from './transport.js'
 
 /** What happens to a frame that does not fit into its channel's queue. */
@@ -102,7 +102,7 @@ export const channelLimits: ChannelLimits = {
     waitingBytesMax: 256 * KIB,
     waitingFramesMax: 8,
     overflow: 'drop-oldest',
-    keeps: holdsAnswer
+    keeps: containsProbeResponse
   },
   replication: {
     frameBytesMax: REPLICATION_FRAME_SIZE_BYTES_MAX,

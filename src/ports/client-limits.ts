@@ -12,7 +12,7 @@ export const KEY_BYTES_MAX = KEY_SIZE_BYTES_MAX
 export const VALUE_BYTES_MAX = VALUE_SIZE_BYTES_MAX
 
 /** Why a key is rejected, or undefined if it is valid (1 to 1024 arbitrary bytes). */
-export function keyProblem(key: Uint8Array): KvErrorDetail | undefined {
+export function validateKey(key: Uint8Array): KvErrorDetail | undefined {
   if (key.length === 0) return { code: 'bad_request', field: 'key', reason: 'is empty' }
   if (key.length > KEY_BYTES_MAX) return { code: 'key_too_large', sizeBytes: key.length, sizeBytesMax: KEY_BYTES_MAX }
   return undefined
@@ -31,7 +31,7 @@ function isShortAscii(key: Uint8Array): boolean {
 }
 
 /** Why a value is rejected, or undefined if it is valid (up to 1 MiB of arbitrary bytes). */
-export function valueProblem(value: Uint8Array): KvErrorDetail | undefined {
+export function validateValue(value: Uint8Array): KvErrorDetail | undefined {
   return value.length > VALUE_BYTES_MAX
     ? { code: 'value_too_large', sizeBytes: value.length, sizeBytesMax: VALUE_BYTES_MAX }
     : undefined

@@ -119,7 +119,7 @@ export interface ClusterState {
    * The names of the members without replicas that are connected to this node, or are this node. Absent if there are
    * none.
    */
-  readonly withoutCopies?: readonly string[]
+  readonly withoutReplicas?: readonly string[]
   /** In the order of the key space. */
   readonly partitions: readonly PartitionState[]
   /** The group that replicates the cluster map. Its master is the coordinator. */

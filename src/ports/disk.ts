@@ -15,11 +15,11 @@ export type DiskOperation =
  * written before, in a record of a Raft log, the disk may refer to those bytes instead of writing them again. So that
  * memory must never change, not even after the write.
  */
-export class PutOfParts {
+export class MultipartPut {
   readonly kind = 'put'
   readonly key: Uint8Array
   readonly parts: readonly Uint8Array[]
-  #joined: Uint8Array | undefined
+  #concatenated: Uint8Array | undefined
 
   constructor(key: Uint8Array, parts: readonly Uint8Array[]) {
     this.key = key
@@ -28,13 +28,13 @@ export class PutOfParts {
 
   /** The concatenated value. Copies the parts. */
   get value(): Uint8Array {
-    return (this.#joined ??= Buffer.concat(this.parts))
+    return (this.#concatenated ??= Buffer.concat(this.parts))
   }
 }
 
 /** The size of an operation's value in bytes, 0 for a delete. Does not concatenate the parts. */
 export function valueSizeOf(operation: DiskOperation): number {
-  if (operation instanceof PutOfParts) return operation.parts.reduce((sum, part) => sum + part.length, 0)
+  if (operation instanceof MultipartPut) return operation.parts.reduce((sum, part) => sum + part.length, 0)
   return operation.kind === 'put' ? operation.value.length : 0
 }
 
@@ -202,7 +202,7 @@ export interface Disk {
    * `done`, and stops the node if reads may be wrong.
    * @param done called once, between turns, with the reason for which the next start would fail, if there is one
    */
-  verifyFiles?(done: (problem: string | undefined) => void): void
+  verifyFiles?(done: (error: string | undefined) => void): void
   /**
    * The value, or undefined if the key is missing.
    * @throws {DiskError} if the read fails; a `DamageError` if only this value is affected

@@ -65,7 +65,7 @@ export interface Measurements {
   /** The keys and values that scans have read from this node's disk. */
   readonly scanReadBytes: number
   readonly pubsub: PubSubMeasurement
-  /** The programs that the replicas on this node have run (`ProgramCounts`). */
+  /** The programs that the replicas on this node have run (`ProgramCounters`). */
   readonly programs: {
     readonly commands: number
     readonly scripts: number

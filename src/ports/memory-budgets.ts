@@ -44,7 +44,7 @@ export const MEMORY_BUDGETS = {
   bodiesBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
   /** Applies only with a memory limit. Without one, request bodies are never queued. */
   queuedBodiesBytesMax: { least: 3.5 * MIB, most: 48 * MIB },
-  answersBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
+  responsesBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
   clientConnectionsMax: { least: 512, most: 4096 },
   /**
    * For `TransportLimits`. A send queue has capacity for the log entries in flight to its peer, plus one of the maximum
@@ -84,7 +84,7 @@ export function liveBytesMaxOf(limitBytes: number): number {
  * The budgets of a node that may use `limitBytes` of memory, or undefined if that is Infinity. Every part of the node
  * then keeps its defaults.
  */
-export function memoryBudgetsOf(limitBytes: number): MemoryBudgets | undefined {
+export function computeMemoryBudgets(limitBytes: number): MemoryBudgets | undefined {
   if (limitBytes === Infinity) return undefined
   const share = Math.min(1, shareOf(limitBytes))
   const budgets = Object.entries(MEMORY_BUDGETS).map(([name, { least, most }]) => [

@@ -19,7 +19,7 @@ import type { Counters } from './counters.js'
 import type { Measurements, ReplicaRole } from './measurements.js'
 import type { PubSubApi } from './pubsub-api.js'
 import type { CallOptions } from './requester.js'
-import type { ScrubAnswer } from './scrub.js'
+import type { ScrubResponse } from './scrub.js'
 import type { Failed, StoreApi } from './store-api.js'
 
 export type { PlanStage }
@@ -31,7 +31,7 @@ export type { PlanStage }
 export const DEPARTED_MS = 2000
 
 /** A node's response to one request. `ageMsMax` is an upper bound on how stale the result is, in ms. */
-export type KvAnswer =
+export type KvResponse =
   | { readonly kind: 'set'; readonly revision: Revision }
   | { readonly kind: 'delete'; readonly deleted: boolean; readonly revision: Revision }
   | {
@@ -45,7 +45,7 @@ export type KvAnswer =
   | { readonly kind: 'missing'; readonly ageMsMax: number }
   | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
 
-export type AnswerCallback = (answer: KvAnswer) => void
+export type ResponseCallback = (response: KvResponse) => void
 
 /** `failure` says why a change to the cluster was not made. It is undefined if the change is in effect. */
 export type ChangeCallback = (failure: KvErrorDetail | undefined) => void
@@ -324,11 +324,11 @@ export interface PlanReport {
   readonly left: readonly PlanStep[]
 }
 
-export type PlanAnswer =
+export type PlanResponse =
   | { readonly kind: 'plan'; readonly plan: PlanReport }
   | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
 
-export type PlanCallback = (answer: PlanAnswer) => void
+export type PlanCallback = (response: PlanResponse) => void
 
 /** A request, made by a configuration file or a command, to give a cluster-wide setting a certain value. */
 export interface RequestReport {
@@ -481,7 +481,7 @@ export type MapChange = { readonly epoch: number } &
     | { readonly kind: 'revoke-node'; readonly peer: string }
   )
 
-export type MapAnswer =
+export type MapResponse =
   /**
    * Every change after the requested epoch, in order, without a gap (empty if nothing changed). The next request should
    * continue from `epoch`.
@@ -491,7 +491,7 @@ export type MapAnswer =
   | { readonly kind: 'map'; readonly map: MapReport }
   | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
 
-export type MapCallback = (answer: MapAnswer) => void
+export type MapCallback = (response: MapResponse) => void
 
 export interface ChangeMemberOptions extends CallOptions {
   /**
@@ -519,29 +519,29 @@ export type AdmissionChange =
 export type AccessList = Pick<ClusterMap, 'tokens' | 'members' | 'admission'>
 
 /** The permission that a call requires. With `none`, every client that the route has let through may make the call. */
-type CallRight = 'none' | 'admin'
+type CallPermission = 'none' | 'admin'
 
 /** A row of `CALLS` or `REPORTS`. `Request` is the list of the method's parameters, without the callback. */
-export interface CallRow<Request extends unknown[], Answer> {
-  readonly right: CallRight | ((request: Request) => CallRight)
+export interface CallRow<Request extends unknown[], Result> {
+  readonly permission: CallPermission | ((request: Request) => CallPermission)
   /** Builds the result of a rejected call: while the node is starting, or if the client lacks the permission. */
-  readonly refusal: (detail: KvErrorDetail) => Answer
+  readonly rejection: (detail: KvErrorDetail) => Result
   /**
    * The approximate cost of the call, in ms, if the route's own work does not outweigh that. The client's time is
    * charged with it in advance.
    */
   readonly costMs?: number
   /** Removes the keys from the response that the client may not read. */
-  readonly redact?: (answer: Answer, isReadable: (key: PlacedKey) => boolean) => Answer
+  readonly redact?: (response: Result, isReadable: (key: PlacedKey) => boolean) => Result
 }
 
-type ReportRow<Answer> = Pick<CallRow<[], Answer>, 'refusal'> & { readonly right: CallRight }
+type ReportRow<Result> = Pick<CallRow<[], Result>, 'rejection'> & { readonly permission: CallPermission }
 
-const call = <Request extends unknown[], Answer>(row: CallRow<Request, Answer>): CallRow<Request, Answer> => row
-const report = <Answer>(row: ReportRow<Answer>): ReportRow<Answer> => row
+const call = <Request extends unknown[], Result>(row: CallRow<Request, Result>): CallRow<Request, Result> => row
+const report = <Result>(row: ReportRow<Result>): ReportRow<Result> => row
 /** Declares a call whose result is the error if the change was not made, or undefined once it is in effect. */
-const change = <Request extends [...unknown[], CallOptions]>(row: { readonly right: CallRight }) =>
-  call<Request, KvErrorDetail | undefined>({ ...row, refusal: (detail) => detail })
+const change = <Request extends [...unknown[], CallOptions]>(row: { readonly permission: CallPermission }) =>
+  call<Request, KvErrorDetail | undefined>({ ...row, rejection: (detail) => detail })
 /** The method returns a function that cancels the call, so that its callback is not called. */
 const cancellable = <Row>(row: Row) => ({ ...row, isCancellable: true as const })
 const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
@@ -565,71 +565,78 @@ export const CALLS = {
    * once a majority has stored the change, or once it is known that the change failed.
    */
   changeMember: change<[name: string | undefined, change: 'leave' | 'stay', options: ChangeMemberOptions]>({
-    right: 'admin'
+    permission: 'admin'
   }),
   /**
    * Removes members that have been lost permanently, along with their disks. `lost` names all members that cannot be
    * reached; they must all have stopped running. A partition that has no quorum without them continues from the newest
    * remaining replica; data that only the lost members had is lost. Completes like `changeMember`.
    */
-  recover: change<[lost: readonly string[], options: CallOptions]>({ right: 'admin' }),
+  recover: change<[lost: readonly string[], options: CallOptions]>({ permission: 'admin' }),
   /**
    * Reports the current plan, or the last one. If `partitions` is given, it previews a plan for that number of
    * partitions instead, and changes nothing.
    */
-  plan: call<[options: CallOptions & { readonly partitions: number | undefined }], PlanAnswer>({
+  plan: call<[options: CallOptions & { readonly partitions: number | undefined }], PlanResponse>({
     // A preview computes a whole placement at the coordinator.
-    right: ([{ partitions }]) => (partitions === undefined ? 'none' : 'admin'),
-    refusal: failed
+    permission: ([{ partitions }]) => (partitions === undefined ? 'none' : 'admin'),
+    rejection: failed
   }),
   /**
    * Begins a plan for this number of partitions, a power of two. Completes once the plan has begun, long before it is
    * completed.
    */
-  scale: change<[partitions: number, options: CallOptions]>({ right: 'admin' }),
+  scale: change<[partitions: number, options: CallOptions]>({ permission: 'admin' }),
   /** Cancels the current plan and reverts what it has done. */
-  cancelPlan: change<[options: CallOptions]>({ right: 'admin' }),
+  cancelPlan: change<[options: CallOptions]>({ permission: 'admin' }),
   /**
    * Adds or revokes a client's token. Completes like `changeMember`, and the other nodes follow as they get the map. A
    * revocation completes only once every partition has confirmed it, or else with `revocation_unconfirmed`.
    */
-  changeTokens: change<[change: TokenChange, options: CallOptions]>({ right: 'admin' }),
+  changeTokens: change<[change: TokenChange, options: CallOptions]>({ permission: 'admin' }),
   /**
    * Adds or cancels invites, or revokes a node. Completes like `changeTokens`. A revocation with `force` waits for no
    * partition.
    */
-  changeAdmission: change<[change: AdmissionChange, options: CallOptions]>({ right: 'admin' }),
+  changeAdmission: change<[change: AdmissionChange, options: CallOptions]>({ permission: 'admin' }),
   /**
    * Queries the coordinator for the settings that the cluster follows, and where they came from. Undefined if the node
    * does not belong to a cluster yet.
    */
-  settings: call<[options: CallOptions], SettingsReport | undefined>({ right: 'none', refusal: () => undefined }),
+  settings: call<[options: CallOptions], SettingsReport | undefined>({
+    permission: 'none',
+    rejection: () => undefined
+  }),
   /**
    * Responds as soon as the epoch of the map is above `after`, or when `timeoutMs` has passed. To miss no change, a
    * client sets `after` to the last epoch that it received from any node. Returns a function that cancels the watch.
    */
   watchMap: cancellable(
-    call<[options: CallOptions & { readonly after: number }], MapAnswer>({ right: 'none', refusal: failed, costMs: 1 })
+    call<[options: CallOptions & { readonly after: number }], MapResponse>({
+      permission: 'none',
+      rejection: failed,
+      costMs: 1
+    })
   ),
   /**
    * Has all members read and compare their data now, and reports their progress within a second. Without `run` it
    * begins a new run, or attaches to one that is in progress. To follow a run, the client passes its number to any
    * member.
    */
-  scrub: call<[run: number | undefined], ScrubAnswer>({ right: 'admin', refusal: failed }),
+  scrub: call<[run: number | undefined], ScrubResponse>({ permission: 'admin', rejection: failed }),
   /** Polls the members for their status. Completes within a second, with what is known by then. */
-  surveyMembers: call<[], readonly SurveyedMember[]>({ right: 'none', refusal: () => [] }),
+  surveyMembers: call<[], readonly SurveyedMember[]>({ permission: 'none', rejection: () => [] }),
   /** Polls the members for the partitions that they are the masters of. Completes like `surveyMembers`. */
-  surveyPartitions: call<[], readonly SurveyedPartition[]>({ right: 'none', refusal: () => [] }),
+  surveyPartitions: call<[], readonly SurveyedPartition[]>({ permission: 'none', rejection: () => [] }),
   /** Like `surveyPartitions`, but queries only the named members, and does not wait for those that have failed. */
-  surveyMasters: call<[members: readonly string[]], readonly MasterNews[]>({ right: 'none', refusal: () => [] }),
+  surveyMasters: call<[members: readonly string[]], readonly MasterNews[]>({ permission: 'none', rejection: () => [] }),
   /**
    * Polls the members for their client traffic. Completes within half a second, with a report that is at most a second
    * old. Undefined if the node does not belong to a cluster yet.
    */
   activity: call<[], ActivityReport | undefined>({
-    right: 'none',
-    refusal: () => undefined,
+    permission: 'none',
+    rejection: () => undefined,
     redact: (found, isReadable) =>
       found && { ...found, hotKeys: found.hotKeys.filter(isReadable), slowKeys: found.slowKeys.filter(isReadable) }
   }),
@@ -637,7 +644,7 @@ export const CALLS = {
    * Queries the other members for their Redis connections that have a name. Members that stay silent for a second are
    * left out. Completes within two seconds, with at most 4 MiB.
    */
-  namedClients: call<[], NamedClientsReport>({ right: 'admin', refusal: () => ({ ownName: '', members: [] }) })
+  namedClients: call<[], NamedClientsReport>({ permission: 'admin', rejection: () => ({ ownName: '', members: [] }) })
 }
 
 /**
@@ -649,26 +656,30 @@ export const REPORTS = {
    * The access list from this node's map, at no cost: it is the same object until the map changes. Undefined if the
    * node does not belong to a cluster yet.
    */
-  accessList: report<AccessList | undefined>({ right: 'admin', refusal: () => undefined }),
+  accessList: report<AccessList | undefined>({ permission: 'admin', rejection: () => undefined }),
   /** This node's copy of the cluster map, or undefined if the node does not belong to a cluster yet. */
-  map: report<MapReport | undefined>({ right: 'none', refusal: () => undefined }),
+  map: report<MapReport | undefined>({ permission: 'none', rejection: () => undefined }),
   /** The state of this node, or undefined while it is still starting. */
-  status: report<StatusReport | undefined>({ right: 'none', refusal: () => undefined }),
+  status: report<StatusReport | undefined>({ permission: 'none', rejection: () => undefined }),
   /** Further figures for monitoring, or undefined while the node is still starting. */
-  measurements: report<Measurements | undefined>({ right: 'none', refusal: () => undefined }),
+  measurements: report<Measurements | undefined>({ permission: 'none', rejection: () => undefined }),
   /** The members as this node knows them. */
-  members: report<readonly MemberReport[]>({ right: 'none', refusal: () => [] }),
+  members: report<readonly MemberReport[]>({ permission: 'none', rejection: () => [] }),
   /** The partitions as this node knows them. */
-  partitions: report<readonly PartitionReport[]>({ right: 'none', refusal: () => [] }),
+  partitions: report<readonly PartitionReport[]>({ permission: 'none', rejection: () => [] }),
   /**
    * Members, masters and replicas in one report. It is the same object until something changes, and cheap then.
    * Undefined without a map.
    */
-  clusterState: report<ClusterState | undefined>({ right: 'none', refusal: () => undefined }),
+  clusterState: report<ClusterState | undefined>({ permission: 'none', rejection: () => undefined }),
   /** Whether the node can serve requests, and if not, why. */
   readiness: report<ReadinessReport>({
-    right: 'none',
-    refusal: () => ({ ready: false, checks: [{ name: 'running', ok: false, detail: STARTING.reason }], behindCount: 0 })
+    permission: 'none',
+    rejection: () => ({
+      ready: false,
+      checks: [{ name: 'running', ok: false, detail: STARTING.reason }],
+      behindCount: 0
+    })
   })
 }
 
@@ -678,14 +689,16 @@ export const STARTING = { code: 'not_ready', reason: 'it is still starting' } as
 type Calls = typeof CALLS
 export type CallName = keyof Calls
 export type RequestOf<Name extends CallName> = Calls[Name] extends CallRow<infer Request, infer _> ? Request : never
-export type AnswerOf<Name extends CallName> = ReturnType<Calls[Name]['refusal']>
+export type ResponseOf<Name extends CallName> = ReturnType<Calls[Name]['rejection']>
 export type ResultOf<Name extends CallName> = Calls[Name] extends { isCancellable: true } ? () => void : void
 
 export type CallMethods = {
-  [Name in keyof Calls]: (...given: [...RequestOf<Name>, answer: (answer: AnswerOf<Name>) => void]) => ResultOf<Name>
+  [Name in keyof Calls]: (
+    ...given: [...RequestOf<Name>, answer: (response: ResponseOf<Name>) => void]
+  ) => ResultOf<Name>
 }
 
-export type ReportMethods = { [Name in keyof typeof REPORTS]: () => ReturnType<(typeof REPORTS)[Name]['refusal']> }
+export type ReportMethods = { [Name in keyof typeof REPORTS]: () => ReturnType<(typeof REPORTS)[Name]['rejection']> }
 
 /**
  * The requests that the HTTP server and embedding programs make to a node: `CALLS`, `REPORTS`, and those for keys,
@@ -698,14 +711,14 @@ export interface NodeApi extends CallMethods, ReportMethods {
    */
   readonly store: StoreApi
   readonly pubsub: PubSubApi
-  get(key: Uint8Array, options: CallOptions & { readonly consistency: Consistency }, answer: AnswerCallback): void
+  get(key: Uint8Array, options: CallOptions & { readonly consistency: Consistency }, callback: ResponseCallback): void
   /**
    * Linearizable reads of many keys, each by itself, for less work than a `get` of each. Only this node's own replicas
    * are tried, and only once. A collection, or a key that needs more, is left out, with all later keys of its
    * partition: the caller has to read those the usual way.
    */
-  getNearby(request: NearbyRequest, answer: (values: readonly NearbyValue[]) => void): void
-  write(operation: WriteOperation, options: CallOptions, answer: AnswerCallback): void
+  getNearby(request: NearbyRequest, callback: (values: readonly NearbyValue[]) => void): void
+  write(operation: WriteOperation, options: CallOptions, callback: ResponseCallback): void
 }
 
 /** The longest deadline that a client may request, shown in `/status`. */

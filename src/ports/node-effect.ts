@@ -55,7 +55,7 @@ export type NodeEffect =
 /** The only way for a node to change its disk or to use its network. */
 export interface Effects {
   /** Starts the effect immediately, and does not wait for its result. */
-  ask(effect: NodeEffect): void
+  emit(effect: NodeEffect): void
 }
 
 /** The methods of the disk that change nothing. A node calls them directly. */
@@ -96,7 +96,7 @@ export class EffectRunner implements Effects {
     })
   }
 
-  ask(effect: NodeEffect): void {
+  emit(effect: NodeEffect): void {
     const transport = this.#transport
     switch (effect.kind) {
       case 'send':

@@ -1,7 +1,7 @@
 import type { PartitionId } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { ApiCall } from './api-calls.js'
-import type { AnswerCallback, NearbyRequest, NearbyValue } from './node-api.js'
+import type { ResponseCallback, NearbyRequest, NearbyValue } from './node-api.js'
 import type { Damage, DiskError, DiskErrorCode, KeyRange, RangeResult } from './disk.js'
 import type { Requester } from './requester.js'
 import type { StoreCall } from './store-api.js'
@@ -22,19 +22,19 @@ export type NodeInput =
       readonly consistency: Consistency
       readonly timeoutMs: number
       readonly requester?: Requester | undefined
-      readonly answer: AnswerCallback
+      readonly respond: ResponseCallback
     }
   | {
       readonly kind: 'get-nearby'
       readonly request: NearbyRequest
-      readonly answer: (values: readonly NearbyValue[]) => void
+      readonly respond: (values: readonly NearbyValue[]) => void
     }
   | {
       readonly kind: 'write'
       readonly operation: WriteOperation
       readonly timeoutMs: number
       readonly requester?: Requester | undefined
-      readonly answer: AnswerCallback
+      readonly respond: ResponseCallback
     }
   | { readonly kind: 'store'; readonly call: StoreCall }
   /** A step of some background work has ended, so the next step can begin. */

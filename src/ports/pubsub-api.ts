@@ -52,12 +52,12 @@ export interface Subscriber {
   gap(cause: GapCause): void
   /**
    * Called in place of `deliver` once `requester` is invalidated. All its topics are removed by then. To learn of it
-   * also while nothing is published, an endpoint uses `Gate.whenLapsed`.
+   * also while nothing is published, an endpoint uses `Authenticator.whenInvalidated`.
    */
   ended?(detail: KvErrorDetail): void
 }
 
-export type PublishAnswer = { readonly kind: 'published'; readonly receiverCount: number } | Failed
+export type PublishResponse = { readonly kind: 'published'; readonly receiverCount: number } | Failed
 
 /** All keyspace notifications, in both kinds of channel. */
 export const NOTIFICATION_FLAGS_DEFAULT = 'AKE'
@@ -81,7 +81,7 @@ export interface PubSubApi {
    * One node's publications arrive everywhere in order. The result counts the subscriptions of all connected nodes. It
    * is delayed while a link is full, which applies backpressure to a fast publisher.
    */
-  publish(publication: Publication, options: CallOptions, answer: (answer: PublishAnswer) => void): void
+  publish(publication: Publication, options: CallOptions, callback: (response: PublishResponse) => void): void
   /**
    * Reports that messages of a committed write will not be published. All subscribers of the cluster get a `remote` gap,
    * after this node's earlier publications.

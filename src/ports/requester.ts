@@ -10,7 +10,7 @@ export interface Requester {
    * whenever it is about to execute the call, and before it serves a read (`../node/DESIGN.md`, "Revoking permissions").
    * Undefined if the credential cannot be invalidated.
    */
-  readonly lapse: (() => KvErrorDetail | undefined) | undefined
+  readonly invalidation: (() => KvErrorDetail | undefined) | undefined
   /** Whether the client's permissions come from a token, which a node with an old map may wrongly accept. */
   readonly hasToken?: boolean
   /**

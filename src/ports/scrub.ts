@@ -72,6 +72,6 @@ export interface ScrubbedMember {
   readonly progress?: Omit<ScrubProgress, 'findings'> & { readonly findings: readonly ScrubFindingReport[] }
 }
 
-export type ScrubAnswer =
+export type ScrubResponse =
   | { readonly kind: 'scrub'; readonly run: number; readonly members: readonly ScrubbedMember[] }
   | Failed

@@ -71,7 +71,7 @@ export interface RequestTrace {
  * A conflict and an invalid operation are results, not failures. `ageMsMax` bounds how stale a read is, in ms. It is 0
  * unless the read is `local`.
  */
-export type TransactionAnswer =
+export type TransactionResponse =
   | (Exclude<TransactionResult, { readonly kind: 'rejected' }> & { readonly ageMsMax: number })
   | Failed
 
@@ -79,14 +79,17 @@ export type TransactionAnswer =
  * `late`: this attempt has changed nothing, because the partition's logged time, `timeMs`, is beyond the deadline.
  * Unless it is beyond it by `BLOCK_DEADLINE_MS_MAX` or more, no earlier attempt has been applied either.
  */
-export type BlockAnswer =
+export type BlockResponse =
   | (BlockResult & { readonly kind: 'block' })
   | { readonly kind: 'late'; readonly timeMs: number }
   | (BlockRejection & { readonly kind: 'rejected' })
   | Failed
 
 /** Redis commands (`protocols/kv/programs.ts`). In database 0, the tags of all steps must have the same bucket. */
-export interface ProgramRequest extends Pick<Program, 'database' | 'protocol' | 'steps' | 'rights' | 'replyBytesMax'> {
+export interface ProgramRequest extends Pick<
+  Program,
+  'database' | 'protocol' | 'steps' | 'permissions' | 'replyBytesMax'
+> {
   /** All scripts that the steps name, each with its text. */
   readonly scripts?: Program['scripts']
   /** If set, even a read-only program runs after the blocked commands that were just woken. That takes a commit. */
@@ -96,7 +99,7 @@ export interface ProgramRequest extends Pick<Program, 'database' | 'protocol' | 
 }
 
 /** `revision` is that of all keys that the program has changed, or else the partition's newest. */
-export type ProgramAnswer =
+export type ProgramResponse =
   | (ProgramOutput & { readonly kind: 'ran'; readonly revision: Revision; readonly hasOffers: boolean })
   | Failed
 
@@ -169,7 +172,7 @@ export interface ScannedKey {
  * `cursor` is safe in a URL. It is undefined if this is the last page. With values, a page ends before a key whose
  * value is lost. The next one fails with `value_lost`, whose `cursor` leads past that key.
  */
-export type ScanAnswer =
+export type ScanResponse =
   | {
       readonly kind: 'page'
       readonly keys: readonly ScannedKey[]
@@ -190,13 +193,13 @@ export type ClearRequest =
   | { readonly database: 'all' }
   | { readonly database: number; readonly prefix?: Uint8Array | undefined }
 
-export type ClearAnswer = { readonly kind: 'cleared'; readonly keyCount: number } | Failed
+export type ClearResponse = { readonly kind: 'cleared'; readonly keyCount: number } | Failed
 
 /**
  * A key is counted for at most 2 s after it has expired (`docs/reference/data-model.md`, "Expiry"). `sizeBytes` counts
  * keys and values. In database 0 it is an estimate after a split, and while the keys of a clear are being removed.
  */
-export type CountAnswer = { readonly kind: 'count'; readonly keyCount: number; readonly sizeBytes: number } | Failed
+export type CountResponse = { readonly kind: 'count'; readonly keyCount: number; readonly sizeBytes: number } | Failed
 
 /**
  * The steps in which a backup reads a partition at one point of its log. `hold` keeps the present state of a bucket and
@@ -215,7 +218,7 @@ export type ExportRequest =
   | { readonly step: 'release'; readonly id: string }
 
 /** `release` returns an empty last page. */
-export type ExportAnswer =
+export type ExportResponse =
   /**
    * `aheadMs`: by how much `timeMs` is ahead of the members' clocks, after those were set back. 0 while the serving
    * node does not know the time.
@@ -312,26 +315,30 @@ export interface WatchHandle {
 
 export interface StoreApi {
   /** A transaction that only reads is one read, and is not logged. */
-  transact(transaction: Transaction, options: StoreOptions, answer: (answer: TransactionAnswer) => void): void
+  transact(transaction: Transaction, options: StoreOptions, callback: (response: TransactionResponse) => void): void
   /**
    * Runs a program's steps, or the first ones: atomically, linearizably and at most once. A program that only reads is
    * not logged.
    */
-  run(request: ProgramRequest, options: StoreOptions, answer: (answer: ProgramAnswer) => void): void
+  run(request: ProgramRequest, options: StoreOptions, callback: (response: ProgramResponse) => void): void
   /**
    * Runs a blocking command once it has something to return, or replies null after `waitMs`. The timeout holds for each
    * try, and for finding a master at the end of the wait. Each call needs a `request` of its own.
    * @returns cancels the command. It then fails with `stopping`, unless it has just taken an element
    */
-  runBlocking(request: BlockingRequest, options: StoreOptions, answer: (answer: ProgramAnswer) => void): () => void
+  runBlocking(
+    request: BlockingRequest,
+    options: StoreOptions,
+    callback: (response: ProgramResponse) => void
+  ): () => void
   /** Writes a block atomically, with one revision. A retry through any node gets the first result, or is `late`. */
-  writeBlock(block: Block, options: StoreOptions, answer: (answer: BlockAnswer) => void): void
+  writeBlock(block: Block, options: StoreOptions, callback: (response: BlockResponse) => void): void
   /** A key that exists throughout a scan is in exactly one of its pages. */
-  scan(request: ScanRequest, options: StoreOptions, answer: (answer: ScanAnswer) => void): void
-  clear(request: ClearRequest, options: StoreOptions, answer: (answer: ClearAnswer) => void): void
-  count(database: number, options: StoreOptions, answer: (answer: CountAnswer) => void): void
+  scan(request: ScanRequest, options: StoreOptions, callback: (response: ScanResponse) => void): void
+  clear(request: ClearRequest, options: StoreOptions, callback: (response: ClearResponse) => void): void
+  count(database: number, options: StoreOptions, callback: (response: CountResponse) => void): void
   /** An export has every write that was acknowledged before it was requested. It has the keys of all databases. */
-  export(request: ExportRequest, options: StoreOptions, answer: (answer: ExportAnswer) => void): void
+  export(request: ExportRequest, options: StoreOptions, callback: (response: ExportResponse) => void): void
   /** The changes of one partition come in the order of its log, each once. */
   watch(request: WatchRequest, reader: WatchReader): WatchHandle
 }
@@ -342,50 +349,50 @@ export type StoreCall =
       readonly call: 'transact'
       readonly transaction: Transaction
       readonly options: StoreOptions
-      readonly answer: (answer: TransactionAnswer) => void
+      readonly respond: (response: TransactionResponse) => void
     }
   | {
       readonly call: 'run'
       readonly request: ProgramRequest
       readonly options: StoreOptions
-      readonly answer: (answer: ProgramAnswer) => void
+      readonly respond: (response: ProgramResponse) => void
     }
   | {
       readonly call: 'run-blocking'
       readonly request: BlockingRequest
       readonly options: StoreOptions
-      readonly answer: (answer: ProgramAnswer) => void
+      readonly respond: (response: ProgramResponse) => void
     }
   | { readonly call: 'cancel-blocking'; readonly request: BlockingRequest }
   | {
       readonly call: 'block'
       readonly block: Block
       readonly options: StoreOptions
-      readonly answer: (answer: BlockAnswer) => void
+      readonly respond: (response: BlockResponse) => void
     }
   | {
       readonly call: 'scan'
       readonly request: ScanRequest
       readonly options: StoreOptions
-      readonly answer: (answer: ScanAnswer) => void
+      readonly respond: (response: ScanResponse) => void
     }
   | {
       readonly call: 'clear'
       readonly request: ClearRequest
       readonly options: StoreOptions
-      readonly answer: (answer: ClearAnswer) => void
+      readonly respond: (response: ClearResponse) => void
     }
   | {
       readonly call: 'count'
       readonly database: number
       readonly options: StoreOptions
-      readonly answer: (answer: CountAnswer) => void
+      readonly respond: (response: CountResponse) => void
     }
   | {
       readonly call: 'export'
       readonly request: ExportRequest
       readonly options: StoreOptions
-      readonly answer: (answer: ExportAnswer) => void
+      readonly respond: (response: ExportResponse) => void
     }
   | { readonly call: 'watch'; readonly request: WatchRequest; readonly reader: WatchReader }
   | { readonly call: 'resume-watch' | 'cancel-watch'; readonly reader: WatchReader }
@@ -394,32 +401,32 @@ export type StoreCall =
  * A `StoreApi` that turns each call into a `StoreCall`. A reader stands for its watch, so each watch needs a reader of
  * its own.
  */
-export function storeApiOf(take: (call: StoreCall) => void): StoreApi {
+export function createStoreApi(take: (call: StoreCall) => void): StoreApi {
   return {
-    transact: (transaction, options, answer) => {
-      take({ call: 'transact', transaction, options, answer })
+    transact: (transaction, options, respond) => {
+      take({ call: 'transact', transaction, options, respond })
     },
-    run: (request, options, answer) => {
-      take({ call: 'run', request, options, answer })
+    run: (request, options, respond) => {
+      take({ call: 'run', request, options, respond })
     },
-    runBlocking: (request, options, answer) => {
-      take({ call: 'run-blocking', request, options, answer })
+    runBlocking: (request, options, respond) => {
+      take({ call: 'run-blocking', request, options, respond })
       return () => take({ call: 'cancel-blocking', request })
     },
-    writeBlock: (block, options, answer) => {
-      take({ call: 'block', block, options, answer })
+    writeBlock: (block, options, respond) => {
+      take({ call: 'block', block, options, respond })
     },
-    scan: (request, options, answer) => {
-      take({ call: 'scan', request, options, answer })
+    scan: (request, options, respond) => {
+      take({ call: 'scan', request, options, respond })
     },
-    clear: (request, options, answer) => {
-      take({ call: 'clear', request, options, answer })
+    clear: (request, options, respond) => {
+      take({ call: 'clear', request, options, respond })
     },
-    count: (database, options, answer) => {
-      take({ call: 'count', database, options, answer })
+    count: (database, options, respond) => {
+      take({ call: 'count', database, options, respond })
     },
-    export: (request, options, answer) => {
-      take({ call: 'export', request, options, answer })
+    export: (request, options, respond) => {
+      take({ call: 'export', request, options, respond })
     },
     watch: (request, given) => {
       let isCancelled = false
@@ -439,7 +446,7 @@ export function storeApiOf(take: (call: StoreCall) => void): StoreApi {
 }
 
 /** Rejects a call with an error. */
-export function refuseCall(call: StoreCall, detail: KvErrorDetail): void {
-  if ('answer' in call) call.answer({ kind: 'failed', detail })
+export function rejectCall(call: StoreCall, detail: KvErrorDetail): void {
+  if ('respond' in call) call.respond({ kind: 'failed', detail })
   else if (call.call === 'watch') call.reader.event({ kind: 'ended', detail, position: undefined })
 }

@@ -14,9 +14,9 @@ import {
 } from '../../protocols/kv/index.js'
 import type { AnyOperation, Check, Transaction } from '../../protocols/kv/index.js'
 import type { KvErrorDetail } from '../base/index.js'
-import { keyProblem, valueProblem } from './client-limits.js'
+import { validateKey, validateValue } from './client-limits.js'
 
-const isWholeUpTo = (number: number, max: number): boolean => Number.isInteger(number) && number >= 0 && number <= max
+const isIntegerUpTo = (number: number, max: number): boolean => Number.isInteger(number) && number >= 0 && number <= max
 const bad = (field: string, reason: string): KvErrorDetail => ({ code: 'bad_request', field, reason })
 
 /** A key for a message: in quotes, or in hex if it is not UTF-8. A long one is shortened. */
@@ -28,14 +28,16 @@ export function readableKey(key: Uint8Array): string {
   )
 }
 
-export const databaseProblem = (database: number): KvErrorDetail | undefined =>
-  isWholeUpTo(database, DATABASE_MAX) ? undefined : bad('db', `${database} is not an integer from 0 to ${DATABASE_MAX}`)
+export const validateDatabase = (database: number): KvErrorDetail | undefined =>
+  isIntegerUpTo(database, DATABASE_MAX)
+    ? undefined
+    : bad('db', `${database} is not an integer from 0 to ${DATABASE_MAX}`)
 
 /**
  * Why a transaction is rejected, or undefined if it is within the limits. Whether its keys belong together is not
  * checked here.
  */
-export function transactionProblem(transaction: Transaction): KvErrorDetail | undefined {
+export function validateTransaction(transaction: Transaction): KvErrorDetail | undefined {
   const { database, checks, operations, idempotencyKey, idempotencySequence: sequence } = transaction
   const countMax = TRANSACTION_OPERATION_COUNT_MAX
   if (operations.length > countMax)
@@ -53,27 +55,27 @@ export function transactionProblem(transaction: Transaction): KvErrorDetail | un
   }
   if (sequence !== undefined && (idempotencyKey === undefined || !Number.isSafeInteger(sequence) || sequence < 1))
     return bad('sequence', 'must be an integer from 1 to 2^53 - 1, and needs an idempotency key')
-  let problem = databaseProblem(database)
-  for (const check of checks) problem ??= keyProblem(check.key) ?? checkProblem(check)
-  for (const operation of operations) problem ??= keyProblem(operation.key) ?? operationProblem(operation)
+  let error = validateDatabase(database)
+  for (const check of checks) error ??= validateKey(check.key) ?? validateCheck(check)
+  for (const operation of operations) error ??= validateKey(operation.key) ?? validateOperation(operation)
   const bytes = transactionBytes(transaction)
   return (
-    problem ??
+    error ??
     (bytes > TRANSACTION_SIZE_BYTES_MAX
       ? { code: 'batch_too_large', what: 'bytes', count: bytes, countMax: TRANSACTION_SIZE_BYTES_MAX }
       : undefined)
   )
 }
 
-function checkProblem(check: Check): KvErrorDetail | undefined {
-  if (check.kind === 'value') return valueProblem(check.value)
+function validateCheck(check: Check): KvErrorDetail | undefined {
+  if (check.kind === 'value') return validateValue(check.value)
   if (check.kind !== 'revision') return undefined
-  if (!isWholeUpTo(check.revision, Number.MAX_SAFE_INTEGER))
+  if (!isIntegerUpTo(check.revision, Number.MAX_SAFE_INTEGER))
     return bad('revision', `${check.revision} is not an integer from 0 to 2^53 - 1`)
-  return typeof check.expiresAtMs === 'number' ? timeProblem('expiresAt', check.expiresAtMs) : undefined
+  return typeof check.expiresAtMs === 'number' ? validateTime('expiresAt', check.expiresAtMs) : undefined
 }
 
-function operationProblem({ op, value, by, expiry }: AnyOperation): KvErrorDetail | undefined {
+function validateOperation({ op, value, by, expiry }: AnyOperation): KvErrorDetail | undefined {
   const { fields } = definitionOf(op)
   // The types rule out the next three errors, but JavaScript callers are not type-checked. No replica could decode such
   // an operation, and all would stop at its entry.
@@ -83,10 +85,10 @@ function operationProblem({ op, value, by, expiry }: AnyOperation): KvErrorDetai
     return bad('ttl', `${expiry === undefined ? 'is missing in' : 'does not fit'} the operation "${op}"`)
   if (by !== undefined && (by < INTEGER_MIN || by > INTEGER_MAX))
     return bad('by', `${by} does not fit into a signed 64-bit integer`)
-  const problem =
-    typeof expiry === 'object' ? timeProblem(expiry.kind === 'after' ? 'ttl' : 'expiresAt', expiry.ms) : undefined
-  return problem ?? (value === undefined ? undefined : valueProblem(value))
+  const error =
+    typeof expiry === 'object' ? validateTime(expiry.kind === 'after' ? 'ttl' : 'expiresAt', expiry.ms) : undefined
+  return error ?? (value === undefined ? undefined : validateValue(value))
 }
 
-const timeProblem = (field: string, ms: number): KvErrorDetail | undefined =>
-  isWholeUpTo(ms, TIME_MS_MAX) ? undefined : bad(field, `${ms} ms is not an integer from 0 to ${TIME_MS_MAX}`)
+const validateTime = (field: string, ms: number): KvErrorDetail | undefined =>
+  isIntegerUpTo(ms, TIME_MS_MAX) ? undefined : bad(field, `${ms} ms is not an integer from 0 to ${TIME_MS_MAX}`)

@@ -15,7 +15,7 @@ export const WRONG_SECRET =
   "the other side rejected the handshake: this node's cluster.secret is missing or different; give all nodes the same one, or to change it without a stop, follow docs/how-to/secret-rotation.md"
 
 /** The reason of a `dial-failed` if a node with the same secret has responded, but not the expected one. */
-export const OTHER_NODE_ANSWERS = 'another node answers at this address'
+export const UNEXPECTED_PEER = 'another node answers at this address'
 
 /** A node keeps reservations at no more than this many relays (`Transport.useRelays`). */
 export const RELAYS_MAX = 3
@@ -56,14 +56,14 @@ export type TransportInput =
   | { readonly kind: 'peer-disconnected'; readonly peer: PeerId; readonly reason: string }
   /**
    * A second process has connected with the identity of a peer that is still connected and alive. One of the two must
-   * be running on a copy of the other's disk. Frames of the second process are ignored; `refuse` sends it one frame of
+   * be running on a copy of the other's disk. Frames of the second process are ignored; `reject` sends it one frame of
    * the cluster channel and closes its connection.
    */
   | {
       readonly kind: 'duplicate-connected'
       readonly peer: PeerId
       readonly remote: Multiaddr
-      readonly refuse: (frame: Uint8Array) => void
+      readonly reject: (frame: Uint8Array) => void
     }
   /**
    * The peer or address could not be dialled, and frames queued for it were dropped. `refused` is true if the host

@@ -301,7 +301,7 @@ export function mapTuning<Value>(valueOf: (row: TuningRow, name: TuningName) => 
  * All numbers that a node runs with, given those of its configuration and the budgets of its memory limit, if it has
  * one.
  */
-export function nodeTuningOf(
+export function buildNodeTuning(
   { electionTimeoutMs, timeoutMsDefault, ...tuning }: Tuning,
   budgets?: MemoryBudgets
 ): NodeTuning {
@@ -347,7 +347,7 @@ export function nodeTuningOf(
   }
 }
 
-export const defaultTuning = nodeTuningOf(mapTuning((row) => row.default))
+export const defaultTuning = buildNodeTuning(mapTuning((row) => row.default))
 
 /** As long as the longest timeout of a request. */
 const SESSION_KEPT_MS_MAX = 60_000

@@ -4,11 +4,11 @@ import type { LabRelay } from '../client/lab/index.js'
 import { TlsGate } from '../net/sockets/index.js'
 import type { MemoryBudgets, NodeApi } from '../ports/index.js'
 import { oncePerMs } from '../runtime/index.js'
-import { Gate, Limits } from '../server/access/index.js'
-import type { GateOptions } from '../server/access/index.js'
-import { createHttpServer, httpOptionsDefault, middlewareOf } from '../server/http/index.js'
+import { Authenticator, ClientLimiter } from '../server/access/index.js'
+import type { AuthenticatorOptions } from '../server/access/index.js'
+import { createHttpServer, httpOptionsDefault, createMiddleware } from '../server/http/index.js'
 import type { HttpOptions } from '../server/http/index.js'
-import type { Surroundings } from '../server/metrics/index.js'
+import type { AdapterStats } from '../server/metrics/index.js'
 import { RedisServer, redisOptionsDefault } from '../server/redis/index.js'
 import type { RedisOptions } from '../server/redis/index.js'
 import type { NamedClient } from '../../protocols/cluster/index.js'
@@ -26,7 +26,7 @@ const CLOSE_CONNECTIONS_MS = 1000
  * How long idle connections stay open after a draining node has closed its port, in ms. A request in that time gets
  * `Connection: close`.
  */
-const LAST_ANSWER_MS = 1000
+const LAST_RESPONSE_MS = 1000
 
 /** Cleanup steps for everything that startup has opened so far. They run in reverse order. */
 export type Undo = Array<() => Promise<void> | void>
@@ -37,7 +37,7 @@ interface ServedNode {
   /** The cluster's time, as Unix time in ms. */
   readonly timeMs: () => number
   /** The metrics of the disk and the transport. Undefined while the node is starting. */
-  readonly figures: () => Surroundings | undefined
+  readonly figures: () => AdapterStats | undefined
   readonly signatures: Signatures
   readonly scripts: RedisOptions['scripts']
   readonly budgets: MemoryBudgets | undefined
@@ -82,39 +82,39 @@ export async function openClientPorts(
 ): Promise<ClientPorts> {
   const hasHttpPort = settings.hasNoHttpPort !== true
   if (!hasHttpPort && settings.redisPort === undefined) return NO_PORTS
-  const gate = new Gate(api, log, {
+  const gate = new Authenticator(api, log, {
     trusts: trustedBy(settings),
     timeMs: oncePerMs(timeMs),
     verify: signatures.verify,
-    limits: new Limits({ quota: settings.quota, connectionsMax, requestsMax })
+    limits: new ClientLimiter({ quota: settings.quota, connectionsMax, requestsMax })
   })
   const tls = settings.tls && new TlsGate(settings.tls, log)
   undo.push(() => tls?.stop())
-  const surroundings = (): Surroundings => {
+  const adapterStats = (): AdapterStats => {
     const found = figures()
     return found === undefined ? {} : { ...found, redis: redis.counts, certificate: tls?.report() }
   }
   const redis: RedisServer = new RedisServer(
-    { ...api, timeMs, surroundings },
-    { ...redisOptionsOf(settings, connectionsMax, budgets), scripts },
+    { ...api, timeMs, adapterStats },
+    { ...buildRedisOptions(settings, connectionsMax, budgets), scripts },
     log,
     gate
   )
   const http = createHttpServer(
     api,
     {
-      ...httpOptionsOf(settings, connectionsMax, budgets),
+      ...buildHttpOptions(settings, connectionsMax, budgets),
       timeMs,
       lab: settings.lab,
       tls,
-      surroundings,
+      adapterStats,
       // Nobody can join a node that does not listen.
       ...(settings.listen.length === 0
         ? {}
         : { newInvite: () => newInvite({ api, signatures, secret: settings.secret }) })
     },
     log,
-    middlewareOf(settings, log, gate.log),
+    createMiddleware(settings, log, gate.log),
     redis,
     gate
   )
@@ -143,29 +143,29 @@ export async function openClientPorts(
       redis.drain()
     },
     beginStop: () => {
-      if (isDraining) idleMs = LAST_ANSWER_MS
+      if (isDraining) idleMs = LAST_RESPONSE_MS
       else http.drain()
     },
     stop: () => Promise.all([redis.stop(LAST_REQUESTS_MS_MAX), http.stop(LAST_REQUESTS_MS_MAX, idleMs)])
   }
 }
 
-const trustedBy = ({ isInsecure, requiresToken }: StartSettings): NonNullable<GateOptions['trusts']> =>
+const trustedBy = ({ isInsecure, requiresToken }: StartSettings): NonNullable<AuthenticatorOptions['trusts']> =>
   isInsecure ? 'all' : requiresToken ? 'none' : 'local'
 
-function httpOptionsOf(
+function buildHttpOptions(
   { tuning }: StartSettings,
   connectionsMax: number,
   budgets: MemoryBudgets | undefined
 ): HttpOptions {
   const options = { ...httpOptionsDefault, connectionsMax, timeoutMsDefault: tuning.timeoutMsDefault }
   if (budgets === undefined) return options
-  const { bodiesBytesMax, queuedBodiesBytesMax, answersBytesMax } = budgets
-  return { ...options, bodiesBytesMax, queuedBodiesBytesMax, answersBytesMax }
+  const { bodiesBytesMax, queuedBodiesBytesMax, responsesBytesMax } = budgets
+  return { ...options, bodiesBytesMax, queuedBodiesBytesMax, responsesBytesMax }
 }
 
 /** Redis clients keep their connections, so an eighth of the node's connection limit is reserved for HTTP. */
-function redisOptionsOf(
+function buildRedisOptions(
   { redisTimeoutMs, redisDatabase, clusterName, clientAddress, hasAccessLog }: StartSettings,
   connectionsMax: number,
   budgets: MemoryBudgets | undefined
@@ -184,6 +184,6 @@ function redisOptionsOf(
     ...options,
     commandsMax: budgets.requestsMax >> 1,
     commandsBytesMax: budgets.bodiesBytesMax,
-    repliesBytesMax: budgets.answersBytesMax
+    repliesBytesMax: budgets.responsesBytesMax
   }
 }

@@ -9,7 +9,7 @@ import { beginBoot, claimDisk } from '../node/index.js'
 import type { BootState } from '../node/index.js'
 import type { Disk, DiskEntry, DiskOperation, MemoryBudgets, NodeTuning } from '../ports/index.js'
 import { randomMark } from '../runtime/index.js'
-import { damaged, openNodeDisk } from '../disk/level/index.js'
+import { corruptDatabaseError, openNodeDisk } from '../disk/level/index.js'
 import type { NodeDisk } from '../disk/level/index.js'
 import { IDENTITY_FILE, loadOrCreateIdentity } from '../net/transport/index.js'
 import type { Identity } from '../net/transport/index.js'
@@ -72,7 +72,7 @@ export async function openDataDirectory(directory: string, claim: DirectoryClaim
     )
     await makeFirstWrite(disk, operations, directory, log)
     await identity.makePermanent()
-    await disk.startChecks.keep(join(directory, IDENTITY_FILE))
+    await disk.startupChecker.keep(join(directory, IDENTITY_FILE))
     // Waits only until the first lost value is found, because the time to find all grows with the data.
     await new Promise<void>((resolve) => {
       disk.findLostValues(resolve)
@@ -89,7 +89,7 @@ export async function openDataDirectory(directory: string, claim: DirectoryClaim
  * cluster would keep waiting for that member.
  * @throws {Error} with a message for the operator
  */
-export async function refuseCopies(directory: string, log: Logger): Promise<void> {
+export async function checkNoStoredReplicas(directory: string, log: Logger): Promise<void> {
   if (!existsSync(join(directory, IDENTITY_FILE))) return
   const disk = await openNodeDisk(directory, { log })
   try {
@@ -111,16 +111,16 @@ export const nameOf = (claim: DirectoryClaim, { node }: BootState, { peer }: Ide
  * leader can resend them.
  */
 async function readBoot(disk: NodeDisk, directory: string): Promise<BootState> {
-  const refuse = (error: unknown): never => {
-    throw error instanceof DiskError && error.code === 'corrupt' ? damaged(directory, error) : error
+  const reject = (error: unknown): never => {
+    throw error instanceof DiskError && error.code === 'corrupt' ? corruptDatabaseError(directory, error) : error
   }
   const records: DiskEntry[][] = []
-  for (const range of recordRanges()) records.push(await disk.scan(range).catch(refuse))
+  for (const range of recordRanges()) records.push(await disk.scan(range).catch(reject))
   const loader = beginBoot(records.flat())
   try {
     for await (const chunk of disk.scanChunks(allLogsRange())) loader.addLogs(chunk)
   } catch (error) {
-    refuse(error)
+    reject(error)
   }
   return loader.finish()
 }

@@ -6,11 +6,18 @@ import type { Machine } from '../cli/index.js'
 import { keyProofs } from './key-proof.js'
 import { containerMemoryBytes, descriptorsMax, nowMs, wallClock } from '../runtime/index.js'
 import { examineDirectory } from '../disk/level/index.js'
-import { IDENTITY_FILE, Lan, lanRoute, readIdentity, resolveName, tryHandshakes } from '../net/transport/index.js'
+import {
+  IDENTITY_FILE,
+  MdnsDiscovery,
+  lanRoute,
+  readIdentity,
+  resolveName,
+  tryHandshakes
+} from '../net/transport/index.js'
 import { VERSION } from '../runtime/version.js'
 
 /** This machine, as `gokeydb doctor` looks at it. */
-export const thisMachine = (present: Machine['present']): Machine => ({
+export const thisMachine = (getCredentials: Machine['getCredentials']): Machine => ({
   version: VERSION,
   containerBytes: containerMemoryBytes(),
   descriptorsMax: descriptorsMax(),
@@ -29,16 +36,16 @@ export const thisMachine = (present: Machine['present']): Machine => ({
   tryHandshakes,
   resolveName,
   searchLan: async (settings) => {
-    const lan = new Lan(settings, () => (settings.announce.length > 0 ? settings.announce : settings.listen))
+    const lan = new MdnsDiscovery(settings, () => (settings.announce.length > 0 ? settings.announce : settings.listen))
     const resolution = await lan.search()
     await lan.stop()
     return resolution
   },
   lanRoute,
-  cards: () =>
+  interfaces: () =>
     Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
       addresses.flatMap(({ address, family, internal }) => (family === 'IPv4' && !internal ? [{ name, address }] : []))
     ),
-  present,
+  getCredentials,
   keyProofs
 })

@@ -1,11 +1,11 @@
 import type { KvErrorDetail } from '../base/index.js'
-import { isTemporary, pauseMs, refusal, TIMEOUT_MS_DEFAULT } from '../client/database/index.js'
+import { isTemporary, backoffMs, unchangedError, TIMEOUT_MS_DEFAULT } from '../client/database/index.js'
 import type { ChannelEvent, SubscribeRequest, WatchRequest } from '../client/database/index.js'
 import type { Command, Notice } from '../embedded/index.js'
 import { UNREAD_MESSAGES_BYTES_MAX } from '../ports/index.js'
 import type { Subscriber, WatchEvent, WatchHandle } from '../ports/index.js'
 import { nowMs } from '../runtime/index.js'
-import { askNode, eventOf, failureOf, messageEventOf, topicsOf, watchRequestOf } from './host-shapes.js'
+import { callNode, toStoreEvent, toFailure, toMessageEvent, topicsOf, toWatchRequest } from './host-shapes.js'
 import type { RunningNode } from './start-node.js'
 
 /**
@@ -28,7 +28,7 @@ interface OpenRequest {
  * Serves the host's calls, watches and subscriptions in the worker. Each is retried until its timeout. Nothing here
  * waits for the host.
  */
-export class HostRequests {
+export class HostRequestHandler {
   readonly #node: RunningNode
   readonly #send: (notice: Notice) => void
   readonly #open = new Map<number, OpenRequest>()
@@ -42,7 +42,7 @@ export class HostRequests {
     const { endMs } = this.#begin(id, timeoutMs)
     // The node itself retries a write through failovers, and its session deduplicates the attempts.
     const attempt = (): void => {
-      askNode(
+      callNode(
         this.#node,
         call,
         { timeoutMs: Math.max(1, Math.ceil(endMs - nowMs())), consistency },
@@ -71,12 +71,12 @@ export class HostRequests {
       let sizeBytes = OVERHEAD_BYTES
       for (const { key, value, previous } of received.kind === 'changes' ? received.changes : [])
         sizeBytes += OVERHEAD_BYTES + key.length + (value?.length ?? 0) + (previous?.length ?? 0)
-      this.#send({ kind: 'event', id, event: eventOf(received), sizeBytes })
+      this.#send({ kind: 'event', id, event: toStoreEvent(received), sizeBytes })
       open.unreadBytes += sizeBytes
       return open.unreadBytes < WATCH_CREDIT_BYTES
     }
     const attempt = (): void => {
-      open.handle = this.#node.api.store.watch(watchRequestOf(request), { event })
+      open.handle = this.#node.api.store.watch(toWatchRequest(request), { event })
     }
     attempt()
   }
@@ -100,7 +100,7 @@ export class HostRequests {
     const subscriber: Subscriber = {
       deliver: (publication, topic) =>
         send(
-          messageEventOf(publication, topic),
+          toMessageEvent(publication, topic),
           topic.name.length + publication.channel.length + publication.payload.length
         ),
       gap: () => send({ kind: 'gap' }, 0)
@@ -139,10 +139,11 @@ export class HostRequests {
   #retryOrFail(id: number, detail: KvErrorDetail, attempt: (() => void) | undefined): void {
     const open = this.#open.get(id)
     if (open === undefined) return
-    const failure = failureOf(detail)
+    const failure = toFailure(detail)
     const { code, outcome, message } = failure
-    const waitMs = pauseMs(++open.failureCount)
-    const mayRepeat = outcome === 'unchanged' && isTemporary(refusal(code, message)) && nowMs() + waitMs < open.endMs
+    const waitMs = backoffMs(++open.failureCount)
+    const mayRepeat =
+      outcome === 'unchanged' && isTemporary(unchangedError(code, message)) && nowMs() + waitMs < open.endMs
     if (attempt !== undefined && mayRepeat) {
       setTimeout(() => {
         if (this.#open.has(id)) attempt()

@@ -1,6 +1,6 @@
 /** Translates between the plain data of a `Backend` and the node's API. */
 import { isUtf8 } from 'node:buffer'
-import { INVALID_REASONS, operationOf } from '../../protocols/kv/index.js'
+import { INVALID_REASONS, createOperation } from '../../protocols/kv/index.js'
 import type { Check, Consistency, OperationResult, Transaction } from '../../protocols/kv/index.js'
 import { describeKvError, outcomeByCode, toRevision, unreachable } from '../base/index.js'
 import type { KvErrorDetail } from '../base/index.js'
@@ -9,7 +9,7 @@ import type { Call, Failure } from '../embedded/index.js'
 import type {
   Failed,
   KeyBound,
-  KvAnswer,
+  KvResponse,
   NodeApi,
   Publication,
   ScannedKey,
@@ -27,31 +27,32 @@ interface Options {
   readonly consistency: Consistency
 }
 
-/** Makes one attempt. `answer` gets what the `Backend`'s method of that name returns. */
-export function askNode(
+/** Makes one attempt. `callback` gets what the `Backend`'s method of that name returns. */
+export function callNode(
   node: RunningNode,
   call: Call,
   options: Options,
-  answer: (result: unknown) => void,
+  callback: (result: unknown) => void,
   fail: (detail: KvErrorDetail) => void
 ): void {
   const { api } = node
   const then =
-    <Answer extends { readonly kind: string }>(resultOf: (found: Answer) => unknown) =>
-    (found: Answer | Failed): void => {
+    <Result extends { readonly kind: string }>(resultOf: (found: Result) => unknown) =>
+    (found: Result | Failed): void => {
       if (found.kind === 'failed') fail((found as Failed).detail)
-      else answer(resultOf(found as Answer))
+      else callback(resultOf(found as Result))
     }
   switch (call.method) {
     case 'transact': {
       const transact = (): void => {
-        api.store.transact(transactionOf(call.transaction), options, (found) => {
+        api.store.transact(toTransaction(call.transaction), options, (found) => {
           if (found.kind === 'failed') fail(found.detail)
           else if (found.kind === 'invalid')
             fail({ code: 'operation_invalid', operation: found.operation, reason: INVALID_REASONS[found.reason].text })
-          else if (found.kind === 'conflict') answer({ kind: 'conflict', check: found.check, revision: found.revision })
+          else if (found.kind === 'conflict')
+            callback({ kind: 'conflict', check: found.check, revision: found.revision })
           else
-            answer(
+            callback(
               committed(
                 found.revision,
                 found.results?.map((each) => resultOf(each, found.revision))
@@ -59,13 +60,13 @@ export function askNode(
             )
         })
       }
-      const answerShort = (found: KvAnswer): void => {
+      const onFastPathResult = (found: KvResponse): void => {
         // Only a transaction tells the revision and the expiry of a collection.
-        if (found.kind !== 'failed') answer(shortAnswerOf(found))
+        if (found.kind !== 'failed') callback(toFastPathResponse(found))
         else if (found.detail.code === 'wrong_type') transact()
         else fail(found.detail)
       }
-      if (!tookShortWay(api, call.transaction, options, answerShort)) transact()
+      if (!tryFastPath(api, call.transaction, options, onFastPathResult)) transact()
       return
     }
     case 'scan': {
@@ -73,10 +74,14 @@ export function askNode(
       const request = { ...call.request, prefix: prefixOf(prefix), lower: boundOf(lower), upper: boundOf(upper) }
       api.store.scan(request, options, (found) => {
         if (found.kind === 'page')
-          answer({ entries: found.keys.map(entryOf), cursor: found.cursor } satisfies Host.Page)
+          callback({ entries: found.keys.map(entryOf), cursor: found.cursor } satisfies Host.Page)
         else if (found.detail.code !== 'value_lost') fail(found.detail)
         else
-          answer({ entries: [], cursor: found.detail.cursor, lost: describeKvError(found.detail) } satisfies Host.Page)
+          callback({
+            entries: [],
+            cursor: found.detail.cursor,
+            lost: describeKvError(found.detail)
+          } satisfies Host.Page)
       })
       return
     }
@@ -87,24 +92,24 @@ export function askNode(
       api.store.count(call.database, options, then(keyCountOf))
       return
     case 'publish':
-      publishAll(api, call.messages, options, answer)
+      publishAll(api, call.messages, options, callback)
       return
     case 'members':
-      answer(membersOf(api))
+      callback(membersOf(api))
       return
     case 'leave':
-      void node.leave().then((error) => (error === undefined ? answer(undefined) : fail(error)))
+      void node.leave().then((error) => (error === undefined ? callback(undefined) : fail(error)))
       return
     case 'failureTolerance':
-      answer(api.status()?.failureTolerance)
+      callback(api.status()?.failureTolerance)
       return
     case 'setTestTime':
       node.setTestTime(call.timeMs)
-      answer(undefined)
+      callback(undefined)
       return
     case 'setCut':
       node.setCut(call.isCut)
-      answer(undefined)
+      callback(undefined)
       return
     default:
       unreachable(call)
@@ -115,19 +120,19 @@ function publishAll(
   { pubsub }: NodeApi,
   messages: readonly Host.Message[],
   options: Options,
-  answer: (results: readonly Host.PublishResult[]) => void
+  callback: (results: readonly Host.PublishResult[]) => void
 ): void {
   const results = new Array<Host.PublishResult>(messages.length)
   let leftCount = messages.length
   for (const [index, { channel, value }] of messages.entries()) {
     pubsub.publish({ kind: 'channel', channel: bytesIn(channel), payload: bytesIn(value) }, options, (found) => {
-      results[index] = found.kind === 'failed' ? failureOf(found.detail) : found.receiverCount
-      if (--leftCount === 0) answer(results)
+      results[index] = found.kind === 'failed' ? toFailure(found.detail) : found.receiverCount
+      if (--leftCount === 0) callback(results)
     })
   }
 }
 
-export const failureOf = (detail: KvErrorDetail): Failure => ({
+export const toFailure = (detail: KvErrorDetail): Failure => ({
   code: detail.code,
   outcome: outcomeByCode[detail.code],
   message: describeKvError(detail)
@@ -136,29 +141,28 @@ export const failureOf = (detail: KvErrorDetail): Failure => ({
 const keyCountOf = ({ keyCount }: { readonly kind: 'cleared' | 'count'; readonly keyCount: number }): number => keyCount
 
 /** A plain get, set or delete of a text key in database 0 needs no transaction. */
-function tookShortWay(
+function tryFastPath(
   api: NodeApi,
   { database, checks, operations }: Host.Transaction,
   options: Options,
-  answer: (answer: KvAnswer) => void
+  callback: (response: KvResponse) => void
 ): boolean {
   const [only] = operations
   if (database !== 0 || checks.length > 0 || operations.length !== 1 || typeof only?.key !== 'string') return false
-  if (only.op === 'get') api.get(bytesIn(only.key), options, answer)
-  else if (only.op === 'delete') api.write({ op: 'delete', key: bytesIn(only.key) }, options, answer)
+  if (only.op === 'get') api.get(bytesIn(only.key), options, callback)
+  else if (only.op === 'delete') api.write({ op: 'delete', key: bytesIn(only.key) }, options, callback)
   else if (only.op === 'set' && only.expiry === undefined)
-    api.write({ op: 'set', key: bytesIn(only.key), value: bytesIn(only.value) }, options, answer)
+    api.write({ op: 'set', key: bytesIn(only.key), value: bytesIn(only.value) }, options, callback)
   else return false
   return true
 }
 
-const committed = (revision: number, results: readonly Host.OperationResult[] | undefined): Host.TransactionAnswer => ({
-  kind: 'committed',
-  revision,
-  results
-})
+const committed = (
+  revision: number,
+  results: readonly Host.OperationResult[] | undefined
+): Host.TransactionResponse => ({ kind: 'committed', revision, results })
 
-function shortAnswerOf(found: Exclude<KvAnswer, Failed>): Host.TransactionAnswer {
+function toFastPathResponse(found: Exclude<KvResponse, Failed>): Host.TransactionResponse {
   if (found.kind === 'missing') return committed(0, [{}])
   const { revision } = found
   return committed(revision, [found.kind === 'set' ? { revision } : resultOf(found, revision)])
@@ -184,11 +188,11 @@ const prefixOf = (prefix: Host.Bytes | undefined): Uint8Array | undefined =>
 
 const boundOf = (bound: Host.Bound | undefined): KeyBound | undefined => bound && { ...bound, key: bytesIn(bound.key) }
 
-const transactionOf = ({ database, checks, operations }: Host.Transaction): Transaction => ({
+const toTransaction = ({ database, checks, operations }: Host.Transaction): Transaction => ({
   database,
   checks: checks.map(checkOf),
   operations: operations.map((each) =>
-    operationOf(
+    createOperation(
       each.op,
       bytesIn(each.key),
       'value' in each ? bytesIn(each.value) : undefined,
@@ -251,7 +255,7 @@ const membersOf = (api: NodeApi): Host.Member[] =>
       url: http === '' ? undefined : http
     }))
 
-export const watchRequestOf = ({ database, keys, prefixes, ...rest }: Host.WatchRequest): WatchRequest => ({
+export const toWatchRequest = ({ database, keys, prefixes, ...rest }: Host.WatchRequest): WatchRequest => ({
   ...rest,
   targets: [
     ...keys.map((key) => ({ database, kind: 'key' as const, key: bytesIn(key) })),
@@ -259,7 +263,7 @@ export const watchRequestOf = ({ database, keys, prefixes, ...rest }: Host.Watch
   ]
 })
 
-export function eventOf(event: Exclude<WatchEvent, { kind: 'ended' }>): Host.StoreEvent {
+export function toStoreEvent(event: Exclude<WatchEvent, { kind: 'ended' }>): Host.StoreEvent {
   if (event.kind !== 'changes') return event
   const changes = event.changes.map((change): Host.StoredChange => ({
     ...entryOf(change),
@@ -276,7 +280,7 @@ export const topicsOf = ({ channels, patterns }: Host.SubscribeRequest): Topic[]
   ...patterns.map((name): Topic => ({ kind: 'pattern', name: bytesIn(name) }))
 ]
 
-export const messageEventOf = ({ channel, payload }: Publication, { kind, name }: Topic): Host.ChannelEvent => ({
+export const toMessageEvent = ({ channel, payload }: Publication, { kind, name }: Topic): Host.ChannelEvent => ({
   kind: 'message',
   channel: bytesOut(channel),
   pattern: kind === 'pattern' ? bytesOut(name) : undefined,

@@ -3,11 +3,11 @@ import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { isLoopbackMultiaddr, toClusterId, toEpoch, toPeerId, withPeer } from '../base/index.js'
 import type { ClusterId, Multiaddr, PeerId, Signatures } from '../base/index.js'
-import { INVITE_FILE, inviteText } from '../config/index.js'
+import { INVITE_FILE, formatInvite } from '../config/index.js'
 import type { NewInvite } from '../server/http/index.js'
 import type { MemberReport, NodeApi, OwnInvite } from '../ports/index.js'
 import { writeFileDurably } from '../disk/level/index.js'
-import { createSignatures, identityOfSeed } from '../net/transport/index.js'
+import { createSignatures, identityFromSeed } from '../net/transport/index.js'
 import { certificateStatement, INVITE_SEED_SIZE_BYTES, proofStatement } from '../../protocols/cluster/index.js'
 import type { Invite } from '../../protocols/cluster/index.js'
 import { MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX } from '../../protocols/index.js'
@@ -33,7 +33,7 @@ interface Issuer {
 
 export function newInvite({ api, signatures, secret }: Issuer): NewInvite {
   const seed = randomBytes(INVITE_SEED_SIZE_BYTES)
-  const key = identityOfSeed(seed).peer
+  const key = identityFromSeed(seed).peer
   return {
     key,
     text: (expiresAtMs) => {
@@ -46,7 +46,7 @@ export function newInvite({ api, signatures, secret }: Issuer): NewInvite {
         issuer: toPeerId(status.peer),
         signature: signatures.sign(certificateStatement(clusterId, said))
       }
-      return inviteText({ clusterId, multiaddrs, certificate, seed, secret })
+      return formatInvite({ clusterId, multiaddrs, certificate, seed, secret })
     }
   }
 }
@@ -84,7 +84,7 @@ interface Invited {
  */
 export async function takeInvite(invite: Invite, { directory, peer, clusterId: own }: Invited): Promise<OwnInvite> {
   const { clusterId, certificate, multiaddrs } = invite
-  const key = identityOfSeed(invite.seed)
+  const key = identityFromSeed(invite.seed)
   const { sign, verify } = createSignatures(key.privateKey)
   if (
     key.peer !== certificate.key ||
@@ -99,7 +99,7 @@ export async function takeInvite(invite: Invite, { directory, peer, clusterId: o
       `${directory} holds a node of cluster ${own}, but the invite is for cluster ${clusterId}: give this node an empty directory with --data DIR`
     )
   }
-  if (directory !== undefined) await writeFileDurably(join(directory, INVITE_FILE), `${inviteText(invite)}\n`)
+  if (directory !== undefined) await writeFileDurably(join(directory, INVITE_FILE), `${formatInvite(invite)}\n`)
   const members = multiaddrs.flatMap((multiaddr) => multiaddr.split('/p2p/').slice(1)) as PeerId[]
   return { clusterId, members, proof: { certificate, signature: sign(proofStatement(clusterId, peer)) } }
 }

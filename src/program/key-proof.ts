@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { signedProof } from '../server/access/index.js'
+import { signProof } from '../server/access/index.js'
 import { nowMs, wallClock } from '../runtime/index.js'
 import { createSignatures, IDENTITY_FILE, readIdentity } from '../net/transport/index.js'
 
@@ -15,5 +15,5 @@ export async function keyProofs(directory: string): Promise<() => string> {
       `${directory} has no ${IDENTITY_FILE}; --data (or GOKEYDB_DATA) needs the directory of one node, which with a configuration file is DIR/<node>`
     )
   const signatures = createSignatures(identity.privateKey)
-  return () => signedProof(identity.peer, signatures, nowMs() + wallClock.offsetMs())
+  return () => signProof(identity.peer, signatures, nowMs() + wallClock.offsetMs())
 }

@@ -2,12 +2,12 @@ import type { NodeDriver } from '../node/index.js'
 import {
   callMethods,
   NOTIFICATION_FLAGS_DEFAULT,
-  passCall,
-  refuseApiCall,
-  refuseCall,
+  invokeCall,
+  rejectApiCall,
+  rejectCall,
   reportMethods,
   STARTING,
-  storeApiOf
+  createStoreApi
 } from '../ports/index.js'
 import type { NodeApi } from '../ports/index.js'
 
@@ -15,18 +15,18 @@ import type { NodeApi } from '../ports/index.js'
  * An API that responds with "not ready" until the driver (the node's main loop) exists. The HTTP server starts first,
  * because the driver announces the server's port.
  */
-export function lateApi(driver: () => NodeDriver | undefined): NodeApi {
-  const refusal = { kind: 'failed', detail: STARTING } as const
+export function createDeferredApi(driver: () => NodeDriver | undefined): NodeApi {
+  const rejection = { kind: 'failed', detail: STARTING } as const
   return {
-    store: storeApiOf((call) => {
+    store: createStoreApi((call) => {
       const found = driver()
-      if (found === undefined) refuseCall(call, STARTING)
+      if (found === undefined) rejectCall(call, STARTING)
       else found.input({ kind: 'store', call })
     }),
     pubsub: {
       subscribe: (subscriber, topics, done) => {
         const found = driver()
-        if (found === undefined) done(refusal)
+        if (found === undefined) done(rejection)
         else found.pubsub.subscribe(subscriber, topics, done)
       },
       unsubscribe: (subscriber, topics, done) => {
@@ -34,10 +34,10 @@ export function lateApi(driver: () => NodeDriver | undefined): NodeApi {
         if (found === undefined) done?.()
         else found.pubsub.unsubscribe(subscriber, topics, done)
       },
-      publish: (publication, options, answer) => {
+      publish: (publication, options, callback) => {
         const found = driver()
-        if (found === undefined) answer(refusal)
-        else found.pubsub.publish(publication, options, answer)
+        if (found === undefined) callback(rejection)
+        else found.pubsub.publish(publication, options, callback)
       },
       reportLoss: () => driver()?.pubsub.reportLoss(),
       subscriberCount: (topic) => driver()?.pubsub.subscriberCount(topic) ?? 0,
@@ -49,24 +49,24 @@ export function lateApi(driver: () => NodeDriver | undefined): NodeApi {
         return found === undefined ? STARTING : found.pubsub.setNotificationFlags(flags)
       }
     },
-    get: (key, options, answer) => {
+    get: (key, options, callback) => {
       const found = driver()
-      if (found === undefined) answer(refusal)
-      else found.get(key, options, answer)
+      if (found === undefined) callback(rejection)
+      else found.get(key, options, callback)
     },
-    getNearby: (request, answer) => {
+    getNearby: (request, callback) => {
       const found = driver()
-      if (found === undefined) answer(request.keys.map(() => undefined))
-      else found.getNearby(request, answer)
+      if (found === undefined) callback(request.keys.map(() => undefined))
+      else found.getNearby(request, callback)
     },
-    write: (operation, options, answer) => {
+    write: (operation, options, callback) => {
       const found = driver()
-      if (found === undefined) answer(refusal)
-      else found.write(operation, options, answer)
+      if (found === undefined) callback(rejection)
+      else found.write(operation, options, callback)
     },
     ...callMethods((call) => {
       const found = driver()
-      return found === undefined ? refuseApiCall(call, STARTING) : passCall(found, call)
+      return found === undefined ? rejectApiCall(call, STARTING) : invokeCall(found, call)
     }),
     ...reportMethods(() => driver() ?? STARTING),
     // Every request with a token reads the access list, so it is on the fast path too.

@@ -2,7 +2,7 @@ import type { KvErrorDetail } from '../base/index.js'
 import { DECISION_MS_MAX, LEAVE_MS_MAX } from '../cli/index.js'
 import { sleep } from '../client/database/index.js'
 import { nowMs } from '../runtime/index.js'
-import { leavingCheck } from './leaving-check.js'
+import { createLeaveCheck } from './leaving-check.js'
 import type { LeavingNode } from './leaving-check.js'
 
 const CHECK_EVERY_MS = 1000
@@ -14,7 +14,7 @@ const CHECK_EVERY_MS = 1000
  */
 export async function leaveCluster(node: LeavingNode, departed: AbortSignal): Promise<KvErrorDetail | undefined> {
   const deadlineMs = nowMs() + LEAVE_MS_MAX
-  const check = leavingCheck(node)
+  const check = createLeaveCheck(node)
   let error = await new Promise<KvErrorDetail | undefined>((resolve) => {
     node.api.changeMember(undefined, 'leave', { timeoutMs: DECISION_MS_MAX, whileRunning: true }, resolve)
   })

@@ -16,18 +16,18 @@ const SILENCE_MS_MAX = 3000
  * Returns an implementation of `StoppableNode.checkLeaving`, which checks whether the cluster still lets this node
  * leave.
  */
-export function leavingCheck({ api, peer }: LeavingNode): (checked: (problem: string | undefined) => void) => void {
+export function createLeaveCheck({ api, peer }: LeavingNode): (checked: (error: string | undefined) => void) => void {
   /**
    * Whether this node's copy of the cluster map has ever listed the node as leaving. Until then, a map that shows the
    * node as staying may simply be older than the decision to let the node leave.
    */
   let wasLeaving = false
   return (checked) => {
-    api.plan({ partitions: undefined, timeoutMs: SILENCE_MS_MAX }, (answer) => {
+    api.plan({ partitions: undefined, timeoutMs: SILENCE_MS_MAX }, (response) => {
       const member = api.map()?.members.find((each) => each.peer === peer)
       // The node has left, and reports that once the new map is on its disk.
       if (member === undefined) checked(undefined)
-      else if (answer.kind === 'failed') checked('too few other nodes can be reached to take over its data')
+      else if (response.kind === 'failed') checked('too few other nodes can be reached to take over its data')
       else checked(wasLeaving && !member.leaving ? 'it was told to stay' : undefined)
       wasLeaving ||= member?.leaving === true
     })

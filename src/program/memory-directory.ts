@@ -10,7 +10,7 @@ import type { DataDirectory, DirectoryClaim } from './data-directory.js'
 /** The data may take this share of the memory. The rest is for the node's other budgets, and for garbage. */
 const DATA_SHARE = 1 / 4
 /** The log and the history for watches may each take this share of the data's space. */
-const PAST_SHARE = 1 / 8
+const RETENTION_SHARE = 1 / 8
 
 /** What a node in memory has in place of a data directory: an empty disk, and an identity that is never stored. */
 export async function openMemoryDirectory(
@@ -33,7 +33,7 @@ export async function openMemoryDirectory(
 
 /** Reduces log and history retention, whose defaults are meant for a real disk and could fill the in-memory one. */
 export function tuningInMemory(tuning: NodeTuning, { memoryBytesMax }: MemoryDisk): NodeTuning {
-  const bytesMax = Math.floor(PAST_SHARE * memoryBytesMax)
+  const bytesMax = Math.floor(RETENTION_SHARE * memoryBytesMax)
   return {
     ...tuning,
     logRetainBytes: Math.min(tuning.logRetainBytes, bytesMax),

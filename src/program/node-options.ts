@@ -9,7 +9,7 @@ import { descriptorsMax, randomSeed, shareDescriptors } from '../runtime/index.j
 import { httpOptionsDefault } from '../server/http/index.js'
 import { VERSION } from '../runtime/version.js'
 
-export const nodeOptionsOf = (
+export const buildNodeOptions = (
   settings: StartSettings,
   own: Pick<NodeOptions, 'peer' | 'name' | 'http' | 'tuning' | 'invite' | 'origin'>
 ): NodeOptions => ({
@@ -35,11 +35,11 @@ export const nodeOptionsOf = (
 const JOINED = 'join'
 
 /** A node that looks for others must not bootstrap a cluster alone: they may only be slow to respond. */
-const looksForOthers = ({ join, hasMdns }: StartSettings): boolean => join.length > 0 || hasMdns
+const discoversPeers = ({ join, hasMdns }: StartSettings): boolean => join.length > 0 || hasMdns
 
 /** What the data directory stores as the node's configuration. `before` is what it had, undefined if it is new. */
 export const configurationOf = (settings: StartSettings, before: string | undefined): string =>
-  settings.signature ?? (looksForOthers(settings) || settings.expectedCount !== undefined ? JOINED : (before ?? ''))
+  settings.signature ?? (discoversPeers(settings) || settings.expectedCount !== undefined ? JOINED : (before ?? ''))
 
 /** How the node bootstraps or joins its cluster. `before` is as for `configurationOf`. */
 export function originOf(settings: StartSettings, before: string | undefined): NodeOrigin {
@@ -49,7 +49,7 @@ export function originOf(settings: StartSettings, before: string | undefined): N
     return { kind: 'named', peers: nodes, partitions, groups, replicas, configuration: signature }
   const { expectedCount: count, invite } = settings
   if (count !== undefined && invite === undefined) return { kind: 'expecting', count, partitions, replicas }
-  return looksForOthers(settings) || before === JOINED ? { kind: 'joiner' } : { kind: 'lone', partitions, replicas }
+  return discoversPeers(settings) || before === JOINED ? { kind: 'joiner' } : { kind: 'lone', partitions, replicas }
 }
 
 const formatHost = (host: string): string => (host.includes(':') ? `[${host}]` : host)

@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { resolveStart, START_FLAGS } from '../cli/index.js'
-import { checkFlag, checkOptions, invalidArgument, mustBe, refusal } from '../client/database/index.js'
+import { checkBoolean, checkOptions, invalidArgument, mustBe, unchangedError } from '../client/database/index.js'
 import { isLoopbackMultiaddr, MIB } from '../base/index.js'
 import {
-  formatProblem,
+  formatConfigError,
   formatTcpAddress,
   INVITE_FILE,
   OPTION_KEYS,
@@ -31,9 +31,9 @@ type Given = Readonly<Record<string, unknown>>
 
 /** @throws {GoKeyDbError} `invalid_argument`, with all errors that the configuration's own checks find */
 export function openSettings(options: Given): NodeSettings {
-  const given = flattened(options)
+  const given = flattenOptions(options)
   const has = (name: string): boolean => [given.get(name) ?? []].flat().length > 0
-  const hasMdns = checkFlag('options.mdns', given.get('mdns'))
+  const hasMdns = checkBoolean('options.mdns', given.get('mdns'))
   const peerOption = ['join', 'listen', 'p2pPort'].find(has) ?? (hasMdns ? 'mdns' : undefined)
   if (peerOption !== undefined && !has('path') && given.get('holdReplicas') !== false)
     throw invalidArgument(
@@ -61,8 +61,8 @@ export function openSettings(options: Given): NodeSettings {
     if (value !== undefined && typeof value !== 'string') throw mustBe(`options.${name}`, 'a string', value)
     return value === undefined ? undefined : { value, source: `options.${name}` }
   }
-  const isInsecure = checkFlag('options.insecure', given.get('insecure'))
-  const leavesOnClose = checkFlag('options.leaveOnClose', given.get('leaveOnClose'))
+  const isInsecure = checkBoolean('options.insecure', given.get('insecure'))
+  const leavesOnClose = checkBoolean('options.leaveOnClose', given.get('leaveOnClose'))
   const resolved = resolveStart(
     {
       config: undefined,
@@ -73,7 +73,7 @@ export function openSettings(options: Given): NodeSettings {
       logLevel: text('logLevel'),
       insecure: isInsecure ? { value: '1', source: 'options.insecure' } : undefined,
       environment: [],
-      flags: [...OPTION_KEYS].flatMap(([name, key]) => overridesOf(name, key, values.get(name)))
+      flags: [...OPTION_KEYS].flatMap(([name, key]) => toOverrides(name, key, values.get(name)))
     },
     (path) => {
       if (!has('path') && basename(path) === INVITE_FILE) throw new Error('a store in memory has no directory')
@@ -81,8 +81,8 @@ export function openSettings(options: Given): NodeSettings {
     }
   )
   if (!resolved.ok) {
-    const problems = resolved.problems.map((problem) => formatProblem(problem).replace(/^(options\.[\w.]+):/, '$1'))
-    throw refusal('invalid_argument', withOptionNames(problems.join('\n')))
+    const errors = resolved.errors.map((error) => formatConfigError(error).replace(/^(options\.[\w.]+):/, '$1'))
+    throw unchangedError('invalid_argument', withOptionNames(errors.join('\n')))
   }
   const { settings } = resolved
   return {
@@ -94,7 +94,7 @@ export function openSettings(options: Given): NodeSettings {
 }
 
 /** The given options by their names in `OPTION_NAMES`. */
-function flattened(options: Given, prefix = ''): Map<string, unknown> {
+function flattenOptions(options: Given, prefix = ''): Map<string, unknown> {
   const names = OPTION_NAMES.flatMap((name) => (name.startsWith(prefix) ? name.slice(prefix.length).split('.', 1) : []))
   const checked = checkOptions(options, [...new Set(names)], `options.${prefix}`.slice(0, -1))
   return new Map(
@@ -102,12 +102,12 @@ function flattened(options: Given, prefix = ''): Map<string, unknown> {
       if (value === undefined) return []
       return OPTION_NAMES.includes(prefix + name)
         ? [[prefix + name, value]]
-        : [...flattened(value as Given, `${name}.`)]
+        : [...flattenOptions(value as Given, `${name}.`)]
     })
   )
 }
 
-function overridesOf(name: string, key: string, value: unknown): KeyOverride[] {
+function toOverrides(name: string, key: string, value: unknown): KeyOverride[] {
   const source = `options.${name}`
   const items: unknown[] =
     Array.isArray(value) && OVERRIDABLE_KEYS[key] === 'list' ? [...(value as unknown[])] : [value]

@@ -4,21 +4,21 @@ import { isatty } from 'node:tty'
 import {
   DECISION_MS_MAX,
   drainMsOf,
-  firstWords,
+  welcomeLines,
   onSupervisorGone,
   printStartLines,
   resolveStart,
   runCommandLine,
   startFailureText,
   STOP_SIGNALS,
-  StopSignals,
+  ShutdownController,
   surviveClosedOutput
 } from '../cli/index.js'
 import type { Options, StartSettings, StopSignal } from '../cli/index.js'
 import type { Logger } from '../base/index.js'
-import { chooseMemory, formatProblem } from '../config/index.js'
+import { chooseMemory, formatConfigError } from '../config/index.js'
 import { openRelay } from '../client/lab/index.js'
-import { DEPARTED_MS, liveBytesMaxOf, MEMORY_BYTES_AMPLE, memoryBudgetsOf } from '../ports/index.js'
+import { DEPARTED_MS, liveBytesMaxOf, MEMORY_BYTES_AMPLE, computeMemoryBudgets } from '../ports/index.js'
 import type { MemoryGauge } from '../ports/index.js'
 import {
   adaptHeapGrowth,
@@ -27,11 +27,11 @@ import {
   guardMemory,
   limitYoungGeneration,
   nowMs,
-  runtimeProblem,
+  validateRuntime,
   setHeapGrowth,
   stderrStream
 } from '../runtime/index.js'
-import { leavingCheck } from './leaving-check.js'
+import { createLeaveCheck } from './leaving-check.js'
 import { VERSION } from '../runtime/version.js'
 
 /** Exit codes (`docs/reference/command-line.md`, "Stop a node"). */
@@ -55,7 +55,7 @@ export async function run(main: string): Promise<void> {
     runNode,
     // These load libp2p or LevelDB, which takes long, so they are imported only by the commands that need them.
     keyProofs: async (directory) => (await import('./key-proof.js')).keyProofs(directory),
-    holderOf: async (directory) => (await import('../disk/level/index.js')).livingHolder(directory),
+    holderOf: async (directory) => (await import('../disk/level/index.js')).findLiveHolder(directory),
     machine: async (present) => (await import('./examined-machine.js')).thisMachine(present)
   })
 }
@@ -72,7 +72,7 @@ const after = (ms: number, body: () => void): void => {
  * Writes sentences to stderr: as plain text if it is a terminal, and otherwise as one log line, because log parsers
  * expect nothing but JSON.
  */
-function tell(sentences: readonly string[], log: Logger): void {
+function printNotice(sentences: readonly string[], log: Logger): void {
   if (isatty(2)) stderrStream.write(`${sentences.join('\n')}\n`)
   else log.info(sentences.join(' '))
 }
@@ -87,11 +87,11 @@ function limitMemory(
 ): (StartSettings & { readonly memory?: MemoryGauge }) | undefined {
   const memory = chooseMemory(settings.memoryBytes, containerMemoryBytes())
   if (!memory.ok) {
-    process.stderr.write(`${formatProblem(memory.problem)}\n`)
+    process.stderr.write(`${formatConfigError(memory.error)}\n`)
     return undefined
   }
   if (memory.warning !== undefined) log.warn(memory.warning)
-  const budgets = memoryBudgetsOf(memory.bytes)
+  const budgets = computeMemoryBudgets(memory.bytes)
   const isAmple = memory.bytes >= MEMORY_BYTES_AMPLE
   if (isAmple) adaptHeapGrowth()
   limitYoungGeneration(budgets?.heapBytesMax ?? Infinity, isAmple)
@@ -109,14 +109,14 @@ function limitMemory(
 
 /** Starts a node, which keeps the process running. @returns the exit code */
 async function runNode(options: Options): Promise<number> {
-  const unfit = runtimeProblem()
+  const unfit = validateRuntime()
   if (unfit !== undefined) {
     process.stderr.write(`${unfit}\n`)
     return FAILED
   }
   const resolved = resolveStart(options, (path) => readFileSync(path, 'utf8'))
   if (!resolved.ok) {
-    for (const problem of resolved.problems) process.stderr.write(`${formatProblem(problem)}\n`)
+    for (const error of resolved.errors) process.stderr.write(`${formatConfigError(error)}\n`)
     return BAD_USAGE
   }
   const log = createLogger({
@@ -151,14 +151,14 @@ async function runNode(options: Options): Promise<number> {
     // Loaded only here, because libp2p and level take long to load and no other command needs them.
     const { startNode } = await import('./start-node.js')
     const node = await startNode({ ...settings, lab: openRelay() }, log, fail, () => {
-      stopSignals.departed()
+      stopSignals.onDeparted()
     })
-    const stopSignals = new StopSignals(
+    const stopSignals = new ShutdownController(
       {
         leave: (decided) => {
           node.api.changeMember(undefined, 'leave', { timeoutMs: DECISION_MS_MAX, whileRunning: true }, decided)
         },
-        checkLeaving: leavingCheck(node),
+        checkLeaving: createLeaveCheck(node),
         drain: () => {
           node.drain()
         },
@@ -174,8 +174,8 @@ async function runNode(options: Options): Promise<number> {
       stopSignals.stop('"gokeydb local", which started this node, has ended')
     })
     if (process.argv.length === 2)
-      tell(
-        firstWords({
+      printNotice(
+        welcomeLines({
           ...node,
           dataDirectory: settings.dataDirectory,
           expectedCount: settings.expectedCount,

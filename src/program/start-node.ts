@@ -8,21 +8,34 @@ import { isClosed } from '../core/cluster-map/index.js'
 import { MemoryDisk } from '../disk/memory/index.js'
 import { LuaEngine } from '../lua/index.js'
 import { acceptedCount } from '../net/sockets/index.js'
-import { Cable, createSignatures, createTransport, loneTransport, transportLimits } from '../net/transport/index.js'
-import { NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from '../node/index.js'
+import {
+  NetworkIsolator,
+  createSignatures,
+  createTransport,
+  createStandaloneTransport,
+  transportLimits
+} from '../net/transport/index.js'
+import { NodeDriver, GracefulShutdown, SHUTDOWN_CHECK_MS } from '../node/index.js'
 import type { NodePorts } from '../node/index.js'
-import { EffectRunner, memoryBudgetsOf, nodeTuningOf } from '../ports/index.js'
+import { EffectRunner, computeMemoryBudgets, buildNodeTuning } from '../ports/index.js'
 import type { MemoryGauge, NodeApi, NodeInput, NodeOrigin } from '../ports/index.js'
 import { createScheduler, nowMs, wallClock } from '../runtime/index.js'
 import { openClientPorts } from './client-ports.js'
 import type { ClientPorts, Undo } from './client-ports.js'
-import { openDataDirectory, refuseCopies } from './data-directory.js'
+import { openDataDirectory, checkNoStoredReplicas } from './data-directory.js'
 import type { DataDirectory, DirectoryClaim } from './data-directory.js'
 import { takeInvite } from './invites.js'
-import { lateApi } from './late-api.js'
+import { createDeferredApi } from './late-api.js'
 import { leaveCluster } from './leave-cluster.js'
 import { openMemoryDirectory, tuningInMemory } from './memory-directory.js'
-import { announcedUrl, configurationOf, connectionLimits, nodeOptionsOf, originOf, warnIfOpen } from './node-options.js'
+import {
+  announcedUrl,
+  configurationOf,
+  connectionLimits,
+  buildNodeOptions,
+  originOf,
+  warnIfOpen
+} from './node-options.js'
 
 /**
  * `memory` is set if the program that owns the process monitors its memory use (`guardMemory`), and `lab` if the
@@ -72,7 +85,7 @@ export interface RunningNode {
 /**
  * Opens a node's disk, identity and ports, and starts the node.
  * @param fatal called once if the node cannot continue after it has started
- * @param departed called once if the node has permanently left its cluster and no longer holds any data. The caller
+ * @param onDeparted called once if the node has permanently left its cluster and no longer holds any data. The caller
  * should then stop it
  * @throws {DiskError | TransportError | ListenError} with a message for the operator; nothing is left open
  */
@@ -80,11 +93,11 @@ export async function startNode(
   settings: NodeSettings,
   log: Logger,
   fatal: (reason: string) => void,
-  departed: () => void = () => {}
+  onDeparted: () => void = () => {}
 ): Promise<RunningNode> {
   const undo: Undo = []
   try {
-    return await open(settings, log, { fatal, departed }, undo)
+    return await open(settings, log, { fatal, onDeparted }, undo)
   } catch (error) {
     for (const step of undo.reverse()) await step()
     throw error
@@ -94,22 +107,22 @@ export async function startNode(
 async function open(
   settings: NodeSettings,
   log: Logger,
-  ends: Pick<NodePorts, 'fatal' | 'departed'>,
+  ends: Pick<NodePorts, 'fatal' | 'onDeparted'>,
   undo: Undo
 ): Promise<RunningNode> {
-  const budgets = memoryBudgetsOf(settings.memoryBytes ?? Infinity)
+  const budgets = computeMemoryBudgets(settings.memoryBytes ?? Infinity)
 
   // Opens the disk, which holds the node's identity.
   const claim: DirectoryClaim = {
     name: settings.name,
     configuration: (before) => configurationOf(settings, before),
-    tuning: nodeTuningOf(settings.tuning, budgets),
+    tuning: buildNodeTuning(settings.tuning, budgets),
     budgets
   }
   // A member without replicas is a new node at each start. No member would notice if its disk were rolled back or
   // copied, and it would then reuse the sequence numbers of its writes.
   const { hasNoReplicas } = settings
-  if (hasNoReplicas && settings.isInMemory !== true) await refuseCopies(settings.dataDirectory, log)
+  if (hasNoReplicas && settings.isInMemory !== true) await checkNoStoredReplicas(settings.dataDirectory, log)
   const { disk, identity, name, boot, configurationBefore } = await (settings.isInMemory === true || hasNoReplicas
     ? openMemoryDirectory(claim, settings.memoryBytes)
     : openDataDirectory(settings.dataDirectory, claim, log))
@@ -137,10 +150,10 @@ async function open(
     if (driver === undefined) early.push(each)
     else driver.input(each)
   }
-  const api = lateApi(() => driver)
+  const api = createDeferredApi(() => driver)
   const scripts = new LuaEngine(() => performance.now())
   const connections = connectionLimits(budgets, log)
-  const cable = settings.canBeCut === true ? new Cable() : settings.lab && cableOf(settings.lab)
+  const isolator = settings.canBeCut === true ? new NetworkIsolator() : settings.lab && cableOf(settings.lab)
   const clients = await openClientPorts(
     settings,
     {
@@ -158,7 +171,7 @@ async function open(
     undo
   )
   const transport = isAlone
-    ? loneTransport(identity.peer)
+    ? createStandaloneTransport(identity.peer)
     : await createTransport(
         {
           privateKey: identity.privateKey,
@@ -173,7 +186,7 @@ async function open(
             sendQueueBytesMax: (budgets ?? transportLimits).sendQueueBytesMax
           },
           isDiskBehind: () => files?.isBehind === true,
-          cable,
+          isolator,
           logger: log
         },
         input
@@ -182,7 +195,7 @@ async function open(
   warnIfOpen(settings, boot.map === undefined ? invite !== undefined : isClosed(boot.map), log)
 
   // Starts the main loop.
-  const options = nodeOptionsOf(settings, {
+  const options = buildNodeOptions(settings, {
     peer: identity.peer,
     name,
     http: announcedUrl(clients.url, settings, transport.multiaddrs()),
@@ -203,14 +216,14 @@ async function open(
   const newHasher = () => createHash('sha256')
   const ports = { disk, transport, effects, scheduler, wallClock: clock, stopwatch: nowMs, log, signatures, newHasher }
   const departure = new AbortController()
-  const departed = (): void => {
+  const onDeparted = (): void => {
     departure.abort()
-    ends.departed()
+    ends.onDeparted()
   }
   const started: NodeDriver = new NodeDriver(
     options,
     boot,
-    { ...ports, ...ends, departed, scripts, memory: settings.memory, namedClients: clients.namedClients },
+    { ...ports, ...ends, onDeparted, scripts, memory: settings.memory, namedClients: clients.namedClients },
     nowMs()
   )
   driver = started
@@ -231,7 +244,7 @@ async function open(
     http: clients.url,
     redisUrl: clients.redisUrl,
     multiaddrs: transport.multiaddrs(),
-    setCut: (isCut) => cable?.setCut(isCut),
+    setCut: (isCut) => isolator?.setIsolated(isCut),
     setTestTime: (timeMs) => {
       clock.testTimeMs = timeMs
       scheduler.requestTurn()
@@ -262,15 +275,15 @@ const holdingTurns =
     scheduler.hold(isAway)
   }
 
-function cableOf(lab: LabRelay): Cable {
-  const cable = new Cable()
+function cableOf(lab: LabRelay): NetworkIsolator {
+  const cable = new NetworkIsolator()
   lab.onCut = (isCut) => {
-    cable.setCut(isCut)
+    cable.setIsolated(isCut)
   }
   return cable
 }
 
-/** Stops the node gracefully (`Shutdown`), and then closes its ports and its disk. */
+/** Stops the node gracefully (`GracefulShutdown`), and then closes its ports and its disk. */
 async function stopNode(driver: NodeDriver, clients: ClientPorts, undo: Undo, log: Logger): Promise<void> {
   const logStep = (name: string): void => {
     log.info(`stopping: ${name}`)
@@ -278,7 +291,7 @@ async function stopNode(driver: NodeDriver, clients: ClientPorts, undo: Undo, lo
   clients.beginStop()
   let stopped: Promise<unknown> | undefined
   let isStopped = false
-  const shutdown = new Shutdown(
+  const shutdown = new GracefulShutdown(
     driver,
     () => {
       stopped = clients.stop().finally(() => {

@@ -3,12 +3,12 @@ import '../runtime/polyfill.js'
 import { parentPort, workerData } from 'node:worker_threads'
 import { assert, describeKvError, unreachable } from '../base/index.js'
 import type { Logger } from '../base/index.js'
-import { GoKeyDbError, messageOf, refusal, sleep } from '../client/database/index.js'
-import { batching } from '../embedded/index.js'
+import { GoKeyDbError, messageOf, unchangedError, sleep } from '../client/database/index.js'
+import { createBatcher } from '../embedded/index.js'
 import type { Command, Failure, Notice, ThreadData } from '../embedded/index.js'
 import { DEPARTED_MS } from '../ports/index.js'
 import { createLogger } from '../runtime/index.js'
-import { HostRequests } from './host-requests.js'
+import { HostRequestHandler } from './host-requests.js'
 import { openSettings, withOptionNames } from './open-settings.js'
 import { startNode } from './start-node.js'
 import type { NodeSettings, RunningNode } from './start-node.js'
@@ -20,9 +20,9 @@ const READY_CHECK_MS_MAX = 25
 
 assert(parentPort !== null, 'this file runs in a worker thread')
 const data = workerData as ThreadData
-const { send, flush } = batching<Notice>(parentPort)
+const { send, flush } = createBatcher<Notice>(parentPort)
 const closing = new AbortController()
-let requests: HostRequests | undefined
+let requests: HostRequestHandler | undefined
 let linesWaiting = 0
 let hasDeparted = false
 
@@ -59,7 +59,7 @@ async function start(settings: NodeSettings, log: Logger): Promise<RunningNode> 
     return await startNode(
       { ...settings, canBeCut: data.canBeCut, testTimeMs: data.testTimeMs },
       log,
-      (reason) => exit(refusal('crashed', reason)),
+      (reason) => exit(unchangedError('crashed', reason)),
       () => {
         hasDeparted = true
         setTimeout(() => {
@@ -72,7 +72,7 @@ async function start(settings: NodeSettings, log: Logger): Promise<RunningNode> 
     const option = code === 'address_in_use' ? 'listen' : port === settings.redisPort ? 'redisPort' : 'port'
     const isInUse = code === 'address_in_use' || code === 'EADDRINUSE'
     const advice = isInUse ? `; stop that process, or choose another port with options.${option}` : ''
-    throw refusal('open_failed', `${withOptionNames(messageOf(error))}${advice}`)
+    throw unchangedError('open_failed', `${withOptionNames(messageOf(error))}${advice}`)
   }
 }
 
@@ -92,15 +92,15 @@ async function run(): Promise<void> {
   const settings = openSettings(data.settings)
   const log = createLogger({ level: data.hasLogger ? settings.logLevel : 'silent', stream: { write: writeLine } })
   const node = await start(settings, log)
-  const problem = await awaitReadiness(node, settings)
-  if (problem !== undefined) {
+  const reason = await awaitReadiness(node, settings)
+  if (reason !== undefined) {
     // Sent before stopping, because the host terminates a thread whose stop takes too long.
-    send({ kind: 'ending', failure: { code: 'open_failed', outcome: 'unchanged', message: problem } })
+    send({ kind: 'ending', failure: { code: 'open_failed', outcome: 'unchanged', message: reason } })
     flush()
     await node.stop()
     return
   }
-  requests = new HostRequests(node, send)
+  requests = new HostRequestHandler(node, send)
   const { multiaddrs, http, redisUrl } = node
   send({ kind: 'ready', addresses: { multiaddrs, url: http === '' ? undefined : http, redisUrl } })
   await sleep(Infinity, closing.signal)
@@ -112,7 +112,7 @@ async function run(): Promise<void> {
     await sleep(settings.drainMs)
   }
   await node.stop()
-  if (hasDeparted) throw refusal('closed', 'the database is closed, because its node has left the cluster')
+  if (hasDeparted) throw unchangedError('closed', 'the database is closed, because its node has left the cluster')
 }
 
 try {

@@ -14,7 +14,7 @@ const [BUDGET_MS, PERIOD_MS] = [100, 1000]
  * each pass of its event loop. With a turn in every pass, the last of 64 clients that connect to a busy node would wait
  * for 64 turns. Passes without a turn are short.
  */
-export class AcceptPriority {
+export class ConnectionAcceptPrioritizer {
   readonly #acceptedCount: () => number
   readonly #nowMs: () => number
   #seenCount = 0

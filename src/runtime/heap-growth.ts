@@ -32,7 +32,7 @@ const OBJECTS_GROWTH_FACTOR = 1.1
  * only at 32 MiB. So while large values pass through a small heap, it would run one full collection after another, for
  * buffers that a young collection frees just as well.
  */
-export class HeapGrowth {
+export class HeapGrowthTuner {
   #collectedMs = -Infinity
   /** The most that old objects have taken since the last full collection. */
   #peakBytes = 0
@@ -40,7 +40,7 @@ export class HeapGrowth {
   #forBuffersCount = 0
 
   /** @param oldBytes what the old generation's objects take after the collection */
-  collectedYoung(oldBytes: number): void {
+  recordYoungCollection(oldBytes: number): void {
     this.#peakBytes = Math.max(this.#peakBytes, oldBytes)
   }
 
@@ -48,7 +48,7 @@ export class HeapGrowth {
    * @param youngBytes the size of one half of the young generation
    * @returns the growth in percent from now on
    */
-  collectedAll(oldBytes: number, youngBytes: number, nowMs: number): number {
+  recordFullCollection(oldBytes: number, youngBytes: number, nowMs: number): number {
     const isForBuffers = nowMs - this.#collectedMs < SOON_MS && this.#peakBytes < OBJECTS_GROWTH_FACTOR * oldBytes
     this.#forBuffersCount = isForBuffers ? this.#forBuffersCount + 1 : 0
     this.#collectedMs = nowMs
@@ -66,14 +66,14 @@ export function setHeapGrowth(percent = GROWTH_PERCENT): void {
   setFlagsFromString(`--heap-growing-percent=${percent}`)
 }
 
-/** Runs a `HeapGrowth` until the process ends. */
+/** Runs a `HeapGrowthTuner` until the process ends. */
 export function adaptHeapGrowth(): void {
-  const growth = new HeapGrowth()
+  const growth = new HeapGrowthTuner()
   new PerformanceObserver((list) => {
     const { youngBytes, oldBytes } = generationSizes()
     const full = list.getEntries().find(isFullCollection)
-    if (full === undefined) growth.collectedYoung(oldBytes)
-    else setHeapGrowth(growth.collectedAll(oldBytes, youngBytes, full.startTime))
+    if (full === undefined) growth.recordYoungCollection(oldBytes)
+    else setHeapGrowth(growth.recordFullCollection(oldBytes, youngBytes, full.startTime))
   }).observe({ type: 'gc' })
 }
 

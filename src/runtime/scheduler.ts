@@ -1,5 +1,5 @@
 import type { Scheduler } from '../ports/index.js'
-import { AcceptPriority } from './accept-priority.js'
+import { ConnectionAcceptPrioritizer } from './accept-priority.js'
 import { nowMs } from './world.js'
 
 /** The longest delay in ms that `setTimeout` supports. Node.js treats a longer delay as 1 ms. */
@@ -20,7 +20,7 @@ const TIMER_SLACK_MS = 50
  */
 export class LoopScheduler implements Scheduler {
   readonly #turn: () => void
-  readonly #accepts: AcceptPriority
+  readonly #accepts: ConnectionAcceptPrioritizer
   #immediate: NodeJS.Immediate | undefined
   #timer: NodeJS.Timeout | undefined
   /** The time at which the timer fires, or Infinity if no timer is set. */
@@ -33,7 +33,7 @@ export class LoopScheduler implements Scheduler {
 
   constructor(turn: () => void, acceptedCount: () => number) {
     this.#turn = turn
-    this.#accepts = new AcceptPriority(acceptedCount, nowMs)
+    this.#accepts = new ConnectionAcceptPrioritizer(acceptedCount, nowMs)
   }
 
   /**

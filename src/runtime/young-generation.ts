@@ -27,7 +27,7 @@ const COSTLY_PERIODS_MIN = 3
 const GROWS_FROM_BUDGET_BYTES = 128 * MIB
 
 /** The state after one or more collections. */
-export interface Collected {
+export interface CollectionStats {
   readonly nowMs: number
   /** The duration of each young collection, in ms. */
   readonly pausesMs: readonly number[]
@@ -37,14 +37,14 @@ export interface Collected {
 }
 
 /** Chooses how large the young generation may become. */
-export class YoungLimit {
+export class YoungGenerationSizer {
   /** The current size limit of each semi-space. */
   bytes = SEMI_SPACE_BYTES
   #oldBytes = Infinity
   #period = { sinceMs: 0, pausesMs: [] as number[], promotedBytes: 0 }
   #costlyCount = 0
 
-  collected({ nowMs, pausesMs, youngBytes, oldBytes }: Collected): void {
+  recordCollections({ nowMs, pausesMs, youngBytes, oldBytes }: CollectionStats): void {
     const period = this.#period
     period.pausesMs.push(...pausesMs)
     period.promotedBytes += Math.max(0, oldBytes - this.#oldBytes)
@@ -81,14 +81,14 @@ export function limitYoungGeneration(heapBudgetBytes: number, hasAmpleMemory: bo
     factor = wanted
   }
   if (heapBudgetBytes < GROWS_FROM_BUDGET_BYTES) return setFactor(1)
-  const limit = new YoungLimit()
+  const limit = new YoungGenerationSizer()
   new PerformanceObserver((list) => {
     const { youngBytes, oldBytes } = generationSizes()
     const pausesMs = list
       .getEntries()
       .filter(isYoungCollection)
       .map(({ duration }) => duration)
-    if (hasAmpleMemory) limit.collected({ nowMs: performance.now(), pausesMs, youngBytes, oldBytes })
+    if (hasAmpleMemory) limit.recordCollections({ nowMs: performance.now(), pausesMs, youngBytes, oldBytes })
     setFactor(2 * youngBytes <= limit.bytes ? 2 : 1)
   }).observe({ type: 'gc' })
 }
@@ -97,7 +97,7 @@ const isYoungCollection = ({ detail }: PerformanceEntry): boolean =>
   (detail as NodeGCPerformanceDetail).kind === constants.NODE_PERFORMANCE_GC_MINOR
 
 /** The bytes that objects can take in one half of the young generation, and those that they take in the old one. */
-export function generationSizes(): Pick<Collected, 'youngBytes' | 'oldBytes'> {
+export function generationSizes(): Pick<CollectionStats, 'youngBytes' | 'oldBytes'> {
   const sizes = { youngBytes: 0, oldBytes: 0 }
   for (const {
     space_name: name,

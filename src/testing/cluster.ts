@@ -7,16 +7,16 @@ import {
   checkMs,
   checkOptions,
   checkSignal,
-  checkWhole,
+  checkInteger,
   closedError,
-  databaseOf,
-  following,
+  createDatabase,
+  linkSignals,
   invalidArgument,
   messageOf,
   mustBe,
   nowMs,
   randomId,
-  refusal,
+  unchangedError,
   sleep,
   TIMER_MS_MAX
 } from '../client/database/index.js'
@@ -25,7 +25,17 @@ import type { OpenOptions } from '../embedded/index.js'
 import { RestartableNode } from './restartable-node.js'
 
 /** The options of `open` that differ between nodes, or that a cluster on loopback ports has no use for. */
-const REFUSED = ['path', 'name', 'listen', 'p2pPort', 'join', 'announce', 'secret', 'secretFile', 'clock'] as const
+const UNSUPPORTED_OPTIONS = [
+  'path',
+  'name',
+  'listen',
+  'p2pPort',
+  'join',
+  'announce',
+  'secret',
+  'secretFile',
+  'clock'
+] as const
 
 /** The limit is low because each node is a thread with its own heap. */
 const NODE_COUNT_MAX = 16
@@ -61,13 +71,13 @@ export interface ClusterOptions extends Omit<
  */
 export async function startCluster(options?: ClusterOptions): Promise<TestCluster> {
   const { nodes: given = 3, ...shared } = checkClusterOptions(options)
-  const count = checkWhole('options.nodes', given, 1, NODE_COUNT_MAX)
+  const count = checkInteger('options.nodes', given, 1, NODE_COUNT_MAX)
   const { timeout = TIMEOUT_MS_DEFAULT, partitions = PARTITIONS_DEFAULT } = shared
   const timeoutMs = timeout === Infinity ? timeout : checkMs('options.timeout', timeout, 1, TIMER_MS_MAX)
-  const starting = following(checkSignal(shared.signal))
+  const starting = linkSignals(checkSignal(shared.signal))
   const { signal } = starting
   const directory = await mkdtemp(join(tmpdir(), 'gokeydb-cluster-')).catch((error: unknown) => {
-    throw refusal('open_failed', `no temporary directory can be made: ${messageOf(error)}`, error)
+    throw unchangedError('open_failed', `no temporary directory can be made: ${messageOf(error)}`, error)
   })
   const common = { ...shared, partitions, signal, secret: randomId(), listen: '127.0.0.1:0' }
   const starts: Array<Promise<RestartableNode>> = []
@@ -77,8 +87,8 @@ export async function startCluster(options?: ClusterOptions): Promise<TestCluste
   }
   try {
     start(undefined)
-    const founder = await starts[0]
-    while (starts.length < count) start(founder?.addresses?.multiaddrs)
+    const bootstrapNode = await starts[0]
+    while (starts.length < count) start(bootstrapNode?.addresses?.multiaddrs)
     const nodes = await Promise.all(starts)
     const tolerance = Math.floor((Math.min(count, shared.replicas ?? REPLICAS_DEFAULT) - 1) / 2)
     const settle = (until?: AbortSignal): Promise<void> => awaitTolerance(nodes, tolerance, timeoutMs, until)
@@ -97,7 +107,7 @@ export async function startCluster(options?: ClusterOptions): Promise<TestCluste
 /** Validates only what is specific to a test cluster. The nodes validate the other options. */
 function checkClusterOptions(options: ClusterOptions | undefined): ClusterOptions {
   const given = checkOptions(options, Object.keys(options ?? {}) as Array<keyof ClusterOptions>)
-  for (const name of REFUSED)
+  for (const name of UNSUPPORTED_OPTIONS)
     if (name in given) throw invalidArgument(`options.${name}`, 'cannot be given to a test cluster; leave it out')
   for (const name of ['port', 'redisPort'] as const) {
     const port: unknown = given[name]
@@ -113,16 +123,16 @@ async function awaitTolerance(
   timeoutMs: number,
   signal: AbortSignal | undefined
 ): Promise<void> {
-  const isWhole = (): boolean => nodes.every(({ state }) => state === 'running')
-  for (const endMs = nowMs() + timeoutMs; isWhole(); await sleep(CHECK_EVERY_MS)) {
+  const areAllRunning = (): boolean => nodes.every(({ state }) => state === 'running')
+  for (const endMs = nowMs() + timeoutMs; areAllRunning(); await sleep(CHECK_EVERY_MS)) {
     if (signal?.aborted === true) throw abortError(signal, 'unchanged')
     const found = await Promise.all(nodes.map((node) => node.failureTolerance())).catch((error: unknown) => {
-      if (isWhole()) throw error
+      if (areAllRunning()) throw error
       return []
     })
     if (found.every((each) => each !== undefined && each >= tolerance)) return
     if (nowMs() > endMs)
-      throw refusal(
+      throw unchangedError(
         'open_failed',
         `the cluster does not tolerate the loss of a node within options.timeout; options.logger shows what its nodes do`
       )
@@ -147,7 +157,7 @@ export class TestCluster implements AsyncDisposable {
 
   /** @internal */
   constructor(nodes: readonly RestartableNode[], directory: string, settle: () => Promise<void>) {
-    this.nodes = nodes.map(databaseOf)
+    this.nodes = nodes.map(createDatabase)
     this.urls = nodes.flatMap(({ addresses }) => addresses?.url ?? [])
     this.#nodes = nodes
     this.#directory = directory
@@ -214,6 +224,6 @@ export class TestCluster implements AsyncDisposable {
 
   #node(index: number): RestartableNode {
     if (this.#closed !== undefined) throw closedError()
-    return this.#nodes[checkWhole('index', index, 0, this.#nodes.length - 1)] as RestartableNode
+    return this.#nodes[checkInteger('index', index, 0, this.#nodes.length - 1)] as RestartableNode
   }
 }

@@ -1,4 +1,4 @@
-import { closedError, following, invalidArgument } from '../client/database/index.js'
+import { closedError, linkSignals, invalidArgument } from '../client/database/index.js'
 import type { Addresses, Backend } from '../client/database/index.js'
 import { startThread } from '../embedded/index.js'
 import type { NodeThread, OpenOptions } from '../embedded/index.js'
@@ -59,7 +59,7 @@ export class RestartableNode implements Backend {
   async restart(): Promise<void> {
     if (this.#closed.signal.aborted) throw closedError()
     const killed = this.kill()
-    const controller = following(this.#closed.signal)
+    const controller = linkSignals(this.#closed.signal)
     const { signal } = controller
     const started = killed.then(async () => {
       const thread = await startThread({ ...this.#options, signal }, { canBeCut: true })

@@ -27,7 +27,7 @@ async function install(suite: string, source: string): Promise<string> {
 }
 
 /** The folder in which a suite's packages can be imported. The first call installs them. */
-export function packagesOf(suite: string, source = `test/acceptance/${suite}/packages`): Promise<string> {
+export function installPackages(suite: string, source = `test/acceptance/${suite}/packages`): Promise<string> {
   const folder = installed.get(suite) ?? install(suite, source)
   installed.set(suite, folder)
   return folder
@@ -37,7 +37,7 @@ export function packagesOf(suite: string, source = `test/acceptance/${suite}/pac
  * The folder with the programs of these packages of conda-forge, each `NAME=VERSION`. The first call installs them with
  * micromamba.
  */
-export async function condaProgramsOf(packages: readonly string[]): Promise<string> {
+export async function installCondaPrograms(packages: readonly string[]): Promise<string> {
   const folder = cacheOf(packages.join('-').replaceAll('=', '-'))
   const programs = join(folder, 'bin')
   if (!existsSync(programs))
@@ -47,7 +47,7 @@ export async function condaProgramsOf(packages: readonly string[]): Promise<stri
 
 /** Imports one of a suite's packages, through the file `import.cjs` among them. */
 export async function importFrom<Module>(suite: string, name: string): Promise<Module> {
-  const importThere = createRequire(join(await packagesOf(suite), 'package.json'))('./import.cjs') as (
+  const importThere = createRequire(join(await installPackages(suite), 'package.json'))('./import.cjs') as (
     name: string
   ) => Promise<Module>
   return importThere(name)

@@ -1,5 +1,5 @@
 import { expect, suite } from '../harness.js'
-import { missingSources, wrongCitations } from './citations.js'
+import { findMissingSources, findWrongCitations } from './citations.js'
 import { readTexts } from './sources.js'
 
 /** These files cite missing documents on purpose. */
@@ -9,7 +9,7 @@ suite('documents that comments and other documents cite', ({ test }) => {
   const texts = readTexts()
 
   test('exist, with the headings that are quoted', () => {
-    expect.equal(wrongCitations(new Map([...texts].filter(([path]) => !PLANTED.has(path)))), [])
+    expect.equal(findWrongCitations(new Map([...texts].filter(([path]) => !PLANTED.has(path)))), [])
   })
 
   test('include the glossary, which names only existing files', () => {
@@ -34,7 +34,7 @@ suite('documents that comments and other documents cite', ({ test }) => {
       ['src/module/gone.ts', '/** Why: section 3 of PLAN.md. */'],
       ['src/module/renamed.ts', '/**\n * Why (`DESIGN.md`, "Two\n * turns").\n */']
     ])
-    expect.equal(wrongCitations(planted), [
+    expect.equal(findWrongCitations(planted), [
       'src/module/gone.ts: PLAN.md is not there',
       'src/module/renamed.ts: DESIGN.md has no heading "Two turns"'
     ])
@@ -43,7 +43,7 @@ suite('documents that comments and other documents cite', ({ test }) => {
 
 suite('source files that comments and documents name', ({ test }) => {
   test('exist', () => {
-    expect.equal(missingSources(new Map([...readTexts()].filter(([path]) => !PLANTED.has(path)))), [])
+    expect.equal(findMissingSources(new Map([...readTexts()].filter(([path]) => !PLANTED.has(path)))), [])
   })
 
   test('are reported if they are missing', () => {
@@ -51,7 +51,7 @@ suite('source files that comments and documents name', ({ test }) => {
       ['src/module/here.ts', ''],
       ['src/hall/DESIGN.md', '`src/module/here.ts`, `here.ts`, `../module/here.ts`, `hall/here.ts`, `ere.ts`']
     ])
-    expect.equal(missingSources(planted), [
+    expect.equal(findMissingSources(planted), [
       'src/hall/DESIGN.md: hall/here.ts is not there',
       'src/hall/DESIGN.md: ere.ts is not there'
     ])

@@ -11,7 +11,7 @@ const CITATION = /(?<![\w./-])([\w./-]+\.md)\b`?((?:,? (?:and )?"[^"]+")*)/g
  * ignored.
  * @param texts all texts, including the documents, by path from the root
  */
-export function wrongCitations(texts: ReadonlyMap<string, string>): string[] {
+export function findWrongCitations(texts: ReadonlyMap<string, string>): string[] {
   const wrong: string[] = []
   for (const [path, text] of texts) {
     for (const [, document = '', quoted = ''] of inOneLine(text).matchAll(CITATION)) {
@@ -36,7 +36,7 @@ const SOURCE_FILE = /`([\w.][\w./-]*\.(?:tsx?|proto))`/g
  * All source files that the texts name but that do not exist, one line for each. A name is a path from the text's
  * directory, or the end of a path.
  */
-export function missingSources(texts: ReadonlyMap<string, string>): string[] {
+export function findMissingSources(texts: ReadonlyMap<string, string>): string[] {
   const endings = new Set(
     [...texts.keys()].flatMap((path) => path.split('/').map((_, index, parts) => parts.slice(index).join('/')))
   )

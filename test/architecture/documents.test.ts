@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { expect, suite } from '../harness.js'
 import { SUITES } from '../suites.js'
-import { brokenLinks, linksOf } from './links.js'
+import { findBrokenLinks, extractLinks } from './links.js'
 import { RULES } from './layers.js'
 import { readTexts } from './sources.js'
 
@@ -19,9 +19,9 @@ suite('the Markdown files', ({ test }) => {
     )
 
   test('link only to files and headings that exist', () => {
-    const count = [...documents].flatMap(([path, text]) => linksOf(path, text)).length
+    const count = [...documents].flatMap(([path, text]) => extractLinks(path, text)).length
     expect.ok(count > 200, `only ${count} links were found`)
-    expect.equal(brokenLinks(documents, existsSync), [])
+    expect.equal(findBrokenLinks(documents, existsSync), [])
   })
 
   test('are reported if a link is broken', () => {
@@ -31,7 +31,7 @@ suite('the Markdown files', ({ test }) => {
       ['docs/CHANGELOG.md', '![a](gone.png) [b](../README.md#comment) [c](#top) [d](../../outside)\n[e]: gone.png']
     ])
     expect.equal(
-      brokenLinks(planted, (path) => !path.endsWith('.png') && !path.startsWith('in-')),
+      findBrokenLinks(planted, (path) => !path.endsWith('.png') && !path.startsWith('in-')),
       [
         'docs/CHANGELOG.md: gone.png is not there',
         'docs/CHANGELOG.md: ../README.md#comment names no heading',
@@ -43,7 +43,7 @@ suite('the Markdown files', ({ test }) => {
   })
 
   test('in docs are all in its index', () => {
-    const listed = new Set([INDEX, ...linksOf(INDEX, documents.get(INDEX) ?? '').map(({ target }) => target)])
+    const listed = new Set([INDEX, ...extractLinks(INDEX, documents.get(INDEX) ?? '').map(({ target }) => target)])
     expect.equal(
       [...documents.keys()].filter((path) => path.startsWith('docs/') && !listed.has(path)),
       []

@@ -1,5 +1,5 @@
 import { posix } from 'node:path'
-import { floorOf, IMPURE_EXCEPTIONS, IMPURE_NAMES, isDoor, moduleOf, RULES, WALL_CLOCK_FILES } from './layers.js'
+import { layerOf, IMPURE_EXCEPTIONS, IMPURE_NAMES, isPublicFile, moduleOf, RULES, WALL_CLOCK_FILES } from './layers.js'
 import type { ModuleRules } from './layers.js'
 import { scanSource } from './syntax.js'
 import type { NameUse, Specifier } from './syntax.js'
@@ -59,7 +59,7 @@ function checkFile(path: string, source: string, files: ReadonlyMap<string, stri
     )
     return violations
   }
-  if (module === 'node' && floorOf(path) === undefined) {
+  if (module === 'node' && layerOf(path) === undefined) {
     report(
       1,
       'unknown-module',
@@ -96,11 +96,11 @@ function checkSpecifier(
   if (rules === undefined) return // tests may import anything
   const from = moduleOf(path)
   const to = moduleOf(target)
-  if (from === 'node' && to === 'node') checkFloor(path, target, line, report)
+  if (from === 'node' && to === 'node') checkLayer(path, target, line, report)
   if (from === to || rules.files?.includes(target) === true) return
   if (to === undefined || !rules.modules.includes(to)) {
     report(line, 'layer', `${from ?? path} may not import from ${to ?? target} (${text})`)
-  } else if (!isDoor(target)) {
+  } else if (!isPublicFile(target)) {
     report(line, 'door', `"${text}" bypasses the entry file of ${to}; import from its index.js`)
   }
 }
@@ -109,9 +109,9 @@ function checkSpecifier(
  * The subdirectories (modules) of src/node are layered as in `NODE_MODULES`. A file may import only from its own module
  * and from lower ones.
  */
-function checkFloor(path: string, target: string, line: number, report: Report): void {
-  const from = floorOf(path)
-  const to = floorOf(target)
+function checkLayer(path: string, target: string, line: number, report: Report): void {
+  const from = layerOf(path)
+  const to = layerOf(target)
   if (from !== undefined && (to === undefined || to > from))
     report(line, 'layer', `${path} may not import ${target}, which lies above it`)
 }

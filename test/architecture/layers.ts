@@ -293,7 +293,7 @@ export const NODE_MODULES: readonly string[] = [
  * The layer of a file in src/node: higher layers may import lower ones. Undefined if the file is in an unknown module
  * there.
  */
-export function floorOf(path: string): number | undefined {
+export function layerOf(path: string): number | undefined {
   const [, module = '', file] = /^src\/node\/([^/]+)(?:\/(.+))?$/.exec(path) ?? []
   if (file === undefined) return NODE_MODULES.length
   const floor = NODE_MODULES.indexOf(module)
@@ -308,7 +308,7 @@ export function moduleOf(path: string): string | undefined {
 }
 
 /** Whether other modules may import this file. */
-export function isDoor(path: string): boolean {
+export function isPublicFile(path: string): boolean {
   if (path.startsWith('protocols/')) return /^protocols\/(\w+\/(index|messages)|index)\.ts$/.test(path)
   return path === `src/${moduleOf(path) ?? ''}/index.ts` || [POLYFILL, VERSION, LIBRARY_EXPORTS].includes(path)
 }

@@ -7,7 +7,7 @@ const HAS_SCHEME = /^[a-z][a-z+]*:/
 const withoutBlocks = (document: string): string => document.replaceAll(/^ *```.*?^ *```$/gms, '')
 
 /** The relative links of a Markdown document, each with the path from the root that it leads to. */
-export function linksOf(path: string, document: string): { link: string; target: string; anchor?: string }[] {
+export function extractLinks(path: string, document: string): { link: string; target: string; anchor?: string }[] {
   const prose = withoutBlocks(document).replaceAll(/`[^`]*`/g, 'code')
   return [...prose.matchAll(LINK)]
     .map(([, inline, defined]) => inline ?? defined ?? '')
@@ -40,9 +40,9 @@ function anchorsOf(document: string): string[] {
  * @param documents all Markdown files, by path from the root
  * @param exists whether there is a file or folder at a path from the root
  */
-export function brokenLinks(documents: ReadonlyMap<string, string>, exists: (path: string) => boolean): string[] {
+export function findBrokenLinks(documents: ReadonlyMap<string, string>, exists: (path: string) => boolean): string[] {
   return [...documents].flatMap(([path, document]) =>
-    linksOf(path, document).flatMap(({ link, target, anchor }) => {
+    extractLinks(path, document).flatMap(({ link, target, anchor }) => {
       if (target.startsWith('..') || !exists(target)) return `${path}: ${link} is not there`
       const linked = documents.get(target)
       if (anchor === undefined || linked === undefined || anchorsOf(linked).includes(anchor)) return []

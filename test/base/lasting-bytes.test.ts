@@ -1,4 +1,4 @@
-import { lastingBytes } from '../../src/base/index.js'
+import { toLongLivedBytes } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 
 suite('long-lived bytes', ({ test }) => {
@@ -6,7 +6,7 @@ suite('long-lived bytes', ({ test }) => {
     const sizes = Array.from({ length: 300 }, (_, at) => (at * 613) % 4096)
     const kept = sizes.map((size, at) => {
       const given = Buffer.alloc(size + 1, at).subarray(1)
-      const copy = lastingBytes(given)
+      const copy = toLongLivedBytes(given)
       given.fill(at + 1)
       return copy
     })
@@ -14,12 +14,12 @@ suite('long-lived bytes', ({ test }) => {
   })
 
   test('fill their slabs to the last byte', () => {
-    const slabs = new Set(Array.from({ length: 2 * 8192 + 1 }, () => lastingBytes(Buffer.from('x')).buffer))
+    const slabs = new Set(Array.from({ length: 2 * 8192 + 1 }, () => toLongLivedBytes(Buffer.from('x')).buffer))
     expect.is(slabs.size, 3)
   })
 
   test('are not copied from 4 KiB on', () => {
     const large = Buffer.alloc(4096)
-    expect.ok(lastingBytes(large) === large)
+    expect.ok(toLongLivedBytes(large) === large)
   })
 })

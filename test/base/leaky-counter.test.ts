@@ -5,13 +5,13 @@ suite('leaky counter', ({ test }) => {
   test('adds up faulty time to a limit, and drains to 0 during healthy time', () => {
     const counter = new LeakyCounter(1000, 10)
     const steps: Array<[step: () => void, ms: number]> = [
-      [() => counter.payOff(5000), 0],
+      [() => counter.drain(5000), 0],
       [() => counter.add(300), 300],
-      [() => counter.payOff(1000), 200],
+      [() => counter.drain(1000), 200],
       [() => counter.add(7500, 7000), 700],
       [() => counter.add(60_000), 1000],
-      [() => counter.payOff(9990), 1],
-      [() => counter.payOff(20), 0]
+      [() => counter.drain(9990), 1],
+      [() => counter.drain(20), 0]
     ]
     for (const [step, ms] of steps) {
       step()

@@ -2,7 +2,7 @@ import { addressesToTell, withoutPeer, withPeer } from '../../src/base/index.js'
 import type { Multiaddr, PeerId } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 
-const told = (...hosts: string[]): string[] =>
+const announced = (...hosts: string[]): string[] =>
   addressesToTell(hosts.map((host) => `${host}/tcp/1/p2p/A` as Multiaddr)).map((each) => each.replace('/tcp/1', ''))
 
 suite('multiaddrs', ({ test }) => {
@@ -14,8 +14,8 @@ suite('multiaddrs', ({ test }) => {
   })
 
   test('a node announces a loopback address only if it has no better one', () => {
-    expect.equal(told('/ip4/127.0.0.1', '/ip6/::1', '/ip4/10.0.0.1'), ['/ip4/10.0.0.1'])
-    expect.equal(told('/ip4/127.0.0.1'), ['/ip4/127.0.0.1'])
-    expect.equal(told('/ip6/::1', '/ip6/fe80::1'), ['/ip6/::1', '/ip6/fe80::1'])
+    expect.equal(announced('/ip4/127.0.0.1', '/ip6/::1', '/ip4/10.0.0.1'), ['/ip4/10.0.0.1'])
+    expect.equal(announced('/ip4/127.0.0.1'), ['/ip4/127.0.0.1'])
+    expect.equal(announced('/ip6/::1', '/ip6/fe80::1'), ['/ip6/::1', '/ip6/fe80::1'])
   })
 })

@@ -4,7 +4,7 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 import { Terminal } from '../../src/cli/output/terminal.js'
 import { barText, countText } from '../../src/cli/output/text.js'
 import { SETTINGS } from '../../src/config/index.js'
-import { NotInstalled } from '../acceptance/redis/programs.js'
+import { NotInstalledError } from '../acceptance/redis/programs.js'
 import type { Layout } from '../support/cluster.js'
 import { UsageError } from '../support/options.js'
 import { findLosses } from './ratchet.js'
@@ -121,6 +121,6 @@ try {
   for (const error of errors) console.log(`\nFAILED: ${error}`)
   process.exit(errors.length === 0 ? 0 : 1)
 } catch (error) {
-  if (!(error instanceof UsageError || error instanceof NotInstalled)) throw error
+  if (!(error instanceof UsageError || error instanceof NotInstalledError)) throw error
   command.error(error.message)
 }

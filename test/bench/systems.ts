@@ -34,7 +34,7 @@ export const SYSTEMS: Readonly<Record<string, SystemRow>> = {
 /**
  * @param name a row of `SYSTEMS`, the path of a built `dist/src/main.js`, or a commit
  * @throws {UsageError} if it is none of these
- * @throws {NotInstalled}
+ * @throws {NotInstalledError}
  */
 export function prepareSystem(name: string, layouts: readonly Layout[]): Promise<SystemLauncher[]> {
   const findBuild = async (): Promise<Build> =>

@@ -1,10 +1,10 @@
 import { COMMAND_NAMES, COMMANDS } from '../../src/cli/commands/index.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import type { Environment } from '../../src/cli/index.js'
-import { formatProblem } from '../../src/config/index.js'
+import { formatConfigError } from '../../src/config/index.js'
 import { UNREACHABLE_URL } from '../client/http/fake-nodes.js'
 import { expect, suite } from '../harness.js'
-import { answering } from './answering.js'
+import { withStubServer } from './answering.js'
 import { runInProcess } from './in-process.js'
 
 /** A valid line for each command that talks to a node. */
@@ -43,8 +43,8 @@ const WITHOUT_ADDRESS = [
 /** The nodes that a line names, or its errors. */
 function urlsOf(line: string, env: Environment = {}): unknown {
   const parsed = parseCommandLine(line.split(' '), env)
-  if (parsed.kind === 'usage-error') return parsed.problems.map(formatProblem).join()
-  const named = parsed.kind === 'doctor' ? parsed.patient : parsed
+  if (parsed.kind === 'usage-error') return parsed.errors.map(formatConfigError).join()
+  const named = parsed.kind === 'doctor' ? parsed.target : parsed
   return 'urls' in named ? named.urls.join() : undefined
 }
 
@@ -99,7 +99,7 @@ suite('the node that a command talks to', ({ test }) => {
   })
 
   test('is the first of several that responds', () =>
-    answering(
+    withStubServer(
       () => [200, { partitions: [] }],
       async (url) => {
         const { code, out } = await runInProcess(['partitions', '--json'], {

@@ -1,6 +1,6 @@
-import { adviceOf, INVITE_ADVICE, OTHER_NAME_ADVICE } from '../../src/cli/output/advice.js'
+import { buildAdvice, INVITE_ADVICE, OTHER_NAME_ADVICE } from '../../src/cli/output/advice.js'
 import type { AdvisedMember, AdvisedStatus } from '../../src/cli/output/advice.js'
-import { newcomerText } from '../../src/node/status/readiness.js'
+import { joiningText } from '../../src/node/status/readiness.js'
 import { WRONG_SECRET } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 
@@ -13,7 +13,7 @@ const members = (...healths: string[]): AdvisedMember[] =>
     leaving: false
   }))
 const advice = (all: readonly AdvisedMember[], status: AdvisedStatus): readonly string[] =>
-  adviceOf(all, { name: 'a', partitions: { count: 4, masterless: 0 }, ...status }, '10.0.0.1:8080')
+  buildAdvice(all, { name: 'a', partitions: { count: 4, masterless: 0 }, ...status }, '10.0.0.1:8080')
 const NOT_YET =
   'no node may be lost now; one may once each partition has 3 replicas that have caught up: if a node has just started, try again in a moment'
 
@@ -52,8 +52,8 @@ suite('advice below the table of members', ({ test }) => {
   })
 
   test("does not say that a node may be lost below a new node's warning that replicas are missing", () => {
-    for (const missingCopies of [undefined, 2]) {
-      const reasons = [`redundancy: ${newcomerText(missingCopies)}`] // the node's own text, because the advice recognises it by its first words
+    for (const missingReplicas of [undefined, 2]) {
+      const reasons = [`redundancy: ${joiningText(missingReplicas)}`] // the node's own text, because the advice recognises it by its first words
       expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1, reasons }).slice(1), [
         'wait until a is ready before you stop or replace another node'
       ])

@@ -2,16 +2,16 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 
 /** The response to one request; undefined: the server closes the connection without a response. */
-export type Answer = readonly [status: number, body: unknown] | undefined
+export type StubResponse = readonly [status: number, body: unknown] | undefined
 
 /** Starts an HTTP server on a free port of the loopback address, runs `use` with its address, and stops the server. */
-export async function answering(
-  answer: (request: string, url: string) => Answer,
+export async function withStubServer(
+  respond: (request: string, url: string) => StubResponse,
   use: (url: string) => Promise<void>
 ): Promise<void> {
   let url = ''
   const server = createServer((request, response) => {
-    const given = answer(`${request.method} ${request.url}`, url)
+    const given = respond(`${request.method} ${request.url}`, url)
     if (given === undefined) request.socket.destroy()
     else response.writeHead(given[0]).end(typeof given[1] === 'string' ? given[1] : JSON.stringify(given[1]))
   })

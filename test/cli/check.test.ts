@@ -3,14 +3,14 @@ import type { AddressInfo } from 'node:net'
 import { checkCluster } from '../../src/cli/commands/check.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import { expect, suite } from '../harness.js'
-import { type Answer, answering } from './answering.js'
+import { type StubResponse, withStubServer } from './answering.js'
 
 const check = (url: string, json = false, timeoutMs = 30_000): ReturnType<typeof checkCluster> =>
   checkCluster({ url, json, timeoutMs }, () => Promise.resolve({}))
-const health = (status: string, summary = 'Words.'): Answer => [200, { status, summary, findings: [] }]
-const refusal = (status: number): Answer => [status, { error: { message: 'no' } }]
+const health = (status: string, summary = 'Words.'): StubResponse => [200, { status, summary, findings: [] }]
+const rejection = (status: number): StubResponse => [status, { error: { message: 'no' } }]
 
-const CASES: ReadonlyArray<readonly [string, Answer, number, RegExp]> = [
+const CASES: ReadonlyArray<readonly [string, StubResponse, number, RegExp]> = [
   ['ok', health('ok'), 0, /^OK: Words\.\n$/],
   ['a warning', health('warning'), 1, /^WARNING: Words\.\n$/],
   [
@@ -19,17 +19,17 @@ const CASES: ReadonlyArray<readonly [string, Answer, number, RegExp]> = [
     2,
     /^CRITICAL: a\/b \\x1b\[2J\n$/
   ],
-  ['a node that is starting', refusal(503), 2, /^CRITICAL: /],
-  ['a rejected token', refusal(401), 3, /^UNKNOWN: /],
+  ['a node that is starting', rejection(503), 2, /^CRITICAL: /],
+  ['a rejected token', rejection(401), 3, /^UNKNOWN: /],
   ['another kind of server', [200, '<html>'], 3, /^UNKNOWN: .*not respond like a GoKeyDB node/],
   ['a closed connection', undefined, 3, /^UNKNOWN: no node responds/]
 ]
 
 suite('gokeydb check', ({ test }) => {
-  for (const [what, answer, code, text] of CASES) {
+  for (const [what, response, code, text] of CASES) {
     test(`exits with ${code} for ${what}`, () =>
-      answering(
-        () => answer,
+      withStubServer(
+        () => response,
         async (url) => {
           const [plain, json] = [await check(url), await check(url, true)]
           expect.equal([plain.code, json.code], [code, code])

@@ -3,7 +3,7 @@ import { allFlags, flagsOf } from '../../src/cli/parsing/command.js'
 import { helpText } from '../../src/cli/parsing/help.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import type { Environment, Options } from '../../src/cli/index.js'
-import { formatProblem, OVERRIDABLE_KEYS } from '../../src/config/index.js'
+import { formatConfigError, OVERRIDABLE_KEYS } from '../../src/config/index.js'
 import { expect, suite } from '../harness.js'
 
 function optionsOf(argv: readonly string[], env: Environment = {}): Options {
@@ -12,9 +12,9 @@ function optionsOf(argv: readonly string[], env: Environment = {}): Options {
   throw new Error(JSON.stringify(command))
 }
 
-function problemsOf(argv: readonly string[]): string[] {
+function errorsOf(argv: readonly string[]): string[] {
   const command = parseCommandLine(argv, {})
-  return command.kind === 'usage-error' ? command.problems.map(formatProblem) : [command.kind]
+  return command.kind === 'usage-error' ? command.errors.map(formatConfigError) : [command.kind]
 }
 
 /** Different notations for the same command. */
@@ -41,90 +41,90 @@ const SAME: ReadonlyArray<{ name: string; lines: string[] }> = [
 
 const UNKNOWN = `unknown command; the commands are start (the default), ${COMMAND_NAMES.slice(1, -1).join(', ')} and completion`
 
-const WRONG: ReadonlyArray<{ line: string; problems: string[] }> = [
-  { line: '-confg=c.yaml', problems: ['-confg: unknown option; did you mean "--config"?'] },
-  { line: '--confg c.yaml', problems: ['--confg: unknown option; did you mean "--config"?'] },
+const WRONG: ReadonlyArray<{ line: string; errors: string[] }> = [
+  { line: '-confg=c.yaml', errors: ['-confg: unknown option; did you mean "--config"?'] },
+  { line: '--confg c.yaml', errors: ['--confg: unknown option; did you mean "--config"?'] },
   {
     line: '-nod=n1 --prot 8080',
-    problems: ['--prot: unknown option; did you mean "--port"?', '-nod: unknown option; did you mean "--node"?']
+    errors: ['--prot: unknown option; did you mean "--port"?', '-nod: unknown option; did you mean "--node"?']
   },
-  { line: '--secret_file=x', problems: ['--secret_file: unknown option; did you mean "--secret-file"?'] },
-  { line: '-x', problems: ['-x: unknown option'] },
-  { line: '-p8080', problems: ['-p8080: unknown option'] },
-  { line: '--port', problems: ['--port: needs a value: --port=PORT'] },
-  { line: '-port=', problems: ['-port: needs a value: --port=PORT'] },
-  { line: '--port --data D', problems: ['--port: needs a value: --port=PORT'] },
-  { line: '--port 1 -port=2', problems: ['-port: is given twice; keep one'] },
-  { line: '--help=yes', problems: ['--help: takes no value'] },
-  { line: 'begin', problems: [`begin: ${UNKNOWN}`] },
-  { line: 'strat', problems: [`strat: ${UNKNOWN}; did you mean "start"?`] },
-  { line: 'config=c.yaml', problems: [`argument 1: ${UNKNOWN}`] },
-  { line: 'start node1', problems: ['node1: "start" takes options only'] },
-  { line: '-- --bind 1', problems: [`--bind: ${UNKNOWN}`] },
+  { line: '--secret_file=x', errors: ['--secret_file: unknown option; did you mean "--secret-file"?'] },
+  { line: '-x', errors: ['-x: unknown option'] },
+  { line: '-p8080', errors: ['-p8080: unknown option'] },
+  { line: '--port', errors: ['--port: needs a value: --port=PORT'] },
+  { line: '-port=', errors: ['-port: needs a value: --port=PORT'] },
+  { line: '--port --data D', errors: ['--port: needs a value: --port=PORT'] },
+  { line: '--port 1 -port=2', errors: ['-port: is given twice; keep one'] },
+  { line: '--help=yes', errors: ['--help: takes no value'] },
+  { line: 'begin', errors: [`begin: ${UNKNOWN}`] },
+  { line: 'strat', errors: [`strat: ${UNKNOWN}; did you mean "start"?`] },
+  { line: 'config=c.yaml', errors: [`argument 1: ${UNKNOWN}`] },
+  { line: 'start node1', errors: ['node1: "start" takes options only'] },
+  { line: '-- --bind 1', errors: [`--bind: ${UNKNOWN}`] },
   {
     line: 'local --nodes 3 --config c.yaml',
-    problems: ['--nodes: contradicts --config, whose file names the nodes; keep one of them']
+    errors: ['--nodes: contradicts --config, whose file names the nodes; keep one of them']
   },
   {
     line: 'local --config c.yaml --name a',
-    problems: ['--name: belongs to "start" and "join", not to "local"; usage: gokeydb local [--nodes COUNT]']
+    errors: ['--name: belongs to "start" and "join", not to "local"; usage: gokeydb local [--nodes COUNT]']
   },
-  { line: 'members ftp://x', problems: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
-  { line: 'partitions 8081 8082', problems: ['8082: "partitions" takes one address'] },
-  { line: 'members a:1 b:2', problems: ['b:2: "members" takes one address'] },
+  { line: 'members ftp://x', errors: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
+  { line: 'partitions 8081 8082', errors: ['8082: "partitions" takes one address'] },
+  { line: 'members a:1 b:2', errors: ['b:2: "members" takes one address'] },
   {
     line: 'members --port 8081',
-    problems: ['--port: belongs to "start", "join" and "local", not to "members"; name the node to contact with --url']
+    errors: ['--port: belongs to "start", "join" and "local", not to "members"; name the node to contact with --url']
   },
   {
     line: 'recover a:1 --lost ,',
-    problems: [
+    errors: [
       '--lost: must name the nodes that are permanently lost, disks and all: gokeydb recover HOST:PORT --lost NAMES'
     ]
   },
   {
     line: 'recover a:1 b c --lost=d',
-    problems: [
+    errors: [
       'b: "recover" takes one address; names go after --lost, separated by commas',
       'c: "recover" takes one address; names go after --lost, separated by commas'
     ]
   },
-  { line: '--lost b', problems: ['--lost: belongs to "recover", not to "start"; usage: gokeydb [start] [flags]'] },
+  { line: '--lost b', errors: ['--lost: belongs to "recover", not to "start"; usage: gokeydb [start] [flags]'] },
   {
     line: 'scale 6',
-    problems: [
+    errors: [
       '6: the number of partitions must be a power of two from 1 to 1024 (the nearest are 4 and 8); a port alone is written 127.0.0.1:PORT here'
     ]
   },
   {
     line: 'scale 8081',
-    problems: [
+    errors: [
       '8081: the number of partitions must be a power of two from 1 to 1024; a port alone is written 127.0.0.1:PORT here'
     ]
   },
-  { line: 'scale cancle', problems: ['cancle: neither a number of partitions nor an address; did you mean "cancel"?'] },
-  { line: 'scale 8 a:1 b:2', problems: ['b:2: "scale" takes one address'] },
-  { line: 'scale 8 ftp://x', problems: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
-  { line: 'scale cancel --dry-run', problems: ['--dry-run: needs a number of partitions: gokeydb scale 8 --dry-run'] },
+  { line: 'scale cancle', errors: ['cancle: neither a number of partitions nor an address; did you mean "cancel"?'] },
+  { line: 'scale 8 a:1 b:2', errors: ['b:2: "scale" takes one address'] },
+  { line: 'scale 8 ftp://x', errors: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
+  { line: 'scale cancel --dry-run', errors: ['--dry-run: needs a number of partitions: gokeydb scale 8 --dry-run'] },
   {
     line: 'scale 8 --port 8081',
-    problems: ['--port: belongs to "start", "join" and "local", not to "scale"; name the node to contact with --url']
+    errors: ['--port: belongs to "start", "join" and "local", not to "scale"; name the node to contact with --url']
   },
-  { line: 'scael 8', problems: [`scael: ${UNKNOWN}; did you mean "scale"?`] },
+  { line: 'scael 8', errors: [`scael: ${UNKNOWN}; did you mean "scale"?`] },
   {
     line: 'start --dry-run',
-    problems: ['--dry-run: belongs to "scale" and "import", not to "start"; usage: gokeydb [start] [flags]']
+    errors: ['--dry-run: belongs to "scale" and "import", not to "start"; usage: gokeydb [start] [flags]']
   },
-  { line: 'leave ftp://x', problems: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
-  { line: 'leave 8081 8082', problems: ['8082: "leave" takes one address'] },
+  { line: 'leave ftp://x', errors: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
+  { line: 'leave 8081 8082', errors: ['8082: "leave" takes one address'] },
   {
     line: 'leave --port 8081',
-    problems: ['--port: belongs to "start", "join" and "local", not to "leave"; name the node to contact with --url']
+    errors: ['--port: belongs to "start", "join" and "local", not to "leave"; name the node to contact with --url']
   },
-  { line: 'completion', problems: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },
-  { line: 'completion csh', problems: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },
-  { line: 'toString', problems: [`argument 1: ${UNKNOWN}`] },
-  { line: '--data D sim', problems: ['sim: comes first: gokeydb sim [options]'] }
+  { line: 'completion', errors: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },
+  { line: 'completion csh', errors: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },
+  { line: 'toString', errors: [`argument 1: ${UNKNOWN}`] },
+  { line: '--data D sim', errors: ['sim: comes first: gokeydb sim [options]'] }
 ]
 
 const words = (line: string): string[] => line.split(' ').filter((word) => word !== '')
@@ -141,19 +141,19 @@ suite('the command line', ({ test }) => {
     })
   }
 
-  for (const { line, problems } of WRONG) {
+  for (const { line, errors } of WRONG) {
     test(`rejects "${line}"`, () => {
-      const found = problemsOf(words(line))
-      expect.equal(found.toSorted(), problems.toSorted())
+      const found = errorsOf(words(line))
+      expect.equal(found.toSorted(), errors.toSorted())
     })
   }
 
   test('rejects every flag in every command that it does not belong to, and in no other', () => {
     for (const command of COMMAND_NAMES.filter((name) => name !== 'sim')) {
       for (const [name, { value }] of allFlags(COMMANDS)) {
-        const problems = problemsOf([command, value === undefined ? `--${name}` : `--${name}=1`])
+        const errors = errorsOf([command, value === undefined ? `--${name}` : `--${name}=1`])
         expect.is(
-          problems.some((problem) => problem.startsWith(`--${name}: belongs to`)),
+          errors.some((error) => error.startsWith(`--${name}: belongs to`)),
           !flagsOf(COMMANDS[command]).some(([own]) => own === name),
           `${command} --${name}`
         )

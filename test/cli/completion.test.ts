@@ -47,7 +47,7 @@ const NOT_IN_FISH = ['-log-level w', '--name scale --dr']
  * Shell commands that print the completions of a line. Zsh completes only in a terminal, so its completion functions
  * are stubbed.
  */
-const ASK: Readonly<Record<Shell, (line: string) => string>> = {
+const COMPLETION_COMMANDS: Readonly<Record<Shell, (line: string) => string>> = {
   bash: (line) =>
     `COMP_WORDS=(gokeydb ${line}); COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _gokeydb; printf '%s\\n' "\${COMPREPLY[@]}"`,
   zsh: (
@@ -58,7 +58,7 @@ const ASK: Readonly<Record<Shell, (line: string) => string>> = {
 }
 
 function offers(shell: Shell, line: string): string[] {
-  const script = `${shell === 'zsh' ? 'compdef () {}\n' : ''}${completionScript(shell, COMMANDS)}${ASK[shell](line)}`
+  const script = `${shell === 'zsh' ? 'compdef () {}\n' : ''}${completionScript(shell, COMMANDS)}${COMPLETION_COMMANDS[shell](line)}`
   const { stdout, stderr } = spawnSync(shell, ['-c', script], {
     cwd: fileURLToPath(new URL('../../..', import.meta.url)),
     encoding: 'utf8'

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
-import { escapedText, harmlessText, jsonLine, unescapedBytes } from '../../src/cli/output/escapes.js'
+import { escapeBytes, sanitizeText, jsonLine, unescapeBytes } from '../../src/cli/output/escapes.js'
 import { localUrls } from '../../src/cli/asking/addresses.js'
 import type { DataLine } from '../../src/cli/data/data-command.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import type { Environment } from '../../src/cli/index.js'
-import { formatProblem } from '../../src/config/index.js'
-import { hangUp, UNREACHABLE_URL, refuse, reply, withFakeNodes } from '../client/http/fake-nodes.js'
+import { formatConfigError } from '../../src/config/index.js'
+import { hangUp, UNREACHABLE_URL, rejectWith, reply, withFakeNodes } from '../client/http/fake-nodes.js'
 import { expect, suite } from '../harness.js'
 import { runInProcess } from './in-process.js'
 
@@ -69,10 +69,10 @@ const WRONG: ReadonlyArray<readonly [line: string, problem: string]> = [
 ]
 
 suite('the arguments of the data commands', ({ test }) => {
-  for (const [line, problem] of WRONG) {
+  for (const [line, error] of WRONG) {
     test(`"${line}" is rejected`, () => {
       const command = parseCommandLine(line.split(' '), {})
-      expect.equal(command.kind === 'usage-error' ? command.problems.map(formatProblem) : command.kind, [problem])
+      expect.equal(command.kind === 'usage-error' ? command.errors.map(formatConfigError) : command.kind, [error])
     })
   }
 
@@ -193,14 +193,14 @@ suite('what a terminal is shown', ({ test }) => {
       fc.property(
         fc.oneof(fc.uint8Array(), text).map((given) => Buffer.from(given)),
         (bytes) => {
-          expect.not.match(escapedText(bytes), DANGEROUS)
-          expect.equal(unescapedBytes(escapedText(bytes)), bytes)
+          expect.not.match(escapeBytes(bytes), DANGEROUS)
+          expect.equal(unescapeBytes(escapeBytes(bytes)), bytes)
         }
       ),
       { numRuns: 500 }
     )
     expect.equal(
-      [escapedText(Buffer.from('größe\u001b[2J')), escapedText(Buffer.of(0x61, 0xff))],
+      [escapeBytes(Buffer.from('größe\u001b[2J')), escapeBytes(Buffer.of(0x61, 0xff))],
       ['größe\\x1b[2J', 'a\\xff']
     )
   })
@@ -208,7 +208,7 @@ suite('what a terminal is shown', ({ test }) => {
   test('of JSON and of sentences has no control character but line breaks', () => {
     fc.assert(
       fc.property(text, (given) => {
-        expect.not.match(jsonLine(given).slice(0, -1) + harmlessText(given).replaceAll('\n', ''), DANGEROUS)
+        expect.not.match(jsonLine(given).slice(0, -1) + sanitizeText(given).replaceAll('\n', ''), DANGEROUS)
         expect.is(JSON.parse(jsonLine(given)), given)
       }),
       { numRuns: 500 }
@@ -265,11 +265,11 @@ suite('the exit code of a data command', ({ test }) => {
 
   test('is 5 if an operation of a batch that is not atomic is unknown, and such a batch is sent once', async () => {
     const stdin = '{"atomic":false,"operations":[{"op":"add","key":"a"}]}'
-    for (const answer of [
+    for (const respond of [
       hangUp,
       reply(207, { results: [{ error: { code: 'write_unknown', message: 'late', outcome: 'unknown' } }] })
     ]) {
-      await withFakeNodes(1, [answer, refuse(400, 'bad_request')], async ([url = ''], received) => {
+      await withFakeNodes(1, [respond, rejectWith(400, 'bad_request')], async ([url = ''], received) => {
         expect.equal([(await runInProcess(['batch', '--url', url], { stdin })).code, received.length], [5, 1])
       })
     }

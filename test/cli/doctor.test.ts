@@ -10,7 +10,7 @@ import { expect, suite } from '../harness.js'
 import { freePorts, temporaryDirectory } from '../process/processes.js'
 import { put, write } from '../disk/level/conformance.js'
 import { addressOf, startTestNode, stopTestNodes } from '../net/transport/transport-helpers.js'
-import { answering } from './answering.js'
+import { withStubServer } from './answering.js'
 
 const real = thisMachine(() => Promise.resolve({}))
 const DISK = {
@@ -29,7 +29,7 @@ const DISK = {
 const withDisk = (change: object): Partial<Machine> => ({ examine: () => Promise.resolve({ ...DISK, ...change }) })
 
 /** The exit code and the codes of the errors, except for that of NTP, which depends on the machine. */
-async function problemsOf(
+async function errorsOf(
   flags: readonly string[],
   machine: Partial<Machine> = withDisk({}),
   environment = {}
@@ -47,32 +47,32 @@ async function problemsOf(
     checks: Array<{ code: string; severity: string; next: string }>
   }
   expect.is(status, ['ok', 'warning', 'critical'][code])
-  const problems = checks.filter(
+  const errors = checks.filter(
     ({ severity, code }) => ['warning', 'critical'].includes(severity) && code !== 'clock_unsynchronized'
   )
   expect.ok(
-    problems.every(({ next }) => next !== ''),
+    errors.every(({ next }) => next !== ''),
     'each finding says what to do'
   )
-  return problems.map(({ severity, code }) => `${severity} ${code}`).join(', ')
+  return errors.map(({ severity, code }) => `${severity} ${code}`).join(', ')
 }
 
 const ANY_PORTS = ['--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0']
 
 suite('gokeydb doctor, before a node starts', ({ test }) => {
   test('finds nothing if the setup is healthy', async () => {
-    expect.is(await problemsOf(ANY_PORTS), '')
+    expect.is(await errorsOf(ANY_PORTS), '')
   })
 
   test('reports every error in the configuration', async () => {
     expect.is(
-      await problemsOf(['--port', '99999', '--partitions', '3']),
+      await errorsOf(['--port', '99999', '--partitions', '3']),
       'critical configuration_invalid, critical configuration_invalid'
     )
   })
 
   test('warns of settings that are valid but unwise', async () => {
-    const found = await problemsOf(['--port', '0', '--listen', '/ip4/0.0.0.0/tcp/0', '--insecure'], {
+    const found = await errorsOf(['--port', '0', '--listen', '/ip4/0.0.0.0/tcp/0', '--insecure'], {
       ...withDisk({}),
       descriptorsMax: 256
     })
@@ -80,27 +80,27 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
   })
 
   test('finds a port in use, and an address of another machine', () =>
-    answering(
+    withStubServer(
       () => [200, {}],
       async (url) => {
         expect.is(
-          await problemsOf(['--port', new URL(url).port, '--listen', '/ip4/192.0.2.1/tcp/0']),
+          await errorsOf(['--port', new URL(url).port, '--listen', '/ip4/192.0.2.1/tcp/0']),
           'warning no_secret, critical port_in_use, critical address_foreign'
         )
       }
     ))
 
   test('without flags, examines the node that runs at the port, but reports another program there', async () => {
-    const answers: Readonly<Record<string, unknown>> = {
+    const responses: Readonly<Record<string, unknown>> = {
       'GET /status': { name: 'a', peer: 'p', version: real.version, multiaddrs: [] },
       'GET /v1/health': { status: 'ok', summary: 'Healthy.', findings: [] },
       'GET /v1/members?verbose': { members: [] }
     }
     for (const isNode of [true, false])
-      await answering(
-        (request) => [200, isNode ? answers[request] : {}],
+      await withStubServer(
+        (request) => [200, isNode ? responses[request] : {}],
         async (url) => {
-          const found = await problemsOf([], withDisk({}), { GOKEYDB_NETWORK_PORT: new URL(url).port })
+          const found = await errorsOf([], withDisk({}), { GOKEYDB_NETWORK_PORT: new URL(url).port })
           if (isNode) expect.is(found, '')
           else expect.match(found, 'critical port_in_use')
         }
@@ -108,39 +108,39 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
   })
 
   test('names what keeps mDNS from working', async () => {
-    const problemsWith = (
+    const errorsWith = (
       ip: string,
       route: Awaited<ReturnType<Machine['lanRoute']>>,
       ...names: string[]
     ): Promise<string> =>
-      problemsOf(
+      errorsOf(
         ['--mdns', '--port', '0', '--listen', `/ip4/${ip}/tcp/0`],
         {
           ...withDisk({}),
           searchLan: () => Promise.resolve({ multiaddrs: [], error: undefined }),
           lanRoute: () => Promise.resolve(route),
-          cards: () => names.map((name, at) => ({ name, address: `10.0.${at}.1` }))
+          interfaces: () => names.map((name, at) => ({ name, address: `10.0.${at}.1` }))
         },
         { GOKEYDB_CLUSTER_SECRET: 'a secret of a good length' }
       )
     const home = { from: '10.0.0.1' }
-    expect.is(await problemsWith('0.0.0.0', home, 'eth0', 'docker0'), '')
-    expect.is(await problemsWith('0.0.0.0', home, 'eth0', 'wg0'), 'warning mdns_several_cards')
-    expect.is(await problemsWith('127.0.0.1', home, 'eth0'), 'warning mdns_loopback_only')
-    expect.is(await problemsWith('0.0.0.0', { from: '203.0.113.7' }), 'warning mdns_public_address')
-    expect.is(await problemsWith('0.0.0.0', { error: 'no route' }, 'eth0'), 'critical mdns_unusable')
-    expect.is(await problemsOf(['--mdns']), 'critical configuration_invalid')
+    expect.is(await errorsWith('0.0.0.0', home, 'eth0', 'docker0'), '')
+    expect.is(await errorsWith('0.0.0.0', home, 'eth0', 'wg0'), 'warning mdns_several_cards')
+    expect.is(await errorsWith('127.0.0.1', home, 'eth0'), 'warning mdns_loopback_only')
+    expect.is(await errorsWith('0.0.0.0', { from: '203.0.113.7' }), 'warning mdns_public_address')
+    expect.is(await errorsWith('0.0.0.0', { error: 'no route' }, 'eth0'), 'critical mdns_unusable')
+    expect.is(await errorsOf(['--mdns']), 'critical configuration_invalid')
   })
 
   test('finds that the node to join does not listen', async () => {
     for (const host of ['/ip4/127.0.0.1', '/dns4/localhost'])
-      expect.is(await problemsOf([...ANY_PORTS, '--join', `${host}/tcp/${await freePorts(1)}`]), 'warning peers_down')
+      expect.is(await errorsOf([...ANY_PORTS, '--join', `${host}/tcp/${await freePorts(1)}`]), 'warning peers_down')
   })
 
   test('finds that the node to join has another secret, without connecting to it', async () => {
     const [guarded, open] = await Promise.all([startTestNode({ secret: 'right' }), startTestNode()])
     const joining = (nodes: ReadonlyArray<typeof open>, environment: object): Promise<string> =>
-      problemsOf([...ANY_PORTS, ...nodes.flatMap((node) => ['--join', addressOf(node)])], withDisk({}), environment)
+      errorsOf([...ANY_PORTS, ...nodes.flatMap((node) => ['--join', addressOf(node)])], withDisk({}), environment)
     try {
       expect.is(await joining([guarded], { GOKEYDB_CLUSTER_SECRET: 'right' }), '')
       expect.is(await joining([guarded], { GOKEYDB_CLUSTER_SECRET: 'wrong' }), 'critical secret_rejected')
@@ -156,23 +156,23 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
   })
 
   test('finds that --join names an HTTP port', () =>
-    answering(
+    withStubServer(
       () => [200, {}],
       async (url) => {
         expect.is(
-          await problemsOf([...ANY_PORTS, '--join', `/ip4/127.0.0.1/tcp/${new URL(url).port}`]),
+          await errorsOf([...ANY_PORTS, '--join', `/ip4/127.0.0.1/tcp/${new URL(url).port}`]),
           'warning peers_no_handshake'
         )
       }
     ))
 
   test('compares the clock with that of a running node of the file', () =>
-    answering(
+    withStubServer(
       () => [200, {}],
       async (url) => {
         const file = `cluster:\n  nodes: 1\n  master_slaves:\n    - master: a\n      slaves: [b]\nnetwork:\n  port: ${new URL(url).port}\n  p2p_port: ${await freePorts(2)}\n`
         const at = (aheadMs: number): Promise<string> =>
-          problemsOf(['--config', 'f', '--node', 'b', ...ANY_PORTS], {
+          errorsOf(['--config', 'f', '--node', 'b', ...ANY_PORTS], {
             ...withDisk({}),
             timeMs: () => real.timeMs() + aheadMs,
             readFile: (path) => (path === 'f' ? file : real.readFile(path))
@@ -192,7 +192,7 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
     [{ log: { fileCount: 1, damaged: [], isElsewhere: true } }, 'warning log_elsewhere']
   ] as const) {
     test(`finds "${expected}" on a disk with ${JSON.stringify(change)}`, async () => {
-      expect.is(await problemsOf(ANY_PORTS, withDisk(change)), expected)
+      expect.is(await errorsOf(ANY_PORTS, withDisk(change)), expected)
     })
   }
 
@@ -209,7 +209,7 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
     await write(disk, put('a', Buffer.alloc(5000))) // more than half, so the next file is made
     await disk.close()
     const found = async (): Promise<string | undefined> =>
-      /log_\w+/.exec(await problemsOf([...ANY_PORTS, '--data', directory], {}))?.[0]
+      /log_\w+/.exec(await errorsOf([...ANY_PORTS, '--data', directory], {}))?.[0]
     expect.is(await found(), undefined)
     writeFileSync(join(directory, 'log', '0000000001.segment'), '')
     expect.is(await found(), 'log_damaged')
@@ -222,10 +222,10 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
     mkdirSync(directory)
     writeFileSync(join(directory, 'identity.key'), 'x')
     chmodSync(join(directory, 'identity.key'), 0o644)
-    expect.match(await problemsOf([...ANY_PORTS, '--data', directory], {}), /^critical data_lost, warning key_exposed/)
+    expect.match(await errorsOf([...ANY_PORTS, '--data', directory], {}), /^critical data_lost, warning key_exposed/)
     expect.not.ok(existsSync(join(directory, 'db')))
     expect.is(
-      await problemsOf([...ANY_PORTS, '--data', join(directory, 'identity.key')], {}),
+      await errorsOf([...ANY_PORTS, '--data', join(directory, 'identity.key')], {}),
       'critical directory_unusable'
     )
   })
@@ -281,11 +281,11 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
 
 suite('gokeydb doctor, with an address', ({ test }) => {
   test('is critical if no node responds, or the node rejects the request', async () => {
-    expect.is(await problemsOf([String(await freePorts(1))]), 'critical no_response')
-    await answering(
+    expect.is(await errorsOf([String(await freePorts(1))]), 'critical no_response')
+    await withStubServer(
       () => [401, { error: { message: 'no' } }],
       async (url) => {
-        expect.is(await problemsOf([url]), 'critical access_denied')
+        expect.is(await errorsOf([url]), 'critical access_denied')
       }
     )
   })
@@ -297,10 +297,10 @@ suite('gokeydb doctor, with an address', ({ test }) => {
         members: [{ name: 'a', self: true, memberId: null, health: 'alive', multiaddrs: [] }]
       }
     }
-    await answering(
+    await withStubServer(
       (request) => [200, bodies[request] ?? {}],
       async (url) => {
-        const { text } = await runDoctor({ patient: { urls: [url], directory: undefined }, json: false }, real)
+        const { text } = await runDoctor({ target: { urls: [url], directory: undefined }, json: false }, real)
         expect.match(text, /skipped +reachability +a is not a member of a cluster yet/)
       }
     )
@@ -323,7 +323,7 @@ suite('gokeydb doctor, with an address', ({ test }) => {
         ]
       }
     }
-    await answering(
+    await withStubServer(
       (request) => [200, bodies[request]],
       async (url) => {
         const expected = [
@@ -334,7 +334,7 @@ suite('gokeydb doctor, with an address', ({ test }) => {
           'version_differs',
           'member_dead'
         ]
-        expect.is(await problemsOf([url]), expected.map((code) => `warning ${code}`).join(', '))
+        expect.is(await errorsOf([url]), expected.map((code) => `warning ${code}`).join(', '))
       }
     )
   })

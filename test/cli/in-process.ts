@@ -2,14 +2,14 @@ import { Readable, Writable } from 'node:stream'
 import { runCommandLine } from '../../src/cli/index.js'
 import type { Environment, Host } from '../../src/cli/index.js'
 
-export interface Ran {
+export interface CommandResult {
   readonly code: number
   /** One character for each byte. */
   readonly out: string
   readonly err: string
 }
 
-export interface Surroundings {
+export interface RunOptions {
   readonly stdin?: string | Buffer
   readonly env?: Environment
   readonly isTerminal?: boolean
@@ -20,7 +20,7 @@ const unavailable = (): never => {
 }
 
 /** A host without adapters, for the commands that only talk to nodes. */
-export const hostOf = (stdio: Host['stdio'], env: Environment = {}): Host => ({
+export const createHost = (stdio: Host['stdio'], env: Environment = {}): Host => ({
   version: '0.0.0',
   main: '',
   stdio,
@@ -36,8 +36,8 @@ export const hostOf = (stdio: Host['stdio'], env: Environment = {}): Host => ({
 /** Runs a command without the cost of a process. Not for those that end the process, or handle its signals. */
 export async function runInProcess(
   argv: readonly string[],
-  { stdin = '', env = {}, isTerminal = false }: Surroundings = {}
-): Promise<Ran> {
+  { stdin = '', env = {}, isTerminal = false }: RunOptions = {}
+): Promise<CommandResult> {
   const written = { out: '', err: '' }
   const sink = (name: keyof typeof written): Writable =>
     new Writable({
@@ -51,6 +51,6 @@ export async function runInProcess(
     stdout: Object.assign(sink('out'), { isTTY: isTerminal }),
     stderr: sink('err')
   }
-  const code = await runCommandLine(argv, hostOf(stdio, env))
+  const code = await runCommandLine(argv, createHost(stdio, env))
   return { code, ...written }
 }

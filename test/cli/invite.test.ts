@@ -3,16 +3,16 @@ import { readFileSync } from 'node:fs'
 import { toClusterId } from '../../src/base/index.js'
 import { parseCommandLine, resolveStart } from '../../src/cli/index.js'
 import type { Environment, StartSettings } from '../../src/cli/index.js'
-import { formatProblem, parseInvite } from '../../src/config/index.js'
+import { formatConfigError, parseInvite } from '../../src/config/index.js'
 import { newInvite, takeInvite } from '../../src/program/invites.js'
 import type { MemberReport, StatusReport } from '../../src/ports/index.js'
-import { createSignatures, identityOfSeed } from '../../src/net/transport/index.js'
+import { createSignatures, identityFromSeed } from '../../src/net/transport/index.js'
 import type { Invite } from '../../protocols/cluster/index.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { expect, suite } from '../harness.js'
 import { temporaryDirectory } from '../process/processes.js'
 
-const issuer = identityOfSeed(Buffer.alloc(32, 1))
+const issuer = identityFromSeed(Buffer.alloc(32, 1))
 const member = (name: string, hosts: readonly string[], more: Partial<MemberReport> = {}): Partial<MemberReport> => ({
   peer: peerOf(name),
   memberId: 1,
@@ -68,7 +68,7 @@ suite('an invite', ({ test }) => {
       const command = parseCommandLine(args, {})
       const result =
         command.kind === 'start' ? resolveStart(command.options, (path) => readFileSync(path, 'utf8')) : command
-      const printed = 'problems' in result ? result.problems.map(formatProblem).join() : ''
+      const printed = 'errors' in result ? result.errors.map(formatConfigError).join() : ''
       expect.equal([printed !== '', printed.includes(text.slice(20, 40))], [true, false], printed)
     }
   })

@@ -1,7 +1,7 @@
 import { parseCommandLine } from '../../src/cli/index.js'
 import { resolveLocal } from '../../src/cli/local/resolve-local.js'
 import type { LocalResult } from '../../src/cli/local/resolve-local.js'
-import { formatProblem, NODES_MAX } from '../../src/config/index.js'
+import { formatConfigError, NODES_MAX } from '../../src/config/index.js'
 import { expect, suite } from '../harness.js'
 import { oneFile } from './one-file.js'
 
@@ -23,7 +23,7 @@ function start(disk: Map<string, string>, ...args: string[]): LocalResult {
 const shown = (result: LocalResult): string =>
   result.ok
     ? `${result.layout.names.join(' ')}, ${result.layout.partitions} partitions`
-    : result.problems.map(formatProblem).join('\n')
+    : result.errors.map(formatConfigError).join('\n')
 
 suite('local without a file', ({ test }) => {
   test('runs three nodes from a file beside their data', () => {

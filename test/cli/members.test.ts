@@ -1,7 +1,7 @@
 import { parseCommandLine } from '../../src/cli/index.js'
-import { membersText, renderMembers } from '../../src/cli/commands/members.js'
+import { fetchMembersText, renderMembers } from '../../src/cli/commands/members.js'
 import { expect, suite } from '../harness.js'
-import { answering } from './answering.js'
+import { withStubServer } from './answering.js'
 
 const MEMBER = {
   name: 'node1',
@@ -25,10 +25,10 @@ const MEMBER = {
 
 const UNTOLD = { response: 'silent', version: null, ready: null, freeSpace: null, freeBytes: null, localHealth: null }
 
-const answered = (status: number, body: string, use: (url: string) => Promise<void>): Promise<void> =>
-  answering(() => [status, body], use)
+const withResponse = (status: number, body: string, use: (url: string) => Promise<void>): Promise<void> =>
+  withStubServer(() => [status, body], use)
 
-async function problemOf(promise: Promise<unknown>): Promise<string> {
+async function errorOf(promise: Promise<unknown>): Promise<string> {
   try {
     await promise
   } catch (error) {
@@ -39,11 +39,11 @@ async function problemOf(promise: Promise<unknown>): Promise<string> {
 
 suite('gokeydb members', ({ test }) => {
   test('takes a port, a host and port, a URL, or nothing', () => {
-    const asked = [[], ['8081'], ['10.0.0.4:8080'], ['http://[::1]:80/']].map((words) =>
+    const requests = [[], ['8081'], ['10.0.0.4:8080'], ['http://[::1]:80/']].map((words) =>
       parseCommandLine(['members', ...words], {})
     )
     expect.equal(
-      asked,
+      requests,
       ['http://127.0.0.1:8080', 'http://127.0.0.1:8081', 'http://10.0.0.4:8080', 'http://[::1]'].map((url) => ({
         kind: 'members',
         urls: [url],
@@ -100,8 +100,8 @@ suite('gokeydb members', ({ test }) => {
   })
 
   test('queries a node over HTTP', async () => {
-    await answered(200, JSON.stringify({ members: [MEMBER] }), async (url) => {
-      expect.match(await membersText(url), /^node1 \* +alive +1m5s/m)
+    await withResponse(200, JSON.stringify({ members: [MEMBER] }), async (url) => {
+      expect.match(await fetchMembersText(url), /^node1 \* +alive +1m5s/m)
     })
   })
 
@@ -118,13 +118,13 @@ suite('gokeydb members', ({ test }) => {
       'the node skipped 1 of the members to save connections and time: run this command again to query more of them',
       'the disk of c is nearly full: free some space, or delete keys'
     ]
-    await answering(
+    await withStubServer(
       (request) => [200, request === 'GET /v1/members?verbose' ? { members } : {}],
       async (url) => {
-        const text = await membersText(url)
+        const text = await fetchMembersText(url)
         expect.match(text, /^c +alive +1m5s +0\.1\.0 +no +0 B \(full\) /m)
         expect.is(text.split('\n\n')[1], `${advice.join('\n')}\n`)
-        expect.equal(JSON.parse(await membersText(url, { json: true })), { members, advice })
+        expect.equal(JSON.parse(await fetchMembersText(url, { json: true })), { members, advice })
       }
     )
   })
@@ -133,29 +133,29 @@ suite('gokeydb members', ({ test }) => {
     // test/node/succession.test.ts checks that the node uses these first words.
     const detail = 'the cluster follows an older file; restart a'
     for (const reasons of [[], [`redundancy: ${detail}`]]) {
-      await answered(
+      await withResponse(
         200,
         JSON.stringify({ members: [MEMBER], reasons, checks: [{ detail: 'running' }, { detail }] }),
         async (url) => {
-          expect.equal((await membersText(url)).match(/restart a|running/g), ['restart a'])
+          expect.equal((await fetchMembersText(url)).match(/restart a|running/g), ['restart a'])
         }
       )
     }
   })
 
   test('fails if there is no response, or if the response is not from a GoKeyDB node', async () => {
-    await answered(200, '<html>', async (url) => {
-      expect.match(await problemOf(membersText(url)), /does not respond like a GoKeyDB node \(HTTP 200\)/)
+    await withResponse(200, '<html>', async (url) => {
+      expect.match(await errorOf(fetchMembersText(url)), /does not respond like a GoKeyDB node \(HTTP 200\)/)
     })
-    await answered(404, '{}', async (url) => {
-      expect.match(await problemOf(membersText(url)), /HTTP 404/)
+    await withResponse(404, '{}', async (url) => {
+      expect.match(await errorOf(fetchMembersText(url)), /HTTP 404/)
     })
     let gone = ''
-    await answered(200, '', async (url) => {
+    await withResponse(200, '', async (url) => {
       gone = url
     })
     expect.match(
-      await problemOf(membersText(gone)),
+      await errorOf(fetchMembersText(gone)),
       /no node responds at http:.*ECONNREFUSED.*gokeydb members HOST:PORT/
     )
   })

@@ -1,6 +1,6 @@
-import { partitionsText, renderPartitions } from '../../src/cli/commands/partitions.js'
+import { fetchPartitionsText, renderPartitions } from '../../src/cli/commands/partitions.js'
 import { expect, suite } from '../harness.js'
-import { answering } from './answering.js'
+import { withStubServer } from './answering.js'
 
 const CONFIRMED = {
   partition: 0,
@@ -41,19 +41,22 @@ suite('gokeydb partitions', ({ test }) => {
   })
 
   test('queries a node over HTTP, and prints a table or JSON', () =>
-    answering(
+    withStubServer(
       (request) => [200, request === 'GET /v1/partitions' ? { partitions: [CONFIRMED] } : {}],
       async (url) => {
-        expect.match(await partitionsText(url, { json: false }), /^PARTITION .*\n0 +a +b,c .*\n$/)
-        expect.equal(JSON.parse(await partitionsText(url, { json: true })), { partitions: [CONFIRMED] })
+        expect.match(await fetchPartitionsText(url, { json: false }), /^PARTITION .*\n0 +a +b,c .*\n$/)
+        expect.equal(JSON.parse(await fetchPartitionsText(url, { json: true })), { partitions: [CONFIRMED] })
       }
     ))
 
   test('fails if the response is not from a GoKeyDB node', () =>
-    answering(
+    withStubServer(
       () => [200, '<html>'],
       async (url) => {
-        expect.match(await partitionsText(url, { json: true }).catch(String), /does not respond like a GoKeyDB node/)
+        expect.match(
+          await fetchPartitionsText(url, { json: true }).catch(String),
+          /does not respond like a GoKeyDB node/
+        )
       }
     ))
 })

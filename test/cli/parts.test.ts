@@ -7,7 +7,7 @@ import { resolveLocal } from '../../src/cli/local/resolve-local.js'
 import type { LocalResult } from '../../src/cli/local/resolve-local.js'
 import { RotatingLogFile } from '../../src/cli/local/log-file.js'
 import { readLogLine, RepetitionFilter } from '../../src/cli/local/log-line.js'
-import { formatProblem } from '../../src/config/index.js'
+import { formatConfigError } from '../../src/config/index.js'
 import { SAMPLE } from '../config/sample.js'
 import { expect, skipped, suite } from '../harness.js'
 import { openPathsIn, withoutUmask } from '../permissions.js'
@@ -150,11 +150,11 @@ suite('local', ({ test }) => {
     if (command.kind !== 'local') throw new Error(JSON.stringify(command))
     return resolveLocal(command.options, { read: oneFile(text), exists: () => false })
   }
-  const problems = (result: LocalResult): string[] => (result.ok ? [] : result.problems.map(formatProblem))
+  const errors = (result: LocalResult): string[] => (result.ok ? [] : result.errors.map(formatConfigError))
 
   test('runs every node of the file with the same flags', () => {
     const result = resolve(SAMPLE, '--data=D', '-log-level', 'warn', '--bind', '127.0.0.1')
-    if (!result.ok) throw new Error(problems(result).join())
+    if (!result.ok) throw new Error(errors(result).join())
     expect.equal(
       result.nodes.map(({ name }) => name),
       ['node1', 'node2', 'node3', 'node4', 'node5', 'node6']
@@ -171,10 +171,10 @@ suite('local', ({ test }) => {
   })
 
   test('rejects an invalid file, and reports each error once', () => {
-    expect.equal(problems(resolve(SAMPLE.replace('nodes: 4', 'nodes: 5'))), [
+    expect.equal(errors(resolve(SAMPLE.replace('nodes: 4', 'nodes: 5'))), [
       'c.yaml:2:10: cluster.nodes must be a power of two from 1 to 1024 (the nearest are 4 and 8), found 5'
     ])
-    expect.equal(problems(resolve(SAMPLE, '--log-level=loud')), [
+    expect.equal(errors(resolve(SAMPLE, '--log-level=loud')), [
       '--log-level: must be one of debug, info, warn, error, silent, found "loud"'
     ])
   })
@@ -183,16 +183,16 @@ suite('local', ({ test }) => {
     const command = parseCommandLine(['local', '-config=c.yaml'], { GOKEYDB_LEAVE: '1' })
     if (command.kind !== 'local') throw new Error(JSON.stringify(command))
     expect.match(
-      problems(resolveLocal(command.options, { read: oneFile(SAMPLE), exists: () => false })).join(),
+      errors(resolveLocal(command.options, { read: oneFile(SAMPLE), exists: () => false })).join(),
       /^GOKEYDB_LEAVE: applies to a single node/
     )
   })
 
   test('rejects a file for several machines if nodes would share a port on this one', () => {
     const text = `cluster: {nodes: 2}\nnetwork:\n  hosts: {a: 10.0.0.1, b: 10.0.0.2}\n`
-    expect.match(problems(resolve(text)).join(), /gives HTTP port 8080 to several of them/)
+    expect.match(errors(resolve(text)).join(), /gives HTTP port 8080 to several of them/)
     expect.match(
-      problems(resolve(`${text}  port: 0\n  redis_port: 6379\n`)).join(),
+      errors(resolve(`${text}  port: 0\n  redis_port: 6379\n`)).join(),
       /gives Redis port 6379 to several of them/
     )
   })

@@ -1,7 +1,7 @@
 import { recoverCluster } from '../../src/cli/commands/recover.js'
 import { expect, suite } from '../harness.js'
-import { answering } from './answering.js'
-import type { Answer } from './answering.js'
+import { withStubServer } from './answering.js'
+import type { StubResponse } from './answering.js'
 
 const recovery = { member: 'a', term: 9, empty: false }
 /** A map with four partitions, the last of which was recovered long ago. */
@@ -12,24 +12,27 @@ const mapWith = (epoch: number, recoveries: readonly unknown[]): unknown => ({
 
 /** Runs `gokeydb recover` against a fake node. Returns the lines that it printed and the HTTP requests that it sent. */
 async function run(
-  refusal?: Answer,
+  rejection?: StubResponse,
   masterless: readonly number[] = [0]
-): Promise<{ lines: string[]; asked: string[] }> {
+): Promise<{ lines: string[]; requests: string[] }> {
   const lines: string[] = []
-  const asked: string[] = []
-  let answerCount = 0
-  await answering(
+  const requests: string[] = []
+  let responseCount = 0
+  await withStubServer(
     (request) => {
-      asked.push(request)
-      if (request.startsWith('POST')) return refusal ?? [200, { lost: ['b', 'c'] }]
+      requests.push(request)
+      if (request.startsWith('POST')) return rejection ?? [200, { lost: ['b', 'c'] }]
       if (request.includes('/map'))
         return [
           200,
-          asked.some((each) => each.startsWith('POST'))
+          requests.some((each) => each.startsWith('POST'))
             ? mapWith(9, [recovery, recovery, { ...recovery, empty: true }])
             : mapWith(7, [null, null, null])
         ]
-      return [200, { partitions: { count: 4, masterless: masterless[Math.min(answerCount++, masterless.length - 1)] } }]
+      return [
+        200,
+        { partitions: { count: 4, masterless: masterless[Math.min(responseCount++, masterless.length - 1)] } }
+      ]
     },
     async (url) => {
       await recoverCluster(url, ['b', 'c'], {
@@ -42,12 +45,12 @@ async function run(
       })
     }
   )
-  return { lines, asked }
+  return { lines, requests }
 }
 
 suite('gokeydb recover', ({ test }) => {
   test('says what happened to the partitions, and waits until all accept writes', async () => {
-    const { lines, asked } = await run(undefined, [3, 1, 0])
+    const { lines, requests } = await run(undefined, [3, 1, 0])
     expect.equal(lines, [
       'b, c are declared lost: the cluster continues without them',
       '2 partitions had lost most replicas, and continue with the newest one that is left',
@@ -55,7 +58,7 @@ suite('gokeydb recover', ({ test }) => {
       '1 partition had no replica left, and is empty now',
       'every partition takes writes again'
     ])
-    expect.equal(asked, [
+    expect.equal(requests, [
       'GET /v1/cluster/map',
       'POST /v1/cluster/recover?timeout=30000&lost=b%2Cc',
       'GET /v1/cluster/map?after=7&timeout=5000',
@@ -73,16 +76,13 @@ suite('gokeydb recover', ({ test }) => {
 
   test('if no node responds, suggests a command that names the same nodes', async () => {
     let gone = ''
-    await answering(
+    await withStubServer(
       () => undefined,
       async (url) => {
         gone = url
       }
     )
-    const problem = await recoverCluster(gone, ['b', 'c'], { say: () => {}, wait: async () => {} }).then(
-      () => '',
-      String
-    )
-    expect.match(problem, /gokeydb recover HOST:PORT --lost b,c$/)
+    const error = await recoverCluster(gone, ['b', 'c'], { say: () => {}, wait: async () => {} }).then(() => '', String)
+    expect.match(error, /gokeydb recover HOST:PORT --lost b,c$/)
   })
 })

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import { parseCommandLine, resolveStart } from '../../src/cli/index.js'
 import type { Environment, StartResult, StartSettings } from '../../src/cli/index.js'
-import { formatProblem } from '../../src/config/index.js'
+import { formatConfigError } from '../../src/config/index.js'
 import { SAMPLE } from '../config/sample.js'
 import { expect, suite } from '../harness.js'
 
@@ -33,13 +33,13 @@ function start(line: string, env: Environment = {}): StartResult {
 
 function right(line: string, env: Environment = {}): StartSettings {
   const result = start(line, env)
-  if (!result.ok) throw new Error(result.problems.map(formatProblem).join('\n'))
+  if (!result.ok) throw new Error(result.errors.map(formatConfigError).join('\n'))
   return result.settings
 }
 
 const wrong = (line: string, env: Environment = {}): string[] => {
   const result = start(line, env)
-  return result.ok ? [] : result.problems.map(formatProblem)
+  return result.ok ? [] : result.errors.map(formatConfigError)
 }
 
 const NAMES = 'node1, node2, node3, node4, node5, node6'
@@ -308,20 +308,20 @@ const NO_SECRET_FILE =
   'cannot read the secret file (ENOENT); give the path of a file that this user may read, not the secret itself'
 
 /** Errors for which the process exits with code 2 before it creates anything. */
-const WRONG: ReadonlyArray<{ line: string; env?: Environment; problems: string[] }> = [
-  { line: '-config=c.yaml', problems: [`-node: is missing: say which node of c.yaml this is, one of ${NAMES}`] },
+const WRONG: ReadonlyArray<{ line: string; env?: Environment; errors: string[] }> = [
+  { line: '-config=c.yaml', errors: [`-node: is missing: say which node of c.yaml this is, one of ${NAMES}`] },
   {
     line: '-config=c.yaml -node=nod4',
-    problems: [`c.yaml:3:3: there is no node "nod4" (--node); the nodes are ${NAMES}; did you mean "node4"?`]
+    errors: [`c.yaml:3:3: there is no node "nod4" (--node); the nodes are ${NAMES}; did you mean "node4"?`]
   },
   {
     line: '-config=c.yaml',
     env: { GOKEYDB_NODE: 'x' },
-    problems: [`c.yaml:3:3: there is no node "x" (GOKEYDB_NODE); the nodes are ${NAMES}`]
+    errors: [`c.yaml:3:3: there is no node "x" (GOKEYDB_NODE); the nodes are ${NAMES}`]
   },
   {
     line: '-config=bad.yaml -node=node7',
-    problems: [
+    errors: [
       'bad.yaml:2:10: cluster.nodes must be a power of two from 1 to 1024 (the nearest are 4 and 8), found 5',
       `bad.yaml:3:3: there is no node "node7" (--node); the nodes are ${NAMES}; did you mean "node1"?`,
       'bad.yaml:13:3: there is no key "network.bindip"; did you mean "network.bind_ip"?'
@@ -329,7 +329,7 @@ const WRONG: ReadonlyArray<{ line: string; env?: Environment; problems: string[]
   },
   {
     line: '-config=bad.yaml',
-    problems: [
+    errors: [
       `-node: is missing: say which node of bad.yaml this is, one of ${NAMES}`,
       'bad.yaml:2:10: cluster.nodes must be a power of two from 1 to 1024 (the nearest are 4 and 8), found 5',
       'bad.yaml:13:3: there is no key "network.bindip"; did you mean "network.bind_ip"?'
@@ -337,44 +337,44 @@ const WRONG: ReadonlyArray<{ line: string; env?: Environment; problems: string[]
   },
   {
     line: '-config=unnamed.yaml',
-    problems: [
+    errors: [
       '-node: is missing: say which node of unnamed.yaml this is',
       'unnamed.yaml:4:15: cluster.master_slaves[0].master must be a name of 1 to 64 letters, digits, ".", "_" or "-", beginning with a letter or digit, found 1'
     ]
   },
   {
     line: '-config=big.yaml',
-    problems: [
+    errors: [
       `-node: is missing: say which node of big.yaml this is, one of ${Array.from({ length: 20 }, (_, index) => `node${index + 1}`).join(', ')}, … (64 in all)`
     ]
   },
   {
     line: '-config=gone.yaml -node=node1 --port=x',
-    problems: [
+    errors: [
       '--port: must be an integer from 0 to 65535, found "x"',
       "gone.yaml: cannot read the configuration file: ENOENT: no such file or directory, open 'gone.yaml'"
     ]
   },
-  { line: '-config=lost.yaml -node=node1', problems: [`lost.yaml:2:16: ${NO_SECRET_FILE}`] },
+  { line: '-config=lost.yaml -node=node1', errors: [`lost.yaml:2:16: ${NO_SECRET_FILE}`] },
   {
     line: '-config=c.yaml -node=node1 --name=node2',
-    problems: [
+    errors: [
       '--name: is "node2" but -node is "node1"; with a configuration file, -node gives the name, so leave --name out'
     ]
   },
   {
     line: '-config=c.yaml -node=node1 --port=9080',
-    problems: ["/ip4/0.0.0.0/tcp/9080: this node's HTTP port is 9080 too; change one of the two ports"]
+    errors: ["/ip4/0.0.0.0/tcp/9080: this node's HTTP port is 9080 too; change one of the two ports"]
   },
   {
     line: '--node=node1',
-    problems: [
+    errors: [
       '--node: names a node of a configuration file, but none is read; add --config FILE, or call this node --name node1'
     ]
   },
   {
     line: '--name=a/b --partitions=5 --log-level=warning',
-    problems: [
+    errors: [
       '--log-level: must be one of debug, info, warn, error, silent, found "warning"',
       '--name: must be 1 to 64 letters, digits, ".", "_" or "-", beginning with a letter or digit, found "a/b"',
       '--partitions: must be a power of two from 1 to 1024 (the nearest are 4 and 8), found 5'
@@ -382,66 +382,66 @@ const WRONG: ReadonlyArray<{ line: string; env?: Environment; problems: string[]
   },
   {
     line: '--port=65536 --bind=localhost',
-    problems: [
+    errors: [
       '--bind: must be an IP address of this machine, or 0.0.0.0 for all of them, found "localhost"',
       '--port: must be an integer from 0 to 65535, found 65536'
     ]
   },
   {
     line: '--listen=/ip4/1.2.3.4/tcp/99999 --join=1.2.3.4',
-    problems: [
+    errors: [
       '--join: must be HOST:PORT of a peer port, such as 10.0.0.4:9080, or a multiaddr such as /ip4/10.0.0.4/tcp/9080/p2p/ID; it is neither, found "1.2.3.4"',
       '--listen: must be a multiaddr such as /ip4/0.0.0.0/tcp/9080; it is malformed (Value must be smaller than or equal to 65535), found "/ip4/1.2.3.4/tcp/99999"'
     ]
   },
   {
     line: '-config=c.yaml -node=node1 --listen=/ip4/1.2.3.4/udp/1',
-    problems: [
+    errors: [
       '--listen: must be a multiaddr such as /ip4/0.0.0.0/tcp/9080; it has /udp after the host where only /tcp is supported, found "/ip4/1.2.3.4/udp/1"'
     ]
   },
   {
     line: '-config=c.yaml -node=node1 --redis-port=x',
-    problems: ['--redis-port: must be an integer from 0 to 65535, found "x"']
+    errors: ['--redis-port: must be an integer from 0 to 65535, found "x"']
   },
   {
     line: '-config=c.yaml -node=node2 --redis-port=8081',
-    problems: [
+    errors: [
       "Redis port 8081: is this node's HTTP port too, which already serves Redis clients; leave the Redis port out, or change it"
     ]
   },
   {
     line: '--redis-port=9080',
-    problems: ["/ip4/127.0.0.1/tcp/9080: this node's Redis port is 9080 too; change one of the two ports"]
+    errors: ["/ip4/127.0.0.1/tcp/9080: this node's Redis port is 9080 too; change one of the two ports"]
   },
   {
     line: '--redis-timeout=0s',
-    problems: ['--redis-timeout: must be an integer with its unit, such as 3s or 500ms, from 1ms to 1m, found "0s"']
+    errors: ['--redis-timeout: must be an integer with its unit, such as 3s or 500ms, from 1ms to 1m, found "0s"']
   },
-  { line: '--redis-database=65536', problems: ['--redis-database: must be an integer from 0 to 65535, found 65536'] },
+  { line: '--redis-database=65536', errors: ['--redis-database: must be an integer from 0 to 65535, found 65536'] },
   {
     line: '--port=9080',
-    problems: ["/ip4/127.0.0.1/tcp/9080: this node's HTTP port is 9080 too; change one of the two ports"]
+    errors: ["/ip4/127.0.0.1/tcp/9080: this node's HTTP port is 9080 too; change one of the two ports"]
   },
   {
     line: '--listen=/ip4/127.0.0.1/tcp/1 --listen=/ip4/127.0.0.1/tcp/1',
-    problems: ['/ip4/127.0.0.1/tcp/1: this node would listen at this address twice; list it only once']
+    errors: ['/ip4/127.0.0.1/tcp/1: this node would listen at this address twice; list it only once']
   },
   {
     line: '',
     env: { GOKEYDB_NETWORK_PORT: '-1', GOKEYDB_TUNING_REQUESTS_MAX: 'many' },
-    problems: [
+    errors: [
       'GOKEYDB_NETWORK_PORT: must be an integer from 0 to 65535, found -1',
       'GOKEYDB_TUNING_REQUESTS_MAX: must be an integer from 1 to 65536, found "many"'
     ]
   },
-  { line: '--secret-file=nowhere', problems: [`--secret-file: ${NO_SECRET_FILE}`] }
+  { line: '--secret-file=nowhere', errors: [`--secret-file: ${NO_SECRET_FILE}`] }
 ]
 
 suite('an invalid start', ({ test }) => {
-  for (const { line, env, problems } of WRONG) {
+  for (const { line, env, errors } of WRONG) {
     test(`is rejected: ${line === '' ? JSON.stringify(env) : line}`, () => {
-      expect.equal(wrong(line, env), problems)
+      expect.equal(wrong(line, env), errors)
     })
   }
 })

@@ -1,11 +1,11 @@
 import { scaleCluster } from '../../src/cli/commands/scale.js'
 import { Terminal } from '../../src/cli/output/terminal.js'
 import type { ScaleAction } from '../../src/cli/commands/scale.js'
-import { headlineOf, progressBar, progressOf, stepsTable, summaryOf } from '../../src/cli/output/plan.js'
+import { formatHeadline, progressBar, formatProgress, stepsTable, formatSummary } from '../../src/cli/output/plan.js'
 import type { Plan } from '../../src/cli/output/plan.js'
 import { expect, suite } from '../harness.js'
-import { answering } from './answering.js'
-import type { Answer } from './answering.js'
+import { withStubServer } from './answering.js'
+import type { StubResponse } from './answering.js'
 
 const MIB = 1024 * 1024
 const NONE: Plan = {
@@ -56,8 +56,8 @@ const CANCELLED: Plan = { ...CANCELLING, state: 'cancelled', partitions: { from:
  * A fake cluster that returns the given scaling plans in turn, and then repeats the last one. Records the command's
  * requests and output.
  */
-class Told {
-  readonly asked: string[] = []
+class ScaleCommandFixture {
+  readonly requests: string[] = []
   readonly lines: string[] = []
   drawn: string[] | undefined
   others: string[] = []
@@ -66,23 +66,23 @@ class Told {
   async run(
     action: ScaleAction,
     plans: readonly Plan[],
-    answer: (request: string) => Answer = () => [200, {}]
+    callback: (request: string) => StubResponse = () => [200, {}]
   ): Promise<this> {
-    let answerCount = 0
-    await answering(
+    let responseCount = 0
+    await withStubServer(
       (request, url) => {
         if (request === 'GET /v1/members')
           return [200, { members: [url, ...this.others].map((http) => ({ http, health: 'alive' })) }]
-        this.asked.push(request)
-        if (request.startsWith('POST')) return answer(request)
-        return [200, request.includes('?') ? PROPOSED : plans[Math.min(answerCount++, plans.length - 1)]]
+        this.requests.push(request)
+        if (request.startsWith('POST')) return callback(request)
+        return [200, request.includes('?') ? PROPOSED : plans[Math.min(responseCount++, plans.length - 1)]]
       },
-      (url) => this.ask(url, action)
+      (url) => this.runAt(url, action)
     )
     return this
   }
 
-  async ask(url: string, action: ScaleAction): Promise<void> {
+  async runAt(url: string, action: ScaleAction): Promise<void> {
     const { drawn } = this
     try {
       await scaleCluster(url, action, {
@@ -112,7 +112,7 @@ const END = 'there are 8 partitions: the plan from 4 to 8 is done'
 
 suite('a plan as text', ({ test }) => {
   test('is a sentence before, while and after it runs', () => {
-    expect.equal([NONE, PROPOSED, RUNNING, CANCELLING, DONE, CANCELLED].map(headlineOf), [
+    expect.equal([NONE, PROPOSED, RUNNING, CANCELLING, DONE, CANCELLED].map(formatHeadline), [
       'there are 4 partitions, and no scaling plan has ever run',
       SUMMARY,
       `scaling from 4 to 8 partitions: ${PROGRESS}`,
@@ -121,7 +121,7 @@ suite('a plan as text', ({ test }) => {
       'there are 4 partitions: the plan from 4 to 8 was cancelled: an operator cancelled it'
     ])
     expect.is(
-      summaryOf({ ...PROPOSED, partitions: { from: 1, to: 2, now: 1 }, left: [], bytes: { done: 0, total: 0 } }),
+      formatSummary({ ...PROPOSED, partitions: { from: 1, to: 2, now: 1 }, left: [], bytes: { done: 0, total: 0 } }),
       '1 partition becomes 2: 0 B to transfer'
     )
   })
@@ -129,7 +129,7 @@ suite('a plan as text', ({ test }) => {
   test('says what it is waiting for, and for how long', () => {
     const waiting: Plan = { ...RUNNING, waitingFor: 'n3 does not respond' }
     const wait = 'waiting: n3 does not respond; cancelled in 9m0s unless it can continue'
-    expect.is(headlineOf(waiting), `scaling from 4 to 8 partitions: ${PROGRESS}; ${wait}`)
+    expect.is(formatHeadline(waiting), `scaling from 4 to 8 partitions: ${PROGRESS}; ${wait}`)
     expect.is(progressBar(waiting), `${'█'.repeat(12)}${'░'.repeat(12)} 50 %, ${wait}`)
   })
 
@@ -162,7 +162,7 @@ suite('a plan as text', ({ test }) => {
 suite('gokeydb scale', ({ test }) => {
   test('shows the steps, starts the plan, and reports each change once until it is done', async () => {
     const waiting: Plan = { ...RUNNING, waitingFor: 'n3' }
-    const { asked, lines } = await new Told().run({ kind: 'begin', partitions: 8 }, [
+    const { requests, lines } = await new ScaleCommandFixture().run({ kind: 'begin', partitions: 8 }, [
       NONE,
       NONE,
       RUNNING,
@@ -172,7 +172,7 @@ suite('gokeydb scale', ({ test }) => {
       DONE
     ])
     expect.equal(lines, [SUMMARY, PROGRESS, `${PROGRESS}; waiting: n3; cancelled in 9m0s unless it can continue`, END])
-    expect.equal(asked, [
+    expect.equal(requests, [
       'GET /v1/cluster/plan',
       'GET /v1/cluster/plan?partitions=8',
       'POST /v1/cluster/scale?partitions=8',
@@ -181,7 +181,7 @@ suite('gokeydb scale', ({ test }) => {
   })
 
   test('redraws one line in a terminal', async () => {
-    const told = new Told()
+    const told = new ScaleCommandFixture()
     told.drawn = []
     expect.equal((await told.run({ kind: 'begin', partitions: 8 }, [NONE, RUNNING, RUNNING, DONE])).lines, [
       SUMMARY,
@@ -192,10 +192,12 @@ suite('gokeydb scale', ({ test }) => {
 
   test('fails with the reason if the plan is cancelled or rejected', async () => {
     expect.is(
-      (await new Told().run({ kind: 'begin', partitions: 8 }, [NONE, RUNNING, CANCELLING, CANCELLED])).lines.pop(),
-      `failed: ${headlineOf(CANCELLED)}`
+      (
+        await new ScaleCommandFixture().run({ kind: 'begin', partitions: 8 }, [NONE, RUNNING, CANCELLING, CANCELLED])
+      ).lines.pop(),
+      `failed: ${formatHeadline(CANCELLED)}`
     )
-    const { lines } = await new Told().run({ kind: 'begin', partitions: 8 }, [NONE], () => [
+    const { lines } = await new ScaleCommandFixture().run({ kind: 'begin', partitions: 8 }, [NONE], () => [
       409,
       { error: { message: 'the cluster was not changed: why' } }
     ])
@@ -203,7 +205,7 @@ suite('gokeydb scale', ({ test }) => {
   })
 
   test('ignores the result of an earlier plan for the first minute', async () => {
-    const again = await new Told().run({ kind: 'begin', partitions: 8 }, [
+    const again = await new ScaleCommandFixture().run({ kind: 'begin', partitions: 8 }, [
       CANCELLED,
       CANCELLED,
       CANCELLED,
@@ -212,41 +214,43 @@ suite('gokeydb scale', ({ test }) => {
     ])
     expect.is(again.lines.pop(), END)
     expect.is(
-      (await new Told().run({ kind: 'begin', partitions: 8 }, [CANCELLED])).lines.pop(),
-      `failed: ${headlineOf(CANCELLED)}`
+      (await new ScaleCommandFixture().run({ kind: 'begin', partitions: 8 }, [CANCELLED])).lines.pop(),
+      `failed: ${formatHeadline(CANCELLED)}`
     )
     const other: Plan = { ...RUNNING, partitions: { from: 4, to: 2, now: 4 } }
     expect.match(
-      (await new Told().run({ kind: 'begin', partitions: 8 }, [NONE, other])).lines.pop() ?? '',
+      (await new ScaleCommandFixture().run({ kind: 'begin', partitions: 8 }, [NONE, other])).lines.pop() ?? '',
       /^failed: another plan is running instead: scaling from 4 to 2 partitions/
     )
   })
 
   test('starts no plan that is already done or running', async () => {
-    const there = await new Told().run({ kind: 'begin', partitions: 4 }, [NONE])
-    expect.equal([there.lines, there.asked.length], [[`nothing to do: ${headlineOf(NONE)}`], 1])
-    const running = await new Told().run({ kind: 'begin', partitions: 8 }, [RUNNING, RUNNING, DONE])
+    const there = await new ScaleCommandFixture().run({ kind: 'begin', partitions: 4 }, [NONE])
+    expect.equal([there.lines, there.requests.length], [[`nothing to do: ${formatHeadline(NONE)}`], 1])
+    const running = await new ScaleCommandFixture().run({ kind: 'begin', partitions: 8 }, [RUNNING, RUNNING, DONE])
     expect.equal(running.lines, ['this plan is already running', PROGRESS, END])
-    expect.not.ok(running.asked.some((request) => request.startsWith('POST')))
+    expect.not.ok(running.requests.some((request) => request.startsWith('POST')))
   })
 
   test('continues if the response to its request was lost and the retry is rejected', async () => {
     let tries = 0
-    const { lines } = await new Told().run({ kind: 'begin', partitions: 8 }, [NONE, RUNNING, RUNNING, DONE], () =>
-      ++tries === 1 ? undefined : [409, { error: { message: 'a plan runs' } }]
+    const { lines } = await new ScaleCommandFixture().run(
+      { kind: 'begin', partitions: 8 },
+      [NONE, RUNNING, RUNNING, DONE],
+      () => (++tries === 1 ? undefined : [409, { error: { message: 'a plan runs' } }])
     )
     expect.match(lines[1] ?? '', /^http:\S+ no longer responds; retrying$/)
     expect.equal(lines.slice(2), [PROGRESS, END])
   })
 
   test('fails over to another member once the given node stops responding', async () => {
-    const told = new Told()
-    await answering(
+    const told = new ScaleCommandFixture()
+    await withStubServer(
       (request) => (request === 'GET /v1/members' ? [200, { members: [] }] : [200, DONE]),
       async (other) => {
         told.others = [other]
-        let answerCount = 0
-        await answering(
+        let responseCount = 0
+        await withStubServer(
           (request, url) => {
             if (request === 'GET /v1/members')
               return [
@@ -258,9 +262,9 @@ suite('gokeydb scale', ({ test }) => {
                   ]
                 }
               ]
-            return ++answerCount > 2 ? undefined : [200, RUNNING]
+            return ++responseCount > 2 ? undefined : [200, RUNNING]
           },
-          (url) => told.ask(url, { kind: 'begin', partitions: 8 })
+          (url) => told.runAt(url, { kind: 'begin', partitions: 8 })
         )
       }
     )
@@ -269,36 +273,36 @@ suite('gokeydb scale', ({ test }) => {
   })
 
   test('does not fail over to a non-member, which would get the token', async () => {
-    const asked: string[] = []
-    await answering(
-      (request) => void asked.push(request),
-      async (stranger) => {
-        let answerCount = 0
-        await answering(
+    const requests: string[] = []
+    await withStubServer(
+      (request) => void requests.push(request),
+      async (nonMember) => {
+        let responseCount = 0
+        await withStubServer(
           (request) => {
             if (request === 'GET /v1/members')
-              return [200, { members: [{ http: stranger, health: 'alive', memberId: null }] }]
-            return ++answerCount === 2 ? undefined : [200, answerCount === 1 ? RUNNING : DONE]
+              return [200, { members: [{ http: nonMember, health: 'alive', memberId: null }] }]
+            return ++responseCount === 2 ? undefined : [200, responseCount === 1 ? RUNNING : DONE]
           },
-          (url) => new Told().ask(url, { kind: 'begin', partitions: 8 })
+          (url) => new ScaleCommandFixture().runAt(url, { kind: 'begin', partitions: 8 })
         )
-        expect.ok(answerCount > 2)
+        expect.ok(responseCount > 2)
       }
     )
-    expect.equal(asked, [])
+    expect.equal(requests, [])
   })
 
   test('fails after a minute without a response, and at once if there never was one', async () => {
-    let answerCount = 0
-    const told = new Told()
-    await answering(
+    let responseCount = 0
+    const told = new ScaleCommandFixture()
+    await withStubServer(
       (request, url) =>
         request === 'GET /v1/members'
           ? [200, { members: [{ http: url, health: 'alive' }] }]
-          : ++answerCount > 1
+          : ++responseCount > 1
             ? [503, { error: { message: 'no quorum' } }]
             : [200, RUNNING],
-      (url) => told.ask(url, { kind: 'begin', partitions: 8 })
+      (url) => told.runAt(url, { kind: 'begin', partitions: 8 })
     )
     expect.equal(told.lines, [
       'this plan is already running',
@@ -306,32 +310,35 @@ suite('gokeydb scale', ({ test }) => {
       'failed: timed out after 60 s: no quorum'
     ])
     let gone = ''
-    await answering(
+    await withStubServer(
       () => undefined,
       async (url) => {
         gone = url
       }
     )
-    const unanswered = new Told()
-    await unanswered.ask(gone, { kind: 'show' })
-    expect.match(unanswered.lines.join(), /^failed: no node responds at http:.*ECONNREFUSED.*gokeydb scale HOST:PORT$/)
+    const unresponsive = new ScaleCommandFixture()
+    await unresponsive.runAt(gone, { kind: 'show' })
+    expect.match(
+      unresponsive.lines.join(),
+      /^failed: no node responds at http:.*ECONNREFUSED.*gokeydb scale HOST:PORT$/
+    )
   })
 
   test('if no node responds, suggests a command that does the same at another address', async () => {
     let gone = ''
-    await answering(
+    await withStubServer(
       () => undefined,
       async (url) => {
         gone = url
       }
     )
-    const told = new Told()
+    const told = new ScaleCommandFixture()
     for (const action of [
       { kind: 'begin', partitions: 8 },
       { kind: 'propose', partitions: 8 },
       { kind: 'cancel' }
     ] as const)
-      await told.ask(gone, action)
+      await told.runAt(gone, action)
     expect.equal(
       told.lines.map((line) => line.split(': ').pop()),
       ['gokeydb scale 8 HOST:PORT', 'gokeydb scale 8 HOST:PORT --dry-run', 'gokeydb scale cancel HOST:PORT']
@@ -340,34 +347,39 @@ suite('gokeydb scale', ({ test }) => {
 
   test('a plan that keeps the number of partitions is not called scaling', () => {
     const partitions = { from: 8, to: 8, now: 8 }
-    expect.is(headlineOf({ ...DONE, partitions }), 'there are 8 partitions: the plan to move replicas is done')
-    expect.is(headlineOf({ ...RUNNING, partitions }), `moving replicas: ${PROGRESS}`)
+    expect.is(formatHeadline({ ...DONE, partitions }), 'there are 8 partitions: the plan to move replicas is done')
+    expect.is(formatHeadline({ ...RUNNING, partitions }), `moving replicas: ${PROGRESS}`)
   })
 
   test('cancels a plan, and fails if there is none or it is already done', async () => {
-    const back = await new Told().run({ kind: 'cancel' }, [RUNNING, RUNNING, CANCELLING, CANCELLED])
-    expect.equal(back.lines, [PROGRESS, progressOf(CANCELLING), headlineOf(CANCELLED)])
-    expect.ok(back.asked.includes('POST /v1/cluster/cancel'))
-    expect.equal((await new Told().run({ kind: 'cancel' }, [DONE])).lines, [`failed: nothing to cancel: ${END}`])
+    const back = await new ScaleCommandFixture().run({ kind: 'cancel' }, [RUNNING, RUNNING, CANCELLING, CANCELLED])
+    expect.equal(back.lines, [PROGRESS, formatProgress(CANCELLING), formatHeadline(CANCELLED)])
+    expect.ok(back.requests.includes('POST /v1/cluster/cancel'))
+    expect.equal((await new ScaleCommandFixture().run({ kind: 'cancel' }, [DONE])).lines, [
+      `failed: nothing to cancel: ${END}`
+    ])
     expect.is(
-      (await new Told().run({ kind: 'cancel' }, [RUNNING, DONE])).lines.pop(),
+      (await new ScaleCommandFixture().run({ kind: 'cancel' }, [RUNNING, DONE])).lines.pop(),
       `failed: too late to cancel: ${END}`
     )
   })
 
   test('shows the last plan or a proposed one, and changes nothing', async () => {
-    const shown = await new Told().run({ kind: 'show' }, [RUNNING])
-    expect.equal(shown.lines, [headlineOf(RUNNING), `\n${stepsTable(RUNNING).trimEnd()}`])
-    const proposed = await new Told().run({ kind: 'propose', partitions: 8 }, [NONE])
+    const shown = await new ScaleCommandFixture().run({ kind: 'show' }, [RUNNING])
+    expect.equal(shown.lines, [formatHeadline(RUNNING), `\n${stepsTable(RUNNING).trimEnd()}`])
+    const proposed = await new ScaleCommandFixture().run({ kind: 'propose', partitions: 8 }, [NONE])
     expect.equal(proposed.lines, [`${SUMMARY}; nothing was changed`, `\n${stepsTable(PROPOSED).trimEnd()}`])
-    expect.equal([...shown.asked, ...proposed.asked], ['GET /v1/cluster/plan', 'GET /v1/cluster/plan?partitions=8'])
+    expect.equal(
+      [...shown.requests, ...proposed.requests],
+      ['GET /v1/cluster/plan', 'GET /v1/cluster/plan?partitions=8']
+    )
   })
 
   test('fails if the response is not from a GoKeyDB node', async () => {
-    const told = new Told()
-    await answering(
+    const told = new ScaleCommandFixture()
+    await withStubServer(
       (request) => (request === 'GET /v1/members' ? [200, { members: [] }] : [200, {}]),
-      (url) => told.ask(url, { kind: 'show' })
+      (url) => told.runAt(url, { kind: 'show' })
     )
     expect.equal(told.lines, ['failed: the response is not from a GoKeyDB node (HTTP 200); check the address'])
   })

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { parseCommandLine, resolveStart } from '../../src/cli/index.js'
 import type { Environment } from '../../src/cli/index.js'
-import { formatProblem, parseConfig } from '../../src/config/index.js'
+import { formatConfigError, parseConfig } from '../../src/config/index.js'
 import { expect, suite } from '../harness.js'
 
 /**
@@ -18,7 +18,7 @@ function printed(args: readonly string[], file = '', env: Environment = {}): str
     command.kind === 'start'
       ? resolveStart(command.options, (path) => (path === 'c.yaml' ? file : readFileSync(path, 'utf8')))
       : command
-  return 'problems' in result ? result.problems.map(formatProblem).join('\n') : ''
+  return 'errors' in result ? result.errors.map(formatConfigError).join('\n') : ''
 }
 
 /** `X` stands for the secret. */

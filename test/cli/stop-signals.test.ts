@@ -1,7 +1,7 @@
 import { toPeerId } from '../../src/base/index.js'
 import type { KvErrorDetail, LogFields, Logger } from '../../src/base/index.js'
-import { drainMsOf, StopSignals } from '../../src/cli/index.js'
-import { leavingCheck } from '../../src/program/leaving-check.js'
+import { drainMsOf, ShutdownController } from '../../src/cli/index.js'
+import { createLeaveCheck } from '../../src/program/leaving-check.js'
 import type { MapReport } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { FakeNode } from '../server/http/fake-node.js'
@@ -12,15 +12,15 @@ const MINUTE_MS = 60_000
  * A fake node process that is being stopped. It records every step, and its clock advances only when the test calls
  * `pass`.
  */
-class Process {
+class FakeNodeProcess {
   readonly events: string[] = []
   /** The lines of the log that say why the stop began, and how it ended. They are not among the `events`. */
   readonly reasons: string[] = []
   decide: (failure: KvErrorDetail | undefined) => void = () => {}
   stopped: () => void = () => {}
   /** Why the cluster does not let the node leave. */
-  problem: string | undefined
-  readonly stopSignals: StopSignals
+  error: string | undefined
+  readonly stopSignals: ShutdownController
   #nowMs = 0
   #timers: Array<{ readonly atMs: number; readonly body: () => void }> = []
 
@@ -32,14 +32,14 @@ class Process {
         else this.events.push(`${level}: ${message}`)
       }
     const log: Logger = { debug: note('debug'), info: note('info'), warn: note('warn'), error: note('error') }
-    this.stopSignals = new StopSignals(
+    this.stopSignals = new ShutdownController(
       {
         leave: (decided) => {
           this.events.push('leave')
           this.decide = decided
         },
         checkLeaving: (checked) => {
-          checked(this.problem)
+          checked(this.error)
         },
         drain: () => {
           this.events.push('drain')
@@ -83,7 +83,7 @@ const STAYS = 'warn: this node stops without having left its cluster: it stays a
 
 suite('the shutdown of a node', ({ test }) => {
   test('is a graceful stop, and then the exit of the process', async () => {
-    const it = new Process(false)
+    const it = new FakeNodeProcess(false)
     it.stopSignals.signal('SIGTERM')
     expect.equal(it.events, ['stop'])
     it.stopped()
@@ -98,7 +98,7 @@ suite('the shutdown of a node', ({ test }) => {
       [false, 3000, [DRAINS, 'drain']],
       [true, 0, [LEAVES, 'leave']]
     ] as const) {
-      const it = new Process(leaves, drainMs)
+      const it = new FakeNodeProcess(leaves, drainMs)
       it.stopSignals.signal('SIGHUP')
       it.stopSignals.signal('SIGHUP')
       expect.equal([it.events, it.reasons], [events, ['stopping (SIGHUP)']])
@@ -107,7 +107,7 @@ suite('the shutdown of a node', ({ test }) => {
 
   test('comes at once with a second signal, both while stopping and while leaving', () => {
     for (const leaves of [false, true]) {
-      const it = new Process(leaves)
+      const it = new FakeNodeProcess(leaves)
       it.stopSignals.signal('SIGTERM')
       it.stopSignals.signal('SIGTERM')
       expect.is(it.events.pop(), 'exit')
@@ -115,17 +115,17 @@ suite('the shutdown of a node', ({ test }) => {
   })
 
   test('gives load balancers time to notice; a second signal ends that wait, and a third one the process', async () => {
-    const patient = new Process(false, 3000)
-    patient.stopSignals.signal('SIGTERM')
-    patient.pass(2999)
-    expect.equal(patient.events, [DRAINS, 'drain'])
-    patient.pass(1)
-    expect.equal(patient.events, [DRAINS, 'drain', 'stop'])
-    const hurried = new Process(false, 3000)
-    for (let i = 0; i < 3; i++) hurried.stopSignals.signal('SIGTERM')
-    hurried.pass(3000)
-    expect.equal(hurried.events, [DRAINS, 'drain', 'stop', 'exit'])
-    expect.equal(hurried.reasons, [
+    const draining = new FakeNodeProcess(false, 3000)
+    draining.stopSignals.signal('SIGTERM')
+    draining.pass(2999)
+    expect.equal(draining.events, [DRAINS, 'drain'])
+    draining.pass(1)
+    expect.equal(draining.events, [DRAINS, 'drain', 'stop'])
+    const interrupted = new FakeNodeProcess(false, 3000)
+    for (let i = 0; i < 3; i++) interrupted.stopSignals.signal('SIGTERM')
+    interrupted.pass(3000)
+    expect.equal(interrupted.events, [DRAINS, 'drain', 'stop', 'exit'])
+    expect.equal(interrupted.reasons, [
       'stopping (SIGTERM)',
       'stopping: no longer waiting for load balancers (SIGTERM)',
       'stopped at once, without the remaining steps (SIGTERM while the node was already stopping)'
@@ -140,9 +140,9 @@ suite('the shutdown of a node', ({ test }) => {
   })
 
   test('gives load balancers the same time if the node has left its cluster', () => {
-    const it = new Process(true, 5000)
+    const it = new FakeNodeProcess(true, 5000)
     it.stopSignals.signal('SIGTERM')
-    it.stopSignals.departed()
+    it.stopSignals.onDeparted()
     it.pass(4999)
     expect.equal(it.events, [LEAVES, 'leave', 'drain'])
     it.pass(1)
@@ -150,19 +150,19 @@ suite('the shutdown of a node', ({ test }) => {
   })
 
   test('does not wait for a stop that hangs', () => {
-    const it = new Process(false)
+    const it = new FakeNodeProcess(false)
     it.stopSignals.signal('SIGTERM')
     it.pass(10_000)
     expect.equal(it.events, ['stop', 'fail: stopping took longer than 10000 ms'])
   })
 
   test('waits for a leaving node to transfer its data, longer than a stop may take', () => {
-    const it = new Process(true)
+    const it = new FakeNodeProcess(true)
     it.stopSignals.signal('SIGTERM')
     it.decide(undefined)
     for (let seconds = 0; seconds < 600; seconds++) it.pass(1000)
     expect.equal(it.events, [LEAVES, 'leave'])
-    it.stopSignals.departed()
+    it.stopSignals.onDeparted()
     it.pass(2000)
     expect.equal(it.events, [LEAVES, 'leave', 'drain', 'stop'])
     it.pass(30 * MINUTE_MS)
@@ -170,14 +170,14 @@ suite('the shutdown of a node', ({ test }) => {
   })
 
   test('is an ordinary stop if the cluster does not let the node leave', () => {
-    const it = new Process(true)
+    const it = new FakeNodeProcess(true)
     it.stopSignals.signal('SIGTERM')
     it.decide({ code: 'change_rejected', reason: 'too few' })
     expect.equal(it.events, [LEAVES, 'leave', STAYS, 'stop'])
   })
 
   test('comes after half an hour, even if the node has not finished leaving', () => {
-    const it = new Process(true)
+    const it = new FakeNodeProcess(true)
     it.stopSignals.signal('SIGTERM')
     it.decide(undefined)
     it.pass(30 * MINUTE_MS)
@@ -185,12 +185,12 @@ suite('the shutdown of a node', ({ test }) => {
   })
 
   test('does not wait for other nodes that are being stopped as well', () => {
-    const it = new Process(true)
+    const it = new FakeNodeProcess(true)
     it.stopSignals.signal('SIGTERM')
     it.decide(undefined)
     it.pass(1000)
     expect.equal(it.events.slice(2), [])
-    it.problem = 'nobody is there'
+    it.error = 'nobody is there'
     it.pass(1000)
     expect.equal(it.events.slice(2), [STAYS, 'stop'])
     it.pass(60 * MINUTE_MS)
@@ -198,8 +198,8 @@ suite('the shutdown of a node', ({ test }) => {
   })
 
   test('does not request to leave again if the node has already left', () => {
-    const it = new Process(true)
-    it.stopSignals.departed()
+    const it = new FakeNodeProcess(true)
+    it.stopSignals.onDeparted()
     it.stopSignals.signal('SIGTERM')
     it.pass(2000)
     expect.equal(it.events, ['drain', 'stop'])
@@ -211,17 +211,17 @@ suite('the check whether a node can still leave', ({ test }) => {
   const peer = toPeerId('12D3KooWEKXaUTP4JRH7S847L35CqBpPx2j8EMMmFKKHw6xVFWGz')
   const node = new FakeNode()
   const [member] = node.map_?.members ?? []
-  const problems: Array<string | undefined> = []
-  const check = leavingCheck({ api: node, peer })
+  const errors: Array<string | undefined> = []
+  const check = createLeaveCheck({ api: node, peer })
   const checkAs = (own: { readonly leaving: boolean } | undefined): string | undefined => {
     node.map_ = {
       ...node.map_,
       members: own === undefined || member === undefined ? [] : [{ ...member, peer, ...own }]
     } as MapReport
-    check((problem) => {
-      problems.push(problem)
+    check((error) => {
+      errors.push(error)
     })
-    return problems.pop()
+    return errors.pop()
   }
 
   test('fails if the node was told to stay, or if the coordinator does not respond', () => {

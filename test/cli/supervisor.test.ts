@@ -1,10 +1,10 @@
 import type { LocalNode } from '../../src/cli/local/resolve-local.js'
-import { START_PATIENCE_MS, STOP_LIMIT_MS, Supervisor } from '../../src/cli/local/supervisor.js'
+import { START_WARNING_MS, STOP_LIMIT_MS, Supervisor } from '../../src/cli/local/supervisor.js'
 import type { ChildEvents } from '../../src/cli/local/supervisor.js'
 import { expect, suite } from '../harness.js'
 
 /** A supervisor in a fake environment, in which nothing happens unless the test causes it. */
-class Stage {
+class SupervisorFixture {
   readonly said: string[] = []
   readonly warned: string[] = []
   readonly killed: string[] = []
@@ -91,7 +91,7 @@ const settle = (): Promise<void> => Promise.resolve()
 
 suite('the supervisor', ({ test }) => {
   test('prints the "ready" lines of its nodes, and then commands to try', () => {
-    const stage = new Stage('a', 'b')
+    const stage = new SupervisorFixture('a', 'b')
     stage.ready('b', 8081)
     expect.equal(stage.said, ['ready b http://127.0.0.1:8081 /ip4/127.0.0.1/tcp/9081/p2p/ID'])
     stage.ready('a', 8080)
@@ -110,10 +110,10 @@ suite('the supervisor', ({ test }) => {
   })
 
   test('prints the "listening" lines too, but suggests no commands before the nodes are ready', () => {
-    const stage = new Stage('a')
+    const stage = new SupervisorFixture('a')
     const line = 'listening a http://127.0.0.1:8080 /ip4/127.0.0.1/tcp/9080/p2p/ID'
     stage.child('a').onOutput(line)
-    stage.advance(START_PATIENCE_MS)
+    stage.advance(START_WARNING_MS)
     expect.equal(
       [stage.said, stage.warned],
       [[line], ['a is not ready yet; http://127.0.0.1:8080/readyz?verbose says why']]
@@ -123,7 +123,7 @@ suite('the supervisor', ({ test }) => {
   })
 
   test('logs every line, and shows warnings and errors, each at most once a minute', () => {
-    const stage = new Stage('a', 'b')
+    const stage = new SupervisorFixture('a', 'b')
     const lines = [
       '{"time":"t","level":"info","msg":"started"}',
       '{"time":"t","level":"warn","msg":"no secret","port":1}',
@@ -138,7 +138,7 @@ suite('the supervisor', ({ test }) => {
   })
 
   test('shows the error of a crash, and no other text', () => {
-    const stage = new Stage('a')
+    const stage = new SupervisorFixture('a')
     for (const line of [
       'Error: no such thing',
       '    at somewhere',
@@ -151,7 +151,7 @@ suite('the supervisor', ({ test }) => {
   })
 
   test('says which node died and why, and keeps the others running', async () => {
-    const stage = new Stage('a', 'b')
+    const stage = new SupervisorFixture('a', 'b')
     stage.ready('a', 8080)
     stage.child('b').onLog('{"level":"error","msg":"port 9081 is taken"}')
     stage.child('b').onExit('exit code 1')
@@ -163,7 +163,7 @@ suite('the supervisor', ({ test }) => {
   })
 
   test('ends with exit code 1 if all nodes died', async () => {
-    const stage = new Stage('a', 'b')
+    const stage = new SupervisorFixture('a', 'b')
     stage.child('a').onExit('SIGKILL')
     stage.child('b').onExit('exit code 2')
     await settle()
@@ -175,7 +175,7 @@ suite('the supervisor', ({ test }) => {
   })
 
   test('stops all nodes with SIGTERM and ends with exit code 0', async () => {
-    const stage = new Stage('a', 'b', 'c')
+    const stage = new SupervisorFixture('a', 'b', 'c')
     stage.child('c').onExit('exit code 1')
     stage.supervisor.stop()
     expect.equal(stage.killed, ['a SIGTERM', 'b SIGTERM'])
@@ -190,7 +190,7 @@ suite('the supervisor', ({ test }) => {
   })
 
   test('kills nodes that have not stopped in time', () => {
-    const stage = new Stage('a', 'b')
+    const stage = new SupervisorFixture('a', 'b')
     stage.supervisor.stop()
     stage.child('a').onExit('exit code 0')
     stage.advance(STOP_LIMIT_MS)
@@ -199,16 +199,16 @@ suite('the supervisor', ({ test }) => {
   })
 
   test('kills all nodes at once at a second request to stop', () => {
-    const stage = new Stage('a', 'b')
+    const stage = new SupervisorFixture('a', 'b')
     stage.supervisor.stop()
     stage.supervisor.stop()
     expect.equal(stage.killed, ['a SIGTERM', 'b SIGTERM', 'a SIGKILL', 'b SIGKILL'])
   })
 
   test('lists the nodes that are not ready after a while', () => {
-    const stage = new Stage('a', 'b')
+    const stage = new SupervisorFixture('a', 'b')
     stage.ready('a', 8080)
-    stage.advance(START_PATIENCE_MS)
+    stage.advance(START_WARNING_MS)
     expect.is(stage.warned.length, 1)
     expect.match(stage.warned[0] ?? '', /^b is not ready yet; see .*d\/b\/log\.jsonl$/)
   })

@@ -1,6 +1,6 @@
-import { diagnosesOf, reportOf } from '../../src/cli/doctor/diagnosis.js'
+import { createDiagnosisFactories, renderReport } from '../../src/cli/doctor/diagnosis.js'
 import { Table } from '../../src/cli/output/table.js'
-import { tableText } from '../../src/cli/output/text.js'
+import { formatTable } from '../../src/cli/output/text.js'
 import { expect, suite } from '../harness.js'
 
 const widthOf = (text: string): number => Math.max(...text.split('\n').map(({ length }) => length))
@@ -9,7 +9,7 @@ suite('within 100 columns', ({ test }) => {
   test('a table wraps its widest cell, and loses nothing', () => {
     const names = Array.from({ length: 20 }, (_, index) => `node${index + 10}`)
     expect.equal(
-      tableText([
+      formatTable([
         ['ID', 'SLAVES', 'KEYS'],
         ['0', names.join(','), '7']
       ]).split('\n'),
@@ -36,7 +36,10 @@ suite('within 100 columns', ({ test }) => {
   })
 
   test("the doctor's sentences wrap with a hanging indent", () => {
-    const { text } = reportOf([diagnosesOf('disk').warning('code', 'what '.repeat(30), 'next '.repeat(30))], false)
+    const { text } = renderReport(
+      [createDiagnosisFactories('disk').warning('code', 'what '.repeat(30), 'next '.repeat(30))],
+      false
+    )
     expect.ok(widthOf(text) <= 100, text)
     expect.match(text, /^WARNING {3}disk {11}what.*\n {25}what[^]*\n {25}-> next.*\n {28}next/)
   })

@@ -1,8 +1,8 @@
-import { type Picture, frameOf } from '../../src/cli/top/frame.js'
-import { type Json, type Overview, overviewOf } from '../../src/overview/index.js'
+import { type DashboardState, renderFrame } from '../../src/cli/top/frame.js'
+import { type Json, type Overview, buildOverview } from '../../src/overview/index.js'
 import { toJson } from '../../src/server/http/answer/to-json.js'
 import { expect, suite } from '../harness.js'
-import { factsOf, wellState, withMembers } from '../overview/states.js'
+import { factsOf, healthyState, withMembers } from '../overview/states.js'
 
 const rates = {
   readsPerSecond: 1200.4,
@@ -11,11 +11,11 @@ const rates = {
   readMs: { p50: 0.25, p99: 12.34 },
   writeMs: null
 }
-const picture: Picture = {
+const picture: DashboardState = {
   url: 'http://h:1',
-  trouble: undefined,
+  staleReason: undefined,
   overview: JSON.parse(
-    toJson(overviewOf(factsOf(withMembers(wellState(50, 1024), 'n42', { health: 'dead', running: false }))))
+    toJson(buildOverview(factsOf(withMembers(healthyState(50, 1024), 'n42', { health: 'dead', running: false }))))
   ) as Json<Overview>,
   plan: {
     state: 'running',
@@ -40,8 +40,8 @@ const picture: Picture = {
     slowKeys: [{ db: 0, key: 'k'.repeat(1000), partition: 3, kind: 'read', ms: 5, node: 'n\u0007', agoSeconds: 1 }]
   }
 }
-const textOf = (shown: Picture, columns: number, rows: number): string =>
-  frameOf(shown, { columns, rows })
+const textOf = (shown: DashboardState, columns: number, rows: number): string =>
+  renderFrame(shown, { columns, rows })
     .map(({ text }) => text)
     .join('\n')
 
@@ -55,7 +55,7 @@ suite('a frame of gokeydb top', ({ test }) => {
       [200, 60],
       [300, 500]
     ] as const) {
-      const lines = frameOf(picture, { columns, rows })
+      const lines = renderFrame(picture, { columns, rows })
       expect.ok(
         lines.length <= rows &&
           lines.every(({ text }) => text.length <= columns && !/[\p{Cc}\p{Bidi_Control}]/u.test(text)),
@@ -79,6 +79,6 @@ suite('a frame of gokeydb top', ({ test }) => {
   })
 
   test('does not present a stale health status as current', () => {
-    expect.match(textOf({ ...picture, trouble: 'gone' }, 80, 23), /^NO CONTACT: gone\nLast known: n42 is dead/m)
+    expect.match(textOf({ ...picture, staleReason: 'gone' }, 80, 23), /^NO CONTACT: gone\nLast known: n42 is dead/m)
   })
 })

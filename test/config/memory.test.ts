@@ -1,6 +1,6 @@
 import { parseCommandLine } from '../../src/cli/index.js'
 import { resolveLocal } from '../../src/cli/local/resolve-local.js'
-import { chooseMemory, formatProblem, parseConfig } from '../../src/config/index.js'
+import { chooseMemory, formatConfigError, parseConfig } from '../../src/config/index.js'
 import { oneFile } from '../cli/one-file.js'
 import { expect, suite } from '../harness.js'
 import { SAMPLE } from './sample.js'
@@ -9,7 +9,7 @@ const MIB = 1024 * 1024
 
 function read(text: string): number | string | undefined {
   const parsed = parseConfig(`cluster: {nodes: 1}\nstorage: {memory: ${text}}`, 'c.yaml')
-  return parsed.ok ? parsed.config.memoryBytes : parsed.problems.map(formatProblem).join()
+  return parsed.ok ? parsed.config.memoryBytes : parsed.errors.map(formatConfigError).join()
 }
 
 suite('the memory of a node', ({ test }) => {

@@ -2,23 +2,23 @@ import { resolve } from 'node:path'
 import { toNodeName } from '../../src/base/index.js'
 import {
   clusterSignature,
-  formatProblem,
-  gatherProblems,
+  formatConfigError,
+  collectErrors,
   nodeSettings,
   readSecret,
   standaloneSettings
 } from '../../src/config/index.js'
 import type { NodeOverrides, NodeSettings, SecretSource } from '../../src/config/index.js'
 import { expect, suite } from '../harness.js'
-import { parseRight, SAMPLE } from './sample.js'
+import { parseValid, SAMPLE } from './sample.js'
 
 const settingsOf = (text: string, name: string, overrides: NodeOverrides = {}): NodeSettings =>
-  nodeSettings(parseRight(text), toNodeName(name), overrides)
+  nodeSettings(parseValid(text), toNodeName(name), overrides)
 
 const HOSTED = `${SAMPLE}  hosts: {node1: 10.0.0.1, node2: 10.0.0.2, node3: 10.0.0.3, node4: 10.0.0.1, node5: 10.0.0.2, node6: db.example.org}\n`
 
 suite('the signature of a cluster section', ({ test }) => {
-  const signature = (text: string): string => clusterSignature(parseRight(text))
+  const signature = (text: string): string => clusterSignature(parseValid(text))
 
   test('ignores comments, the order of keys, explicit defaults, and all other sections', () => {
     const same = `network: {port: 1234, p2p_port: 2345}
@@ -68,7 +68,7 @@ suite('the settings of one node of a file', ({ test }) => {
       ['node1', 'node2', 'node3', 'node4', 'node5', 'node6']
     )
     expect.is(settings.nodes[0]?.multiaddr, '/ip4/127.0.0.1/tcp/9080')
-    expect.is(settings.signature, clusterSignature(parseRight(SAMPLE)))
+    expect.is(settings.signature, clusterSignature(parseValid(SAMPLE)))
   })
 
   test('put relative data below the working directory', () => {
@@ -77,7 +77,7 @@ suite('the settings of one node of a file', ({ test }) => {
 
   test('take ports from flags as given, without counting them up', () => {
     const listen =
-      parseRight('cluster: {nodes: 1}\nnetwork: {listen: [/ip4/127.0.0.1/tcp/7000]}').nodes[0]?.listen ?? []
+      parseValid('cluster: {nodes: 1}\nnetwork: {listen: [/ip4/127.0.0.1/tcp/7000]}').nodes[0]?.listen ?? []
     const settings = settingsOf(SAMPLE, 'node4', { httpPort: 6000, listen })
     expect.is(settings.httpPort, 6000)
     expect.equal(settings.listen, ['/ip4/127.0.0.1/tcp/7000'])
@@ -104,7 +104,7 @@ suite('the settings of a node without a file', ({ test }) => {
       undefined,
       Object.entries(values).map(([key, texts]) => ({ key, texts, source: key, rank: 2 }))
     )
-    if (!result.ok) throw new Error(result.problems.map(formatProblem).join('\n'))
+    if (!result.ok) throw new Error(result.errors.map(formatConfigError).join('\n'))
     return result.settings
   }
 
@@ -149,10 +149,10 @@ suite('a secret file', ({ test }) => {
   const read = (
     value: SecretSource,
     readFile: (path: string) => string
-  ): { secret: string | undefined; problems: string[] } => {
-    const { report, problems } = gatherProblems()
+  ): { secret: string | undefined; errors: string[] } => {
+    const { report, errors } = collectErrors()
     const secret = readSecret({ value, at: { source: 'c.yaml', line: 3, column: 4 }, rank: 0 }, readFile, report)
-    return { secret, problems: problems().map(formatProblem) }
+    return { secret, errors: errors().map(formatConfigError) }
   }
 
   test('is read without its last line break', () => {
@@ -172,11 +172,11 @@ suite('a secret file', ({ test }) => {
     const fail = (path: string): string => {
       throw Object.assign(new Error(`ENOENT: ${path}`), { code: 'ENOENT' })
     }
-    expect.equal(read({ kind: 'file', path: 'gone' }, fail).problems, [
+    expect.equal(read({ kind: 'file', path: 'gone' }, fail).errors, [
       'c.yaml:3:4: cannot read the secret file (ENOENT); give the path of a file that this user may read, not the secret itself'
     ])
-    expect.equal(read({ kind: 'file', path: 'e' }, () => '\n').problems, ['c.yaml:3:4: the secret file "e" is empty'])
-    expect.equal(read({ kind: 'file', path: 'l' }, () => 'x'.repeat(1025)).problems, [
+    expect.equal(read({ kind: 'file', path: 'e' }, () => '\n').errors, ['c.yaml:3:4: the secret file "e" is empty'])
+    expect.equal(read({ kind: 'file', path: 'l' }, () => 'x'.repeat(1025)).errors, [
       'c.yaml:3:4: the secret file "l" holds 1025 characters; at most 1024 are allowed'
     ])
   })

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { parseConfig, SETTINGS } from '../../src/config/index.js'
 import { expect, suite } from '../harness.js'
-import { parseRight, problemsOf, SAMPLE } from './sample.js'
+import { parseValid, errorsOf, SAMPLE } from './sample.js'
 
 const place = (text: string): unknown[] =>
-  parseRight(text).nodes.map(({ name, host, httpPort, multiaddr, listen }) => [
+  parseValid(text).nodes.map(({ name, host, httpPort, multiaddr, listen }) => [
     name,
     host,
     httpPort,
@@ -18,7 +18,7 @@ const network = (lines: string): string =>
 
 suite('a configuration file', ({ test }) => {
   test('of the original system is accepted word for word', () => {
-    const config = parseRight(SAMPLE)
+    const config = parseValid(SAMPLE)
     expect.is(config.partitions, 4)
     expect.equal(config.groups, [
       { master: 'node1', slaves: ['node2', 'node3'] },
@@ -50,8 +50,8 @@ suite('a configuration file', ({ test }) => {
   })
 
   test('of this repository matches the sample, except that it uses ./data and loopback addresses', () => {
-    const config = parseRight(readFileSync('config.yaml', 'utf8'))
-    const sample = parseRight(SAMPLE)
+    const config = parseValid(readFileSync('config.yaml', 'utf8'))
+    const sample = parseValid(SAMPLE)
     expect.equal([config.partitions, config.groups], [sample.partitions, sample.groups])
     expect.is(config.storagePath, './data')
     expect.equal(
@@ -78,8 +78,8 @@ suite('a configuration file', ({ test }) => {
         '  hosts: {node1: 127.0.0.1, node2: 10.0.0.2, node3: db3.example.org, node4: /ip4/10.0.0.4/tcp/9999, node5: 10.0.0.2, node6: 10.0.0.6}'
       )
       .replace('bind_ip: 127.0.0.1', 'bind_ip: 0.0.0.0')
-    const config = parseRight(text)
-    expect.equal(config.tuning, parseRight(SAMPLE).tuning, 'the tuning shown is the default')
+    const config = parseValid(text)
+    expect.equal(config.tuning, parseValid(SAMPLE).tuning, 'the tuning shown is the default')
     const shown = {
       'cluster.replicas': config.replicas,
       'cluster.name': config.clusterName,
@@ -98,7 +98,7 @@ suite('a configuration file', ({ test }) => {
   })
 
   test('counts Redis ports up on each machine, and has none unless it names one', () => {
-    const redisPorts = (lines: string): unknown[] => parseRight(network(lines)).nodes.map(({ redisPort }) => redisPort)
+    const redisPorts = (lines: string): unknown[] => parseValid(network(lines)).nodes.map(({ redisPort }) => redisPort)
     expect.equal(redisPorts('  redis_port: 6379'), [6379, 6380, 6381])
     expect.equal(redisPorts('  redis_port: 6379\n  hosts: {a: 10.0.0.1, b: 10.0.0.2, c: 10.0.0.1}'), [6379, 6379, 6380])
     expect.equal(redisPorts('  redis_port: 0'), [0, 0, 0])
@@ -120,13 +120,13 @@ suite('a configuration file', ({ test }) => {
       ['node1', '127.0.0.1', 8080, '/ip4/127.0.0.1/tcp/9080', '/ip4/127.0.0.1/tcp/9080'],
       ['node2', '127.0.0.1', 8081, '/ip4/127.0.0.1/tcp/9081', '/ip4/127.0.0.1/tcp/9081']
     ])
-    expect.is(parseRight('cluster: {nodes: 1}').storagePath, './data')
+    expect.is(parseValid('cluster: {nodes: 1}').storagePath, './data')
   })
 
   test('may have more groups than partitions, or fewer', () => {
     const groups = 'master_slaves: [{master: a}, {master: b, slaves: []}, {master: c}]'
-    expect.is(parseRight(`cluster: {nodes: 1, ${groups}}`).groups?.length, 3)
-    expect.is(parseRight(`cluster: {nodes: 1024, ${groups}}`).groups?.length, 3)
+    expect.is(parseValid(`cluster: {nodes: 1, ${groups}}`).groups?.length, 3)
+    expect.is(parseValid(`cluster: {nodes: 1024, ${groups}}`).groups?.length, 3)
   })
 
   test('counts ports separately on each machine, and uses a multiaddr exactly as given', () => {
@@ -166,7 +166,7 @@ suite('a configuration file', ({ test }) => {
   })
 
   test('may have several listen addresses, with ports counted up', () => {
-    const nodes = parseRight(
+    const nodes = parseValid(
       network('  listen: [/ip4/0.0.0.0/tcp/7000, "/ip6/::/tcp/7100"]\n  announce: [/dns4/nat.example.org/tcp/7000]')
     ).nodes
     expect.equal(
@@ -181,7 +181,7 @@ suite('a configuration file', ({ test }) => {
 
   test('lets the system choose an HTTP port of 0 for every node', () => {
     expect.equal(
-      parseRight(network('  port: 0')).nodes.map(({ httpPort }) => httpPort),
+      parseValid(network('  port: 0')).nodes.map(({ httpPort }) => httpPort),
       [0, 0, 0]
     )
   })
@@ -194,11 +194,11 @@ suite('a configuration file', ({ test }) => {
 
   test('may use anchors, and empty sections', () => {
     expect.equal(
-      parseRight('cluster:\n  nodes: 1\n  master_slaves: [{master: a, slaves: &s [b, c]}]\nnetwork:\nstorage:\n')
+      parseValid('cluster:\n  nodes: 1\n  master_slaves: [{master: a, slaves: &s [b, c]}]\nnetwork:\nstorage:\n')
         .groups,
       [{ master: 'a', slaves: ['b', 'c'] }]
     )
-    expect.is(parseRight('cluster: {name: &n one, nodes: 1}\nstorage: {path: *n}').storagePath, 'one')
+    expect.is(parseValid('cluster: {name: &n one, nodes: 1}\nstorage: {path: *n}').storagePath, 'one')
   })
 })
 
@@ -211,7 +211,7 @@ suite('a value from outside the file', ({ test }) => {
   })
 
   test('overrides the value in the file, and ports are counted up from it in the same way', () => {
-    const config = parseRight(SAMPLE, [
+    const config = parseValid(SAMPLE, [
       from('network.port', '7000'),
       from('storage.path', 'elsewhere'),
       from('cluster.nodes', '8')
@@ -225,35 +225,35 @@ suite('a value from outside the file', ({ test }) => {
 
   test('is overridden by a value of a higher rank', () => {
     const flag = { key: 'cluster.nodes', source: '--partitions', texts: ['32'], rank: 2 as const }
-    expect.is(parseRight(SAMPLE, [from('cluster.nodes', '8'), flag]).partitions, 32)
+    expect.is(parseValid(SAMPLE, [from('cluster.nodes', '8'), flag]).partitions, 32)
   })
 
   test('replaces a missing key', () => {
-    expect.is(parseRight('storage: {path: x}', [from('cluster.nodes', '2')]).partitions, 2)
+    expect.is(parseValid('storage: {path: x}', [from('cluster.nodes', '2')]).partitions, 2)
   })
 
   test('is checked like a value in the file, and the overridden value in the file is still checked too', () => {
-    const problems = problemsOf('cluster: {nodes: 3}', [
+    const errors = errorsOf('cluster: {nodes: 3}', [
       from('cluster.nodes', '6'),
       from('network.port', 'x'),
       from('network.join', '/ip4/1.2.3.4/tcp/1', 'y')
     ])
-    expect.is(problems.length, 4)
-    expect.ok(problems.some((problem) => problem.startsWith('1:18 cluster.nodes must be a power of two')))
+    expect.is(errors.length, 4)
+    expect.ok(errors.some((error) => error.startsWith('1:18 cluster.nodes must be a power of two')))
     expect.ok(
-      problems.some((problem) =>
-        problem.startsWith('ENV must be a power of two from 1 to 1024 (the nearest are 4 and 8), found 6')
+      errors.some((error) =>
+        error.startsWith('ENV must be a power of two from 1 to 1024 (the nearest are 4 and 8), found 6')
       )
     )
-    expect.ok(problems.some((problem) => problem.startsWith('ENV must be an integer from 0 to 65535, found "x"')))
-    expect.ok(problems.some((problem) => problem.startsWith('ENV must be HOST:PORT')))
+    expect.ok(errors.some((error) => error.startsWith('ENV must be an integer from 0 to 65535, found "x"')))
+    expect.ok(errors.some((error) => error.startsWith('ENV must be HOST:PORT')))
   })
 
   test('can replace a secret in the file by a secret file, or the other way round', () => {
     const file = 'cluster: {nodes: 1, secret: abc}'
-    expect.equal(parseRight(file).secret?.value, { kind: 'text', text: 'abc' })
-    expect.equal(parseRight(file, [from('cluster.secret_file', 'f')]).secret?.value, { kind: 'file', path: 'f' })
-    expect.equal(parseRight('cluster: {nodes: 1, secret_file: f}', [from('cluster.secret', 'abc')]).secret?.value, {
+    expect.equal(parseValid(file).secret?.value, { kind: 'text', text: 'abc' })
+    expect.equal(parseValid(file, [from('cluster.secret_file', 'f')]).secret?.value, { kind: 'file', path: 'f' })
+    expect.equal(parseValid('cluster: {nodes: 1, secret_file: f}', [from('cluster.secret', 'abc')]).secret?.value, {
       kind: 'text',
       text: 'abc'
     })

@@ -1,132 +1,132 @@
-import { formatProblem, parseConfig } from '../../src/config/index.js'
+import { formatConfigError, parseConfig } from '../../src/config/index.js'
 import { expect, suite } from '../harness.js'
-import { problemsOf, SAMPLE } from './sample.js'
+import { errorsOf, SAMPLE } from './sample.js'
 
 const MULTIADDR = '/ip4/10.0.0.4/tcp/9080'
 
 /**
  * Each row makes the sample file invalid by replacing `from` with `to`, and lists all the errors that must be reported.
  */
-const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; problems: string[] }> = [
+const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; errors: string[] }> = [
   {
     name: 'a count that is not a power of two',
     from: 'nodes: 4',
     to: 'nodes: 3',
-    problems: ['2:10 cluster.nodes must be a power of two from 1 to 1024 (the nearest are 2 and 4), found 3']
+    errors: ['2:10 cluster.nodes must be a power of two from 1 to 1024 (the nearest are 2 and 4), found 3']
   },
   {
     name: 'a count of zero',
     from: 'nodes: 4',
     to: 'nodes: 0',
-    problems: ['2:10 cluster.nodes must be a power of two from 1 to 1024, found 0']
+    errors: ['2:10 cluster.nodes must be a power of two from 1 to 1024, found 0']
   },
   {
     name: 'a count beyond 1024',
     from: 'nodes: 4',
     to: 'nodes: 2048',
-    problems: ['2:10 cluster.nodes must be a power of two from 1 to 1024, found 2048']
+    errors: ['2:10 cluster.nodes must be a power of two from 1 to 1024, found 2048']
   },
   {
     name: 'a negative count',
     from: 'nodes: 4',
     to: 'nodes: -4',
-    problems: ['2:10 cluster.nodes must be a power of two from 1 to 1024, found -4']
+    errors: ['2:10 cluster.nodes must be a power of two from 1 to 1024, found -4']
   },
   {
     name: 'a count in text',
     from: 'nodes: 4',
     to: 'nodes: "4"',
-    problems: ['2:10 cluster.nodes must be a power of two from 1 to 1024, found "4"']
+    errors: ['2:10 cluster.nodes must be a power of two from 1 to 1024, found "4"']
   },
   {
     name: 'a count that is not a number',
     from: 'nodes: 4',
     to: 'nodes: .inf',
-    problems: ['2:10 cluster.nodes must be a power of two from 1 to 1024, found Infinity']
+    errors: ['2:10 cluster.nodes must be a power of two from 1 to 1024, found Infinity']
   },
   {
     name: 'an empty count',
     from: 'nodes: 4 #',
     to: 'nodes: #',
-    problems: ['2:3 cluster.nodes must be a power of two from 1 to 1024, found nothing']
+    errors: ['2:3 cluster.nodes must be a power of two from 1 to 1024, found nothing']
   },
   {
     name: 'a missing count',
     from: /nodes: 4.*\n {2}/,
     to: '',
-    problems: ['1:1 cluster.nodes is missing: give the number of partitions, a power of two']
+    errors: ['1:1 cluster.nodes is missing: give the number of partitions, a power of two']
   },
   {
     name: 'an unknown key',
     from: 'bind_ip',
     to: 'bindip',
-    problems: ['13:3 there is no key "network.bindip"; did you mean "network.bind_ip"?']
+    errors: ['13:3 there is no key "network.bindip"; did you mean "network.bind_ip"?']
   },
   {
     name: 'an unknown key that resembles no other',
     from: 'bind_ip: 0.0.0.0',
     to: 'firewall: on',
-    problems: ['13:3 there is no key "network.firewall"']
+    errors: ['13:3 there is no key "network.firewall"']
   },
   {
     name: 'an unknown section',
     from: 'storage:',
     to: 'storag:',
-    problems: ['9:1 there is no key "storag"; did you mean "storage"?']
+    errors: ['9:1 there is no key "storag"; did you mean "storage"?']
   },
   {
     name: 'an unknown key of a group',
     from: 'slaves: [node2',
     to: 'slave: [node2',
-    problems: ['5:7 there is no key "cluster.master_slaves[0].slave"; did you mean "cluster.master_slaves[0].slaves"?']
+    errors: ['5:7 there is no key "cluster.master_slaves[0].slave"; did you mean "cluster.master_slaves[0].slaves"?']
   },
   {
     name: 'a key given twice',
     from: '  port: 8080',
     to: '  port: 8080\n  port: 8081',
-    problems: ['13:3 this key is given twice; keep one of them']
+    errors: ['13:3 this key is given twice; keep one of them']
   },
   {
     name: 'a node twice in one group',
     from: '[node2, node3]',
     to: '[node2, node2]',
-    problems: ['5:23 "node2" is named twice (first in line 5); a node belongs to one group, once']
+    errors: ['5:23 "node2" is named twice (first in line 5); a node belongs to one group, once']
   },
   {
     name: 'a node in two groups',
     from: '[node5, node6]',
     to: '[node5, node2]',
-    problems: ['7:23 "node2" is named twice (first in line 5); a node belongs to one group, once']
+    errors: ['7:23 "node2" is named twice (first in line 5); a node belongs to one group, once']
   },
   {
     name: 'a master of two groups',
     from: 'master: node4',
     to: 'master: node1',
-    problems: ['6:15 "node1" is named twice (first in line 4); a node belongs to one group, once']
+    errors: ['6:15 "node1" is named twice (first in line 4); a node belongs to one group, once']
   },
   {
     name: 'a master that is its own slave',
     from: '[node5, node6]',
     to: '[node5, node4]',
-    problems: ['7:23 "node4" is the master of this group and cannot be its own slave; remove it from slaves']
+    errors: ['7:23 "node4" is the master of this group and cannot be its own slave; remove it from slaves']
   },
   {
     name: 'a group without a master',
     from: 'master: node4\n      ',
     to: '',
-    problems: ['6:7 cluster.master_slaves[1] has no master; add "master: NAME"']
+    errors: ['6:7 cluster.master_slaves[1] has no master; add "master: NAME"']
   },
   {
     name: 'a group that is not a mapping',
     from: '- master: node4\n      slaves: [node5, node6]',
     to: '- node4',
-    problems: ['6:7 cluster.master_slaves[1] must be a mapping of keys, found "node4"']
+    errors: ['6:7 cluster.master_slaves[1] must be a mapping of keys, found "node4"']
   },
   {
     name: 'no groups at all',
     from: /master_slaves:[^]*?\n\n/,
     to: 'master_slaves: []\n\n',
-    problems: [
+    errors: [
       '3:18 cluster.master_slaves must be a list of groups, each with a master and its slaves, found an empty list; leave the key out to have replicas placed automatically'
     ]
   },
@@ -134,7 +134,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a key for groups without a value',
     from: /master_slaves:[^]*?\n\n/,
     to: 'master_slaves:\n\n',
-    problems: [
+    errors: [
       '3:3 cluster.master_slaves must be a list of groups, each with a master and its slaves, found nothing; leave the key out to have replicas placed automatically'
     ]
   },
@@ -142,13 +142,13 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'slaves that are not a list',
     from: '[node2, node3]',
     to: 'node2',
-    problems: ['5:15 cluster.master_slaves[0].slaves must be a list, found "node2"']
+    errors: ['5:15 cluster.master_slaves[0].slaves must be a list, found "node2"']
   },
   {
     name: 'a name with a slash',
     from: 'master: node1',
     to: 'master: ../node1',
-    problems: [
+    errors: [
       '4:15 cluster.master_slaves[0].master must be a name of 1 to 64 letters, digits, ".", "_" or "-", beginning with a letter or digit, found text of 8 characters'
     ]
   },
@@ -156,7 +156,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a name that is a number',
     from: '[node2, node3]',
     to: '[node2, 3]',
-    problems: [
+    errors: [
       '5:23 cluster.master_slaves[0].slaves[1] must be a name of 1 to 64 letters, digits, ".", "_" or "-", beginning with a letter or digit, found 3'
     ]
   },
@@ -164,13 +164,13 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a group of eight',
     from: '[node2, node3]',
     to: '[a, b, c, d, e, f, g]',
-    problems: ['4:7 this group has 8 nodes; at most 7 may hold one partition']
+    errors: ['4:7 this group has 8 nodes; at most 7 may hold one partition']
   },
   {
     name: 'a wrong cluster name',
     from: 'cluster:',
     to: 'cluster:\n  name: my cluster',
-    problems: [
+    errors: [
       '2:9 cluster.name must be a name of 1 to 64 letters, digits, ".", "_" or "-", beginning with a letter or digit, found text of 10 characters'
     ]
   },
@@ -178,31 +178,31 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'too many replicas',
     from: 'cluster:',
     to: 'cluster:\n  replicas: 8',
-    problems: ['2:13 cluster.replicas must be an integer from 1 to 7, found 8']
+    errors: ['2:13 cluster.replicas must be an integer from 1 to 7, found 8']
   },
   {
     name: 'two secrets',
     from: 'cluster:',
     to: 'cluster:\n  secret: a\n  secret_file: b',
-    problems: ['3:16 cluster.secret and cluster.secret_file are both given; keep one of them']
+    errors: ['3:16 cluster.secret and cluster.secret_file are both given; keep one of them']
   },
   {
     name: 'two fallback secrets',
     from: 'cluster:',
     to: 'cluster:\n  fallback_secret: a\n  fallback_secret_file: b',
-    problems: ['3:25 cluster.fallback_secret and cluster.fallback_secret_file are both given; keep one of them']
+    errors: ['3:25 cluster.fallback_secret and cluster.fallback_secret_file are both given; keep one of them']
   },
   {
     name: 'two kinds of fallback',
     from: 'cluster:',
     to: 'cluster:\n  fallback_secret: a\n  fallback_without_secret: true',
-    problems: ['3:28 cluster.fallback_without_secret and a fallback secret are both given; keep one of them']
+    errors: ['3:28 cluster.fallback_without_secret and a fallback secret are both given; keep one of them']
   },
   {
     name: 'a fallback from no secret to none',
     from: 'cluster:',
     to: 'cluster:\n  fallback_without_secret: true',
-    problems: [
+    errors: [
       '2:28 cluster.fallback_without_secret has no effect, because there is no cluster.secret; remove it, or give the secret'
     ]
   },
@@ -210,43 +210,43 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a fallback secret that is not text, without showing it',
     from: 'cluster:',
     to: 'cluster:\n  fallback_secret: 12345',
-    problems: ['2:20 cluster.fallback_secret must be text (quote it)']
+    errors: ['2:20 cluster.fallback_secret must be text (quote it)']
   },
   {
     name: 'a secret that is not text, without showing it',
     from: 'cluster:',
     to: 'cluster:\n  secret: 12345',
-    problems: ['2:11 cluster.secret must be text (quote it)']
+    errors: ['2:11 cluster.secret must be text (quote it)']
   },
   {
     name: 'a path that is not text',
     from: '/data/gokeydb',
     to: '[a]',
-    problems: ['10:9 storage.path must be text, found a list of 1']
+    errors: ['10:9 storage.path must be text, found a list of 1']
   },
   {
     name: 'a section that is not a mapping',
     from: /storage:[^]*?network/,
     to: 'storage: /data\nnetwork',
-    problems: ['9:10 storage must be a mapping of keys, found "/data"']
+    errors: ['9:10 storage must be a mapping of keys, found "/data"']
   },
   {
     name: 'a port that is text',
     from: 'port: 8080',
     to: 'port: http',
-    problems: ['12:9 network.port must be an integer from 0 to 65535, found "http"']
+    errors: ['12:9 network.port must be an integer from 0 to 65535, found "http"']
   },
   {
     name: 'a port with a fraction',
     from: 'port: 8080',
     to: 'port: 80.5',
-    problems: ['12:9 network.port must be an integer from 0 to 65535, found 80.5']
+    errors: ['12:9 network.port must be an integer from 0 to 65535, found 80.5']
   },
   {
     name: 'ports that count beyond the range',
     from: 'port: 8080',
     to: 'port: 65532',
-    problems: [
+    errors: [
       '12:9 counting up from network.port, "node5" gets HTTP port 65536; ports end at 65535, so lower network.port'
     ]
   },
@@ -254,7 +254,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'libp2p ports that count beyond the range',
     from: 'bind_ip: 0.0.0.0',
     to: 'p2p_port: 65535',
-    problems: [
+    errors: [
       '13:13 counting up from network.p2p_port, "node2" gets libp2p port 65536; ports end at 65535, so lower network.p2p_port'
     ]
   },
@@ -262,7 +262,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'port ranges that overlap',
     from: 'bind_ip: 0.0.0.0',
     to: 'p2p_port: 8083',
-    problems: [
+    errors: [
       '13:13 port 8083 would be both the libp2p port of "node1" and the HTTP port of "node4"; keep network.port and network.p2p_port at least 6 apart'
     ]
   },
@@ -270,7 +270,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'one port for both',
     from: 'port: 8080',
     to: 'port: 9080',
-    problems: [
+    errors: [
       '12:9 port 9080 would be both the HTTP port of "node1" and the libp2p port of "node1"; keep network.port and network.p2p_port at least 6 apart'
     ]
   },
@@ -278,13 +278,13 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a Redis port that is text',
     from: 'bind_ip: 0.0.0.0',
     to: 'redis_port: yes',
-    problems: ['13:15 network.redis_port must be an integer from 0 to 65535, found "yes"']
+    errors: ['13:15 network.redis_port must be an integer from 0 to 65535, found "yes"']
   },
   {
     name: 'Redis ports that count beyond the range',
     from: 'bind_ip: 0.0.0.0',
     to: 'redis_port: 65534',
-    problems: [
+    errors: [
       '13:15 counting up from network.redis_port, "node3" gets Redis port 65536; ports end at 65535, so lower network.redis_port'
     ]
   },
@@ -292,7 +292,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'Redis ports that reach the HTTP ports',
     from: 'bind_ip: 0.0.0.0',
     to: 'redis_port: 8075',
-    problems: [
+    errors: [
       '13:15 port 8080 would be both the HTTP port of "node1" and the Redis port of "node6"; keep network.redis_port and network.port at least 6 apart'
     ]
   },
@@ -300,7 +300,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'Redis ports that libp2p ports reach',
     from: 'bind_ip: 0.0.0.0',
     to: 'redis_port: 9082',
-    problems: [
+    errors: [
       '13:15 port 9082 would be both the Redis port of "node1" and the libp2p port of "node3"; keep network.redis_port and network.p2p_port at least 6 apart'
     ]
   },
@@ -308,39 +308,37 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a Redis database beyond the range',
     from: 'bind_ip: 0.0.0.0',
     to: 'redis_database: 65536',
-    problems: ['13:19 network.redis_database must be an integer from 0 to 65535, found 65536']
+    errors: ['13:19 network.redis_database must be an integer from 0 to 65535, found 65536']
   },
   {
     name: 'a libp2p port of 0',
     from: 'bind_ip: 0.0.0.0',
     to: 'p2p_port: 0',
-    problems: ['13:13 the other nodes cannot dial a libp2p port of 0; give a port number']
+    errors: ['13:13 the other nodes cannot dial a libp2p port of 0; give a port number']
   },
   {
     name: 'a malformed address',
     from: '0.0.0.0',
     to: '0.0.0',
-    problems: ['13:12 network.bind_ip must be an IP address of this machine, or 0.0.0.0 for all of them, found "0.0.0"']
+    errors: ['13:12 network.bind_ip must be an IP address of this machine, or 0.0.0.0 for all of them, found "0.0.0"']
   },
   {
     name: 'hosts for some nodes only',
     from: 'bind_ip: 0.0.0.0',
     to: 'hosts: {node1: 10.0.0.1, node4: 10.0.0.4}',
-    problems: [
-      '13:10 network.hosts has no entry for node2, node3, node5, node6; if one node has an entry, all need one'
-    ]
+    errors: ['13:10 network.hosts has no entry for node2, node3, node5, node6; if one node has an entry, all need one']
   },
   {
     name: 'a host for an unknown node',
     from: 'bind_ip: 0.0.0.0',
     to: 'hosts: {node1: a, node2: a, node3: a, node4: a, node5: a, node6: a, node66: a}',
-    problems: ['13:71 network.hosts names "node66", which cluster.master_slaves does not; did you mean "node6"?']
+    errors: ['13:71 network.hosts names "node66", which cluster.master_slaves does not; did you mean "node6"?']
   },
   {
     name: 'a host with a port',
     from: 'bind_ip: 0.0.0.0',
     to: 'hosts: {node1: 10.0.0.1:9080, node2: a, node3: a, node4: a, node5: a, node6: a}',
-    problems: [
+    errors: [
       `13:18 network.hosts.node1 must be an IP address, a host name without a port, or a multiaddr such as ${MULTIADDR}, found "10.0.0.1:9080"`
     ]
   },
@@ -348,7 +346,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a mistyped host',
     from: 'bind_ip: 0.0.0.0',
     to: 'hosts: {node1: 10.0.0.256, node2: a, node3: a, node4: a, node5: a, node6: a}',
-    problems: [
+    errors: [
       `13:18 network.hosts.node1 must be an IP address, a host name without a port, or a multiaddr such as ${MULTIADDR}, found "10.0.0.256"`
     ]
   },
@@ -356,7 +354,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a host over UDP',
     from: 'bind_ip: 0.0.0.0',
     to: 'hosts: {node1: /ip4/10.0.0.1/udp/1, node2: a, node3: a, node4: a, node5: a, node6: a}',
-    problems: [
+    errors: [
       `13:18 network.hosts.node1 must be an IP address, a host name without a port, or a multiaddr such as ${MULTIADDR}; it has /udp after the host where only /tcp is supported, found "/ip4/10.0.0.1/udp/1"`
     ]
   },
@@ -364,19 +362,19 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a host named twice',
     from: 'bind_ip: 0.0.0.0',
     to: 'hosts: {node1: a, node2: a, node3: a, node4: a, node5: a, node6: a, node6: b}',
-    problems: ['13:71 this key is given twice; keep one of them']
+    errors: ['13:71 this key is given twice; keep one of them']
   },
   {
     name: 'hosts that are a list',
     from: 'bind_ip: 0.0.0.0',
     to: 'hosts: [10.0.0.1]',
-    problems: ['13:10 network.hosts must be a mapping such as {node1: 10.0.0.1}, found a list of 1']
+    errors: ['13:10 network.hosts must be a mapping such as {node1: 10.0.0.1}, found a list of 1']
   },
   {
     name: 'one exact port for two nodes',
     from: 'bind_ip: 0.0.0.0',
     to: 'hosts: {node1: /ip4/10.0.0.1/tcp/7, node2: /ip4/10.0.0.1/tcp/7, node3: a, node4: a, node5: a, node6: a}',
-    problems: [
+    errors: [
       '12:9 port 7 would be both the libp2p port of "node1" and the libp2p port of "node2"; keep network.port and network.p2p_port at least 6 apart'
     ]
   },
@@ -384,7 +382,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'hosts behind loopback',
     from: '0.0.0.0',
     to: '127.0.0.1\n  hosts: {node1: 10.0.0.1, node2: a, node3: a, node4: a, node5: a, node6: a}',
-    problems: [
+    errors: [
       '13:12 the other nodes dial "node1" at 10.0.0.1, but it listens at 127.0.0.1, which only its own machine can reach; use bind_ip: 0.0.0.0'
     ]
   },
@@ -392,7 +390,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a listening address without a port',
     from: 'bind_ip: 0.0.0.0',
     to: 'listen: [/ip4/0.0.0.0]',
-    problems: [
+    errors: [
       '13:12 network.listen[0] must be a multiaddr such as /ip4/0.0.0.0/tcp/9080; it has no /tcp/PORT, found "/ip4/0.0.0.0"'
     ]
   },
@@ -400,7 +398,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a listening address with a name',
     from: 'bind_ip: 0.0.0.0',
     to: 'listen: [/dns4/a/tcp/1]',
-    problems: [
+    errors: [
       '13:12 network.listen[0] must be a multiaddr such as /ip4/0.0.0.0/tcp/9080; it names a host; a node listens at an IP address, found "/dns4/a/tcp/1"'
     ]
   },
@@ -408,7 +406,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a libp2p port without a listen address',
     from: 'bind_ip: 0.0.0.0',
     to: 'p2p_port: 9000\n  listen: [/ip4/0.0.0.0/tcp/9500]',
-    problems: [
+    errors: [
       '13:13 the other nodes dial network.p2p_port (9000), but no address of network.listen has that port; use that port in one of the addresses, or leave network.p2p_port out'
     ]
   },
@@ -416,7 +414,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'an address to join that is not a multiaddr',
     from: 'bind_ip: 0.0.0.0',
     to: `join: [${MULTIADDR}, 10.0.0.4]`,
-    problems: [
+    errors: [
       `13:34 network.join[1] must be HOST:PORT of a peer port, such as 10.0.0.4:9080, or a multiaddr such as ${MULTIADDR}/p2p/ID; it is neither, found "10.0.0.4"`
     ]
   },
@@ -424,7 +422,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'an address to join with a malformed peer id',
     from: 'bind_ip: 0.0.0.0',
     to: `join: [${MULTIADDR}/p2p/lO0l]`,
-    problems: [
+    errors: [
       `13:10 network.join[0] must be HOST:PORT of a peer port, such as 10.0.0.4:9080, or a multiaddr such as ${MULTIADDR}/p2p/ID; it has a malformed peer id ("lO0l"), found "${MULTIADDR}/p2p/lO0l"`
     ]
   },
@@ -432,13 +430,13 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'too many addresses to join',
     from: 'bind_ip: 0.0.0.0',
     to: `join: [${Array.from({ length: 17 }, () => MULTIADDR).join(', ')}]`,
-    problems: ['13:9 network.join has 17 entries; at most 16 are allowed']
+    errors: ['13:9 network.join has 17 entries; at most 16 are allowed']
   },
   {
     name: 'an announced peer id',
     from: 'bind_ip: 0.0.0.0',
     to: `announce: [${MULTIADDR}/p2p/12D3KooWGC6TvWhfapsX6wvJHaYPKpGfwX1pMPmTGiFxbLvnbaPC]`,
-    problems: [
+    errors: [
       '13:14 network.announce[0] must be a multiaddr such as /ip4/203.0.113.7/tcp/9080 or /dns4/db.example.org/tcp/9080; it ends in /p2p/ID, which each node adds by itself, found "/ip4/10.0.0.4/tcp/9080/p2p/12D3KooWGC6TvWhfapsX6wvJHaYPKpGf…'
     ]
   },
@@ -446,7 +444,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'an election sooner than three heartbeats',
     from: 'storage:',
     to: 'tuning:\n  heartbeat_ms: 400\nstorage:',
-    problems: [
+    errors: [
       '10:17 tuning.election_timeout_ms (1000) must be at least 3 times tuning.heartbeat_ms (400); raise the first or lower the second'
     ]
   },
@@ -454,7 +452,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a probe slower than its interval',
     from: 'storage:',
     to: 'tuning:\n  probe_interval_ms: 990\nstorage:',
-    problems: [
+    errors: [
       '10:22 tuning.probe_interval_ms (990) must be more than 990 for a tuning.probe_timeout_ms of 500, so that indirect probes can complete; raise the first or lower the second'
     ]
   },
@@ -462,7 +460,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'syncs more frequent than probes',
     from: 'storage:',
     to: 'tuning:\n  sync_interval_ms: 500\nstorage:',
-    problems: [
+    errors: [
       '10:21 tuning.sync_interval_ms (500) must be at least tuning.probe_interval_ms (1000); raise the first or lower the second'
     ]
   },
@@ -470,7 +468,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'reconnection attempts more frequent than probes',
     from: 'storage:',
     to: 'tuning:\n  reconnect_interval_ms: 999\nstorage:',
-    problems: [
+    errors: [
       '10:26 tuning.reconnect_interval_ms (999) must be at least tuning.probe_interval_ms (1000); raise the first or lower the second'
     ]
   },
@@ -478,7 +476,7 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'dead members forgotten before all nodes have learned of it',
     from: 'storage:',
     to: 'tuning:\n  dead_remembered_ms: 60000\nstorage:',
-    problems: [
+    errors: [
       '10:23 tuning.dead_remembered_ms (60000) must be at least 10 times tuning.sync_interval_ms (30000), so that every node learns of a death before any node forgets it; raise the first or lower the second'
     ]
   },
@@ -486,27 +484,25 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a number out of range',
     from: 'storage:',
     to: 'tuning:\n  requests_max: 0\nstorage:',
-    problems: ['10:17 tuning.requests_max must be an integer from 1 to 65536, found 0']
+    errors: ['10:17 tuning.requests_max must be an integer from 1 to 65536, found 0']
   },
   {
     name: 'a duration without a unit',
     from: 'network:',
     to: 'network:\n  drain: 3',
-    problems: ['12:10 network.drain must be an integer with its unit, such as 3s or 500ms, up to 10m, or 0, found 3']
+    errors: ['12:10 network.drain must be an integer with its unit, such as 3s or 500ms, up to 10m, or 0, found 3']
   },
   {
     name: 'a duration with a fraction',
     from: 'network:',
     to: 'network:\n  drain: 0.5s',
-    problems: [
-      '12:10 network.drain must be an integer with its unit, such as 3s or 500ms, up to 10m, or 0, found "0.5s"'
-    ]
+    errors: ['12:10 network.drain must be an integer with its unit, such as 3s or 500ms, up to 10m, or 0, found "0.5s"']
   },
   {
     name: 'an origin with a pattern',
     from: 'network:',
     to: 'network:\n  origins: ["https://*.shop.example"]',
-    problems: [
+    errors: [
       '12:13 network.origins[0] must be the origin of web pages, such as https://shop.example or http://localhost:3000, or "*" for all, found "https://*.shop.example"'
     ]
   },
@@ -514,37 +510,35 @@ const WRONG: ReadonlyArray<{ name: string; from: string | RegExp; to: string; pr
     name: 'a duration beyond its limit',
     from: 'network:',
     to: 'network:\n  drain: 11m',
-    problems: [
-      '12:10 network.drain must be an integer with its unit, such as 3s or 500ms, up to 10m, or 0, found "11m"'
-    ]
+    errors: ['12:10 network.drain must be an integer with its unit, such as 3s or 500ms, up to 10m, or 0, found "11m"']
   },
   {
     name: 'a duration for a key in milliseconds',
     from: 'storage:',
     to: 'tuning:\n  heartbeat_ms: 100ms\nstorage:',
-    problems: ['10:17 tuning.heartbeat_ms must be an integer from 10 to 10000, found "100ms"']
+    errors: ['10:17 tuning.heartbeat_ms must be an integer from 10 to 10000, found "100ms"']
   },
   {
     name: 'more nodes than a cluster may have',
     from: /nodes: 4[^]*?\n\n/,
     to: 'nodes: 1024\n\n',
-    problems: [
+    errors: [
       '2:10 the file describes 1024 nodes; at most 512 are allowed: name them in cluster.master_slaves or network.hosts to have fewer nodes than partitions'
     ]
   }
 ]
 
 suite('an invalid configuration', ({ test }) => {
-  for (const { name, from, to, problems } of WRONG) {
+  for (const { name, from, to, errors } of WRONG) {
     test(`is rejected for ${name}, with its position`, () => {
       const text = SAMPLE.replace(from, to)
       expect.is.not(text, SAMPLE)
-      const found = problemsOf(text)
+      const found = errorsOf(text)
       expect.equal(
-        found.map((problem, index) =>
-          problems[index]?.endsWith('…') === true ? `${problem.slice(0, problems[index].length - 1)}…` : problem
+        found.map((error, index) =>
+          errors[index]?.endsWith('…') === true ? `${error.slice(0, errors[index].length - 1)}…` : error
         ),
-        problems
+        errors
       )
     })
   }
@@ -565,32 +559,32 @@ storage:
 extra: 1
 `
     expect.equal(
-      problemsOf(text).map((problem) => problem.replace(/ .*/, '')),
+      errorsOf(text).map((error) => error.replace(/ .*/, '')),
       ['2:10', '5:16', '6:15', '9:9', '10:3', '12:9', '13:1']
     )
   })
 
   test('is shown as file:line:column', () => {
     const result = parseConfig('cluster: {nodes: 3}', 'dir/c.yaml')
-    expect.equal(result.ok ? [] : result.problems.map(formatProblem), [
+    expect.equal(result.ok ? [] : result.errors.map(formatConfigError), [
       'dir/c.yaml:1:18: cluster.nodes must be a power of two from 1 to 1024 (the nearest are 2 and 4), found 3'
     ])
   })
 })
 
 /** Files that are not valid YAML, or that exceed a limit. Each gives one error, and no crash. */
-const MALFORMED: ReadonlyArray<{ name: string; text: string; problem: RegExp }> = [
-  { name: 'an unclosed list', text: 'cluster:\n  nodes: [4', problem: /^2:12 YAML syntax: / },
-  { name: 'a tab for indentation', text: 'cluster:\n\tnodes: 4', problem: /^2:1 YAML syntax: Tabs/ },
-  { name: 'two documents', text: 'cluster: {nodes: 1}\n---\nb: 1', problem: /several YAML documents/ },
-  { name: 'an unknown alias', text: 'cluster: *x', problem: /^1:10 "\*" refers to an anchor, but none of that name/ },
+const MALFORMED: ReadonlyArray<{ name: string; text: string; error: RegExp }> = [
+  { name: 'an unclosed list', text: 'cluster:\n  nodes: [4', error: /^2:12 YAML syntax: / },
+  { name: 'a tab for indentation', text: 'cluster:\n\tnodes: 4', error: /^2:1 YAML syntax: Tabs/ },
+  { name: 'two documents', text: 'cluster: {nodes: 1}\n---\nb: 1', error: /several YAML documents/ },
+  { name: 'an unknown alias', text: 'cluster: *x', error: /^1:10 "\*" refers to an anchor, but none of that name/ },
   {
     name: 'a key that is not text',
     text: '? [a]\n: x\ncluster: {nodes: 1}',
-    problem: /^1:3 YAML syntax: .*keys must be strings/
+    error: /^1:3 YAML syntax: .*keys must be strings/
   },
-  { name: 'a list', text: '- cluster', problem: /^1:1 the file must be a mapping of keys, found a list of 1/ },
-  { name: 'an empty file', text: '', problem: /^1:1 cluster.nodes is missing/ },
+  { name: 'a list', text: '- cluster', error: /^1:1 the file must be a mapping of keys, found a list of 1/ },
+  { name: 'an empty file', text: '', error: /^1:1 cluster.nodes is missing/ },
   {
     name: 'an alias bomb',
     text: `a: &a [${'x,'.repeat(9)}x]\n${'bcdefg'
@@ -599,24 +593,20 @@ const MALFORMED: ReadonlyArray<{ name: string; text: string; problem: RegExp }> 
         (key, index) => `${key}: &${key} [${Array.from({ length: 10 }, () => `*${'abcdef'[index] ?? ''}`).join(',')}]`
       )
       .join('\n')}`,
-    problem: /^1:1 the file expands to more than 100000 values/
+    error: /^1:1 the file expands to more than 100000 values/
   },
-  { name: 'deep nesting', text: `cluster: ${'['.repeat(50)}${']'.repeat(50)}`, problem: /nests deeper than 16 levels/ },
-  { name: 'a huge file', text: '#'.repeat(1024 * 1024 + 1), problem: /has 1048577 characters; at most 1048576/ },
-  {
-    name: 'a self-reference',
-    text: 'cluster: &c {nodes: 1, x: *c}',
-    problem: /nests deeper|expands to more|YAML syntax/
-  }
+  { name: 'deep nesting', text: `cluster: ${'['.repeat(50)}${']'.repeat(50)}`, error: /nests deeper than 16 levels/ },
+  { name: 'a huge file', text: '#'.repeat(1024 * 1024 + 1), error: /has 1048577 characters; at most 1048576/ },
+  { name: 'a self-reference', text: 'cluster: &c {nodes: 1, x: *c}', error: /nests deeper|expands to more|YAML syntax/ }
 ]
 
 suite('a malformed file', ({ test }) => {
-  for (const { name, text, problem } of MALFORMED) {
+  for (const { name, text, error } of MALFORMED) {
     test(`is rejected for ${name}`, () => {
-      const problems = problemsOf(text)
+      const errors = errorsOf(text)
       expect.ok(
-        problems.some((each) => problem.test(each)),
-        `found: ${problems.join('\n')}`
+        errors.some((each) => error.test(each)),
+        `found: ${errors.join('\n')}`
       )
     })
   }

@@ -1,4 +1,4 @@
-import { formatProblem, parseConfig } from '../../src/config/index.js'
+import { formatConfigError, parseConfig } from '../../src/config/index.js'
 import type { ClusterConfig, KeyOverride } from '../../src/config/index.js'
 
 /** The configuration file of the original system, word for word. */
@@ -18,18 +18,18 @@ network:
 `
 
 /** Parses a valid file. If it is invalid, the test fails with the errors. */
-export function parseRight(text: string, overrides: readonly KeyOverride[] = []): ClusterConfig {
+export function parseValid(text: string, overrides: readonly KeyOverride[] = []): ClusterConfig {
   const result = parseConfig(text, 'c.yaml', overrides)
-  if (!result.ok) throw new Error(result.problems.map(formatProblem).join('\n'))
+  if (!result.ok) throw new Error(result.errors.map(formatConfigError).join('\n'))
   return result.config
 }
 
 /** The errors of a file, as `line:column message`. */
-export function problemsOf(text: string, overrides: readonly KeyOverride[] = []): string[] {
+export function errorsOf(text: string, overrides: readonly KeyOverride[] = []): string[] {
   const result = parseConfig(text, 'c.yaml', overrides)
   return result.ok
     ? []
-    : result.problems.map(({ source, line, column, message }) =>
+    : result.errors.map(({ source, line, column, message }) =>
         line === undefined ? `${source} ${message}` : `${line}:${column ?? '?'} ${message}`
       )
 }

@@ -59,7 +59,7 @@ function settingsWith(...keys: readonly string[]): Readonly<Record<string, unkno
     }
   }
   const parsed = parseConfig(JSON.stringify(file), 'sample.yaml')
-  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems))
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.errors))
   return { ...nodeSettings(parsed.config, toNodeName('node1'), {}) }
 }
 
@@ -94,7 +94,7 @@ suite('the row of a setting', ({ test }) => {
 
   for (const [name, { usedIn }] of Object.entries(TUNING)) {
     test(`says where ${name} is used`, () => {
-      const usedAs = name === 'electionTimeoutMs' ? 'electionTimeoutMsMin' : name // see `nodeTuningOf`
+      const usedAs = name === 'electionTimeoutMs' ? 'electionTimeoutMsMin' : name // see `buildNodeTuning`
       expect.ok(uses(readFileSync(usedIn, 'utf8'), usedAs), `${usedIn} reads ${usedAs}`)
     })
   }

@@ -9,7 +9,7 @@ import { assert } from '../../src/base/index.js'
 import { databaseBucket, partitionOf } from '../../src/core/placement/index.js'
 import { segmentLogOptions } from '../../src/disk/log/index.js'
 import { defaultTuning } from '../../src/ports/index.js'
-import { isReady } from '../node/scaling-world.js'
+import { waitUntilReady } from '../node/scaling-world.js'
 import { OPERATIONS } from './operations.js'
 import type { Operation } from './operations.js'
 import type { Costs, CostTable } from './table.js'
@@ -44,7 +44,7 @@ async function startCluster(seed: string, partitions: number): Promise<World> {
     if (name === 'a') world.add(name, { kind: 'lone', partitions, replicas: 3 })
     else world.add(name, { kind: 'joiner' }, [world.node('a').address])
     world.start(name)
-    await isReady(world, name)
+    await waitUntilReady(world, name)
   }
   const isBalanced = ({ driver }: VirtualNode): boolean =>
     driver?.status().partitions.replicas === partitions &&

@@ -1,7 +1,7 @@
-import { refusal } from '../../src/client/database/index.js'
-import { Calls } from '../../src/embedded/calls.js'
+import { unchangedError } from '../../src/client/database/index.js'
+import { WorkerCallQueue } from '../../src/embedded/calls.js'
 import type { Call, Command } from '../../src/embedded/index.js'
-import { HostRequests } from '../../src/program/host-requests.js'
+import { HostRequestHandler } from '../../src/program/host-requests.js'
 import type { RunningNode } from '../../src/program/start-node.js'
 import { rejects } from '../client/database/check.js'
 import { expect, suite } from '../harness.js'
@@ -12,9 +12,9 @@ const setOf = (value: string): Call => ({
 })
 
 /** A call queue whose worker is at its limit, with four large writes in flight. */
-function busy(): { calls: Calls; sent: Command[]; first: Array<Promise<unknown>> } {
+function busy(): { calls: WorkerCallQueue; sent: Command[]; first: Array<Promise<unknown>> } {
   const sent: Command[] = []
-  const calls = new Calls(
+  const calls = new WorkerCallQueue(
     (command) => sent.push(command),
     () => {}
   )
@@ -26,9 +26,9 @@ suite('the calls of a host', ({ test }) => {
     const { calls, sent } = busy()
     const later = calls.make(setOf('a'), {})
     expect.is(sent.length, 4)
-    calls.answer(0, undefined)
+    calls.resolveCall(0, undefined)
     expect.is(sent.length, 5)
-    calls.answer(4, 'done')
+    calls.resolveCall(4, 'done')
     expect.is(await later, 'done')
   })
 
@@ -39,7 +39,7 @@ suite('the calls of a host', ({ test }) => {
     controller.abort()
     await rejects(aborted, 'aborted')
     await rejects(calls.make(setOf('b'), { timeoutMs: 1 }), 'overloaded')
-    calls.answer(0, undefined)
+    calls.resolveCall(0, undefined)
     expect.is(sent.length, 4)
   })
 
@@ -47,7 +47,7 @@ suite('the calls of a host', ({ test }) => {
     const { calls, sent } = busy()
     const controller = new AbortController()
     const aborted = calls.make(setOf('a'), { signal: controller.signal })
-    calls.answer(0, undefined)
+    calls.resolveCall(0, undefined)
     controller.abort()
     await rejects(aborted, 'aborted', /./, 'unknown')
     expect.equal(sent.at(-1), { kind: 'cancel', id: 4 })
@@ -55,13 +55,19 @@ suite('the calls of a host', ({ test }) => {
 
   test('are retried by the worker only while they have certainly changed nothing', async () => {
     const codes = ['no_quorum', 'write_unknown', 'forbidden']
-    const clear = (_request: unknown, _options: unknown, answer: (found: object) => void): void => {
-      answer({ kind: 'failed', detail: { code: codes.shift() } })
+    const clear = (_request: unknown, _options: unknown, callback: (found: object) => void): void => {
+      callback({ kind: 'failed', detail: { code: codes.shift() } })
     }
     const node = { api: { store: { clear } } } as unknown as RunningNode
     const call: Call = { method: 'clear', database: 0, prefix: '' }
     await new Promise((resolve) => {
-      new HostRequests(node, resolve).call({ kind: 'call', id: 0, call, timeoutMs: 600_000, consistency: undefined })
+      new HostRequestHandler(node, resolve).call({
+        kind: 'call',
+        id: 0,
+        call,
+        timeoutMs: 600_000,
+        consistency: undefined
+      })
     })
     expect.equal(codes, ['forbidden'])
   })
@@ -69,7 +75,7 @@ suite('the calls of a host', ({ test }) => {
   test('have an unknown outcome after a crash only if they were sent', async () => {
     const { calls, first } = busy()
     const queued = calls.make(setOf('a'), {})
-    calls.failAll(refusal('crashed', 'gone'))
+    calls.failAll(unchangedError('crashed', 'gone'))
     await Promise.all([...first.map((each) => rejects(each, 'crashed', /gone/, 'unknown')), rejects(queued, 'crashed')])
   })
 })

@@ -6,7 +6,7 @@ import { temporaryDirectory } from '../process/processes.js'
 const INDEX = new URL('../../src/index.js', import.meta.url).href
 
 /** Runs a module that has `open` and `path`. It must exit by itself, with code 0. @returns all that it has printed */
-async function printedBy(script: string, path = temporaryDirectory()): Promise<string> {
+async function runScript(script: string, path = temporaryDirectory()): Promise<string> {
   const source = `import { open } from '${INDEX}'; const path = ${JSON.stringify(path)}; ${script}`
   const { stdout, stderr } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', source], {
     env: { ...process.env, DEBUG: '*', GOKEYDB_NETWORK_PORT: 'none' },
@@ -20,8 +20,8 @@ suite('the process around an embedded node', ({ test }) => {
     'exits without close, prints nothing, and finds its writes again',
     async () => {
       const path = temporaryDirectory()
-      expect.is(await printedBy("const db = await open({ path }); void db.set('a', 'kept')", path), '')
-      expect.is(await printedBy("console.log(await (await open({ path })).get('a'))", path), 'kept')
+      expect.is(await runScript("const db = await open({ path }); void db.set('a', 'kept')", path), '')
+      expect.is(await runScript("console.log(await (await open({ path })).get('a'))", path), 'kept')
     },
     { limitMs: 120_000 }
   )
@@ -30,8 +30,8 @@ suite('the process around an embedded node', ({ test }) => {
     'stays alive for a port and for a watch',
     async () => {
       const later = "setTimeout(() => { console.log('alive'); void db.close() }, 200).unref()"
-      expect.is(await printedBy(`const db = await open({ port: 0 }); ${later}`), 'alive')
-      expect.is(await printedBy(`const db = await open(); ${later}; for await (const _ of db.watch());`), 'alive')
+      expect.is(await runScript(`const db = await open({ port: 0 }); ${later}`), 'alive')
+      expect.is(await runScript(`const db = await open(); ${later}; for await (const _ of db.watch());`), 'alive')
     },
     { limitMs: 120_000 }
   )
@@ -42,7 +42,7 @@ suite('the process around an embedded node', ({ test }) => {
       const script = `const db = await open({ path, listen: '127.0.0.1:0' })
       await Array.from({ length: 5000 }, (_, index) => db.set('k' + index, 'v'))[1500]
       process.exit(0)`
-      expect.is(await printedBy(script), '')
+      expect.is(await runScript(script), '')
     },
     { limitMs: 60_000 }
   )
@@ -53,7 +53,7 @@ suite('the process around an embedded node', ({ test }) => {
       const script = `const db = await open({ path })
       await Promise.all(Array.from({ length: 100_000 }, (_, index) => db.set('k' + index, 'v')))
       console.log(await db.count())`
-      expect.is(await printedBy(script), '100000')
+      expect.is(await runScript(script), '100000')
     },
     { limitMs: 60_000 }
   )
@@ -65,7 +65,7 @@ suite('the process around an embedded node', ({ test }) => {
         const db = await open({ memory: Infinity, resourceLimits: { maxOldGenerationSizeMb: 32 } })
         for (let round = 0; ; round++) await db.setMany(Array.from({ length: 5000 }, (_, i) => [round + ':' + i, 'v']))
       } catch (error) { console.log(error.code, error.message) }`
-      expect.match(await printedBy(script), /^crashed .*memory/)
+      expect.match(await runScript(script), /^crashed .*memory/)
     },
     { limitMs: 60_000 }
   )

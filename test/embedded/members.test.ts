@@ -18,8 +18,8 @@ suite('embedded members', ({ test }) => {
         open({ ...joining, path: temporaryDirectory(), port: 0 })
       ])
       try {
-        const stranger = { ...joining, path: temporaryDirectory(), secret: 'wrong', timeout: 10_000 }
-        await rejects(open(stranger), 'open_failed', /not ready within options\.timeout: .*secret/)
+        const nonMember = { ...joining, path: temporaryDirectory(), secret: 'wrong', timeout: 10_000 }
+        await rejects(open(nonMember), 'open_failed', /not ready within options\.timeout: .*secret/)
         for (const { url = '' } of others)
           await eventually('it has caught up', async () => (await fetch(`${url}/readyz?caught-up`)).ok)
         const [other] = others

@@ -83,15 +83,15 @@ suite('the options of open', ({ test }) => {
   })
 
   test('of the thread are checked before it is started', async () => {
-    const refuses = (options: unknown, message: RegExp): Promise<unknown> =>
+    const expectRejected = (options: unknown, message: RegExp): Promise<unknown> =>
       rejects(open(options as OpenOptions), 'invalid_argument', message)
-    await refuses('./data', /^options must be an object.*\{ path \}/)
-    await refuses({ logger: { info() {} } }, /^options\.logger\.debug must be a function/)
+    await expectRejected('./data', /^options must be an object.*\{ path \}/)
+    await expectRejected({ logger: { info() {} } }, /^options\.logger\.debug must be a function/)
     for (const name of ['path', 'secret', 'secretFile', 'requireToken'])
-      await refuses({ [name]: undefined }, new RegExp(`^options.${name} is undefined`))
-    await refuses({ timeout: '1s' }, /^options\.timeout/)
-    await refuses({ resourceLimits: { stackSizeMb: 0 } }, /^options\.resourceLimits\.stackSizeMb/)
-    await refuses({ secret: () => 'hidden' }, /^options\.secret must be plain data/)
+      await expectRejected({ [name]: undefined }, new RegExp(`^options.${name} is undefined`))
+    await expectRejected({ timeout: '1s' }, /^options\.timeout/)
+    await expectRejected({ resourceLimits: { stackSizeMb: 0 } }, /^options\.resourceLimits\.stackSizeMb/)
+    await expectRejected({ secret: () => 'hidden' }, /^options\.secret must be plain data/)
     await rejects(open({ signal: AbortSignal.abort() }), 'aborted')
   })
 })

@@ -6,7 +6,7 @@ import { expect, suite } from '../harness.js'
 const START_MS = 1_000_000_000_000
 const YEAR_MS = 365 * 86_400_000
 
-async function askRedis(url: string, line: string): Promise<string> {
+async function sendRedisCommand(url: string, line: string): Promise<string> {
   const socket = connect(Number(new URL(url).port), '127.0.0.1')
   socket.write(`${line}\r\n`)
   const reply = String((await once(socket, 'data'))[0])
@@ -29,7 +29,7 @@ suite('TestClock', ({ test }) => {
         const keys: string[] = []
         for await (const key of db.keys()) keys.push(key)
         const { status } = await fetch(`${db.url}/v1/kv/a`, { method: 'HEAD' })
-        return [keys, await db.get('a'), status, await askRedis(db.redisUrl ?? '', 'PTTL a')]
+        return [keys, await db.get('a'), status, await sendRedisCommand(db.redisUrl ?? '', 'PTTL a')]
       }
       await clock.advance(999)
       expect.equal(await seen(), [['a'], '1', 200, ':1'])

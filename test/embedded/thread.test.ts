@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
-import { databaseOf } from '../../src/client/database/index.js'
+import { createDatabase } from '../../src/client/database/index.js'
 import { startThread } from '../../src/embedded/index.js'
 import { open } from '../../src/index.js'
 import { rejects } from '../client/database/check.js'
@@ -37,7 +37,7 @@ suite('a node in a thread', ({ test }) => {
 
   test('fails pending and later calls and watches when it crashes', async () => {
     const thread = await startThread({ path: temporaryDirectory(), partitions: 1 })
-    const db = databaseOf(thread)
+    const db = createDatabase(thread)
     expect.equal([db.url, db.database(1).redisUrl, (await db.members())[0]?.url], [undefined, undefined, undefined])
     const watched = rejects(db.watch()[Symbol.asyncIterator]().next(), 'crashed')
     await db.count()
@@ -49,7 +49,7 @@ suite('a node in a thread', ({ test }) => {
 
   test('pauses a watch whose reader is behind, and loses nothing', async () => {
     const thread = await startThread()
-    const db = databaseOf(thread)
+    const db = createDatabase(thread)
     try {
       const request = { database: 0, keys: [], prefixes: [''], withPrevious: false, latestOnly: false }
       const events = thread.watch(request, new AbortController().signal)

@@ -1,6 +1,6 @@
 /** Scripts at the Redis port of a simulated node. */
 import { expect, suite } from '../harness.js'
-import { withGuarded } from '../server/access/fixture.js'
+import { withAuth } from '../server/access/fixture.js'
 import { converse, startRedis } from '../server/redis/fixture.js'
 import type { RedisFixture } from '../server/redis/fixture.js'
 import type { Words } from '../server/redis/resp-client.js'
@@ -84,7 +84,7 @@ suite('EVAL', ({ test, before, after }) => {
 
   test('publishes only if it is not undone', async () => {
     const [subscriber, client] = [fixture.connect(), fixture.connect()]
-    await subscriber.ask('SUBSCRIBE c')
+    await subscriber.call('SUBSCRIBE c')
     await converse(client, [
       [script("redis.call('PUBLISH', 'c', 'undone') return ('x'):rep(1024):rep(3000)"), /^-LIMIT the reply would/],
       [script("return redis.call('PUBLISH', 'c', 'kept')"), '1']
@@ -93,7 +93,7 @@ suite('EVAL', ({ test, before, after }) => {
   })
 
   test("has its client's permissions, for each key and channel", () =>
-    withGuarded({ node: fixture.node, redis: { database: 1 } }, ({ connect, grant }) =>
+    withAuth({ node: fixture.node, redis: { database: 1 } }, ({ connect, grant }) =>
       converse(connect(), [
         [['AUTH', grant('some', { read: ['r*'], write: ['w*'], mayRunScripts: true })], '+OK'],
         [script("return {redis.call('INCR', 'w'), redis.call('MGET', 'w', 'r')}"), '[1, ["1", nil]]'],
@@ -111,9 +111,9 @@ suite('EVAL', ({ test, before, after }) => {
     ))
 
   test('may publish exactly where its client may', () =>
-    withGuarded({ node: fixture.node }, async ({ connect, grant }) => {
+    withAuth({ node: fixture.node }, async ({ connect, grant }) => {
       const client = connect()
-      await client.ask(['AUTH', grant('app', { write: ['app:*', '__key*'], databases: [1], mayRunScripts: true })])
+      await client.call(['AUTH', grant('app', { write: ['app:*', '__key*'], databases: [1], mayRunScripts: true })])
       for (const select of ['SELECT 0', 'SELECT 1'])
         for (const channel of ['app:news', 'other', '__keyspace@1__:app:key']) {
           const reply = channel === 'app:news' ? '0' : /^-NOPERM /

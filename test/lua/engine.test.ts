@@ -1,12 +1,12 @@
 /** The expected replies are those of Redis 7.0.15, except where GoKeyDB rejects something that Redis allows. */
 import { errorReply, status } from '../../src/core/programs/index.js'
 import { expect, suite } from '../harness.js'
-import { Scripts } from './scripts.js'
+import { LuaScriptFixture } from './scripts.js'
 
 const READ_ONLY = /^-ERR .*Attempt to modify a readonly table/
 
 suite('a Lua script', ({ test }) => {
-  const scripts = new Scripts()
+  const scripts = new LuaScriptFixture()
 
   test('returns values and raises errors as in Redis', () => {
     scripts.check([

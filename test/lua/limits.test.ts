@@ -2,13 +2,13 @@
  * Each script here would terminate by itself, in Redis too. It is aborted because its step has little work budget left.
  */
 import { expect, suite } from '../harness.js'
-import { Scripts } from './scripts.js'
+import { LuaScriptFixture } from './scripts.js'
 
 const WORK_LEFT = 5000
 const LOOP = 'for _ = 1, 1e7 do end'
 
 suite('the limits of a Lua script', ({ test }) => {
-  const scripts = new Scripts()
+  const scripts = new LuaScriptFixture()
 
   test('stop it in its own code, in that of C and in that of a library, whatever it catches', () => {
     for (const text of [
@@ -35,7 +35,7 @@ suite('the limits of a Lua script', ({ test }) => {
 
   test('count a slow machine, and a pause of the process only in a long script', () => {
     let [nowMs, stepMs] = [0, 0]
-    const timed = new Scripts(() => (nowMs += stepMs))
+    const timed = new LuaScriptFixture(() => (nowMs += stepMs))
     const run = (): unknown => timed.run('for _ = 1, 2e6 do end return redis.call(1)')
     expect.equal(run(), ['1'])
     const paused = "redis.call('a') for _ = 1, 2e6 do end return 1"
@@ -48,7 +48,7 @@ suite('the limits of a Lua script', ({ test }) => {
 
   test('count the time of a script that is too short to be stopped', () => {
     let nowMs = 0
-    const timed = new Scripts(() => nowMs++)
+    const timed = new LuaScriptFixture(() => nowMs++)
     for (let round = 0; round < 2; round++) timed.run('for _ = 1, 3e4 do end')
     expect.ok(timed.work.spent > 500)
   })
@@ -65,7 +65,7 @@ suite('the limits of a Lua script', ({ test }) => {
     const filling = (table: string, count: number, kib: number): string =>
       `local t, s = ${table}, ('x'):rep(1024):rep(${kib}) for i = 1, ${count} do t[i] = s .. i end`
     for (const table of ['{}', 'ARGV']) {
-      const fresh = new Scripts()
+      const fresh = new LuaScriptFixture()
       // After this collection, Lua's next one is due when the heap has doubled.
       fresh.run(`${filling(table, 400, 64)} collectgarbage()`)
       expect.is(fresh.run(`${filling('{}', 40, 1024)} return 1`), 1, table)
@@ -86,7 +86,7 @@ suite('the limits of a Lua script', ({ test }) => {
   })
 
   test('evict the least recently used scripts', () => {
-    const { engine } = new Scripts()
+    const { engine } = new LuaScriptFixture()
     for (let count = 0; count < 20; count++) {
       engine.add(String(count), ' '.repeat(2 ** 20))
       engine.has('0')

@@ -1,13 +1,13 @@
-import { LimitError, Work } from '../../src/core/programs/index.js'
+import { LimitError, WorkMeter } from '../../src/core/programs/index.js'
 import type { Reply, ScriptCall } from '../../src/core/programs/index.js'
 import { LuaEngine } from '../../src/lua/index.js'
 import { expect } from '../harness.js'
 
 /** A Lua engine whose Redis commands echo their arguments. */
-export class Scripts {
+export class LuaScriptFixture {
   readonly engine: LuaEngine
   /** The work meter of the last script. */
-  work = new Work()
+  work = new WorkMeter()
   readonly #sums = new Map<string, string>()
 
   constructor(stopwatch?: () => number) {
@@ -19,7 +19,7 @@ export class Scripts {
     const sum = this.#sums.get(text) ?? `sum${this.#sums.size}`
     this.#sums.set(text, sum)
     this.engine.add(sum, text)
-    const work = (this.work = new Work())
+    const work = (this.work = new WorkMeter())
     work.beginStep()
     if (workLeft !== undefined) work.spent = work.left - workLeft
     const call = { sum, keys: [], args: [], isReadOnly: false, work, seed: () => 1, allows: () => true }

@@ -1,7 +1,7 @@
-import { ApplyPace } from '../../src/node/replicas/apply-pace.js'
-import { RecoveredGroups } from '../../src/node/replicas/recovered-groups.js'
+import { ApplyThrottle } from '../../src/node/replicas/apply-pace.js'
+import { QuorumLossRecovery } from '../../src/node/replicas/recovered-groups.js'
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
+import { startGrownCluster } from './scaling-world.js'
 import { transact } from './store-world.js'
 
 const RENEWAL_COUNT = 96
@@ -10,7 +10,7 @@ const VALUE_BYTES = 512 * 1024
 suite('a slave that has missed new expiries of large values', ({ test }) => {
   for (const keyCount of [RENEWAL_COUNT, 4]) {
     test(`applies them all, but only about 8 MiB in a turn, if they are for ${keyCount} keys`, async () => {
-      const world = await grown('renewals', 'abc', 1)
+      const world = await startGrownCluster('renewals', 'abc', 1)
       const [master, slave] = ['master', 'slave'].map(
         (role) => world.running().find(({ driver }) => driver?.partitions()[0]?.role === role)!.name
       ) as [string, string]
@@ -37,7 +37,10 @@ suite('a slave that has missed new expiries of large values', ({ test }) => {
 
   test('gets its mastership back only after it has applied them', async () => {
     // On this slow disk, the entries take longer than mastership waits before it returns.
-    const world = await grown('renewals at a former master', 'abc', 1, { flushUsMin: 80_000, flushUsMax: 80_000 })
+    const world = await startGrownCluster('renewals at a former master', 'abc', 1, {
+      flushUsMin: 80_000,
+      flushUsMax: 80_000
+    })
     const partitionAt = (name: string): { role: string; appliedIndex?: number | undefined } | undefined =>
       world.node(name).driver?.partitions()[0]
     const masterNow = (): string | undefined =>
@@ -76,23 +79,25 @@ suite('a slave that has paused', ({ test }) => {
     }) as never
 
   test('does not hold up other partitions, and shares the limit on waiting entries with them', () => {
-    const overlay = { writtenBytes: 0 }
-    const pace = new ApplyPace({ afterUrgentFlush: () => {} } as never, overlay as never, { touched: () => {} })
-    const one: Parameters<ApplyPace['allowance']>[0] = slaveWith(40 * MIB)
+    const writeBuffer = { writtenBytes: 0 }
+    const throttle = new ApplyThrottle({ afterUrgentFlush: () => {} } as never, writeBuffer as never, {
+      schedule: () => {}
+    })
+    const one: Parameters<ApplyThrottle['allowance']>[0] = slaveWith(40 * MIB)
     const other = { ...one }
-    pace.measure(one, [], () => {
-      overlay.writtenBytes += 8 * MIB
+    throttle.measure(one, [], () => {
+      writeBuffer.writtenBytes += 8 * MIB
     })
-    expect.equal([pace.allowance(one), pace.allowance(other)], [0, 1])
-    pace.measure(other, [], () => {
-      overlay.writtenBytes += MIB
+    expect.equal([throttle.allowance(one), throttle.allowance(other)], [0, 1])
+    throttle.measure(other, [], () => {
+      writeBuffer.writtenBytes += MIB
     })
-    expect.is(pace.allowance(other), Infinity)
+    expect.is(throttle.allowance(other), Infinity)
   })
 
   test('rejects only a snapshot that lacks some of its buckets', () => {
     const conflictUpTo = (last: number): string =>
-      new RecoveredGroups({ replicas: {} } as never).bucketConflict(slaveWith(0), { first: 0, last } as never) ?? ''
+      new QuorumLossRecovery({ replicas: {} } as never).bucketConflict(slaveWith(0), { first: 0, last } as never) ?? ''
     expect.match(conflictUpTo(511), 'is still applying its log')
     expect.is(conflictUpTo(1023), '')
   })

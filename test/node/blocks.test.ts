@@ -3,13 +3,13 @@
  * simulator.
  */
 import { bucketOf } from '../../src/core/placement/index.js'
-import type { BlockAnswer, StoreApi } from '../../src/ports/index.js'
+import type { BlockResponse, StoreApi } from '../../src/ports/index.js'
 import { encodeSavedKeys } from '../../protocols/kv/index.js'
 import type { Block } from '../../protocols/kv/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
-import { called, valueAt } from './store-world.js'
+import { startGrownCluster } from './scaling-world.js'
+import { callStore, valueAt } from './store-world.js'
 
 const DATABASE = 1
 const BUCKET = bucketOf(Buffer.from('any'), DATABASE)
@@ -28,22 +28,22 @@ function blockOf(slot: number, deadlineMs: number, count: number, value?: string
 
 const storeAt = (world: World, name: string): StoreApi => world.node(name).driver?.store as StoreApi
 
-const write = (world: World, store: StoreApi, block: Block): Promise<BlockAnswer> =>
-  called(world, 'a', (_store, answer) => {
-    store.writeBlock(block, { timeoutMs: 5000 }, answer)
+const write = (world: World, store: StoreApi, block: Block): Promise<BlockResponse> =>
+  callStore(world, 'a', (_store, callback) => {
+    store.writeBlock(block, { timeoutMs: 5000 }, callback)
   })
 
 async function cluster(): Promise<{ world: World; deadlineMs: number }> {
-  const world = await grown('blocks', 'abc', 1)
-  const answer = await write(world, storeAt(world, 'a'), blockOf(0, 0, 1, 'v'))
-  expect.ok(answer.kind === 'late', JSON.stringify(answer))
-  return { world, deadlineMs: answer.timeMs + 120_000 }
+  const world = await startGrownCluster('blocks', 'abc', 1)
+  const response = await write(world, storeAt(world, 'a'), blockOf(0, 0, 1, 'v'))
+  expect.ok(response.kind === 'late', JSON.stringify(response))
+  return { world, deadlineMs: response.timeMs + 120_000 }
 }
 
 suite('blocks', ({ test }) => {
   test('pass through a member without replicas, are checked there, and only delete on full disks', async () => {
     const { world, deadlineMs } = await cluster()
-    const node = world.startWithoutCopies('app')
+    const node = world.startWithoutReplicas('app')
     expect.ok(await world.until(() => node.driver?.readiness().ready === true, 10_000))
     const told = async (block: Block): Promise<string> =>
       JSON.stringify(await write(world, node.driver?.store as StoreApi, block))
@@ -60,12 +60,16 @@ suite('blocks', ({ test }) => {
 
   test('are proposed together on a quiet cluster, and one by one beside busy clients', async () => {
     const { world, deadlineMs } = await cluster()
-    let [sentCount, answeredCount] = [0, 0]
+    let [sentCount, respondedCount] = [0, 0]
     const send = (): void => {
       for (let count = 0; count < 12; count++)
-        storeAt(world, 'b').writeBlock(blockOf(++sentCount, deadlineMs, 128, 'v'), { timeoutMs: 20_000 }, (answer) => {
-          answeredCount += Number(answer.kind === 'block')
-        })
+        storeAt(world, 'b').writeBlock(
+          blockOf(++sentCount, deadlineMs, 128, 'v'),
+          { timeoutMs: 20_000 },
+          (response) => {
+            respondedCount += Number(response.kind === 'block')
+          }
+        )
     }
     const runClients = async (ms: number): Promise<void> => {
       for (let passedMs = 0; passedMs < ms; passedMs += 20) {
@@ -76,11 +80,11 @@ suite('blocks', ({ test }) => {
     }
     send()
     await world.run(100)
-    expect.is(answeredCount, 12)
+    expect.is(respondedCount, 12)
     await runClients(600)
     send()
     await runClients(100)
-    expect.ok(answeredCount > 12 && answeredCount <= 18, `${answeredCount} blocks`)
-    expect.ok(await world.until(() => answeredCount === 24, 2000))
+    expect.ok(respondedCount > 12 && respondedCount <= 18, `${respondedCount} blocks`)
+    expect.ok(await world.until(() => respondedCount === 24, 2000))
   })
 })

@@ -1,5 +1,5 @@
 import { toMemberId } from '../../src/base/index.js'
-import { BrokenLinks } from '../../src/node/coordinator/broken-links.js'
+import { BrokenLinkTracker } from '../../src/node/coordinator/broken-links.js'
 import { expect, suite } from '../harness.js'
 
 const [A, B, C] = [toMemberId(1), toMemberId(2), toMemberId(3)]
@@ -7,7 +7,7 @@ const MINUTE_MS = 60_000
 
 suite('broken links between members', ({ test }) => {
   test('count for both ends, until a minute after the last report', () => {
-    const links = new BrokenLinks(0)
+    const links = new BrokenLinkTracker(0)
     links.report(A, B, 0)
     links.report(B, A, 1000)
     links.tick(MINUTE_MS)
@@ -17,7 +17,7 @@ suite('broken links between members', ({ test }) => {
   })
 
   test('are retried less and less often while they stay broken, and are forgotten once they work', () => {
-    const links = new BrokenLinks(5 * MINUTE_MS)
+    const links = new BrokenLinkTracker(5 * MINUTE_MS)
     const heldMs: number[] = []
     let nowMs = 0
     for (let trial = 0; trial < 8; trial++) {
@@ -39,11 +39,11 @@ suite('broken links between members', ({ test }) => {
   })
 
   test('count as working as soon as the two members connect, until they are reported again', () => {
-    const links = new BrokenLinks(5 * MINUTE_MS)
+    const links = new BrokenLinkTracker(5 * MINUTE_MS)
     links.report(A, B, 0)
     links.report(A, C, 0)
     links.tick(1000)
-    links.connected(B, A)
+    links.onConnected(B, A)
     expect.equal([links.unreachableFrom(A), links.unreachableFrom(B)], [[C], []])
     links.report(A, B, 5 * MINUTE_MS)
     links.tick(6 * MINUTE_MS)

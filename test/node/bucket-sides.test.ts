@@ -16,7 +16,7 @@ import {
 import { GroupCommit, loadBoot } from '../../src/node/index.js'
 import type { BootState } from '../../src/node/index.js'
 import type { Disk } from '../../src/ports/index.js'
-import { BucketSides } from '../../src/node/persistence/bucket-sides.js'
+import { BucketDoubleBuffer } from '../../src/node/persistence/bucket-sides.js'
 import { openLevelDisk } from '../../src/disk/level/index.js'
 import type { LevelDisk } from '../../src/disk/level/index.js'
 import { expect, suite } from '../harness.js'
@@ -38,9 +38,9 @@ const randomValues = (): Values => BUCKETS.map(() => randomBytes(MEBIBYTE))
  * areas, its front and back side. One side holds the data; an incoming snapshot, called a draft, is written to the
  * other.
  */
-class Store {
+class DoubleBufferedStore {
   readonly disk: LevelDisk
-  readonly sides: BucketSides
+  readonly sides: BucketDoubleBuffer
   readonly #commit: GroupCommit
   #isKilled = false
 
@@ -65,7 +65,7 @@ class Store {
       (number) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(number) }),
       0
     )
-    this.sides = new BucketSides({ commit: this.#commit, effects }, boot)
+    this.sides = new BucketDoubleBuffer({ commit: this.#commit, effects }, boot)
     disk.reclaim(() => {
       const slice = { ...emptySlice(RANGE), keyCounts: BUCKETS.map(() => 1) }
       return [
@@ -76,9 +76,9 @@ class Store {
     })
   }
 
-  static async open(directory: string): Promise<Store> {
+  static async open(directory: string): Promise<DoubleBufferedStore> {
     const disk = await openLevelDisk(directory, { reclaimIntervalMs: 20 })
-    return new Store(disk, loadBoot(await disk.scan(metaRange())))
+    return new DoubleBufferedStore(disk, loadBoot(await disk.scan(metaRange())))
   }
 
   #turn(work: () => void): void {
@@ -143,7 +143,7 @@ suite('the deletion of a draft', ({ test }) => {
         clears.push(isAwaited)
       }
     } as unknown as Disk
-    const sides = new BucketSides(
+    const sides = new BucketDoubleBuffer(
       { effects: diskEffects(disk), commit: undefined as unknown as GroupCommit },
       { sides: ALL_FRONT, drafts: new Map([[PARTITION, RANGE]]) }
     )
@@ -158,14 +158,14 @@ suite('a state that a snapshot replaces in LevelDB', ({ test }) => {
   test('remains until the new state is complete, whenever the process is killed, and its space is free afterwards', async () => {
     const directory = temporaryDirectory()
     const [first, second, third] = [randomValues(), randomValues(), randomValues()]
-    let store = await Store.open(directory)
+    let store = await DoubleBufferedStore.open(directory)
     await store.write(first, false)
 
     store.sides.begin(PARTITION, RANGE)
     await store.write(second.slice(1), true)
     expect.ok(store.has(first), 'while the snapshot arrives')
     await store.kill()
-    store = await Store.open(directory)
+    store = await DoubleBufferedStore.open(directory)
     expect.ok(store.has(first), 'after a part of the snapshot has arrived')
     expect.equal(await store.settled(), [BUCKETS.length, 0])
 
@@ -173,7 +173,7 @@ suite('a state that a snapshot replaces in LevelDB', ({ test }) => {
     await store.write(second, true)
     store.replace(true)
     await store.kill()
-    store = await Store.open(directory)
+    store = await DoubleBufferedStore.open(directory)
     expect.not(store.sides.isFree(RANGE), 'the old state was not deleted yet')
     expect.ok(store.has(second), 'after the snapshot was complete')
     expect.equal(await store.settled(), [0, BUCKETS.length])

@@ -1,22 +1,22 @@
 import { Prng, toEpoch } from '../../src/base/index.js'
 import type { ForwardableMessage } from '../../protocols/cluster/index.js'
 import { FROM_MEMBERS } from '../../src/node/calls/calls.js'
-import { CoordinatorQuestion } from '../../src/node/calls/coordinator-question.js'
-import { idsFrom, OpenCalls } from '../../src/node/calls/open-calls.js'
+import { CoordinatorRpc } from '../../src/node/calls/coordinator-question.js'
+import { createIdGenerator, PendingCallTable } from '../../src/node/calls/open-calls.js'
 import type { Schedule } from '../../src/node/calls/open-calls.js'
 import { peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 import { fakeCalls } from './fake-context.js'
 
 /** The events of a call that gets no response. It is opened at 0 ms, with a deadline at 250 ms. */
-function historyOf(pace: Schedule['pace'], everyMs: number): string {
+function historyOf(startMode: Schedule['startMode'], everyMs: number): string {
   const history: string[] = []
-  const calls = new OpenCalls({ nextId: idsFrom(7), everyMs, pace })
+  const calls = new PendingCallTable({ nextId: createIdGenerator(7), everyMs, startMode })
   calls.open(
     {
       deadlineMs: 250,
       attempt: (id, nowMs) => history.push(`${id} at ${nowMs}`),
-      giveUp: (nowMs) => history.push(`over at ${nowMs}`)
+      abort: (nowMs) => history.push(`over at ${nowMs}`)
     },
     0
   )
@@ -44,13 +44,13 @@ suite('calls between nodes', ({ test }) => {
   test("to the coordinator take the first reply that has their id and is a member's", () => {
     const sent: ForwardableMessage[] = []
     const calls = fakeCalls({ sendToVoters: (message) => sent.push(message) > 0 })
-    const question = new CoordinatorQuestion(calls, 'settings', new Prng('ids'), {
+    const rpc = new CoordinatorRpc(calls, 'settings', new Prng('ids'), {
       from: 'trusted',
       isReadOnly: false,
-      answer() {}
+      respond() {}
     })
-    const refusals: unknown[] = []
-    question.ask({ file: undefined }, 1000, 0, (found) => refusals.push(found?.rejection))
+    const rejections: unknown[] = []
+    rpc.request({ file: undefined }, 1000, 0, (found) => rejections.push(found?.rejection))
     calls.tick(0)
     const { id } = sent[0] as { readonly id: number }
     const reply = (from: number, replyId: number, rejection: string): void =>
@@ -59,6 +59,6 @@ suite('calls between nodes', ({ test }) => {
     reply(2, id + 1, 'to another request')
     reply(2, id, 'first')
     reply(3, id, 'second')
-    expect.equal(refusals, ['first'])
+    expect.equal(rejections, ['first'])
   })
 })

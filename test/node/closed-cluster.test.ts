@@ -9,14 +9,14 @@ import { peerOf } from '../../sim/world/identities.js'
 import { giveInvite, proofFor } from '../../sim/world/invites.js'
 import { expect, suite } from '../harness.js'
 import { change, connect, endsWith, intrude, invite, members, revoke } from './closed-world.js'
-import { filled, grown, isReady, mapOn, placedOn } from './scaling-world.js'
+import { writeKeys, startGrownCluster, waitUntilReady, mapOn, placedOn } from './scaling-world.js'
 
 const THIEF = peerOf('thief')
 const NEWER = toEpoch(1e6)
 
 suite('a closed cluster', ({ test }) => {
   test('without a quorum takes no map from the holder of an expired invite', async () => {
-    const world = await grown('expired', 'abc', 1)
+    const world = await startGrownCluster('expired', 'abc', 1)
     const given = await invite(world, 'a', 'one', 1000)
     await world.run(2000)
     for (const name of 'ab') world.crash(name)
@@ -28,8 +28,8 @@ suite('a closed cluster', ({ test }) => {
   })
 
   test('rejects a false signature at once, also from a peer that claims a newer map', async () => {
-    const world = await grown('false', 'abc', 1)
-    await filled(world, 1)
+    const world = await startGrownCluster('false', 'abc', 1)
+    await writeKeys(world, 1)
     const given = await invite(world, 'a', 'one')
     await world.run(100)
     expect.is(
@@ -47,18 +47,18 @@ suite('a closed cluster', ({ test }) => {
       issuer: THIEF,
       signature: world.signaturesOfPeer(THIEF).sign(certificateStatement(later.clusterId, later.certificate))
     }
-    const answerTo = async (name: string, sign: (peer: PeerId) => InviteProof): Promise<string> => {
+    const respondTo = async (name: string, sign: (peer: PeerId) => InviteProof): Promise<string> => {
       const { heard } = await connect(world, 'c', peerOf(name), { epoch: NEWER, invite: sign(peerOf(name)) })
       return heard.flatMap(({ kind }) => (kind === 'refuse' || kind === 'welcome' ? kind : [])).join()
     }
-    expect.is(await answerTo('copied', () => proofFor(world, later, THIEF)), 'refuse')
-    expect.is(await answerTo('changed', (peer) => proofFor(world, altered, peer)), 'refuse')
-    expect.is(await answerTo('outsider', (peer) => proofFor(world, { ...later, certificate: ofOutsider }, peer)), '')
-    expect.is(await answerTo('invited', (peer) => proofFor(world, later, peer)), 'welcome')
+    expect.is(await respondTo('copied', () => proofFor(world, later, THIEF)), 'refuse')
+    expect.is(await respondTo('changed', (peer) => proofFor(world, altered, peer)), 'refuse')
+    expect.is(await respondTo('outsider', (peer) => proofFor(world, { ...later, certificate: ofOutsider }, peer)), '')
+    expect.is(await respondTo('invited', (peer) => proofFor(world, later, peer)), 'welcome')
   })
 
   test('admits a member that has just left again only with an invite of its own', async () => {
-    const world = await grown('again', 'abcd', 1)
+    const world = await startGrownCluster('again', 'abcd', 1)
     const given = await invite(world, 'a', 'one')
     world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 5000 }, () => {})
     expect.ok(await world.until(() => world.node('d').hasDeparted, 60_000))
@@ -70,12 +70,12 @@ suite('a closed cluster', ({ test }) => {
     if (world.node('d').isUp) world.crash('d')
     giveInvite(world, world.node('d'), given)
     world.start('d')
-    await isReady(world, 'd')
+    await waitUntilReady(world, 'd')
   })
 
   test('leaves no permissions to the members that a recovery has removed', async () => {
-    const world = await grown('recovered', 'abc', 1)
-    await filled(world, 1)
+    const world = await startGrownCluster('recovered', 'abc', 1)
+    await writeKeys(world, 1)
     await invite(world, 'a', 'closes')
     for (const name of 'bc') world.crash(name)
     await world.run(20_000)
@@ -90,7 +90,7 @@ suite('a closed cluster', ({ test }) => {
   })
 
   test('revokes by its name a node that was replaced before the theft was noticed', async () => {
-    const world = await grown('noticed late', 'abcd', 1)
+    const world = await startGrownCluster('noticed late', 'abcd', 1)
     const lose = async (): Promise<PeerId> => {
       world.crash('d')
       world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 20_000 }, () => {})
@@ -100,7 +100,7 @@ suite('a closed cluster', ({ test }) => {
     const first = await lose()
     world.wipe('d')
     world.start('d')
-    await isReady(world, 'd')
+    await waitUntilReady(world, 'd')
     const second = await lose()
     expect.match(await revoke(world, 'a', 'd'), /several nodes have had the name d/)
     expect.equal(
@@ -111,7 +111,7 @@ suite('a closed cluster', ({ test }) => {
   })
 
   test('advises to move the only replica of a partition before its node is revoked', async () => {
-    const world = await grown('one copy', 'ab', 2, { replicas: 1 })
+    const world = await startGrownCluster('one copy', 'ab', 2, { replicas: 1 })
     expect.ok(await world.until(() => placedOn(world, 'a') === 'ab', 60_000))
     await world.run(5000)
     expect.match(
@@ -125,7 +125,7 @@ suite('a closed cluster', ({ test }) => {
 
   test('does not log a line for each identity of an outsider', async () => {
     const lines: string[] = []
-    const world = await grown('log', 'a', 1, {
+    const world = await startGrownCluster('log', 'a', 1, {
       log: () => ({
         ...silentLogger,
         warn: (message) => {
@@ -141,7 +141,7 @@ suite('a closed cluster', ({ test }) => {
 
   test('does not log a line for each version that an outsider claims', async () => {
     const lines: string[] = []
-    const world = await grown('versions', 'a', 1, {
+    const world = await startGrownCluster('versions', 'a', 1, {
       log: () => ({
         ...silentLogger,
         warn: (message) => {
@@ -157,8 +157,8 @@ suite('a closed cluster', ({ test }) => {
   })
 
   test('drops the connected holder of an invite when that expires, and at once when it is cancelled', async () => {
-    const world = await grown('dropped', 'a', 1)
-    await filled(world, 1)
+    const world = await startGrownCluster('dropped', 'a', 1)
+    await writeKeys(world, 1)
     await invite(world, 'a', 'closes')
     const holding = async (label: string, ttlMs: number): Promise<() => boolean> => {
       const { heard } = await connect(world, 'a', peerOf(label), {
@@ -169,14 +169,14 @@ suite('a closed cluster', ({ test }) => {
     }
     expect.ok(await world.until(await holding('short', 500), 3000))
     for (const label of ['first', 'second']) {
-      const isRefused = await holding(label, 600_000)
+      const isRejected = await holding(label, 600_000)
       await change(world, 'a', { kind: 'cancel-invites', reopens: false })
-      expect.ok(await world.until(isRefused, 50))
+      expect.ok(await world.until(isRejected, 50))
     }
   })
 
   test('trusts no invite that a revoked member has signed, although the map still lists that member', async () => {
-    const world = await grown('signer', 'abc', 1)
+    const world = await startGrownCluster('signer', 'abc', 1)
     const given = await invite(world, 'b', 'one')
     world.crash('c')
     await world.run(100)

@@ -3,23 +3,23 @@ import { toEpoch, toGeneration, toPartitionId } from '../../src/base/index.js'
 import type { KvErrorDetail, PeerId } from '../../src/base/index.js'
 import type { AdmissionChange } from '../../src/ports/index.js'
 import { encodeKvFrames } from '../../protocols/kv/index.js'
-import { peerOf, strangerAddressAt } from '../../sim/world/identities.js'
-import { askForInvite, giveInvite } from '../../sim/world/invites.js'
+import { peerOf, nonMemberAddressAt } from '../../sim/world/identities.js'
+import { requestInvite, giveInvite } from '../../sim/world/invites.js'
 import type { SimulatedInvite } from '../../sim/world/invites.js'
-import { Stranger } from '../../sim/world/stranger.js'
+import { NonMemberPeer } from '../../sim/world/stranger.js'
 import type { Hello } from '../../sim/world/stranger.js'
 import type { World } from '../../sim/world/world.js'
 import { expect } from '../harness.js'
 import { mapOn } from './scaling-world.js'
 
 export async function invite(world: World, at: string, label: string, ttlMs = 600_000): Promise<SimulatedInvite> {
-  let answer: SimulatedInvite | KvErrorDetail | undefined
-  askForInvite(world, at, label, ttlMs, (given) => {
-    answer = given
+  let response: SimulatedInvite | KvErrorDetail | undefined
+  requestInvite(world, at, label, ttlMs, (given) => {
+    response = given
   })
-  await world.until(() => answer !== undefined, 10_000)
-  expect.ok(answer !== undefined && !('code' in answer), JSON.stringify(answer))
-  return answer
+  await world.until(() => response !== undefined, 10_000)
+  expect.ok(response !== undefined && !('code' in response), JSON.stringify(response))
+  return response
 }
 
 /** @returns `done`, or the error's code and reason */
@@ -51,15 +51,15 @@ export const members = (world: World, at = 'a'): string =>
     .members.map(({ name }) => name)
     .join('')
 
-let strangerCount = 0
+let nonMemberCount = 0
 
 /** Connects a peer that knows the secret, and sends its handshake. */
-export async function connect(world: World, at: string, peer: PeerId, hello: Partial<Hello>): Promise<Stranger> {
-  const stranger = new Stranger(world, at, { peer, address: strangerAddressAt(++strangerCount) })
-  await world.until(() => stranger.hello !== undefined, 2000)
-  stranger.greet(hello)
+export async function connect(world: World, at: string, peer: PeerId, hello: Partial<Hello>): Promise<NonMemberPeer> {
+  const nonMember = new NonMemberPeer(world, at, { peer, address: nonMemberAddressAt(++nonMemberCount) })
+  await world.until(() => nonMember.hello !== undefined, 2000)
+  nonMember.greet(hello)
   await world.run(20)
-  return stranger
+  return nonMember
 }
 
 /**
@@ -72,8 +72,8 @@ export async function intrude(
   hello: Partial<Hello> = {},
   peer = peerOf('intruder')
 ): Promise<string> {
-  const stranger = await connect(world, at, peer, hello)
-  stranger.say(
+  const nonMember = await connect(world, at, peer, hello)
+  nonMember.say(
     { kind: 'map-request', epoch: undefined, changesOnly: false },
     { kind: 'change-request', id: 1, command: { kind: 'cancel-invites', epoch: toEpoch(1e6), reopens: true } }
   )
@@ -93,11 +93,11 @@ export async function intrude(
       request: { ...write, command: { sequence: 1, write: { op: 'delete', key: Buffer.from('key 0') } } }
     }
   ]))
-    stranger.send('kv', frame)
+    nonMember.send('kv', frame)
   await world.run(1500)
-  stranger.leave()
+  nonMember.leave()
   const heard = new Set(
-    stranger.heard.flatMap((message) =>
+    nonMember.heard.flatMap((message) =>
       message.kind === 'refuse' ? message.code : ['hello', 'mark', 'welcome'].includes(message.kind) ? [] : message.kind
     )
   )

@@ -7,7 +7,7 @@ import { TRUE_TIME_START_MS } from '../../sim/world/node-clock.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { peerId } from '../core/kv/harness.js'
-import { grown, isReady } from './scaling-world.js'
+import { startGrownCluster, waitUntilReady } from './scaling-world.js'
 
 const HOUR_MS = 3_600_000
 
@@ -58,7 +58,7 @@ suite('the median of some of the clocks', ({ test }) => {
 
 suite('the estimate of the time', ({ test }) => {
   test('is the own clock with one or two members, and the median from the third on', async () => {
-    const world = await grown('two', 'ab', 1)
+    const world = await startGrownCluster('two', 'ab', 1)
     world.node('b').clock.wallErrorMs = HOUR_MS
     await world.run(2000)
     expect.equal(
@@ -70,7 +70,7 @@ suite('the estimate of the time', ({ test }) => {
     )
     world.add('c', { kind: 'joiner' }, [world.node('a').address])
     world.start('c')
-    await isReady(world, 'c')
+    await waitUntilReady(world, 'c')
     await staysRight(world, 3000)
     expect.ok(allKnow(world))
   })
@@ -83,7 +83,7 @@ suite('the estimate of the time', ({ test }) => {
         if (message.includes('clock')) warned.push(node)
       }
     })
-    const world = await grown('jumps', 'abcde', 1, { log })
+    const world = await startGrownCluster('jumps', 'abcde', 1, { log })
     for (const errorMs of [HOUR_MS, -HOUR_MS, 1e14]) {
       for (const name of 'ab') world.node(name).clock.wallErrorMs = errorMs
       await staysRight(world, 6000)
@@ -97,7 +97,7 @@ suite('the estimate of the time', ({ test }) => {
   })
 
   test('follows when most clocks are set back', async () => {
-    const world = await grown('corrected', 'abc', 1)
+    const world = await startGrownCluster('corrected', 'abc', 1)
     for (const name of 'ab') world.node(name).clock.wallErrorMs = -HOUR_MS
     expect.ok(
       await world.until(
@@ -108,7 +108,7 @@ suite('the estimate of the time', ({ test }) => {
   })
 
   test('is unknown after a start until a wrong clock is outvoted, and known from the first handshakes otherwise', async () => {
-    const world = await grown('start', 'abc', 1)
+    const world = await startGrownCluster('start', 'abc', 1)
     for (const name of 'abc') world.crash(name)
     world.node('a').clock.wallErrorMs = HOUR_MS
     for (const name of 'ab') world.start(name)
@@ -118,13 +118,13 @@ suite('the estimate of the time', ({ test }) => {
       ['guess', 'guess', 2]
     )
     world.start('c')
-    await isReady(world, 'c')
+    await waitUntilReady(world, 'c')
     await staysRight(world, 100)
     expect.ok(allKnow(world))
   })
 
   test('outlives the loss of a member and the restart of another, although the two clocks that are left disagree', async () => {
-    const world = await grown('left', 'abc', 1)
+    const world = await startGrownCluster('left', 'abc', 1)
     world.node('a').clock.wallErrorMs = HOUR_MS
     await staysRight(world, 4000)
     world.lose('c')
@@ -136,11 +136,11 @@ suite('the estimate of the time', ({ test }) => {
   })
 
   test('is not set back by probes that waited during a pause, nor ahead by a jump of the monotonic clock', async () => {
-    const world = await grown('pause', 'abc', 1)
+    const world = await startGrownCluster('pause', 'abc', 1)
     world.pause('a', 1_800_000)
     await staysRight(world, 5000)
     world.node('b').clock.jump(60_000_000)
-    world.node('b').clockChanged()
+    world.node('b').onClockChanged()
     await staysRight(world, 8000)
     expect.ok(allKnow(world))
   })
@@ -148,14 +148,14 @@ suite('the estimate of the time', ({ test }) => {
   test('ignores a response that took more than two seconds, or whose request time is in the future', () => {
     const counts = [7999, 8000, 10_001].map((requestedMs) => {
       const time = new ClusterTime({ offsetMs: () => 0 }, silentLogger, { peer: peerId(0), tuning: defaultTuning })
-      time.heard(peerId(1), { requestedMs, clockMs: HOUR_MS }, 10_000)
+      time.recordReading(peerId(1), { requestedMs, clockMs: HOUR_MS }, 10_000)
       return time.readingCount
     })
     expect.equal(counts, [0, 1, 0])
   })
 
   test('does not count peers that are not members', async () => {
-    const world = await grown('outsiders', 'abc', 1)
+    const world = await startGrownCluster('outsiders', 'abc', 1)
     for (const name of 'xyzw') {
       const outsider = world.add(name, { kind: 'joiner' }, [world.node('a').address])
       outsider.clock.wallErrorMs = HOUR_MS
@@ -167,7 +167,7 @@ suite('the estimate of the time', ({ test }) => {
   })
 
   test('is known on every node of a cluster without a full mesh', async () => {
-    const world = await grown('overlay', 'abcdefghijkl', 1, { tuning: { meshMembersMax: 4 } })
+    const world = await startGrownCluster('overlay', 'abcdefghijkl', 1, { tuning: { meshMembersMax: 4 } })
     world.node('f').clock.wallErrorMs = HOUR_MS
     await staysRight(world, 5000)
     expect.ok(allKnow(world))

@@ -9,7 +9,7 @@ import { CLUSTER_VERSION_KNOWN as KNOWN } from '../../protocols/kv/index.js'
 import { World } from '../../sim/world/world.js'
 import type { WorldOptions } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { isReady, mapOn } from './scaling-world.js'
+import { waitUntilReady, mapOn } from './scaling-world.js'
 
 const versionAt = (world: World, name: string): ClusterVersionReport | undefined =>
   world.node(name).driver?.status().clusterVersion
@@ -31,7 +31,7 @@ async function oldCluster(seed: string, names = 'abc', options: Partial<WorldOpt
   world.start('a')
   for (const name of names) {
     if (name !== 'a') join(world, name, 1)
-    await isReady(world, name)
+    await waitUntilReady(world, name)
   }
   expect.ok(
     await world.until(() => (world.node('a').driver?.status().failureTolerance ?? 0) > 0, 60_000),
@@ -44,7 +44,7 @@ async function restart(world: World, name: string, knownClusterVersion: number):
   if (world.node(name).isUp) world.crash(name)
   world.node(name).knownClusterVersion = knownClusterVersion
   world.start(name)
-  await isReady(world, name)
+  await waitUntilReady(world, name)
 }
 
 /**
@@ -89,7 +89,7 @@ suite('the cluster version of a new cluster', ({ test }) => {
     for (const names of ['abC', 'Abc']) {
       const world = startFile(names, names, 'abc')
       const old = names === 'abC' ? 'c' : 'a'
-      for (const name of 'abc') await isReady(world, name)
+      for (const name of 'abc') await waitUntilReady(world, name)
       expect.equal(versionAt(world, 'b')?.heldBackBy, [{ name: old, reason: 'older' }])
       await restart(world, old, KNOWN)
       expect.ok(await world.until(() => hasRisen(world), 10_000))
@@ -98,7 +98,7 @@ suite('the cluster version of a new cluster', ({ test }) => {
 
   test('keeps out a node of the file that comes late with the older release, and tells it why', async () => {
     const world = startFile('late', 'abcD', 'abc')
-    await isReady(world, 'a')
+    await waitUntilReady(world, 'a')
     world.start('d')
     expect.ok(await world.until(() => reasonsAt(world, 'd').includes('upgrade d'), 10_000), reasonsAt(world, 'd'))
     await world.run(5000)

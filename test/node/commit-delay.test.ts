@@ -6,7 +6,7 @@ import { expect, suite } from '../harness.js'
 
 const DELAY_MS_MAX = 4
 
-class Log {
+class FakeLog {
   isMaster = true
   readonly group: { commitIndex: LogIndex; lastIndex: LogIndex } = {
     commitIndex: toLogIndex(5),
@@ -23,7 +23,7 @@ class Log {
 }
 
 /** Begins a batch of `writes` writes. It is appended to each of `logs`, but not committed yet. */
-function begun(writes: number, logs: readonly Log[] = [new Log()]): { delay: CommitDelay; log: Log } {
+function begun(writes: number, logs: readonly FakeLog[] = [new FakeLog()]): { delay: CommitDelay; log: FakeLog } {
   const delay = new CommitDelay(DELAY_MS_MAX)
   expect.not(delay.holds(writes, Infinity, 0))
   delay.begin(writes)
@@ -31,7 +31,7 @@ function begun(writes: number, logs: readonly Log[] = [new Log()]): { delay: Com
     log.append()
     delay.proposed(log)
   }
-  return { delay, log: logs[0] as Log }
+  return { delay, log: logs[0] as FakeLog }
 }
 
 suite('the commit delay', ({ test }) => {
@@ -44,7 +44,7 @@ suite('the commit delay', ({ test }) => {
   })
 
   test('many writes wait until the previous batch is committed in every log and most clients have sent their next request', () => {
-    const others = [new Log(), new Log()]
+    const others = [new FakeLog(), new FakeLog()]
     const { delay, log } = begun(20, others)
     expect.ok(delay.holds(10, Infinity, 1), 'a batch is in progress')
     expect.is(delay.nextDeadlineMs, 1 + DELAY_MS_MAX)
@@ -97,7 +97,7 @@ suite('the commit delay', ({ test }) => {
   test('0 ms turns it off', () => {
     const delay = new CommitDelay(0)
     delay.begin(100)
-    delay.proposed(Object.assign(new Log(), { group: { commitIndex: toLogIndex(1), lastIndex: toLogIndex(2) } }))
+    delay.proposed(Object.assign(new FakeLog(), { group: { commitIndex: toLogIndex(1), lastIndex: toLogIndex(2) } }))
     expect.not(delay.holds(50, Infinity, 1))
   })
 

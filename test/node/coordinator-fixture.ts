@@ -1,6 +1,6 @@
 import { SYSTEM_PARTITION, toGeneration, toLogIndex, toMemberId, toTerm } from '../../src/base/index.js'
 import type { Generation, MemberId, NodeName, PeerId } from '../../src/base/index.js'
-import { applyMapCommand, foundMap, rolesOf } from '../../src/core/cluster-map/index.js'
+import { applyMapCommand, createInitialMap, rolesOf } from '../../src/core/cluster-map/index.js'
 import { Coordinator } from '../../src/node/coordinator/coordinator.js'
 import type { ClusterMap, MapCommand } from '../../protocols/cluster/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
@@ -41,16 +41,16 @@ export class CoordinatorFixture {
   #proposed: MapCommand[] = []
   #index = 1
 
-  constructor(members: number, partitions: number, { placed = false, copies = 3 } = {}) {
+  constructor(members: number, partitions: number, { placed = false, replicaCount = 3 } = {}) {
     const numbers = Array.from({ length: members }, (_, i) => i + 1)
-    this.map = foundMap({
+    this.map = createInitialMap({
       clusterId: clusterIdOf(1),
       clusterName: 'test',
       names: numbers.map(nodeName),
       bound: new Map(numbers.map((number): [NodeName, PeerId] => [nodeName(number), peerOf(number)])),
       partitionCount: partitions,
       replicaSets: placed ? Array.from({ length: partitions }, () => [0]) : undefined,
-      replicaCount: copies
+      replicaCount
     })
     this.coordinator = new Coordinator(
       fakeContext({

@@ -111,18 +111,18 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
      * @returns the member to which the map then assigns the replica
      */
     const successorAfter = (ms: number): number | undefined => {
-      const newcomers = (): readonly MemberId[] =>
+      const newMembers = (): readonly MemberId[] =>
         fixture.map.partitions[0]?.replicas.filter((id) => !voters.includes(id)) ?? []
       for (const untilMs = nowMs + ms; nowMs < untilMs; nowMs += 500) {
         const { id, range } = fixture.map.partitions[0] as ClusterMap['partitions'][number]
-        const silent = newcomers().filter((member) => fixture.silent.has(member))
+        const silent = newMembers().filter((member) => fixture.silent.has(member))
         fixture.report([id])
         fixture.coordinator.report(
           [
             {
               partition: id,
               voters,
-              learners: newcomers(),
+              learners: newMembers(),
               silent,
               term: toTerm(2),
               index: toLogIndex(nowMs),
@@ -134,7 +134,7 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
         )
         fixture.commands(nowMs)
       }
-      return newcomers()[0]
+      return newMembers()[0]
     }
     const first = successorAfter(2 * REPLACE_AFTER_MS) as number
     expect.ok(first > 0)
@@ -242,19 +242,19 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     fixture.settle(0)
     fixture.report()
     fixture.goneSince.set(2, 0)
-    expect.is(fixture.coordinator.problems.ofLeave(fixture.map, toMemberId(2)), undefined)
+    expect.is(fixture.coordinator.validator.validateLeave(fixture.map, toMemberId(2)), undefined)
     fixture.goneSince.set(3, 0)
     expect.match(
-      fixture.coordinator.problems.ofLeave(fixture.map, toMemberId(3)) ?? '',
+      fixture.coordinator.validator.validateLeave(fixture.map, toMemberId(3)) ?? '',
       /^node3 cannot be declared lost: .*partition 0/
     )
     const next = new CoordinatorFixture(3, 1)
     next.map = fixture.map
     next.goneSince.set(3, 0)
-    expect.is(next.coordinator.problems.ofLeave(next.map, toMemberId(3)), undefined)
+    expect.is(next.coordinator.validator.validateLeave(next.map, toMemberId(3)), undefined)
     next.goneSince.set(2, 0)
     expect.match(
-      next.coordinator.problems.ofLeave(next.map, toMemberId(3)) ?? '',
+      next.coordinator.validator.validateLeave(next.map, toMemberId(3)) ?? '',
       /^node3 cannot be declared lost/,
       'nor by a coordinator that has no report from a master yet'
     )
@@ -265,23 +265,23 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     fixture.settle(0)
     fixture.report()
     fixture.goneSince.set(2, 0)
-    expect.is(fixture.coordinator.problems.ofScale(fixture.map), undefined)
+    expect.is(fixture.coordinator.validator.validateScale(fixture.map), undefined)
     fixture.goneSince.set(3, 0)
     expect.is(
-      fixture.coordinator.problems.ofScale(fixture.map),
+      fixture.coordinator.validator.validateScale(fixture.map),
       'partition 0 takes no writes, since node2, node3 cannot be reached: start enough of them for a quorum first'
     )
   })
 
   test('a member may not leave if too few would remain to hold the replicas', () => {
     const fixture = new CoordinatorFixture(4, 4)
-    expect.is(fixture.coordinator.problems.ofLeave(fixture.map, toMemberId(1)), undefined)
+    expect.is(fixture.coordinator.validator.validateLeave(fixture.map, toMemberId(1)), undefined)
     fixture.goneSince.set(3, 0)
     expect.is(
-      fixture.coordinator.problems.ofLeave(fixture.map, toMemberId(1)),
+      fixture.coordinator.validator.validateLeave(fixture.map, toMemberId(1)),
       'without node1 only 2 of 3 replicas of each partition could be placed, since node3 cannot be reached'
     )
-    expect.is(fixture.coordinator.problems.ofLeave(fixture.map, toMemberId(3)), undefined)
+    expect.is(fixture.coordinator.validator.validateLeave(fixture.map, toMemberId(3)), undefined)
   })
 
   test('removes members that are permanently lost and hold nothing, before the map is full of them', () => {

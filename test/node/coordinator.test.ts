@@ -8,17 +8,17 @@ import { CoordinatorFixture, leave, REPLACE_AFTER_MS } from './coordinator-fixtu
 
 suite('the coordinator', ({ test }) => {
   test('if too few members can be reached for all replicas, places one replica on an absent member if the number of reachable ones is even, otherwise none', () => {
-    for (const [members, missed, copies] of [
+    for (const [members, missed, replicaCount] of [
       [5, 1, 5],
       [5, 2, 3],
       [4, 1, 3],
       [4, 2, 3]
     ] as const) {
-      const fixture = new CoordinatorFixture(members, 1, { copies: members })
+      const fixture = new CoordinatorFixture(members, 1, { replicaCount: members })
       const nowMs = fixture.settle(0)
       for (let member = 0; member < missed; member++) fixture.goneSince.set(members - member, nowMs)
       fixture.settle(nowMs + REPLACE_AFTER_MS)
-      expect.is(fixture.map.partitions[0]?.replicas.length, copies, `${missed} of ${members} cannot be reached`)
+      expect.is(fixture.map.partitions[0]?.replicas.length, replicaCount, `${missed} of ${members} cannot be reached`)
     }
   })
 
@@ -438,22 +438,22 @@ suite('the coordinator', ({ test }) => {
       const holder = others.find((id) => lost.some(({ replicas }) => replicas.includes(id))) ?? toMemberId(0)
       const free = others.find((id) => !lost.some(({ replicas }) => replicas.includes(id))) ?? toMemberId(0)
       expect.match(
-        fixture.coordinator.problems.ofLeave(fixture.map, holder) ?? '',
+        fixture.coordinator.validator.validateLeave(fixture.map, holder) ?? '',
         /has a replica of partition 0, which cannot be moved/
       )
-      expect.not(fixture.coordinator.problems.isNeeded(fixture.map, holder, nowMs), 'the others may return')
-      expect.is(fixture.coordinator.problems.ofLeave(fixture.map, free), undefined)
+      expect.not(fixture.coordinator.validator.isNeeded(fixture.map, holder, nowMs), 'the others may return')
+      expect.is(fixture.coordinator.validator.validateLeave(fixture.map, free), undefined)
       leave(fixture, free)
       for (const endMs = nowMs + 4 * REPLACE_AFTER_MS; nowMs < endMs; nowMs += 500) {
         fixture.commands(nowMs)
         fixture.report(lost.map(({ id }) => id))
       }
       expect.ok(
-        fixture.coordinator.problems.isNeeded(fixture.map, holder, nowMs),
+        fixture.coordinator.validator.isNeeded(fixture.map, holder, nowMs),
         'a leave that began earlier could never end'
       )
       expect.not(fixture.map.members.some(({ id }) => id === free))
-      expect.is(fixture.coordinator.missingCopies(fixture.map, nowMs), 0)
+      expect.is(fixture.coordinator.countUnderReplicated(fixture.map, nowMs), 0)
     }
   })
 
@@ -487,7 +487,7 @@ suite('the coordinator', ({ test }) => {
       ],
       toMemberId(1)
     )
-    expect.is(fixture.coordinator.missingCopies(fixture.map, nowMs), fixture.load[3])
+    expect.is(fixture.coordinator.countUnderReplicated(fixture.map, nowMs), fixture.load[3])
   })
 
   test('keeps a new node waiting while the map has one voter, because a live member is not connected', () => {
@@ -496,9 +496,12 @@ suite('the coordinator', ({ test }) => {
     fixture.map = { ...fixture.map, systemVoters: [toMemberId(1)] }
     fixture.disconnectedMembers.add(3)
     nowMs = fixture.settle(nowMs)
-    expect.equal([fixture.map.systemVoters.length, fixture.coordinator.missingCopies(fixture.map, nowMs)], [1, 1])
+    expect.equal(
+      [fixture.map.systemVoters.length, fixture.coordinator.countUnderReplicated(fixture.map, nowMs)],
+      [1, 1]
+    )
     fixture.disconnectedMembers.clear()
     nowMs = fixture.settle(nowMs)
-    expect.is(fixture.coordinator.missingCopies(fixture.map, nowMs), 0)
+    expect.is(fixture.coordinator.countUnderReplicated(fixture.map, nowMs), 0)
   })
 })

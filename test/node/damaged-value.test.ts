@@ -1,12 +1,12 @@
 import { isDataKey } from '../../src/core/disk-format/index.js'
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
+import { startGrownCluster } from './scaling-world.js'
 
 const KEYS = ['x', 'y', 'z']
 
 suite('a damaged value of which other nodes have copies', ({ test }) => {
   test('does not prevent a snapshot transfer of the partition', async () => {
-    const world = await grown('damaged', 'abcd', 1, {
+    const world = await startGrownCluster('damaged', 'abcd', 1, {
       tuning: { lazyFlushMs: 10, logRetainBytes: 1, logBytesMin: 1, replaceAfterMs: 2000 }
     })
     for (const key of KEYS) await world.set('a', key, 'value')

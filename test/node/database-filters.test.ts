@@ -1,7 +1,7 @@
 import { emptySlice, toBucket, toRevision } from '../../src/base/index.js'
-import { Counts } from '../../src/core/kv/counts.js'
+import { PartitionCounters } from '../../src/core/kv/counts.js'
 import { recordText, valueRecordKey } from '../../src/core/kv/index.js'
-import { DatabaseFilters } from '../../src/node/persistence/database-filters.js'
+import { DatabaseBloomFilters } from '../../src/node/persistence/database-filters.js'
 import type { FrozenState, RangeReader } from '../../src/node/persistence/range-reader.js'
 import { expect, suite } from '../harness.js'
 
@@ -11,10 +11,10 @@ const recordOf = (key: string, database = 1, generation = 0): Uint8Array =>
   valueRecordKey(database, generation, Buffer.from(key))
 
 /** Filters with memory for four of 100 keys each, on a disk whose pages the test delivers. */
-class Fixture {
+class BloomFilterFixture {
   openViewCount = 0
   readonly reads: Array<Parameters<RangeReader['read']>[1]> = []
-  readonly filters = new DatabaseFilters(
+  readonly filters = new DatabaseBloomFilters(
     {
       ranges: {
         freeze: () => {
@@ -28,7 +28,7 @@ class Fixture {
   )
 
   miss(keyCount: number, database = 1, missCount = 100): this {
-    const counts = new Counts(emptySlice({ first: BUCKET, last: BUCKET }))
+    const counts = new PartitionCounters(emptySlice({ first: BUCKET, last: BUCKET }))
     counts.count(BUCKET, database, 0, keyCount, 0)
     for (let at = 0; at < missCount; at++)
       this.filters.countMiss(BUCKET, recordText(BUCKET, recordOf('absent', database)), counts)
@@ -45,7 +45,7 @@ class Fixture {
 
   write(name: string): void {
     const key = recordOf(name)
-    this.filters.written({ bucket: BUCKET, key, text: recordText(BUCKET, key), value: STORED })
+    this.filters.onWrite({ bucket: BUCKET, key, text: recordText(BUCKET, key), value: STORED })
   }
 
   lacks(...record: Parameters<typeof recordOf>): boolean {
@@ -55,7 +55,7 @@ class Fixture {
 
 suite('the Bloom filter of a database', ({ test }) => {
   test('has the keys of all pages and later writes, and is valid only for its generation', () => {
-    const node = new Fixture().miss(2).deliver(['a'], true)
+    const node = new BloomFilterFixture().miss(2).deliver(['a'], true)
     node.write('during')
     expect.is(node.lacks('b'), false)
     node.deliver(['b']).write('after')
@@ -67,7 +67,7 @@ suite('the Bloom filter of a database', ({ test }) => {
   })
 
   test('is not used if its scan fails, misses a key, or is older than the data', () => {
-    const node = new Fixture().miss(1)
+    const node = new BloomFilterFixture().miss(1)
     node.reads.shift()!({ kind: 'failed', reason: 'a wrong checksum', isDamage: true })
     expect.is(node.lacks('b'), false)
     expect.is(node.miss(2).deliver(['a']).lacks('b'), false)
@@ -76,18 +76,18 @@ suite('the Bloom filter of a database', ({ test }) => {
   })
 
   test('is not built after a few misses, for database 0, or for too many keys', () => {
-    expect.is(new Fixture().miss(1, 1, 3).miss(1, 0).miss(200).reads.length, 0)
+    expect.is(new BloomFilterFixture().miss(1, 1, 3).miss(1, 0).miss(200).reads.length, 0)
   })
 
   test('is built again when keys that came and went have filled it', () => {
-    const node = new Fixture().miss(0).deliver([])
+    const node = new BloomFilterFixture().miss(0).deliver([])
     expect.is(node.miss(0).reads.length, 0)
     for (let at = 0; at < 150; at++) node.write(`job ${at}`)
     expect.ok(node.miss(0).deliver([]).lacks('job 1'))
   })
 
   test('makes room for newer ones', () => {
-    const node = new Fixture()
+    const node = new BloomFilterFixture()
     const databases = [1, 2, 3, 4, 5, 6]
     for (const database of databases) node.miss(0, database).deliver([])
     expect.equal(

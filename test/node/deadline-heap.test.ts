@@ -2,7 +2,7 @@ import { Prng } from '../../src/base/index.js'
 import { DeadlineHeap } from '../../src/node/replicas/deadline-heap.js'
 import { expect, suite } from '../harness.js'
 
-class Item {
+class DeadlineItem {
   readCount = 0
   #deadlineMs: number
 
@@ -23,11 +23,11 @@ class Item {
 suite('a heap of deadlines', ({ test }) => {
   test('returns each item when its latest deadline has passed, whatever its deadline was before', () => {
     const random = new Prng('due')
-    const list = new DeadlineHeap<Item>()
-    const items = Array.from({ length: 50 }, () => new Item(Infinity))
+    const list = new DeadlineHeap<DeadlineItem>()
+    const items = Array.from({ length: 50 }, () => new DeadlineItem(Infinity))
     let taken = 0
     for (let nowMs = 0; nowMs < 5000; nowMs++) {
-      const item = items[random.below(items.length)] as Item
+      const item = items[random.below(items.length)] as DeadlineItem
       item.nextDeadlineMs = random.chance(1, 5) ? Infinity : nowMs + random.between(1, 300)
       list.plan(item)
       const expected = items.filter(({ nextDeadlineMs }) => nextDeadlineMs <= nowMs)
@@ -45,11 +45,11 @@ suite('a heap of deadlines', ({ test }) => {
   })
 
   test('does not read the deadlines of items that are not due', () => {
-    const list = new DeadlineHeap<Item>()
-    const later = Array.from({ length: 1000 }, (_, at) => new Item(10_000 + at))
+    const list = new DeadlineHeap<DeadlineItem>()
+    const later = Array.from({ length: 1000 }, (_, at) => new DeadlineItem(10_000 + at))
     for (const item of later) list.plan(item)
     const before = later.reduce((sum, { readCount }) => sum + readCount, 0)
-    const busy = new Item(1)
+    const busy = new DeadlineItem(1)
     for (let nowMs = 1; nowMs < 1000; nowMs++) {
       busy.nextDeadlineMs = nowMs
       list.plan(busy)

@@ -1,6 +1,6 @@
 import { toGeneration, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../src/base/index.js'
 import type { NodeName, PeerId } from '../../src/base/index.js'
-import { foundMap } from '../../src/core/cluster-map/index.js'
+import { createInitialMap } from '../../src/core/cluster-map/index.js'
 import { Coordinator } from '../../src/node/coordinator/coordinator.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
@@ -9,7 +9,7 @@ import { fakeContext } from './fake-context.js'
 suite('the report of a deposed master', ({ test }) => {
   test('that arrives after the first one of its successor does not bar a member from leaving', () => {
     const numbers = [1, 2, 3, 4]
-    const map = foundMap({
+    const map = createInitialMap({
       clusterId: clusterIdOf(1),
       clusterName: 'test',
       names: numbers.map(nodeName),
@@ -62,7 +62,7 @@ suite('the report of a deposed master', ({ test }) => {
         toMemberId(master)
       )
     }
-    const objection = (): string | undefined => coordinator.problems.ofLeave(map, toMemberId(1))
+    const objection = (): string | undefined => coordinator.validator.validateLeave(map, toMemberId(1))
     coordinator.tick(0)
     report(2, 2, [])
     report(1, 1, [3])

@@ -1,15 +1,15 @@
 import { silentLogger, toBucket, toLogIndex, toPartitionId, toTerm } from '../../src/base/index.js'
-import { foundMap } from '../../src/core/cluster-map/index.js'
+import { createInitialMap } from '../../src/core/cluster-map/index.js'
 import type { GroupCommit } from '../../src/node/persistence/group-commit.js'
-import { BucketOwners } from '../../src/node/replicas/bucket-owners.js'
-import { RetiredReplicas } from '../../src/node/replicas/retired-replicas.js'
-import { SplitAndMerge } from '../../src/node/replicas/split-and-merge.js'
+import { BucketOwnerTable } from '../../src/node/replicas/bucket-owners.js'
+import { RetiredReplicaCleaner } from '../../src/node/replicas/retired-replicas.js'
+import { SplitMergeHandler } from '../../src/node/replicas/split-and-merge.js'
 import type { ReplicaRegistry } from '../../src/node/replicas/split-and-merge.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 import { fake, fakeContext } from './fake-context.js'
 
-const MAP = foundMap({
+const MAP = createInitialMap({
   clusterId: clusterIdOf(1),
   clusterName: 'test',
   names: [nodeName(1)],
@@ -22,11 +22,11 @@ const MAP = foundMap({
 suite('buckets that a recovered replica does not keep', ({ test }) => {
   test('belong to their partitions at once, and the earlier votes and terms of these partitions on this node are not forgotten', () => {
     const commit = { put() {}, afterUrgentFlush() {} } as unknown as GroupCommit
-    const buckets = new BucketOwners()
-    const retired = new RetiredReplicas(fakeContext({ commit }), buckets, () => false)
+    const buckets = new BucketOwnerTable()
+    const retired = new RetiredReplicaCleaner(fakeContext({ commit }), buckets, () => false)
     const [third, fourth] = [toPartitionId(2), toPartitionId(3)]
     retired.retire(third, toLogIndex(17), { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }, undefined)
-    new SplitAndMerge({
+    new SplitMergeHandler({
       replicas: { map: MAP } as ReplicaRegistry,
       buckets,
       retired,

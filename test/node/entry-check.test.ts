@@ -5,30 +5,30 @@
 import { SYSTEM_PARTITION, toClusterId, toEpoch, toNodeName } from '../../src/base/index.js'
 import type { MemberId } from '../../src/base/index.js'
 import { applyMapCommand, memberByPeer } from '../../src/core/cluster-map/index.js'
-import { EntryCheck } from '../../src/node/cluster/entry-check.js'
+import { PeerAuthorizer } from '../../src/node/cluster/entry-check.js'
 import type { Hello } from '../../src/node/connections/link.js'
-import { ChangeProblems } from '../../src/node/coordinator/change-problems.js'
-import { MasterReports } from '../../src/node/coordinator/master-reports.js'
+import { MapChangeValidator } from '../../src/node/coordinator/change-problems.js'
+import { MasterReportStore } from '../../src/node/coordinator/master-reports.js'
 import { INVITE_COUNT_MAX } from '../../protocols/cluster/index.js'
 import type { ClusterMap, GroupPlacement, InviteProof, MapCommand } from '../../protocols/cluster/index.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { expect, suite } from '../harness.js'
 import { fake, fakeContext } from './fake-context.js'
-import { grown, mapOn } from './scaling-world.js'
+import { startGrownCluster, mapOn } from './scaling-world.js'
 
 const ADD = { kind: 'add-invite', key: peerOf('key'), expiresAtMs: 10, createdAtMs: 1 } as const
 const [A, B, NEW] = [peerOf('a'), peerOf('b'), peerOf('new')]
 
 function outcomeOf(map: ClusterMap, command: MapCommand): string {
   const { outcome } = applyMapCommand(map, command)
-  return typeof outcome === 'object' ? outcome.refused : outcome
+  return typeof outcome === 'object' ? outcome.rejected : outcome
 }
 
 suite('the rules of a closed cluster', ({ test, before }) => {
   let map: ClusterMap
   let proof: InviteProof
   before(async () => {
-    const world = await grown('rules', 'ab', 1)
+    const world = await startGrownCluster('rules', 'ab', 1)
     map = applyMapCommand(mapOn(world, 'a'), ADD).map
     map = { ...map, members: map.members.map((member) => ({ ...member, peer: peerOf(member.name) })) }
     proof = {
@@ -43,8 +43,8 @@ suite('the rules of a closed cluster', ({ test, before }) => {
     }
   })
 
-  const checkAtA = (believes: boolean): EntryCheck =>
-    new EntryCheck(
+  const checkAtA = (believes: boolean): PeerAuthorizer =>
+    new PeerAuthorizer(
       fakeContext({
         cluster: {
           map,
@@ -64,7 +64,7 @@ suite('the rules of a closed cluster', ({ test, before }) => {
     const joining = { clusterId: undefined, epoch: 0, invite: proof } as Hello
     const joined = { ...joining, clusterId: map.clusterId, epoch: toEpoch(map.epoch + 2) }
     expect.equal(
-      [false, true].flatMap((believes) => [joining, joined].map((hello) => checkAtA(believes).verdict(NEW, hello))),
+      [false, true].flatMap((believes) => [joining, joined].map((hello) => checkAtA(believes).authorize(NEW, hello))),
       ['wait', 'wait', 'wait', 'accept']
     )
   })
@@ -98,10 +98,10 @@ suite('the rules of a closed cluster', ({ test, before }) => {
   })
 
   test('a revocation needs --force if another voter runs, but its master reports its replica as unavailable', async () => {
-    const three = mapOn(await grown('unavailable', 'abc', 2), 'a')
+    const three = mapOn(await startGrownCluster('unavailable', 'abc', 2), 'a')
     const voters = three.members.map(({ id }) => id)
-    const problemIfUnavailable = (name: string, group: number | undefined): string | undefined => {
-      const reports = new MasterReports(1)
+    const errorIfUnavailable = (name: string, group: number | undefined): string | undefined => {
+      const reports = new MasterReportStore(1)
       const unavailable = three.members.filter((member) => member.name === name).map(({ id }) => id)
       for (const partition of [SYSTEM_PARTITION, ...three.partitions.map(({ id }) => id)]) {
         reports.take(
@@ -110,24 +110,28 @@ suite('the rules of a closed cluster', ({ test, before }) => {
           0
         )
       }
-      const problems = new ChangeProblems(
+      const errors = new MapChangeValidator(
         reports,
         fake({ isPresent: () => true, isAwaited: () => true }),
         { current: [] },
         fake({ isFull: () => false, staysFull: () => false })
       )
-      return problems.ofRevocation(three, three.members.find((member) => member.name === 'b')?.peer ?? B, () => true)
+      return errors.validateRevocation(
+        three,
+        three.members.find((member) => member.name === 'b')?.peer ?? B,
+        () => true
+      )
     }
     expect.match(
-      problemIfUnavailable('c', SYSTEM_PARTITION) ?? '',
+      errorIfUnavailable('c', SYSTEM_PARTITION) ?? '',
       /^without b, the cluster map has no quorum. First start c, or wait .*--lost b,c$/
     )
     expect.match(
-      problemIfUnavailable('c', three.partitions[1]?.id) ?? '',
+      errorIfUnavailable('c', three.partitions[1]?.id) ?? '',
       /^without b, partition 1 has no quorum. First start c, or wait /
     )
     expect.equal(
-      [problemIfUnavailable('c', undefined), problemIfUnavailable('b', SYSTEM_PARTITION)],
+      [errorIfUnavailable('c', undefined), errorIfUnavailable('b', SYSTEM_PARTITION)],
       [undefined, undefined]
     )
   })

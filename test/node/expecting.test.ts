@@ -1,5 +1,5 @@
 import type { Multiaddr } from '../../src/base/index.js'
-import { unsearched } from '../../src/node/peers/unsearched.js'
+import { findBootstrapBlocker } from '../../src/node/peers/unsearched.js'
 import { WRONG_SECRET } from '../../src/ports/index.js'
 import type { NodeOrigin } from '../../src/ports/index.js'
 import { NODES_NAME } from '../../sim/network/name-server.js'
@@ -56,11 +56,11 @@ suite('nodes with identical start options', ({ test }) => {
 
   test('do not bootstrap while the name server fails, even if one node is enough', async () => {
     const world = worldOf([expecting(1)])
-    const mend = world.network.names.disturb('failing')
+    const repair = world.network.names.disturb('failing')
     startAll(world)
     await world.run(2000)
     expect.match(said(world, 'node1'), 'no response yet from the name server')
-    mend()
+    repair()
     expect.ok(await world.until(haveMaps(world), 2000))
   })
 
@@ -77,7 +77,7 @@ suite('nodes with identical start options', ({ test }) => {
   test('bootstrap a cluster although a member without replicas has outlived the last one', async () => {
     const world = worldOf([expecting(2), expecting(2)])
     startAll(world)
-    const app = world.startWithoutCopies('app')
+    const app = world.startWithoutReplicas('app')
     expect.ok(await world.until(() => app.driver?.readiness().ready === true, 5000))
     for (const name of world.nodes.keys()) world.wipe(name)
     world.startIfStopped('node1')
@@ -88,7 +88,10 @@ suite('nodes with identical start options', ({ test }) => {
 
   test('count a failing address as tried, unless the secret is the reason', () => {
     const after = (reason: string): string | undefined =>
-      unsearched({ unanswered: [], addresses: [{ multiaddr: addressAt(0), state: 'failed', reason }] }, () => true)
+      findBootstrapBlocker(
+        { unresolved: [], addresses: [{ multiaddr: addressAt(0), state: 'failed', reason }] },
+        () => true
+      )
     expect.is(after('no response'), undefined)
     expect.match(after(WRONG_SECRET) ?? '', 'has another secret')
   })

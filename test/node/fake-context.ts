@@ -1,6 +1,6 @@
 import { Prng, silentLogger, toMemberId } from '../../src/base/index.js'
 import type { MemberId, PeerId } from '../../src/base/index.js'
-import { Calls } from '../../src/node/calls/calls.js'
+import { RpcDispatcher } from '../../src/node/calls/calls.js'
 import type { MessageRelay } from '../../src/node/calls/message-relay.js'
 import type { ClusterContext } from '../../src/node/peers/cluster-context.js'
 import { defaultTuning } from '../../src/ports/index.js'
@@ -25,8 +25,8 @@ export const fakeContext = (parts: Fake<ClusterContext> = {}): ClusterContext =>
     options: { ...parts.options, tuning: { ...defaultTuning, ...parts.options?.tuning } }
   })
 
-/** Real `Calls` that send with `relay`. The members are `peerOf(1)` to `peerOf(9)`, and all other peers are trusted. */
-export function fakeCalls(relay: Partial<MessageRelay> = {}): Calls {
+/** Real `RpcDispatcher` that send with `relay`. The members are `peerOf(1)` to `peerOf(9)`, and all other peers are trusted. */
+export function fakeCalls(relay: Partial<MessageRelay> = {}): RpcDispatcher {
   const memberOf = (peer: PeerId): MemberId | undefined =>
     [1, 2, 3, 4, 5, 6, 7, 8, 9].map(toMemberId).find((member) => peerOf(member) === peer)
   const cluster = {
@@ -34,7 +34,7 @@ export function fakeCalls(relay: Partial<MessageRelay> = {}): Calls {
     isMember: (peer: PeerId) => memberOf(peer) !== undefined,
     entry: { isTrusted: () => true }
   }
-  const calls = new Calls(fakeContext({ cluster }), new Prng('calls'))
+  const calls = new RpcDispatcher(fakeContext({ cluster }), new Prng('calls'))
   Object.assign(calls.relay, relay)
   return calls
 }

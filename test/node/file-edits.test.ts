@@ -8,7 +8,7 @@ import type { NamedFile } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { leave } from './recovery-life.js'
-import { ask, ends, isReady, mapOn } from './scaling-world.js'
+import { requestScaling, waitForPlanEnd, waitUntilReady, mapOn } from './scaling-world.js'
 
 const NAMES = ['n1', 'n2', 'n3', 'n4']
 /** Replica groups that the cluster can never finish moving to, because n5 is never started. */
@@ -18,7 +18,7 @@ const STUCK = [['n1', 'n2', 'n5']]
  * Four simulated nodes that start with the same configuration file. Collects what they log about later edits of that
  * file.
  */
-class Nodes {
+class ConfigEditCluster {
   readonly world: World
   #lines: string[] = []
 
@@ -35,10 +35,10 @@ class Nodes {
     })
   }
 
-  async found(file: NamedFile): Promise<this> {
+  async bootstrap(file: NamedFile): Promise<this> {
     for (const name of NAMES) this.world.add(name, namedOrigin(NAMES, file))
     for (const name of NAMES) this.world.start(name)
-    for (const name of NAMES) await isReady(this.world, name)
+    for (const name of NAMES) await waitUntilReady(this.world, name)
     await this.world.run(3000)
     return this
   }
@@ -79,20 +79,20 @@ class Nodes {
   }
 
   async scale(partitions: number): Promise<void> {
-    expect.is(await ask(this.world, 'n1', partitions), undefined)
+    expect.is(await requestScaling(this.world, 'n1', partitions), undefined)
     await this.world.run(500)
-    await ends(this.world)
+    await waitForPlanEnd(this.world)
   }
 
   async settle(): Promise<void> {
     await this.world.run(500)
-    await ends(this.world)
+    await waitForPlanEnd(this.world)
   }
 }
 
 suite('edits of files, and commands', ({ test }) => {
   test('an edit names the command that it replaces, and its roll-out names the command that came after it', async () => {
-    const nodes = await new Nodes('named').found({ partitions: 1 })
+    const nodes = await new ConfigEditCluster('named').bootstrap({ partitions: 1 })
     await nodes.scale(4)
     expect.is(
       await nodes.edit('n2', { partitions: 2 }),
@@ -126,7 +126,7 @@ suite('edits of files, and commands', ({ test }) => {
   })
 
   test('an edit that only catches up with a command is remembered, so that its roll-out does not undo the next command', async () => {
-    const nodes = await new Nodes('catches up').found({ partitions: 1 })
+    const nodes = await new ConfigEditCluster('catches up').bootstrap({ partitions: 1 })
     await nodes.scale(2)
     expect.match(await nodes.edit('n2', { partitions: 2 }), /info accepted: the cluster already has/)
     await nodes.scale(4)
@@ -134,9 +134,9 @@ suite('edits of files, and commands', ({ test }) => {
   })
 
   test('a cancelled edit is not begun again by its roll-out, but by undoing and repeating it', async () => {
-    const nodes = await new Nodes('cancelled').found({ partitions: 1 })
+    const nodes = await new ConfigEditCluster('cancelled').bootstrap({ partitions: 1 })
     expect.match(await nodes.edit('n2', { partitions: 1, groups: STUCK }), /waits until they run with this file: n5$/)
-    expect.is(await ask(nodes.world, 'n1', 'cancel'), undefined)
+    expect.is(await requestScaling(nodes.world, 'n1', 'cancel'), undefined)
     await nodes.logged(/^n2 warn dropped: .*cancelled by "gokeydb scale cancel"/)
     expect.match(await nodes.edit('n3', { partitions: 1, groups: STUCK }), /warn dropped: .*cancelled/)
     expect.match(await nodes.edit('n3', { partitions: 1 }), /accepted/)
@@ -144,27 +144,27 @@ suite('edits of files, and commands', ({ test }) => {
   })
 
   test('a waiting edit outlasts a restart of its node, but not a newer command, even one that changes nothing', async () => {
-    const nodes = await new Nodes('waits').found({ partitions: 1 })
+    const nodes = await new ConfigEditCluster('waits').bootstrap({ partitions: 1 })
     expect.match(
       await nodes.edit('n2', { partitions: 2, replicas: 5 }),
       /warn waiting: 5 replicas of every partition need 5 members/
     )
     expect.match(await nodes.edit('n2', { partitions: 2, replicas: 5 }), /warn waiting/)
-    expect.is(await ask(nodes.world, 'n1', 1), undefined)
+    expect.is(await requestScaling(nodes.world, 'n1', 1), undefined)
     await nodes.logged(/^n2 warn dropped: .*"nodes: 1" from the command/)
   })
 
   test('a waiting edit does not take back a newer leave', async () => {
-    const nodes = await new Nodes('leave is newer').found({ partitions: 1 })
+    const nodes = await new ConfigEditCluster('leave is newer').bootstrap({ partitions: 1 })
     await nodes.edit('n1', { partitions: 1, groups: STUCK })
     expect.match(await nodes.edit('n2', { partitions: 1, groups: [['n2', 'n3', 'n4']] }), /warn waiting/)
     expect.is(await leave(nodes.world, 'n2', 'n4'), undefined)
-    expect.is(await ask(nodes.world, 'n1', 'cancel'), undefined)
+    expect.is(await requestScaling(nodes.world, 'n1', 'cancel'), undefined)
     await nodes.logged(/^n2 warn dropped: .*told to leave: n4;/)
   })
 
   test('a member that has left only returns to the map by an edit of groups that name it', async () => {
-    const nodes = await new Nodes('left').found({ partitions: 1 })
+    const nodes = await new ConfigEditCluster('left').bootstrap({ partitions: 1 })
     const { world } = nodes
     expect.is(await leave(world, 'n2', 'n4'), undefined)
     expect.ok(await world.until(() => world.node('n4').hasDeparted, 30_000))
@@ -184,7 +184,7 @@ suite('edits of files, and commands', ({ test }) => {
       ['n1', 'n2'],
       ['n3', 'n4']
     ]
-    const nodes = await new Nodes('unused groups').found({ partitions: 1, groups })
+    const nodes = await new ConfigEditCluster('unused groups').bootstrap({ partitions: 1, groups })
     await nodes.edit('n2', { partitions: 2, groups })
     await nodes.settle()
     expect.equal(
@@ -198,7 +198,7 @@ suite('edits of files, and commands', ({ test }) => {
   })
 
   test('an edit is taken back if the file is restored before the node has received the response', async () => {
-    const nodes = await new Nodes('restored').found({ partitions: 1 })
+    const nodes = await new ConfigEditCluster('restored').bootstrap({ partitions: 1 })
     const { world } = nodes
     nodes.restart('n4', { partitions: 2 })
     expect.ok(await world.until(() => NAMES.some((name) => world.node(name).driver?.map()?.plan !== undefined), 10_000))
@@ -207,10 +207,10 @@ suite('edits of files, and commands', ({ test }) => {
   })
 
   test("an edit of the cluster's name is not followed, and the log says so", async () => {
-    const nodes = await new Nodes('renamed').found({ partitions: 1 })
+    const nodes = await new ConfigEditCluster('renamed').bootstrap({ partitions: 1 })
     nodes.world.node('n2').clusterName = 'other'
     expect.match(await nodes.edit('n2', { partitions: 1 }), /^n2 warn dropped: .* set cluster.name to simulated again$/)
-    await isReady(nodes.world, 'n2')
+    await waitUntilReady(nodes.world, 'n2')
   })
 
   test('a run in which they are mixed at random ends with the newest requests', async () => {
@@ -219,7 +219,7 @@ suite('edits of files, and commands', ({ test }) => {
   })
 
   test('without a coordinator, a node reports the values in its own map, and says so', async () => {
-    const nodes = await new Nodes('alone').found({ partitions: 2 })
+    const nodes = await new ConfigEditCluster('alone').bootstrap({ partitions: 2 })
     for (const name of ['n1', 'n2', 'n3']) nodes.world.crash(name)
     const { confirmed, settings } = await nodes.report('n4')
     expect.equal(

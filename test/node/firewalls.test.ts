@@ -3,7 +3,7 @@ import type { KvErrorDetail } from '../../src/base/index.js'
 import { VirtualTransport } from '../../sim/network/virtual-transport.js'
 import { expect, suite } from '../harness.js'
 import { leave } from './recovery-life.js'
-import { grown, mapOn } from './scaling-world.js'
+import { startGrownCluster, mapOn } from './scaling-world.js'
 
 const NAMES = 'abcd'
 
@@ -15,11 +15,11 @@ async function separated(
   seed: string,
   forMs = 10_000
 ): Promise<{
-  readonly world: Awaited<ReturnType<typeof grown>>
+  readonly world: Awaited<ReturnType<typeof startGrownCluster>>
   readonly coordinator: string
   readonly other: string
 }> {
-  const world = await grown(seed, NAMES, 4)
+  const world = await startGrownCluster(seed, NAMES, 4)
   const coordinator = world.node('a').driver?.status().coordinator as string
   const other = [...NAMES].findLast((name) => name !== coordinator) as string
   world.partition([coordinator], [other])
@@ -35,11 +35,11 @@ async function separatedVoters(
   seed: string,
   count: number
 ): Promise<{
-  readonly world: Awaited<ReturnType<typeof grown>>
+  readonly world: Awaited<ReturnType<typeof startGrownCluster>>
   readonly coordinator: string
   readonly voters: () => number
 }> {
-  const world = await grown(seed, 'abcde', 1, { tuning: { replaceAfterMs: 10_000 } })
+  const world = await startGrownCluster(seed, 'abcde', 1, { tuning: { replaceAfterMs: 10_000 } })
   const voters = (): number => mapOn(world, 'c').systemVoters.length
   expect.ok(await world.until(() => voters() === 5, 30_000))
   const coordinator = world.node('a').driver?.status().coordinator as string
@@ -51,14 +51,14 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
   for (const whileRunning of [false, true]) {
     test(`does not keep a member from leaving ${whileRunning ? 'when it is stopped' : 'when an operator requests it'}`, async () => {
       const { world, coordinator, other } = await separated(`leaves ${whileRunning}`)
-      let answer: readonly [KvErrorDetail | undefined] | undefined
+      let response: readonly [KvErrorDetail | undefined] | undefined
       world
         .node(whileRunning ? other : coordinator)
         .driver?.changeMember(other, 'leave', { timeoutMs: 4000, whileRunning }, (failure) => {
-          answer = [failure]
+          response = [failure]
         })
-      expect.ok(await world.until(() => answer !== undefined, 5000))
-      expect.equal(answer, [undefined])
+      expect.ok(await world.until(() => response !== undefined, 5000))
+      expect.equal(response, [undefined])
       expect.ok(await world.until(() => world.node(other).hasDeparted, 20_000), 'it transfers its replicas and leaves')
     })
   }
@@ -111,7 +111,7 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
   })
 
   test('is named as a possible reason why nothing can be decided, if a third node is lost', async () => {
-    const world = await grown('unled', NAMES, 2)
+    const world = await startGrownCluster('unled', NAMES, 2)
     world.partition(['a'], ['b'])
     await world.run(1000)
     world.crash('c')
@@ -120,7 +120,7 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
   })
 
   test('does not keep a new node from joining', async () => {
-    const world = await grown('newcomer', 'abc', 4)
+    const world = await startGrownCluster('newcomer', 'abc', 4)
     const coordinator = world.node('a').driver?.status().coordinator as string
     const others = [...'abc'].filter((name) => name !== coordinator)
     world.add(
@@ -156,7 +156,7 @@ suite('a firewall between the coordinator and one other node', ({ test }) => {
 suite('a firewall that refuses connections between two nodes', ({ test }) => {
   test('does not make them suspect each other after every dial', async () => {
     let suspicions = 0
-    const world = await grown('rejects', NAMES, 1, {
+    const world = await startGrownCluster('rejects', NAMES, 1, {
       log: () => ({
         ...silentLogger,
         info: (message) => {

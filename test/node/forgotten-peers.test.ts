@@ -2,14 +2,14 @@ import { toBatchNumber, toGeneration, toIncarnation, toNodeName, toPeerId } from
 import type { Multiaddr, PeerId } from '../../src/base/index.js'
 import { encodeKnownPeer, peerKey } from '../../src/core/disk-format/index.js'
 import { defaultTuning } from '../../src/ports/index.js'
-import { membershipOptionsOf } from '../../src/node/index.js'
+import { buildMembershipOptions } from '../../src/node/index.js'
 import { VirtualTransport } from '../../sim/network/virtual-transport.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { joinedAfterLoss, leave } from './recovery-life.js'
-import { grown, mapOn } from './scaling-world.js'
+import { startGrownCluster, mapOn } from './scaling-world.js'
 
-const { rememberedMax } = membershipOptionsOf(defaultTuning)
+const { rememberedMax } = buildMembershipOptions(defaultTuning)
 const TOO_MANY = 100
 
 const peers = Array.from({ length: rememberedMax + TOO_MANY }, (_, i) =>
@@ -71,7 +71,7 @@ suite('peers that membership forgets', ({ test, after }) => {
 
 suite('a peer that was connected and never became a member', ({ test }) => {
   test('leaves nothing behind', async () => {
-    const world = await grown('passer-by', 'a', 1)
+    const world = await startGrownCluster('passer-by', 'a', 1)
     const counts = (): unknown => world.node('a').driver?.counts().perPeer
     const before = counts()
     for (const peer of peers.slice(0, 3))

@@ -1,7 +1,7 @@
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { suite } from '../harness.js'
-import { isReady } from './scaling-world.js'
+import { waitUntilReady } from './scaling-world.js'
 
 suite('a bootstrap that is restarted with an empty directory', ({ test }) => {
   test('admits a node that had accepted the first attempt, and was away during the second', async () => {
@@ -13,8 +13,8 @@ suite('a bootstrap that is restarted with an empty directory', ({ test }) => {
     world.crash('e')
     world.wipe('a')
     for (const name of 'abcd') world.start(name)
-    await isReady(world, 'a')
+    await waitUntilReady(world, 'a')
     world.start('e')
-    await isReady(world, 'e')
+    await waitUntilReady(world, 'e')
   })
 })

@@ -1,6 +1,15 @@
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { ask, complete, ends, filled, grown, isReady, mapOn, planAt } from './scaling-world.js'
+import {
+  requestScaling,
+  expectAllKeys,
+  waitForPlanEnd,
+  writeKeys,
+  startGrownCluster,
+  waitUntilReady,
+  mapOn,
+  planAt
+} from './scaling-world.js'
 
 const KEYS = 24
 const tuning = { replaceAfterMs: 20_000, planStallMsMax: 60_000 }
@@ -9,8 +18,8 @@ const tolerances = (world: World): string =>
 
 /** A cluster of three with keys, in which the disk of c has been full for some seconds. */
 async function withFullDisk(seed: string, partitions: number): Promise<World> {
-  const world = await grown(seed, 'abc', partitions, { tuning })
-  await filled(world, KEYS)
+  const world = await startGrownCluster(seed, 'abc', partitions, { tuning })
+  await writeKeys(world, KEYS)
   world.node('c').disk.availableBytes = -1
   await world.run(5000)
   return world
@@ -36,12 +45,12 @@ function watchReads(world: World): () => number {
 
 suite('full disks', ({ test }) => {
   test('with two replicas, the only vote goes to the disk that has free space, and stays there', async () => {
-    const world = await grown('two copies, one full', 'abcd', 8, { replicas: 2 })
-    await filled(world, KEYS)
+    const world = await startGrownCluster('two copies, one full', 'abcd', 8, { replicas: 2 })
+    await writeKeys(world, KEYS)
     await world.run(5000)
     world.node('c').disk.availableBytes = 0
     await world.run(10_000)
-    await filled(world, KEYS)
+    await writeKeys(world, KEYS)
     const { epoch } = mapOn(world, 'a')
     await world.run(20_000)
     expect.is(mapOn(world, 'a').epoch, epoch)
@@ -61,33 +70,33 @@ suite('full disks', ({ test }) => {
 
   test('a cancelled plan merges without a slave whose disk is full, after waiting for it without harm to clients', async () => {
     const world = await withFullDisk('cancel with a full disk', 2)
-    expect.is(await ask(world, 'a', 8), undefined)
+    expect.is(await requestScaling(world, 'a', 8), undefined)
     expect.ok(await world.until(() => mapOn(world, 'a').partitions.length >= 4, 20_000))
-    expect.is(await ask(world, 'a', 'cancel'), undefined)
+    expect.is(await requestScaling(world, 'a', 'cancel'), undefined)
     await world.run(15_000)
     const slowCount = watchReads(world)
     await world.run(30_000)
     expect.is(slowCount(), 0, 'no partition is sealed in vain')
     expect.match((await planAt(world, 'a')).waitingFor, /the disk of c is nearly full/)
-    await ends(world, 'cancelled', 90_000)
+    await waitForPlanEnd(world, 'cancelled', 90_000)
     expect.is(mapOn(world, 'a').partitions.length, 2)
     world.node('c').disk.availableBytes = 1e9
     expect.ok(await world.until(() => tolerances(world) === '1', 60_000), tolerances(world))
-    await complete(world, 'c', KEYS)
-    expect.is(await ask(world, 'a', 4), undefined)
-    await ends(world)
+    await expectAllKeys(world, 'c', KEYS)
+    expect.is(await requestScaling(world, 'a', 4), undefined)
+    await waitForPlanEnd(world)
   })
 
   test('a plan that has to merge is cancelled because of a full disk, and says so', async () => {
     const world = await withFullDisk('merge with a full disk', 4)
-    expect.is(await ask(world, 'a', 2), undefined)
-    await ends(world, 'cancelled', 90_000)
+    expect.is(await requestScaling(world, 'a', 2), undefined)
+    await waitForPlanEnd(world, 'cancelled', 90_000)
     expect.match((await planAt(world, 'a')).reason, /it waited too long: the disk of c is nearly full/)
   })
 
   test('a disk that stays full loses its replicas to other members', async () => {
-    const world = await grown('replaced disk', 'abcde', 4, { tuning })
-    await filled(world, KEYS)
+    const world = await startGrownCluster('replaced disk', 'abcde', 4, { tuning })
+    await writeKeys(world, KEYS)
     world.node('c').disk.availableBytes = -1
     expect.ok(await world.until(() => tolerances(world) === '0', 20_000))
     expect.ok(await world.until(() => tolerances(world) === '1', 300_000), tolerances(world))
@@ -98,7 +107,7 @@ suite('full disks', ({ test }) => {
   })
 
   test('a replica that does not fit into the free space of a member is made on another one', async () => {
-    const world = await grown('too large', 'abcde', 1, { tuning })
+    const world = await startGrownCluster('too large', 'abcde', 1, { tuning })
     for (let i = 0; i < 24; i++) expect.is((await world.set('a', `key ${i}`, 'v'.repeat(500_000), 20_000)).kind, 'set')
     await world.run(5000)
     const {
@@ -109,19 +118,19 @@ suite('full disks', ({ test }) => {
     const nameOf = (id: unknown): string => members.find((member) => member.id === id)?.name ?? ''
     const at = nameOf(before[0])
     world.lose(nameOf(before[2]))
-    const newcomer = (): string => nameOf(mapOn(world, at).partitions[0]?.replicas.find((id) => !before.includes(id)))
-    expect.ok(await world.until(() => newcomer() !== '', 60_000), 'the lost replica is replaced')
-    const chosen = newcomer()
+    const newMember = (): string => nameOf(mapOn(world, at).partitions[0]?.replicas.find((id) => !before.includes(id)))
+    expect.ok(await world.until(() => newMember() !== '', 60_000), 'the lost replica is replaced')
+    const chosen = newMember()
     world.node(chosen).disk.availableBytes = 2e6
     expect.ok(
-      await world.until(() => newcomer() !== chosen && tolerances(world) === '1', 120_000),
-      `${chosen} ${newcomer()} ${tolerances(world)}`
+      await world.until(() => newMember() !== chosen && tolerances(world) === '1', 120_000),
+      `${chosen} ${newMember()} ${tolerances(world)}`
     )
   })
 
   test('a replica does not go from one full disk to another without end, if all members without it have full disks', async () => {
-    const world = await grown('full everywhere', 'abcdefgh', 1, { tuning })
-    await filled(world, KEYS)
+    const world = await startGrownCluster('full everywhere', 'abcdefgh', 1, { tuning })
+    await writeKeys(world, KEYS)
     const {
       members,
       partitions: [partition]
@@ -139,7 +148,7 @@ suite('full disks', ({ test }) => {
   })
 
   test('a new member with a small disk keeps as many replicas as fit', async () => {
-    const world = await grown('small disk', 'abc', 8, { tuning })
+    const world = await startGrownCluster('small disk', 'abc', 8, { tuning })
     for (let i = 0; i < 200; i++) expect.is((await world.set('a', `key ${i}`, 'v'.repeat(4000), 20_000)).kind, 'set')
     world.add('d', { kind: 'joiner' }, [world.node('a').address])
     const { disk } = world.node('d')
@@ -152,7 +161,7 @@ suite('full disks', ({ test }) => {
     }
     measure()
     world.start('d')
-    await isReady(world, 'd')
+    await waitUntilReady(world, 'd')
     await world.run(300_000)
     let unsafeCount = 0
     for (let i = 0; i < 300; i++) {

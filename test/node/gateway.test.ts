@@ -1,6 +1,6 @@
 import {
   BUCKET_COUNT,
-  joinBytes,
+  concatBytes,
   toEpoch,
   toGeneration,
   toMemberId,
@@ -9,7 +9,7 @@ import {
 } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import { bucketOf } from '../../src/core/placement/index.js'
-import type { KvAnswer, Transport } from '../../src/ports/index.js'
+import type { KvResponse, Transport } from '../../src/ports/index.js'
 import { Gateway } from '../../src/node/requests/gateway.js'
 import { Outbox } from '../../src/node/connections/outbox.js'
 import type { RequestQueue } from '../../src/node/replicas/request-queue.js'
@@ -32,7 +32,7 @@ const MAP = {
 } as unknown as ClusterMap
 
 /** A node's gateway (the part that routes clients' requests), set up to forward every request to one other node. */
-class Asked {
+class GatewayFixture {
   readonly gateway: Gateway
   readonly requests: KvRequestMessage[] = []
   readonly targets: PeerId[] = []
@@ -51,10 +51,10 @@ class Asked {
       isConnected: (peer) => peer === OTHER
     }
     this.#outbox = new Outbox(fake(transport), {
-      ask: (effect) => {
+      emit: (effect) => {
         if (effect.kind !== 'send') return
         this.targets.push(effect.peer)
-        sent(joinBytes(effect.frame))
+        sent(concatBytes(effect.frame))
       }
     })
     this.gateway = new Gateway(
@@ -75,30 +75,30 @@ class Asked {
     )
   }
 
-  get(): { request: KvRequestMessage; answers: KvAnswer[] } {
-    const answers: KvAnswer[] = []
+  get(): { request: KvRequestMessage; responses: KvResponse[] } {
+    const responses: KvResponse[] = []
     this.gateway.get(
       Buffer.from('k'),
       { consistency: 'linearizable', timeoutMs: 5000 },
-      (answer) => {
-        answers.push(answer)
+      (response) => {
+        responses.push(response)
       },
       0
     )
-    return { request: this.#forwarded(), answers }
+    return { request: this.#forwarded(), responses }
   }
 
-  set(): { request: KvRequestMessage; answers: KvAnswer[] } {
-    const answers: KvAnswer[] = []
+  set(): { request: KvRequestMessage; responses: KvResponse[] } {
+    const responses: KvResponse[] = []
     this.gateway.write(
       { op: 'set', key: Buffer.from('k'), value: Buffer.from('v') },
       { timeoutMs: 5000 },
-      (answer) => {
-        answers.push(answer)
+      (response) => {
+        responses.push(response)
       },
       0
     )
-    return { request: this.#forwarded(), answers }
+    return { request: this.#forwarded(), responses }
   }
 
   getAndDelete(): void {
@@ -139,91 +139,88 @@ const value = (id: number, text: string): KvResponseMessage => ({
 
 suite('a gateway', ({ test }) => {
   test('ignores a response to a request of an earlier process (sim seed "net 45")', () => {
-    const before = new Asked(1)
+    const before = new GatewayFixture(1)
     const late = before.get().request.id
     for (const generation of [2, 3, 2 ** 20 - 1]) {
-      const now = new Asked(generation)
-      const { request, answers } = now.get()
+      const now = new GatewayFixture(generation)
+      const { request, responses } = now.get()
       expect.is.not(request.id, late)
       expect.ok(Number.isSafeInteger(request.id))
       now.gateway.response(OTHER, value(late, 'what another client requested'))
-      expect.equal(answers, [], `generation ${generation}`)
+      expect.equal(responses, [], `generation ${generation}`)
       now.gateway.response(OTHER, value(request.id, 'mine'))
-      expect.is(answers.length, 1)
+      expect.is(responses.length, 1)
     }
   })
 
   test('ignores a response of the wrong kind, or from a node that was not sent the request', () => {
-    const asked = new Asked(1)
-    const read = asked.get()
-    const write = asked.set()
-    asked.gateway.response(OTHER, value(write.request.id, 'v'))
-    asked.gateway.response(OTHER, {
+    const fixture = new GatewayFixture(1)
+    const read = fixture.get()
+    const write = fixture.set()
+    fixture.gateway.response(OTHER, value(write.request.id, 'v'))
+    fixture.gateway.response(OTHER, {
       kind: 'result',
       id: read.request.id,
       result: { kind: 'set', revision: toRevision(1) }
     })
-    asked.gateway.response(SELF, value(read.request.id, 'forged'))
-    expect.equal([...read.answers, ...write.answers], [])
-    asked.gateway.response(OTHER, { kind: 'missing', id: read.request.id, revision: toRevision(0), ageMsMax: 0 })
-    asked.gateway.response(OTHER, {
+    fixture.gateway.response(SELF, value(read.request.id, 'forged'))
+    expect.equal([...read.responses, ...write.responses], [])
+    fixture.gateway.response(OTHER, { kind: 'missing', id: read.request.id, revision: toRevision(0), ageMsMax: 0 })
+    fixture.gateway.response(OTHER, {
       kind: 'result',
       id: write.request.id,
       result: { kind: 'set', revision: toRevision(7) }
     })
-    expect.equal([read.answers[0]?.kind, write.answers[0]?.kind], ['missing', 'set'])
+    expect.equal([read.responses[0]?.kind, write.responses[0]?.kind], ['missing', 'set'])
   })
 
   test('sends to the master that a slave names, even if that master is leaving or not connected', () => {
-    const asked = new Asked(1)
-    const { request, answers } = asked.set()
-    asked.gateway.response(OTHER, {
+    const fixture = new GatewayFixture(1)
+    const { request, responses } = fixture.set()
+    fixture.gateway.response(OTHER, {
       kind: 'failed',
       id: request.id,
       code: 'not_master',
       master: masterId,
       reason: 'this replica is not the master'
     })
-    asked.route()
-    expect.equal(asked.targets, [OTHER, MASTER])
-    const again = asked.requests[1] as KvRequestMessage
-    asked.gateway.response(MASTER, { kind: 'result', id: again.id, result: { kind: 'set', revision: toRevision(7) } })
-    expect.is(answers[0]?.kind, 'set')
+    fixture.route()
+    expect.equal(fixture.targets, [OTHER, MASTER])
+    const again = fixture.requests[1] as KvRequestMessage
+    fixture.gateway.response(MASTER, { kind: 'result', id: again.id, result: { kind: 'set', revision: toRevision(7) } })
+    expect.is(responses[0]?.kind, 'set')
   })
 
   test('holds a large value back while 2 MiB are in flight to its master, and does not send those again after a second', () => {
-    const asked = new Asked(1)
-    const { gateway, requests } = asked
-    const answers: KvAnswer[] = []
+    const fixture = new GatewayFixture(1)
+    const { gateway, requests } = fixture
+    const responses: KvResponse[] = []
     for (const sizeBytes of [MIB, MIB, MIB, MIB, 1]) {
       gateway.write(
         { op: 'set', key: Buffer.from('k'), value: new Uint8Array(sizeBytes) },
         { timeoutMs: 5000 },
-        (answer) => {
-          answers.push(answer)
+        (response) => {
+          responses.push(response)
         },
         0
       )
     }
     const sent = (): unknown => requests.map((each) => (each.op === 'write' ? each.command.sequence : 0))
-    asked.route(0)
-    asked.route(4900)
+    fixture.route(0)
+    fixture.route(4900)
     expect.equal(sent(), [5, 1, 2])
     gateway.response(OTHER, {
       kind: 'result',
       id: requests[1]?.id as number,
       result: { kind: 'set', revision: toRevision(7) }
     })
-    asked.route(4900)
+    fixture.route(4900)
     expect.equal(sent(), [5, 1, 2, 3])
-    asked.route(5000)
-    expect.equal(answers.map((answer) => (answer.kind === 'failed' ? answer.detail.code : answer.kind)).sort(), [
-      'no_quorum',
-      'set',
-      'write_unknown',
-      'write_unknown',
-      'write_unknown'
-    ])
+    fixture.route(5000)
+    expect.equal(
+      responses.map((response) => (response.kind === 'failed' ? response.detail.code : response.kind)).sort(),
+      ['no_quorum', 'set', 'write_unknown', 'write_unknown', 'write_unknown']
+    )
     for (const sizeBytes of [MIB, MIB - 1, MIB])
       gateway.write(
         { op: 'set', key: Buffer.from('k'), value: new Uint8Array(sizeBytes) },
@@ -231,7 +228,7 @@ suite('a gateway', ({ test }) => {
         () => {},
         5000
       )
-    asked.route(5000)
+    fixture.route(5000)
     expect.equal(sent(), [5, 1, 2, 3, 6, 7, 8], 'requests that have ended no longer count')
   })
 
@@ -243,23 +240,23 @@ suite('a gateway', ({ test }) => {
     // The session at the master does not keep a large value, so a transaction that is sent again gets no results.
     for (const what of ['read', 'transaction that reads and writes'])
       test(`resends a pending ${what} to a node that cannot receive inquiries: ${when}`, () => {
-        const asked = new Asked(1)
-        if (what === 'read') asked.get()
-        else asked.getAndDelete()
+        const fixture = new GatewayFixture(1)
+        if (what === 'read') fixture.get()
+        else fixture.getAndDelete()
         let nowMs = 0
-        while (asked.requests.length === 1 && nowMs < 4900) {
+        while (fixture.requests.length === 1 && nowMs < 4900) {
           nowMs += 100
-          asked.arrivedBytes = bytesPerMs * nowMs
-          asked.route(nowMs)
+          fixture.arrivedBytes = bytesPerMs * nowMs
+          fixture.route(nowMs)
         }
-        expect.is(asked.requests.length === 1 ? undefined : nowMs, resentMs)
+        expect.is(fixture.requests.length === 1 ? undefined : nowMs, resentMs)
       })
   }
 
   test('considers a read lost only when its receiver has said so on both streams, and then sends it once', () => {
-    const asked = new Asked(1)
-    asked.isAccepted = true
-    const { id } = asked.get().request
+    const fixture = new GatewayFixture(1)
+    fixture.isAccepted = true
+    const { id } = fixture.get().request
     const counts = (
       [
         [OTHER, 'kv'],
@@ -269,50 +266,50 @@ suite('a gateway', ({ test }) => {
         [OTHER, 'values']
       ] as const
     ).map(([from, channel], index) => {
-      asked.gateway.inquiryReply(from, channel, [id, id], 1000 * index)
-      asked.route(1000 * index)
-      return asked.requests.length
+      fixture.gateway.inquiryReply(from, channel, [id, id], 1000 * index)
+      fixture.route(1000 * index)
+      return fixture.requests.length
     })
     expect.equal(counts, [1, 1, 1, 2, 2])
   })
 
   test('forgets the replies about an earlier attempt of a read', () => {
-    const asked = new Asked(1)
-    asked.isAccepted = true
-    asked.get()
+    const fixture = new GatewayFixture(1)
+    fixture.isAccepted = true
+    fixture.get()
     const counts = (['values', 'kv', 'kv', 'values'] as const).map((channel, index) => {
-      asked.gateway.inquiryReply(OTHER, channel, [asked.requests.at(-1)!.id], 1000 * index)
-      asked.route(1000 * index + 500)
-      return asked.requests.length
+      fixture.gateway.inquiryReply(OTHER, channel, [fixture.requests.at(-1)!.id], 1000 * index)
+      fixture.route(1000 * index + 500)
+      return fixture.requests.length
     })
     expect.equal(counts, [1, 2, 2, 3])
   })
 
   test('considers a set lost only when its receiver has said so on the stream of its response', () => {
-    const asked = new Asked(1)
-    asked.isAccepted = true
-    const { id } = asked.set().request
+    const fixture = new GatewayFixture(1)
+    fixture.isAccepted = true
+    const { id } = fixture.set().request
     const counts = (['values', 'kv'] as const).map((channel, index) => {
-      asked.gateway.inquiryReply(OTHER, channel, [id], 1000 * index)
-      asked.route(1000 * index + 500)
-      return asked.requests.length
+      fixture.gateway.inquiryReply(OTHER, channel, [id], 1000 * index)
+      fixture.route(1000 * index + 500)
+      return fixture.requests.length
     })
     expect.equal(counts, [1, 2])
   })
 
   test('forwards a write through a slave if the gateway cannot reach the master that the slave names', () => {
-    const asked = new Asked(1)
-    const { gateway, requests, targets } = asked
-    const { request, answers } = asked.set()
-    const refuse = ({ id }: KvRequestMessage): void => {
+    const fixture = new GatewayFixture(1)
+    const { gateway, requests, targets } = fixture
+    const { request, responses } = fixture.set()
+    const reject = ({ id }: KvRequestMessage): void => {
       gateway.response(OTHER, { kind: 'failed', id, code: 'not_master', master: masterId, reason: '' })
     }
-    refuse(request)
-    asked.route()
+    reject(request)
+    fixture.route()
     gateway.unreachable(MASTER)
-    asked.route(30)
-    refuse(requests.at(-1) as KvRequestMessage)
-    asked.route(30)
+    fixture.route(30)
+    reject(requests.at(-1) as KvRequestMessage)
+    fixture.route(30)
     expect.equal(targets, [OTHER, MASTER, OTHER, OTHER])
     expect.equal(
       requests.map((each) => (each.op === 'write' ? [each.origin, each.command.sequence] : [])),
@@ -329,7 +326,7 @@ suite('a gateway', ({ test }) => {
       result: { kind: 'set', revision: toRevision(7) }
     })
     expect.equal(
-      answers.map(({ kind }) => kind),
+      responses.map(({ kind }) => kind),
       ['set']
     )
   })
@@ -341,20 +338,20 @@ suite('a gateway', ({ test }) => {
       isMaster: false,
       master: undefined as typeof masterId | undefined
     }
-    const asked = new Asked(1, { replica } as unknown as RequestQueue)
-    const { gateway, requests, targets } = asked
+    const fixture = new GatewayFixture(1, { replica } as unknown as RequestQueue)
+    const { gateway, requests, targets } = fixture
     const set = (nowMs: number): void => {
       gateway.write({ op: 'set', key: Buffer.from('k'), value: Buffer.from('v') }, { timeoutMs: 5000 }, () => {}, nowMs)
     }
     set(0)
-    asked.route(1000)
+    fixture.route(1000)
     gateway.response(OTHER, {
       kind: 'result',
       id: requests.at(-1)?.id as number,
       result: { kind: 'set', revision: toRevision(7) }
     })
     set(1000)
-    asked.route(1000)
+    fixture.route(1000)
     expect.equal(targets, [OTHER, OTHER])
     gateway.response(OTHER, {
       kind: 'failed',
@@ -363,10 +360,10 @@ suite('a gateway', ({ test }) => {
       master: undefined,
       reason: 'an election is in progress'
     })
-    asked.route(1030)
+    fixture.route(1030)
     expect.equal(targets, [OTHER, OTHER])
     replica.master = masterId
-    asked.route(1060)
+    fixture.route(1060)
     expect.equal(targets, [OTHER, OTHER, MASTER])
   })
 })

@@ -2,7 +2,7 @@ import { toBatchNumber } from '../../src/base/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import { GroupCommit } from '../../src/node/index.js'
 import { expect, suite } from '../harness.js'
-import { NoteDisk } from './note-disk.js'
+import { RecordingDisk } from './note-disk.js'
 import { diskEffects } from './disk-effects.js'
 
 /** Late enough for every delay to have passed. */
@@ -10,8 +10,8 @@ const nowMs = 1000
 
 const utf8 = (text: string): Buffer => Buffer.from(text)
 
-function build(): { disk: NoteDisk; commit: GroupCommit; events: string[] } {
-  const disk = new NoteDisk()
+function build(): { disk: RecordingDisk; commit: GroupCommit; events: string[] } {
+  const disk = new RecordingDisk()
   const events: string[] = []
   const effects = diskEffects(disk, {
     flushed(error) {
@@ -226,7 +226,7 @@ suite('group commit', ({ test }) => {
     commit.put(utf8('a'), utf8('1'))
     commit.flush(nowMs)
     expect.is(disk.batches.length, 0)
-    commit.hurry()
+    commit.expedite()
     commit.flush(nowMs)
     expect.is(disk.batches.length, 1)
     disk.finish()

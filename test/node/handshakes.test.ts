@@ -1,6 +1,6 @@
 import { toBatchNumber, toEpoch, toGeneration, toNodeName } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
-import { Handshakes } from '../../src/node/connections/handshakes.js'
+import { HandshakeManager } from '../../src/node/connections/handshakes.js'
 import type { ClusterMessage } from '../../protocols/cluster/index.js'
 import { clusterIdOf, peerOf } from '../core/cluster-map/harness.js'
 import type { Hello } from '../../src/node/connections/link.js'
@@ -15,7 +15,7 @@ class HandshakeNode {
   readonly members = new Set<PeerId>()
   readonly said: Array<readonly [PeerId, ClusterMessage]> = []
   readonly hungUp: PeerId[] = []
-  readonly handshakes = new Handshakes(
+  readonly handshakes = new HandshakeManager(
     {
       outbox: fake({
         cluster: (peer, message) => {
@@ -24,7 +24,7 @@ class HandshakeNode {
       }),
       transport: fake({ self, multiaddrs: () => [] }),
       effects: {
-        ask: (effect) => {
+        emit: (effect) => {
           if (effect.kind === 'hang-up') this.hungUp.push(effect.peer)
         }
       },
@@ -40,13 +40,13 @@ class HandshakeNode {
         },
         memberCount: undefined,
         isMember: (peer) => this.members.has(peer),
-        entryVerdict: () => 'accept',
+        authorizePeer: () => 'accept',
         welcomeFor: () => ({ kind: 'welcome' }),
-        peerIntroduced() {},
-        peerAccepted() {},
-        foreignerMet() {},
-        memberMarked() {},
-        peerRefused() {}
+        onPeerIntroduced() {},
+        onPeerAccepted() {},
+        onForeignPeer() {},
+        onMemberMarked() {},
+        onPeerRejected() {}
       },
       turn: fake({
         fatal(reason) {
@@ -79,16 +79,16 @@ suite('handshakes', ({ test }) => {
     const node = new HandshakeNode()
     const { handshakes } = node
     node.members.add(node3)
-    handshakes.connected(node3, 0)
+    handshakes.onConnected(node3, 0)
     handshakes.hello(node3, helloOf([1, 99]), 0)
     handshakes.learnMark(node3, { position: 2, mark: 2 }, 10)
     expect.is(handshakes.isAccepted(node3), false)
     node.members.add(self)
-    handshakes.mapChanged(20)
+    handshakes.onMapChanged(20)
     handshakes.tick(1000)
     expect.equal(node.hungUp, [node3])
-    handshakes.disconnected(node3)
-    handshakes.connected(node3, 1100)
+    handshakes.onDisconnected(node3)
+    handshakes.onConnected(node3, 1100)
     handshakes.hello(node3, helloOf([1, 2]), 1100)
     expect.is(handshakes.isAccepted(node3), true)
   })
@@ -98,8 +98,8 @@ suite('handshakes', ({ test }) => {
     const { handshakes } = node
     node.members.add(self).add(node3)
     const meet = (marks: readonly number[], nowMs: number): boolean => {
-      handshakes.disconnected(node3)
-      handshakes.connected(node3, nowMs)
+      handshakes.onDisconnected(node3)
+      handshakes.onConnected(node3, nowMs)
       handshakes.hello(node3, { ...helloOf(marks), durableBatch: toBatchNumber(marks.length === 1 ? 1 : 9) }, nowMs)
       return handshakes.isAccepted(node3)
     }
@@ -118,8 +118,8 @@ suite('handshakes', ({ test }) => {
     const { handshakes, members } = new HandshakeNode()
     members.add(self).add(node3)
     const meet = (marks: readonly number[], durableBatch: number, nowMs: number): boolean => {
-      handshakes.disconnected(node3)
-      handshakes.connected(node3, nowMs)
+      handshakes.onDisconnected(node3)
+      handshakes.onConnected(node3, nowMs)
       handshakes.hello(node3, { ...helloOf(marks), durableBatch: toBatchNumber(durableBatch) }, nowMs)
       return handshakes.isAccepted(node3)
     }
@@ -137,8 +137,8 @@ suite('handshakes', ({ test }) => {
     const node = new HandshakeNode()
     const { handshakes } = node
     const silent = peerOf(4)
-    handshakes.connected(node3, 0)
-    handshakes.connected(silent, 0)
+    handshakes.onConnected(node3, 0)
+    handshakes.onConnected(silent, 0)
     const foreign = { ...helloOf([1]), clusterId: clusterIdOf(2) }
     handshakes.hello(node3, foreign, 0)
     const hungUpAt = (atMs: number): readonly PeerId[] => {
@@ -151,7 +151,7 @@ suite('handshakes', ({ test }) => {
     }
     expect.equal(hungUpAt(4000), [])
     expect.equal(hungUpAt(6000), [silent])
-    handshakes.disconnected(silent)
+    handshakes.onDisconnected(silent)
     expect.equal(hungUpAt(29_000), [])
     expect.equal(hungUpAt(31_000), [node3])
   })
@@ -165,7 +165,7 @@ suite('handshakes', ({ test }) => {
       handshakes.tick(nowMs)
       return node.said.map(([, { kind }]) => kind)
     }
-    handshakes.connected(node3, 0)
+    handshakes.onConnected(node3, 0)
     handshakes.hello(node3, helloOf([1]), 10)
     expect.equal(saidSince(1000), ['hello'])
     handshakes.hello(node3, helloOf([1]), 1100)
@@ -173,7 +173,7 @@ suite('handshakes', ({ test }) => {
       node.said.map(([, { kind }]) => kind),
       ['hello', 'welcome']
     )
-    handshakes.welcomed(node3)
+    handshakes.onWelcome(node3)
     expect.equal([saidSince(2000), saidSince(3000)], [[], []])
   })
 })

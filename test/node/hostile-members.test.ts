@@ -30,7 +30,7 @@ import {
   sliceCommand
 } from '../protocols/arbitraries.js'
 import { decodePubSubFrame } from '../../protocols/pubsub/index.js'
-import { filled, grown, mapOn } from './scaling-world.js'
+import { writeKeys, startGrownCluster, mapOn } from './scaling-world.js'
 
 type Append = Extract<ReplicationMessage, { readonly kind: 'append' }>
 
@@ -64,7 +64,7 @@ const isHarmless = (sample: unknown): boolean =>
  * One member of a cluster sends well-formed messages that no correct member would send. Many of their values are those
  * of real messages.
  */
-class Liar {
+class ByzantineMember {
   readonly #world: World
   readonly #random: Prng
   readonly #name: string
@@ -291,9 +291,9 @@ const expectAlive = (world: World): void => {
 suite('a member that sends what no correct member sends', ({ test }) => {
   for (const seed of [1, 2, 3, 4]) {
     test(`ends no other node, seed ${seed}`, async () => {
-      const world = await grown(`hostile member ${seed}`, 'abc', 2)
-      const liar = new Liar(world, 'b', seed % 2 === 0 ? 'a' : 'c', `${seed}`) // `a` is the coordinator
-      await filled(world, 10)
+      const world = await startGrownCluster(`hostile member ${seed}`, 'abc', 2)
+      const liar = new ByzantineMember(world, 'b', seed % 2 === 0 ? 'a' : 'c', `${seed}`) // `a` is the coordinator
+      await writeKeys(world, 10)
       await world.run(1000)
       if (seed > 2) world.node('a').driver?.scale(8, { timeoutMs: 10_000 }, () => {})
       for (let count = 0; count < 300; count++) {
@@ -308,15 +308,15 @@ suite('a member that sends what no correct member sends', ({ test }) => {
   }
 
   test('can neither split off a partition that exists already, nor merge partitions that are no neighbours', async () => {
-    const world = await grown('wrong splits', 'abc', 4)
+    const world = await startGrownCluster('wrong splits', 'abc', 4)
     const map = mapOn(world, 'a')
     const victims = map.members.filter(
       ({ id }) => map.partitions.filter(({ replicas: [master] }) => master === id).length <= 1
     )
     const [victim] = victims
     expect.ok(victim)
-    const liar = new Liar(world, victim?.name === 'b' ? 'c' : 'b', victim?.name ?? '', 'wrong splits')
-    await filled(world, 40)
+    const liar = new ByzantineMember(world, victim?.name === 'b' ? 'c' : 'b', victim?.name ?? '', 'wrong splits')
+    await writeKeys(world, 40)
     await world.run(1000)
     const master: MemberId = map.members[0]?.id as MemberId
     const [first, second, third] = map.partitions.filter(({ id }) => liar.partitions.includes(id))

@@ -1,9 +1,9 @@
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
+import { startGrownCluster } from './scaling-world.js'
 
 suite('masters of idle partitions', ({ test }) => {
   test('move to a slave that was overloaded when it became the preferred master', async () => {
-    const world = await grown('idle rebalancing', 'ab', 8)
+    const world = await startGrownCluster('idle rebalancing', 'ab', 8)
     await world.run(6000) // late turns do not count during the start
     world.pause('b', 2_000_000)
     await world.run(2000)

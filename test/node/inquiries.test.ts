@@ -1,4 +1,4 @@
-import type { ChannelName, KvAnswer } from '../../src/ports/index.js'
+import type { ChannelName, KvResponse } from '../../src/ports/index.js'
 import { decodeKvFrame } from '../../protocols/kv/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
@@ -26,9 +26,9 @@ async function started(group = ['a', 'b', 'c']): Promise<{ world: World; receive
   return { world, receivers }
 }
 
-async function within(world: World, limitMs: number, ask: () => Promise<KvAnswer>): Promise<void> {
+async function within(world: World, limitMs: number, send: () => Promise<KvResponse>): Promise<void> {
   const beganUs = world.events.nowUs
-  expect.is.not((await ask()).kind, 'failed')
+  expect.is.not((await send()).kind, 'failed')
   const tookMs = (world.events.nowUs - beganUs) / 1000
   expect.ok(tookMs <= limitMs, `it took ${tookMs} ms`)
 }
@@ -65,17 +65,17 @@ suite('a forwarded request', ({ test }) => {
 
   test('is sent again within a second if it or its response was dropped, even if the first inquiry is dropped too', async () => {
     const { world } = await started()
-    const losses: Array<[string, ChannelName, () => Promise<KvAnswer>]> = [
+    const losses: Array<[string, ChannelName, () => Promise<KvResponse>]> = [
       ['b', 'kv', async () => await world.set('b', 'k', 'v')],
       ['b', 'values', async () => await world.set('b', 'k', LARGE)],
       ['a', 'kv', async () => await world.set('d', 'k', 'v')],
       ['a', 'values', async () => await world.get('d', 'large')]
     ]
-    for (const [sender, lossy, ask] of losses) {
+    for (const [sender, lossy, send] of losses) {
       let count = 0
       world.network.isLost = (from, _to, channel) =>
         from === world.node(sender).peer && channel === lossy && ++count <= 2
-      await within(world, 1000, ask)
+      await within(world, 1000, send)
       expect.ok(count > 2)
     }
   })

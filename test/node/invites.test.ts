@@ -4,29 +4,29 @@ import { applyMapCommand } from '../../src/core/cluster-map/index.js'
 import type { MapCommand } from '../../protocols/cluster/index.js'
 import { namedOrigin, peerOf } from '../../sim/world/identities.js'
 import { giveInvite, proofFor } from '../../sim/world/invites.js'
-import { Stranger } from '../../sim/world/stranger.js'
+import { NonMemberPeer } from '../../sim/world/stranger.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { change, endsWith, intrude, invite, join, members, revoke } from './closed-world.js'
-import { complete, filled, grown, isReady, mapOn, placedOn } from './scaling-world.js'
+import { expectAllKeys, writeKeys, startGrownCluster, waitUntilReady, mapOn, placedOn } from './scaling-world.js'
 
 suite('an invite', ({ test }) => {
   test('admits one of two nodes that use it at once, and the other is told why it ends', async () => {
-    const world = await grown('one use', 'abc', 2)
+    const world = await startGrownCluster('one use', 'abc', 2)
     const given = await invite(world, 'b', 'one')
     for (const name of 'de') join(world, name, given)
     await world.until(() => world.running().length === 4 && members(world).length === 4, 20_000)
     const [winner, loser] = members(world).endsWith('d') ? (['d', 'e'] as const) : (['e', 'd'] as const)
     await endsWith(world, loser, /has been used already/)
-    await isReady(world, winner)
+    await waitUntilReady(world, winner)
     world.crash(winner)
     world.start(winner)
-    await isReady(world, winner)
+    await waitUntilReady(world, winner)
     expect.is(members(world), `abc${winner}`)
   })
 
   test('that has expired, was cancelled or was never made admits no node, and neither does an address alone', async () => {
-    const world = await grown('refused', 'abc', 1)
+    const world = await startGrownCluster('refused', 'abc', 1)
     const [expired, cancelled] = [await invite(world, 'a', 'short', 1000), await invite(world, 'a', 'long')]
     await world.run(1500)
     join(world, 'd', expired)
@@ -41,14 +41,14 @@ suite('an invite', ({ test }) => {
     expect.match(world.node('g').driver?.status().reasons.join() ?? '', /admits only invited nodes/)
     expect.equal([members(world), world.node('g').driver?.map()], ['abc', undefined])
     expect.is(await change(world, 'c', { kind: 'cancel-invites', reopens: true }), 'done')
-    await isReady(world, 'g')
+    await waitUntilReady(world, 'g')
   })
 
   test('keeps outsiders from the map and the keys, and its holder from the keys until it is used up', async () => {
-    const world = await grown('outsiders', 'abc', 1)
-    await filled(world, 1)
+    const world = await startGrownCluster('outsiders', 'abc', 1)
+    await writeKeys(world, 1)
     expect.match(await intrude(world, 'a'), /^map,.*deleted$/, 'an open cluster lets the intruder do it')
-    await filled(world, 1)
+    await writeKeys(world, 1)
     const given = await invite(world, 'a', 'one')
     await world.run(100)
     for (const at of 'ab') {
@@ -67,23 +67,23 @@ suite('an invite', ({ test }) => {
   })
 
   test('lets its node take the first map only from the members that it names', async () => {
-    const world = await grown('first map', 'a', 1)
+    const world = await startGrownCluster('first map', 'a', 1)
     const given = await invite(world, 'a', 'one')
     world.crash('a')
     join(world, 'b', given)
     await world.run(100)
-    const stranger = new Stranger(world, 'b')
+    const nonMember = new NonMemberPeer(world, 'b')
     await world.run(100)
-    stranger.greet({ clusterId: given.clusterId })
-    stranger.say({ kind: 'map', map: mapOn(world, 'a') })
+    nonMember.greet({ clusterId: given.clusterId })
+    nonMember.say({ kind: 'map', map: mapOn(world, 'a') })
     await world.run(1000)
     expect.is(world.node('b').driver?.map(), undefined)
     world.start('a')
-    await isReady(world, 'b')
+    await waitUntilReady(world, 'b')
   })
 
   test('vouches for its node to a member that was away, when no member that it knows is left to tell it', async () => {
-    const world = await grown('away', 'abc', 1)
+    const world = await startGrownCluster('away', 'abc', 1)
     await invite(world, 'a', 'closes')
     await world.run(500)
     world.crash('c')
@@ -95,7 +95,7 @@ suite('an invite', ({ test }) => {
     await world.run(30_000)
     expect.is(members(world, 'c'), 'abc')
     expect.ok(await world.until(() => world.node('c').driver?.map()?.members.length === 4, 90_000))
-    const forger = new Stranger(world, 'c')
+    const forger = new NonMemberPeer(world, 'c')
     await world.run(100)
     forger.greet({ epoch: toEpoch(1e6) })
     forger.say({ kind: 'map', map: { ...mapOn(world, 'c'), epoch: toEpoch(1e6) } })
@@ -107,7 +107,7 @@ suite('an invite', ({ test }) => {
   })
 
   test('is not needed to leave, and a member that was removed while it was away is told so', async () => {
-    const world = await grown('leaving', 'abcde', 2)
+    const world = await startGrownCluster('leaving', 'abcde', 2)
     await invite(world, 'a', 'closes')
     world.node('a').driver?.changeMember('e', 'leave', { timeoutMs: 5000 }, () => {})
     expect.ok(await world.until(() => world.node('e').hasDeparted, 60_000))
@@ -120,9 +120,9 @@ suite('an invite', ({ test }) => {
   })
 
   test('is not brought back by late duplicates of commands, and a late reopening does not undo a revocation', async () => {
-    let map = mapOn(await grown('late', 'a', 1), 'a')
+    let map = mapOn(await startGrownCluster('late', 'a', 1), 'a')
     const apply = (command: MapCommand): string =>
-      (({ outcome }) => (typeof outcome === 'object' ? outcome.refused : outcome))({
+      (({ outcome }) => (typeof outcome === 'object' ? outcome.rejected : outcome))({
         ...({ map } = applyMapCommand(map, command))
       })
     const add: MapCommand = { kind: 'add-invite', key: peerOf('key'), expiresAtMs: 10, createdAtMs: 1 }
@@ -157,8 +157,8 @@ suite('an invite', ({ test }) => {
 suite('a revoked node', ({ test }) => {
   for (const victim of 'ad') {
     test(`is shut out everywhere within 2 s, and its replicas are placed elsewhere (${victim === 'a' ? 'the coordinator' : 'another member'})`, async () => {
-      const world = await grown('revoked', 'abcd', 4)
-      await filled(world, 20)
+      const world = await startGrownCluster('revoked', 'abcd', 4)
+      await writeKeys(world, 20)
       const unused = await invite(world, victim, 'of the thief')
       const { peer } = world.node(victim)
       const beganMs = world.nowMs
@@ -168,7 +168,7 @@ suite('a revoked node', ({ test }) => {
         () => others.every((name) => world.node(name).driver?.accessList()?.admission?.revoked.includes(peer)),
         2000
       )
-      await complete(world, 'c', 20)
+      await expectAllKeys(world, 'c', 20)
       expect.ok(world.nowMs - beganMs < 2000, `${world.nowMs - beganMs} ms`)
       await endsWith(world, victim, /was revoked/)
       expect.is(await intrude(world, 'b', { name: toNodeName(victim) }, peer), 'revoked; kept')
@@ -184,8 +184,8 @@ suite('a revoked node', ({ test }) => {
   }
 
   test('is sent nothing but its rejection', async () => {
-    const world = await grown('silence', 'abcd', 4)
-    await filled(world, 20)
+    const world = await startGrownCluster('silence', 'abcd', 4)
+    await writeKeys(world, 20)
     world.pause('d', 20_000_000)
     expect.is(await revoke(world, 'a', 'd', true), 'done')
     await world.run(50)
@@ -193,7 +193,7 @@ suite('a revoked node', ({ test }) => {
     world.network.onSent = (_from, to, channel) => {
       if (to === world.node('d').peer) channels.add(channel)
     }
-    await filled(world, 20, 'b')
+    await writeKeys(world, 20, 'b')
     await world.run(5000)
     expect.equal(
       [...channels].filter((channel) => channel !== 'cluster'),
@@ -206,8 +206,8 @@ suite('a revoked node', ({ test }) => {
     const origin = namedOrigin([...'abc'], { partitions: 2, groups: [[...'abc'], [...'cab']] })
     for (const name of 'abc') world.add(name, origin)
     for (const name of 'abc') world.start(name)
-    for (const name of 'abc') await isReady(world, name)
-    await filled(world, 10)
+    for (const name of 'abc') await waitUntilReady(world, name)
+    await writeKeys(world, 10)
     expect.is(await revoke(world, 'a', 'c'), 'done')
     await endsWith(world, 'c', /was revoked/)
     world.wipe('c')
@@ -217,14 +217,14 @@ suite('a revoked node', ({ test }) => {
     world.crash('c')
     giveInvite(world, world.node('c'), await invite(world, 'b', 'one'))
     world.start('c')
-    await isReady(world, 'c')
+    await waitUntilReady(world, 'c')
     world.crash('a')
-    await complete(world, 'c', 10)
+    await expectAllKeys(world, 'c', 10)
   })
 
   test('that a quorum needs takes --force, and the cluster continues when the other voter is back', async () => {
-    const world = await grown('force', 'abc', 2)
-    await filled(world, 10)
+    const world = await startGrownCluster('force', 'abc', 2)
+    await writeKeys(world, 10)
     world.crash('c')
     await world.run(100)
     expect.match(
@@ -249,7 +249,7 @@ suite('a revoked node', ({ test }) => {
     )
     expect.is((await world.set('a', 'key', 'needs b', 2000)).kind, 'failed')
     world.start('c')
-    await complete(world, 'a', 10)
+    await expectAllKeys(world, 'a', 10)
   })
 
   /** More seeds: `INVITE_SEEDS=1000 node dist/test/run.js node/cluster/invites`. */
@@ -262,7 +262,7 @@ suite('a revoked node', ({ test }) => {
 async function underFaults(seed: string): Promise<void> {
   const random = new Prng(seed)
   const pick = (names: readonly string[]): string => names[random.below(names.length)] as string
-  const world = await grown(seed, 'abcd', 2)
+  const world = await startGrownCluster(seed, 'abcd', 2)
   const victim = pick([...'abcd'])
   const others = [...'abcd'.replace(victim, '')]
   const acknowledged: string[] = []
@@ -326,5 +326,5 @@ async function underFaults(seed: string): Promise<void> {
     [names, false],
     seed
   )
-  await complete(world, names.slice(-1), acknowledged.length)
+  await expectAllKeys(world, names.slice(-1), acknowledged.length)
 }

@@ -3,8 +3,15 @@ import { dataRange, sidesKey } from '../../src/core/disk-format/index.js'
 import type { NodeTuning } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { recover, takesWrites } from './recovery-life.js'
-import { ask, complete, crashInTurn, ends, filled, grown } from './scaling-world.js'
+import { recover, expectWritable } from './recovery-life.js'
+import {
+  requestScaling,
+  expectAllKeys,
+  crashInTurn,
+  waitForPlanEnd,
+  writeKeys,
+  startGrownCluster
+} from './scaling-world.js'
 
 const KEY_COUNT = 24
 const ALL = { first: toBucket(0), last: toBucket(1023) }
@@ -33,9 +40,9 @@ async function outdate(world: World, master: string, names: string): Promise<voi
  * A cluster of `a` and `b`, in which `b` has an outdated replica of the partition and is receiving a snapshot to
  * replace it.
  */
-async function refilled(seed: string): Promise<World> {
-  const world = await grown(seed, 'ab', 1, { replicas: 2, tuning })
-  await filled(world, KEY_COUNT)
+async function withResyncingReplica(seed: string): Promise<World> {
+  const world = await startGrownCluster(seed, 'ab', 1, { replicas: 2, tuning })
+  await writeKeys(world, KEY_COUNT)
   await world.run(3000)
   expect.is(roleOf(world, 'a'), 'master')
   await outdated(world)
@@ -59,15 +66,15 @@ async function outdated(world: World, availableBytes = Infinity): Promise<void> 
 async function continuesAt(world: World, name: string, lost: readonly string[]): Promise<void> {
   await world.run(10_000)
   expect.is(await recover(world, name, lost), undefined)
-  await takesWrites(world, [name])
-  await complete(world, name, KEY_COUNT)
+  await expectWritable(world, [name])
+  await expectAllKeys(world, name, KEY_COUNT)
 }
 
 suite('an old replica that a snapshot replaces', ({ test }) => {
   test(
     'can be used if the only other member is lost before the new replica is complete',
     async () => {
-      const world = await refilled('two copies')
+      const world = await withResyncingReplica('two copies')
       world.lose('a')
       await continuesAt(world, 'b', ['a'])
     },
@@ -77,7 +84,7 @@ suite('an old replica that a snapshot replaces', ({ test }) => {
   test(
     'remains after a restart, and the incomplete snapshot is deleted',
     async () => {
-      const world = await refilled('restart')
+      const world = await withResyncingReplica('restart')
       const { disk } = world.node('b')
       expect.ok(disk.contents(dataRange(ALL, true)).length > 0, 'a part of the snapshot has arrived')
       world.lose('a')
@@ -92,14 +99,14 @@ suite('an old replica that a snapshot replaces', ({ test }) => {
   test(
     'is deleted when the new replica is complete, and the next snapshot is written in its place',
     async () => {
-      const world = await refilled('twice')
+      const world = await withResyncingReplica('twice')
       for (const isBack of [true, false]) {
         await isComplete(world)
         expect.equal(
           [sizeOf(world, isBack) > 0, sizeOf(world, !isBack), world.node('b').disk.get(sidesKey()) !== undefined],
           [true, 0, isBack]
         )
-        await complete(world, 'b', KEY_COUNT)
+        await expectAllKeys(world, 'b', KEY_COUNT)
         await outdated(world)
       }
     },
@@ -109,12 +116,12 @@ suite('an old replica that a snapshot replaces', ({ test }) => {
   test(
     'has the keys of both halves after a split that it missed, until each half has its new replica',
     async () => {
-      const world = await grown('halves', 'ab', 1, { replicas: 2, tuning })
-      await filled(world, KEY_COUNT)
+      const world = await startGrownCluster('halves', 'ab', 1, { replicas: 2, tuning })
+      await writeKeys(world, KEY_COUNT)
       await world.run(3000)
       world.crash('b', 'nothing')
-      expect.is(await ask(world, 'a', 2), undefined)
-      await ends(world)
+      expect.is(await requestScaling(world, 'a', 2), undefined)
+      await waitForPlanEnd(world)
       await outdate(world, 'a', 'b')
       world.start('b')
       const roles = (): string => `${roleOf(world, 'b')} ${roleOf(world, 'b', 1)}`
@@ -133,7 +140,7 @@ suite('an old replica that a snapshot replaces', ({ test }) => {
   test(
     'is deleted first if the disk has no free space for both replicas',
     async () => {
-      const world = await refilled('no room')
+      const world = await withResyncingReplica('no room')
       await isComplete(world)
       await outdated(world, (MISSED * VALUE.length) / 2)
       await world.run(5000)
@@ -146,7 +153,7 @@ suite('an old replica that a snapshot replaces', ({ test }) => {
   test(
     'is deleted after a failed first attempt, if the disk seemed to have free space for both replicas but did not',
     async () => {
-      const world = await refilled('nearly room')
+      const world = await withResyncingReplica('nearly room')
       await isComplete(world)
       const { disk } = world.node('b')
       const usedBytes = (): number =>
@@ -166,7 +173,7 @@ suite('an old replica that a snapshot replaces', ({ test }) => {
         await world.until(() => appliedAt('b') === appliedAt('a'), 300_000),
         'it is complete at the second attempt'
       )
-      await complete(world, 'b', KEY_COUNT)
+      await expectAllKeys(world, 'b', KEY_COUNT)
     },
     { limitMs: 60_000 }
   )
@@ -207,8 +214,8 @@ suite('old replicas whose logs reach a merge', ({ test }) => {
     async () => {
       const world = await alone('merge', 2, { replaceAfterMs: 20_000 })
       for (let i = 0; i < 8; i++) expect.is((await world.set('b', `later ${i}`, 'x')).kind, 'set')
-      expect.is(await ask(world, 'b', 1), undefined)
-      await ends(world)
+      expect.is(await requestScaling(world, 'b', 1), undefined)
+      await waitForPlanEnd(world)
       for (const name of 'ac') {
         world.network.setLink(world.node('b').address, world.node(name).address, { bandwidth: BANDWIDTH })
         world.start(name)
@@ -224,8 +231,8 @@ suite('old replicas whose logs reach a merge', ({ test }) => {
 
 /** A cluster in which `b` is the only voter. `a` and `c` are down, and their replicas lack the last writes of `b`. */
 async function alone(seed: string, partitions: number, options: Partial<NodeTuning>): Promise<World> {
-  const world = await grown(seed, 'abc', partitions, { tuning: options })
-  await filled(world, KEY_COUNT)
+  const world = await startGrownCluster(seed, 'abc', partitions, { tuning: options })
+  await writeKeys(world, KEY_COUNT)
   for (let i = 0; i < MISSED; i++) expect.is((await world.set('a', `large ${i}`, VALUE)).kind, 'set')
   await crashInTurn(world, 'ac')
   await world.run(1000)

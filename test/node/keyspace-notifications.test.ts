@@ -2,15 +2,15 @@ import { notifiedKeys } from '../../src/node/pubsub/notified-keys.js'
 import type { Failed, PubSubApi, Subscriber, Topic } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { ask, ends, filled, grown } from './scaling-world.js'
-import { called } from './store-world.js'
+import { requestScaling, waitForPlanEnd, writeKeys, startGrownCluster } from './scaling-world.js'
+import { callStore } from './store-world.js'
 import { setOf, text, transact } from './watch-client.js'
 
 const topicOf = (name: string): Topic => ({ kind: /[*?[]/.test(name) ? 'pattern' : 'channel', name: Buffer.from(name) })
 const pubsubAt = (world: World, at: string): PubSubApi => world.node(at).driver?.pubsub as PubSubApi
 const watchCount = (world: World, at: string): number | undefined => world.node(at).driver?.counts().inFlight.watches
 
-class Listener implements Subscriber {
+class RecordingSubscriber implements Subscriber {
   /** The received messages, each as `channel payload`. */
   readonly got: string[] = []
   failure: Failed | undefined
@@ -27,10 +27,10 @@ class Listener implements Subscriber {
   }
 }
 
-async function subscribed(world: World, at: string, ...names: string[]): Promise<Listener> {
-  const listener = new Listener()
+async function subscribed(world: World, at: string, ...names: string[]): Promise<RecordingSubscriber> {
+  const listener = new RecordingSubscriber()
   const startUs = world.events.nowUs
-  listener.failure = await called<Failed | undefined>(world, at, (_store, done) => {
+  listener.failure = await callStore<Failed | undefined>(world, at, (_store, done) => {
     pubsubAt(world, at).subscribe(listener, names.map(topicOf), done)
   })
   listener.waitedMs = (world.events.nowUs - startUs) / 1000
@@ -69,7 +69,7 @@ suite('keyspace notifications', ({ test }) => {
   })
 
   test('each subscription gets each set, del and expired once, and only nodes with subscribers watch', async () => {
-    const world = await grown('notify-events', 'abc', 2, { replicas: 1 })
+    const world = await startGrownCluster('notify-events', 'abc', 2, { replicas: 1 })
     await world.set('c', 'k', 'before')
     const one = await subscribed(world, 'a', '__keyspace@0__:k')
     const events = await subscribed(world, 'a', '__keyevent@0__:set', '__keyevent@0__:del')
@@ -84,7 +84,7 @@ suite('keyspace notifications', ({ test }) => {
     await transact(world, 'c', 9, [{ ...setOf('k', '1'), expiry: { kind: 'after', ms: 100 } }])
     await world.until(() => all.got.length === 8, 5000)
     await transact(world, 'c', 5, [setOf('x', '1')])
-    await called(world, 'c', (store, answer) => store.clear({ database: 'all' }, { timeoutMs: 5000 }, answer))
+    await callStore(world, 'c', (store, callback) => store.clear({ database: 'all' }, { timeoutMs: 5000 }, callback))
     await world.run(100)
     const pair = (database: number, key: string, event: string): string[] => [
       `__keyspace@${database}__:${key} ${event}`,
@@ -113,7 +113,7 @@ suite('keyspace notifications', ({ test }) => {
   })
 
   test('the flags choose the events, and let a pattern such as * have them', async () => {
-    const world = await grown('notify-flags', 'a', 1)
+    const world = await startGrownCluster('notify-flags', 'a', 1)
     const [star, named] = [await subscribed(world, 'a', '*'), await subscribed(world, 'a', '__keyspace@0__:k')]
     for (const flags of ['Eg', 'K$', 'KEl', '']) {
       pubsubAt(world, 'a').setNotificationFlags(flags)
@@ -129,20 +129,20 @@ suite('keyspace notifications', ({ test }) => {
   })
 
   test('none is lost or repeated in a split, a failover, or while the node is isolated', async () => {
-    const world = await grown('notify-faults', 'abc', 1)
+    const world = await startGrownCluster('notify-faults', 'abc', 1)
     const listeners = [await subscribed(world, 'c', '__keyevent@0__:set'), await subscribed(world, 'c', '__keye*')]
-    expect.is(await ask(world, 'a', 2), undefined)
-    await filled(world, 10)
-    await ends(world)
+    expect.is(await requestScaling(world, 'a', 2), undefined)
+    await writeKeys(world, 10)
+    await waitForPlanEnd(world)
     world.partition(['a', 'b'], ['c'])
-    await filled(world, 10)
+    await writeKeys(world, 10)
     expect.ok(await world.until(() => watchCount(world, 'c') === 0, 20_000), 'the watches end')
     const late = await subscribed(world, 'c', '__keyspace@0__:late')
     expect.ok(late.failure === undefined && late.waitedMs >= 1900 && late.waitedMs <= 2100, `${late.waitedMs} ms`)
     world.network.heal()
     await world.until(() => listeners.every(({ got }) => got.length >= 20), 30_000)
     world.crash('a')
-    await filled(world, 10, 'b')
+    await writeKeys(world, 10, 'b')
     await world.run(6000)
     await world.set('b', 'late', '1')
     await world.run(1000)
@@ -153,8 +153,8 @@ suite('keyspace notifications', ({ test }) => {
   })
 
   test('after a recovery they continue, and the keys that exist are not reported as set', async () => {
-    const world = await grown('notify-recovery', 'abc', 1)
-    await filled(world, 3)
+    const world = await startGrownCluster('notify-recovery', 'abc', 1)
+    await writeKeys(world, 3)
     const listeners = [await subscribed(world, 'c', '__keyevent@0__:set'), await subscribed(world, 'c', '__keye*')]
     for (const name of 'ab') world.lose(name)
     await world.run(30_000)
@@ -167,7 +167,7 @@ suite('keyspace notifications', ({ test }) => {
   })
 
   test('a watch that begins after the subscription was confirmed causes a gap', async () => {
-    const world = await grown('notify-late', 'abc', 1)
+    const world = await startGrownCluster('notify-late', 'abc', 1)
     for (const name of 'ab') world.crash(name)
     await world.run(3000)
     const listener = await subscribed(world, 'c', '__keyevent@0__:set')
@@ -177,7 +177,7 @@ suite('keyspace notifications', ({ test }) => {
   })
 
   test('subscriptions leave half of the memory for watches to other clients', async () => {
-    const world = await grown('notify-limit', 'a', 1, { tuning: { watchesBytesMax: 20 * 1024 } })
+    const world = await startGrownCluster('notify-limit', 'a', 1, { tuning: { watchesBytesMax: 20 * 1024 } })
     const names = ['1', '2', '3', '4'].map((key) => `__keyspace@0__:${key}`)
     const first = await subscribed(world, 'a', ...names)
     expect.is((await subscribed(world, 'a', '__keyspace@0__:1', 'news')).failure, undefined)

@@ -1,5 +1,5 @@
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
+import { startGrownCluster } from './scaling-world.js'
 import { prefix, WatchClient } from './watch-client.js'
 
 suite('the slave outside the quick quorum', ({ test }) => {
@@ -9,7 +9,7 @@ suite('the slave outside the quick quorum', ({ test }) => {
         ? 'gets the writes of a watched partition within 20 ms'
         : 'gets some writes later than 20 ms if nobody watches',
       async () => {
-        const world = await grown('lagging entries', 'abc', 1)
+        const world = await startGrownCluster('lagging entries', 'abc', 1)
         if (isWatched) await new WatchClient(world, [prefix('', 0)]).open('a')
         await world.run(2000)
         let value = ''

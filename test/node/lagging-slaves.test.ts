@@ -1,7 +1,7 @@
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { isReady } from './scaling-world.js'
+import { waitUntilReady } from './scaling-world.js'
 
 const NAMES = ['a', 'b', 'c']
 const PARTITIONS = 16
@@ -22,7 +22,7 @@ async function longUsed(seed: string): Promise<{ readonly world: World; readonly
       namedOrigin(NAMES, { partitions: PARTITIONS, groups: Array.from({ length: PARTITIONS }, () => NAMES) })
     )
   for (const name of NAMES) world.start(name)
-  await isReady(world, 'c')
+  await waitUntilReady(world, 'c')
   await write(world, 'key', 2 * LOG_BYTES)
   await world.run(5000)
   const snapshots = { count: 0 }

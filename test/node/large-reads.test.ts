@@ -1,5 +1,5 @@
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
+import { startGrownCluster } from './scaling-world.js'
 
 const VALUE_BYTES = 10_000
 const READ_COUNT = 30
@@ -11,7 +11,9 @@ suite('reads of more bytes than one turn may return', ({ test }) => {
     ['abc', 'local']
   ] as const) {
     test(`are all served, a few in each turn: ${consistency}, with the nodes ${names}`, async () => {
-      const world = await grown('large reads', names, 4, { tuning: { turnReadBytesMax: 2.5 * VALUE_BYTES } })
+      const world = await startGrownCluster('large reads', names, 4, {
+        tuning: { turnReadBytesMax: 2.5 * VALUE_BYTES }
+      })
       for (let i = 0; i < READ_COUNT; i++)
         expect.is((await world.set('a', `key ${i}`, 'v'.repeat(VALUE_BYTES))).kind, 'set')
       await world.run(1000)
@@ -44,7 +46,7 @@ suite('reads of more bytes than one turn may return', ({ test }) => {
     [3, 'local']
   ] as const) {
     test(`do not keep other ${consistency} reads waiting for as long as they continue`, async () => {
-      const world = await grown('large reads', 'a', 4, { tuning: { turnReadBytesMax: 2.5 * VALUE_BYTES } })
+      const world = await startGrownCluster('large reads', 'a', 4, { tuning: { turnReadBytesMax: 2.5 * VALUE_BYTES } })
       expect.is((await world.set('a', 'large', 'v'.repeat(VALUE_BYTES))).kind, 'set')
       await world.run(1000)
       const options = { timeoutMs: 5000, consistency }
@@ -55,14 +57,14 @@ suite('reads of more bytes than one turn may return', ({ test }) => {
         })
       }
       for (let i = 0; i < clientCount; i++) readLarge()
-      const largeCountsAtAnswers: number[] = []
+      const largeCountsAtResponses: number[] = []
       for (let i = 0; i < READ_COUNT; i++)
-        world.node('a').get(Buffer.from(`key ${i}`), options, () => largeCountsAtAnswers.push(largeCount))
+        world.node('a').get(Buffer.from(`key ${i}`), options, () => largeCountsAtResponses.push(largeCount))
       expect.ok(
-        await world.until(() => largeCount >= 600 && largeCountsAtAnswers.length === READ_COUNT, 5000),
+        await world.until(() => largeCount >= 600 && largeCountsAtResponses.length === READ_COUNT, 5000),
         'all reads are served'
       )
-      const passedCount = Math.max(...largeCountsAtAnswers)
+      const passedCount = Math.max(...largeCountsAtResponses)
       expect.ok(passedCount <= 3 * clientCount, `a read waited for ${passedCount} large ones`)
     })
   }

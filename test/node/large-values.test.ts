@@ -42,9 +42,9 @@ suite('large values over slow links', ({ test }) => {
     const write = (writer: number): void => {
       world
         .node('a')
-        .write({ op: 'set', key: Buffer.from(`key ${writer}`), value: VALUE }, { timeoutMs: 5000 }, (answer) => {
-          if (answer.kind === 'set') acknowledged++
-          else failures.push(answer.kind === 'failed' ? answer.detail.code : answer.kind)
+        .write({ op: 'set', key: Buffer.from(`key ${writer}`), value: VALUE }, { timeoutMs: 5000 }, (response) => {
+          if (response.kind === 'set') acknowledged++
+          else failures.push(response.kind === 'failed' ? response.detail.code : response.kind)
           if (!isOver) write(writer)
         })
     }

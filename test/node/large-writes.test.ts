@@ -1,14 +1,14 @@
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
+import { startGrownCluster } from './scaling-world.js'
 
 const LARGE = 'v'.repeat(100_000)
 
 suite('a master that is short of memory', ({ test }) => {
   test('rejects most large values, from whichever node, but neither small ones nor all', async () => {
-    const world = await grown('short of memory', 'abc', 1)
+    const world = await startGrownCluster('short of memory', 'abc', 1)
     const set = async (name: string, value: string): Promise<string> => {
-      const answer = await world.set(name, 'key', value)
-      return answer.kind === 'failed' ? answer.detail.code : answer.kind
+      const response = await world.set(name, 'key', value)
+      return response.kind === 'failed' ? response.detail.code : response.kind
     }
     const setEverywhere = async (value: string): Promise<string[]> => [
       await set('a', value),

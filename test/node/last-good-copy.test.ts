@@ -4,21 +4,21 @@ import {
   ALL_BUCKETS,
   dataKey,
   dataRange,
-  decodeRecordHead,
+  decodeRecordHeader,
   encodeHole,
   hardStateKey,
   isHole
 } from '../../src/core/disk-format/index.js'
 import { bucketOf } from '../../src/core/placement/index.js'
-import type { DiskEntry, ExportAnswer, ExportRequest, NodeTuning } from '../../src/ports/index.js'
+import type { DiskEntry, ExportResponse, ExportRequest, NodeTuning } from '../../src/ports/index.js'
 import { decodeSavedKeys } from '../../protocols/kv/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { OPTIONS, run, stepOf } from './program-world.js'
-import { leave, recover, takesWrites } from './recovery-life.js'
-import { complete, filled, isReady, mapOn } from './scaling-world.js'
-import { called, transact, valueAt } from './store-world.js'
+import { leave, recover, expectWritable } from './recovery-life.js'
+import { expectAllKeys, writeKeys, waitUntilReady, mapOn } from './scaling-world.js'
+import { callStore, transact, valueAt } from './store-world.js'
 
 const NAMES = ['n1', 'n2', 'n3']
 const KEY_COUNT = 3
@@ -28,7 +28,7 @@ const keyOf = (at: number): Buffer => Buffer.from(`key ${at}`)
 const storageKey = (at: number, isBack = false): Buffer => dataKey(bucketOf(keyOf(at), 0), keyOf(at), isBack)
 
 /** Three nodes with one partition, whose logs are too short to fill a new replica. */
-class Nodes {
+class DamageTestCluster {
   readonly logged: string[] = []
   readonly world: World
 
@@ -41,12 +41,12 @@ class Nodes {
     })
   }
 
-  async found(): Promise<this> {
+  async bootstrap(): Promise<this> {
     const { world } = this
     for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: 1 }))
     for (const name of NAMES) world.start(name)
-    for (const name of NAMES) await isReady(world, name)
-    await filled(world, KEY_COUNT, 'n1')
+    for (const name of NAMES) await waitUntilReady(world, name)
+    await writeKeys(world, KEY_COUNT, 'n1')
     await this.outgrowLog('n1')
     this.logged.length = 0
     return this
@@ -104,7 +104,7 @@ class Nodes {
     expect.ok(await this.world.until(condition, 60_000), this.logged.slice(-20).join('\n'))
   }
 
-  get copyCount(): number {
+  get replicaCount(): number {
     return this.world.running().reduce((sum, { driver }) => sum + (driver?.status().partitions.replicas ?? 0), 0)
   }
 
@@ -113,17 +113,17 @@ class Nodes {
     const { world } = this
     world.add('n4', { kind: 'joiner' }, [world.node('n1').address])
     world.start('n4')
-    await isReady(world, 'n4')
+    await waitUntilReady(world, 'n4')
     expect.is(await leave(world, 'n4', name), undefined)
     await this.until(() => this.record(name, 0) === undefined && this.record('n4', 0) !== undefined)
   }
 
   /** Each key of an export with its value. */
   async exported(): Promise<string[]> {
-    const ask = (request: ExportRequest): Promise<ExportAnswer> =>
-      called(this.world, 'n1', (store, answer) => store.export(request, { timeoutMs: 20_000 }, answer))
-    const held = await ask({ step: 'hold', bucket: toBucket(0) })
-    const page = held.kind === 'held' ? await ask({ step: 'read', id: held.id, cursor: undefined }) : held
+    const requestExport = (request: ExportRequest): Promise<ExportResponse> =>
+      callStore(this.world, 'n1', (store, callback) => store.export(request, { timeoutMs: 20_000 }, callback))
+    const held = await requestExport({ step: 'hold', bucket: toBucket(0) })
+    const page = held.kind === 'held' ? await requestExport({ step: 'read', id: held.id, cursor: undefined }) : held
     if (page.kind !== 'page') return [JSON.stringify(page)]
     const text = (bytes: Uint8Array | undefined): string => (bytes ? Buffer.from(bytes).toString() : 'lost')
     return decodeSavedKeys(page.keys)
@@ -138,8 +138,8 @@ const OLD_TEXT = 'old'.repeat(70)
  * Runs the commands as one program, because a slave stops applying at the first program that needs a damaged record.
  */
 const logAtOnce = (world: World, at: string, ...commands: string[][]): Promise<unknown> =>
-  called(world, at, (store, answer) =>
-    store.run({ database: 1, protocol: 2, steps: commands.map(stepOf) }, OPTIONS, answer)
+  callStore(world, at, (store, callback) =>
+    store.run({ database: 1, protocol: 2, steps: commands.map(stepOf) }, OPTIONS, callback)
   )
 
 /**
@@ -149,10 +149,10 @@ const logAtOnce = (world: World, at: string, ...commands: string[][]): Promise<u
 async function recovered(
   seed: string,
   write: (world: World, master: string) => Promise<void>,
-  meanwhile?: (nodes: Nodes, survivor: string) => Promise<void>
+  meanwhile?: (nodes: DamageTestCluster, survivor: string) => Promise<void>
 ): Promise<{ world: World; survivor: string }> {
   // The slave's log must not fill up while it cannot apply it.
-  const nodes = await new Nodes(seed, { logRetainBytes: 2 ** 24, logBytesMax: 1 }).found()
+  const nodes = await new DamageTestCluster(seed, { logRetainBytes: 2 ** 24, logBytesMax: 1 }).bootstrap()
   const { world } = nodes
   const [[master = ''], [slave = '', survivor = '']] = [nodes.withRole('master'), nodes.withRole('slave')]
   await run(world, master, 'rpush', 'long', ...Array.from({ length: 50 }, () => '.'.repeat(100)), 'doomed')
@@ -168,31 +168,31 @@ async function recovered(
   for (const name of [master, slave]) world.lose(name)
   expect.is(await recover(world, survivor, [master, slave]), undefined)
   await meanwhile?.(nodes, survivor)
-  await takesWrites(world, [survivor])
+  await expectWritable(world, [survivor])
   return { world, survivor }
 }
 
 suite('the last good copy of a value', ({ test }) => {
   for (const role of ['master', 'slave'])
     test(`outlives the move of a ${role}${role === 'slave' ? ', which reads nothing twice' : ''}`, async () => {
-      const nodes = await new Nodes(role).found()
+      const nodes = await new DamageTestCluster(role).bootstrap()
       nodes.damageAllButOne()
       await nodes.replace(nodes.withRole(role)[0] ?? '')
       await nodes.restart(...nodes.world.running().map(({ name }) => name))
-      await complete(nodes.world, 'n4', KEY_COUNT)
+      await expectAllKeys(nodes.world, 'n4', KEY_COUNT)
       // The next master has not sent the snapshot.
       expect.is(nodes.logged.includes(VERIFIES), role === 'master')
     })
 
   test('is awaited if its node is down while it leaves', async () => {
-    const nodes = await new Nodes('leaver').found()
+    const nodes = await new DamageTestCluster('leaver').bootstrap()
     const { world } = nodes
     world.add('n4', { kind: 'joiner' }, [world.node('n1').address])
     world.start('n4')
-    await isReady(world, 'n4')
+    await waitUntilReady(world, 'n4')
     world.crash('n3', 'nothing')
     nodes.damage(2, 'n1', 'n2')
-    await takesWrites(world, ['n1', 'n2'])
+    await expectWritable(world, ['n1', 'n2'])
     expect.is(await leave(world, 'n4', 'n3'), undefined)
     await world.run(10_000)
     expect.equal(
@@ -201,20 +201,20 @@ suite('the last good copy of a value', ({ test }) => {
     )
     world.start('n3')
     await nodes.until(() => nodes.record('n4', 2) !== undefined)
-    await complete(world, 'n4', KEY_COUNT)
+    await expectAllKeys(world, 'n4', KEY_COUNT)
   })
 
   test('outlives a lower replication factor', async () => {
-    const nodes = await new Nodes('lower').found()
+    const nodes = await new DamageTestCluster('lower').bootstrap()
     nodes.damageAllButOne()
     nodes.world.node('n1').origin = namedOrigin(NAMES, { partitions: 1, replicas: 1 })
     await nodes.restart(...NAMES)
     await nodes.until(() => NAMES.filter((name) => nodes.record(name, 0) !== undefined).length === 1)
-    await complete(nodes.world, 'n1', KEY_COUNT)
+    await expectAllKeys(nodes.world, 'n1', KEY_COUNT)
   })
 
   test('is waited for if its node is away while the replica moves', async () => {
-    const nodes = await new Nodes('away').found()
+    const nodes = await new DamageTestCluster('away').bootstrap()
     const { world } = nodes
     world.node('n1').origin = namedOrigin(NAMES, { partitions: 1, replicas: 2 })
     nodes.damageAllButOne()
@@ -228,17 +228,17 @@ suite('the last good copy of a value', ({ test }) => {
     for (let count = 0; count < 2; count++)
       expect.match(await valueAt(world, through, key, { timeoutMs: 10_000 }), /no_quorum|read_timeout/)
     world.start(away)
-    await complete(world, through, KEY_COUNT)
+    await expectAllKeys(world, through, KEY_COUNT)
   })
 
   test('outlives a snapshot that has a hole in its place', async () => {
-    const nodes = await new Nodes('hole').found()
+    const nodes = await new DamageTestCluster('hole').bootstrap()
     const { world } = nodes
     const [[master = ''], [slave = '']] = [nodes.withRole('master'), nodes.withRole('slave')]
     const [key, good] = [storageKey(0), nodes.record(slave, 0) ?? Buffer.of()]
     const put = (name: string, value: Uint8Array): void =>
       world.node(name).disk.write([{ kind: 'put', key, value }], () => {})
-    for (const name of NAMES) put(name, encodeHole(key, decodeRecordHead(key, good)))
+    for (const name of NAMES) put(name, encodeHole(key, decodeRecordHeader(key, good)))
     await world.run(50)
     expect.match(await valueAt(world, master, 'key 0'), 'value_lost')
     world.crash(slave, 'nothing')
@@ -249,20 +249,20 @@ suite('the last good copy of a value', ({ test }) => {
     await nodes.until(() => arrived() !== undefined)
     expect.not.ok(isHole(arrived() ?? Buffer.of()))
     await world.run(6000)
-    await complete(world, 'n1', KEY_COUNT)
+    await expectAllKeys(world, 'n1', KEY_COUNT)
   })
 
   test('outlives the damaged log of its replica', async () => {
-    const nodes = await new Nodes('log').found()
+    const nodes = await new DamageTestCluster('log').bootstrap()
     nodes.damageAllButOne()
     expect.ok(nodes.world.node('n3').disk.corrupt(hardStateKey(toPartitionId(0))))
     await nodes.restart(...NAMES)
     await nodes.until(() => nodes.logged.includes('installed a snapshot'))
-    await complete(nodes.world, 'n1', KEY_COUNT)
+    await expectAllKeys(nodes.world, 'n1', KEY_COUNT)
   })
 
   test('outlives a snapshot that has no space beside it', async () => {
-    const nodes = await new Nodes('in place').found()
+    const nodes = await new DamageTestCluster('in place').bootstrap()
     const { world } = nodes
     world.crash('n3', 'nothing')
     await nodes.outgrowLog('n1')
@@ -274,13 +274,13 @@ suite('the last good copy of a value', ({ test }) => {
     await nodes.until(() => nodes.logged.some((line) => line.includes('the old one is deleted first')))
     world.node('n3').disk.availableBytes = world.node('n1').disk.availableBytes
     await nodes.until(() => nodes.logged.includes('installed a snapshot'))
-    await complete(world, 'n1', KEY_COUNT)
+    await expectAllKeys(world, 'n1', KEY_COUNT)
   })
 })
 
 suite('damage in a state that is transferred', ({ test }) => {
   test('an export repairs values, and names lost ones; a move takes those along as holes', async () => {
-    const nodes = await new Nodes('lost').found()
+    const nodes = await new DamageTestCluster('lost').bootstrap()
     nodes.damage(0, ...NAMES)
     nodes.damage(1, ...nodes.withRole('master'))
     expect.equal(await nodes.exported(), ['key 0: lost', 'key 1: value 1', 'key 2: value 2', 'often: value 19'])
@@ -289,7 +289,7 @@ suite('damage in a state that is transferred', ({ test }) => {
   })
 
   test('an export repairs the records of a tree, and names a collection that has a lost one', async () => {
-    const nodes = await new Nodes('trees').found()
+    const nodes = await new DamageTestCluster('trees').bootstrap()
     const { world } = nodes
     for (const key of ['mended', 'ruined'])
       await run(world, 'n1', 'rpush', key, ...Array.from({ length: 50 }, () => '.'.repeat(100)), `the end of ${key}`)
@@ -300,14 +300,14 @@ suite('damage in a state that is transferred', ({ test }) => {
     }
     damage('ruined', NAMES)
     await nodes.restart(...NAMES)
-    await takesWrites(world, NAMES)
+    await expectWritable(world, NAMES)
     damage('mended', [...new Set(['n1', ...nodes.withRole('master')])])
     const ends = (await nodes.exported()).flatMap((line) => /the end of \w+$|^\w+: lost/.exec(line) ?? [])
     expect.equal(ends, ['the end of mended', 'ruined: lost'])
   })
 
   test('a master that has silently lost a key gets it back from the next master', async () => {
-    const nodes = await new Nodes('silently').found()
+    const nodes = await new DamageTestCluster('silently').bootstrap()
     const [master = ''] = nodes.withRole('master')
     nodes.world.node(master).disk.write([{ kind: 'delete', key: storageKey(1) }], () => {})
     await nodes.replace(nodes.withRole('slave')[0] ?? '')
@@ -315,7 +315,7 @@ suite('damage in a state that is transferred', ({ test }) => {
   })
 
   test('a recovery continues from a damaged replica, without the logged writes that need its lost values', async () => {
-    const nodes = await new Nodes('recover').found()
+    const nodes = await new DamageTestCluster('recover').bootstrap()
     const { world } = nodes
     const [[master = ''], [slave = '', survivor = '']] = [nodes.withRole('master'), nodes.withRole('slave')]
     nodes.damage(0, survivor)
@@ -329,7 +329,7 @@ suite('damage in a state that is transferred', ({ test }) => {
     expect.is(changed.kind, 'committed')
     for (const name of [master, slave]) world.lose(name)
     expect.is(await recover(world, survivor, [master, slave]), undefined)
-    await takesWrites(world, [survivor])
+    await expectWritable(world, [survivor])
     for (const at of [0, 1]) expect.match(await valueAt(world, survivor, `key ${at}`), 'value_lost')
     expect.is(await valueAt(world, survivor, 'key 2'), 'value 2')
     expect.ok(

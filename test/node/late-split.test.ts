@@ -1,20 +1,20 @@
 import { emptySlice, silentLogger, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../src/base/index.js'
 import type { MemberId } from '../../src/base/index.js'
-import { foundMap } from '../../src/core/cluster-map/index.js'
+import { createInitialMap } from '../../src/core/cluster-map/index.js'
 import type { KvState } from '../../src/core/kv/index.js'
 import type { MapPartition } from '../../protocols/cluster/index.js'
 import type { KeysBoot } from '../../src/node/persistence/boot.js'
 import type { GroupCommit } from '../../src/node/persistence/group-commit.js'
-import { BucketOwners } from '../../src/node/replicas/bucket-owners.js'
+import { BucketOwnerTable } from '../../src/node/replicas/bucket-owners.js'
 import type { SplitCommand } from '../../src/node/replicas/kv-machine.js'
-import { RetiredReplicas } from '../../src/node/replicas/retired-replicas.js'
-import { SplitAndMerge } from '../../src/node/replicas/split-and-merge.js'
+import { RetiredReplicaCleaner } from '../../src/node/replicas/retired-replicas.js'
+import { SplitMergeHandler } from '../../src/node/replicas/split-and-merge.js'
 import type { ReplicaRegistry } from '../../src/node/replicas/split-and-merge.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 import { fake, fakeContext } from './fake-context.js'
 
-const MAP = foundMap({
+const MAP = createInitialMap({
   clusterId: clusterIdOf(1),
   clusterName: 'test',
   names: [nodeName(1)],
@@ -31,8 +31,8 @@ const RIGHT = MAP.partitions[1] as MapPartition
  */
 function splitOn(self: MemberId, isDeleted = true): KeysBoot[] | undefined {
   const commit = { put() {}, afterUrgentFlush() {} } as unknown as GroupCommit
-  const buckets = new BucketOwners()
-  const retired = new RetiredReplicas(
+  const buckets = new BucketOwnerTable()
+  const retired = new RetiredReplicaCleaner(
     fakeContext({ commit, events: fake({ replicasMayStart() {} }) }),
     buckets,
     () => false
@@ -49,7 +49,7 @@ function splitOn(self: MemberId, isDeleted = true): KeysBoot[] | undefined {
   const slice = emptySlice(RIGHT.range)
   const keyCounts = slice.keyCounts.map((_, at) => (at === 0 ? 1 : 0))
   const state = { revision: 1, keyCount: 1, slice: { ...slice, keyCounts }, sessions: () => [] } as unknown as KvState
-  const neighbours = new SplitAndMerge({ replicas, buckets, retired, events: fake({}), commit, log: silentLogger })
+  const neighbours = new SplitMergeHandler({ replicas, buckets, retired, events: fake({}), commit, log: silentLogger })
   if (!neighbours.maySplitOff(RIGHT.id)) return undefined
   neighbours.splitOff(
     toPartitionId(0),

@@ -21,8 +21,8 @@ const storedKeys = (node: VirtualNode): number =>
 
 async function hasAll(world: World): Promise<void> {
   for (let i = 0; i < KEYS; i++) {
-    const answer = await world.get('a', `key ${i}`)
-    expect.is(answer.kind === 'value' && Buffer.from(answer.value).toString(), `value ${4 * KEYS + i}`)
+    const response = await world.get('a', `key ${i}`)
+    expect.is(response.kind === 'value' && Buffer.from(response.value).toString(), `value ${4 * KEYS + i}`)
   }
 }
 

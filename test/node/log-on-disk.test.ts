@@ -4,7 +4,7 @@ import { DiskError } from '../../src/ports/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { isReady } from './scaling-world.js'
+import { waitUntilReady } from './scaling-world.js'
 
 const NAMES = ['a', 'b', 'c']
 const PARTITION = toPartitionId(0)
@@ -21,7 +21,7 @@ async function withAbsentSlave(seed: string): Promise<World> {
   })
   for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: 1, groups: [NAMES] }))
   for (const name of NAMES) world.start(name)
-  await isReady(world, 'c')
+  await waitUntilReady(world, 'c')
   world.crash('c')
   for (let key = 0; key < 40; key++)
     expect.is((await world.set('a', `key${key}`, 'v'.repeat(MEMORY_BYTES / 4))).kind, 'set')

@@ -1,10 +1,10 @@
 import { toLogIndex, toMemberId } from '../../src/base/index.js'
 import type { MemberId } from '../../src/base/index.js'
-import { LogPace } from '../../src/node/replicas/log-pace.js'
+import { LogThrottle } from '../../src/node/replicas/log-pace.js'
 import { expect, suite } from '../harness.js'
 
 const SLAVE = toMemberId(2)
-const needed = (bytes: number, neededIndex = 1, slave = SLAVE): Parameters<LogPace['holds']>[0] => ({
+const needed = (bytes: number, neededIndex = 1, slave = SLAVE): Parameters<LogThrottle['holds']>[0] => ({
   bytes,
   bytesMax: 1000,
   neededIndex: toLogIndex(neededIndex),
@@ -13,48 +13,48 @@ const needed = (bytes: number, neededIndex = 1, slave = SLAVE): Parameters<LogPa
 
 suite('throttling of writes to a log that slaves still need', ({ test }) => {
   test('follows the progress of the snapshot', () => {
-    const pace = new LogPace(new Map<MemberId, number>())
-    const progress = pace.begin(SLAVE, 100)
+    const throttle = new LogThrottle(new Map<MemberId, number>())
+    const progress = throttle.begin(SLAVE, 100)
     expect.ok(progress !== undefined)
-    expect.is(pace.begin(SLAVE, 100), undefined, 'only one snapshot at a time')
+    expect.is(throttle.begin(SLAVE, 100), undefined, 'only one snapshot at a time')
     expect.equal(
-      [200, 300].map((bytes) => pace.holds(needed(bytes), 0)),
+      [200, 300].map((bytes) => throttle.holds(needed(bytes), 0)),
       [false, true]
     )
     progress.sentBytes = 50
     expect.equal(
-      [500, 600].map((bytes) => pace.holds(needed(bytes), 10)),
+      [500, 600].map((bytes) => throttle.holds(needed(bytes), 10)),
       [false, true]
     )
-    pace.end(SLAVE)
+    throttle.end(SLAVE)
     expect.equal(
-      [800, 950].map((bytes) => pace.holds(needed(bytes), 20)),
+      [800, 950].map((bytes) => throttle.holds(needed(bytes), 20)),
       [false, true]
     )
   })
 
   test('admits at least one entry a second, and all of them if slaves make no progress', () => {
-    const pace = new LogPace(new Map<MemberId, number>())
-    expect.is(pace.holds(needed(950), 0), true)
-    expect.is(pace.holds(needed(950, 2), 900), true)
-    expect.is(pace.holds(needed(950, 3), 1000), false)
-    pace.proposed()
-    expect.is(pace.holds(needed(950, 3), 2950), true)
-    expect.is(pace.holds(needed(950, 3), 3000), false, 'no progress for two seconds')
+    const throttle = new LogThrottle(new Map<MemberId, number>())
+    expect.is(throttle.holds(needed(950), 0), true)
+    expect.is(throttle.holds(needed(950, 2), 900), true)
+    expect.is(throttle.holds(needed(950, 3), 1000), false)
+    throttle.proposed()
+    expect.is(throttle.holds(needed(950, 3), 2950), true)
+    expect.is(throttle.holds(needed(950, 3), 3000), false, 'no progress for two seconds')
   })
 
   test('holds a write for a whole second, however long ago the last entry was added', () => {
-    const pace = new LogPace(new Map<MemberId, number>())
-    pace.proposed()
+    const throttle = new LogThrottle(new Map<MemberId, number>())
+    throttle.proposed()
     expect.equal(
-      [5000, 5999, 6000].map((nowMs) => pace.holds(needed(950), nowMs)),
+      [5000, 5999, 6000].map((nowMs) => throttle.holds(needed(950), nowMs)),
       [true, true, false]
     )
   })
 
   test('continues holding writes while the partition waits for its turn, and others make progress', () => {
     const node = new Map<MemberId, number>()
-    const [waiting, other] = [new LogPace(node), new LogPace(node)]
+    const [waiting, other] = [new LogThrottle(node), new LogThrottle(node)]
     const holdsAt = (nowMs: number): boolean => {
       other.holds(needed(950, 1 + nowMs), nowMs)
       waiting.proposed()
@@ -65,7 +65,7 @@ suite('throttling of writes to a log that slaves still need', ({ test }) => {
 
   test('does not wait for a slave that makes no progress, even if another slave does', () => {
     const node = new Map<MemberId, number>()
-    const [stalled, other] = [new LogPace(node), new LogPace(node)]
+    const [stalled, other] = [new LogThrottle(node), new LogThrottle(node)]
     const holdsAt = (nowMs: number): boolean => {
       other.holds(needed(950, 1 + nowMs, toMemberId(3)), nowMs)
       stalled.proposed()
@@ -77,7 +77,7 @@ suite('throttling of writes to a log that slaves still need', ({ test }) => {
   test('does not wait anew in each partition for a slave that makes no progress', () => {
     const node = new Map<MemberId, number>()
     expect.equal(
-      [0, 1500, 2000].map((nowMs) => new LogPace(node).holds(needed(950), nowMs)),
+      [0, 1500, 2000].map((nowMs) => new LogThrottle(node).holds(needed(950), nowMs)),
       [true, true, false]
     )
   })

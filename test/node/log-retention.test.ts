@@ -1,6 +1,6 @@
 import { toLogIndex, toPartitionId } from '../../src/base/index.js'
 import type { GroupCommit } from '../../src/node/persistence/group-commit.js'
-import { LogRecords } from '../../src/node/persistence/log-records.js'
+import { RaftLogStore } from '../../src/node/persistence/log-records.js'
 import { LogBudget } from '../../src/node/replicas/log-budget.js'
 import { LogRetention } from '../../src/node/replicas/log-retention.js'
 import { expect, suite } from '../harness.js'
@@ -22,12 +22,12 @@ function dropped(
     allBytes,
     otherBytes,
     isSendingSnapshot = false,
-    isAnswering = false
+    isResponsive = false
   }: {
     readonly allBytes: number
     readonly otherBytes: number
     readonly isSendingSnapshot?: boolean
-    readonly isAnswering?: boolean
+    readonly isResponsive?: boolean
   }
 ): number | undefined {
   const budget = new LogBudget(
@@ -36,13 +36,13 @@ function dropped(
   )
   const retention = new LogRetention(
     budget,
-    new LogRecords(toPartitionId(0), undefined as unknown as GroupCommit, RECORDS)
+    new RaftLogStore(toPartitionId(0), undefined as unknown as GroupCommit, RECORDS)
   )
   return retention.compactable(toLogIndex(10), {
     firstIndex: toLogIndex(1),
     neededIndex: toLogIndex(neededIndex),
     isSendingSnapshot,
-    isNeededByAnswering: () => isAnswering
+    isNeededByResponsiveFollower: () => isResponsive
   })
 }
 
@@ -54,13 +54,13 @@ suite('a log that is longer than its share', ({ test }) => {
   })
 
   test('keeps up to two shares for a slave that responds, even if other logs leave no space', () => {
-    expect.is(dropped(5, { allBytes: 12_000, otherBytes: 9000, isAnswering: true }), 5)
-    expect.is(dropped(4, { allBytes: 12_000, otherBytes: 9000, isAnswering: true }), 7, 'two shares are 6000 bytes')
+    expect.is(dropped(5, { allBytes: 12_000, otherBytes: 9000, isResponsive: true }), 5)
+    expect.is(dropped(4, { allBytes: 12_000, otherBytes: 9000, isResponsive: true }), 7, 'two shares are 6000 bytes')
   })
 
   test('keeps more for a slave that responds, until all logs together exceed their space by half', () => {
-    expect.is(dropped(2, { allBytes: 12_000, otherBytes: 7000, isAnswering: true }), 2)
-    expect.is(dropped(2, { allBytes: 12_000, otherBytes: 8000, isAnswering: true }), 7)
+    expect.is(dropped(2, { allBytes: 12_000, otherBytes: 7000, isResponsive: true }), 2)
+    expect.is(dropped(2, { allBytes: 12_000, otherBytes: 8000, isResponsive: true }), 7)
   })
 
   test('keeps up to eight shares while a slave receives a snapshot, even if other logs leave no space', () => {

@@ -48,7 +48,7 @@ function keyIn(world: World, partition: number): string {
 async function startWriting(
   bandwidth: number,
   writerCount: number
-): Promise<{ world: World; sentBytes: Record<'replication' | 'values', number>; answers: string[] }> {
+): Promise<{ world: World; sentBytes: Record<'replication' | 'values', number>; responses: string[] }> {
   const world = await startCluster(
     Array.from({ length: PARTITIONS }, (_, at) => NAMES.map((_name, place) => nameAt(at + place)))
   )
@@ -57,25 +57,25 @@ async function startWriting(
   world.network.onDelivered = (_to, _from, channel, payload) => {
     if (channel === 'replication' || channel === 'values') sentBytes[channel] += payload.length
   }
-  const answers: string[] = []
+  const responses: string[] = []
   let count = 0
   const write = (writer: number): void => {
     world
       .node(nameAt(writer))
       .write({ op: 'set', key: Buffer.from(`key ${count++}`), value: VALUE }, { timeoutMs: 20_000 }, ({ kind }) => {
-        answers.push(kind)
+        responses.push(kind)
         write(writer)
       })
   }
   for (let writer = 0; writer < writerCount; writer++) write(writer)
-  return { world, sentBytes, answers }
+  return { world, sentBytes, responses }
 }
 
 suite('large values for many partitions', ({ test }) => {
   test('do not overflow the queues between nodes, so few values are sent again', async () => {
-    const { world, sentBytes, answers } = await startWriting(10_000_000, PARTITIONS)
+    const { world, sentBytes, responses } = await startWriting(10_000_000, PARTITIONS)
     await world.run(5000)
-    const acknowledged = answers.filter((kind) => kind === 'set').length
+    const acknowledged = responses.filter((kind) => kind === 'set').length
     const copies = sentBytes.replication / (acknowledged * VALUE.length)
     expect.ok(
       copies <= COPIES_MAX * FOLLOWERS,
@@ -92,7 +92,7 @@ suite('large values for many partitions', ({ test }) => {
     [500_000, 6]
   ] as const) {
     test(`over links of ${bandwidth} bytes a second: no master changes, no request fails, and each value is forwarded once`, async () => {
-      const { world, sentBytes, answers } = await startWriting(bandwidth, writerCount)
+      const { world, sentBytes, responses } = await startWriting(bandwidth, writerCount)
       const terms = (): unknown =>
         world
           .node('a')
@@ -104,10 +104,10 @@ suite('large values for many partitions', ({ test }) => {
         await world.run(100)
       }
       expect.equal(terms(), termsBefore)
-      expect.equal([...new Set(answers)], ['set'])
+      expect.equal([...new Set(responses)], ['set'])
       expect.ok(
-        sentBytes.values <= (answers.length + writerCount) * VALUE.length,
-        `${sentBytes.values} bytes were forwarded for ${answers.length} values`
+        sentBytes.values <= (responses.length + writerCount) * VALUE.length,
+        `${sentBytes.values} bytes were forwarded for ${responses.length} values`
       )
     })
   }

@@ -9,7 +9,7 @@ const KEYS = 10 * PARTITIONS
  * The time limit for receiving all snapshots (640 KB in total), in virtual ms. Receiving them took a minute when a node
  * accepted only a few snapshots at a time and rejected the others.
  */
-const WHOLE_WITHIN_MS = 5000
+const RESYNCED_WITHIN_MS = 5000
 
 suite('a node that needs a snapshot of every partition', ({ test }) => {
   test('has all its replicas again within seconds [defect cockroach #38484]', async () => {
@@ -38,6 +38,6 @@ suite('a node that needs a snapshot of every partition', ({ test }) => {
     world.start('c')
     const keyCount = (): number =>
       (world.node('c').driver?.partitions() ?? []).reduce((sum, partition) => sum + (partition.keyCount ?? 0), 0)
-    expect.ok(await world.until(() => keyCount() === KEYS, WHOLE_WITHIN_MS), `${keyCount()} of ${KEYS} keys`)
+    expect.ok(await world.until(() => keyCount() === KEYS, RESYNCED_WITHIN_MS), `${keyCount()} of ${KEYS} keys`)
   })
 })

@@ -1,8 +1,8 @@
 import { toBatchNumber, toEpoch, toMemberId, toPartitionId } from '../../src/base/index.js'
-import { applyMapCommand, foundMap } from '../../src/core/cluster-map/index.js'
+import { applyMapCommand, createInitialMap } from '../../src/core/cluster-map/index.js'
 import { mapKey, verifiedPayload } from '../../src/core/disk-format/index.js'
 import { GroupCommit } from '../../src/node/index.js'
-import { MapCopy } from '../../src/node/cluster/map-copy.js'
+import { LocalMapStore } from '../../src/node/cluster/map-copy.js'
 import { MapHistory } from '../../src/node/cluster/map-history.js'
 import {
   decodeClusterFrame,
@@ -14,11 +14,11 @@ import {
 import type { ClusterMap, ClusterMessage, MapCommand } from '../../protocols/cluster/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
-import { NoteDisk } from './note-disk.js'
-import { ask, ends, grown, mapOn } from './scaling-world.js'
+import { RecordingDisk } from './note-disk.js'
+import { requestScaling, waitForPlanEnd, startGrownCluster, mapOn } from './scaling-world.js'
 import { diskEffects } from './disk-effects.js'
 
-const first = foundMap({
+const first = createInitialMap({
   clusterId: clusterIdOf(1),
   clusterName: 'test',
   names: [nodeName(1), nodeName(2)],
@@ -77,9 +77,9 @@ suite('the map changes that a node keeps', ({ test }) => {
     const history = new MapHistory()
     history.begin(toEpoch(5))
     history.add(stay, first)
-    history.precede(toEpoch(2), [leave, stay])
+    history.prepend(toEpoch(2), [leave, stay])
     expect.is(history.since, 5, 'the change that made epoch 5 is missing')
-    history.precede(toEpoch(2), [leave, stay, leave, stay, leave])
+    history.prepend(toEpoch(2), [leave, stay, leave, stay, leave])
     expect.equal(history.between(toEpoch(2)), [leave, stay, leave, stay])
   })
 
@@ -92,8 +92,8 @@ suite('the map changes that a node keeps', ({ test }) => {
 })
 
 suite("a node's copy of the map", ({ test }) => {
-  function build(): { copy: MapCopy; commit: GroupCommit; disk: NoteDisk; stored: number[] } {
-    const disk = new NoteDisk()
+  function build(): { mapStore: LocalMapStore; commit: GroupCommit; disk: RecordingDisk; stored: number[] } {
+    const disk = new RecordingDisk()
     const stored: number[] = []
     const commit: GroupCommit = new GroupCommit(
       disk,
@@ -106,27 +106,27 @@ suite("a node's copy of the map", ({ test }) => {
       () => ({ kind: 'delete', key: Buffer.from('stamp') }),
       20
     )
-    const copy = new MapCopy(commit, ({ epoch }) => {
+    const mapStore = new LocalMapStore(commit, ({ epoch }) => {
       stored.push(epoch)
     })
-    copy.begin(first)
-    return { copy, commit, disk, stored }
+    mapStore.begin(first)
+    return { mapStore, commit, disk, stored }
   }
 
   test('applies changes that start at a known epoch, and skips changes that it already has', () => {
-    const { copy } = build()
+    const { mapStore } = build()
     const [second, third] = [apply(first, leave), apply(apply(first, leave), stay)]
-    expect.equal(copy.follow(toEpoch(1), [leave, stay]), [
+    expect.equal(mapStore.follow(toEpoch(1), [leave, stay]), [
       { map: second, command: leave },
       { map: third, command: stay }
     ])
-    copy.take(second, leave)
-    expect.equal(copy.follow(toEpoch(1), [leave, stay]), [{ map: third, command: stay }])
-    expect.equal(copy.follow(toEpoch(1), [leave]), [])
+    mapStore.take(second, leave)
+    expect.equal(mapStore.follow(toEpoch(1), [leave, stay]), [{ map: third, command: stay }])
+    expect.equal(mapStore.follow(toEpoch(1), [leave]), [])
   })
 
   test('ignores changes that do not apply to its map', () => {
-    const { copy } = build()
+    const { mapStore } = build()
     const unfit: ReadonlyArray<readonly [after: number, commands: readonly MapCommand[]]> = [
       [2, [leave]],
       [1, []],
@@ -134,17 +134,17 @@ suite("a node's copy of the map", ({ test }) => {
       [1, [leave, leave]],
       [1, [leave, { kind: 'seal', partition: toPartitionId(1) }]]
     ]
-    for (const [after, commands] of unfit) expect.is(copy.follow(toEpoch(after), commands), undefined)
-    expect.is(copy.map, first)
+    for (const [after, commands] of unfit) expect.is(mapStore.follow(toEpoch(after), commands), undefined)
+    expect.is(mapStore.map, first)
   })
 
   test('is written once for each batch, however many epochs the batch contains, and is reported as stored only when durable', () => {
-    const { copy, commit, disk, stored } = build()
+    const { mapStore, commit, disk, stored } = build()
     let map = first
     const next = (): void => {
       const command = map.epoch % 2 === 1 ? leave : stay
       map = apply(map, command)
-      copy.take(map, command)
+      mapStore.take(map, command)
     }
     for (let count = 0; count < 10; count++) next()
     commit.flush(1000)
@@ -176,14 +176,14 @@ const spreadPart = (map: ClusterMap): ClusterMap => ({ ...map, requests: [] })
 
 suite('the distribution of the map', ({ test }) => {
   test('sends only changes, never the full map, while a cluster scales', async () => {
-    const world = await grown('spread', 'abcdefg', 4)
+    const world = await startGrownCluster('spread', 'abcdefg', 4)
     const { epoch } = mapOn(world, 'a')
     const kinds: string[] = []
     world.network.onSent = (_from, _to, channel, payload) => {
       if (channel === 'cluster') kinds.push(...decodeClusterFrame(payload).map(({ kind }) => kind))
     }
-    expect.is(await ask(world, 'a', 16), undefined)
-    await ends(world)
+    expect.is(await requestScaling(world, 'a', 16), undefined)
+    await waitForPlanEnd(world)
     expect.ok(mapOn(world, 'a').epoch > epoch + 3)
     expect.equal(
       kinds.filter((kind) => kind === 'map'),
@@ -193,15 +193,15 @@ suite('the distribution of the map', ({ test }) => {
   })
 
   test('is not disturbed by a peer that sends invented changes', async () => {
-    const world = await grown('astray', 'abc', 2)
+    const world = await startGrownCluster('astray', 'abc', 2)
     const map = mapOn(world, 'a')
     const { epoch } = map
     const say = (messages: readonly ClusterMessage[]): void => {
       world.node('b').transport?.send(world.node('a').peer, 'cluster', encodeClusterFrame(messages))
     }
-    let answers = 0
+    let responses = 0
     world.network.onSent = (from, to, channel) => {
-      if (from.self === world.node('a').peer && to === world.node('b').peer && channel === 'cluster') answers++
+      if (from.self === world.node('a').peer && to === world.node('b').peer && channel === 'cluster') responses++
     }
     const nonsense: readonly MapCommand[] = [
       { kind: 'finish', epoch },
@@ -215,10 +215,10 @@ suite('the distribution of the map', ({ test }) => {
       ])
       await world.run(1)
     }
-    expect.ok(answers >= 1 && answers < 10, `${answers} responds`)
+    expect.ok(responses >= 1 && responses < 10, `${responses} responds`)
     expect.equal(world.node('a').driver?.map()?.epoch, epoch)
-    expect.is(await ask(world, 'a', 4), undefined)
-    await ends(world)
+    expect.is(await requestScaling(world, 'a', 4), undefined)
+    await waitForPlanEnd(world)
     for (const name of 'bc') expect.equal(spreadPart(mapOn(world, name)), spreadPart(mapOn(world, 'a')), name)
   })
 })

@@ -1,8 +1,8 @@
 import type { World } from '../../sim/world/world.js'
-import type { CountAnswer } from '../../src/ports/index.js'
+import type { CountResponse } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
-import { called, transact } from './store-world.js'
+import { startGrownCluster } from './scaling-world.js'
+import { callStore, transact } from './store-world.js'
 import { oneKey, prefix, setOf, WatchClient } from './watch-client.js'
 
 const CACHE_KEY_COUNT = 19_200
@@ -15,8 +15,10 @@ const toRemove = (world: World, name: string): number =>
     .reduce((sum, { deadKeyCount }) => sum + deadKeyCount, 0) ?? 0
 
 async function countAt(world: World, name: string): Promise<number | string> {
-  const answer = await called<CountAnswer>(world, name, (store, done) => store.count(1, { timeoutMs: 5000 }, done))
-  return answer.kind === 'count' ? answer.keyCount : answer.detail.code
+  const response = await callStore<CountResponse>(world, name, (store, done) =>
+    store.count(1, { timeoutMs: 5000 }, done)
+  )
+  return response.kind === 'count' ? response.keyCount : response.detail.code
 }
 
 /** Sets keys of database 1, which is one bucket. */
@@ -37,7 +39,7 @@ async function runBeside(world: World, count: number, ms: number): Promise<void>
 
 suite('many keys that expire together', ({ test }) => {
   test('yield to clients, hold up no watched key, are not counted, and are removed quickly beside a few writes', async () => {
-    const world = await grown('mass expiry', 'ab', 1)
+    const world = await startGrownCluster('mass expiry', 'ab', 1)
     const master = world.node('a').driver?.partitions()[0]?.role === 'master' ? 'a' : 'b'
     const slave = master === 'a' ? 'b' : 'a'
     for (let first = 0; first < CACHE_KEY_COUNT; first += 128)
@@ -52,7 +54,7 @@ suite('many keys that expire together', ({ test }) => {
 
     await runBeside(world, 26, 5000)
     expect.is(watcher.changes.length, 2)
-    expect.equal((await watcher.gets(2)).sort(), ['expired lock', 'expired service/1'])
+    expect.equal((await watcher.waitForChanges(2)).sort(), ['expired lock', 'expired service/1'])
     expect.ok(toRemove(world, master) > CACHE_KEY_COUNT / 3, `${toRemove(world, master)} are left`)
     expect.equal([await countAt(world, master), await countAt(world, slave)], [1, 1])
 
@@ -61,7 +63,7 @@ suite('many keys that expire together', ({ test }) => {
   })
 
   test('are not counted after a restart either', async () => {
-    const world = await grown('counted again', 'a', 1)
+    const world = await startGrownCluster('counted again', 'a', 1)
     await set(world, ['a', 'b'], 8000)
     await set(world, ['c'], 60_000)
     await world.run(3000)

@@ -6,7 +6,7 @@ import { peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 import { fakeContext } from './fake-context.js'
 
-const QUESTION: ForwardableMessage = { kind: 'plan-request', id: 1, partitionCount: 8 }
+const REQUEST: ForwardableMessage = { kind: 'plan-request', id: 1, partitionCount: 8 }
 
 /** A map with only the peer ids of its members, because the relay reads nothing else. */
 const mapWith = (peers: readonly PeerId[]): ClusterMap =>
@@ -16,7 +16,7 @@ const mapWith = (peers: readonly PeerId[]): ClusterMap =>
  * Members 1 … 4, some pairs of which are not connected. `heard` records the receiver and the original sender of each
  * message.
  */
-class Net {
+class RelayTestNetwork {
   readonly heard: string[] = []
   readonly gone = new Set<number>()
   readonly #cut: ReadonlySet<string>
@@ -57,7 +57,7 @@ class Net {
   send(from: number, to: readonly number[]): boolean {
     return (this.#nodes.get(from) as MessageRelay).send(
       to.map((each) => peerOf(each)),
-      QUESTION
+      REQUEST
     )
   }
 
@@ -66,7 +66,7 @@ class Net {
     const before = this.#frameCount
     this.#nodes
       .get(at)
-      ?.step(peerOf(sender), { kind: 'forward', from: toMemberId(from), to: to.map(toMemberId), message: QUESTION })
+      ?.step(peerOf(sender), { kind: 'forward', from: toMemberId(from), to: to.map(toMemberId), message: REQUEST })
     return this.#frameCount - before
   }
 
@@ -80,7 +80,7 @@ class Net {
     const own =
       message.kind === 'forward' ? this.#nodes.get(to)?.step(peerOf(from), message) : { from: peerOf(from), message }
     if (own === undefined) return
-    expect.equal(own.message, QUESTION)
+    expect.equal(own.message, REQUEST)
     this.heard.push(`${to} from ${memberOf(own.from)}`)
   }
 }
@@ -89,19 +89,19 @@ const memberOf = (peer: PeerId): MemberId => toMemberId([1, 2, 3, 4].find((numbe
 
 suite('messages that a third member forwards', ({ test }) => {
   test('arrive once at each running member, whichever members are connected to the sender', () => {
-    const net = new Net('1-2')
+    const net = new RelayTestNetwork('1-2')
     expect.ok(net.send(1, [1, 2, 3]))
     expect.equal(net.heard.sort(), ['2 from 1', '3 from 1'])
   })
 
   test('are forwarded only once: if the third member does not reach the target either, the next attempt uses another member', () => {
-    const net = new Net('1-2', '2-3')
+    const net = new RelayTestNetwork('1-2', '2-3')
     for (let trial = 0; trial < 20 && net.heard.length === 0; trial++) expect.ok(net.send(1, [2]))
     expect.equal(net.heard, ['2 from 1'])
   })
 
   test('are forwarded only if they came directly from their origin', () => {
-    const net = new Net()
+    const net = new RelayTestNetwork()
     expect.is(net.passes(2, 1, 1, [2, 3, 4]), 2)
     expect.is(net.passes(2, 3, 1, [2, 3, 4]), 0)
   })
@@ -132,7 +132,7 @@ suite('messages that a third member forwards', ({ test }) => {
       }),
       new Prng('many')
     )
-    expect.ok(relay.send(peers, QUESTION))
+    expect.ok(relay.send(peers, REQUEST))
     return sent.map((message) => (message.kind === 'forward' ? message.to.length : message.kind))
   }
 
@@ -152,8 +152,8 @@ suite('messages that a third member forwards', ({ test }) => {
   })
 
   test('are not sent if no member is connected, or if the target is absent', () => {
-    expect.not(new Net('1-2', '1-3', '1-4').send(1, [2]))
-    const net = new Net()
+    expect.not(new RelayTestNetwork('1-2', '1-3', '1-4').send(1, [2]))
+    const net = new RelayTestNetwork()
     net.gone.add(2)
     expect.not(net.send(1, [2]))
     expect.equal(net.heard, [])

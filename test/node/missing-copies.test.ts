@@ -1,13 +1,13 @@
 import { SYSTEM_PARTITION, toMemberId } from '../../src/base/index.js'
 import type { MemberId } from '../../src/base/index.js'
-import { foundMap } from '../../src/core/cluster-map/index.js'
-import { missingCopies } from '../../src/node/coordinator/missing-copies.js'
+import { createInitialMap } from '../../src/core/cluster-map/index.js'
+import { countUnderReplicated } from '../../src/node/coordinator/missing-copies.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 const ids = (...members: readonly number[]): MemberId[] => members.map(toMemberId)
 /** One partition with four desired replicas: three voters and a learner. */
-const MAP = foundMap({
+const MAP = createInitialMap({
   clusterId: clusterIdOf(1),
   clusterName: 'test',
   names: [1, 2, 3, 4, 5].map(nodeName),
@@ -37,7 +37,7 @@ function missing(
   gone: readonly MemberId[] = [],
   map = MAP
 ): number {
-  return missingCopies({
+  return countUnderReplicated({
     map,
     toRepair: new Set(),
     isAwaited: (member) => !gone.includes(member),

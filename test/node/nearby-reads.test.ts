@@ -2,8 +2,8 @@ import type { Operation } from '../../protocols/kv/index.js'
 import type { World } from '../../sim/world/world.js'
 import type { NearbyRequest, NearbyValue } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
-import { called, transact } from './store-world.js'
+import { startGrownCluster } from './scaling-world.js'
+import { callStore, transact } from './store-world.js'
 
 const LEFT_OUT = 'left out'
 const set = (key: string, value: string): Operation & { op: 'set' } => ({
@@ -25,15 +25,15 @@ async function nearby(
     timeoutMs: 100,
     ...given
   }
-  const values = await called<readonly NearbyValue[]>(world, at, (_store, answer) => {
-    world.node(at).driver?.getNearby(request, answer)
+  const values = await callStore<readonly NearbyValue[]>(world, at, (_store, callback) => {
+    world.node(at).driver?.getNearby(request, callback)
   })
   return values.map((found) => (found === undefined ? LEFT_OUT : found && Buffer.from(found.value).toString()))
 }
 
 suite('reads of many keys from the replicas of one node', ({ test }) => {
   test('see what was just written, at a master and at slaves, and a node without a replica leaves the keys out', async () => {
-    const world = await grown('nearby', 'abcd', 1)
+    const world = await startGrownCluster('nearby', 'abcd', 1)
     const seen: string[] = []
     for (const at of 'abcd') {
       await transact(world, 'a', [set('x', at)], { database: 3 })
@@ -43,7 +43,7 @@ suite('reads of many keys from the replicas of one node', ({ test }) => {
   })
 
   test('come in the order of the keys, from all partitions, until they have enough bytes', async () => {
-    const world = await grown('nearby order', 'a', 4)
+    const world = await startGrownCluster('nearby order', 'a', 4)
     const keys = Array.from({ length: 20 }, (_, i) => `key ${i + 10}`)
     for (const key of keys) await transact(world, 'a', [set(key, key)])
     expect.equal(await nearby(world, 'a', keys), keys)
@@ -51,7 +51,7 @@ suite('reads of many keys from the replicas of one node', ({ test }) => {
   })
 
   test('leave out a key that has expired by the clock but not by the log, and the keys of its partition that follow it', async () => {
-    const world = await grown('nearby expiry', 'a', 1)
+    const world = await startGrownCluster('nearby expiry', 'a', 1)
     await transact(
       world,
       'a',
@@ -64,7 +64,7 @@ suite('reads of many keys from the replicas of one node', ({ test }) => {
   })
 
   test('leave out all keys, soon, if there is no quorum', async () => {
-    const world = await grown('nearby alone', 'abc', 4)
+    const world = await startGrownCluster('nearby alone', 'abc', 4)
     for (const name of 'bc') world.crash(name)
     const fromMs = world.nowMs
     expect.equal(

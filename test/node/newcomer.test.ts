@@ -1,11 +1,11 @@
 import { SYSTEM_PARTITION, toMemberId } from '../../src/base/index.js'
 import type { KvErrorDetail, MemberId } from '../../src/base/index.js'
 import { mapKey } from '../../src/core/disk-format/index.js'
-import { missingCopies } from '../../src/node/coordinator/missing-copies.js'
+import { countUnderReplicated } from '../../src/node/coordinator/missing-copies.js'
 import { addressAt, namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { grown, mapOn } from './scaling-world.js'
+import { startGrownCluster, mapOn } from './scaling-world.js'
 
 const KEY_COUNT = 40
 const isReady = (world: World, name: string): boolean => world.node(name).driver?.readiness().ready === true
@@ -14,7 +14,7 @@ suite('a new machine is ready when it has the replicas that the cluster is missi
   test(
     'so that all machines and their disks can be replaced, each as soon as the previous one is ready',
     async () => {
-      const world = await grown('one after the other', 'abc', 4, { tuning: { replaceAfterMs: 5000 } })
+      const world = await startGrownCluster('one after the other', 'abc', 4, { tuning: { replaceAfterMs: 5000 } })
       for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set('a', `key ${i}`, 'x'.repeat(20_000))).kind, 'set')
       for (const [lost, name] of [
         ['c', 'c'],
@@ -38,7 +38,7 @@ suite('a new machine is ready when it has the replicas that the cluster is missi
   test(
     'even if two replicas are desired, of which the second one does not vote',
     async () => {
-      const world = await grown('two copies', 'ab', 2, { replicas: 2 })
+      const world = await startGrownCluster('two copies', 'ab', 2, { replicas: 2 })
       for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set('a', `key ${i}`, 'x'.repeat(20_000))).kind, 'set')
       world.crash('b', 'nothing')
       expect.ok(
@@ -173,7 +173,7 @@ suite('a new machine is ready when it has the replicas that the cluster is missi
   test(
     'even after a restart or under a new name; once it has been ready, it no longer waits for replicas',
     async () => {
-      const world = await grown('declared gone', 'abc', 4)
+      const world = await startGrownCluster('declared gone', 'abc', 4)
       for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set('a', `key ${i}`, 'x'.repeat(20_000))).kind, 'set')
       world.crash('c', 'nothing')
       expect.ok(
@@ -228,7 +228,7 @@ suite('a new machine is ready when it has the replicas that the cluster is missi
   )
 
   test('and does not wait for replicas that are only moved', async () => {
-    const world = await grown('one more', 'abc', 16)
+    const world = await startGrownCluster('one more', 'abc', 16)
     world.add('d', { kind: 'joiner' }, [world.node('a').address])
     world.start('d')
     expect.ok(await world.until(() => isReady(world, 'd'), 3000), JSON.stringify(world.node('d').driver?.readiness()))
@@ -236,10 +236,10 @@ suite('a new machine is ready when it has the replicas that the cluster is missi
 
   test('a replica on a learner is enough if another voter would not improve the failure tolerance', async () => {
     const members = (...ids: readonly number[]): MemberId[] => ids.map(toMemberId)
-    const map = mapOn(await grown('counted', 'a', 1), 'a')
+    const map = mapOn(await startGrownCluster('counted', 'a', 1), 'a')
     const [partition] = map.partitions
     const missing = (voters: readonly number[], learners: readonly number[]): number =>
-      missingCopies({
+      countUnderReplicated({
         map: {
           ...map,
           systemVoters: members(1),
@@ -260,12 +260,12 @@ suite('a new machine is ready when it has the replicas that the cluster is missi
 })
 
 async function leave(world: World, name: string): Promise<KvErrorDetail | undefined> {
-  let answered = false
+  let responded = false
   let failure: KvErrorDetail | undefined
   world.node('a').driver?.changeMember(name, 'leave', { timeoutMs: 10_000 }, (given) => {
-    answered = true
+    responded = true
     failure = given
   })
-  expect.ok(await world.until(() => answered, 15_000))
+  expect.ok(await world.until(() => responded, 15_000))
   return failure
 }

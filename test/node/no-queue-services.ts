@@ -14,5 +14,5 @@ export const noQueueServices: QueueServices & { readonly changes: undefined } = 
   nowMs: 0,
   revokedEpoch: 0,
   logTime: unexpected,
-  answerQuery: unexpected
+  serveQuery: unexpected
 }

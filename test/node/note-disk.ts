@@ -1,7 +1,7 @@
 import type { Disk, DiskError, DiskOperation, FreeSpace } from '../../src/ports/index.js'
 
 /** A disk that only records batches and finishes them when told to. */
-export class NoteDisk implements Disk {
+export class RecordingDisk implements Disk {
   readonly batchBytesMax = 1000
   readonly batches: Array<readonly DiskOperation[]> = []
   readonly #done: Array<(error: DiskError | undefined) => void> = []

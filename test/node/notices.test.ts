@@ -1,6 +1,6 @@
 import { silentLogger } from '../../src/base/index.js'
 import type { NodeName, PeerId } from '../../src/base/index.js'
-import { Notices } from '../../src/node/cluster/notices.js'
+import { ConnectionDiagnostics } from '../../src/node/cluster/notices.js'
 import { WRONG_SECRET } from '../../src/ports/index.js'
 import type { NodeOrigin } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
@@ -12,7 +12,7 @@ suite('connection diagnostics for operators', ({ test }) => {
   test('name the node that cannot be reached, if the file or the cluster map knows it', () => {
     const names: unknown[] = []
     const origin = { kind: 'named', peers: [{ name: 'listed', multiaddr: ADDRESS }] } as unknown as NodeOrigin
-    const notices = new Notices(
+    const notices = new ConnectionDiagnostics(
       {
         ...silentLogger,
         warn(_, fields) {
@@ -27,13 +27,13 @@ suite('connection diagnostics for operators', ({ test }) => {
       { name: 'member' as NodeName, peer: PEER }
     ]
     for (const target of [PEER, `${ADDRESS}/p2p/${PEER}`, ADDRESS, '/ip4/10.0.0.9/tcp/9080'])
-      notices.dialFailed(target, 'no response', members, 60_000)
+      notices.onDialFailed(target, 'no response', members, 60_000)
     expect.equal(names, ['member', 'member', 'listed', undefined])
   })
 
   test('name it by its membership record otherwise, unless several names have used the address', () => {
     const names: unknown[] = []
-    const notices = new Notices(
+    const notices = new ConnectionDiagnostics(
       {
         ...silentLogger,
         warn(_, fields) {
@@ -53,13 +53,13 @@ suite('connection diagnostics for operators', ({ test }) => {
         { record: { name: 'b', peer: 'other', multiaddrs: [shared] } }
       ]
     }
-    for (const target of [PEER, ADDRESS, shared]) notices.dialFailed(target, 'no response', [], 60_000, known)
+    for (const target of [PEER, ADDRESS, shared]) notices.onDialFailed(target, 'no response', [], 60_000, known)
     expect.equal(names, ['a', 'a', undefined])
   })
 
   test('do not warn about a node that is no longer a member', () => {
     const lines: string[] = []
-    const notices = new Notices(
+    const notices = new ConnectionDiagnostics(
       {
         ...silentLogger,
         warn(text) {
@@ -72,7 +72,7 @@ suite('connection diagnostics for operators', ({ test }) => {
       { kind: 'joiner' },
       0
     )
-    for (const target of [PEER, `${ADDRESS}/p2p/${PEER}`]) notices.dialFailed(target, 'no response', [], 60_000)
+    for (const target of [PEER, `${ADDRESS}/p2p/${PEER}`]) notices.onDialFailed(target, 'no response', [], 60_000)
     expect.equal(lines, [
       'info a node that is not a member cannot be reached',
       'info a node that is not a member cannot be reached'
@@ -80,10 +80,10 @@ suite('connection diagnostics for operators', ({ test }) => {
   })
 
   test('give the secret as the reason why a member cannot be reached, until a dial fails for another reason', () => {
-    const notices = new Notices(silentLogger, { kind: 'named', peers: [] } as unknown as NodeOrigin, 0)
+    const notices = new ConnectionDiagnostics(silentLogger, { kind: 'named', peers: [] } as unknown as NodeOrigin, 0)
     const name = 'member' as NodeName
     const texts = [WRONG_SECRET, 'no response'].map((reason) => {
-      notices.dialFailed(PEER, reason, [{ name, peer: PEER }], 0)
+      notices.onDialFailed(PEER, reason, [{ name, peer: PEER }], 0)
       return notices.unreachedText([name])
     })
     expect.equal(texts, [`member cannot be reached: ${WRONG_SECRET}`, 'member cannot be reached'])

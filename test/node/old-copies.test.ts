@@ -2,7 +2,7 @@ import { bucketOf } from '../../src/core/placement/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { recover } from './recovery-life.js'
-import { ask, filled, grown, mapOn } from './scaling-world.js'
+import { requestScaling, writeKeys, startGrownCluster, mapOn } from './scaling-world.js'
 
 const KEY_COUNT = 24
 
@@ -17,7 +17,7 @@ const holders = (world: World, at: string, late: string): string[] => {
     .map(({ name }) => name)
 }
 
-/** How many of the keys that `filled` wrote can still be read. */
+/** How many of the keys that `writeKeys` wrote can still be read. */
 async function kept(world: World, at: string): Promise<number> {
   let count = 0
   for (let i = 0; i < KEY_COUNT; i++)
@@ -35,16 +35,16 @@ suite(
       test(
         `has the keys of all partitions after a ${change}`,
         async () => {
-          const world = await grown(`old copies, ${change}`, 'abcde', from, {
+          const world = await startGrownCluster(`old copies, ${change}`, 'abcde', from, {
             replicas: 5,
             tuning: { replaceAfterMs: 5000 }
           })
-          await filled(world, KEY_COUNT)
+          await writeKeys(world, KEY_COUNT)
           await world.run(3000)
           world.crash('e', 'nothing')
           // The cluster merges no partitions while it still waits for the crashed node to return.
           if (change === 'merge') await world.run(20_000)
-          expect.is(await ask(world, 'a', to), undefined)
+          expect.is(await requestScaling(world, 'a', to), undefined)
           expect.ok(
             await world.until(() => mapOn(world, 'a').plan?.state === 'done', 120_000),
             JSON.stringify(mapOn(world, 'a').plan)
@@ -70,8 +70,8 @@ suite(
       test(
         `keeps a replica from before a split if a partition that was split off has no other replica left, although the replica's own group ${does}`,
         async () => {
-          const world = await grown('old whole', 'abcdefgh', 1, { tuning: { replaceAfterMs: 5000 } })
-          await filled(world, KEY_COUNT)
+          const world = await startGrownCluster('old whole', 'abcdefgh', 1, { tuning: { replaceAfterMs: 5000 } })
+          await writeKeys(world, KEY_COUNT)
           await world.run(3000)
           const late = holders(
             world,
@@ -81,7 +81,7 @@ suite(
           world.crash(late, 'nothing')
           const at = [...'abcdefgh'].find((name) => name !== late) as string
           await world.run(20_000)
-          expect.is(await ask(world, at, 4), undefined)
+          expect.is(await requestScaling(world, at, 4), undefined)
           expect.ok(
             await world.until(() => mapOn(world, at).plan?.state === 'done', 60_000),
             JSON.stringify(mapOn(world, at).plan)
@@ -118,8 +118,11 @@ suite(
     test(
       'with only one half of a merged partition, while another node has the other half: no key is lost, and the halves merge again',
       async () => {
-        const world = await grown('halves apart', 'abcdefg', 2, { replicas: 2, tuning: { replaceAfterMs: 5000 } })
-        await filled(world, KEY_COUNT)
+        const world = await startGrownCluster('halves apart', 'abcdefg', 2, {
+          replicas: 2,
+          tuning: { replaceAfterMs: 5000 }
+        })
+        await writeKeys(world, KEY_COUNT)
         await world.run(3000)
         const {
           members,
@@ -132,7 +135,7 @@ suite(
         for (const name of late) world.crash(name, 'nothing')
         const at = [...'abcdefg'].find((name) => !late.includes(name)) as string
         await world.run(20_000)
-        expect.is(await ask(world, at, 1), undefined)
+        expect.is(await requestScaling(world, at, 1), undefined)
         expect.ok(
           await world.until(() => mapOn(world, at).plan?.state === 'done', 60_000),
           JSON.stringify(mapOn(world, at).plan)
@@ -160,8 +163,11 @@ suite(
     test(
       'keeps its replica of a right half that has been merged in the meantime, until the merged partition is safe on other nodes',
       async () => {
-        const world = await grown('old right half', 'abcdef', 2, { replicas: 2, tuning: { replaceAfterMs: 5000 } })
-        await filled(world, KEY_COUNT)
+        const world = await startGrownCluster('old right half', 'abcdef', 2, {
+          replicas: 2,
+          tuning: { replaceAfterMs: 5000 }
+        })
+        await writeKeys(world, KEY_COUNT)
         await world.run(3000)
         const {
           members,
@@ -173,7 +179,7 @@ suite(
         world.crash(late, 'nothing')
         const [at] = [...'abcdef'].filter((name) => name !== late) as [string]
         await world.run(20_000)
-        expect.is(await ask(world, at, 1), undefined)
+        expect.is(await requestScaling(world, at, 1), undefined)
         expect.ok(
           await world.until(() => mapOn(world, at).plan?.state === 'done', 60_000),
           JSON.stringify(mapOn(world, at).plan)

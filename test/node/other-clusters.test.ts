@@ -2,9 +2,9 @@ import { toClusterId, toPeerId } from '../../src/base/index.js'
 import type { Multiaddr } from '../../src/base/index.js'
 import { SIGHTING_COUNT_MAX } from '../../protocols/cluster/index.js'
 import { NODES_NAME } from '../../sim/network/name-server.js'
-import { strangerAddressAt } from '../../sim/world/identities.js'
-import { askForInvite } from '../../sim/world/invites.js'
-import { Stranger } from '../../sim/world/stranger.js'
+import { nonMemberAddressAt } from '../../sim/world/identities.js'
+import { requestInvite } from '../../sim/world/invites.js'
+import { NonMemberPeer } from '../../sim/world/stranger.js'
 import type { Hello } from '../../sim/world/stranger.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
@@ -15,13 +15,13 @@ async function afterVisits(count: number, said: Partial<Hello>, isClosed = false
   const node = world.add('a', { kind: 'lone', partitions: 1, replicas: 3 })
   world.start('a')
   expect.ok(await world.until(() => node.driver?.readiness().ready === true, 10_000))
-  if (isClosed) askForInvite(world, 'a', 'one', 60_000, () => {})
+  if (isClosed) requestInvite(world, 'a', 'one', 60_000, () => {})
   expect.ok(await world.until(() => node.driver?.status().needsInvites === isClosed, 5000))
   for (let number = 1; number <= count; number++) {
     const peer = toPeerId('12D3KooW'.padEnd(52, 'abcdefghijk'.charAt(number)))
-    const stranger = new Stranger(world, 'a', { peer, address: strangerAddressAt(number) })
+    const nonMember = new NonMemberPeer(world, 'a', { peer, address: nonMemberAddressAt(number) })
     await world.run(10)
-    stranger.greet({ clusterId: toClusterId(String(number).padStart(32, '0')), ...said })
+    nonMember.greet({ clusterId: toClusterId(String(number).padStart(32, '0')), ...said })
     await world.run(10)
   }
   return node.driver?.clusterState()?.otherClusters.length
@@ -31,11 +31,11 @@ suite('handshakes of other clusters', ({ test }) => {
   test('are exchanged by healthy clusters that come to share a name, and nothing is merged', async () => {
     const world = new World({ seed: 'one name' })
     let listed: Multiaddr[] = []
-    for (const [founder, joiner] of [
+    for (const [bootstrapMember, joiner] of [
       ['a', 'b'],
       ['c', 'd']
     ] as const) {
-      const { address } = world.add(founder, { kind: 'lone', partitions: 1, replicas: 3 })
+      const { address } = world.add(bootstrapMember, { kind: 'lone', partitions: 1, replicas: 3 })
       world.add(joiner, { kind: 'joiner' }, [address, NODES_NAME])
     }
     world.network.names.records.set(NODES_NAME, () => listed)

@@ -1,8 +1,8 @@
 import { silentLogger } from '../../src/base/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { leave, recover, takesWrites } from './recovery-life.js'
-import { complete, filled, grown, isReady } from './scaling-world.js'
+import { leave, recover, expectWritable } from './recovery-life.js'
+import { expectAllKeys, writeKeys, startGrownCluster, waitUntilReady } from './scaling-world.js'
 
 const KEY_COUNT = 10
 /**
@@ -13,8 +13,8 @@ const OUTDATED_MS = 60_000
 
 /** Five members, two of which (d and e) are down. */
 async function withTwoAway(seed: string): Promise<World> {
-  const world = await grown(seed, 'abcde', 1, { tuning: { replaceAfterMs: 5000 } })
-  await filled(world, KEY_COUNT)
+  const world = await startGrownCluster(seed, 'abcde', 1, { tuning: { replaceAfterMs: 5000 } })
+  await writeKeys(world, KEY_COUNT)
   await world.run(3000)
   for (const name of 'de') world.crash(name, 'nothing')
   await world.run(20_000)
@@ -28,7 +28,7 @@ async function joins(world: World, name: string): Promise<void> {
     [...'abc'].map((other) => world.node(other).address)
   )
   world.start(name)
-  await isReady(world, name)
+  await waitUntilReady(world, name)
 }
 
 suite('two members that return together with the same old map', ({ test }) => {
@@ -52,8 +52,8 @@ suite('two members that return together with the same old map', ({ test }) => {
       expect.ok(await world.until(() => world.node('d').hasDeparted && world.node('e').hasDeparted, 20_000))
       await world.run(1000)
       for (const name of 'de') world.start(name)
-      for (const name of 'de') await isReady(world, name)
-      await complete(world, 'd', KEY_COUNT)
+      for (const name of 'de') await waitUntilReady(world, name)
+      await expectAllKeys(world, 'd', KEY_COUNT)
     },
     { limitMs: 60_000 }
   )
@@ -79,7 +79,7 @@ suite('two members that return together with the same old map', ({ test }) => {
         ),
         'the three are as safe as three can be'
       )
-      await takesWrites(world, [...'def'])
+      await expectWritable(world, [...'def'])
     },
     { limitMs: 60_000 }
   )
@@ -92,7 +92,7 @@ suite(
       'logs that its data may be outdated',
       async () => {
         const warnings: string[] = []
-        const world = await grown('the only vote', 'ab', 1, {
+        const world = await startGrownCluster('the only vote', 'ab', 1, {
           replicas: 2,
           tuning: { replaceAfterMs: 5000 },
           log: (name) => ({
@@ -102,14 +102,14 @@ suite(
             }
           })
         })
-        await filled(world, KEY_COUNT)
+        await writeKeys(world, KEY_COUNT)
         await world.run(3000)
         world.crash('a', 'nothing')
         await world.run(10_000)
         expect.is(await recover(world, 'b', ['a']), undefined)
         world.add('c', { kind: 'joiner' }, [world.node('b').address])
         world.start('c')
-        await isReady(world, 'c')
+        await waitUntilReady(world, 'c')
         world.lose('b')
         await world.run(10_000)
         expect.is(await recover(world, 'c', ['b']), undefined)

@@ -2,7 +2,7 @@ import { silentLogger } from '../../src/base/index.js'
 import type { Logger, Multiaddr } from '../../src/base/index.js'
 import { NEIGHBOURS_MAX } from '../../src/core/membership/index.js'
 import type { NodeOrigin } from '../../src/ports/index.js'
-import { IdleConnections, idleConnectionMs } from '../../src/node/peers/idle-connections.js'
+import { IdleConnectionDetector, idleConnectionMs } from '../../src/node/peers/idle-connections.js'
 import { peerOf } from '../core/membership/records.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
@@ -35,7 +35,7 @@ suite('nodes in the overlay', ({ before, test }) => {
   const world = new World({ seed: 'nodes in the overlay', tuning: { meshMembersMax: 40 }, log })
   let dialCount = 0
   /** Nodes with no connection to a, b or c, which hold all replicas and vote on the cluster map. */
-  const strangers = (): VirtualNode[] =>
+  const nonMembers = (): VirtualNode[] =>
     world
       .running()
       .filter((node) => NAMED.every((name) => node.transport?.isConnected(world.node(name).peer) === false))
@@ -97,8 +97,8 @@ suite('nodes in the overlay', ({ before, test }) => {
   })
 
   test('a first request over a new connection is not lost while the handshake is still in progress', async () => {
-    expect.ok(strangers().length > 0, 'every node is connected to a replica')
-    for (const { name } of strangers().slice(0, 5)) {
+    expect.ok(nonMembers().length > 0, 'every node is connected to a replica')
+    for (const { name } of nonMembers().slice(0, 5)) {
       const begunMs = world.nowMs
       expect.is((await world.set(name, `of ${name}`, 'v')).kind, 'set')
       expect.ok(world.nowMs - begunMs < 300, `${name} waited ${world.nowMs - begunMs} ms`)
@@ -106,7 +106,7 @@ suite('nodes in the overlay', ({ before, test }) => {
   })
 
   test('a connection that is used now and then is kept', async () => {
-    const node = strangers()[0]
+    const node = nonMembers()[0]
     expect.ok(node, 'every node is connected to a replica')
     await world.set(node.name, 'again and again', '0')
     const [used] = NAMED.filter((name) => node.transport?.isConnected(world.node(name).peer))
@@ -148,9 +148,9 @@ suite('nodes in the overlay', ({ before, test }) => {
   })
 
   test('a joining node that knows only a node without a vote finds the nodes that can admit it', async () => {
-    const door = strangers()[0]
-    expect.ok(door, 'every node is connected to a voter')
-    world.add('late', { kind: 'joiner' }, [door.address])
+    const seedNode = nonMembers()[0]
+    expect.ok(seedNode, 'every node is connected to a voter')
+    world.add('late', { kind: 'joiner' }, [seedNode.address])
     world.start('late')
     const isAdmitted = await world.until(() => world.node('late').driver?.status().admitted === true, 10_000)
     expect.ok(isAdmitted, `${world.node('late').driver?.status().reasons.join('; ')}`)
@@ -170,13 +170,13 @@ suite('a configuration that names more nodes than a full mesh allows', ({ test }
   test('connects all of these nodes for the bootstrap, and closes most connections later', async () => {
     for (const name of names) world.add(name, originOf(names))
     for (const name of names) world.start(name)
-    const isFounded = await world.until(
+    const isBootstrapped = await world.until(
       () =>
         world.running().length === names.length &&
         world.running().every(({ driver }) => driver?.status().admitted === true),
       20_000
     )
-    expect.ok(isFounded, 'the cluster is not bootstrapped')
+    expect.ok(isBootstrapped, 'the cluster is not bootstrapped')
     await world.run(120_000)
     const counts = world.running().map((node) => connectionsOf(world, node).length)
     expect.ok(Math.max(...counts) <= CONNECTIONS_MAX, `connections: ${counts.join(' ')}`)
@@ -186,7 +186,7 @@ suite('a configuration that names more nodes than a full mesh allows', ({ test }
   test('lets all nodes start again at once without every node dialling every other', async () => {
     for (const name of names) world.crash(name, 'nothing')
     for (const name of names) world.start(name)
-    const isWhole = await world.until(
+    const isHealthy = await world.until(
       () =>
         world.running().length === names.length &&
         world
@@ -194,7 +194,7 @@ suite('a configuration that names more nodes than a full mesh allows', ({ test }
           .every(({ driver }) => driver?.members().filter(({ health }) => health === 'alive').length === names.length),
       20_000
     )
-    expect.ok(isWhole, 'some nodes do not know all others')
+    expect.ok(isHealthy, 'some nodes do not know all others')
     expect.is((await world.set('n17', 'k', 'v')).kind, 'set')
     await world.run(10_000)
     const counts = world.running().map((node) => connectionsOf(world, node).length)
@@ -208,24 +208,24 @@ suite('idle connections', ({ test }) => {
 
   test('are closed only after a minute, and after three rounds of slow probes', () => {
     expect.equal([200, 1000, 2000].map(idleConnectionMs), [60_000, 60_000, 120_000])
-    const idle = new IdleConnections(1000)
-    idle.connected(one)
-    idle.connected(two)
+    const idle = new IdleConnectionDetector(1000)
+    idle.onConnected(one)
+    idle.onConnected(two)
     for (let check = 0; check < 6; check++) {
       expect.equal(idle.check(isNeverNeeded), [], `check ${check}`)
-      idle.used(two)
+      idle.recordActivity(two)
     }
     expect.equal(idle.check(isNeverNeeded), [one])
   })
 
   test('are kept if they are needed, and closed only a few at a time', () => {
-    const idle = new IdleConnections(1000)
+    const idle = new IdleConnectionDetector(1000)
     const peers = Array.from({ length: 20 }, (_, i) => peerOf(i + 1))
-    for (const peer of peers) idle.connected(peer)
+    for (const peer of peers) idle.onConnected(peer)
     for (let check = 0; check < 6; check++) idle.check(isNeverNeeded)
     const first = idle.check((peer) => peer === one)
     expect.equal(first, peers.slice(1, 9))
-    for (const peer of first) idle.disconnected(peer)
+    for (const peer of first) idle.onDisconnected(peer)
     expect.equal(
       idle.check((peer) => peer === one),
       peers.slice(9, 17)
@@ -233,13 +233,13 @@ suite('idle connections', ({ test }) => {
   })
 
   test('start a new idle time when the peer reconnects, but not when a dial finds the peer already connected', () => {
-    const idle = new IdleConnections(1000)
-    idle.connected(one)
+    const idle = new IdleConnectionDetector(1000)
+    idle.onConnected(one)
     for (let check = 0; check < 6; check++) idle.check(isNeverNeeded)
-    idle.connected(one) // a dial found that the peer is already connected
+    idle.onConnected(one) // a dial found that the peer is already connected
     expect.equal(idle.check(isNeverNeeded), [one])
-    idle.disconnected(one)
-    idle.connected(one)
+    idle.onDisconnected(one)
+    idle.onConnected(one)
     expect.equal(idle.check(isNeverNeeded), [])
   })
 })

@@ -1,12 +1,12 @@
 import { Prng, toBucket, toClusterId, toRevision } from '../../src/base/index.js'
-import { ValueOverlay, valueRecordKey } from '../../src/core/kv/index.js'
+import { WriteBuffer, valueRecordKey } from '../../src/core/kv/index.js'
 import { compareKeys, isEmptySpan, sharedPrefixOf, spanAfter, spanOf } from '../../src/node/operations/key-spans.js'
 import { ListingCache } from '../../src/node/operations/listing-cache.js'
 import { countOfFullPage, PageMerge } from '../../src/node/operations/page-merge.js'
 import type { PageLimits, PagePart } from '../../src/node/operations/page-merge.js'
 import { decodeCursor, encodeCursor, NO_CURSOR, OTHER_SCAN } from '../../src/node/operations/scan-cursor.js'
-import type { ScanSubject } from '../../src/node/operations/scan-cursor.js'
-import type { Subject } from '../../src/node/operations/stretch.js'
+import type { ScanParameters } from '../../src/node/operations/scan-cursor.js'
+import type { CacheScope } from '../../src/node/operations/stretch.js'
 import type { FoundKey, KeySpan } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
 
@@ -163,10 +163,10 @@ suite('PageMerge', ({ test }) => {
 })
 
 suite('ListingCache', ({ test }) => {
-  const subject: Subject = { bucket: toBucket(1), database: 0, generation: 0, reverse: false, values: 'all' }
+  const subject: CacheScope = { bucket: toBucket(1), database: 0, generation: 0, reverse: false, values: 'all' }
   const all = { countMax: Infinity, bytesMax: Infinity }
-  const write = (overlay: ValueOverlay, key: Buffer, revision: number | undefined, bucket = 1): void => {
-    overlay.put({
+  const write = (writeBuffer: WriteBuffer, key: Buffer, revision: number | undefined, bucket = 1): void => {
+    writeBuffer.put({
       bucket: toBucket(bucket),
       key: valueRecordKey(0, 0, key),
       text: hex(key),
@@ -174,9 +174,9 @@ suite('ListingCache', ({ test }) => {
     })
   }
   const keep = (cache: ListingCache, prefix: string, meanwhile = (): void => {}): void => {
-    const stretch = cache.begin(subject, spanOf({ prefix: Buffer.from(prefix) }), 1e6)
+    const cachedRange = cache.begin(subject, spanOf({ prefix: Buffer.from(prefix) }), 1e6)
     meanwhile()
-    cache.fill(stretch, { keys: [], after: undefined })
+    cache.fill(cachedRange, { keys: [], after: undefined })
   }
   const isKept = (cache: ListingCache, key: string): boolean =>
     cache.find(subject, spanOf({ prefix: Buffer.from(key) }), 'last') !== undefined
@@ -185,15 +185,15 @@ suite('ListingCache', ({ test }) => {
     const random = new Prng('stretches')
     for (let round = 0; round < 120; round++) {
       const cache = new ListingCache(1e6)
-      const overlay = new ValueOverlay(0, cache)
+      const writeBuffer = new WriteBuffer(0, cache)
       const reverse = round % 2 === 1
       const model = new Map<Buffer, number | undefined>()
       const change = (count: number): void => {
         for (let left = count; left > 0; left--) {
           const [key, revision] = [KEYS[1 + random.below(KEYS.length - 1)] as Buffer, sometimes(random, left)]
           model.set(key, revision)
-          write(overlay, key, revision)
-          write(overlay, key, 9999, 2)
+          write(writeBuffer, key, revision)
+          write(writeBuffer, key, 9999, 2)
         }
       }
       const within = (span: KeySpan): FoundKey[] =>
@@ -204,26 +204,29 @@ suite('ListingCache', ({ test }) => {
         keys.map(({ key, revision, value = Buffer.of() }) => `${hex(key)}@${revision}=${hex(value)}`).join()
       change(150)
       const span = spanOf({ prefix: anyKey(random).subarray(0, random.below(2)) })
-      const stretch = cache.begin({ ...subject, reverse }, span, random.below(5000))
+      const cachedRange = cache.begin({ ...subject, reverse }, span, random.below(5000))
       const [found, count] = [within(span), 1 + random.below(60)]
       change(round % 10 < 2 ? 300 : 20)
-      expect.is(cache.find(stretch.subject, span, 'last'), undefined)
-      cache.fill(stretch, { keys: found.slice(0, count), after: found[count - 1]?.key })
-      for (stretch.isRepeated = round % 3 === 0; random.below(6) > 0; change(10)) {
-        const asked = spanAfter(span, sometimes(random, anyKey(random)), reverse)
-        if (cache.find(stretch.subject, asked, 'last') === undefined) continue
-        const { keys, end } = cache.read(stretch, asked, all, 0)
-        expect.is(shown(keys), shown(within(asked).filter(({ key }) => end === 'span' || has(stretch.span, key))))
+      expect.is(cache.find(cachedRange.subject, span, 'last'), undefined)
+      cache.fill(cachedRange, { keys: found.slice(0, count), after: found[count - 1]?.key })
+      for (cachedRange.isRepeated = round % 3 === 0; random.below(6) > 0; change(10)) {
+        const requested = spanAfter(span, sometimes(random, anyKey(random)), reverse)
+        if (cache.find(cachedRange.subject, requested, 'last') === undefined) continue
+        const { keys, end } = cache.read(cachedRange, requested, all, 0)
+        expect.is(
+          shown(keys),
+          shown(within(requested).filter(({ key }) => end === 'span' || has(cachedRange.span, key)))
+        )
       }
     }
   })
 
   test('is invalidated with the write buffer, including a range that is being read', () => {
     const cache = new ListingCache(10_000)
-    const overlay = new ValueOverlay(0, cache)
+    const writeBuffer = new WriteBuffer(0, cache)
     keep(cache, 'a')
     keep(cache, 'c', () => {
-      overlay.forget()
+      writeBuffer.forget()
     })
     expect.equal([isKept(cache, 'a'), isKept(cache, 'c')], [false, false])
   })
@@ -240,16 +243,16 @@ suite('ListingCache', ({ test }) => {
     )
     for (const nowMs of [0, 60_000]) cache.tick(nowMs)
     expect.is(cache.nextDeadlineMs, Infinity)
-    const overlay = new ValueOverlay(0, cache)
+    const writeBuffer = new WriteBuffer(0, cache)
     keep(cache, 'b')
-    for (let count = 1; count < 1100; count++) write(overlay, Buffer.from('b1'), count)
+    for (let count = 1; count < 1100; count++) write(writeBuffer, Buffer.from('b1'), count)
     expect.equal([isKept(cache, 'b'), isKept(cache, 'b2')], [true, false])
   })
 })
 
 suite('the cursor of a scan', ({ test }) => {
   const cluster = toClusterId('a'.repeat(32))
-  const subject: ScanSubject = {
+  const subject: ScanParameters = {
     database: 3,
     span: spanOf({ prefix: Buffer.from('user') }),
     reverse: false,
@@ -279,7 +282,7 @@ suite('the cursor of a scan', ({ test }) => {
 
   test('is rejected in another cluster, and for another scan', () => {
     expect.is(decodeCursor(toClusterId('b'.repeat(32)), subject, cursor), 'belongs to another cluster')
-    const changes: Array<Partial<ScanSubject>> = [
+    const changes: Array<Partial<ScanParameters>> = [
       { database: 4 },
       { reverse: true },
       { order: 'any' },

@@ -1,8 +1,8 @@
 import { VirtualTransport } from '../../sim/network/virtual-transport.js'
-import { Stranger } from '../../sim/world/stranger.js'
+import { NonMemberPeer } from '../../sim/world/stranger.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
+import { startGrownCluster } from './scaling-world.js'
 
 suite('the search for other nodes in the DHT', ({ test, after }) => {
   const { discover } = VirtualTransport.prototype
@@ -85,7 +85,7 @@ suite('nodes that have swapped addresses while all were stopped', ({ test }) => 
       .every(({ driver }) => driver?.members().filter(({ health }) => health === 'alive').length === world.nodes.size)
 
   test('find each other if they are only two, so that each knows no address but its own', async () => {
-    const world = await grown('two swapped', 'ab', 1)
+    const world = await startGrownCluster('two swapped', 'ab', 1)
     await world.run(5000)
     restartAt(world, 'ba')
     await world.run(1000)
@@ -93,7 +93,7 @@ suite('nodes that have swapped addresses while all were stopped', ({ test }) => 
   })
 
   test('find each other after a network partition, if the nodes on each side have found each other first', async () => {
-    const world = await grown('two sides', 'abcdef', 1)
+    const world = await startGrownCluster('two sides', 'abcdef', 1)
     await world.run(5000)
     restartAt(world, 'bcaefd')
     world.partition([...'abc'], [...'def'])
@@ -105,7 +105,7 @@ suite('nodes that have swapped addresses while all were stopped', ({ test }) => 
 
 suite('a running node that gets another address', ({ test }) => {
   test('announces the new address to the others within seconds, so that they can dial it', async () => {
-    const world = await grown('readdressed', 'abc', 1)
+    const world = await startGrownCluster('readdressed', 'abc', 1)
     world.readdress('c')
     const known = (): unknown[] =>
       ['a', 'b'].map(
@@ -128,7 +128,7 @@ suite('nodes that all get new addresses at once', ({ test }) => {
 
   /** Each node announces five addresses, and only the last one can be reached. */
   async function scattered(seed: string): Promise<World> {
-    const world = await grown(seed, 'abc', 1, { addresses: 5 })
+    const world = await startGrownCluster(seed, 'abc', 1, { addresses: 5 })
     for (const name of 'abc') world.readdress(name)
     await world.run(5000)
     expect.not(await world.until(() => areTogether(world), 180_000), 'the DHT cannot be queried without a connection')
@@ -145,7 +145,7 @@ suite('nodes that all get new addresses at once', ({ test }) => {
   })
 
   test('find one that was down when another was restarted with its address', async () => {
-    const world = await grown('one is late', 'abc', 1)
+    const world = await startGrownCluster('one is late', 'abc', 1)
     for (const name of 'abc') world.crash(name)
     for (const name of 'abc') world.readdress(name)
     world.node('b').join = []
@@ -158,7 +158,7 @@ suite('nodes that all get new addresses at once', ({ test }) => {
 
   test('find each other in the DHT once any peer is connected to them, although most of their addresses cannot be reached', async () => {
     const world = await scattered('found through a peer')
-    const peer = new Stranger(world, 'a')
+    const peer = new NonMemberPeer(world, 'a')
     const stayConnected = (): void => {
       for (const { address } of world.running()) peer.dial(address)
       world.events.after(1_000_000, stayConnected)

@@ -10,7 +10,7 @@ import {
   toTerm,
   Writer
 } from '../../src/base/index.js'
-import { foundMap } from '../../src/core/cluster-map/index.js'
+import { createInitialMap } from '../../src/core/cluster-map/index.js'
 import {
   batchKey,
   encodeBatchNumber,
@@ -30,21 +30,21 @@ import {
 } from '../../src/core/disk-format/index.js'
 import { GroupCommit, loadBoot } from '../../src/node/index.js'
 import type { BootState } from '../../src/node/persistence/boot.js'
-import { LogRecords } from '../../src/node/persistence/log-records.js'
+import { RaftLogStore } from '../../src/node/persistence/log-records.js'
 import { DiskError } from '../../src/ports/index.js'
 import { ByteMap } from '../../sim/disk/byte-map.js'
 import { encodeClusterMap } from '../../protocols/cluster/index.js'
 import { decodeLogEntries, encodeHardState, writeLogEntries } from '../../protocols/replication/index.js'
 import type { LogEntry } from '../../protocols/replication/index.js'
 import { expect, suite } from '../harness.js'
-import { NoteDisk } from './note-disk.js'
+import { RecordingDisk } from './note-disk.js'
 import { diskEffects } from './disk-effects.js'
 
 const partition = toPartitionId(0)
 
 /** Stores a log as a replica does, each change in a batch of its own. */
 class StoredLog {
-  readonly #disk = new NoteDisk()
+  readonly #disk = new RecordingDisk()
   readonly #commit: GroupCommit = new GroupCommit(
     this.#disk,
     diskEffects(this.#disk, {
@@ -56,7 +56,7 @@ class StoredLog {
     (batch) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(batch) }),
     0
   )
-  readonly #records = new LogRecords(partition, this.#commit, [])
+  readonly #records = new RaftLogStore(partition, this.#commit, [])
   readonly #content = new ByteMap()
 
   store({ from, entries = [], start }: { from?: number; entries?: readonly number[]; start?: number }): void {
@@ -136,7 +136,7 @@ suite('a record that cannot be read', ({ test }) => {
   }
 
   test("of the system partition's state is replaced by the node's own copy of the map, if that is of the same epoch", () => {
-    const map = foundMap({
+    const map = createInitialMap({
       clusterId: toClusterId('ab'.repeat(16)),
       clusterName: '',
       names: [toNodeName('a')],

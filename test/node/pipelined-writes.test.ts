@@ -1,5 +1,5 @@
-import { RequestOrder } from '../../src/server/http/connection/request-order.js'
-import type { KvAnswer } from '../../src/ports/index.js'
+import { PipelineSequencer } from '../../src/server/http/connection/request-order.js'
+import type { KvResponse } from '../../src/ports/index.js'
 import { calmLink } from '../../sim/network/link-options.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
@@ -21,9 +21,9 @@ const network = { ...calmLink, dropOneIn: 20 }
 function write(
   world: World,
   through: string,
-  order: RequestOrder,
+  order: PipelineSequencer,
   value: number,
-  answered: (answer: KvAnswer) => void
+  responded: (response: KvResponse) => void
 ): void {
   const request = {
     isSafe: false,
@@ -41,8 +41,8 @@ function write(
   order.begin(request, KEY, () => {
     world
       .node(through)
-      .write({ op: 'set', key: KEY, value: Buffer.from(String(value)) }, { timeoutMs: 5000 }, (answer) => {
-        answered(answer)
+      .write({ op: 'set', key: KEY, value: Buffer.from(String(value)) }, { timeoutMs: 5000 }, (response) => {
+        responded(response)
         request.settled = true
         order.leave(request)
       })
@@ -56,18 +56,18 @@ suite('pipelined writes of one key through a slave', ({ test }) => {
       for (const name of THREE) world.add(name, namedOrigin(THREE, { partitions: 1, groups: [THREE] }))
       for (const name of THREE) world.start(name)
       expect.ok(await world.until(() => world.node('a').driver?.partitions()[0]?.role === 'master', 30_000))
-      const order = new RequestOrder()
-      const answers = new Map<number, KvAnswer>()
+      const order = new PipelineSequencer()
+      const responses = new Map<number, KvResponse>()
       for (let value = 0; value < WRITE_COUNT; value++) {
-        write(world, 'b', order, value, (answer) => {
-          answers.set(value, answer)
+        write(world, 'b', order, value, (response) => {
+          responses.set(value, response)
         })
         await world.run(2)
         if (value === WRITE_COUNT / 2) world.crash('a')
       }
-      expect.ok(await world.until(() => answers.size === WRITE_COUNT, 300_000), 'all get a response')
-      const done = [...answers]
-        .flatMap(([value, answer]) => (answer.kind === 'set' ? [{ value, revision: answer.revision }] : []))
+      expect.ok(await world.until(() => responses.size === WRITE_COUNT, 300_000), 'all get a response')
+      const done = [...responses]
+        .flatMap(([value, response]) => (response.kind === 'set' ? [{ value, revision: response.revision }] : []))
         .sort((one, other) => one.value - other.value)
       expect.equal(
         done.filter(({ revision }, place) => revision <= (done[place - 1]?.revision ?? 0)),

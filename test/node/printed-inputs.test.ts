@@ -1,6 +1,6 @@
 import type { NodeInput } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
-import { filled, grown } from './scaling-world.js'
+import { writeKeys, startGrownCluster } from './scaling-world.js'
 
 /** Formats an input of a node as text, for logs and comparisons. The callback that responds to a client is left out. */
 const print = (input: NodeInput): string =>
@@ -10,7 +10,7 @@ const print = (input: NodeInput): string =>
 
 /** Runs a small cluster, and returns the inputs that each node receives after its start, in order. */
 async function inputsOf(seed: string): Promise<string[]> {
-  const world = await grown(seed, 'abc', 2)
+  const world = await startGrownCluster(seed, 'abc', 2)
   const printed: string[] = []
   for (const { name, driver } of world.running()) {
     if (driver === undefined) continue
@@ -20,7 +20,7 @@ async function inputsOf(seed: string): Promise<string[]> {
       take(input)
     }
   }
-  await filled(world, 50)
+  await writeKeys(world, 50)
   world.crash('b', 'nothing')
   await world.run(3000)
   return printed

@@ -6,7 +6,7 @@ import { ownHolder } from '../../src/ports/index.js'
 import type { Requester } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { masterOf, OPTIONS, queuesOf, replyOf, run, stepOf } from './program-world.js'
-import { grown } from './scaling-world.js'
+import { startGrownCluster } from './scaling-world.js'
 
 type Call = string | { readonly step: ProgramStep; readonly requester?: Requester }
 
@@ -40,7 +40,7 @@ const queueOf = (world: World) => [...queuesOf(world, masterOf(world)).all()][0]
 
 suite('batched commands', ({ test }) => {
   test('concurrent clients need one program for each round, and a lone client does not wait', async () => {
-    const world = await grown('rounds', 'a', 1)
+    const world = await startGrownCluster('rounds', 'a', 1)
     const queue = queueOf(world)
     const write = queue.write.bind(queue)
     const arrivalsUs: number[] = []
@@ -66,7 +66,7 @@ suite('batched commands', ({ test }) => {
   })
 
   test('a full disk or log rejects only the commands that add something', async () => {
-    const world = await grown('full', 'a', 1)
+    const world = await startGrownCluster('full', 'a', 1)
     await run(world, 'a', 'rpush', 'q', ...'abcde')
     const { group } = queueOf(world).replica
     const calls = ['lpop q', 'rpush q x', 'lpop q']
@@ -80,14 +80,14 @@ suite('batched commands', ({ test }) => {
   })
 
   test('replies that are too large for one batch all arrive', async () => {
-    const world = await grown('large replies', 'a', 1)
+    const world = await startGrownCluster('large replies', 'a', 1)
     const values = [...'abcd'].map((letter) => letter.repeat(200_000))
     await run(world, 'a', 'rpush', 'q', ...values)
     expect.equal(await runBatched(world, 'a', [...values.map(() => 'lpop q'), 'incr n']), [...values, 1])
   })
 
   test('WATCH conflicts with an earlier command of the same batch', async () => {
-    const world = await grown('conflicts', 'a', 1)
+    const world = await startGrownCluster('conflicts', 'a', 1)
     const unlessWritten = (key: string): Call => ({
       step: {
         ...stepOf(['incr', 'n']),
@@ -100,19 +100,19 @@ suite('batched commands', ({ test }) => {
   })
 
   test('after a failover, a batch is sent again without the clients that have left or were revoked', async () => {
-    const world = await grown('failover', 'abc', 1)
+    const world = await startGrownCluster('failover', 'abc', 1)
     const master = masterOf(world)
     const origin = master === 'a' ? 'b' : 'a'
     let isOver = false
-    const lapse = () => (isOver ? ({ code: 'unauthorized', reason: 'it was revoked' } as const) : undefined)
+    const invalidation = () => (isOver ? ({ code: 'unauthorized', reason: 'it was revoked' } as const) : undefined)
     world.pause(master, 1_000_000)
     const replies = sendBatched(world, origin, [
       {
         step: stepOf(['rpush', 'q', 'left']),
-        requester: { client: ownHolder(), lapse: undefined, hasLeft: () => isOver }
+        requester: { client: ownHolder(), invalidation: undefined, hasLeft: () => isOver }
       },
       'rpush q a',
-      { step: stepOf(['rpush', 'q', 'revoked']), requester: { client: ownHolder(), lapse } },
+      { step: stepOf(['rpush', 'q', 'revoked']), requester: { client: ownHolder(), invalidation } },
       'rpush q b'
     ])
     await world.run(50)
@@ -123,7 +123,7 @@ suite('batched commands', ({ test }) => {
   })
 
   test('outputs that the floor has passed need no program that confirms them', async () => {
-    const world = await grown('confirmations', 'a', 1)
+    const world = await startGrownCluster('confirmations', 'a', 1)
     await run(world, 'a', 'set', 'k', '.'.repeat(50_000))
     const { group } = queueOf(world).replica
     const before = group.lastIndex

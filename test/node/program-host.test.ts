@@ -4,8 +4,8 @@ import { runProgram } from '../../src/core/programs/index.js'
 import type { ScriptEngine } from '../../src/core/programs/index.js'
 import { KeyJournal } from '../../src/node/replicas/key-journal.js'
 import { newProgramHost } from '../../src/node/replicas/program-host.js'
-import { UnknownTime } from '../../src/node/replicas/wave.js'
-import { Records } from '../core/programs/records.js'
+import { UnknownTimeError } from '../../src/node/replicas/wave.js'
+import { MemoryRecordStore } from '../core/programs/records.js'
 import { expect, suite } from '../harness.js'
 
 const step = (text: string): ProgramStep => ({
@@ -36,7 +36,7 @@ function around(thrown: Error): { readonly replies: readonly string[]; readonly 
   const steps = ['rpush l a', 'evalsha sum 0', 'rpush l b'].map(step)
   const program = { bucket: toBucket(0), database: 1, protocol: 2, steps, scripts: [] } as const
   let replies: readonly string[] = []
-  new Records().run((keys) => {
+  new MemoryRecordStore().run((keys) => {
     const output = runProgram(program, keys, host, { isLogged: true, freeSpace: 'ample' })
     if (output !== 'disk-full') replies = output.replies
   })
@@ -52,8 +52,8 @@ suite('an exception in a step of a program', ({ test }) => {
 
   test('is left to the master if it comes from the state', () => {
     expect.throws(
-      () => around(new UnknownTime()),
-      (error: unknown) => error instanceof UnknownTime
+      () => around(new UnknownTimeError()),
+      (error: unknown) => error instanceof UnknownTimeError
     )
   })
 })

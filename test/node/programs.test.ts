@@ -3,11 +3,11 @@ import { toRevision } from '../../src/base/index.js'
 import { ALL_BUCKETS, dataRange } from '../../src/core/disk-format/index.js'
 import { NO_ARRAY, type Reply } from '../../src/core/programs/index.js'
 import { ownHolder } from '../../src/ports/index.js'
-import type { ProgramAnswer, StoreOptions } from '../../src/ports/index.js'
+import type { ProgramResponse, StoreOptions } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { masterOf, OPTIONS, partsOf, queuesOf, replyOf, run, stepOf } from './program-world.js'
-import { ask, grown, isReady, mapOn } from './scaling-world.js'
-import { called, transact } from './store-world.js'
+import { requestScaling, startGrownCluster, waitUntilReady, mapOn } from './scaling-world.js'
+import { callStore, transact } from './store-world.js'
 
 interface Pop {
   readonly waitMs?: number
@@ -24,8 +24,8 @@ async function pop(
 ): Promise<{ reply?: Reply; cancel(): void }> {
   const request = { database: 1, protocol: 2, step: stepOf(words), keys, type: 'list', waitMs } as const
   const blocked: { reply?: Reply; cancel(): void } = {
-    cancel: world.node(at).driver!.store.runBlocking(request, options, (answer) => {
-      blocked.reply = replyOf(answer)
+    cancel: world.node(at).driver!.store.runBlocking(request, options, (response) => {
+      blocked.reply = replyOf(response)
     })
   }
   await world.run(50)
@@ -39,18 +39,20 @@ const elements = (count: number, size: number): string[] =>
 
 suite('programs in a cluster', ({ test }) => {
   test('a large list survives a snapshot, a split and a new expiry, and a delete leaves no record of it', async () => {
-    const world = await grown('large list', 'a', 1, { tuning: { lazyFlushMs: 10, logRetainBytes: 1, logBytesMin: 1 } })
+    const world = await startGrownCluster('large list', 'a', 1, {
+      tuning: { lazyFlushMs: 10, logRetainBytes: 1, logBytesMin: 1 }
+    })
     expect.is(await run(world, 'a', 'rpush', 'q', ...elements(3000, 100), ...elements(3, 9000)), 3003)
     await world.run(2000) // the log has been compacted by now
     for (const name of 'bcd') {
       world.add(name, { kind: 'joiner' }, [world.node('a').address])
       world.start(name)
-      await isReady(world, name)
+      await waitUntilReady(world, name)
     }
     const key = Buffer.from('q')
     await transact(world, 'b', [{ op: 'expire', key, expiry: { kind: 'after', ms: 999_000 } }], { database: 1 })
     expect.ok(await world.until(() => recordCounts(world).filter((count) => count > 100).length >= 3, 60_000))
-    expect.is(await ask(world, 'a', 2), undefined)
+    expect.is(await requestScaling(world, 'a', 2), undefined)
     expect.ok(await world.until(() => mapOn(world, 'a').partitions.length === 2, 60_000))
     for (const at of 'abcd') expect.is(await run(world, at, 'lindex', 'q', '2999'), '2999'.padStart(100, '.'))
     expect.is(await run(world, 'b', 'rpop', 'q'), '2'.padStart(9000, '.'))
@@ -59,7 +61,7 @@ suite('programs in a cluster', ({ test }) => {
   })
 
   test('without the reserve of its disk, workers add less than 2 MiB, and continue once that is deleted', async () => {
-    const world = await grown('no reserve', 'a', 1)
+    const world = await startGrownCluster('no reserve', 'a', 1)
     await run(world, 'a', 'rpush', 'q', ...elements(100, 10))
     world.node('a').disk.availableBytes = -1
     await world.run(500)
@@ -71,7 +73,9 @@ suite('programs in a cluster', ({ test }) => {
     const steps = [{ ...stepOf([]), commands, isTransaction: true }]
     const works = async (): Promise<boolean> =>
       replyOf(
-        await called(world, 'a', (store, answer) => store.run({ database: 1, protocol: 2, steps }, OPTIONS, answer))
+        await callStore(world, 'a', (store, callback) =>
+          store.run({ database: 1, protocol: 2, steps }, OPTIONS, callback)
+        )
       ) !== 'disk_full'
     let count = 0
     while (count < 50 && (await works())) count++
@@ -81,7 +85,7 @@ suite('programs in a cluster', ({ test }) => {
   })
 
   test('a full log that the quorum needs takes only programs that remove something and add nothing', async () => {
-    const world = await grown('full log', 'a', 1)
+    const world = await startGrownCluster('full log', 'a', 1)
     await run(world, 'a', 'rpush', 'q', ...elements(3000, 100))
     const { group } = [...queuesOf(world, 'a').all()][0]!.replica
     Object.defineProperty(group, 'needsFullLog', { value: true })
@@ -95,16 +99,16 @@ suite('programs in a cluster', ({ test }) => {
   })
 
   test('WATCH notices a key that was created and deleted, after a failover and after a restart', async () => {
-    const world = await grown('tombstones', 'abc', 1)
+    const world = await startGrownCluster('tombstones', 'abc', 1)
     const master = masterOf(world)
     const other = master === 'a' ? 'b' : 'a'
     const commits = async (key: string): Promise<boolean> => {
       const checks = [{ kind: 'absent', key: Buffer.from(key), since: toRevision(0) } as const]
       const steps = [{ ...stepOf(['incr', 'n']), checks, isTransaction: true }]
-      const answer = await called<ProgramAnswer>(world, other, (store, done) =>
+      const response = await callStore<ProgramResponse>(world, other, (store, done) =>
         store.run({ database: 1, protocol: 2, steps }, OPTIONS, done)
       )
-      return replyOf(answer) !== NO_ARRAY
+      return replyOf(response) !== NO_ARRAY
     }
     await run(world, other, 'rpush', 'q', 'x')
     await run(world, other, 'lpop', 'q')
@@ -113,12 +117,12 @@ suite('programs in a cluster', ({ test }) => {
     await world.run(5000) // the state is stored, so a restart does not apply the deletion again
     for (const { name } of world.running()) world.crash(name)
     for (const name of 'abc') world.start(name)
-    await isReady(world, other)
+    await waitUntilReady(world, other)
     expect.is(await commits('q'), false)
   })
 
   test('blocked commands keep their order through a failover, and a cancelled one takes nothing', async () => {
-    const world = await grown('blocked', 'abcd', 1)
+    const world = await startGrownCluster('blocked', 'abcd', 1)
     const master = masterOf(world)
     const [first, second, third] = [...'abcd'].filter((name) => name !== master) as [string, string, string]
     const waiters = [
@@ -140,11 +144,11 @@ suite('programs in a cluster', ({ test }) => {
   })
 
   test('a blocked command whose permissions were invalidated passes its offer on to the next', async () => {
-    const world = await grown('lapsed', 'abc', 1)
+    const world = await startGrownCluster('lapsed', 'abc', 1)
     let isRevoked = false
     const requester = {
       client: ownHolder(),
-      lapse: () => (isRevoked ? ({ code: 'unauthorized', reason: 'it was revoked' } as const) : undefined)
+      invalidation: () => (isRevoked ? ({ code: 'unauthorized', reason: 'it was revoked' } as const) : undefined)
     }
     const waiters = [
       await pop(world, 'b', { options: { ...OPTIONS, requester } }),
@@ -161,7 +165,7 @@ suite('programs in a cluster', ({ test }) => {
   })
 
   test('a command that waits for two keys does not take the element of an earlier one', async () => {
-    const world = await grown('two keys', 'a', 1)
+    const world = await startGrownCluster('two keys', 'a', 1)
     const waiters = [await pop(world, 'a'), await pop(world, 'a', { keys: ['q', 'r'] })]
     await world.run(1000) // a new master makes no offers in its first 300 ms
     const commands = [
@@ -169,7 +173,7 @@ suite('programs in a cluster', ({ test }) => {
       ['rpush', 'q', 'x']
     ]
     const steps = [{ ...stepOf([]), commands, isTransaction: true }]
-    await called(world, 'a', (store, answer) => store.run({ database: 1, protocol: 2, steps }, OPTIONS, answer))
+    await callStore(world, 'a', (store, callback) => store.run({ database: 1, protocol: 2, steps }, OPTIONS, callback))
     await world.run(1000)
     expect.equal(
       waiters.map(({ reply }) => reply),
@@ -181,7 +185,7 @@ suite('programs in a cluster', ({ test }) => {
   })
 
   test('a command keeps its place when an earlier one has taken what it was offered', async () => {
-    const world = await grown('count', 'abc', 1)
+    const world = await startGrownCluster('count', 'abc', 1)
     const master = masterOf(world)
     const other = master === 'a' ? 'b' : 'a'
     await world.run(1000)
@@ -197,7 +201,7 @@ suite('programs in a cluster', ({ test }) => {
   })
 
   test('a command keeps its place while its wait is renewed', async () => {
-    const world = await grown('renewal', 'abc', 1)
+    const world = await startGrownCluster('renewal', 'abc', 1)
     const master = masterOf(world)
     const waiters = [await pop(world, master === 'a' ? 'b' : 'a'), await pop(world, master)]
     const { replica } = [...queuesOf(world, master).all()][0]!
@@ -219,7 +223,7 @@ suite('programs in a cluster', ({ test }) => {
   })
 
   test('a wait ends in time without a log entry, and one of a dead node takes nothing', async () => {
-    const world = await grown('waits', 'abc', 1)
+    const world = await startGrownCluster('waits', 'abc', 1)
     const master = masterOf(world)
     const other = master === 'a' ? 'b' : 'a'
     await world.run(2000)
@@ -241,7 +245,7 @@ suite('programs in a cluster', ({ test }) => {
   })
 
   test('a command whose cancellation is read just after its offer takes nothing', async () => {
-    const world = await grown('paused origin', 'abc', 1)
+    const world = await startGrownCluster('paused origin', 'abc', 1)
     const master = masterOf(world)
     const other = master === 'a' ? 'b' : 'a'
     await world.run(1000)
@@ -259,7 +263,7 @@ suite('programs in a cluster', ({ test }) => {
 
   for (const hasLeft of [true, false])
     test(`a delayed claim ${hasLeft ? 'takes no element pushed after its client left' : 'is served'}`, async () => {
-      const world = await grown('late claim', 'a', 1)
+      const world = await startGrownCluster('late claim', 'a', 1)
       const waiter = await pop(world, 'a')
       let claimCount = 0
       const queue = [...queuesOf(world, 'a').all()][0]!
@@ -280,7 +284,7 @@ suite('programs in a cluster', ({ test }) => {
     })
 
   test('a blocked command gets its element before a removal that arrives together with the push', async () => {
-    const world = await grown('removals', 'a', 1)
+    const world = await startGrownCluster('removals', 'a', 1)
     await world.run(1000)
     const { store } = world.node('a').driver!
     for (const remove of [

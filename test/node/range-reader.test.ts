@@ -1,6 +1,6 @@
 import { Prng, toBucket, toRevision } from '../../src/base/index.js'
 import { dataKey, encodeValueRecord } from '../../src/core/disk-format/index.js'
-import type { KvWrite, ValueOverlay } from '../../src/core/kv/index.js'
+import type { KvWrite, WriteBuffer } from '../../src/core/kv/index.js'
 import { RangeReader } from '../../src/node/persistence/range-reader.js'
 import type { BucketRead, BucketResult, RangeOutcome } from '../../src/node/persistence/range-reader.js'
 import { DiskError } from '../../src/ports/index.js'
@@ -22,7 +22,7 @@ const ALL: BucketRead = {
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
 
 /** A reader of a disk whose buckets are on the back side. */
-class Bench {
+class RangeReaderFixture {
   readonly #steps: Array<() => void> = []
   readonly disk = new VirtualDisk({
     defer: (step) => {
@@ -32,14 +32,14 @@ class Bench {
   readonly unflushed: Array<KvWrite & { value: KvWrite['value'] }> = []
   readonly blocksOf = (): never[] => []
   readonly #completed = (completion: Completion): void => {
-    if (completion.kind === 'ranges-read') this.reader.completed(completion)
+    if (completion.kind === 'ranges-read') this.reader.onCompleted(completion)
   }
   readonly reader: RangeReader = new RangeReader(
     fakeContext({
       effects: diskEffects(this.disk, { completed: this.#completed }),
       disk: this.disk,
       sides: { now: new Array<boolean>(1024).fill(true), dataKey: (bucket, key) => dataKey(bucket, key, true) },
-      overlay: this as Pick<ValueOverlay, 'unflushed' | 'blocksOf'>,
+      writeBuffer: this as Pick<WriteBuffer, 'unflushed' | 'blocksOf'>,
       turn: {
         input: (input) => {
           if (input.kind === 'work-done')
@@ -103,7 +103,7 @@ suite('RangeReader', ({ test }) => {
   test('read by read, it yields the applied state of a range, whatever part of it is on the disk', () => {
     const random = new Prng('ranges')
     for (let round = 0; round < 300; round++) {
-      const bench = new Bench()
+      const bench = new RangeReaderFixture()
       const model = new Map<string, string>()
       for (const key of ['a', 'a\0', 'aa', 'b', 'c', 'd', 'e', 'f', 'g', 'h']) {
         bench.store(key, 'other', toBucket(BUCKET + 1))
@@ -133,7 +133,7 @@ suite('RangeReader', ({ test }) => {
   })
 
   test('a write that is applied during the read is not seen', () => {
-    const bench = new Bench()
+    const bench = new RangeReaderFixture()
     bench.apply('a', '1')
     expect.equal(
       pairsOf(
@@ -146,7 +146,7 @@ suite('RangeReader', ({ test }) => {
   })
 
   test('a damaged record and a failing disk are damage, and a closed disk is not', () => {
-    const bench = new Bench()
+    const bench = new RangeReaderFixture()
     bench.store('a', '1')
     bench.disk.corrupt(dataKey(BUCKET, Buffer.from('a'), true))
     const damages = [undefined, new DiskError('read_failed', 'planted'), new DiskError('closed', 'planted')].map(
@@ -160,7 +160,7 @@ suite('RangeReader', ({ test }) => {
   })
 
   test('four jobs run together, 4,096 wait, and further ones fail', () => {
-    const bench = new Bench()
+    const bench = new RangeReaderFixture()
     const counts = { begun: 0, read: 0, failed: 0 }
     for (let job = 0; job < 4103; job++)
       bench.reader.readRaw(

@@ -1,13 +1,13 @@
 import { emptySlice, toBucket, toEpoch, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../src/base/index.js'
 import type { NodeName, PeerId } from '../../src/base/index.js'
-import { applyMapCommand, foundMap } from '../../src/core/cluster-map/index.js'
+import { applyMapCommand, createInitialMap } from '../../src/core/cluster-map/index.js'
 import { nextSliceCommand } from '../../src/node/coordinator/range-steps.js'
 import type { ClusterMap, MapCommand } from '../../protocols/cluster/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
 const self = toMemberId(1)
-const founded = foundMap({
+const initialMap = createInitialMap({
   clusterId: clusterIdOf(1),
   clusterName: 'test',
   names: [nodeName(1)],
@@ -58,12 +58,12 @@ const next = (
 
 suite('a master whose partition is to hold other buckets', ({ test }) => {
   test('does nothing if it holds the right buckets, or if the map does not list the partition', () => {
-    expect.is(next(founded, 0, 0, 511), undefined)
-    expect.is(next(founded, 9, 0, 511), undefined)
+    expect.is(next(initialMap, 0, 0, 511), undefined)
+    expect.is(next(initialMap, 9, 0, 511), undefined)
   })
 
   test('splits off the buckets of other partitions, beginning at the right end', () => {
-    const quarters = after(founded, scale(8), { kind: 'split', partitionCount: 4 })
+    const quarters = after(initialMap, scale(8), { kind: 'split', partitionCount: 4 })
     expect.equal(next(quarters, 0, 0, 511), { kind: 'split', mapEpoch: 3, at: 256, right: 2, master: 1 })
     const eighths = after(quarters, { kind: 'split', partitionCount: 8 })
     expect.equal(next(eighths, 0, 0, 511), { kind: 'split', mapEpoch: 4, at: 384, right: 5, master: 1 })
@@ -73,7 +73,7 @@ suite('a master whose partition is to hold other buckets', ({ test }) => {
   })
 
   test('seals its partition for a merge, and unseals it if the merge was withdrawn', () => {
-    const sealing = after(founded, scale(1), { kind: 'seal', partition: toPartitionId(1) })
+    const sealing = after(initialMap, scale(1), { kind: 'seal', partition: toPartitionId(1) })
     expect.equal(next(sealing, 1, 512, 1023), { kind: 'seal', mapEpoch: 3, seal: 3 })
     expect.is(next(sealing, 1, 512, 1023, { sealed: 3, mapEpoch: 3 }), undefined)
     expect.is(next(sealing, 0, 0, 511), undefined, 'its neighbour waits')
@@ -89,7 +89,7 @@ suite('a master whose partition is to hold other buckets', ({ test }) => {
 
   test('absorbs its neighbour once the merge is decided, and never splits it off again because of the same map', () => {
     const decided = after(
-      founded,
+      initialMap,
       scale(1),
       { kind: 'seal', partition: toPartitionId(1) },
       { kind: 'commit-merge', partition: toPartitionId(1), epoch: toEpoch(3), sealedAt }
@@ -114,9 +114,9 @@ suite('a master whose partition is to hold other buckets', ({ test }) => {
   })
 
   test('ignores a map that is older than the one that its log follows', () => {
-    expect.is(next(founded, 0, 0, 1023, { mapEpoch: 4 }), undefined)
+    expect.is(next(initialMap, 0, 0, 1023, { mapEpoch: 4 }), undefined)
     expect.is(
-      next(after(founded, scale(4), { kind: 'split', partitionCount: 4 }), 0, 0, 511, { mapEpoch: 9 }),
+      next(after(initialMap, scale(4), { kind: 'split', partitionCount: 4 }), 0, 0, 511, { mapEpoch: 9 }),
       undefined
     )
   })

@@ -1,10 +1,10 @@
 import { expect, suite } from '../harness.js'
 import type { World } from '../../sim/world/world.js'
-import { grown } from './scaling-world.js'
+import { startGrownCluster } from './scaling-world.js'
 
 suite('a node that is isolated from all others', ({ test }) => {
   test('is not ready, even at the first check; it is ready again once it is back', async () => {
-    const world = await grown('cut off', 'abcd', 1)
+    const world = await startGrownCluster('cut off', 'abcd', 1)
     for (const name of 'ad') {
       const isReady = (): boolean | undefined => world.node(name).driver?.readiness().ready
       world.partition(
@@ -29,7 +29,9 @@ suite('a node that has restarted', ({ test }) => {
   // 60 values are still in the masters' logs, and 200 need snapshots.
   for (const count of [60, 200]) {
     test(`is ready at once, but behind until it has the ${count} values that it missed`, async () => {
-      const world = await grown('behind', 'abc', 4, { tuning: { logRetainBytes: 8_000_000, logBytesMin: 1000 } })
+      const world = await startGrownCluster('behind', 'abc', 4, {
+        tuning: { logRetainBytes: 8_000_000, logBytesMin: 1000 }
+      })
       world.crash('c')
       for (let key = 0; key < count; key++)
         expect.is((await world.set('a', `key${key}`, 'v'.repeat(100_000), 10_000)).kind, 'set')
@@ -49,7 +51,7 @@ suite('a node that has restarted', ({ test }) => {
   }
 
   test('catches up within seconds in an idle cluster too, whose partitions are quiescent', async () => {
-    const world = await grown('idle', 'abcd', 16)
+    const world = await startGrownCluster('idle', 'abcd', 16)
     for (const name of 'abcd') {
       await world.run(20_000)
       world.crash(name)

@@ -5,7 +5,7 @@ import type { WorldOptions } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 
 /** Starts the nodes one after another. The first bootstraps a cluster on its own, and the others join it. */
-async function grown(
+async function startGrownCluster(
   seed: string,
   names: readonly string[],
   options: { readonly partitions?: number; readonly replicas?: number } & Partial<WorldOptions> = {}
@@ -33,39 +33,39 @@ const held = (world: World): Record<string, number> =>
 const mastered = (world: World): number[] =>
   world.running().map((node) => node.driver?.status().partitions.masters ?? 0)
 
-async function settles(world: World, expected: Record<string, number>, limitMs = 60_000): Promise<void> {
+async function waitUntilSettled(world: World, expected: Record<string, number>, limitMs = 60_000): Promise<void> {
   const isSettled = (): boolean => Object.entries(expected).every(([name, count]) => held(world)[name] === count)
   expect.ok(await world.until(isSettled, limitMs), `${JSON.stringify(held(world))}, not ${JSON.stringify(expected)}`)
 }
 
-async function filled(world: World, count: number): Promise<void> {
+async function writeKeys(world: World, count: number): Promise<void> {
   for (let i = 0; i < count; i++) expect.is((await world.set('a', `key ${i}`, `value ${i}`, 20_000)).kind, 'set')
 }
 
-async function complete(world: World, at: string, count: number): Promise<void> {
+async function expectAllKeys(world: World, at: string, count: number): Promise<void> {
   for (let i = 0; i < count; i++) {
-    const answer = await world.get(at, `key ${i}`, { timeoutMs: 20_000 })
+    const response = await world.get(at, `key ${i}`, { timeoutMs: 20_000 })
     expect.is(
-      answer.kind === 'value' ? Buffer.from(answer.value).toString() : JSON.stringify(answer),
+      response.kind === 'value' ? Buffer.from(response.value).toString() : JSON.stringify(response),
       `value ${i}`,
       `key ${i} at ${at}`
     )
   }
 }
 
-function ask(
+function requestChange(
   world: World,
   at: string,
   name: string,
   change: 'leave' | 'stay' = 'leave'
 ): Promise<KvErrorDetail | undefined> {
-  let answered = false
+  let responded = false
   let failure: KvErrorDetail | undefined
   world.node(at).driver?.changeMember(name, change, { timeoutMs: 10_000 }, (given) => {
-    answered = true
+    responded = true
     failure = given
   })
-  return world.until(() => answered, 15_000).then(() => failure)
+  return world.until(() => responded, 15_000).then(() => failure)
 }
 
 suite('replicas that are placed by the coordinator', ({ test }) => {
@@ -73,9 +73,9 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
     'three nodes that joined by multiaddr alone hold three replicas, and any one of the nodes may be lost',
     async () => {
       for (const victim of ['a', 'b', 'c']) {
-        const world = await grown(`three ${victim}`, ['a', 'b', 'c'])
-        await filled(world, 20)
-        await settles(world, { a: 4, b: 4, c: 4 })
+        const world = await startGrownCluster(`three ${victim}`, ['a', 'b', 'c'])
+        await writeKeys(world, 20)
+        await waitUntilSettled(world, { a: 4, b: 4, c: 4 })
         expect.ok(
           await world.until(
             () =>
@@ -87,7 +87,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
         )
         world.crash(victim)
         const other = victim === 'c' ? 'b' : 'c'
-        await complete(world, other, 20)
+        await expectAllKeys(world, other, 20)
         expect.is((await world.set(other, 'after', victim, 20_000)).kind, 'set')
       }
     },
@@ -98,9 +98,9 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
     'as soon as a node reports that one node may be lost, any one node may be lost, but not a second one',
     async () => {
       for (const [i, victim] of ['a', 'b', 'c', 'a', 'b', 'c'].entries()) {
-        const world = await grown(`tolerance ${i}`, ['a'])
+        const world = await startGrownCluster(`tolerance ${i}`, ['a'])
         const tolerance = (name: string): number | undefined => world.node(name).driver?.status().failureTolerance
-        await filled(world, 20)
+        await writeKeys(world, 20)
         for (const name of ['b', 'c']) {
           expect.is(tolerance('a'), 0, 'two nodes are no safer than one')
           world.add(name, { kind: 'joiner' }, [world.node('a').address])
@@ -111,7 +111,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
         expect.ok(await world.until(() => tolerance('a') === 1, 20_000))
         world.crash(victim)
         const other = victim === 'c' ? 'b' : 'c'
-        await complete(world, other, 20)
+        await expectAllKeys(world, other, 20)
         expect.is((await world.set(other, 'after', victim, 20_000)).kind, 'set')
         expect.ok(await world.until(() => tolerance(other) === 0, 20_000), 'no further loss can be tolerated')
       }
@@ -120,7 +120,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
   )
 
   test('a node without replicas also knows how many nodes may be lost', async () => {
-    const world = await grown('no copies', ['a', 'b', 'c', 'd', 'e', 'f'], { partitions: 1 })
+    const world = await startGrownCluster('no copies', ['a', 'b', 'c', 'd', 'e', 'f'], { partitions: 1 })
     const tolerances = (): string =>
       world
         .running()
@@ -138,13 +138,15 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
   test(
     'a fourth node takes its share, as state and not only as log entries',
     async () => {
-      const world = await grown('fourth', ['a', 'b', 'c'], { tuning: { logRetainBytes: 1, logBytesMin: 1000 } })
-      await filled(world, 200)
-      await settles(world, { a: 4, b: 4, c: 4 })
+      const world = await startGrownCluster('fourth', ['a', 'b', 'c'], {
+        tuning: { logRetainBytes: 1, logBytesMin: 1000 }
+      })
+      await writeKeys(world, 200)
+      await waitUntilSettled(world, { a: 4, b: 4, c: 4 })
       world.add('d', { kind: 'joiner' }, [world.node('b').address])
       world.start('d')
-      await settles(world, { a: 3, b: 3, c: 3, d: 3 })
-      await complete(world, 'd', 200)
+      await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 })
+      await expectAllKeys(world, 'd', 200)
       // data that has moved is deleted from its old node
       for (const node of world.running()) {
         const data = node.disk
@@ -159,17 +161,17 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
   test(
     'a member that leaves transfers its replicas first, and holds nothing afterwards',
     async () => {
-      const world = await grown('leave', ['a', 'b', 'c', 'd'])
-      await filled(world, 50)
-      await settles(world, { a: 3, b: 3, c: 3, d: 3 })
-      expect.is(await ask(world, 'b', 'a'), undefined)
+      const world = await startGrownCluster('leave', ['a', 'b', 'c', 'd'])
+      await writeKeys(world, 50)
+      await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 })
+      expect.is(await requestChange(world, 'b', 'a'), undefined)
       expect.ok(
         await world.until(() => world.node('a').hasDeparted, 60_000),
         `a has left: ${JSON.stringify(held(world))} ${JSON.stringify(world.node('a').driver?.members()[0])}`
       )
-      await settles(world, { a: 0, b: 4, c: 4, d: 4 })
+      await waitUntilSettled(world, { a: 0, b: 4, c: 4, d: 4 })
       world.crash('a')
-      await complete(world, 'c', 50)
+      await expectAllKeys(world, 'c', 50)
       expect.not.ok(
         world
           .node('b')
@@ -189,7 +191,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
     'if there are too many members for masters to report to all, no node uses outdated reports',
     async () => {
       const names = Array.from({ length: 32 }, (_, i) => `n${i}`)
-      const world = await grown('many', names, { partitions: 64 })
+      const world = await startGrownCluster('many', names, { partitions: 64 })
       await world.until(() => false, 60_000)
       world.add('n32', { kind: 'joiner' }, [world.node('n0').address])
       world.start('n32')
@@ -219,18 +221,18 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
   test(
     'leaving is rejected with the reason if the replicas could not be placed',
     async () => {
-      const world = await grown('refused', ['a', 'b', 'c'])
-      await settles(world, { a: 4, b: 4, c: 4 })
-      const failure = await ask(world, 'b', 'a')
+      const world = await startGrownCluster('refused', ['a', 'b', 'c'])
+      await waitUntilSettled(world, { a: 4, b: 4, c: 4 })
+      const failure = await requestChange(world, 'b', 'a')
       expect.is(failure?.code, 'change_rejected')
       expect.match(
         failure?.code === 'change_rejected' ? failure.reason : '',
         /every partition should have 3 replicas, each on another member, and without a there would be only 2/
       )
-      expect.is((await ask(world, 'b', 'nobody'))?.code, 'member_unknown')
+      expect.is((await requestChange(world, 'b', 'nobody'))?.code, 'member_unknown')
       world.add('d', { kind: 'joiner' }, [world.node('b').address])
       world.start('d')
-      await settles(world, { a: 3, b: 3, c: 3, d: 3 })
+      await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 })
       world.crash('d')
       // the coordinator decides by its own failure detector
       expect.ok(
@@ -246,7 +248,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
           60_000
         )
       )
-      const gone = await ask(world, 'b', 'a')
+      const gone = await requestChange(world, 'b', 'a')
       expect.match(
         gone?.code === 'change_rejected' ? gone.reason : '',
         /only 2 of 3 replicas of each partition could be placed, since d cannot be reached/
@@ -258,15 +260,15 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
   test(
     'a member that is unreachable for long is replaced, and gets its share again when it returns',
     async () => {
-      const world = await grown('replace', ['a', 'b', 'c', 'd'], { tuning: { replaceAfterMs: 20_000 } })
-      await filled(world, 50)
-      await settles(world, { a: 3, b: 3, c: 3, d: 3 })
+      const world = await startGrownCluster('replace', ['a', 'b', 'c', 'd'], { tuning: { replaceAfterMs: 20_000 } })
+      await writeKeys(world, 50)
+      await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 })
       world.crash('c')
-      await settles(world, { a: 4, b: 4, d: 4 }, 120_000)
-      await complete(world, 'd', 50)
+      await waitUntilSettled(world, { a: 4, b: 4, d: 4 }, 120_000)
+      await expectAllKeys(world, 'd', 50)
       world.start('c')
-      await settles(world, { a: 3, b: 3, c: 3, d: 3 }, 60_000)
-      await complete(world, 'c', 50)
+      await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 }, 60_000)
+      await expectAllKeys(world, 'c', 50)
     },
     { limitMs: 60_000 }
   )
@@ -274,7 +276,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
   test(
     'the system partition has as many voters as the number of members allows, and survives the loss of its bootstrap member',
     async () => {
-      const world = await grown('voters', ['a', 'b', 'c', 'd', 'e'])
+      const world = await startGrownCluster('voters', ['a', 'b', 'c', 'd', 'e'])
       const voters = (): number =>
         world.running().filter((node) => node.disk.entries({ from: Buffer.of(0x06), to: Buffer.of(0x07) }).length > 0)
           .length

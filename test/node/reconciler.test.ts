@@ -1,12 +1,12 @@
 import { toLogIndex, toMemberId, toPartitionId } from '../../src/base/index.js'
 import type { NodeName, PeerId } from '../../src/base/index.js'
-import { foundMap } from '../../src/core/cluster-map/index.js'
+import { createInitialMap } from '../../src/core/cluster-map/index.js'
 import type { ClusterMap, GroupPlacement } from '../../protocols/cluster/index.js'
-import { CopyPlacer } from '../../src/node/coordinator/copy-placer.js'
-import type { CopyPlacerParts } from '../../src/node/coordinator/copy-placer.js'
-import { MasterReports } from '../../src/node/coordinator/master-reports.js'
-import { missingCopies } from '../../src/node/coordinator/missing-copies.js'
-import { Reconciler } from '../../src/node/coordinator/reconciler.js'
+import { ReplicaPlacer } from '../../src/node/coordinator/copy-placer.js'
+import type { ReplicaPlacerParts } from '../../src/node/coordinator/copy-placer.js'
+import { MasterReportStore } from '../../src/node/coordinator/master-reports.js'
+import { countUnderReplicated } from '../../src/node/coordinator/missing-copies.js'
+import { PlacementReconciler } from '../../src/node/coordinator/reconciler.js'
 import type { Replica } from '../../src/node/replicas/replica.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
@@ -17,7 +17,7 @@ import { fake, fakeContext } from './fake-context.js'
  * @param replicas the members that hold the partition, as indexes from 0
  */
 const mapWith = (replicas: readonly number[]): ClusterMap =>
-  foundMap({
+  createInitialMap({
     clusterId: clusterIdOf(1),
     clusterName: 'test',
     names: [1, 2, 3].map(nodeName),
@@ -37,7 +37,7 @@ function undesired(
     readonly appliedIndex?: number
     readonly commitIndex?: number
   },
-  asked: Array<readonly [members: readonly number[], nowMs: number]> = []
+  requested: Array<readonly [members: readonly number[], nowMs: number]> = []
 ): Replica {
   const retiredIndex = group.retiredIndex === undefined ? undefined : toLogIndex(group.retiredIndex)
   const configuration = { index: toLogIndex(1), voters: [toMemberId(1)], learners: [] }
@@ -48,8 +48,8 @@ function undesired(
     isDamaged: false,
     retiredIndex,
     group: { ...group, configuration },
-    askIfRemoved: (members: readonly number[], nowMs: number) => {
-      asked.push([members, nowMs])
+    queryRemoval: (members: readonly number[], nowMs: number) => {
+      requested.push([members, nowMs])
     }
   } as unknown as Replica
 }
@@ -60,8 +60,8 @@ function reconcilerWith(
   retire: (index: number) => void,
   send: (reports: readonly GroupPlacement[]) => void,
   cluster = { isBehind: false }
-): Reconciler {
-  return new Reconciler(
+): PlacementReconciler {
+  return new PlacementReconciler(
     fakeContext({
       cluster,
       replicas: {
@@ -69,7 +69,7 @@ function reconcilerWith(
           retire(index)
           return true
         },
-        recoveredGroups: { mayHaveLastKeys: () => false }
+        quorumLossRecovery: { mayHaveLastKeys: () => false }
       },
       health: { isPresent: () => true, isSuspect: () => false, isConnected: () => true },
       options: { tuning: { electionTimeoutMsMin: 500, replaceAfterMs: REPLACE_AFTER_MS } }
@@ -81,7 +81,7 @@ function reconcilerWith(
 
 suite('a replica that the map does not place here', ({ test }) => {
   const retired: number[] = []
-  const createReconciler = (): Reconciler =>
+  const createReconciler = (): PlacementReconciler =>
     reconcilerWith(
       (index) => {
         retired.push(index)
@@ -129,11 +129,11 @@ suite('a replica that the map does not place here', ({ test }) => {
   })
 
   test('polls every second whether it is still needed, if its master is silent', () => {
-    const asked: Array<readonly [members: readonly number[], nowMs: number]> = []
+    const requested: Array<readonly [members: readonly number[], nowMs: number]> = []
     const reconciler = createReconciler()
-    const replica = undesired({ isInstalling: false, lastLeaderContactMs: 600 }, asked)
+    const replica = undesired({ isInstalling: false, lastLeaderContactMs: 600 }, requested)
     for (let nowMs = 1000; nowMs < 3000; nowMs += 100) reconciler.tick([replica], 0, map, toMemberId(2), nowMs)
-    expect.equal(asked, [
+    expect.equal(requested, [
       [[1], 1100],
       [[1], 2100]
     ])
@@ -167,7 +167,7 @@ suite('a master whose slave has no usable replica', ({ test }) => {
             isLearner: true,
             hasState: true,
             mode: 'snapshot',
-            hasOldCopy: false,
+            hasOldState: false,
             isBeingFilled: false,
             silentSinceMs: Infinity
           }
@@ -215,8 +215,8 @@ suite('a master whose slave has no usable replica', ({ test }) => {
 
 suite('the report that is sent when a learner is added', ({ test }) => {
   const placed = mapWith([0, 1])
-  const reportsAfterAdding = (): MasterReports => {
-    const reports = new MasterReports(65_536)
+  const reportsAfterAdding = (): MasterReportStore => {
+    const reports = new MasterReportStore(65_536)
     const group = {
       configuration: { index: 5, voters: [1], learners: [] as number[] },
       term: 1,
@@ -249,16 +249,16 @@ suite('the report that is sent when a learner is added', ({ test }) => {
 
   test('does not let the replica count as made', () => {
     const reports = reportsAfterAdding()
-    const reportOf: Parameters<typeof missingCopies>[0]['reportOf'] = (partition) =>
+    const reportOf: Parameters<typeof countUnderReplicated>[0]['reportOf'] = (partition) =>
       reports.of(partition) ?? { voters: placed.systemVoters, learners: [] }
-    expect.is(missingCopies({ map: placed, toRepair: new Set(), reportOf, isAwaited: () => true }), 1)
+    expect.is(countUnderReplicated({ map: placed, toRepair: new Set(), reportOf, isAwaited: () => true }), 1)
   })
 
   test('does not let a second large move begin', () => {
-    const placer = new CopyPlacer({
+    const placer = new ReplicaPlacer({
       reports: reportsAfterAdding(),
-      attendance: { isPresent: () => true }
-    } as unknown as CopyPlacerParts)
+      availability: { isPresent: () => true }
+    } as unknown as ReplicaPlacerParts)
     expect.not.ok(placer.throttle(placed, placed.partitions)(placed.partitions, [toMemberId(3)]))
   })
 })
@@ -279,7 +279,7 @@ suite('a new master', ({ test }) => {
       isCaughtUp: true,
       hasState: true,
       mode: 'replicate',
-      answeredMs: 1000,
+      repliedMs: 1000,
       silentSinceMs: 1000
     })
     const replicaWith = (matchIndex: number): Replica =>
@@ -311,7 +311,7 @@ suite('a new master', ({ test }) => {
 
 suite('the report that is sent when a learner is promoted', ({ test }) => {
   test('does not count the vote before it is committed', () => {
-    const caughtUp = { matchIndex: 5, isCaughtUp: true, hasState: true, answeredMs: 1000, silentSinceMs: 1000 }
+    const caughtUp = { matchIndex: 5, isCaughtUp: true, hasState: true, repliedMs: 1000, silentSinceMs: 1000 }
     const group = {
       configuration: { index: 5, voters: [1, 2], learners: [3] },
       isLeaderReady: true,

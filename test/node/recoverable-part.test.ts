@@ -1,13 +1,13 @@
 import type { Effects, KeyEffect } from '../../protocols/kv/index.js'
 import { toBucket, toRevision } from '../../src/base/index.js'
-import type { Counts } from '../../src/core/kv/index.js'
+import type { PartitionCounters } from '../../src/core/kv/index.js'
 import { recoverablePart } from '../../src/node/replicas/recoverable-part.js'
 import type { RecoveringMachine } from '../../src/node/replicas/recoverable-part.js'
 import { UnreadableRecord } from '../../src/node/replicas/stored-values.js'
 import { expect, suite } from '../harness.js'
 
 const allLost: RecoveringMachine = {
-  counts: { generation: () => 0 } as unknown as Counts,
+  counts: { generation: () => 0 } as unknown as PartitionCounters,
   revision: toRevision(10),
   leavesOut: () => true,
   owns: () => true,

@@ -9,15 +9,15 @@ import {
   toTerm
 } from '../../src/base/index.js'
 import type { BucketRange, MemberId } from '../../src/base/index.js'
-import { foundMap, partitionById } from '../../src/core/cluster-map/index.js'
-import { Recovery } from '../../src/node/coordinator/recovery.js'
+import { createInitialMap, partitionById } from '../../src/core/cluster-map/index.js'
+import { QuorumRecovery } from '../../src/node/coordinator/recovery.js'
 import type { ClusterMap, GroupReplica, MapCommand } from '../../protocols/cluster/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 import { fakeCalls, fakeContext } from './fake-context.js'
 
 const mapOf = (partitionCount: number): ClusterMap =>
-  foundMap({
+  createInitialMap({
     clusterId: clusterIdOf(1),
     clusterName: 'test',
     names: [1, 2, 3, 4].map(nodeName),
@@ -31,7 +31,7 @@ const ALL: BucketRange = { first: toBucket(0), last: toBucket(1023) }
 const LOST = [toMemberId(3), toMemberId(4)]
 
 /** A reported replica of a partition whose voters are member 1 and the lost members. */
-const copy = (partition: number, range: BucketRange, lastIndex = 10): GroupReplica => ({
+const replica = (partition: number, range: BucketRange, lastIndex = 10): GroupReplica => ({
   partition: toPartitionId(partition),
   term: toTerm(1),
   lastTerm: toTerm(1),
@@ -51,7 +51,7 @@ const rangeOf = (partition: number): BucketRange => partitionById(MAP, toPartiti
  * whose replica is used, the partition's last hash bucket]. The third value is 'empty' if the partition starts without
  * data.
  */
-const decided = (...copies: ReadonlyArray<readonly GroupReplica[]>): unknown[] => decidedOn({}, ...copies)
+const decided = (...replicas: ReadonlyArray<readonly GroupReplica[]>): unknown[] => decidedOn({}, ...replicas)
 
 function decidedOn(
   {
@@ -59,7 +59,7 @@ function decidedOn(
     lost = LOST,
     dies
   }: { readonly map?: ClusterMap; readonly lost?: readonly MemberId[]; readonly dies?: MemberId },
-  ...copies: ReadonlyArray<readonly GroupReplica[]>
+  ...replicas: ReadonlyArray<readonly GroupReplica[]>
 ): unknown[] {
   const calls = fakeCalls({
     send: (_, message) => {
@@ -67,7 +67,7 @@ function decidedOn(
       return true
     }
   })
-  const recovery = new Recovery(
+  const recovery = new QuorumRecovery(
     fakeContext({
       cluster: { map, selfMember: undefined, mayLackNewerMap: false },
       replicas: { all: [], recoverMap: () => {} },
@@ -79,12 +79,12 @@ function decidedOn(
   const gone = new Set<MemberId>()
   let id = 0
   const command: MapCommand & { readonly kind: 'recover' } = { kind: 'recover', lost, groups: [] }
-  recovery.isOpen(map, command, 0)
-  copies.forEach((held, place) => {
+  recovery.isUndecided(map, command, 0)
+  replicas.forEach((held, place) => {
     calls.step(peerOf(place + 1), { kind: 'replicas-reply', id, epoch: toEpoch(1), replicas: held }, 0)
   })
   if (dies !== undefined) gone.add(dies)
-  recovery.isOpen(map, command, 1)
+  recovery.isUndecided(map, command, 1)
   return recovery
     .complete(map, command)
     .groups.map(({ partition, recovery: { member, isEmpty, lastBucket } }): unknown[] => [
@@ -96,20 +96,20 @@ function decidedOn(
 
 suite('the replicas that partitions continue from after a recovery', ({ test }) => {
   test('are older than a split if the right half has no replica of its own', () => {
-    expect.equal(decided([copy(0, ALL)], []), [
+    expect.equal(decided([replica(0, ALL)], []), [
       [0, 1, 255],
       [1, 1, 511],
       [2, 1, 767],
       [3, 1, 1023]
     ])
-    expect.equal(decided([copy(0, ALL)], [copy(2, rangeOf(2))]), [
+    expect.equal(decided([replica(0, ALL)], [replica(2, rangeOf(2))]), [
       [0, 1, 255],
       [1, 1, 511],
       [2, 2, 767],
       [3, 1, 1023]
     ])
     expect.equal(
-      decided([copy(0, ALL)], [copy(0, rangeOf(0), 20)]),
+      decided([replica(0, ALL)], [replica(0, rangeOf(0), 20)]),
       [
         [0, 2, 255],
         [1, 1, 511],
@@ -121,7 +121,7 @@ suite('the replicas that partitions continue from after a recovery', ({ test }) 
   })
 
   test('are the newest of the replicas that are older than a split', () => {
-    expect.equal(decided([copy(0, ALL)], [copy(2, { first: toBucket(512), last: toBucket(1023) })]), [
+    expect.equal(decided([replica(0, ALL)], [replica(2, { first: toBucket(512), last: toBucket(1023) })]), [
       [0, 1, 255],
       [1, 1, 511],
       [2, 2, 767],
@@ -134,7 +134,7 @@ suite('the replicas that partitions continue from after a recovery', ({ test }) 
       { first: toBucket(0), last: toBucket(1) },
       { first: toBucket(1), last: toBucket(1) }
     ]
-    expect.equal(decidedOn({ map: mapOf(BUCKET_COUNT) }, [copy(0, both)], [copy(1, right)]).slice(0, 2), [
+    expect.equal(decidedOn({ map: mapOf(BUCKET_COUNT) }, [replica(0, both)], [replica(1, right)]).slice(0, 2), [
       [0, 1, 0],
       [1, 2, 1]
     ])
@@ -151,10 +151,11 @@ suite('the replicas that partitions continue from after a recovery', ({ test }) 
       )
     }
     const first = (mapEpoch: number): unknown[] =>
-      decidedOn({ map: merging }, [{ ...copy(0, left), mapEpoch: toEpoch(mapEpoch) }], [copy(1, rangeOf(1))]).slice(
-        0,
-        2
-      )
+      decidedOn(
+        { map: merging },
+        [{ ...replica(0, left), mapEpoch: toEpoch(mapEpoch) }],
+        [replica(1, rangeOf(1))]
+      ).slice(0, 2)
     expect.equal(first(6), [
       [0, 1, 511],
       [2, 1, 'empty']
@@ -170,13 +171,15 @@ suite('the replicas that partitions continue from after a recovery', ({ test }) 
       { first: toBucket(0), last: toBucket(511) },
       { first: toBucket(512), last: toBucket(1023) }
     ]
-    expect.equal(decidedOn({ map: mapOf(1) }, [copy(0, left)], [copy(1, right)]), [
+    expect.equal(decidedOn({ map: mapOf(1) }, [replica(0, left)], [replica(1, right)]), [
       [0, 1, 511],
       [1, 2, 1023]
     ])
-    expect.equal(decidedOn({ map: mapOf(1) }, [copy(0, left), copy(1, right)], [copy(1, right)]), [[0, 1, 1023]])
+    expect.equal(decidedOn({ map: mapOf(1) }, [replica(0, left), replica(1, right)], [replica(1, right)]), [
+      [0, 1, 1023]
+    ])
     expect.equal(
-      decidedOn({ map: mapOf(1) }, [copy(1, right)], [copy(0, rangeOf(0))]),
+      decidedOn({ map: mapOf(1) }, [replica(1, right)], [replica(0, rangeOf(0))]),
       [
         [0, 2, 511],
         [1, 1, 1023]
@@ -186,12 +189,12 @@ suite('the replicas that partitions continue from after a recovery', ({ test }) 
   })
 
   test('are not chosen for groups that still have a master and will split, but for partitions whose only replica is older than a split', () => {
-    const whole = [1, 2].map(() => [{ ...copy(0, ALL), voters: [1, 2, 3].map(toMemberId), isMaster: true }])
-    expect.equal(decided(...whole), [])
+    const unsplit = [1, 2].map(() => [{ ...replica(0, ALL), voters: [1, 2, 3].map(toMemberId), isMaster: true }])
+    expect.equal(decided(...unsplit), [])
     const continuing = [1, 2].map(() => [
-      { ...copy(0, rangeOf(0), 20), voters: [1, 2, 4].map(toMemberId), isMaster: true }
+      { ...replica(0, rangeOf(0), 20), voters: [1, 2, 4].map(toMemberId), isMaster: true }
     ])
-    const older = [{ ...copy(0, ALL), voters: [1, 2, 3].map(toMemberId) }]
+    const older = [{ ...replica(0, ALL), voters: [1, 2, 3].map(toMemberId) }]
     expect.equal(decidedOn({ lost: [toMemberId(4)] }, ...continuing, older), [
       [1, 3, 511],
       [2, 3, 767],
@@ -200,11 +203,14 @@ suite('the replicas that partitions continue from after a recovery', ({ test }) 
   })
 
   test('are not replicas that were reported before the members last changed, because the group may have been recovered elsewhere since', () => {
-    expect.equal(decidedOn({ map: { ...MAP, epoch: toEpoch(7) } }, [copy(0, ALL)])[0], [0, 1, 'empty'])
+    expect.equal(decidedOn({ map: { ...MAP, epoch: toEpoch(7) } }, [replica(0, ALL)])[0], [0, 1, 'empty'])
   })
 
   test('are not replicas of lost members, even if these members responded a moment ago', () => {
-    expect.equal(decidedOn({ lost: [toMemberId(1)] }, [copy(0, rangeOf(0), 20)], [copy(0, rangeOf(0))])[0], [0, 2, 255])
+    expect.equal(
+      decidedOn({ lost: [toMemberId(1)] }, [replica(0, rangeOf(0), 20)], [replica(0, rangeOf(0))])[0],
+      [0, 2, 255]
+    )
   })
 
   test('are not chosen from old reports if a group may have elected a master since, however long the recovery has waited for other facts', () => {
@@ -216,7 +222,7 @@ suite('the replicas that partitions continue from after a recovery', ({ test }) 
         return true
       }
     })
-    const recovery = new Recovery(
+    const recovery = new QuorumRecovery(
       fakeContext({
         cluster: { map: MAP, selfMember: undefined, mayLackNewerMap: false },
         replicas: { all: [], recoverMap: () => {} },
@@ -232,34 +238,34 @@ suite('the replicas that partitions continue from after a recovery', ({ test }) 
           member === 3
             ? []
             : MAP.partitions.map((each): GroupReplica => ({
-                ...copy(each.id, each.range),
+                ...replica(each.id, each.range),
                 voters: [1, 2, 4].map(toMemberId),
                 isMaster: member === master
               }))
         calls.step(peerOf(member), { kind: 'replicas-reply', id, epoch: toEpoch(1), replicas }, nowMs)
       }
     }
-    recovery.isOpen(MAP, command, 0)
+    recovery.isUndecided(MAP, command, 0)
     for (let nowMs = 300; nowMs <= 6000; nowMs += 300) {
       report(0, nowMs)
-      expect.ok(recovery.isOpen(MAP, command, nowMs), 'member 4 is not certainly lost yet')
+      expect.ok(recovery.isUndecided(MAP, command, nowMs), 'member 4 is not certainly lost yet')
     }
     present.delete(toMemberId(4))
-    expect.ok(recovery.isOpen(MAP, command, 9000), 'the reports are three seconds old')
+    expect.ok(recovery.isUndecided(MAP, command, 9000), 'the reports are three seconds old')
     report(2, 9100)
-    expect.ok(!recovery.isOpen(MAP, command, 9300))
+    expect.ok(!recovery.isUndecided(MAP, command, 9300))
     expect.equal(recovery.complete(MAP, command).groups, [])
   })
 
   test('are not on a member that has died since it reported its replicas', () => {
-    expect.equal(decidedOn({ dies: toMemberId(2) }, [copy(0, ALL)], [copy(0, ALL, 20)])[0], [0, 1, 255])
+    expect.equal(decidedOn({ dies: toMemberId(2) }, [replica(0, ALL)], [replica(0, ALL, 20)])[0], [0, 1, 255])
   })
 
   test('are also chosen if all voters are running, but too few of them may vote', () => {
     const ofFirst = (...barred: readonly boolean[]): unknown[] =>
       decidedOn(
         { lost: [toMemberId(4)] },
-        ...barred.map((isBarred) => [{ ...copy(0, rangeOf(0)), voters: [1, 2, 3].map(toMemberId), isBarred }])
+        ...barred.map((isBarred) => [{ ...replica(0, rangeOf(0)), voters: [1, 2, 3].map(toMemberId), isBarred }])
       )[0] as unknown[]
     expect.equal(ofFirst(false, true, true), [0, 1, 255])
     expect.equal(ofFirst(false, false, true).slice(0, 1), [1], 'it elects a master')

@@ -13,13 +13,13 @@ import {
   toTerm
 } from '../../src/base/index.js'
 import type { PartitionId } from '../../src/base/index.js'
-import { foundMap } from '../../src/core/cluster-map/index.js'
+import { createInitialMap } from '../../src/core/cluster-map/index.js'
 import { ALL_BUCKETS, ALL_FRONT, batchKey, encodeBatchNumber } from '../../src/core/disk-format/index.js'
-import { ValueOverlay } from '../../src/core/kv/index.js'
+import { WriteBuffer } from '../../src/core/kv/index.js'
 import { GroupCommit } from '../../src/node/index.js'
 import { emptyPartition } from '../../src/node/persistence/boot.js'
 import type { PartitionBoot } from '../../src/node/persistence/boot.js'
-import { BucketSides } from '../../src/node/persistence/bucket-sides.js'
+import { BucketDoubleBuffer } from '../../src/node/persistence/bucket-sides.js'
 import { ReplicaSet } from '../../src/node/replicas/replica-set.js'
 import { defaultTuning } from '../../src/ports/index.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
@@ -31,7 +31,7 @@ import { noQueueServices } from './no-queue-services.js'
 const SELF = toMemberId(1)
 const PARTITION = toPartitionId(0)
 const found = (partitionCount: number): ClusterMap =>
-  foundMap({
+  createInitialMap({
     clusterId: toClusterId('ab'.repeat(16)),
     clusterName: '',
     names: ['a', 'b'].map(toNodeName),
@@ -40,11 +40,11 @@ const found = (partitionCount: number): ClusterMap =>
     replicaSets: Array.from({ length: partitionCount }, () => [0]),
     replicaCount: 0
   })
-const FOUNDING = found(1)
+const INITIAL_MAP = found(1)
 /** A cluster map in which the partition has lost all its replicas, and starts again empty on this node. */
 const RECOVERED: ClusterMap = {
-  ...FOUNDING,
-  partitions: FOUNDING.partitions.map((placed) => ({
+  ...INITIAL_MAP,
+  partitions: INITIAL_MAP.partitions.map((placed) => ({
     ...placed,
     recovery: { member: SELF, term: toTerm(2 ** 20), isEmpty: true }
   }))
@@ -54,7 +54,7 @@ const RECOVERED: ClusterMap = {
  * The replicas of a node that has just started, on a fake disk that completes range deletions only when the test calls
  * `settle`.
  */
-class Started {
+class ReplicaSetFixture {
   readonly replicas: ReplicaSet
   /** Deletions that the disk has not completed. */
   readonly #deletions: Array<() => void> = []
@@ -100,11 +100,11 @@ class Started {
     const owner = {
       ...noQueueServices,
       sendToMember() {},
-      snapshotWanted() {},
+      requestSnapshot() {},
       applied() {},
       compare() {},
       mapApplied() {},
-      resliced() {},
+      onSliceChanged() {},
       replicasMayStart: start,
       isMajorityPresent: () => true
     }
@@ -114,8 +114,8 @@ class Started {
         commit,
         disk,
         effects,
-        sides: new BucketSides({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }),
-        overlay: new ValueOverlay(),
+        sides: new BucketDoubleBuffer({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }),
+        writeBuffer: new WriteBuffer(),
         events: owner
       }),
       owner,
@@ -139,7 +139,7 @@ class Started {
 
 suite('a recovery on a node that has just started', ({ test }) => {
   test('waits until the rest of an earlier replica is deleted: the partition would lose its buckets and sessions otherwise', () => {
-    const started = new Started(RECOVERED, new Map([[PARTITION, { ...emptyPartition, isRetired: true }]]))
+    const started = new ReplicaSetFixture(RECOVERED, new Map([[PARTITION, { ...emptyPartition, isRetired: true }]]))
     const { replicas } = started
     started.settle()
     expect.ok(replicas.get(PARTITION))
@@ -154,7 +154,7 @@ suite('a second recovery', ({ test }) => {
       ...map
     } = found(2)
     if (left === undefined || right === undefined) throw new Error('the map has two partitions')
-    const started = new Started(
+    const started = new ReplicaSetFixture(
       {
         ...map,
         systemVoters: [toMemberId(2)],
@@ -186,7 +186,7 @@ suite('a replica with damaged records', ({ test }) => {
       ...map
     } = found(2)
     if (left === undefined || right === undefined) throw new Error('the map has two partitions')
-    const started = new Started(
+    const started = new ReplicaSetFixture(
       { ...map, systemVoters: [toMemberId(2)], partitions: [{ ...left, range: ALL_BUCKETS }] },
       new Map([[right.id, { ...emptyPartition, slice: emptySlice(right.range), failure: 'damaged' }]])
     )
@@ -201,8 +201,8 @@ suite('a replica with damaged records', ({ test }) => {
 suite('a recovery of the cluster map', ({ test }) => {
   test('is not remembered if a snapshot of the map is just arriving: this node would begin a second map once it drops its replica', () => {
     const group = { ...emptyPartition.group, installing: true }
-    const started = new Started(
-      { ...FOUNDING, systemVoters: [toMemberId(2)] },
+    const started = new ReplicaSetFixture(
+      { ...INITIAL_MAP, systemVoters: [toMemberId(2)] },
       new Map([[SYSTEM_PARTITION, { ...emptyPartition, group }]])
     )
     const { replicas } = started
@@ -221,7 +221,7 @@ suite('a recovery of the cluster map', ({ test }) => {
 suite('the records that a node reads at its start', ({ test }) => {
   test('are not kept: the old logs would take up memory as long as the process runs', () => {
     const boots = new Map([[PARTITION, emptyPartition]])
-    const { replicas } = new Started(FOUNDING, boots)
+    const { replicas } = new ReplicaSetFixture(INITIAL_MAP, boots)
     expect.ok(replicas.get(PARTITION))
     expect.is(boots.size, 0)
   })

@@ -3,7 +3,7 @@ import type { PartitionId } from '../../src/base/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { recover } from './recovery-life.js'
-import { complete, filled, grown, isReady, mapOn } from './scaling-world.js'
+import { expectAllKeys, writeKeys, startGrownCluster, waitUntilReady, mapOn } from './scaling-world.js'
 
 const KEY_COUNT = 40
 
@@ -12,7 +12,7 @@ const KEY_COUNT = 40
  * then joined and got replicas.
  */
 async function survivedBy(seed: string): Promise<World> {
-  const world = await grown(seed, 'abcd', 8, { replicas: 2, tuning: { replaceAfterMs: 5000 } })
+  const world = await startGrownCluster(seed, 'abcd', 8, { replicas: 2, tuning: { replaceAfterMs: 5000 } })
   await world.run(3000)
   for (const name of 'bcd') world.lose(name)
   await world.run(8000)
@@ -20,10 +20,10 @@ async function survivedBy(seed: string): Promise<World> {
   for (const name of 'xy') {
     world.add(name, { kind: 'joiner' }, [world.node('a').address])
     world.start(name)
-    await isReady(world, name)
+    await waitUntilReady(world, name)
   }
   await world.run(30_000)
-  await filled(world, KEY_COUNT)
+  await writeKeys(world, KEY_COUNT)
   return world
 }
 
@@ -79,7 +79,7 @@ suite('a partition that was recovered without any replica', ({ test }) => {
         return false
       }, 3000)
       expect.is(hasBegunAgain, false)
-      await complete(world, 'a', KEY_COUNT)
+      await expectAllKeys(world, 'a', KEY_COUNT)
     },
     { limitMs: 60_000 }
   )
@@ -87,17 +87,17 @@ suite('a partition that was recovered without any replica', ({ test }) => {
 
 suite('a cluster map that is recovered twice, each time without a copy of its log', ({ test }) => {
   test('gets a coordinator whose reports count, so that new nodes become ready', async () => {
-    const world = await grown('map recovered twice', 'ab', 1)
+    const world = await startGrownCluster('map recovered twice', 'ab', 1)
     const join = async (name: string, through: string): Promise<void> => {
       world.add(name, { kind: 'joiner' }, [world.node(through).address])
       world.start(name)
-      await isReady(world, name)
+      await waitUntilReady(world, name)
     }
     world.lose('a')
     expect.is(await recover(world, 'b', ['a']), undefined)
     world.crash('b', 'nothing') // forces one more election, so the term rises above the one that the recovery set
     world.start('b')
-    await isReady(world, 'b')
+    await waitUntilReady(world, 'b')
     await join('c', 'b')
     await world.run(1000)
     world.lose('b')

@@ -1,6 +1,6 @@
 import { expect, suite } from '../harness.js'
 import { recover } from './recovery-life.js'
-import { complete, filled, grown } from './scaling-world.js'
+import { expectAllKeys, writeKeys, startGrownCluster } from './scaling-world.js'
 
 const KEY_COUNT = 20
 
@@ -8,7 +8,7 @@ suite(
   'a partition of which one node is lost, while another one needs a snapshot that does not fit on its disk',
   ({ test }) => {
     test('has a master but commits nothing, until a recovery continues it from that master with all its keys', async () => {
-      const world = await grown('lost and full', 'abc', 1, {
+      const world = await startGrownCluster('lost and full', 'abc', 1, {
         tuning: { logRetainBytes: 1, logBytesMin: 100, lazyFlushMs: 20, smallPartitionBytes: 1 }
       })
       await world.run(5000)
@@ -16,7 +16,7 @@ suite(
       const [lost = '', full = ''] = [...'abc'].filter((name) => name !== master)
       world.node(full).disk.availableBytes = -1
       await world.run(2000)
-      await filled(world, KEY_COUNT, master)
+      await writeKeys(world, KEY_COUNT, master)
       await world.run(1000)
       world.lose(lost)
       await world.run(10_000)
@@ -24,7 +24,7 @@ suite(
       expect.is(await recover(world, master, [lost]), undefined)
       expect.is((await world.delete(master, 'unused')).kind, 'delete')
       expect.is((await world.set(master, 'new', 'value')).kind, 'set')
-      await complete(world, master, KEY_COUNT)
+      await expectAllKeys(world, master, KEY_COUNT)
     })
   }
 )

@@ -2,7 +2,7 @@ import { Prng } from '../../src/base/index.js'
 import type { KvErrorDetail } from '../../src/base/index.js'
 import type { World, WorldOptions } from '../../sim/world/world.js'
 import { expect } from '../harness.js'
-import { ask, grown, isReady, mapOn } from './scaling-world.js'
+import { requestScaling, startGrownCluster, waitUntilReady, mapOn } from './scaling-world.js'
 
 const KEY_COUNT = 24
 const NAMES = 'abcdefgh'
@@ -19,19 +19,19 @@ const pick = <Value>(random: Prng, values: readonly Value[]): Value => values[ra
  * @returns the error, or undefined on success
  */
 export async function recover(world: World, at: string, lost: readonly string[]): Promise<KvErrorDetail | undefined> {
-  let answer: readonly [KvErrorDetail | undefined] | undefined
+  let response: readonly [KvErrorDetail | undefined] | undefined
   world.node(at).driver?.recover(lost, { timeoutMs: 30_000 }, (given) => {
-    answer = [given]
+    response = [given]
   })
-  expect.ok(await world.until(() => answer !== undefined, 40_000), 'there is a response')
-  return answer?.[0]
+  expect.ok(await world.until(() => response !== undefined, 40_000), 'there is a response')
+  return response?.[0]
 }
 
 /** Waits until each of these nodes knows a master of every partition, then writes through each node. */
-export async function takesWrites(world: World, names: readonly string[]): Promise<void> {
-  const isWhole = (): boolean => names.every((name) => world.node(name).driver?.status().partitions.masterless === 0)
+export async function expectWritable(world: World, names: readonly string[]): Promise<void> {
+  const isHealthy = (): boolean => names.every((name) => world.node(name).driver?.status().partitions.masterless === 0)
   expect.ok(
-    await world.until(isWhole, 60_000),
+    await world.until(isHealthy, 60_000),
     `partitions without a master: ${JSON.stringify(
       names.map((name) =>
         world
@@ -48,12 +48,12 @@ export async function takesWrites(world: World, names: readonly string[]): Promi
 
 /** Tells node `at` to make member `name` leave the cluster. @returns the error, or undefined on success */
 export async function leave(world: World, at: string, name: string): Promise<KvErrorDetail | undefined> {
-  let answer: readonly [KvErrorDetail | undefined] | undefined
+  let response: readonly [KvErrorDetail | undefined] | undefined
   world.node(at).driver?.changeMember(name, 'leave', { timeoutMs: 10_000 }, (given) => {
-    answer = [given]
+    response = [given]
   })
-  expect.ok(await world.until(() => answer !== undefined, 15_000), 'there is a response')
-  return answer?.[0]
+  expect.ok(await world.until(() => response !== undefined, 15_000), 'there is a response')
+  return response?.[0]
 }
 
 /**
@@ -91,7 +91,7 @@ async function joins(world: World, name: string, through: readonly string[]): Pr
     through.map((each) => world.node(each).address)
   )
   world.start(name)
-  await isReady(world, name)
+  await waitUntilReady(world, name)
 }
 
 /**
@@ -99,13 +99,13 @@ async function joins(world: World, name: string, through: readonly string[]): Pr
  * the cluster map.
  */
 export async function joinedAfterLoss(seed: string): Promise<World> {
-  const world = await grown(seed, 'abc', 1, { tuning: { replaceAfterMs: 5000 } })
+  const world = await startGrownCluster(seed, 'abc', 1, { tuning: { replaceAfterMs: 5000 } })
   world.lose('c')
   await world.run(20_000)
   for (const name of ['a', 'b']) {
     world.crash(name)
     world.start(name)
-    await isReady(world, name)
+    await waitUntilReady(world, name)
   }
   await joins(world, 'd', ['a'])
   return world
@@ -136,11 +136,14 @@ async function heldKeys(world: World, names: readonly string[]): Promise<Set<str
  * a member leaves. An operator recovers it and adds new machines. Afterwards every key with a remaining replica must be
  * readable, all partitions must take writes, and the cluster must tolerate as many failures as before.
  */
-export async function recoveryLife(seed: string, options: Partial<WorldOptions> = {}): Promise<void> {
+export async function runRecoveryScenario(seed: string, options: Partial<WorldOptions> = {}): Promise<void> {
   const random = new Prng(`recovery ${seed}`)
   const names = [...NAMES.slice(0, random.between(2, NAMES.length))]
   const partitions = 2 ** random.below(4)
-  const world = await grown(seed, names.join(''), partitions, { tuning: { replaceAfterMs: 20_000 }, ...options })
+  const world = await startGrownCluster(seed, names.join(''), partitions, {
+    tuning: { replaceAfterMs: 20_000 },
+    ...options
+  })
   world.onDeparted = ({ name }) => {
     world.events.after(DEPARTED_US, () => {
       if (world.node(name).isUp) world.crash(name)
@@ -149,7 +152,7 @@ export async function recoveryLife(seed: string, options: Partial<WorldOptions> 
   for (let i = 0; i < KEY_COUNT; i++)
     expect.is((await world.set(pick(random, names), `key ${i}`, `value ${i}`, 20_000)).kind, 'set')
   if (random.below(3) === 0) {
-    await ask(world, pick(random, names), 2 ** random.below(5))
+    await requestScaling(world, pick(random, names), 2 ** random.below(5))
     await world.run(random.between(0, 3000))
   }
   let leaver: string | undefined = pick(random, names)
@@ -193,22 +196,24 @@ export async function recoveryLife(seed: string, options: Partial<WorldOptions> 
   const held = await heldKeys(world, left)
   // A leaving member continues to leave, unless all other members are lost.
   const staying = left.length === 1 ? left : left.filter((name) => name !== leaver)
-  const [asked, other] = [pick(random, staying), pick(random, staying)]
-  const away = mapOn(world, asked)
+  const [requested, other] = [pick(random, staying), pick(random, staying)]
+  const away = mapOn(world, requested)
     .members.map(({ name }) => name)
     .filter((name) => lost.includes(name) || !world.node(name).isUp)
-  const { acknowledged, stop } = writeOn(world, asked) // partitions that still have a quorum take writes
+  const { acknowledged, stop } = writeOn(world, requested) // partitions that still have a quorum take writes
   // Two operators may request a recovery at the same time.
   world.node(other).driver?.recover(away, { timeoutMs: 30_000 }, () => {})
-  let refusal = await recover(world, asked, away)
-  if (/again.* in a minute|after a minute: try again/.test(JSON.stringify(refusal))) {
+  let rejection = await recover(world, requested, away)
+  if (/again.* in a minute|after a minute: try again/.test(JSON.stringify(rejection))) {
     // the response says to try again after a minute
     await world.run(60_000)
-    refusal = await recover(world, asked, away)
+    rejection = await recover(world, requested, away)
   }
   expect.ok(
-    refusal === undefined || refusal.code === 'member_unknown' || (away.length === 0 && refusal.code === 'bad_request'),
-    JSON.stringify(refusal)
+    rejection === undefined ||
+      rejection.code === 'member_unknown' ||
+      (away.length === 0 && rejection.code === 'bad_request'),
+    JSON.stringify(rejection)
   )
   if (random.below(2) === 0) {
     // a node restarts just after the recovery
@@ -217,7 +222,7 @@ export async function recoveryLife(seed: string, options: Partial<WorldOptions> 
     world.crash(name, 'nothing')
     world.start(name)
   }
-  await takesWrites(world, staying)
+  await expectWritable(world, staying)
   stop()
   for (const key of [...held, ...acknowledged])
     expect.is(
@@ -229,14 +234,14 @@ export async function recoveryLife(seed: string, options: Partial<WorldOptions> 
   if (isCutOff || random.below(2) === 0) {
     // the nodes that were declared lost return
     const running = lost.find((name) => world.node(name).isUp)
-    if (running !== undefined && random.below(2) === 0) await ask(world, running, 2 ** random.below(5))
+    if (running !== undefined && random.below(2) === 0) await requestScaling(world, running, 2 ** random.below(5))
     world.network.heal()
     for (const name of lost) world.startIfStopped(name)
     expect.ok(
       await world.until(() => lost.every((name) => world.node(name).hasDeparted || !world.node(name).isUp), 30_000),
       'nodes that were declared lost learn it'
     )
-    await takesWrites(world, staying)
+    await expectWritable(world, staying)
   }
   const all = [...staying]
   for (const name of names.filter((each) => !staying.includes(each))) {
@@ -260,6 +265,6 @@ export async function recoveryLife(seed: string, options: Partial<WorldOptions> 
     ),
     'the plan ends'
   )
-  await takesWrites(world, all)
+  await expectWritable(world, all)
   await agree(world, all)
 }

@@ -3,24 +3,24 @@ import { hardStateKey, draftKey, installingKey } from '../../src/core/disk-forma
 import { DiskError } from '../../src/ports/index.js'
 import { Prng, SYSTEM_PARTITION, toEpoch, toPartitionId } from '../../src/base/index.js'
 import type { MemberId } from '../../src/base/index.js'
-import { Recovery } from '../../src/node/coordinator/recovery.js'
+import { QuorumRecovery } from '../../src/node/coordinator/recovery.js'
 import { MAP_MEMBER_COUNT_MAX } from '../../protocols/cluster/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { peerOf } from '../core/cluster-map/harness.js'
 import { fakeCalls, fakeContext } from './fake-context.js'
-import { agree, leave, recover, recoveryLife, takesWrites } from './recovery-life.js'
-import { ask, complete, filled, grown, isReady, mapOn } from './scaling-world.js'
+import { agree, leave, recover, runRecoveryScenario, expectWritable } from './recovery-life.js'
+import { requestScaling, expectAllKeys, writeKeys, startGrownCluster, waitUntilReady, mapOn } from './scaling-world.js'
 
-/** The number of random runs. Their seeds are 0, 1, 2 and so on. `recoveryLife` accepts any other seed, too. */
-const LIFE_COUNT = 12
+/** The number of random runs. Their seeds are 0, 1, 2 and so on. `runRecoveryScenario` accepts any other seed, too. */
+const RUN_COUNT = 12
 
 suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'continues with the one node of three that is left, and with all its data',
     async () => {
-      const world = await grown('one of three', 'abc', 4)
-      await filled(world, 20)
+      const world = await startGrownCluster('one of three', 'abc', 4)
+      await writeKeys(world, 20)
       await world.run(5000)
       for (const name of 'ab') world.crash(name)
       await world.run(100)
@@ -28,8 +28,8 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
       await world.run(100)
       world.crash('c', 'nothing') // the recovered state must already be on its disk
       world.start('c')
-      await takesWrites(world, ['c'])
-      await complete(world, 'c', 20)
+      await expectWritable(world, ['c'])
+      await expectAllKeys(world, 'c', 20)
       expect.is(
         await recover(world, 'c', ['a']).then((failure) => failure?.code),
         'member_unknown',
@@ -42,16 +42,16 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'keeps both halves of a partition that was being split',
     async () => {
-      const world = await grown('to split', 'abc', 1)
-      await filled(world, 20)
+      const world = await startGrownCluster('to split', 'abc', 1)
+      await writeKeys(world, 20)
       await world.run(3000)
       world.node('a').driver?.scale(2, { timeoutMs: 10_000 }, () => {})
       expect.ok(await world.until(() => mapOn(world, 'c').partitions.length === 2, 5000))
       for (const name of 'ab') world.crash(name)
       await world.run(8000)
       expect.is(await recover(world, 'c', ['a', 'b']), undefined)
-      await takesWrites(world, ['c'])
-      await complete(world, 'c', 20)
+      await expectWritable(world, ['c'])
+      await expectAllKeys(world, 'c', 20)
     },
     { limitMs: 60_000 }
   )
@@ -59,7 +59,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'is not recovered if a named node is running, or if an unreachable node is not named',
     async () => {
-      const world = await grown('refused', 'abcd', 2)
+      const world = await startGrownCluster('refused', 'abcd', 2)
       for (const name of 'ab') world.crash(name)
       await world.run(20_000)
       const reasonOf = async (lost: string): Promise<string> => JSON.stringify(await recover(world, 'c', [...lost]))
@@ -67,7 +67,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
       expect.match(await reasonOf('abd'), /d is not lost, but running/)
       expect.match(await reasonOf('d'.repeat(MAP_MEMBER_COUNT_MAX + 1)), /"d is not lost, but running/)
       world.start('a')
-      await takesWrites(world, ['c', 'd'])
+      await expectWritable(world, ['c', 'd'])
     },
     { limitMs: 60_000 }
   )
@@ -75,21 +75,21 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'continues with the replicas of a leaving member, even if that is the only node left',
     async () => {
-      const world = await grown('leaver', 'abcde', 8)
-      await filled(world, 30)
+      const world = await startGrownCluster('leaver', 'abcde', 8)
+      await writeKeys(world, 30)
       await world.run(3000)
       expect.is(await leave(world, 'a', 'd'), undefined)
       for (const name of 'bc') world.crash(name)
       await world.run(8000)
       expect.is(await recover(world, 'a', ['b', 'c']), undefined)
-      await takesWrites(world, ['a', 'e'])
-      await complete(world, 'a', 30)
-      const last = await grown('last leaver', 'abcd', 4)
+      await expectWritable(world, ['a', 'e'])
+      await expectAllKeys(world, 'a', 30)
+      const last = await startGrownCluster('last leaver', 'abcd', 4)
       expect.is(await leave(last, 'a', 'd'), undefined)
       for (const name of 'abc') last.crash(name)
       await last.run(8000)
       expect.is(await recover(last, 'd', ['a', 'b', 'c']), undefined)
-      await takesWrites(last, ['d'])
+      await expectWritable(last, ['d'])
     },
     { limitMs: 60_000 }
   )
@@ -97,7 +97,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'requires all unreachable nodes to be named, including a leaving one',
     async () => {
-      const world = await grown('leaver away', 'abcde', 8)
+      const world = await startGrownCluster('leaver away', 'abcde', 8)
       expect.is(await leave(world, 'a', 'd'), undefined)
       for (const name of 'bcd') world.crash(name)
       await world.run(20_000)
@@ -109,16 +109,16 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'does not count on a replica that has lost its log',
     async () => {
-      const world = await grown('damaged', 'abc', 2)
-      await filled(world, 10)
+      const world = await startGrownCluster('damaged', 'abc', 2)
+      await writeKeys(world, 10)
       await world.run(3000)
       for (const name of 'cb') world.crash(name, 'nothing')
       expect.ok(world.node('b').disk.corrupt(hardStateKey(toPartitionId(0))))
       world.start('b')
       await world.run(8000)
       expect.is(await recover(world, 'a', ['c']), undefined)
-      await takesWrites(world, ['a', 'b'])
-      await complete(world, 'b', 10)
+      await expectWritable(world, ['a', 'b'])
+      await expectAllKeys(world, 'b', 10)
     },
     { limitMs: 60_000 }
   )
@@ -126,7 +126,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'does not count a replica that was removed and added again, and is still empty',
     async () => {
-      const world = await grown('removed', 'abcd', 2, { tuning: { replaceAfterMs: 20_000 } })
+      const world = await startGrownCluster('removed', 'abcd', 2, { tuning: { replaceAfterMs: 20_000 } })
       // A replica moves from c to d now, and back to c after d is lost. Node b is isolated from a, so a cannot tell it
       // about these moves.
       world.partition(['a'], ['b'])
@@ -145,7 +145,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
         ),
         undefined
       )
-      await takesWrites(world, ['b', 'c'])
+      await expectWritable(world, ['b', 'c'])
     },
     { limitMs: 60_000 }
   )
@@ -153,8 +153,8 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'continues although the remaining voters do not reach each other',
     async () => {
-      const world = await grown('split', 'abcde', 4)
-      await filled(world, 20)
+      const world = await startGrownCluster('split', 'abcde', 4)
+      await writeKeys(world, 20)
       await world.run(3000)
       world.partition(['a'], ['b'])
       world.crash('e')
@@ -170,7 +170,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
       for (const name of 'abcd')
         for (let i = 0; i < 20; i++)
           expect.is((await world.set(name, `after ${i}`, name, 20_000)).kind, 'set', `${i} through ${name}`)
-      await complete(world, 'c', 20)
+      await expectAllKeys(world, 'c', 20)
     },
     { limitMs: 60_000 }
   )
@@ -179,11 +179,11 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
     'waits for the newest replica while it cannot be read, and continues without this replica once its node is declared lost too',
     async () => {
       for (const end of ['read again', 'given up'] as const) {
-        const world = await grown(`unreadable, ${end}`, 'abc', 1)
-        await filled(world, 10)
+        const world = await startGrownCluster(`unreadable, ${end}`, 'abc', 1)
+        await writeKeys(world, 10)
         await world.run(3000)
         world.crash('a', 'nothing')
-        await filled(world, 20, 'b')
+        await writeKeys(world, 20, 'b')
         await world.run(1000)
         const { disk } = world.node('b')
         disk.failReads(new DiskError('read_failed', 'a simulated read error'))
@@ -198,8 +198,8 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
           expect.is(await recover(world, 'a', ['b']), undefined)
         }
         disk.failReads(undefined)
-        await takesWrites(world, [left])
-        await complete(world, left, end === 'given up' ? 10 : 20)
+        await expectWritable(world, [left])
+        await expectAllKeys(world, left, end === 'given up' ? 10 : 20)
       }
     },
     { limitMs: 60_000 }
@@ -208,8 +208,8 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'continues from the replica that has all acknowledged writes, even if another log is longer',
     async () => {
-      const world = await grown('longer log', 'abcde', 1, { replicas: 5 })
-      await filled(world, 5)
+      const world = await startGrownCluster('longer log', 'abcde', 1, { replicas: 5 })
+      await writeKeys(world, 5)
       expect.is(world.node('b').driver?.partitions()[0]?.master, 'a')
       world.partition(['a'], ['b', 'c', 'd', 'e'])
       for (let i = 0; i < 40; i++) {
@@ -223,14 +223,14 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
           )
         await world.run(10)
       }
-      await filled(world, 10, 'b')
+      await writeKeys(world, 10, 'b')
       await world.run(1000)
       for (const name of 'cde') world.crash(name)
       await world.run(3000) // b alone cannot remain master, so no master will truncate a's longer log
       world.network.heal()
       await world.run(8000)
       expect.is(await recover(world, 'a', ['c', 'd', 'e']), undefined)
-      await complete(world, 'a', 10)
+      await expectAllKeys(world, 'a', 10)
     },
     { limitMs: 60_000 }
   )
@@ -238,8 +238,8 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'continues from the newest replica, even if that replica was unreadable for a moment and was being replaced by a snapshot from a lost node',
     async () => {
-      const world = await grown('half filled', 'abc', 1)
-      await filled(world, 10)
+      const world = await startGrownCluster('half filled', 'abc', 1)
+      await writeKeys(world, 10)
       await world.run(3000)
       world.crash('a', 'nothing')
       for (let i = 0; i < 100; i++)
@@ -258,8 +258,8 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
       world.start('a')
       await world.run(8000)
       expect.is(await recover(world, 'a', [master]), undefined)
-      await takesWrites(world, ['a', slave])
-      await complete(world, slave, 10)
+      await expectWritable(world, ['a', slave])
+      await expectAllKeys(world, slave, 10)
       expect.is((await world.get('a', 'large 99', { timeoutMs: 20_000 })).kind, 'value')
     },
     { limitMs: 60_000 }
@@ -268,7 +268,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     "continues with a new node that had not received the map's log yet",
     async () => {
-      const world = await grown('newcomer', 'ab', 2)
+      const world = await startGrownCluster('newcomer', 'ab', 2)
       world.add('c', { kind: 'joiner' }, [world.node('a').address])
       world.start('c')
       expect.ok(
@@ -278,7 +278,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
       for (const name of 'ab') world.crash(name)
       await world.run(8000)
       expect.is(await recover(world, 'c', ['a', 'b']), undefined)
-      await takesWrites(world, ['c'])
+      await expectWritable(world, ['c'])
     },
     { limitMs: 60_000 }
   )
@@ -286,7 +286,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     "has one coordinator, even if no copy of the map's log is left and two nodes get the request at once",
     async () => {
-      const world = await grown('asked twice', 'abcdefgh', 4)
+      const world = await startGrownCluster('asked twice', 'abcdefgh', 4)
       await world.run(3000)
       const { members, systemVoters } = mapOn(world, 'a')
       const lost = members.filter(({ id }) => systemVoters.includes(id)).map(({ name }) => name)
@@ -298,7 +298,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
       await world.run(100)
       for (const name of left) world.crash(name, 'nothing') // the recovered partitions must already be on the disks
       for (const name of left) world.start(name)
-      await takesWrites(world, left)
+      await expectWritable(world, left)
       await agree(world, left)
       expect.ok(
         await world.until(() => left.every((name) => world.node(name).driver?.status().failureTolerance === 1), 60_000),
@@ -309,18 +309,18 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   )
 
   test("does not continue from a map that is older than another remaining node's, if no log of the map is left", async () => {
-    const map = mapOn(await grown('older map', 'abc', 1), 'a')
+    const map = mapOn(await startGrownCluster('older map', 'abc', 1), 'a')
     const [self, other, lost] = map.members.map(({ id }) => id) as [MemberId, MemberId, MemberId]
     for (const lead of [0, 1]) {
-      let questionId = 0
+      let requestId = 0
       let count = 0
       const calls = fakeCalls({
         send: (_peers, message) => {
-          if (message.kind === 'replicas-request') questionId = message.id
+          if (message.kind === 'replicas-request') requestId = message.id
           return true
         }
       })
-      const recovery = new Recovery(
+      const recovery = new QuorumRecovery(
         fakeContext({
           cluster: { map, selfMember: self, mayLackNewerMap: false },
           replicas: {
@@ -338,7 +338,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
       recovery.recoverMap(command, 0)
       calls.step(
         peerOf(other),
-        { kind: 'replicas-reply', id: questionId, epoch: toEpoch(map.epoch + lead), replicas: [] },
+        { kind: 'replicas-reply', id: requestId, epoch: toEpoch(map.epoch + lead), replicas: [] },
         10
       )
       recovery.recoverMap(command, 20)
@@ -349,11 +349,11 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'keeps a new member and its data if the only remaining log of the map is older than that member',
     async () => {
-      const world = await grown('older log', 'abcde', 4)
+      const world = await startGrownCluster('older log', 'abcde', 4)
       world.crash('e', 'nothing')
       world.add('f', { kind: 'joiner' }, [world.node('a').address])
       world.start('f')
-      await isReady(world, 'f')
+      await waitUntilReady(world, 'f')
       await world.run(3000)
       for (const name of 'abcd') world.crash(name)
       world.start('e')
@@ -368,7 +368,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
         'it accepts the new member, which its map lacks, after a minute alone'
       )
       expect.is(await recover(world, 'e', ['a', 'b', 'c', 'd']), undefined)
-      await takesWrites(world, ['e', 'f'])
+      await expectWritable(world, ['e', 'f'])
       expect.equal(
         mapOn(world, 'e').members.map(({ name }) => name),
         ['e', 'f']
@@ -380,33 +380,33 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'stops nodes that were only isolated, whatever they have decided in the meantime',
     async () => {
-      const world = await grown('cut off', 'abc', 4)
+      const world = await startGrownCluster('cut off', 'abc', 4)
       world.partition(['a', 'b'], ['c'])
       await world.run(8000)
       expect.is(await recover(world, 'c', ['a', 'b']), undefined)
-      expect.is(await ask(world, 'a', 16), undefined)
+      expect.is(await requestScaling(world, 'a', 16), undefined)
       await world.run(20_000)
       world.network.heal()
       expect.ok(
         await world.until(() => world.node('a').hasDeparted && world.node('b').hasDeparted, 20_000),
         'they learn that they are no longer members'
       )
-      await takesWrites(world, ['c'])
+      await expectWritable(world, ['c'])
     },
     { limitMs: 60_000 }
   )
 
   test('gets the requests of a node that was declared lost as soon as that node knows it, although its old replicas still have a quorum', async () => {
-    const world = await grown('told', 'ab', 1)
+    const world = await startGrownCluster('told', 'ab', 1)
     await world.run(5000)
     world.crash('a')
     expect.is(await recover(world, 'b', ['a']), undefined)
-    await filled(world, 1, 'b')
+    await writeKeys(world, 1, 'b')
     world.start('a')
     expect.ok(await world.until(() => world.node('a').hasDeparted, 20_000))
-    await complete(world, 'a', 1)
-    await filled(world, 2, 'a')
-    await complete(world, 'b', 2)
+    await expectAllKeys(world, 'a', 1)
+    await writeKeys(world, 2, 'a')
+    await expectAllKeys(world, 'b', 2)
   })
 
   test(
@@ -416,11 +416,11 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
       const world = new World({ seed: 'placed' })
       for (const name of names) world.add(name, namedOrigin(names, { partitions: 4, groups: [['b', 'c']] }))
       for (const name of names) world.start(name)
-      for (const name of names) await isReady(world, name)
+      for (const name of names) await waitUntilReady(world, name)
       for (const name of 'bc') world.wipe(name)
       await world.run(1000)
       expect.is(await recover(world, 'a', ['b', 'c']), undefined)
-      await takesWrites(world, ['a'])
+      await expectWritable(world, ['a'])
       for (const name of 'bc') world.start(name)
       expect.ok(
         await world.until(
@@ -432,7 +432,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
         ),
         'as the file says'
       )
-      await takesWrites(world, names)
+      await expectWritable(world, names)
     },
     { limitMs: 60_000 }
   )
@@ -440,7 +440,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'cannot continue with only a new node that was never admitted, and says so',
     async () => {
-      const world = await grown('only a newcomer', 'abc', 4)
+      const world = await startGrownCluster('only a newcomer', 'abc', 4)
       for (const name of 'ab') world.crash(name)
       world.add('d', { kind: 'joiner' }, [world.node('c').address])
       world.start('d')
@@ -459,24 +459,24 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
   test(
     'can be recovered again a second later, when the node that recovered it is lost',
     async () => {
-      const world = await grown('again', 'abcdef', 8)
-      await filled(world, 20)
+      const world = await startGrownCluster('again', 'abcdef', 8)
+      await writeKeys(world, 20)
       for (const name of 'def') world.crash(name)
       await world.run(6000)
       expect.is(await recover(world, 'b', ['d', 'e', 'f']), undefined)
       world.crash('a')
       await world.run(600)
       expect.is(await recover(world, 'c', ['a']), undefined)
-      await takesWrites(world, ['b', 'c'])
+      await expectWritable(world, ['b', 'c'])
     },
     { limitMs: 60_000 }
   )
 
   // With seed 820011, a partition is recovered from a replica that predates the partition's last split.
-  for (const seed of [...Array(LIFE_COUNT).keys(), 820011]) {
+  for (const seed of [...Array(RUN_COUNT).keys(), 820011]) {
     test(
       `keeps every key with a remaining replica, and becomes as safe as it was: seed ${seed}`,
-      () => recoveryLife(String(seed)),
+      () => runRecoveryScenario(String(seed)),
       { limitMs: 60_000 }
     )
   }

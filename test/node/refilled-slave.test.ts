@@ -24,12 +24,12 @@ suite('a slave that needs a snapshot', ({ test }) => {
   test(
     'catches up while clients write: writes are slowed down before its replica is dropped',
     async () => {
-      for (const everyMs of WRITES_EVERY_MS) await becomesWhole(everyMs)
+      for (const everyMs of WRITES_EVERY_MS) await expectCatchUp(everyMs)
     },
     { limitMs: 120_000 }
   )
 
-  async function becomesWhole(everyMs: number): Promise<void> {
+  async function expectCatchUp(everyMs: number): Promise<void> {
     const world = new World({ seed: 'refilled slave', tuning: { logRetainBytes: LOG_BYTES, logBytesMin: 1000 } })
     const groups = Array.from({ length: 16 }, () => NAMES)
     for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: 16, groups }))
@@ -62,18 +62,18 @@ suite('a slave that needs a snapshot', ({ test }) => {
       )
     }
     const endMs = world.nowMs + 90_000
-    let isWhole = false // whether the slave has its snapshot, and all entries that it still lacks fit into `LOG_BYTES`
-    for (let key = 0; !isWhole && world.nowMs < endMs; key = (key + 1) % KEYS) {
+    let isCaughtUp = false // whether the slave has its snapshot, and all entries that it still lacks fit into `LOG_BYTES`
+    for (let key = 0; !isCaughtUp && world.nowMs < endMs; key = (key + 1) % KEYS) {
       await set(key)
-      isWhole = await world.until(checkCaughtUp, everyMs)
+      isCaughtUp = await world.until(checkCaughtUp, everyMs)
     }
-    for (let key = 0; isWhole && key < KEYS; key++) {
+    for (let key = 0; isCaughtUp && key < KEYS; key++) {
       // the slave must stay caught up
       await set(key)
       await world.until(checkCaughtUp, everyMs)
     }
     expect.ok(
-      isWhole,
+      isCaughtUp,
       `${installs} times its state was replaced, and it is ${role} at ${reportOf('c').appliedIndex} of ${reportOf('a').appliedIndex}`
     )
     expect.is(installs, 1)

@@ -1,6 +1,6 @@
 import { toPartitionId } from '../../src/base/index.js'
 import { logRange } from '../../src/core/disk-format/index.js'
-import { Refills } from '../../src/node/replicas/refills.js'
+import { ResyncBackoff } from '../../src/node/replicas/refills.js'
 import { DiskError } from '../../src/ports/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
@@ -51,8 +51,8 @@ async function failRead(world: World): Promise<void> {
 
 suite('a replica whose state cannot be read', ({ test }) => {
   test('gets a new state at once the first time, and later after longer and longer delays', () => {
-    const refills = new Refills()
-    expect.is(refills.isDue(0), true)
+    const backoff = new ResyncBackoff()
+    expect.is(backoff.isDue(0), true)
     for (const [failedMs, delayMs] of [
       [1000, 0],
       [2000, 5000],
@@ -60,35 +60,35 @@ suite('a replica whose state cannot be read', ({ test }) => {
       [40_000, 300_000],
       [350_000, 300_000]
     ] as const) {
-      refills.begin(failedMs)
-      expect.equal([refills.isDue(failedMs + delayMs - 1), refills.isDue(failedMs + delayMs)], [false, true])
+      backoff.begin(failedMs)
+      expect.equal([backoff.isDue(failedMs + delayMs - 1), backoff.isDue(failedMs + delayMs)], [false, true])
     }
   })
 
   test('does not wait any longer once its log is full', () => {
-    const refills = new Refills()
-    for (const nowMs of [0, 1000]) refills.begin(nowMs)
+    const backoff = new ResyncBackoff()
+    for (const nowMs of [0, 1000]) backoff.begin(nowMs)
     expect.equal(
-      [refills.accepts(2000, false), refills.accepts(2000, true), refills.accepts(2000, false)],
+      [backoff.accepts(2000, false), backoff.accepts(2000, true), backoff.accepts(2000, false)],
       [false, true, true]
     )
   })
 
   test('keeps its delay from growing while delays are cut short', () => {
-    const refills = new Refills()
+    const backoff = new ResyncBackoff()
     for (const nowMs of [0, 1000, 2000]) {
-      refills.begin(nowMs)
-      refills.accepts(nowMs, true)
+      backoff.begin(nowMs)
+      backoff.accepts(nowMs, true)
     }
-    refills.begin(3000)
-    expect.equal([refills.isDue(7999), refills.isDue(8000)], [false, true])
+    backoff.begin(3000)
+    expect.equal([backoff.isDue(7999), backoff.isDue(8000)], [false, true])
   })
 
   test('starts over with the shortest delay after an hour', () => {
-    const refills = new Refills()
-    for (const nowMs of [0, 1000, 2000]) refills.begin(nowMs)
-    refills.begin(2000 + 60 * 60_000)
-    expect.is(refills.isDue(2000 + 60 * 60_000), true)
+    const backoff = new ResyncBackoff()
+    for (const nowMs of [0, 1000, 2000]) backoff.begin(nowMs)
+    backoff.begin(2000 + 60 * 60_000)
+    expect.is(backoff.isDue(2000 + 60 * 60_000), true)
   })
 })
 
@@ -141,12 +141,12 @@ suite('a replica without a state that no snapshot reaches', ({ test }) => {
     const deliverSnapshots = loseSnapshots(world)
     await failRead(world)
     world.crash('b')
-    let answer = await world.set('a', 'key', VALUE)
-    expect.is(answer.kind, 'set', 'its log still counts towards the quorum')
-    for (let count = 0; count < WRITE_COUNT && answer.kind === 'set'; count++)
-      answer = await world.set('a', 'key', VALUE)
+    let response = await world.set('a', 'key', VALUE)
+    expect.is(response.kind, 'set', 'its log still counts towards the quorum')
+    for (let count = 0; count < WRITE_COUNT && response.kind === 'set'; count++)
+      response = await world.set('a', 'key', VALUE)
     expect.ok(logBytes(world) < BOUND_BYTES, `its log has ${logBytes(world)} bytes`)
-    expect.is(answer.kind === 'failed' && answer.detail.code, 'overloaded')
+    expect.is(response.kind === 'failed' && response.detail.code, 'overloaded')
     expect.is((await world.get('a', 'key')).kind, 'value')
     deliverSnapshots()
     expect.ok(await world.until(() => roleOfC(world) === 'slave', 70_000))

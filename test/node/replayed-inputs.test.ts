@@ -5,7 +5,7 @@ import type { NodePorts } from '../../src/node/index.js'
 import type { NodeEffect, NodeInput } from '../../src/ports/index.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { ask, ends, filled, isReady } from './scaling-world.js'
+import { requestScaling, waitForPlanEnd, writeKeys, waitUntilReady } from './scaling-world.js'
 
 type Start = ConstructorParameters<typeof NodeDriver>
 /** An input without its callbacks, or the time of a turn. */
@@ -48,7 +48,7 @@ function withReads(ports: NodePorts, read: <Result>(original: () => Result) => R
 }
 
 /** Everything that one process of a node received from outside, and the effects that it emitted. */
-class Recording {
+class InputRecorder {
   readonly steps: Step[] = []
   readonly effects: string[] = []
   readonly #reads: unknown[] = []
@@ -93,11 +93,11 @@ class Recording {
       if (this.#isRunning) this.#reads.push(copy(result))
       return result
     })
-    const ask = (effect: NodeEffect): void => {
+    const emit = (effect: NodeEffect): void => {
       this.effects.push(print(effect))
-      ports.effects.ask(effect)
+      ports.effects.emit(effect)
     }
-    return [options, boot, { ...recorded, effects: { ask } }, nowMs]
+    return [options, boot, { ...recorded, effects: { emit } }, nowMs]
   }
 
   #run(turn: () => void): void {
@@ -109,7 +109,7 @@ class Recording {
   #note(step: Step): void {
     if (!this.#isRunning)
       this.steps.push(
-        copy(typeof step !== 'number' && 'answer' in step ? { ...step, answer: undefined as never } : step)
+        copy(typeof step !== 'number' && 'respond' in step ? { ...step, respond: undefined as never } : step)
       )
   }
 
@@ -125,20 +125,20 @@ class Recording {
       {
         ...withReads(ports, () => reads.next().value as never),
         effects: {
-          ask(effect) {
+          emit(effect) {
             effects.push(print(effect))
           }
         },
         scheduler: { requestTurn() {}, whenSent() {}, wakeAt() {} },
         log: silentLogger,
         fatal() {},
-        departed() {}
+        onDeparted() {}
       },
       nowMs
     )
     for (const step of copy(steps)) {
       if (typeof step === 'number') driver.turn(step)
-      else driver.input('answer' in step ? { ...step, answer() {} } : step)
+      else driver.input('respond' in step ? { ...step, respond() {} } : step)
     }
     return effects
   }
@@ -148,22 +148,22 @@ class Recording {
  * Records four nodes. Three of them take writes and split their partitions; then the fourth joins, and some replicas
  * move to it.
  */
-async function record(): Promise<readonly Recording[]> {
+async function record(): Promise<readonly InputRecorder[]> {
   const world = new World({ seed: 'replay' })
-  const recordings: Recording[] = []
+  const recordings: InputRecorder[] = []
   const start = async (name: string): Promise<void> => {
     if (name === 'a') world.add(name, { kind: 'lone', partitions: 2, replicas: 3 })
     else world.add(name, { kind: 'joiner' }, [world.node('a').address])
-    const recording = new Recording()
+    const recording = new InputRecorder()
     recordings.push(recording)
     world.node(name).Driver = recording.Driver
     world.start(name)
-    await isReady(world, name)
+    await waitUntilReady(world, name)
   }
   for (const name of 'abc') await start(name)
-  await filled(world, 20)
-  expect.is(await ask(world, 'a', 4), undefined)
-  await ends(world)
+  await writeKeys(world, 20)
+  expect.is(await requestScaling(world, 'a', 4), undefined)
+  await waitForPlanEnd(world)
   await start('d')
   expect.ok(
     await world.until(() => world.running().every(({ driver }) => driver?.status().partitions.replicas === 3), 60_000),
@@ -173,7 +173,7 @@ async function record(): Promise<readonly Recording[]> {
   return recordings
 }
 
-let recorded: Promise<readonly Recording[]> | undefined
+let recorded: Promise<readonly InputRecorder[]> | undefined
 
 suite('the recorded inputs of a node', ({ test }) => {
   test('can be replayed without disk and network, and cause the same effects in the same order', async () => {

@@ -19,7 +19,7 @@ interface Sketch {
   readonly unfit?: number[]
   readonly empty?: number[]
   readonly leaving?: number[]
-  readonly copies?: number
+  readonly replicaCount?: number
   readonly isDraining?: boolean
   /** Member n is in the zone that is the n-th letter. */
   readonly zones?: string
@@ -38,7 +38,7 @@ function step({
   unfit = [],
   empty = [],
   leaving = [],
-  copies = desired.length,
+  replicaCount = desired.length,
   isDraining = false,
   zones = ''
 }: Sketch): string {
@@ -48,7 +48,7 @@ function step({
       member: toMemberId(number),
       isPresent: !gone.includes(number) && !unheard.includes(number),
       isSilent: gone.includes(number),
-      hasJustAnswered: ![...gone, ...unsure, ...unheard].includes(number),
+      hasJustResponded: ![...gone, ...unsure, ...unheard].includes(number),
       isUnfit: unfit.includes(number),
       hasLostLog: lost.includes(number),
       isCaughtUp: !gone.includes(number) && !behind.includes(number),
@@ -60,7 +60,7 @@ function step({
     configuration: { index: toLogIndex(1), voters: ids(...voters), learners: ids(...learners) } as never,
     followers,
     desired: rolesOf(ids(...desired)),
-    spares: { copyCount: copies, mayKeep: (member) => !leaving.includes(member) },
+    spares: { replicaCount, mayKeep: (member) => !leaving.includes(member) },
     zoneOf: (member) => zones[member - 1]
   })
   return found === undefined
@@ -255,22 +255,22 @@ suite('one safe step towards the desired replicas', ({ test }) => {
     ['removes other undesired voters before the master', { voters: [1, 2, 3, 4, 5], desired: [2, 3, 4] }, 'remove 5'],
     [
       'lets members that were given up keep their replicas if there are too few others',
-      { voters: [1, 2, 3], desired: [1], copies: 3, gone: [2] },
+      { voters: [1, 2, 3], desired: [1], replicaCount: 3, gone: [2] },
       'demote 2'
     ],
     [
       'lets every member that was given up keep its replica, not only the first one',
-      { voters: [1, 3], learners: [2], desired: [1], copies: 3, gone: [2] },
+      { voters: [1, 3], learners: [2], desired: [1], replicaCount: 3, gone: [2] },
       'demote 3'
     ],
     [
       'does nothing more once all members that were given up are learners',
-      { voters: [1], learners: [2, 3], desired: [1], copies: 3, gone: [2, 3] },
+      { voters: [1], learners: [2, 3], desired: [1], replicaCount: 3, gone: [2, 3] },
       'nothing'
     ],
     [
       'removes a member that was given up and leaves, however few replicas are left',
-      { voters: [1], learners: [2, 3], desired: [1], copies: 3, gone: [2, 3], leaving: [3] },
+      { voters: [1], learners: [2, 3], desired: [1], replicaCount: 3, gone: [2, 3], leaving: [3] },
       'remove 3'
     ],
     [
@@ -305,7 +305,7 @@ suite('one safe step towards the desired replicas', ({ test }) => {
     ],
     [
       'makes room for a new member',
-      { voters: [1], learners: [2, 3, 4, 5, 6, 7, 8], desired: [1, 9], copies: 3, gone: [5] },
+      { voters: [1], learners: [2, 3, 4, 5, 6, 7, 8], desired: [1, 9], replicaCount: 3, gone: [5] },
       'remove 5'
     ],
     ['adds a learner first if all replicas move', { voters: [1], desired: [2] }, 'add-learner 2']

@@ -1,9 +1,9 @@
 import type { Operation } from '../../protocols/kv/index.js'
 import type { World } from '../../sim/world/world.js'
-import type { RequestTrace, StoreOptions, TransactionAnswer } from '../../src/ports/index.js'
+import type { RequestTrace, StoreOptions, TransactionResponse } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
-import { called } from './store-world.js'
+import { startGrownCluster } from './scaling-world.js'
+import { callStore } from './store-world.js'
 
 const key = Buffer.from('n')
 const add: Operation = { op: 'add', key, by: 1n }
@@ -16,8 +16,8 @@ async function traced(world: World, at: string, operation: Operation, timeoutMs 
       traces.push(trace)
     }
   }
-  await called<TransactionAnswer>(world, at, (store, answer) => {
-    store.transact({ database: 0, checks: [], operations: [operation], onFailure: 'abort' }, options, answer)
+  await callStore<TransactionResponse>(world, at, (store, callback) => {
+    store.transact({ database: 0, checks: [], operations: [operation], onFailure: 'abort' }, options, callback)
   })
   expect.is(traces.length, 1)
   return traces[0] as RequestTrace
@@ -31,7 +31,7 @@ function masterOf(world: World): { readonly name: string; readonly term: number 
 
 suite('the trace of a request', ({ test }) => {
   test('names master, term and acknowledgements, through the master, a slave and a node without a replica', async () => {
-    const world = await grown('traces', 'abcd', 1)
+    const world = await startGrownCluster('traces', 'abcd', 1)
     const master = masterOf(world)
     for (const at of 'abcd') {
       const { node, hops, replica } = await traced(world, at, add)
@@ -48,7 +48,7 @@ suite('the trace of a request', ({ test }) => {
   })
 
   test('shows the attempts that failed, and claims nothing of a replica that has not responded', async () => {
-    const world = await grown('failed traces', 'abc', 1)
+    const world = await startGrownCluster('failed traces', 'abc', 1)
     const frozen = masterOf(world).name
     const [at = '', other = ''] = ['a', 'b', 'c'].filter((name) => name !== frozen)
     world.pause(frozen, 100_000_000)

@@ -1,6 +1,6 @@
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { grown, mapOn } from './scaling-world.js'
+import { startGrownCluster, mapOn } from './scaling-world.js'
 
 suite('members that crash soon after each start', ({ test }) => {
   const tuning = { replaceAfterMs: 20_000 }
@@ -42,7 +42,7 @@ suite('members that crash soon after each start', ({ test }) => {
     [1500, 100]
   ] as const) {
     test(`lose their replicas to others if they are up for ${upMs} ms and down for ${downMs} ms, although the failure detector never declares them dead`, async () => {
-      const world = await grown(`restless ${upMs}`, 'abcd', 4, { tuning })
+      const world = await startGrownCluster(`restless ${upMs}`, 'abcd', 4, { tuning })
       expect.ok(await crashing(world, 'c', { upMs, downMs, limitMs: 60_000 }, () => !isPlaced(world, 'c')))
       await crashing(world, 'c', { upMs, downMs, limitMs: 20_000 })
       expect.not(isPlaced(world, 'c'), 'it gets none back')
@@ -52,7 +52,7 @@ suite('members that crash soon after each start', ({ test }) => {
   }
 
   test('lose their replicas to others if they run, but are unreachable for three of every four seconds', async () => {
-    const world = await grown('restless network', 'abcd', 4, { tuning })
+    const world = await startGrownCluster('restless network', 'abcd', 4, { tuning })
     // The time depends on which probes fall into the gaps: 32 to 360 s in 24 seeds.
     for (const endMs = world.nowMs + 900_000; isPlaced(world, 'c') && world.nowMs < endMs;) {
       world.partition(['a', 'b', 'd'], ['c'])
@@ -64,7 +64,7 @@ suite('members that crash soon after each start', ({ test }) => {
   })
 
   test('keep their replicas if no other member can take them', async () => {
-    const world = await grown('restless, one of three', 'abc', 4, { tuning })
+    const world = await startGrownCluster('restless, one of three', 'abc', 4, { tuning })
     await world.run(20_000)
     const { epoch } = mapOn(world, 'a')
     await crashing(world, 'c', { upMs: 1000, downMs: 3000, limitMs: 120_000 })
@@ -72,12 +72,12 @@ suite('members that crash soon after each start', ({ test }) => {
   })
 
   test('run long enough for the replicas to move away from them and from another member that is lost', async () => {
-    const world = await grown('restless beside a loss', 'abcde', 4, { tuning })
+    const world = await startGrownCluster('restless beside a loss', 'abcde', 4, { tuning })
     await world.run(10_000)
     world.lose('b')
-    const isMended = (): boolean => !isPlaced(world, 'b') && !isPlaced(world, 'c')
+    const isRepaired = (): boolean => !isPlaced(world, 'b') && !isPlaced(world, 'c')
     expect.ok(
-      await crashing(world, 'c', { upMs: 3000, downMs: 1000, limitMs: 300_000 }, isMended),
+      await crashing(world, 'c', { upMs: 3000, downMs: 1000, limitMs: 300_000 }, isRepaired),
       JSON.stringify(mapOn(world, 'a').partitions)
     )
   })

@@ -1,15 +1,15 @@
 import { toBucket, toLogIndex, toPartitionId, toTerm } from '../../src/base/index.js'
 import { ALL_FRONT, decodeRetired, retiredKey } from '../../src/core/disk-format/index.js'
-import { BucketOwners } from '../../src/node/replicas/bucket-owners.js'
-import { RetiredReplicas } from '../../src/node/replicas/retired-replicas.js'
+import { BucketOwnerTable } from '../../src/node/replicas/bucket-owners.js'
+import { RetiredReplicaCleaner } from '../../src/node/replicas/retired-replicas.js'
 import type { GroupCommit } from '../../src/node/persistence/group-commit.js'
 import type { Effects, KeyRange } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { fakeContext } from './fake-context.js'
 
 /** Completes every deletion immediately, and adds its range to `cleared`. */
-const clearingAtOnce = (retired: () => RetiredReplicas, cleared: KeyRange[]): Effects => ({
-  ask(effect) {
+const clearingAtOnce = (retired: () => RetiredReplicaCleaner, cleared: KeyRange[]): Effects => ({
+  emit(effect) {
     if (effect.kind !== 'clear-range' || effect.completion.kind !== 'retired-range-cleared') return
     cleared.push(effect.range)
     retired().clearRanges(effect.completion.partition, effect.completion.rest)
@@ -22,9 +22,9 @@ suite('replicas that were removed from this node', ({ test }) => {
     const range = { first: toBucket(0), last: toBucket(511) }
     const records: Array<{ readonly key: Uint8Array; readonly value: Uint8Array }> = []
     const cleared: KeyRange[] = []
-    const owners = new BucketOwners()
+    const owners = new BucketOwnerTable()
     let flushed = (): void => {}
-    const former: RetiredReplicas = new RetiredReplicas(
+    const former: RetiredReplicaCleaner = new RetiredReplicaCleaner(
       fakeContext({
         commit: {
           put: (key: Uint8Array, value: Uint8Array) => {
@@ -69,7 +69,7 @@ suite('replicas that were removed from this node', ({ test }) => {
     const hardState = { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }
     const flushes: Array<() => void> = []
     let startCount = 0
-    const former: RetiredReplicas = new RetiredReplicas(
+    const former: RetiredReplicaCleaner = new RetiredReplicaCleaner(
       fakeContext({
         commit: {
           put() {},
@@ -85,7 +85,7 @@ suite('replicas that were removed from this node', ({ test }) => {
           }
         }
       }),
-      new BucketOwners(),
+      new BucketOwnerTable(),
       () => false
     )
     former.retire(partition, toLogIndex(0), hardState, undefined)
@@ -101,7 +101,7 @@ suite('replicas that were removed from this node', ({ test }) => {
   test('are deleted without pauses if a new replica of the same partition has to wait for that', () => {
     const [moved, damaged] = [toPartitionId(3), toPartitionId(4)]
     const awaited: boolean[] = []
-    const former: RetiredReplicas = new RetiredReplicas(
+    const former: RetiredReplicaCleaner = new RetiredReplicaCleaner(
       fakeContext({
         commit: {
           put() {},
@@ -110,14 +110,14 @@ suite('replicas that were removed from this node', ({ test }) => {
           }
         } as unknown as GroupCommit,
         effects: {
-          ask(effect) {
+          emit(effect) {
             if (effect.kind === 'clear-range') awaited.push(effect.isAwaited())
           }
         },
         sides: { now: ALL_FRONT },
         events: { replicasMayStart() {} }
       }),
-      new BucketOwners(),
+      new BucketOwnerTable(),
       (partition) => partition === damaged
     )
     for (const partition of [moved, damaged])

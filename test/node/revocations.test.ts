@@ -6,7 +6,7 @@ import type { CallOptions, ChangeCallback, NodeApi, Requester } from '../../src/
 import type { MapToken } from '../../protocols/cluster/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { grown, mapOn } from './scaling-world.js'
+import { startGrownCluster, mapOn } from './scaling-world.js'
 import { transact, valueAt } from './store-world.js'
 
 const KEY = Buffer.from('password')
@@ -26,10 +26,10 @@ const tokenOf = (name: string, secret: string): MapToken => ({
 /** Makes a call, and passes its error, or undefined on success, to `ended`. */
 type Call = (api: NodeApi, options: CallOptions, ended: ChangeCallback) => void
 
-const told =
+const toCallback =
   (ended: ChangeCallback) =>
-  (answer: { readonly kind: string; readonly detail?: KvErrorDetail }): void => {
-    ended(answer.detail)
+  (response: { readonly kind: string; readonly detail?: KvErrorDetail }): void => {
+    ended(response.detail)
   }
 const add =
   (name: string, secret = name): Call =>
@@ -42,32 +42,36 @@ const revoke =
     api.changeTokens({ kind: 'revoke', name }, options, ended)
   }
 const get: Call = (api, options, ended) => {
-  api.get(KEY, { ...options, consistency: 'linearizable' }, told(ended))
+  api.get(KEY, { ...options, consistency: 'linearizable' }, toCallback(ended))
 }
 const set: Call = (api, options, ended) => {
-  api.write(SET, options, told(ended))
+  api.write(SET, options, toCallback(ended))
 }
 
 const STORE_CALLS: Readonly<Record<string, Call>> = {
   get,
   set,
   transact: (api, options, ended) => {
-    api.store.transact({ database: 0, checks: [], operations: [SET], onFailure: 'abort' }, options, told(ended))
+    api.store.transact({ database: 0, checks: [], operations: [SET], onFailure: 'abort' }, options, toCallback(ended))
   },
   scan: (api, options, ended) => {
-    api.store.scan({ database: 0, reverse: false, order: 'bytes', withValues: true, limit: 10 }, options, told(ended))
+    api.store.scan(
+      { database: 0, reverse: false, order: 'bytes', withValues: true, limit: 10 },
+      options,
+      toCallback(ended)
+    )
   },
   backup: (api, options, ended) => {
-    api.store.export({ step: 'hold', bucket: bucketOf(KEY) }, options, told(ended))
+    api.store.export({ step: 'hold', bucket: bucketOf(KEY) }, options, toCallback(ended))
   },
   count: (api, options, ended) => {
-    api.store.count(0, options, told(ended))
+    api.store.count(0, options, toCallback(ended))
   },
   clear: (api, options, ended) => {
-    api.store.clear({ database: 'all' }, options, told(ended))
+    api.store.clear({ database: 'all' }, options, toCallback(ended))
   },
   'clear a prefix': (api, options, ended) => {
-    api.store.clear({ database: 0, prefix: KEY }, options, told(ended))
+    api.store.clear({ database: 0, prefix: KEY }, options, toCallback(ended))
   }
 }
 
@@ -78,13 +82,13 @@ const STORE_CALLS: Readonly<Record<string, Call>> = {
  */
 async function outcomes(world: World, at: string, calls: readonly Call[], token?: string): Promise<string[]> {
   const api = world.node(at).driver as NodeApi
-  const lapse = (): KvErrorDetail | undefined =>
+  const invalidation = (): KvErrorDetail | undefined =>
     api.accessList()?.tokens?.some(({ name }) => name === token) === true
       ? undefined
       : { code: 'unauthorized', reason: 'revoked' }
   const requester: Requester | undefined =
-    token === undefined ? undefined : { client: ownHolder(), lapse, hasToken: true }
-  expect.is(requester?.lapse?.(), undefined, `${at} lets the token in`)
+    token === undefined ? undefined : { client: ownHolder(), invalidation, hasToken: true }
+  expect.is(requester?.invalidation?.(), undefined, `${at} lets the token in`)
   const found = new Map<number, string>()
   for (const [index, call] of calls.entries())
     call(api, { timeoutMs: 4000, requester }, (failure) => {
@@ -98,7 +102,7 @@ async function outcomes(world: World, at: string, calls: readonly Call[], token?
  * A cluster in which `deaf` has missed the revocation of the token `web`, and gets no map updates for another second.
  */
 async function afterMissedRevocation(names: string, deaf: string): Promise<World> {
-  const world = await grown(`missed ${deaf}`, names, 1)
+  const world = await startGrownCluster(`missed ${deaf}`, names, 1)
   expect.equal(await outcomes(world, 'a', [add('web'), add('app')]), ['done', 'done'])
   await world.run(500)
   world.network.isLost = (_from, to, channel) => to === world.node(deaf).peer && channel === 'cluster'
@@ -157,7 +161,7 @@ suite('a node that has missed a revocation', ({ test }) => {
 
 suite('a revocation', ({ test }) => {
   test('is not confirmed while a partition has no master, however often it is requested', async () => {
-    const world = await grown('unconfirmed', 'abc', 4, { replicas: 1 })
+    const world = await startGrownCluster('unconfirmed', 'abc', 4, { replicas: 1 })
     await outcomes(world, 'a', [add('web')])
     world.crash('c')
     for (let round = 0; round < 2; round++)
@@ -167,7 +171,7 @@ suite('a revocation', ({ test }) => {
   })
 
   test("is fetched from a partition's master if the map has no quorum", async () => {
-    const world = await grown('no coordinator', 'abc', 4, { replicas: 1 })
+    const world = await startGrownCluster('no coordinator', 'abc', 4, { replicas: 1 })
     await outcomes(world, 'a', [add('web'), add('app')])
     const own = mapOn(world, 'a').members.find(({ name }) => name === 'b')?.id
     const candidates = Array.from({ length: 64 }, (_, number) => Buffer.from(`k${number}`))
@@ -183,7 +187,7 @@ suite('a revocation', ({ test }) => {
       world.network.heal()
     })
     const write: Call = (api, options, ended) => {
-      api.write({ ...SET, key }, options, told(ended))
+      api.write({ ...SET, key }, options, toCallback(ended))
     }
     expect.equal(
       [await outcomes(world, 'c', [write], 'web'), await valueAt(world, 'c', key.toString())],
@@ -193,7 +197,7 @@ suite('a revocation', ({ test }) => {
   })
 
   test("of an administrator's own token is reported as done", async () => {
-    const world = await grown('own', 'abc', 2)
+    const world = await startGrownCluster('own', 'abc', 2)
     for (const at of 'abc') {
       await outcomes(world, at, [add(at)])
       expect.equal(await outcomes(world, at, [revoke(at)], at), ['done'])
@@ -201,7 +205,7 @@ suite('a revocation', ({ test }) => {
   })
 
   test("delays no request by a lost frame, even if the coordinator's update arrives late", async () => {
-    const world = await grown('late news', 'abc', 1)
+    const world = await startGrownCluster('late news', 'abc', 1)
     await outcomes(world, 'a', [add('web')])
     const [slave, master] = [world.node('c'), world.node('a')]
     const isNews = (): boolean => master.driver?.accessList()?.tokens === undefined
@@ -230,7 +234,7 @@ suite('a revocation by name', ({ test }) => {
     ['replaced', [add('web')]]
   ] as const) {
     test(`does not succeed, nor find no token, at a node that was down while the token was ${what}`, async () => {
-      const world = await grown(what, 'abc', 1)
+      const world = await startGrownCluster(what, 'abc', 1)
       await outcomes(world, 'a', before)
       await world.run(500)
       world.crash('c')

@@ -1,17 +1,17 @@
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { complete, filled, grown, mapOn } from './scaling-world.js'
+import { expectAllKeys, writeKeys, startGrownCluster, mapOn } from './scaling-world.js'
 
 suite('disks that are rolled back before any other node knows how much they had', ({ test }) => {
   /**
    * Restores the disks of the nodes in `names` to their contents before the last writes. The other nodes keep running.
    */
   const rolledBack = async (seed: string, names: string, replaceAfterMs = 300_000): Promise<World> => {
-    const world = await grown(seed, 'abc', 1, { tuning: { probeIntervalMs: 10_000, replaceAfterMs } })
+    const world = await startGrownCluster(seed, 'abc', 1, { tuning: { probeIntervalMs: 10_000, replaceAfterMs } })
     await world.run(20_000)
     expect.is(world.node('a').driver?.status().partitions.masters, 1)
     const images = new Map([...names].map((name) => [name, world.node(name).disk.image()]))
-    await filled(world, 20)
+    await writeKeys(world, 20)
     // Long enough for all nodes to learn the commit index, but too short for the failure detector's next probes.
     await world.run(200)
     for (const [name, image] of images) {
@@ -36,9 +36,9 @@ suite('disks that are rolled back before any other node knows how much they had'
   test('both slaves get the full state from a master that still leads, and nothing is lost', async () => {
     const world = await rolledBack('both slaves', 'bc')
     expect.ok(await world.until(() => tolerances(world) === '1,1,1', 10_000), tolerances(world))
-    await complete(world, 'b', 20)
+    await expectAllKeys(world, 'b', 20)
     world.crash('a', 'nothing')
-    await complete(world, 'c', 20)
+    await expectAllKeys(world, 'c', 20)
     expect.is((await world.set('b', 'key', 'after', 10_000)).kind, 'set')
   })
 
@@ -46,13 +46,16 @@ suite('disks that are rolled back before any other node knows how much they had'
     const world = await rolledBack('all others, and one more', 'ab', 10_000)
     world.add('d', { kind: 'joiner' }, [world.node('a').address])
     world.start('d')
-    const copies = (name: string): number | undefined => world.node(name).driver?.status().partitions.replicas
+    const replicaCount = (name: string): number | undefined => world.node(name).driver?.status().partitions.replicas
     expect.ok(
-      await world.until(() => copies('d') === 1 && world.node('a').driver?.status().failureTolerance === 1, 60_000),
+      await world.until(
+        () => replicaCount('d') === 1 && world.node('a').driver?.status().failureTolerance === 1,
+        60_000
+      ),
       tolerances(world)
     )
     await world.run(10_000)
-    expect.is(copies('c'), 1)
+    expect.is(replicaCount('c'), 1)
     expect.is(world.node('c').driver?.partitions()[0]?.role, 'failed')
     expect.is(
       world
@@ -78,7 +81,7 @@ suite('disks that are rolled back before any other node knows how much they had'
     expect.ok(await world.until(() => tolerances(world) === '0,0,0', 10_000), tolerances(world))
     await world.run(30_000)
     expect.is(tolerances(world), '0,0,0')
-    const answer = await world.get('c', 'key')
-    expect.is(answer.kind === 'value' && Buffer.from(answer.value).toString(), 'after', 'it forwards the read')
+    const response = await world.get('c', 'key')
+    expect.is(response.kind === 'value' && Buffer.from(response.value).toString(), 'after', 'it forwards the read')
   })
 })

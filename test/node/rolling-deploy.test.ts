@@ -4,7 +4,7 @@ import type { Logger } from '../../src/base/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { grown, isReady, mapOn } from './scaling-world.js'
+import { startGrownCluster, waitUntilReady, mapOn } from './scaling-world.js'
 
 const LIMIT = { limitMs: 120_000 }
 const REPLACE_AFTER_MS = 20_000
@@ -21,7 +21,7 @@ function startNew(world: World, name: string): void {
 
 async function join(world: World, name: string): Promise<void> {
   startNew(world, name)
-  await isReady(world, name)
+  await waitUntilReady(world, name)
 }
 
 function beginLeave(world: World, name: string): void {
@@ -49,7 +49,7 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
     test(
       `keeps the data and the map if each new node starts while an old one ${what}`,
       async () => {
-        const world = await grown(what, 'abc', 1)
+        const world = await startGrownCluster(what, 'abc', 1)
         expect.is((await world.set('a', 'key', 'value')).kind, 'set')
         for (const [old, name] of [
           ['c', 'd'],
@@ -75,7 +75,7 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
           if (message === 'a replica set changes' && fields?.['partition'] === 0 && fields['step'] !== 'add-learner')
             onVotersChange()
         }
-        const world = await grown(role, 'abc', 1, { log: () => ({ ...silentLogger, info }) })
+        const world = await startGrownCluster(role, 'abc', 1, { log: () => ({ ...silentLogger, info }) })
         await world.run(3000)
         expect.is((await world.set('a', 'key', 'value')).kind, 'set')
         const roleOf = (name: string): string | undefined => world.node(name).driver?.partitions()[0]?.role
@@ -108,7 +108,7 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
   test(
     'ends with only the new members in the map, although no new node follows the last old one',
     async () => {
-      const world = await grown('start first', 'abc', 1, SHORT_WAIT)
+      const world = await startGrownCluster('start first', 'abc', 1, SHORT_WAIT)
       for (const [name, old] of [
         ['d', 'b'],
         ['e', 'a'],
@@ -125,7 +125,7 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
   test(
     'counts a node as replaced that is still leaving, because it may be killed before it has left',
     async () => {
-      const world = await grown('leaving', 'abcd', 4)
+      const world = await startGrownCluster('leaving', 'abcd', 4)
       world.node('b').disk.stall(true) // no replica can move there, so the leave lasts
       beginLeave(world, 'd')
       const old = (): MapMember | undefined => mapOn(world, 'a').members.find(({ name }) => name === 'd')
@@ -139,7 +139,7 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
   test(
     'lets all old nodes leave at once, after all new ones have joined',
     async () => {
-      const world = await grown('blue and green', 'abc', 2)
+      const world = await startGrownCluster('blue and green', 'abc', 2)
       expect.is((await world.set('a', 'key', 'value')).kind, 'set')
       for (const name of 'def') await join(world, name)
       const blue = ['a', 'b', 'c'].map((name) => world.node(name))
@@ -154,7 +154,7 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
   test(
     'keeps a replaced member that returns, and moves nothing at its next restart',
     async () => {
-      const world = await grown('returns', 'abc', 4)
+      const world = await startGrownCluster('returns', 'abc', 4)
       world.stop('c')
       await join(world, 'd')
       world.start('c')
@@ -164,7 +164,7 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
       world.stop('c')
       await world.run(10_000)
       world.start('c')
-      await isReady(world, 'c')
+      await waitUntilReady(world, 'c')
       expect.equal(mapOn(world, 'a').partitions, before.partitions)
     },
     LIMIT
@@ -173,7 +173,7 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
   test(
     'does not remove several absent members for one new node',
     async () => {
-      const world = await grown('outage', 'abcde', 1, SHORT_WAIT)
+      const world = await startGrownCluster('outage', 'abcde', 1, SHORT_WAIT)
       for (const name of 'de') world.stop(name)
       await world.run(3000)
       await join(world, 'f')
@@ -185,7 +185,7 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
   test(
     'does not wait for replicas that have no spare member',
     async () => {
-      const world = await grown('frozen second', 'ab', 1)
+      const world = await startGrownCluster('frozen second', 'ab', 1)
       world.pause('b', 3_600_000_000)
       await join(world, 'c')
       expect.is((await world.set('c', 'key', 'value')).kind, 'set')
@@ -200,7 +200,7 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
       const names = ['a', 'b', 'c']
       for (const name of names) world.add(name, namedOrigin(names, { partitions: 1, groups: [names] }))
       for (const name of names) world.start(name)
-      for (const name of names) await isReady(world, name)
+      for (const name of names) await waitUntilReady(world, name)
       const { partitions } = mapOn(world, 'a')
       world.stop('c')
       await world.run(3000)

@@ -5,7 +5,7 @@ import { expect, suite } from '../harness.js'
 
 const RETURN_MS = 4
 
-class Clients {
+class SimulatedClientPool {
   readonly batcher = new RoutingBatcher<BatchedRequest>(RETURN_MS)
   readonly inFlight: BatchedRequest[] = []
   nowMs = 0
@@ -40,12 +40,12 @@ class Clients {
 
 suite('the routing batcher', ({ test }) => {
   test('routes the clients of a fast master together with those of a slow one', () => {
-    const clients = new Clients(1, 10)
+    const clients = new SimulatedClientPool(1, 10)
     expect.equal([clients.finish(10).send(10), clients.finish(10).send(4), clients.send(4)], [0, 0, 18])
   })
 
   test('waits only briefly for clients that do not return', () => {
-    const clients = new Clients(1, 10)
+    const clients = new SimulatedClientPool(1, 10)
     expect.is(clients.finish(20).send(5), 0)
     expect.is(clients.batcher.nextDeadlineMs, clients.nowMs + RETURN_MS)
     expect.is(clients.send(0, RETURN_MS), 5)
@@ -53,7 +53,7 @@ suite('the routing batcher', ({ test }) => {
   })
 
   test('waits for a stalled partition once, for a bounded time', () => {
-    const clients = new Clients(1, 400)
+    const clients = new SimulatedClientPool(1, 400)
     expect.is(clients.finish(10).send(10), 0)
     expect.is(clients.send(0, BATCH_WAIT_MS_MAX), 10)
     clients.inFlight.splice(0, 10) // these requests never finish
@@ -61,12 +61,12 @@ suite('the routing batcher', ({ test }) => {
   })
 
   test('does not wait longer if latency comes from distance', () => {
-    const clients = new Clients(80, 80)
+    const clients = new SimulatedClientPool(80, 80)
     expect.equal([clients.send(1), clients.send(0, RETURN_MS)], [0, 1])
   })
 
   test('does not delay a few clients, nor a large batch', () => {
-    const clients = new Clients(1, 10)
+    const clients = new SimulatedClientPool(1, 10)
     expect.is(clients.send(300), 300)
     clients.finish(320).send(1)
     expect.equal([clients.send(0, RETURN_MS), clients.send(1), clients.send(1)], [1, 1, 1])

@@ -1,9 +1,9 @@
 import { BUCKET_COUNT, toBucket, toEpoch, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../src/base/index.js'
 import type { MemberId } from '../../src/base/index.js'
-import { applyMapCommand, foundMap } from '../../src/core/cluster-map/index.js'
+import { applyMapCommand, createInitialMap } from '../../src/core/cluster-map/index.js'
 import { planSteps } from '../../src/node/coordinator/plan-steps.js'
 import type { PlannedPartition } from '../../src/node/coordinator/plan-steps.js'
-import { Scaling } from '../../src/node/coordinator/scaling.js'
+import { ScalePlanExecutor } from '../../src/node/coordinator/scaling.js'
 import type {
   ClusterMap,
   ClusterShape,
@@ -98,7 +98,7 @@ suite('a plan that waits', ({ test }) => {
   test('for a partition that lost its quorum while it was being copied, says so, and is cancelled', () => {
     const [lost, ...others] = members(1, 2, 3, 4) as [MemberId, ...MemberId[]]
     const names = [1, 2, 3, 4].map(nodeName)
-    const founded = foundMap({
+    const initialMap = createInitialMap({
       clusterId: clusterIdOf(1),
       clusterName: 'test',
       names,
@@ -107,7 +107,7 @@ suite('a plan that waits', ({ test }) => {
       replicaSets: undefined,
       replicaCount: 2
     })
-    const placed = applyMapCommand(founded, {
+    const placed = applyMapCommand(initialMap, {
       kind: 'place',
       partition: toPartitionId(0),
       from: [lost],
@@ -122,7 +122,7 @@ suite('a plan that waits', ({ test }) => {
     })
     const isPresent = (member: MemberId): boolean => member !== lost
     const isAwaited = (_map: unknown, member: MemberId): boolean => isPresent(member)
-    const scaling = new Scaling(
+    const scaling = new ScalePlanExecutor(
       {
         reports: fake({
           of: (partition) => ({
@@ -138,13 +138,13 @@ suite('a plan that waits', ({ test }) => {
           }),
           isSettled: () => false
         }),
-        attendance: fake({ isPresent, isAwaited }),
-        problems: fake({ isWithoutQuorum: () => true, ofQuorum: () => 'partition 0 has no quorum' }),
+        availability: fake({ isPresent, isAwaited }),
+        validator: fake({ isWithoutQuorum: () => true, describeLostQuorum: () => 'partition 0 has no quorum' }),
         placement: {
           candidates: () => others,
-          placeCopies: () => [],
-          keepingVotes: (_map, _partition, chosen) => chosen,
-          takeBackCheck: () => () => undefined,
+          placeReplicas: () => [],
+          padWithVoters: (_map, _partition, chosen) => chosen,
+          createFeasibilityCheck: () => () => undefined,
           throttle: () => () => true
         }
       },
@@ -165,7 +165,7 @@ suite('a plan that waits', ({ test }) => {
 function mergingPair(): { readonly first: MemberId; readonly second: MemberId; readonly begun: ClusterMap } {
   const [first, second] = members(1, 2) as [MemberId, MemberId]
   const names = [1, 2].map(nodeName)
-  let map = foundMap({
+  let map = createInitialMap({
     clusterId: clusterIdOf(1),
     clusterName: 'test',
     names,
@@ -185,7 +185,7 @@ suite('a merge', ({ test }) => {
     const stallMsMax = 600_000
     const { first, second, begun } = mergingPair()
     let map = begun
-    const scaling = new Scaling(
+    const scaling = new ScalePlanExecutor(
       {
         reports: fake({
           of: (partition) => {
@@ -211,13 +211,13 @@ suite('a merge', ({ test }) => {
           },
           isSettled: ({ merge }) => merge === undefined
         }),
-        attendance: fake({ isPresent: () => true, isAwaited: () => true }),
-        problems: fake({ isWithoutQuorum: () => false, ofQuorum: () => '' }),
+        availability: fake({ isPresent: () => true, isAwaited: () => true }),
+        validator: fake({ isWithoutQuorum: () => false, describeLostQuorum: () => '' }),
         placement: {
           candidates: () => [first, second],
-          placeCopies: () => [],
-          keepingVotes: (_map, _partition, chosen) => chosen,
-          takeBackCheck: () => () => undefined,
+          placeReplicas: () => [],
+          padWithVoters: (_map, _partition, chosen) => chosen,
+          createFeasibilityCheck: () => () => undefined,
           throttle: () => () => true
         }
       },
@@ -240,7 +240,7 @@ suite('a merge', ({ test }) => {
     const stallMsMax = 600_000
     const { first, second, begun } = mergingPair()
     let map = begun
-    const scaling = new Scaling(
+    const scaling = new ScalePlanExecutor(
       {
         reports: fake({
           of: (partition) => {
@@ -262,13 +262,13 @@ suite('a merge', ({ test }) => {
           },
           isSettled: () => true
         }),
-        attendance: fake({ isPresent: () => true, isAwaited: () => true }),
-        problems: fake({ isWithoutQuorum: () => false, ofQuorum: () => '' }),
+        availability: fake({ isPresent: () => true, isAwaited: () => true }),
+        validator: fake({ isWithoutQuorum: () => false, describeLostQuorum: () => '' }),
         placement: {
           candidates: () => [first, second],
-          placeCopies: () => [],
-          keepingVotes: (_map, _partition, chosen) => chosen,
-          takeBackCheck: () => () => undefined,
+          placeReplicas: () => [],
+          padWithVoters: (_map, _partition, chosen) => chosen,
+          createFeasibilityCheck: () => () => undefined,
           throttle: () => () => true
         }
       },
@@ -292,20 +292,20 @@ suite('a merge', ({ test }) => {
         mapEpoch: toEpoch(mapEpoch),
         slice: { range: { first: toBucket(0), last: toBucket(511) }, keyCount: 0, sizeBytes: 0, seal: undefined }
       }
-      const scaling = new Scaling(
+      const scaling = new ScalePlanExecutor(
         {
           reports: fake({
             of: (partition) =>
               partition === report.partition ? { ...report, master: toMemberId(1), receivedMs: 0 } : undefined,
             isSettled: () => true
           }),
-          attendance: fake({ isPresent: () => true, isAwaited: () => true }),
-          problems: fake({ isWithoutQuorum: () => false, ofQuorum: () => '' }),
+          availability: fake({ isPresent: () => true, isAwaited: () => true }),
+          validator: fake({ isWithoutQuorum: () => false, describeLostQuorum: () => '' }),
           placement: {
             candidates: () => [],
-            placeCopies: () => [],
-            keepingVotes: (_map, _partition, chosen) => chosen,
-            takeBackCheck: () => () => undefined,
+            placeReplicas: () => [],
+            padWithVoters: (_map, _partition, chosen) => chosen,
+            createFeasibilityCheck: () => () => undefined,
             throttle: () => () => true
           }
         },

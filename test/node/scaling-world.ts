@@ -11,7 +11,7 @@ import { expect } from '../harness.js'
  * Starts a cluster with one node for each letter of `names`: `a` bootstraps it, and the others join. Waits until each
  * partition is on `replicas` nodes, or on every node if there are fewer.
  */
-export async function grown(
+export async function startGrownCluster(
   seed: string,
   names: string,
   partitions: number,
@@ -22,40 +22,45 @@ export async function grown(
     if (name === 'a') world.add(name, { kind: 'lone', partitions, replicas })
     else world.add(name, { kind: 'joiner' }, [world.node('a').address])
     world.start(name)
-    await isReady(world, name)
+    await waitUntilReady(world, name)
   }
-  const copies = Math.min(replicas, names.length)
+  const replicaCount = Math.min(replicas, names.length)
   const isPlaced = (): boolean =>
     world.running().reduce((sum, node) => sum + (node.driver?.status().partitions.replicas ?? 0), 0) ===
-      copies * partitions && mapOn(world, 'a').partitions.every(({ replicas }) => replicas.length === copies)
+      replicaCount * partitions &&
+    mapOn(world, 'a').partitions.every(({ replicas }) => replicas.length === replicaCount)
   expect.ok(await world.until(isPlaced, 60_000), 'the replicas are placed')
   return world
 }
 
-export async function isReady(world: World, name: string): Promise<void> {
+export async function waitUntilReady(world: World, name: string): Promise<void> {
   expect.ok(await world.until(() => world.node(name).driver?.readiness().ready === true, 20_000), `${name} is admitted`)
 }
 
 /** Tells a node to scale to another number of partitions, or to cancel such a change, which is called a plan. */
-export async function ask(world: World, at: string, what: number | 'cancel'): Promise<KvErrorDetail | undefined> {
-  let answered = false
+export async function requestScaling(
+  world: World,
+  at: string,
+  what: number | 'cancel'
+): Promise<KvErrorDetail | undefined> {
+  let responded = false
   let failure: KvErrorDetail | undefined
-  const answer = (given: KvErrorDetail | undefined): void => {
-    answered = true
+  const respond = (given: KvErrorDetail | undefined): void => {
+    responded = true
     failure = given
   }
   const driver = world.node(at).driver
-  if (what === 'cancel') driver?.cancelPlan({ timeoutMs: 10_000 }, answer)
-  else driver?.scale(what, { timeoutMs: 10_000 }, answer)
-  expect.ok(await world.until(() => answered, 15_000), 'there is a response')
+  if (what === 'cancel') driver?.cancelPlan({ timeoutMs: 10_000 }, respond)
+  else driver?.scale(what, { timeoutMs: 10_000 }, respond)
+  expect.ok(await world.until(() => responded, 15_000), 'there is a response')
   return failure
 }
 
 /** Queries a node for a report on the running plan or, if `partitions` is given, on a plan to scale to that number. */
 export async function planAt(world: World, at: string, partitions?: number): Promise<PlanReport> {
   let plan: PlanReport | undefined
-  world.node(at).driver?.plan({ partitions, timeoutMs: 10_000 }, (answer) => {
-    if (answer.kind === 'plan') plan = answer.plan
+  world.node(at).driver?.plan({ partitions, timeoutMs: 10_000 }, (response) => {
+    if (response.kind === 'plan') plan = response.plan
   })
   expect.ok(await world.until(() => plan !== undefined, 15_000), 'the coordinator responds')
   return plan as PlanReport
@@ -69,21 +74,25 @@ export function mapOn(world: World, name: string): ClusterMap {
 }
 
 /** Waits until the plan has ended on all nodes. */
-export async function ends(world: World, state: 'done' | 'cancelled' = 'done', limitMs = 120_000): Promise<void> {
+export async function waitForPlanEnd(
+  world: World,
+  state: 'done' | 'cancelled' = 'done',
+  limitMs = 120_000
+): Promise<void> {
   const isOver = (): boolean => world.running().every(({ name }) => mapOn(world, name).plan?.state === state)
   for (let waitedMs = 0; !isOver() && waitedMs < limitMs; waitedMs += 100) await world.run(100)
   expect.ok(isOver(), JSON.stringify(await planAt(world, world.running()[0]?.name as string)))
 }
 
-export async function filled(world: World, count: number, through = 'a'): Promise<void> {
+export async function writeKeys(world: World, count: number, through = 'a'): Promise<void> {
   for (let i = 0; i < count; i++) expect.is((await world.set(through, `key ${i}`, `value ${i}`, 20_000)).kind, 'set')
 }
 
-export async function complete(world: World, at: string, count: number): Promise<void> {
+export async function expectAllKeys(world: World, at: string, count: number): Promise<void> {
   for (let i = 0; i < count; i++) {
-    const answer = await world.get(at, `key ${i}`, { timeoutMs: 20_000 })
+    const response = await world.get(at, `key ${i}`, { timeoutMs: 20_000 })
     expect.is(
-      answer.kind === 'value' ? Buffer.from(answer.value).toString() : JSON.stringify(answer),
+      response.kind === 'value' ? Buffer.from(response.value).toString() : JSON.stringify(response),
       `value ${i}`,
       `key ${i} at ${at}`
     )

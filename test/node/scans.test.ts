@@ -1,17 +1,17 @@
 import { describeKvError, Prng, toBucket, toRevision } from '../../src/base/index.js'
 import type { Bucket } from '../../src/base/index.js'
-import { Listings } from '../../src/node/operations/listings.js'
-import { Clearing } from '../../src/node/operations/clear.js'
+import { ListingScheduler } from '../../src/node/operations/listings.js'
+import { ClearOperation } from '../../src/node/operations/clear.js'
 import { count as countKeys } from '../../src/node/operations/count.js'
 import type { StoreContext } from '../../src/node/operations/bucket-requests.js'
-import type { Scans } from '../../src/node/operations/scans.js'
+import type { ScanExecutor } from '../../src/node/operations/scans.js'
 import { bucketOf } from '../../src/core/placement/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import type {
-  ClearAnswer,
+  ClearResponse,
   ClearRequest,
-  CountAnswer,
-  ScanAnswer,
+  CountResponse,
+  ScanResponse,
   ScanRequest,
   StoreOptions
 } from '../../src/ports/index.js'
@@ -19,16 +19,16 @@ import type { CountQuery, Expiry, LoggedWrite, Operation, QueryResult, StoreResu
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { fake } from './fake-context.js'
-import { ask, ends, grown, isReady, mapOn } from './scaling-world.js'
-import { called, transact } from './store-world.js'
+import { requestScaling, waitForPlanEnd, startGrownCluster, waitUntilReady, mapOn } from './scaling-world.js'
+import { callStore, transact } from './store-world.js'
 
 /** Keys are written as latin1 text, which has the order of their bytes. */
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
 const textOf = (key: Uint8Array): string => Buffer.from(key).toString('latin1')
 const numbered = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, index) => `${prefix}${String(index).padStart(4, '0')}`)
-const told = (answer: ScanAnswer | ClearAnswer | CountAnswer): string =>
-  answer.kind === 'failed' ? `${answer.detail.code}: ${describeKvError(answer.detail)}` : answer.kind
+const describeResult = (response: ScanResponse | ClearResponse | CountResponse): string =>
+  response.kind === 'failed' ? `${response.detail.code}: ${describeKvError(response.detail)}` : response.kind
 
 /** Sets each key, to itself unless there is a `value`. */
 async function fill(
@@ -69,21 +69,21 @@ const scan = (
   at: string,
   request: Partial<ScanRequest>,
   options: Partial<StoreOptions> = {}
-): Promise<ScanAnswer> =>
-  called(world, at, (store, answer) => {
+): Promise<ScanResponse> =>
+  callStore(world, at, (store, callback) => {
     store.scan(
       { database: 0, reverse: false, order: 'bytes', withValues: false, limit: 100, ...request },
       { timeoutMs: 20_000, ...options },
-      answer
+      callback
     )
   })
-const clear = (world: World, at: string, request: ClearRequest, timeoutMs = 20_000): Promise<ClearAnswer> =>
-  called(world, at, (store, answer) => {
-    store.clear(request, { timeoutMs }, answer)
+const clear = (world: World, at: string, request: ClearRequest, timeoutMs = 20_000): Promise<ClearResponse> =>
+  callStore(world, at, (store, callback) => {
+    store.clear(request, { timeoutMs }, callback)
   })
-const count = (world: World, at: string, database: number): Promise<CountAnswer> =>
-  called(world, at, (store, answer) => {
-    store.count(database, { timeoutMs: 20_000 }, answer)
+const count = (world: World, at: string, database: number): Promise<CountResponse> =>
+  callStore(world, at, (store, callback) => {
+    store.count(database, { timeoutMs: 20_000 }, callback)
   })
 
 /** The keys of all pages of a scan. Each page is requested from the next running node. */
@@ -97,7 +97,7 @@ async function pages(
   for (let { cursor } = request; ;) {
     const nodes = world.running()
     const page = await scan(world, nodes[found.length % nodes.length]?.name ?? '', { ...request, cursor }, options)
-    expect.ok(page.kind === 'page', told(page))
+    expect.ok(page.kind === 'page', describeResult(page))
     found.push(page.keys.map(({ key }) => textOf(key)))
     if (page.cursor === undefined) return found
     cursor = page.cursor
@@ -156,7 +156,7 @@ let shared: Promise<World> | undefined
  */
 const filledWorld = (): Promise<World> =>
   (shared ??= (async () => {
-    const world = await grown('scans', 'abcd', 4)
+    const world = await startGrownCluster('scans', 'abcd', 4)
     for (const database of [0, 1]) await fill(world, KEYS, { database })
     await fill(world, ['other'], { database: 1025, expiry: { kind: 'after', ms: 3_600_000 } })
     return world
@@ -208,7 +208,7 @@ suite('a scan', ({ test }) => {
       { database: 7 }
     )
     expect.ok(written.kind === 'committed')
-    const shown = (page: ScanAnswer): unknown =>
+    const shown = (page: ScanResponse): unknown =>
       page.kind === 'page' &&
       page.keys.map((found) => ({ ...found, key: textOf(found.key), value: found.value && textOf(found.value) }))
     const found = { key: 'x', revision: written.revision, expiresAtMs: 2 ** 45, value: undefined }
@@ -227,7 +227,7 @@ suite('a scan', ({ test }) => {
   })
 
   test('is rejected with the field and its value if an argument or the cursor is bad', async () => {
-    const [world, other] = [await filledWorld(), await grown('other cluster', 'a', 1)]
+    const [world, other] = [await filledWorld(), await startGrownCluster('other cluster', 'a', 1)]
     await fill(other, ['k1', 'k2'])
     const [own = '', foreign = ''] = [await scan(world, 'a', { limit: 1 }), await scan(other, 'a', { limit: 1 })].map(
       (page) => (page.kind === 'page' ? page.cursor : '')
@@ -244,13 +244,13 @@ suite('a scan', ({ test }) => {
       [{ hasNumericCursor: true, order: 'any', cursor: String(2 ** 53) }, 'cursor: "9007199254740992" is not a cursor']
     ]
     for (const [request, message] of cases)
-      expect.match(told(await scan(world, 'b', request)), `bad_request: ${message}`)
-    expect.match(told(await count(world, 'b', -1)), 'bad_request: db: -1 is not')
-    expect.match(told(await clear(world, 'b', { database: 0.5 })), 'bad_request: db: 0.5 is not')
+      expect.match(describeResult(await scan(world, 'b', request)), `bad_request: ${message}`)
+    expect.match(describeResult(await count(world, 'b', -1)), 'bad_request: db: -1 is not')
+    expect.match(describeResult(await clear(world, 'b', { database: 0.5 })), 'bad_request: db: 0.5 is not')
   })
 
   test('has each stable key once, while other keys come and go, masters fail, and partitions split, move and merge', async () => {
-    const world = await grown('restless scans', 'abcd', 2)
+    const world = await startGrownCluster('restless scans', 'abcd', 2)
     const keys = numbered('k', 80)
     await fill(world, keys)
     const random = new Prng('restless')
@@ -258,14 +258,14 @@ suite('a scan', ({ test }) => {
       [4, 'any'],
       [1, 'bytes']
     ] as const) {
-      expect.is(await ask(world, 'a', partitions), undefined)
+      expect.is(await requestScaling(world, 'a', partitions), undefined)
       const [victim, epochs] = ['bcd'.charAt(random.below(3)), new Set<number>()]
       let pageCount = 0
       const found = (
         await pages(world, { order, limit: 5 }, async () => {
           if (++pageCount === 6) world.crash(victim, 'everything')
           if (pageCount === 9) world.start(victim)
-          if (pageCount === 9) await isReady(world, victim)
+          if (pageCount === 9) await waitUntilReady(world, victim)
           const key = bytes(`${keys[random.below(keys.length)]}+`)
           await transact(world, 'a', [pageCount % 2 === 0 ? { op: 'set', key, value: key } : { op: 'delete', key }])
           await world.run(random.below(150))
@@ -276,12 +276,12 @@ suite('a scan', ({ test }) => {
         .filter((key) => !key.endsWith('+'))
       expect.equal(order === 'any' ? found.sort() : found, keys)
       expect.ok(epochs.size > 1, 'the map has changed during the scan')
-      await ends(world)
+      await waitForPlanEnd(world)
     }
   })
 
   test('is complete if a partition splits or merges while its disk is being read, and counts are exact meanwhile', async () => {
-    const world = await grown('slow disks', 'abcd', 1)
+    const world = await startGrownCluster('slow disks', 'abcd', 1)
     const keys = numbered('k', 60)
     await fill(world, keys)
     for (const { disk } of world.running()) {
@@ -295,7 +295,7 @@ suite('a scan', ({ test }) => {
       }
     }
     for (const partitions of [4, 1]) {
-      expect.is(await ask(world, 'a', partitions), undefined)
+      expect.is(await requestScaling(world, 'a', partitions), undefined)
       for (let round = 0; round < 4 || mapOn(world, 'a').plan?.state !== 'done'; round++) {
         expect.equal((await pages(world, { limit: 25, order: round % 2 === 0 ? 'bytes' : 'any' })).flat().sort(), keys)
         const counted = await count(world, 'abcd'.charAt(round % 4), 0)
@@ -305,7 +305,7 @@ suite('a scan', ({ test }) => {
   })
 
   test('does not read on in buckets that its partition has given away between two rounds', async () => {
-    const world = await grown('split between rounds', 'a', 1)
+    const world = await startGrownCluster('split between rounds', 'a', 1)
     const tag =
       numbered('{', 20)
         .map((each) => `${each}}`)
@@ -324,25 +324,25 @@ suite('a scan', ({ test }) => {
         })
       })
     }
-    const answers: ScanAnswer[] = []
+    const responses: ScanResponse[] = []
     world
       .node('a')
       .driver?.store.scan(
         { database: 0, reverse: false, order: 'bytes', withValues: false, limit: 40 },
         { timeoutMs: 20_000 },
         (page) => {
-          answers.push(page)
+          responses.push(page)
         }
       )
     await world.run(10)
-    expect.is(await ask(world, 'a', 2), undefined)
-    await world.until(() => answers.length > 0, 20_000)
-    const [page] = answers
+    expect.is(await requestScaling(world, 'a', 2), undefined)
+    await world.until(() => responses.length > 0, 20_000)
+    const [page] = responses
     expect.equal(page?.kind === 'page' && page.keys.map(({ key }) => textOf(key)), keys.slice(0, 40))
   })
 
   test('hides keys that have expired, skips many in few reads, and ends a page early rather than fail', async () => {
-    const world = await grown('ended keys', 'a', 1)
+    const world = await startGrownCluster('ended keys', 'a', 1)
     await fill(world, ['a', 'z'], { database: 1 })
     await fill(world, numbered('k', 3000), { database: 1, expiry: { kind: 'after', ms: 1000 } })
     const { disk } = world.node('a')
@@ -378,7 +378,7 @@ suite('a scan', ({ test }) => {
   })
 
   test('has pages of a few MiB if the values are large', async () => {
-    const world = await grown('large values', 'a', 2)
+    const world = await startGrownCluster('large values', 'a', 2)
     const keys = numbered('k', 22)
     await fill(world, keys, { value: Buffer.alloc(1024 * 1024) })
     await world.run(3000)
@@ -391,7 +391,7 @@ suite('a scan', ({ test }) => {
   })
 
   test('fetches large values only for the keys of its page, and leaves out one that is gone by then', async () => {
-    const world = await grown('values last', 'a', 2)
+    const world = await startGrownCluster('values last', 'a', 2)
     const keys = numbered('k', 12)
     await fill(world, keys, { value: Buffer.alloc(5000, 1) })
     await world.run(3000)
@@ -409,20 +409,20 @@ suite('a scan', ({ test }) => {
         })
       })
     }
-    const answers: ScanAnswer[] = []
+    const responses: ScanResponse[] = []
     world
       .node('a')
       .driver?.store.scan(
         { database: 0, reverse: false, order: 'bytes', withValues: true, limit: 3 },
         { timeoutMs: 5000 },
-        (answer) => {
-          answers.push(answer)
+        (response) => {
+          responses.push(response)
         }
       )
     await world.run(20)
     await transact(world, 'a', [{ op: 'delete', key: bytes('k0001') }])
-    await world.until(() => answers.length > 0, 5000)
-    const [page] = answers
+    await world.until(() => responses.length > 0, 5000)
+    const [page] = responses
     expect.equal(
       keys.slice(3).filter((key) => fetched.has(key)),
       []
@@ -434,7 +434,7 @@ suite('a scan', ({ test }) => {
   })
 
   test('does not stop with one key just when it has read the first large value of every bucket', async () => {
-    const world = await grown('first pass', 'a', 1)
+    const world = await startGrownCluster('first pass', 'a', 1)
     const keys = ['a', 'b'].flatMap((first) => numbered(`${first}{`, 32).map((key) => `${key}}`))
     for (const some of inPagesOf(6, keys)) await fill(world, some, { value: Buffer.alloc(1024 * 1024) })
     const { disk } = world.node('a')
@@ -452,7 +452,7 @@ suite('a scan', ({ test }) => {
   })
 
   test('that is repeated comes from memory, and shows every write, expiry and clear since', async () => {
-    const world = await grown('listings', 'abc', 1, { tuning: { valueCacheBytes: 1024 * 1024 } })
+    const world = await startGrownCluster('listings', 'abc', 1, { tuning: { valueCacheBytes: 1024 * 1024 } })
     const keys = numbered('k', 40)
     await fill(world, keys, { database: 1 })
     const request = { database: 1, prefix: bytes('k'), withValues: true }
@@ -460,7 +460,7 @@ suite('a scan', ({ test }) => {
       const page = await scan(world, 'b', { ...request, ...more })
       return page.kind === 'page'
         ? page.keys.map(({ key, value }) => `${textOf(key)}=${textOf(value ?? key)}`)
-        : [told(page)]
+        : [describeResult(page)]
     }
     const model = new Map(keys.map((key) => [key, key]))
     const check = async (): Promise<void> => {
@@ -499,7 +499,7 @@ suite('a scan', ({ test }) => {
   })
 
   test('that comes from memory keeps to the bytes that one turn may return, also after waiting for other scans', async () => {
-    const world = await grown('many listings', 'a', 1, {
+    const world = await startGrownCluster('many listings', 'a', 1, {
       tuning: { valueCacheBytes: 1024 * 1024, turnReadBytesMax: 25_000 }
     })
     await fill(world, ['k'], { database: 1, value: Buffer.alloc(10_000) })
@@ -530,7 +530,7 @@ suite('a scan', ({ test }) => {
   })
 
   test('reads each key about once, in small pages and in both directions, while keys are written', async () => {
-    const world = await grown('read once', 'a', 2, { tuning: { valueCacheBytes: 24 * 1024 * 1024 } })
+    const world = await startGrownCluster('read once', 'a', 2, { tuning: { valueCacheBytes: 24 * 1024 * 1024 } })
     const keys = numbered('k', 30).flatMap((first) => numbered('{', 20).map((tag) => `${first}${tag}}`))
     await fill(
       world,
@@ -545,7 +545,7 @@ suite('a scan', ({ test }) => {
   })
 
   test("of a queue's head never reads again where jobs were deleted", async () => {
-    const world = await grown('queues', 'a', 1, { tuning: { valueCacheBytes: 24 * 1024 * 1024 } })
+    const world = await startGrownCluster('queues', 'a', 1, { tuning: { valueCacheBytes: 24 * 1024 * 1024 } })
     const { disk } = world.node('a')
     const read = disk.readRanges.bind(disk)
     for (const [database, prefix] of [
@@ -571,7 +571,7 @@ suite('a scan', ({ test }) => {
   })
 
   test('leaves out a key that has expired while all nodes were down, from the first response on', async () => {
-    const world = await grown('ended while down', 'abc', 1)
+    const world = await startGrownCluster('ended while down', 'abc', 1)
     await fill(world, ['lasting'], { expiry: { kind: 'after', ms: 3_600_000 } })
     await fill(world, ['brief'], { expiry: { kind: 'after', ms: 1000 } })
     for (const name of 'abc') world.crash(name, 'nothing')
@@ -582,15 +582,15 @@ suite('a scan', ({ test }) => {
   })
 
   test('is served by another replica if a disk cannot be read', async () => {
-    const world = await grown('unreadable', 'abc', 1)
+    const world = await startGrownCluster('unreadable', 'abc', 1)
     await fill(world, ['k'])
     world.node('b').disk.failReads(new DiskError('read_failed', 'planted'))
     const page = await scan(world, 'b', {})
-    expect.equal(page.kind === 'page' ? page.keys.map(({ key }) => textOf(key)) : told(page), ['k'])
+    expect.equal(page.kind === 'page' ? page.keys.map(({ key }) => textOf(key)) : describeResult(page), ['k'])
   })
 
   test('with numeric cursors has each key once through any nodes, and leaves none out if the node of a cursor is gone or has restarted', async () => {
-    const world = await grown('numbers', 'abc', 2)
+    const world = await startGrownCluster('numbers', 'abc', 2)
     const keys = [...numbered('k', 30), ...numbered('{tag}', 30)].sort()
     await fill(world, keys)
     const request = { order: 'any', hasNumericCursor: true, limit: 7, cursor: '0' } as const
@@ -612,7 +612,7 @@ suite('a scan', ({ test }) => {
     world.crash('c', 'nothing')
     expect.equal(await rest(), keys.slice(30))
     world.start('c')
-    await isReady(world, 'c')
+    await waitUntilReady(world, 'c')
     for (let page = 0; page < 12; page++) await scan(world, 'c', { ...tagged, limit: 20 })
     expect.equal(await rest(), keys.slice(30))
   })
@@ -620,7 +620,7 @@ suite('a scan', ({ test }) => {
 
 suite('a clear', ({ test }) => {
   test('removes a prefix, a database or everything, says how many keys, and counts follow', async () => {
-    const world = await grown('clears', 'abcd', 4)
+    const world = await startGrownCluster('clears', 'abcd', 4)
     await fill(world, [...numbered('j', 40), ...numbered('k', 40)])
     await fill(world, [...numbered('j', 10), ...numbered('k', 2100)], { database: 1 })
     await fill(world, ['k'], { database: 2 })
@@ -650,10 +650,10 @@ suite('a clear', ({ test }) => {
   })
 
   test('counts each key once, while masters fail and partitions split and merge', async () => {
-    const world = await grown('restless clears', 'abcd', 1)
+    const world = await startGrownCluster('restless clears', 'abcd', 1)
     const keys = numbered('k', 12)
     for (const partitions of [4, 1]) {
-      expect.is(await ask(world, 'a', partitions), undefined)
+      expect.is(await requestScaling(world, 'a', partitions), undefined)
       for (let round = 0; round < 6 || mapOn(world, 'a').plan?.state !== 'done'; round++) {
         await fill(world, keys)
         const victim = round < 6 && round % 2 === 1 ? 'bcd'.charAt(round >> 1) : undefined
@@ -666,7 +666,7 @@ suite('a clear', ({ test }) => {
         await world.run(50)
         if (victim === undefined) continue
         world.start(victim)
-        await isReady(world, victim)
+        await waitUntilReady(world, victim)
       }
     }
   })
@@ -677,7 +677,7 @@ suite('a clear', ({ test }) => {
       _bucket: Bucket,
       { buckets }: LoggedWrite & { op: 'clear' },
       _options: StoreOptions,
-      done: (answer: { result: StoreResult }) => void
+      done: (response: { result: StoreResult }) => void
     ): void => {
       const last = toBucket(Math.min(buckets.last, buckets.first + 99))
       for (let bucket: number = buckets.first; bucket <= last; bucket++) cleared.push(bucket)
@@ -688,13 +688,13 @@ suite('a clear', ({ test }) => {
     const parts = {
       cluster: { map: mapOn(await filledWorld(), 'a') },
       gateway: { command },
-      listings: new Listings(fake({ map: undefined })),
+      listings: new ListingScheduler(fake({ map: undefined })),
       turn: { nowMs: 0 }
     } as unknown as StoreContext
-    const answer = await new Promise((resolve) => {
-      new Clearing(parts, {} as Scans, { timeoutMs: 1000 }, resolve).begin({ database: 0 })
+    const response = await new Promise((resolve) => {
+      new ClearOperation(parts, {} as ScanExecutor, { timeoutMs: 1000 }, resolve).begin({ database: 0 })
     })
-    expect.equal(answer, { kind: 'cleared', keyCount: 12 })
+    expect.equal(response, { kind: 'cleared', keyCount: 12 })
     expect.equal(
       cleared.sort((one, other) => one - other),
       Array.from({ length: 1024 }, (_, bucket) => bucket)
@@ -702,29 +702,29 @@ suite('a clear', ({ test }) => {
   })
 
   test('never looks for the keys of a prefix with a local read, which could miss some', () => {
-    const asked: string[] = []
-    const page: Scans['page'] = (_request, { options }) => {
-      asked.push(options?.consistency ?? 'linearizable')
+    const requested: string[] = []
+    const page: ScanExecutor['page'] = (_request, { options }) => {
+      requested.push(options?.consistency ?? 'linearizable')
     }
     const parts = { cluster: { map: {} }, turn: { nowMs: 0 } } as unknown as StoreContext
-    new Clearing(parts, { page } as Scans, { timeoutMs: 1000, consistency: 'local' }, () => {}).begin({
+    new ClearOperation(parts, { page } as ScanExecutor, { timeoutMs: 1000, consistency: 'local' }, () => {}).begin({
       database: 0,
       prefix: bytes('k')
     })
-    expect.equal([...new Set(asked)], ['linearizable'])
+    expect.equal([...new Set(requested)], ['linearizable'])
   })
 
   test('that has reached only some partitions does not claim that nothing was changed', async () => {
-    const world = await grown('half cleared', 'ab', 2, { replicas: 1 })
+    const world = await startGrownCluster('half cleared', 'ab', 2, { replicas: 1 })
     await fill(world, numbered('k', 40))
     world.crash('b', 'nothing')
     await world.run(3000)
     expect.match(
-      told(await clear(world, 'a', { database: 0 }, 2000)),
+      describeResult(await clear(world, 'a', { database: 0 }, 2000)),
       /^write_unknown: .*at least \d+ keys were cleared, but others may be left/
     )
-    expect.match(told(await scan(world, 'a', {}, { timeoutMs: 2000 })), /^(no_quorum|read_timeout)/)
-    expect.match(told(await count(world, 'a', 0)), /^(no_quorum|read_timeout)/)
+    expect.match(describeResult(await scan(world, 'a', {}, { timeoutMs: 2000 })), /^(no_quorum|read_timeout)/)
+    expect.match(describeResult(await count(world, 'a', 0)), /^(no_quorum|read_timeout)/)
   })
 })
 
@@ -734,7 +734,7 @@ suite('a count', ({ test }) => {
       _bucket: Bucket,
       { buckets }: CountQuery,
       _options: StoreOptions,
-      done: (answer: { result: QueryResult }) => void
+      done: (response: { result: QueryResult }) => void
     ): void => {
       const last = toBucket(Math.min(buckets.last, buckets.first + 99))
       queueMicrotask(() => {
@@ -744,7 +744,7 @@ suite('a count', ({ test }) => {
     const parts = {
       cluster: { map: mapOn(await filledWorld(), 'a') },
       gateway: { query },
-      listings: new Listings(fake({ map: undefined })),
+      listings: new ListingScheduler(fake({ map: undefined })),
       turn: { nowMs: 0 }
     } as unknown as StoreContext
     expect.equal(

@@ -1,7 +1,7 @@
 import { toBatchNumber, toClusterId, toEpoch, toGeneration, toNodeName } from '../../src/base/index.js'
 import { dataKey } from '../../src/core/disk-format/index.js'
 import { defaultTuning, DiskError } from '../../src/ports/index.js'
-import type { KvAnswer, NodeOrigin } from '../../src/ports/index.js'
+import type { KvResponse, NodeOrigin } from '../../src/ports/index.js'
 import { bucketOf } from '../../src/core/placement/index.js'
 import { encodeClusterFrames } from '../../protocols/cluster/index.js'
 import type { ClusterMessage } from '../../protocols/cluster/index.js'
@@ -36,12 +36,12 @@ async function settled(world: World, master: string): Promise<void> {
 const masterOf = (world: World): string | undefined =>
   world.running().find((node) => node.driver?.partitions()[0]?.role === 'master')?.name
 
-function text(answer: KvAnswer): string {
-  return answer.kind === 'value'
-    ? Buffer.from(answer.value).toString()
-    : answer.kind === 'failed'
-      ? answer.detail.code
-      : answer.kind
+function text(response: KvResponse): string {
+  return response.kind === 'value'
+    ? Buffer.from(response.value).toString()
+    : response.kind === 'failed'
+      ? response.detail.code
+      : response.kind
 }
 
 suite('a cluster of three complete nodes in virtual time', ({ test }) => {
@@ -90,20 +90,20 @@ suite('a cluster of three complete nodes in virtual time', ({ test }) => {
     for (let seed = 0; seed < 8; seed++) {
       const world = await three(`paused master ${seed}`, 1)
       world.pause('a', 20_000_000)
-      let answeredMs = Infinity
+      let respondedMs = Infinity
       let knownMs = Infinity
       world
         .node('b')
-        .write({ op: 'set', key: Buffer.from('k'), value: Buffer.from('v') }, { timeoutMs: 10_000 }, (answer) => {
-          expect.is(text(answer), 'set')
-          answeredMs = world.nowMs
+        .write({ op: 'set', key: Buffer.from('k'), value: Buffer.from('v') }, { timeoutMs: 10_000 }, (response) => {
+          expect.is(text(response), 'set')
+          respondedMs = world.nowMs
         })
       await world.until(() => {
         const master = world.node('b').driver?.partitions()[0]?.master
         if (knownMs === Infinity && master !== undefined && master !== 'a') knownMs = world.nowMs
-        return answeredMs < Infinity
+        return respondedMs < Infinity
       }, 10_000)
-      expect.ok(answeredMs - knownMs < 150, `seed ${seed}: ${answeredMs - knownMs} ms after b knew the new master`)
+      expect.ok(respondedMs - knownMs < 150, `seed ${seed}: ${respondedMs - knownMs} ms after b knew the new master`)
     }
   })
 
@@ -139,22 +139,22 @@ suite('a cluster of three complete nodes in virtual time', ({ test }) => {
   test('a write whose response was lost is applied once, whichever master receives it again', async () => {
     const world = await three('retry', 1)
     expect.is((await world.set('b', 'k', 'first')).kind, 'set')
-    let answer: KvAnswer | undefined
+    let response: KvResponse | undefined
     world
       .node('b')
       .driver?.write(
         { op: 'set', key: Buffer.from('k'), value: Buffer.from('second') },
         { timeoutMs: 20_000 },
         (got) => {
-          answer = got
+          response = got
         }
       )
     // The master logs the write and dies before it responds. The client's node b then sends the write to the next
     // master with the same request number.
     await world.until(() => (world.node('a').driver?.partitions()[0]?.commitIndex ?? 0) > 2, 1000)
     world.crash('a')
-    await world.until(() => answer !== undefined, 20_000)
-    expect.equal(answer, { kind: 'set', revision: 2 })
+    await world.until(() => response !== undefined, 20_000)
+    expect.equal(response, { kind: 'set', revision: 2 })
     expect.is((await world.set('c', 'k', 'third')).kind, 'set')
     await world.run(100)
     expect.is(world.node('c').driver?.partitions()[0]?.revision, 3, 'three changes, three revisions')
@@ -207,8 +207,8 @@ suite('a cluster of three complete nodes in virtual time', ({ test }) => {
         .driver?.write(
           { op: 'set', key: Buffer.from(`k${i}`), value: Buffer.from('v') },
           { timeoutMs: 5000 },
-          (answer) => {
-            if (answer.kind === 'set') acknowledged.push(`k${i}`)
+          (response) => {
+            if (response.kind === 'set') acknowledged.push(`k${i}`)
           }
         )
     }
@@ -356,8 +356,8 @@ suite('a cluster of three complete nodes in virtual time', ({ test }) => {
     await world.set('a', 'k', 'v')
     for (const name of ['a', 'b']) world.node(name).disk.availableBytes = 0
     await world.run(500)
-    const answer = await world.set('b', 'k', 'w')
-    expect.is(text(answer), 'disk_full')
+    const response = await world.set('b', 'k', 'w')
+    expect.is(text(response), 'disk_full')
     expect.is(text(await world.get('c', 'k')), 'v')
     expect.equal(await world.delete('b', 'k'), { kind: 'delete', deleted: true, revision: 2 })
   })
@@ -421,7 +421,7 @@ suite('a cluster of three complete nodes in virtual time', ({ test }) => {
 
   test('a graceful stop hands the mastership to a slave before the node stops', async () => {
     const world = await three('hand over')
-    world.node('a').driver?.handOver()
+    world.node('a').driver?.transferLeadership()
     expect.ok(
       await world.until(() => masterOf(world) !== undefined && masterOf(world) !== 'a', 2000),
       'another node is master'

@@ -1,22 +1,22 @@
 import { toEpoch } from '../../src/base/index.js'
 import type { KvErrorDetail } from '../../src/base/index.js'
 import { nothingHeld, SCAN_LIMIT_MAX } from '../../src/ports/index.js'
-import type { NodeApi, Requester, ScanAnswer, ScanRequest, StoreOptions } from '../../src/ports/index.js'
+import type { NodeApi, Requester, ScanResponse, ScanRequest, StoreOptions } from '../../src/ports/index.js'
 import type { SegmentDisk } from '../../sim/disk/segment-disk.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { grown, isReady } from './scaling-world.js'
-import { called, transact } from './store-world.js'
+import { startGrownCluster, waitUntilReady } from './scaling-world.js'
+import { callStore, transact } from './store-world.js'
 
 const KEY = Buffer.from('k')
 const PAGE: ScanRequest = { database: 1, reverse: false, order: 'any', withValues: false, limit: 1 }
 
 const optionsOf = (name: string): StoreOptions & { readonly requester: Requester } => ({
   timeoutMs: 60_000,
-  requester: { client: { name, isAdmin: name === 'admin', held: nothingHeld() }, lapse: undefined }
+  requester: { client: { name, isAdmin: name === 'admin', held: nothingHeld() }, invalidation: undefined }
 })
 
-type Ended = (answer: { readonly kind: string; readonly detail?: KvErrorDetail }) => void
+type Ended = (response: { readonly kind: string; readonly detail?: KvErrorDetail }) => void
 type Call = (api: NodeApi, options: ReturnType<typeof optionsOf>, ended: Ended) => void
 
 /**
@@ -42,7 +42,7 @@ async function admitted(world: World, count: number, call: Call): Promise<number
 
 suite('a pool of the node keeps a reserve for other clients and for administrators', ({ test }) => {
   test('waiting requests, of which one batch makes many', async () => {
-    const world = await grown('requests', 'a', 1, { tuning: { requestsMax: 190 } })
+    const world = await startGrownCluster('requests', 'a', 1, { tuning: { requestsMax: 190 } })
     const write: Call = (api, options, ended) => {
       api.write({ op: 'set', key: KEY, value: KEY }, options, ended)
     }
@@ -50,7 +50,7 @@ suite('a pool of the node keeps a reserve for other clients and for administrato
   })
 
   test('scans and counts', async () => {
-    const world = await grown('listings', 'a', 1)
+    const world = await startGrownCluster('listings', 'a', 1)
     let count = 0
     const list: Call = (api, options, ended) => {
       if (count++ % 2 === 0) api.store.scan(PAGE, options, ended)
@@ -61,7 +61,7 @@ suite('a pool of the node keeps a reserve for other clients and for administrato
 
   test('the keys of watches', async () => {
     const watchBytes = 1024 + 512 + KEY.length
-    const world = await grown('watches', 'a', 1, { tuning: { watchesBytesMax: 190 * watchBytes } })
+    const world = await startGrownCluster('watches', 'a', 1, { tuning: { watchesBytesMax: 190 * watchBytes } })
     const watch: Call = (api, { requester }, ended) => {
       let isFirst = true
       api.store.watch(
@@ -79,7 +79,7 @@ suite('a pool of the node keeps a reserve for other clients and for administrato
   })
 
   test("a partition's idempotency keys, whichever node gets the request", async () => {
-    const world = await grown('idempotency', 'ab', 1, { replicas: 1 })
+    const world = await startGrownCluster('idempotency', 'ab', 1, { replicas: 1 })
     await transact(world, 'a', [{ op: 'set', key: KEY, value: Buffer.alloc(60_000) }])
     let count = 0
     const write = async (at: string, name: string, key = `${count++}`, slot = {}): Promise<string> => {
@@ -94,10 +94,10 @@ suite('a pool of the node keeps a reserve for other clients and for administrato
         idempotencyKey: Buffer.from(key),
         ...slot
       } as const
-      const answer = await called<Parameters<Ended>[0]>(world, at, (store, ended) => {
+      const response = await callStore<Parameters<Ended>[0]>(world, at, (store, ended) => {
         store.transact(transaction, optionsOf(name), ended)
       })
-      return answer.detail?.code ?? answer.kind
+      return response.detail?.code ?? response.kind
     }
     const takes = async (name: string): Promise<number> => {
       let taken = 0
@@ -128,36 +128,36 @@ suite('a pool of the node keeps a reserve for other clients and for administrato
 
 suite('a client with many scans', ({ test }) => {
   test("has only one of the largest pages in progress, and another client's scan does not wait for the rest", async () => {
-    const world = await grown('scans', 'a', 1)
+    const world = await startGrownCluster('scans', 'a', 1)
     const { store } = world.node('a').driver as NodeApi
-    const [greedy, answers] = [optionsOf('greedy'), [] as Array<readonly [string, number]>]
+    const [greedy, responses] = [optionsOf('greedy'), [] as Array<readonly [string, number]>]
     for (let count = 0; count < 200; count++)
       store.scan({ ...PAGE, limit: SCAN_LIMIT_MAX }, greedy, () => {
-        answers.push(['greedy', world.events.nowUs])
+        responses.push(['greedy', world.events.nowUs])
       })
     store.scan(PAGE, optionsOf('modest'), () => {
-      answers.push(['modest', -1])
+      responses.push(['modest', -1])
     })
-    expect.ok(await world.until(() => answers.length === 201, 60_000))
-    expect.ok(answers.findIndex(([name]) => name === 'modest') <= 1)
-    expect.is(new Set(answers.map(([, atUs]) => atUs)).size, 201, 'each in a turn of its own')
+    expect.ok(await world.until(() => responses.length === 201, 60_000))
+    expect.ok(responses.findIndex(([name]) => name === 'modest') <= 1)
+    expect.is(new Set(responses.map(([, atUs]) => atUs)).size, 201, 'each in a turn of its own')
   })
 
   test('has its small scans served, and the others timed out promptly, while a large one waits for a partition', async () => {
-    const world = await grown('blocked', 'abc', 1)
+    const world = await startGrownCluster('blocked', 'abc', 1)
     world.crash('b')
     world.crash('c')
     const { store } = world.node('a').driver as NodeApi
-    const [client, large, answers] = [optionsOf('app'), { ...PAGE, limit: SCAN_LIMIT_MAX }, [] as string[]]
+    const [client, large, responses] = [optionsOf('app'), { ...PAGE, limit: SCAN_LIMIT_MAX }, [] as string[]]
     store.scan(large, client, () => {})
-    store.scan(large, { ...client, timeoutMs: 300 }, (answer) => {
-      answers.push(answer.kind === 'failed' ? answer.detail.code : answer.kind)
+    store.scan(large, { ...client, timeoutMs: 300 }, (response) => {
+      responses.push(response.kind === 'failed' ? response.detail.code : response.kind)
     })
     store.scan(PAGE, { ...client, consistency: 'local' }, ({ kind }) => {
-      answers.push(kind)
+      responses.push(kind)
     })
     await world.run(500)
-    expect.equal(answers, ['page', 'overloaded'])
+    expect.equal(responses, ['page', 'overloaded'])
   })
 
   test('makes a node read no more large values than a transaction can return', async () => {
@@ -168,7 +168,7 @@ suite('a client with many scans', ({ test }) => {
     })
     world.add('a', { kind: 'lone', partitions: 1, replicas: 1 })
     world.start('a')
-    await isReady(world, 'a')
+    await waitUntilReady(world, 'a')
     const keys = Array.from({ length: 12 }, (_, at) => Buffer.from(`k${at}`))
     for (const key of keys)
       await transact(world, 'a', [{ op: 'set', key, value: Buffer.alloc(1024 * 1024) }], { database: 1 })
@@ -185,35 +185,35 @@ suite('a client with many scans', ({ test }) => {
   })
 
   test('gets only one page of large values in a turn, and so few such values', async () => {
-    const world = await grown('large', 'a', 1)
+    const world = await startGrownCluster('large', 'a', 1)
     await transact(world, 'a', [{ op: 'set', key: KEY, value: Buffer.alloc(1024 * 1024) }], { database: 1 })
     const { store } = world.node('a').driver as NodeApi
     const get = { database: 1, checks: [], operations: [{ op: 'get', key: KEY }], onFailure: 'abort' } as const
-    const turnsOf = async (call: (answer: () => void) => void): Promise<number> => {
-      const answeredUs: number[] = []
+    const turnsOf = async (call: (callback: () => void) => void): Promise<number> => {
+      const respondedUs: number[] = []
       for (let count = 0; count < 32; count++)
         call(() => {
-          answeredUs.push(world.events.nowUs)
+          respondedUs.push(world.events.nowUs)
         })
-      expect.ok(await world.until(() => answeredUs.length === 32, 60_000))
-      return new Set(answeredUs).size
+      expect.ok(await world.until(() => respondedUs.length === 32, 60_000))
+      return new Set(respondedUs).size
     }
     expect.is(
-      await turnsOf((answer) => {
-        store.scan({ ...PAGE, withValues: true }, optionsOf('greedy'), answer)
+      await turnsOf((callback) => {
+        store.scan({ ...PAGE, withValues: true }, optionsOf('greedy'), callback)
       }),
       32
     )
     expect.is(
-      await turnsOf((answer) => {
-        store.transact(get, optionsOf('greedy'), answer)
+      await turnsOf((callback) => {
+        store.transact(get, optionsOf('greedy'), callback)
       }),
       8
     )
   })
 
   test('does not push the numeric cursor of another client out', async () => {
-    const world = await grown('cursors', 'a', 1)
+    const world = await startGrownCluster('cursors', 'a', 1)
     await transact(
       world,
       'a',
@@ -222,9 +222,9 @@ suite('a client with many scans', ({ test }) => {
     )
     const [modest, greedy] = [optionsOf('modest'), optionsOf('greedy')]
     const request = { ...PAGE, hasNumericCursor: true }
-    const page = (cursor: string | undefined): Promise<ScanAnswer> =>
-      called(world, 'a', (store, answer) => {
-        store.scan({ ...request, cursor }, modest, answer)
+    const page = (cursor: string | undefined): Promise<ScanResponse> =>
+      callStore(world, 'a', (store, callback) => {
+        store.scan({ ...request, cursor }, modest, callback)
       })
     const first = await page(undefined)
     for (let round = 0; round < 3; round++) {
@@ -242,7 +242,7 @@ suite('a client with many scans', ({ test }) => {
 
 suite('a member whose clients request many reports', ({ test }) => {
   test('can still fetch the map', async () => {
-    const { peer, driver } = (await grown('reports', 'a', 1)).node('a')
+    const { peer, driver } = (await startGrownCluster('reports', 'a', 1)).node('a')
     const { calls } = driver!['parts']
     const allowed = Array.from({ length: 100 }, (_, id) =>
       calls.allows(peer, { kind: 'survey-request', id, wantsReported: false }, 0)

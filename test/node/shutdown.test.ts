@@ -1,17 +1,17 @@
-import { Shutdown } from '../../src/node/index.js'
+import { GracefulShutdown } from '../../src/node/index.js'
 import type { StoppingNode } from '../../src/node/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 
 /** A node that is being stopped. It records each step with its time. */
-class Stopping implements StoppingNode {
+class FakeStoppingNode implements StoppingNode {
   readonly events: string[] = []
-  canHandOver = true
+  canTransferLeadership = true
   settled = false
   areClientsGone = false
   #nowMs = 0
-  readonly #shutdown = new Shutdown(
+  readonly #shutdown = new GracefulShutdown(
     this,
     () => {
       this.#note('close')
@@ -20,7 +20,7 @@ class Stopping implements StoppingNode {
     0
   )
 
-  handOver(): void {
+  transferLeadership(): void {
     this.#note('hand over')
   }
 
@@ -45,9 +45,9 @@ class Stopping implements StoppingNode {
 
 suite('a graceful stop', ({ test }) => {
   test('transfers leadership, lets clients disconnect, completes requests, announces the stop to other members and flushes, each as soon as the previous step is done', () => {
-    const node = new Stopping().pass(100)
+    const node = new FakeStoppingNode().pass(100)
     expect.equal(node.events, ['hand over at 0'])
-    node.canHandOver = false
+    node.canTransferLeadership = false
     node.pass(50)
     expect.equal(node.events, ['hand over at 0', 'close at 150'])
     node.areClientsGone = true
@@ -63,7 +63,7 @@ suite('a graceful stop', ({ test }) => {
   })
 
   test('ends in time even if no other node takes over, a request never completes and the disk hangs', () => {
-    const node = new Stopping()
+    const node = new FakeStoppingNode()
     node.areClientsGone = true
     node.pass(10_000)
     expect.equal(node.events, ['hand over at 0', 'close at 2000', 'announce stop at 4000', 'over at 6100'])
@@ -75,7 +75,7 @@ suite('a graceful stop', ({ test }) => {
     for (const name of 'abc') world.start(name)
     expect.ok(await world.until(() => world.node('a').driver?.partitions()[0]?.role === 'master', 30_000))
     await world.run(2000)
-    world.node('a').driver?.handOver()
+    world.node('a').driver?.transferLeadership()
     let longestMs = 0
     for (const endMs = world.nowMs + 4000; world.nowMs < endMs; await world.run(20)) {
       const begunMs = world.nowMs

@@ -1,53 +1,53 @@
-import { Silences } from '../../src/node/peers/silences.js'
-import { Rings } from '../../src/core/membership/rings.js'
+import { DeadConnectionDetector } from '../../src/node/peers/silences.js'
+import { NeighbourRings } from '../../src/core/membership/rings.js'
 import type { VirtualNode } from '../../sim/world/world.js'
 import { peerOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
-import { grown, mapOn } from './scaling-world.js'
+import { startGrownCluster, mapOn } from './scaling-world.js'
 
 const PEER = peerOf(1)
 
 suite('a connected peer that does not respond', ({ test }) => {
   test('is probed after 1 s, and disconnected if two checks in a row find no response, but at most once in ten seconds', () => {
-    const silences = new Silences()
-    silences.sent(PEER, 0)
-    silences.sent(PEER, 900)
+    const detector = new DeadConnectionDetector()
+    detector.recordSent(PEER, 0)
+    detector.recordSent(PEER, 900)
     expect.equal(
-      [999, 1000].map((nowMs) => silences.unanswered(nowMs)),
+      [999, 1000].map((nowMs) => detector.unresponsivePeers(nowMs)),
       [[], [PEER]]
     )
     expect.equal(
-      [1000, 1500].map((nowMs) => silences.countCheck(PEER, nowMs)),
+      [1000, 1500].map((nowMs) => detector.countCheck(PEER, nowMs)),
       [false, true]
     )
-    silences.disconnected(PEER)
-    silences.sent(PEER, 2000)
+    detector.onDisconnected(PEER)
+    detector.recordSent(PEER, 2000)
     expect.equal(
-      [3000, 3500, 11_499, 11_500].map((nowMs) => silences.countCheck(PEER, nowMs)),
+      [3000, 3500, 11_499, 11_500].map((nowMs) => detector.countCheck(PEER, nowMs)),
       [false, false, false, true]
     )
   })
 
   for (const [what, happens] of [
-    ['it responds', 'heard'],
-    ['it is connected again', 'disconnected']
+    ['it responds', 'recordReceived'],
+    ['it is connected again', 'onDisconnected']
   ] as const) {
     test(`gets the full time for a response again once ${what}`, () => {
-      const silences = new Silences()
-      silences.sent(PEER, 0)
-      expect.not(silences.countCheck(PEER, 1000))
-      silences[happens](PEER)
-      silences.sent(PEER, 1400)
-      expect.equal([silences.unanswered(2000), silences.shouldHangUp(PEER, 2000)], [[], false])
+      const detector = new DeadConnectionDetector()
+      detector.recordSent(PEER, 0)
+      expect.not(detector.countCheck(PEER, 1000))
+      detector[happens](PEER)
+      detector.recordSent(PEER, 1400)
+      expect.equal([detector.unresponsivePeers(2000), detector.shouldHangUp(PEER, 2000)], [[], false])
       expect.equal(
-        [2400, 2900].map((nowMs) => silences.countCheck(PEER, nowMs)),
+        [2400, 2900].map((nowMs) => detector.countCheck(PEER, nowMs)),
         [false, true]
       )
     })
   }
 
   test('keeps its connection if it only had nothing to send, however rarely it is probed', async () => {
-    const world = await grown('rare probes', 'abcd', 1, { tuning: { probeIntervalMs: 10_000 } })
+    const world = await startGrownCluster('rare probes', 'abcd', 1, { tuning: { probeIntervalMs: 10_000 } })
     for (let waitedMs = 0; waitedMs < 60_000; waitedMs += 250) {
       await world.run(250)
       for (const { name, driver } of world.running())
@@ -62,15 +62,17 @@ suite('a connected peer that does not respond', ({ test }) => {
   test(
     'is connected again in a large cluster too, even if this node does not watch it',
     async () => {
-      const world = await grown('unwatched', 'abcdefghijkmnopqrstuvwxyz', 8, { tuning: { meshMembersMax: 10 } })
+      const world = await startGrownCluster('unwatched', 'abcdefghijkmnopqrstuvwxyz', 8, {
+        tuning: { meshMembersMax: 10 }
+      })
       const nodes = world.running()
       const watches = (node: VirtualNode, other: VirtualNode): boolean => {
-        const rings = new Rings(node.peer)
+        const rings = new NeighbourRings(node.peer)
         for (const { peer } of nodes) if (peer !== node.peer) rings.insert(peer)
         return rings.has(other.peer)
       }
       const isConnected = (node: VirtualNode, other: VirtualNode): boolean =>
-        node.transport?.peer(other.peer).ends.some(({ isSound }) => isSound) === true
+        node.transport?.peer(other.peer).ends.some(({ isHealthy }) => isHealthy) === true
       const { members, partitions } = mapOn(world, 'a')
       const together = partitions.flatMap(({ replicas }) => {
         const [one, other] = replicas.map((id) => world.node(members.find((member) => member.id === id)?.name ?? ''))

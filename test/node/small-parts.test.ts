@@ -1,5 +1,5 @@
 import { Prng } from '../../src/base/index.js'
-import { Deadlines, SequenceWindow } from '../../src/node/index.js'
+import { DeadlineQueue, SequenceWindow } from '../../src/node/index.js'
 import { expect, suite } from '../harness.js'
 
 suite('sequence window', ({ test }) => {
@@ -68,7 +68,7 @@ suite('deadlines', ({ test }) => {
 
   test('only requests past their deadline expire, and the next deadline is the earliest one left', () => {
     const random = new Prng('deadlines')
-    const deadlines = new Deadlines<Item>()
+    const deadlines = new DeadlineQueue<Item>()
     const added: Item[] = []
     let waiting: Item[] = []
     for (let nowMs = 0; nowMs < 2000; nowMs++) {
@@ -77,11 +77,11 @@ suite('deadlines', ({ test }) => {
       added.push(item)
       waiting.push(item)
       deadlines.add(item)
-      const answered = added.at(-1 - random.below(20)) // may have been removed before
-      if (answered !== undefined) deadlines.remove(answered)
+      const responded = added.at(-1 - random.below(20)) // may have been removed before
+      if (responded !== undefined) deadlines.remove(responded)
       const late = new Set<Item>()
       deadlines.expire(nowMs, (each) => late.add(each))
-      waiting = waiting.filter((each) => each !== answered)
+      waiting = waiting.filter((each) => each !== responded)
       expect.equal(
         [...late].map((each) => added.indexOf(each)).sort((a, b) => a - b),
         waiting
@@ -95,6 +95,6 @@ suite('deadlines', ({ test }) => {
   })
 
   test('without waiting requests there is no deadline', () => {
-    expect.is(new Deadlines<Item>().nextMs, Infinity)
+    expect.is(new DeadlineQueue<Item>().nextMs, Infinity)
   })
 })

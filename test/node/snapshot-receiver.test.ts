@@ -9,7 +9,7 @@ import {
 } from '../../src/base/index.js'
 import { ALL_BUCKETS, ALL_FRONT } from '../../src/core/disk-format/index.js'
 import type { InstallCompletion, NodeEffect } from '../../src/ports/index.js'
-import type { BucketSides } from '../../src/node/persistence/bucket-sides.js'
+import type { BucketDoubleBuffer } from '../../src/node/persistence/bucket-sides.js'
 import type { GroupCommit } from '../../src/node/persistence/group-commit.js'
 import type { Replica } from '../../src/node/replicas/replica.js'
 import { SnapshotReceiver } from '../../src/node/snapshots/snapshot-receiver.js'
@@ -34,7 +34,7 @@ const mapHeader: SnapshotHeader = {
 }
 
 /** A receiver whose disk finishes writes when the test says so. */
-class Receiving {
+class SnapshotReceiverFixture {
   /** Callbacks that wait for a disk write. */
   readonly waiting: Array<() => void> = []
   /** Completions that wait for a later turn of the event loop. */
@@ -88,10 +88,10 @@ class Receiving {
             this.waiting.push(call)
           }
         } as unknown as GroupCommit,
-        sides: { now: ALL_FRONT, isFree: () => true, begin() {} } as unknown as BucketSides,
+        sides: { now: ALL_FRONT, isFree: () => true, begin() {} } as unknown as BucketDoubleBuffer,
         effects: {
-          ask: (effect) => {
-            this.#carryOut(effect)
+          emit: (effect) => {
+            this.#execute(effect)
           }
         },
         cluster: { clusterId: clusterIdOf(1), memberOf: () => toMemberId(2), isAccepted: () => this.isAccepted },
@@ -109,12 +109,12 @@ class Receiving {
         }
       })
     )
-    this.receiver.opened(1, peerOf(2))
+    this.receiver.onOpened(1, peerOf(2))
     this.frame({ kind: 'header', header })
     this.settle()
   }
 
-  #carryOut(effect: NodeEffect): void {
+  #execute(effect: NodeEffect): void {
     if (effect.kind === 'snapshot-next') this.wanted++
     if (effect.kind === 'snapshot-close') this.closed.push(effect.error)
     if (effect.kind !== 'clear-range') return
@@ -132,48 +132,48 @@ class Receiving {
     while (this.waiting.length + this.#turns.length > 0) {
       this.waiting.shift()?.()
       const completion = this.#turns.shift()
-      if (completion !== undefined) this.receiver.completed(completion, 0)
+      if (completion !== undefined) this.receiver.onCompleted(completion, 0)
     }
   }
 }
 
 suite('the receiver of a snapshot', ({ test }) => {
   test('offers a free permit to the next waiting stream if the first one is rejected', () => {
-    const receiving = new Receiving()
+    const fixture = new SnapshotReceiverFixture()
     // Two more streams than there are permits.
-    for (let stream = 2; stream <= 10; stream++) receiving.receiver.opened(stream, peerOf(2))
-    receiving.isAccepted = false
-    receiving.receiver.closed(2, 'reset')
-    expect.equal(receiving.closed, ['the sender is not a member here', 'the sender is not a member here'])
+    for (let stream = 2; stream <= 10; stream++) fixture.receiver.onOpened(stream, peerOf(2))
+    fixture.isAccepted = false
+    fixture.receiver.onClosed(2, 'reset')
+    expect.equal(fixture.closed, ['the sender is not a member here', 'the sender is not a member here'])
   })
 
   test('rejects a member whose handshake was not accepted: it may run on a copied or an old disk', () => {
-    const receiving = new Receiving()
-    receiving.isAccepted = false
-    receiving.receiver.opened(2, peerOf(2))
-    expect.equal(receiving.closed, ['the sender is not a member here'])
+    const fixture = new SnapshotReceiverFixture()
+    fixture.isAccepted = false
+    fixture.receiver.onOpened(2, peerOf(2))
+    expect.equal(fixture.closed, ['the sender is not a member here'])
   })
 
   test('rejects a snapshot whose records differ from its announcement, even if the difference shows only after the records are durable', () => {
-    const receiving = new Receiving(() => {
+    const fixture = new SnapshotReceiverFixture(() => {
       throw new DecodeError('it announced more keys than it carried')
     })
-    receiving.frame({ kind: 'records', records: [{ key: Buffer.of(1), value: Buffer.of(2) }] })
-    receiving.frame({ kind: 'end', recordCount: 1 })
-    receiving.settle()
-    expect.equal(receiving.closed, ['it announced more keys than it carried'])
-    expect.is(receiving.failed, 1)
-    expect.is(receiving.receiver.count, 0)
+    fixture.frame({ kind: 'records', records: [{ key: Buffer.of(1), value: Buffer.of(2) }] })
+    fixture.frame({ kind: 'end', recordCount: 1 })
+    fixture.settle()
+    expect.equal(fixture.closed, ['it announced more keys than it carried'])
+    expect.is(fixture.failed, 1)
+    expect.is(fixture.receiver.count, 0)
   })
 
   test('gives the disk no small record that keeps a large one in memory', () => {
-    const receiving = new Receiving()
+    const fixture = new SnapshotReceiverFixture()
     const records = [
       { key: Buffer.of(1), value: Buffer.of(2) },
       { key: Buffer.of(3), value: Buffer.alloc(50_000, 4) }
     ]
-    receiving.frame({ kind: 'records', records })
-    const written = receiving.written.slice(-4)
+    fixture.frame({ kind: 'records', records })
+    const written = fixture.written.slice(-4)
     expect.equal(
       written.map((bytes) => Buffer.from(bytes)),
       records.flatMap(({ key, value }) => [key, value])
@@ -185,29 +185,29 @@ suite('the receiver of a snapshot', ({ test }) => {
   })
 
   test('immediately responds to a sender that ends its stream before the last record', () => {
-    const receiving = new Receiving()
-    receiving.frame({ kind: 'records', records: [{ key: Buffer.of(1), value: Buffer.of(2) }] })
-    receiving.receiver.closed(1, undefined)
-    expect.equal(receiving.closed, ['it ended early'])
-    expect.is(receiving.failed, 1)
-    expect.is(receiving.receiver.count, 0)
+    const fixture = new SnapshotReceiverFixture()
+    fixture.frame({ kind: 'records', records: [{ key: Buffer.of(1), value: Buffer.of(2) }] })
+    fixture.receiver.onClosed(1, undefined)
+    expect.equal(fixture.closed, ['it ended early'])
+    expect.is(fixture.failed, 1)
+    expect.is(fixture.receiver.count, 0)
   })
 
   test('accepts a second batch of records while the disk writes the first one, but not a third', () => {
-    const receiving = new Receiving()
+    const fixture = new SnapshotReceiverFixture()
     const records = [{ key: Buffer.of(1), value: Buffer.alloc(256 * 1024) }]
     let frames = 0
-    for (; receiving.wanted > 0; frames++) receiving.frame({ kind: 'records', records })
+    for (; fixture.wanted > 0; frames++) fixture.frame({ kind: 'records', records })
     expect.is(frames, 8)
-    expect.is(receiving.waiting.length, 2)
-    receiving.waiting.shift()?.()
-    expect.is(receiving.wanted, 1)
-    for (; receiving.wanted > 0; frames++) receiving.frame({ kind: 'records', records })
+    expect.is(fixture.waiting.length, 2)
+    fixture.waiting.shift()?.()
+    expect.is(fixture.wanted, 1)
+    for (; fixture.wanted > 0; frames++) fixture.frame({ kind: 'records', records })
     expect.is(frames, 12)
-    receiving.settle()
-    receiving.frame({ kind: 'end', recordCount: frames })
-    receiving.settle()
-    expect.equal(receiving.closed, [undefined])
+    fixture.settle()
+    fixture.frame({ kind: 'end', recordCount: frames })
+    fixture.settle()
+    expect.equal(fixture.closed, [undefined])
   })
 
   for (const [place, freeBytes] of [
@@ -221,12 +221,15 @@ suite('the receiver of a snapshot', ({ test }) => {
         slice: { range: ALL_BUCKETS, sizeBytes: 4 * MEBIBYTE, sealed: undefined, mapEpoch: undefined }
       } as const
       const disk = { freeSpace: 'short', freeBytes } as const
-      expect.equal(new Receiving(undefined, header, disk).closed, place === 'beside' ? [] : [SNAPSHOT_NOT_VERIFIED])
-      const receiving = new Receiving(undefined, { ...header, isVerified: true }, disk)
-      expect.equal(receiving.closed, [])
-      expect.is(receiving.wanted, 1)
       expect.equal(
-        [...new Set(receiving.clears)],
+        new SnapshotReceiverFixture(undefined, header, disk).closed,
+        place === 'beside' ? [] : [SNAPSHOT_NOT_VERIFIED]
+      )
+      const fixture = new SnapshotReceiverFixture(undefined, { ...header, isVerified: true }, disk)
+      expect.equal(fixture.closed, [])
+      expect.is(fixture.wanted, 1)
+      expect.equal(
+        [...new Set(fixture.clears)],
         place === 'beside' ? [] : [true],
         'the old state is deleted without pauses'
       )

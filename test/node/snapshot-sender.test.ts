@@ -9,7 +9,7 @@ import {
 } from '../../src/base/index.js'
 import { dataKey, encodeReplicaState, encodeValueRecord, replicaStateKey } from '../../src/core/disk-format/index.js'
 import type { DiskEntry, ReadView, SnapshotFrames } from '../../src/ports/index.js'
-import type { Fetched, RecordRepairs } from '../../src/node/context/record-repairs.js'
+import type { FetchResult, RecordRepairs } from '../../src/node/context/record-repairs.js'
 import { snapshotFrames } from '../../src/node/snapshots/snapshot-sender.js'
 import { clusterIdOf } from '../core/cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
@@ -18,7 +18,7 @@ const partition = toPartitionId(3)
 const configuration = { index: toLogIndex(0), voters: [toMemberId(1)], learners: [] }
 
 /** A partition's state in ten chunks. `chunks` counts those that were read. */
-class Disk implements ReadView {
+class FakeReadView implements ReadView {
   chunks = 0
   isClosed = false
   /** The index of the chunk whose value has a wrong byte; -1: none. */
@@ -60,13 +60,13 @@ async function endOf(frames: SnapshotFrames): Promise<string> {
   }
 }
 
-const repairsThatFind = (fetched: Fetched): Pick<RecordRepairs, 'fetch'> => ({
+const repairsThatFind = (fetched: FetchResult): Pick<RecordRepairs, 'fetch'> => ({
   fetch: (_damage, _finder, done) => queueMicrotask(() => done(fetched))
 })
 
 suite('sending a snapshot', ({ test }) => {
   test('stops as soon as there is a reason to, and closes the read view', async () => {
-    const disk = new Disk()
+    const disk = new FakeReadView()
     const frames = snapshotFrames(
       () => disk,
       repairsThatFind({ kind: 'unknown', reason: 'silence' }),
@@ -78,25 +78,25 @@ suite('sending a snapshot', ({ test }) => {
     expect.equal([disk.chunks, disk.isClosed], [4, true])
   })
 
-  for (const [name, damagedAt, error, problemCount] of [
+  for (const [name, damagedAt, error, errorCount] of [
     ['ends, and keeps its own state, if a damaged record cannot be fetched yet', 5, /not repaired yet: silence/, 0],
     ['reports a state whose keys contradict its count', -1, /of the 0 keys/, 1]
   ] as const)
     test(name, async () => {
-      const disk = new Disk()
+      const disk = new FakeReadView()
       disk.damagedAt = damagedAt
-      const problems: string[] = []
+      const errors: string[] = []
       const frames = snapshotFrames(
         () => disk,
         repairsThatFind({ kind: 'unknown', reason: 'silence' }),
         { clusterId: clusterIdOf(1), partition, term: toTerm(1) },
         () => configuration,
         undefined,
-        (problem) => {
-          problems.push(problem)
+        (error) => {
+          errors.push(error)
         }
       )
       expect.match(await endOf(frames), error)
-      expect.is(problems.length, problemCount)
+      expect.is(errors.length, errorCount)
     })
 })

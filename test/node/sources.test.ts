@@ -5,25 +5,25 @@ import { NodeDriver } from '../../src/node/index.js'
 import type { Discovery } from '../../src/node/peers/sources.js'
 import { expect, suite } from '../harness.js'
 
-class OpenDriver extends NodeDriver {
+class InspectableDriver extends NodeDriver {
   get situation(): string {
     return this.parts.cluster.situation
   }
 
   discovery(nowMs: number): Discovery {
-    return this.parts.peerManager.bootstrap.sources.discovery(nowMs)
+    return this.parts.peerManager.discovery.sources.discovery(nowMs)
   }
 }
 
 /** Three joining nodes with one name. Only a and b run. */
 function waiting(): { world: World; look: () => string[]; why: () => string } {
   const world = new World({ seed: 'sources' })
-  for (const name of 'abc') world.add(name, { kind: 'joiner' }, [NODES_NAME]).Driver = OpenDriver
+  for (const name of 'abc') world.add(name, { kind: 'joiner' }, [NODES_NAME]).Driver = InspectableDriver
   for (const name of 'ab') world.start(name)
-  const driver = (): OpenDriver => world.node('a').driver as OpenDriver
+  const driver = (): InspectableDriver => world.node('a').driver as InspectableDriver
   const look = (): string[] => {
-    const { unanswered, addresses } = driver().discovery(world.nowMs)
-    return [...unanswered, ...addresses.map(({ state }) => state)]
+    const { unresolved, addresses } = driver().discovery(world.nowMs)
+    return [...unresolved, ...addresses.map(({ state }) => state)]
   }
   return { world, look, why: () => driver().situation }
 }

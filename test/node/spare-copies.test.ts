@@ -1,6 +1,15 @@
 import { expect, suite } from '../harness.js'
-import { recover, takesWrites } from './recovery-life.js'
-import { ask, complete, crashInTurn, ends, filled, grown, isReady, placedOn } from './scaling-world.js'
+import { recover, expectWritable } from './recovery-life.js'
+import {
+  requestScaling,
+  expectAllKeys,
+  crashInTurn,
+  waitForPlanEnd,
+  writeKeys,
+  startGrownCluster,
+  waitUntilReady,
+  placedOn
+} from './scaling-world.js'
 
 const tuning = { replaceAfterMs: 20_000 }
 const KEY_COUNT = 20
@@ -9,15 +18,15 @@ suite('replicas of members that were replaced', ({ test }) => {
   test(
     'are still there when the last other member is lost, although two processes kept crashing',
     async () => {
-      const world = await grown('two crash loops', 'abc', 2, { tuning })
-      await filled(world, KEY_COUNT)
+      const world = await startGrownCluster('two crash loops', 'abc', 2, { tuning })
+      await writeKeys(world, KEY_COUNT)
       await crashInTurn(world, 'ac')
       await world.run(1000)
       world.lose('b')
       await world.run(10_000)
       expect.is(await recover(world, 'a', ['b']), undefined)
-      await takesWrites(world, ['a', 'c'])
-      await complete(world, 'a', KEY_COUNT)
+      await expectWritable(world, ['a', 'c'])
+      await expectAllKeys(world, 'a', KEY_COUNT)
     },
     { limitMs: 60_000 }
   )
@@ -25,16 +34,16 @@ suite('replicas of members that were replaced', ({ test }) => {
   test(
     'are still there if one machine is lost and one process keeps crashing',
     async () => {
-      const world = await grown('a loss and a crash loop', 'abc', 2, { tuning })
-      await filled(world, KEY_COUNT)
+      const world = await startGrownCluster('a loss and a crash loop', 'abc', 2, { tuning })
+      await writeKeys(world, KEY_COUNT)
       world.lose('a')
       await crashInTurn(world, 'c')
       await world.run(1000)
       world.lose('b')
       await world.run(10_000)
       expect.is(await recover(world, 'c', ['a', 'b']), undefined)
-      await takesWrites(world, ['c'])
-      await complete(world, 'c', KEY_COUNT)
+      await expectWritable(world, ['c'])
+      await expectAllKeys(world, 'c', KEY_COUNT)
     },
     { limitMs: 60_000 }
   )
@@ -42,8 +51,8 @@ suite('replicas of members that were replaced', ({ test }) => {
   test(
     'get their votes back once their processes run',
     async () => {
-      const world = await grown('crash loops that end', 'abc', 2, { tuning })
-      await filled(world, KEY_COUNT)
+      const world = await startGrownCluster('crash loops that end', 'abc', 2, { tuning })
+      await writeKeys(world, KEY_COUNT)
       await crashInTurn(world, 'ac')
       expect.ok(
         await world.until(
@@ -53,7 +62,7 @@ suite('replicas of members that were replaced', ({ test }) => {
           120_000
         )
       )
-      await complete(world, 'c', KEY_COUNT)
+      await expectAllKeys(world, 'c', KEY_COUNT)
     },
     { limitMs: 60_000 }
   )
@@ -61,10 +70,10 @@ suite('replicas of members that were replaced', ({ test }) => {
   test(
     'are not all replaced at the same time, if they are older than the log',
     async () => {
-      const world = await grown('both too old', 'abc', 1, {
+      const world = await startGrownCluster('both too old', 'abc', 1, {
         tuning: { ...tuning, logRetainBytes: 1, logBytesMin: 1000, lazyFlushMs: 10 }
       })
-      await filled(world, KEY_COUNT)
+      await writeKeys(world, KEY_COUNT)
       await crashInTurn(world, 'ac')
       await world.run(1000)
       for (const name of 'ac') world.crash(name, 'nothing')
@@ -81,8 +90,8 @@ suite('replicas of members that were replaced', ({ test }) => {
       world.lose('b')
       await world.run(10_000)
       expect.is(await recover(world, 'a', ['b']), undefined)
-      await takesWrites(world, ['a', 'c'])
-      await complete(world, 'a', KEY_COUNT)
+      await expectWritable(world, ['a', 'c'])
+      await expectAllKeys(world, 'a', KEY_COUNT)
     },
     { limitMs: 60_000 }
   )
@@ -90,7 +99,7 @@ suite('replicas of members that were replaced', ({ test }) => {
   test(
     'are not all replaced at the same time after a recovery',
     async () => {
-      const world = await grown('three of seven', 'abcdefg', 1, { replicas: 7 })
+      const world = await startGrownCluster('three of seven', 'abcdefg', 1, { replicas: 7 })
       for (let i = 0; i < 40; i++) expect.is((await world.set('a', `key ${i}`, 'x'.repeat(50_000))).kind, 'set')
       for (const name of 'defg') world.lose(name)
       await world.run(10_000)
@@ -117,19 +126,19 @@ suite('replicas of members that were replaced', ({ test }) => {
   test(
     'delay nothing if their members never return',
     async () => {
-      const world = await grown('never again', 'abc', 4, { tuning })
-      await filled(world, KEY_COUNT)
+      const world = await startGrownCluster('never again', 'abc', 4, { tuning })
+      await writeKeys(world, KEY_COUNT)
       world.lose('a')
       await crashInTurn(world, 'c')
       world.lose('c')
       for (const partitions of [8, 2]) {
-        expect.is(await ask(world, 'b', partitions), undefined)
-        await ends(world)
+        expect.is(await requestScaling(world, 'b', partitions), undefined)
+        await waitForPlanEnd(world)
       }
       for (const name of 'de') {
         world.add(name, { kind: 'joiner' }, [world.node('b').address])
         world.start(name)
-        await isReady(world, name)
+        await waitUntilReady(world, name)
       }
       expect.ok(
         await world.until(
@@ -140,7 +149,7 @@ suite('replicas of members that were replaced', ({ test }) => {
         ),
         placedOn(world, 'b')
       )
-      await complete(world, 'e', KEY_COUNT)
+      await expectAllKeys(world, 'e', KEY_COUNT)
     },
     { limitMs: 60_000 }
   )

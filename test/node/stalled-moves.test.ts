@@ -11,7 +11,7 @@ import { CoordinatorFixture, leave, REPLACE_AFTER_MS } from './coordinator-fixtu
  * A real coordinator (which decides where replicas should be), and simulated masters of large partitions. A master
  * executes each decision at once, unless it requires a new replica on a member that is absent or has a full disk.
  */
-class Cluster extends CoordinatorFixture {
+class MoveSimulator extends CoordinatorFixture {
   /** Partitions whose moves never make progress. */
   readonly stuck = new Set<number>()
   /** Members whose new replicas are still being filled. */
@@ -39,17 +39,17 @@ class Cluster extends CoordinatorFixture {
       const common = { term: toTerm(1), index: toLogIndex(++this.#index), mapEpoch: this.map.epoch }
       const reports = this.map.partitions.map(({ id, range, replicas, merge }, position) => {
         const before = this.#roles.get(id) ?? rolesOf(replicas)
-        const newcomers = replicas.filter(
+        const newMembers = replicas.filter(
           (member) => !before.voters.includes(member) && !before.learners.includes(member)
         )
-        const incomplete = newcomers.filter(
+        const incomplete = newMembers.filter(
           (member) => this.full.has(member) || this.goneSince.has(member) || this.filling.has(member)
         )
         const isStuck = this.stuck.has(id)
         this.#roles.set(id, incomplete.length > 0 || isStuck ? before : rolesOf(replicas))
         const roles =
           incomplete.length > 0 || isStuck
-            ? { voters: before.voters, learners: [...before.learners, ...newcomers] }
+            ? { voters: before.voters, learners: [...before.learners, ...newMembers] }
             : rolesOf(replicas)
         for (const member of [...roles.voters, ...roles.learners])
           if (this.full.has(member)) this.#reportedFull.add(member)
@@ -81,8 +81,8 @@ class Cluster extends CoordinatorFixture {
  * A cluster whose coordinator aims for three replicas of each partition. `sets` lists the members that hold each
  * partition at the start.
  */
-function placed(memberCount: number, sets: ReadonlyArray<readonly number[]>): Cluster {
-  const cluster = new Cluster(memberCount, sets.length)
+function placed(memberCount: number, sets: ReadonlyArray<readonly number[]>): MoveSimulator {
+  const cluster = new MoveSimulator(memberCount, sets.length)
   cluster.map = {
     ...cluster.map,
     partitions: cluster.map.partitions.map((partition, position) => ({
@@ -169,7 +169,7 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
   })
 
   test('is taken back when its plan is cancelled, if the configuration places the replicas', () => {
-    const cluster = new Cluster(2, 1, { placed: true })
+    const cluster = new MoveSimulator(2, 1, { placed: true })
     cluster.run(1000)
     cluster.full.add(2)
     const placement = {
@@ -184,7 +184,7 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
 })
 
 /** Three members, of which the third has a full disk and no replica yet. */
-function withFullNewcomer(partitionCount: number): Cluster {
+function withFullNewMember(partitionCount: number): MoveSimulator {
   const cluster = placed(
     3,
     Array.from({ length: partitionCount }, () => [1, 2])
@@ -203,7 +203,7 @@ const scale = (partitionCount: number): MapCommand => ({
 })
 
 suite('a plan is cancelled although a new replica never fits on its disk', ({ test }) => {
-  const isCancelled = (cluster: Cluster, partitionCount: number): void => {
+  const isCancelled = (cluster: MoveSimulator, partitionCount: number): void => {
     const { epoch } = cluster.map
     cluster.apply({ kind: 'cancel', epoch: undefined, reason: '' })
     cluster.run(80_000)
@@ -212,13 +212,13 @@ suite('a plan is cancelled although a new replica never fits on its disk', ({ te
   }
 
   test('if it has not changed anything yet', () => {
-    const cluster = withFullNewcomer(1)
+    const cluster = withFullNewMember(1)
     cluster.apply(scale(2))
     isCancelled(cluster, 1)
   })
 
   test('if partitions have to merge again', () => {
-    const cluster = withFullNewcomer(1)
+    const cluster = withFullNewMember(1)
     cluster.apply(scale(2))
     cluster.apply({ kind: 'split', partitionCount: 2 })
     cluster.map = {
@@ -231,7 +231,7 @@ suite('a plan is cancelled although a new replica never fits on its disk', ({ te
   })
 
   test('if partitions have to split again', () => {
-    const cluster = withFullNewcomer(1)
+    const cluster = withFullNewMember(1)
     const { map } = cluster
     cluster.apply(scale(2))
     const { plan } = cluster.map
@@ -314,21 +314,21 @@ suite('a partition that has to split again because its plan is cancelled', ({ te
 suite('a member whose replicas could only move to a full disk', ({ test }) => {
   test('may not leave, and has to stay if it is leaving already', () => {
     const cluster = placed(4, [[1, 2, 3]])
-    const { problems } = cluster.coordinator
+    const { validator } = cluster.coordinator
     const leaver = toMemberId(1)
     cluster.full.add(4)
     leave(cluster, leaver)
     cluster.run(REPLACE_AFTER_MS / 2)
-    expect.match(problems.ofLeave(cluster.map, leaver) ?? '', /have free space for it/)
-    expect.is(problems.isNeeded(cluster.map, leaver, cluster.nowMs), false, 'the disk may have free space again soon')
+    expect.match(validator.validateLeave(cluster.map, leaver) ?? '', /have free space for it/)
+    expect.is(validator.isNeeded(cluster.map, leaver, cluster.nowMs), false, 'the disk may have free space again soon')
     cluster.run(REPLACE_AFTER_MS)
-    expect.is(problems.isNeeded(cluster.map, leaver, cluster.nowMs), true)
+    expect.is(validator.isNeeded(cluster.map, leaver, cluster.nowMs), true)
   })
 })
 
 suite('a partition with a lost member that no other member can replace at the moment', ({ test }) => {
   /** Four members. Member 3 is lost, and member 4 goes away shortly before the coordinator gives up on member 3. */
-  function withTwoAway(sets: ReadonlyArray<readonly number[]>): Cluster {
+  function withTwoAway(sets: ReadonlyArray<readonly number[]>): MoveSimulator {
     const cluster = placed(4, sets)
     cluster.goneSince.set(3, 0)
     cluster.run(REPLACE_AFTER_MS - 1000)

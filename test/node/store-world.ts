@@ -1,22 +1,22 @@
 import type { Check, Operation, Transaction } from '../../protocols/kv/index.js'
 import type { World } from '../../sim/world/world.js'
-import type { StoreApi, StoreOptions, TransactionAnswer } from '../../src/ports/index.js'
+import type { StoreApi, StoreOptions, TransactionResponse } from '../../src/ports/index.js'
 import { expect } from '../harness.js'
 
 /** Calls the store at a node, and runs the world until the result arrives. */
-export async function called<Answer>(
+export async function callStore<Result>(
   world: World,
   at: string,
-  call: (store: StoreApi, answer: (answer: Answer) => void) => void
-): Promise<Answer> {
-  const answers: Answer[] = []
+  call: (store: StoreApi, callback: (response: Result) => void) => void
+): Promise<Result> {
+  const responses: Result[] = []
   const { driver } = world.node(at)
   expect.ok(driver, `${at} runs`)
-  call(driver.store, (answer) => {
-    answers.push(answer)
+  call(driver.store, (response) => {
+    responses.push(response)
   })
-  expect.ok(await world.until(() => answers.length > 0, 60_000), 'there is a response')
-  return answers[0] as Answer
+  expect.ok(await world.until(() => responses.length > 0, 60_000), 'there is a response')
+  return responses[0] as Result
 }
 
 type Given = Partial<Omit<Transaction, 'operations' | 'checks'>> & {
@@ -28,19 +28,19 @@ export function transact(
   at: string,
   operations: readonly Operation[],
   { timeoutMs = 20_000, consistency = 'linearizable', ...rest }: Given = {}
-): Promise<TransactionAnswer> {
-  return called(world, at, (store, answer) => {
+): Promise<TransactionResponse> {
+  return callStore(world, at, (store, callback) => {
     store.transact(
       { database: 0, checks: [], onFailure: 'abort', operations, ...rest },
       { timeoutMs, consistency },
-      answer
+      callback
     )
   })
 }
 
 /** A key's value as text, or `missing`, or else the whole result. */
 export async function valueAt(world: World, at: string, key: string, given: Given = {}): Promise<string> {
-  const answer = await transact(world, at, [{ op: 'get', key: Buffer.from(key) }], given)
-  const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
-  return result?.kind === 'value' ? Buffer.from(result.value).toString() : (result?.kind ?? JSON.stringify(answer))
+  const response = await transact(world, at, [{ op: 'get', key: Buffer.from(key) }], given)
+  const result = response.kind === 'committed' ? response.results?.[0] : undefined
+  return result?.kind === 'value' ? Buffer.from(result.value).toString() : (result?.kind ?? JSON.stringify(response))
 }

@@ -15,26 +15,26 @@ import { encodeKvFrames } from '../../protocols/kv/index.js'
 import type { KvRequestMessage } from '../../protocols/kv/index.js'
 import { decodeMembershipFrame, encodeMembershipFrames } from '../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
-import { leftBehind } from '../../sim/run/verify.js'
-import { Stranger } from '../../sim/world/stranger.js'
+import { describeLeaks } from '../../sim/run/verify.js'
+import { NonMemberPeer } from '../../sim/world/stranger.js'
 import type { Hello } from '../../sim/world/stranger.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { joinedAfterLoss, recover } from './recovery-life.js'
-import { grown, mapOn } from './scaling-world.js'
+import { startGrownCluster, mapOn } from './scaling-world.js'
 
 /** A digest that requests a node's member list. */
 const DIGEST: MembershipMessage = { kind: 'digest', reply: true, listed: [], remembered: [] }
 
 /** Starts a one-node cluster, and connects a non-member, which reads the node's handshake. */
-async function visited(seed: string): Promise<{ readonly world: World; readonly stranger: Stranger }> {
+async function visited(seed: string): Promise<{ readonly world: World; readonly nonMember: NonMemberPeer }> {
   const world = new World({ seed })
   world.add('a', { kind: 'lone', partitions: 1, replicas: 3 })
   world.start('a')
   expect.ok(await world.until(() => world.node('a').driver?.readiness().ready === true, 20_000))
-  const stranger = new Stranger(world, 'a')
-  expect.ok(await world.until(() => stranger.hello?.clusterId !== undefined, 20_000))
-  return { world, stranger }
+  const nonMember = new NonMemberPeer(world, 'a')
+  expect.ok(await world.until(() => nonMember.hello?.clusterId !== undefined, 20_000))
+  return { world, nonMember }
 }
 
 async function expectUnharmed(world: World): Promise<void> {
@@ -48,25 +48,25 @@ async function expectUnharmed(world: World): Promise<void> {
 
 suite("a peer that is not a member of a node's cluster", ({ test }) => {
   test('cannot make the node believe that its disk was rolled back', async () => {
-    const { world, stranger } = await visited('heard batch')
-    stranger.greet({ heardBatch: toBatchNumber(1e9) })
+    const { world, nonMember } = await visited('heard batch')
+    nonMember.greet({ heardBatch: toBatchNumber(1e9) })
     await expectUnharmed(world)
   })
 
   test('cannot make the node believe that its disk was rolled back by claiming to belong to no cluster yet', async () => {
-    const { world, stranger } = await visited('heard batch, no cluster')
-    stranger.greet({ heardBatch: toBatchNumber(1e9), clusterId: undefined })
+    const { world, nonMember } = await visited('heard batch, no cluster')
+    nonMember.greet({ heardBatch: toBatchNumber(1e9), clusterId: undefined })
     await expectUnharmed(world)
   })
 
   test('cannot reject the node in the name of the cluster', async () => {
-    const { world, stranger } = await visited('refusal')
-    stranger.greet()
-    stranger.say({
+    const { world, nonMember } = await visited('refusal')
+    nonMember.greet()
+    nonMember.say({
       kind: 'refuse',
       code: 'disk_rolled_back',
       reason: 'said by nobody',
-      clusterId: stranger.hello?.clusterId
+      clusterId: nonMember.hello?.clusterId
     })
     await expectUnharmed(world)
   })
@@ -74,7 +74,7 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
   test(
     'cannot forward a message that no member has sent',
     async () => {
-      const world = await grown('forward', 'abcd', 1)
+      const world = await startGrownCluster('forward', 'abcd', 1)
       const map = mapOn(world, 'a')
       const [first, ...others] = map.partitions[0]?.replicas ?? []
       const victim = map.members.find(({ id }) => first !== id && !others.includes(id))
@@ -83,9 +83,9 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
       const master = (): string | undefined => world.node(victim.name).driver?.partitions()[0]?.master
       expect.ok(await world.until(() => master() !== undefined, 60_000))
       const before = master()
-      const stranger = new Stranger(world, victim.name)
-      expect.ok(await world.until(() => stranger.hello?.clusterId !== undefined, 20_000))
-      stranger.greet()
+      const nonMember = new NonMemberPeer(world, victim.name)
+      expect.ok(await world.until(() => nonMember.hello?.clusterId !== undefined, 20_000))
+      nonMember.greet()
       await world.run(1000)
       const placement = {
         partition: toPartitionId(0),
@@ -96,7 +96,7 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
         mapEpoch: map.epoch,
         slice: undefined
       }
-      stranger.say({
+      nonMember.say({
         kind: 'forward',
         to: [victim.id],
         from: liar,
@@ -109,8 +109,8 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
   )
 
   test('cannot write in the name of a member, whose own writes would then count as those of an earlier process', async () => {
-    const { world, stranger } = await visited('origin')
-    stranger.greet()
+    const { world, nonMember } = await visited('origin')
+    nonMember.greet()
     await world.run(1000)
     const request: KvRequestMessage = {
       id: 1,
@@ -123,27 +123,27 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
       floor: 1,
       command: { sequence: 1, write: { op: 'delete', key: Buffer.from('k') } }
     }
-    for (const frame of encodeKvFrames([{ kind: 'request', request }])) stranger.send('kv', frame)
+    for (const frame of encodeKvFrames([{ kind: 'request', request }])) nonMember.send('kv', frame)
     await expectUnharmed(world)
   })
 
   test('cannot give the node another map, either in full or as changes', async () => {
-    const { world, stranger } = await visited('map')
-    stranger.greet()
+    const { world, nonMember } = await visited('map')
+    nonMember.greet()
     await world.run(1000)
-    stranger.say({ kind: 'map-request', epoch: undefined, changesOnly: false })
+    nonMember.say({ kind: 'map-request', epoch: undefined, changesOnly: false })
     await world.run(1000)
-    const map = stranger.heard.flatMap((message) => (message.kind === 'map' ? [message.map] : []))[0]
-    expect.ok(map !== undefined, stranger.heard.map(({ kind }) => kind).join(' '))
+    const map = nonMember.heard.flatMap((message) => (message.kind === 'map' ? [message.map] : []))[0]
+    expect.ok(map !== undefined, nonMember.heard.map(({ kind }) => kind).join(' '))
     if (map === undefined) return
     const [own] = map.members
     expect.ok(own !== undefined)
-    stranger.say({
+    nonMember.say({
       kind: 'map-changes',
       after: map.epoch,
       commands: [{ kind: 'admit', name: toNodeName('nobody'), peer: toPeerId('12D3KooW'.padEnd(52, 's')) }]
     })
-    stranger.say({
+    nonMember.say({
       kind: 'map',
       map: {
         ...map,
@@ -158,17 +158,17 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
   test(
     'cannot prevent a recovery by claiming to have a newer map',
     async () => {
-      const world = await grown('no recovery', 'abc', 2, { replicas: 1 })
+      const world = await startGrownCluster('no recovery', 'abc', 2, { replicas: 1 })
       const { members, partitions } = mapOn(world, 'a')
       const holders = new Set(partitions.flatMap(({ replicas }) => replicas))
       const lost = members.find(({ id }) => holders.has(id))?.name ?? ''
       const others = [...'abc'].filter((name) => name !== lost)
       world.lose(lost)
       await world.run(10_000)
-      const strangers = others.map((name) => new Stranger(world, name))
-      expect.ok(await world.until(() => strangers.every(({ hello }) => hello?.clusterId !== undefined), 20_000))
+      const nonMembers = others.map((name) => new NonMemberPeer(world, name))
+      expect.ok(await world.until(() => nonMembers.every(({ hello }) => hello?.clusterId !== undefined), 20_000))
       const claim = (): void => {
-        for (const stranger of strangers) stranger.greet({ epoch: toEpoch(1e6) })
+        for (const nonMember of nonMembers) nonMember.greet({ epoch: toEpoch(1e6) })
         world.events.after(1_000_000, claim)
       }
       claim()
@@ -178,18 +178,18 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
   )
 
   test('cannot make the node read a snapshot, neither before its handshake nor after it', async () => {
-    const { world, stranger } = await visited('snapshot')
+    const { world, nonMember } = await visited('snapshot')
     for (const reason of ['the sender is not accepted here', 'the sender is not a member here']) {
-      const sent = stranger.sendSnapshot()
+      const sent = nonMember.sendSnapshot()
       expect.ok(await world.until(() => sent.outcome !== undefined, 1000))
       expect.equal(sent, { frameCount: 0, outcome: `the receiver aborted: ${reason}` })
-      stranger.greet()
+      nonMember.greet()
       await world.run(1000)
     }
   })
 
   test('gets only a few large responses, however many requests it puts into one frame', async () => {
-    const { world, stranger } = await visited('many requests')
+    const { world, nonMember } = await visited('many requests')
     const requests: ClusterMessage[] = [
       { kind: 'map-request', epoch: undefined, changesOnly: false },
       { kind: 'plan-request', id: 1, partitionCount: 8 },
@@ -197,11 +197,11 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
     ]
     for (const request of requests) {
       await world.run(300)
-      stranger.greet()
-      stranger.heard.length = 0
-      stranger.say(...Array.from({ length: 500 }, () => request))
+      nonMember.greet()
+      nonMember.heard.length = 0
+      nonMember.say(...Array.from({ length: 500 }, () => request))
       await world.run(100)
-      expect.is(stranger.heard.filter(({ kind }) => kind !== 'hello' && kind !== 'welcome').length, 4, request.kind)
+      expect.is(nonMember.heard.filter(({ kind }) => kind !== 'hello' && kind !== 'welcome').length, 4, request.kind)
     }
     await world.run(300)
     let lists = 0
@@ -210,30 +210,30 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
         lists += decodeMembershipFrame(payload).filter((message) => message.kind === 'digest' && !message.reply).length
     }
     for (const frame of encodeMembershipFrames(Array.from({ length: 500 }, () => DIGEST)))
-      stranger.send('membership', frame)
+      nonMember.send('membership', frame)
     await world.run(100)
     expect.is(lists, 4)
   })
 
   test('is forgotten, even if its last probe and the end of its connection arrive in the same turn', async () => {
-    const { world, stranger } = await visited('last probe')
-    stranger.greet()
+    const { world, nonMember } = await visited('last probe')
+    nonMember.greet()
     await world.run(1000)
     world.pause('a', 100_000)
     for (const frame of encodeMembershipFrames([
       { kind: 'ping', sequence: 1, epoch: toEpoch(0), durableBatch: toBatchNumber(2), updates: [] }
     ]))
-      stranger.send('membership', frame)
+      nonMember.send('membership', frame)
     await world.run(10)
-    stranger.leave()
+    nonMember.leave()
     await world.run(1000)
-    expect.is(leftBehind(world.node('a').driver?.counts()), '')
+    expect.is(describeLeaks(world.node('a').driver?.counts()), '')
   })
 
   test('cannot make the node leave its cluster by claiming to be in another cluster', async () => {
-    const { world, stranger } = await visited('another cluster')
-    stranger.greet({ clusterId: toClusterId('f'.repeat(32)), epoch: toEpoch(99) })
-    stranger.say({
+    const { world, nonMember } = await visited('another cluster')
+    nonMember.greet({ clusterId: toClusterId('f'.repeat(32)), epoch: toEpoch(99) })
+    nonMember.say({
       kind: 'refuse',
       code: 'foreign_cluster',
       reason: 'said by nobody',
@@ -248,7 +248,7 @@ suite("a member's rejection of a disk", ({ test }) => {
     "is repeated each time a copy of a lost member's disk connects, also by a node that knows the member only from the map",
     async () => {
       const world = await joinedAfterLoss('copy of a lost disk')
-      const copy = new Stranger(world, 'd', { peer: world.node('c').peer })
+      const copy = new NonMemberPeer(world, 'd', { peer: world.node('c').peer })
       for (const count of [1, 2]) {
         copy.hello = undefined
         copy.dial(world.node('d').address)
@@ -287,13 +287,13 @@ suite("a member's rejection of a disk", ({ test }) => {
     }
     world.network.reset(world.node('a').address, world.node('b').address)
     expect.ok(await world.until(() => greeted.length > 0, 20_000))
-    const refuse = (mark: number): void => {
+    const reject = (mark: number): void => {
       const [frame] = encodeClusterFrames([
         { kind: 'refuse', code: 'disk_rolled_back', reason: 'it is an old one', clusterId: greeted[0]?.clusterId, mark }
       ])
       world.network.forge(world.node('a').address, world.node('b').address, 'cluster', frame as Buffer)
     }
-    refuse(7)
+    reject(7)
     await world.run(2000)
     expect.is(world.node('b').fatal, undefined)
     world.crash('b')
@@ -304,10 +304,10 @@ suite("a member's rejection of a disk", ({ test }) => {
         20_000
       )
     )
-    refuse(greeted[0]?.lineage?.marks.at(-1) ?? 0)
+    reject(greeted[0]?.lineage?.marks.at(-1) ?? 0)
     await world.run(2000)
     expect.is(world.node('b').fatal, undefined, 'the rejection was sent to an earlier process')
-    refuse(greeted.at(-1)?.lineage?.marks.at(-1) ?? 0)
+    reject(greeted.at(-1)?.lineage?.marks.at(-1) ?? 0)
     await world.run(2000)
     expect.match(world.node('b').fatal ?? '', 'it is an old one')
   })

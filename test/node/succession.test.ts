@@ -3,7 +3,7 @@ import type { NodeOrigin, StatusReport } from '../../src/ports/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { complete, filled, mapOn } from './scaling-world.js'
+import { expectAllKeys, writeKeys, mapOn } from './scaling-world.js'
 
 const REPLACE_AFTER_MS = 20_000
 
@@ -19,10 +19,10 @@ function fileOf(names: string, placement: Placement, configuration = 'one'): Nod
   })
 }
 
-const copiesOf = (world: World, name: string): number | undefined =>
+const replicaCountOf = (world: World, name: string): number | undefined =>
   world.node(name).driver?.status().partitions.replicas
 
-async function founded(seed: string, names: string, placement: Placement): Promise<World> {
+async function bootstrapCluster(seed: string, names: string, placement: Placement): Promise<World> {
   const world = new World({ seed, tuning: { replaceAfterMs: REPLACE_AFTER_MS } })
   for (const name of names) world.add(name, fileOf(names, placement))
   for (const name of names) world.start(name)
@@ -35,33 +35,33 @@ async function founded(seed: string, names: string, placement: Placement): Promi
     ),
     'any one node may be lost'
   )
-  await filled(world, 20)
+  await writeKeys(world, 20)
   return world
 }
 
 async function declareGone(world: World, name: string, through = 'a'): Promise<KvErrorDetail | undefined> {
-  let answer: readonly [KvErrorDetail | undefined] | undefined
+  let response: readonly [KvErrorDetail | undefined] | undefined
   world.node(through).driver?.changeMember(name, 'leave', { timeoutMs: 10_000 }, (given) => {
-    answer = [given]
+    response = [given]
   })
-  expect.ok(await world.until(() => answer !== undefined, 15_000), 'there is a response')
-  return answer?.[0]
+  expect.ok(await world.until(() => response !== undefined, 15_000), 'there is a response')
+  return response?.[0]
 }
 
 /**
- * Waits until a machine that began with an empty disk is ready and has `copies` replicas, and until no member is
+ * Waits until a machine that began with an empty disk is ready and has `replicaCount` replicas, and until no member is
  * leaving.
  */
-async function isReplaced(world: World, name: string, copies: number, limitMs: number): Promise<void> {
-  const isWhole = (): boolean =>
+async function isReplaced(world: World, name: string, replicaCount: number, limitMs: number): Promise<void> {
+  const isHealthy = (): boolean =>
     world.node(name).driver?.readiness().ready === true &&
-    copiesOf(world, name) === copies &&
+    replicaCountOf(world, name) === replicaCount &&
     mapOn(world, 'a').members.every(({ leaving }) => !leaving)
   expect.ok(
-    await world.until(isWhole, limitMs),
-    JSON.stringify([world.node(name).driver?.status().reasons, copiesOf(world, name), mapOn(world, 'b')])
+    await world.until(isHealthy, limitMs),
+    JSON.stringify([world.node(name).driver?.status().reasons, replicaCountOf(world, name), mapOn(world, 'b')])
   )
-  await complete(world, name, 20)
+  await expectAllKeys(world, name, 20)
   expect.is((await world.set(name, 'after', name, 20_000)).kind, 'set')
 }
 
@@ -72,7 +72,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       test(
         `joins if ${victim} was declared lost before the replacement starts, and replicas are placed by ${placement}`,
         async () => {
-          const world = await founded(`before ${placement} ${victim}`, 'abc', placement)
+          const world = await bootstrapCluster(`before ${placement} ${victim}`, 'abc', placement)
           world.wipe(victim)
           await world.run(10_000)
           expect.is(await declareGone(world, victim, through), undefined)
@@ -86,7 +86,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       test(
         `joins if ${victim} is declared lost only after the replacement has started, and replicas are placed by ${placement}`,
         async () => {
-          const world = await founded(`after ${placement} ${victim}`, 'abc', placement)
+          const world = await bootstrapCluster(`after ${placement} ${victim}`, 'abc', placement)
           world.wipe(victim)
           world.start(victim)
           await world.run(10_000)
@@ -103,7 +103,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       test(
         `joins if ${victim} is never declared lost, once its replicas have been replaced, and replicas are placed by ${placement}`,
         async () => {
-          const world = await founded(`never ${placement} ${victim}`, 'abc', placement)
+          const world = await bootstrapCluster(`never ${placement} ${victim}`, 'abc', placement)
           world.wipe(victim)
           world.start(victim)
           await world.run(REPLACE_AFTER_MS / 2)
@@ -124,7 +124,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       test(
         `has a new name in the file, ${victim} is declared lost ${isDeclaredFirst ? 'before' : 'after'} its start, and replicas are placed by ${placement}`,
         async () => {
-          const world = await founded(`new name ${placement} ${victim} ${isDeclaredFirst}`, 'abc', placement)
+          const world = await bootstrapCluster(`new name ${placement} ${victim} ${isDeclaredFirst}`, 'abc', placement)
           const changed = fileOf(names, placement, placement === 'the file' ? 'two' : 'one')
           world.crash(victim)
           if (isDeclaredFirst) expect.is(await declareGone(world, victim, 'b'), undefined)
@@ -145,10 +145,10 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
             )
             expect.is(await declareGone(world, victim, 'd'), undefined, 'the old name can be removed')
           }
-          const isWhole = (): boolean =>
+          const isHealthy = (): boolean =>
             status()?.ready === true && status()?.failureTolerance === 1 && mapOn(world, 'd').members.length === 3
-          expect.ok(await world.until(isWhole, 60_000), JSON.stringify([status(), mapOn(world, 'd')]))
-          await complete(world, 'd', 20)
+          expect.ok(await world.until(isHealthy, 60_000), JSON.stringify([status(), mapOn(world, 'd')]))
+          await expectAllKeys(world, 'd', 20)
         },
         { limitMs: 60_000 }
       )
@@ -158,7 +158,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
   test(
     'can itself be told to declare the old machine lost while it waits for its name, as its own advice says',
     async () => {
-      const world = await founded('through itself', 'abc', 'the file')
+      const world = await bootstrapCluster('through itself', 'abc', 'the file')
       world.wipe('c')
       world.start('c')
       await world.run(10_000)
@@ -198,7 +198,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
   test(
     'can join through a given address, without a configuration file',
     async () => {
-      const world = await founded('join', 'abc', 'the coordinator')
+      const world = await bootstrapCluster('join', 'abc', 'the coordinator')
       world.crash('c')
       await world.run(10_000)
       expect.is(await declareGone(world, 'c'), undefined)
@@ -212,7 +212,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
   test(
     'can have a new name in the file; if the file places the replicas, the node names the step that moves them, and this step works',
     async () => {
-      const world = await founded('renamed', 'abc', 'the file')
+      const world = await bootstrapCluster('renamed', 'abc', 'the file')
       world.crash('c')
       // x is never started. It is added only to occupy the address that `fileOf` lists for d, so that d gets a
       // different one. The lines below put d's actual address into d's configuration file.
@@ -228,7 +228,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       }
       world.start('d')
       expect.ok(await world.until(() => d.driver?.readiness().ready === true, 20_000), 'it is a member')
-      expect.is(copiesOf(world, 'd'), 0)
+      expect.is(replicaCountOf(world, 'd'), 0)
       expect.match(
         d.driver
           ?.readiness()
@@ -239,7 +239,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       world.node('a').origin = d.origin
       world.crash('a')
       world.start('a')
-      expect.ok(await world.until(() => copiesOf(world, 'd') === 4, 60_000), 'it has its replicas')
+      expect.ok(await world.until(() => replicaCountOf(world, 'd') === 4, 60_000), 'it has its replicas')
       expect.is(await declareGone(world, 'c'), undefined)
       await isReplaced(world, 'd', 4, 30_000)
     },
@@ -249,19 +249,19 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
   test(
     'is rejected while the old machine is running, and then removes no member if it is told to leave',
     async () => {
-      const world = await founded('twice', 'abc', 'the coordinator')
+      const world = await bootstrapCluster('twice', 'abc', 'the coordinator')
       world.add('x', { kind: 'joiner' }, [world.node('a').address])
       const x = world.node('x')
       Object.assign(x, { name: 'c' })
       x.start()
       await world.run(2 * REPLACE_AFTER_MS)
       expect.match(x.driver?.status().reasons.join() ?? '', /which is running: start this node under another name/)
-      let answer: KvErrorDetail | undefined
+      let response: KvErrorDetail | undefined
       x.driver?.changeMember(undefined, 'leave', { timeoutMs: 5000, whileRunning: true }, (given) => {
-        answer = given
+        response = given
       })
       await world.run(6000)
-      expect.is(answer?.code, 'not_ready')
+      expect.is(response?.code, 'not_ready')
       expect.ok(mapOn(world, 'a').members.every(({ leaving }) => !leaving))
     },
     { limitMs: 60_000 }
@@ -273,7 +273,7 @@ suite('a member that was declared lost', ({ test }) => {
     test(
       `is removed as soon as its death is certain, if it was declared lost just after it died, and replicas are placed by ${placement}`,
       async () => {
-        const world = await founded(`at once ${placement}`, 'abc', placement)
+        const world = await bootstrapCluster(`at once ${placement}`, 'abc', placement)
         world.crash('c')
         await world.run(100)
         expect.is(await declareGone(world, 'c'), undefined)
@@ -286,13 +286,13 @@ suite('a member that was declared lost', ({ test }) => {
   test(
     'is not removed while too few members are left to decide, and the response names the nodes to start again',
     async () => {
-      const world = await founded('too few', 'abc', 'the coordinator')
+      const world = await bootstrapCluster('too few', 'abc', 'the coordinator')
       world.crash('b')
       world.crash('c')
       await world.run(10_000)
-      const answer = await declareGone(world, 'c')
+      const response = await declareGone(world, 'c')
       expect.match(
-        answer?.code === 'change_rejected' ? answer.reason : '',
+        response?.code === 'change_rejected' ? response.reason : '',
         /^b, c cannot be reached, .* start one again, with the disk it had, or if none of their disks can be read any more: gokeydb recover HOST:PORT --lost b,c$/
       )
       world.start('b')
@@ -304,7 +304,7 @@ suite('a member that was declared lost', ({ test }) => {
   test(
     'learns that it has left when it returns, and joins as a new node at its next start',
     async () => {
-      const world = await founded('back', 'abc', 'the file')
+      const world = await bootstrapCluster('back', 'abc', 'the file')
       world.crash('c')
       await world.run(10_000)
       expect.is(await declareGone(world, 'c'), undefined)
@@ -326,8 +326,8 @@ suite('a member that was declared lost', ({ test }) => {
         const world = new World({ seed: `late ${i}`, tuning: { replaceAfterMs: REPLACE_AFTER_MS } })
         for (const name of 'abcd') world.add(name, fileOf('abcd', 'the coordinator'))
         for (const name of 'abc') world.start(name)
-        expect.ok(await world.until(() => copiesOf(world, 'c') === 4, 60_000))
-        await filled(world, 20)
+        expect.ok(await world.until(() => replicaCountOf(world, 'c') === 4, 60_000))
+        await writeKeys(world, 20)
         expect.is(await declareGone(world, 'd'), undefined)
         await world.run(waitMs)
         world.start('d')

@@ -3,18 +3,18 @@ import { betterClaim, SURVEY_DIALS_MAX, SURVEY_MS_MAX } from '../../src/node/sta
 import type { MasterClaim } from '../../src/node/status/survey.js'
 import type { SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
 import { decodeClusterFrame } from '../../protocols/cluster/index.js'
-import { leftBehind } from '../../sim/run/verify.js'
+import { describeLeaks } from '../../sim/run/verify.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import type { WorldOptions } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { filled, isReady } from './scaling-world.js'
+import { writeKeys, waitUntilReady } from './scaling-world.js'
 
 /**
  * How long a survey (a node's round of requests to the other members) may take, in ms. The margin is for timers, which
  * are rounded up to 10 ms.
  */
-const ANSWER_MS_MAX = SURVEY_MS_MAX + 20
+const RESPONSE_MS_MAX = SURVEY_MS_MAX + 20
 
 /**
  * The actual master of each partition, in partition order, taken from the roles that the running nodes'
@@ -39,11 +39,11 @@ async function cluster(seed: string, joinerCount = 1, options: Partial<WorldOpti
   for (const name of names)
     world.add(name, namedOrigin(names, { partitions: 4, groups: [names.slice(0, 3), names.slice(3)], replicas: 3 }))
   for (const name of names) world.start(name)
-  for (const name of names) await isReady(world, name)
+  for (const name of names) await waitUntilReady(world, name)
   for (let i = 1; i <= joinerCount; i++) {
     world.add(`j${i}`, { kind: 'joiner' }, [world.node('a').address])
     world.start(`j${i}`)
-    await isReady(world, `j${i}`)
+    await waitUntilReady(world, `j${i}`)
   }
   const knowsAll = (): boolean =>
     world
@@ -59,23 +59,23 @@ async function cluster(seed: string, joinerCount = 1, options: Partial<WorldOpti
   return world
 }
 
-async function answerOf<Answer>(
+async function awaitResponse<Result>(
   world: World,
-  ask: (answer: (given: Answer) => void) => void,
+  request: (callback: (given: Result) => void) => void,
   withinMs: number
-): Promise<Answer> {
-  const answers: Answer[] = []
-  ask((given) => {
-    answers.push(given)
+): Promise<Result> {
+  const responses: Result[] = []
+  request((given) => {
+    responses.push(given)
   })
-  expect.ok(await world.until(() => answers.length > 0, withinMs), `there is a response within ${withinMs} ms`)
-  return answers[0] as Answer
+  expect.ok(await world.until(() => responses.length > 0, withinMs), `there is a response within ${withinMs} ms`)
+  return responses[0] as Result
 }
 
-const partitionsAt = (world: World, name: string, withinMs = ANSWER_MS_MAX): Promise<readonly SurveyedPartition[]> =>
-  answerOf(world, (answer) => world.node(name).driver?.surveyPartitions(answer), withinMs)
-const membersAt = (world: World, name: string, withinMs = ANSWER_MS_MAX): Promise<readonly SurveyedMember[]> =>
-  answerOf(world, (answer) => world.node(name).driver?.surveyMembers(answer), withinMs)
+const partitionsAt = (world: World, name: string, withinMs = RESPONSE_MS_MAX): Promise<readonly SurveyedPartition[]> =>
+  awaitResponse(world, (callback) => world.node(name).driver?.surveyPartitions(callback), withinMs)
+const membersAt = (world: World, name: string, withinMs = RESPONSE_MS_MAX): Promise<readonly SurveyedMember[]> =>
+  awaitResponse(world, (callback) => world.node(name).driver?.surveyMembers(callback), withinMs)
 const mastersIn = (partitions: readonly SurveyedPartition[]): string[] =>
   partitions.map(({ master, masterState }) => `${master ?? '-'} ${masterState}`)
 const confirmed = (world: World): string[] => mastersOf(world).map((name) => `${name} confirmed`)
@@ -106,7 +106,7 @@ function makeOld(world: World, name: string): void {
 suite('a survey of the partitions', ({ test }) => {
   test('finds all masters and their keys through any node, also one without replicas, and does not wait if all respond', async () => {
     const world = await cluster('any node')
-    await filled(world, 20)
+    await writeKeys(world, 20)
     for (const { name } of world.running())
       expect.equal(mastersIn(await partitionsAt(world, name, 50)), confirmed(world), name)
     const partitions = await partitionsAt(world, 'j1')
@@ -237,14 +237,14 @@ suite('a survey of the members', ({ test }) => {
       driver?.surveyMembers((members) => {
         reports.push(members)
       })
-    expect.ok(await world.until(() => reports.length > 0, ANSWER_MS_MAX))
+    expect.ok(await world.until(() => reports.length > 0, RESPONSE_MS_MAX))
     await world.run(5000)
     expect.equal([reports.length, new Set(reports).size], [100, 1])
     const shown = reports[0]
       ?.filter(({ name }) => name >= 'e')
       .map(({ name, response, version }) => `${name} ${response} ${version}`)
     expect.equal(shown, ['j1 given 0.0.0', 'e given 0.0.0', 'f silent undefined'], 'the late responses change nothing')
-    expect.is(leftBehind(driver?.counts()), '')
+    expect.is(describeLeaks(driver?.counts()), '')
   })
 })
 

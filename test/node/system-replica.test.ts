@@ -8,8 +8,8 @@ import {
   toMemberId,
   toNodeName
 } from '../../src/base/index.js'
-import { ValueOverlay } from '../../src/core/kv/index.js'
-import { foundMap } from '../../src/core/cluster-map/index.js'
+import { WriteBuffer } from '../../src/core/kv/index.js'
+import { createInitialMap } from '../../src/core/cluster-map/index.js'
 import {
   ALL_FRONT,
   decodeReplicaState,
@@ -18,7 +18,7 @@ import {
   systemMapKey,
   verifiedPayload
 } from '../../src/core/disk-format/index.js'
-import { BucketSides } from '../../src/node/persistence/bucket-sides.js'
+import { BucketDoubleBuffer } from '../../src/node/persistence/bucket-sides.js'
 import { emptyPartition } from '../../src/node/persistence/boot.js'
 import type { PartitionBoot } from '../../src/node/persistence/boot.js'
 import { defaultTuning } from '../../src/ports/index.js'
@@ -34,7 +34,7 @@ import { noQueueServices } from './no-queue-services.js'
 
 const SELF = toMemberId(1)
 const NAMES = ['a', 'b', 'c'].map(toNodeName)
-const FOUNDING: ClusterMap = foundMap({
+const INITIAL_MAP: ClusterMap = createInitialMap({
   clusterId: toClusterId('ab'.repeat(16)),
   clusterName: '',
   names: NAMES,
@@ -43,7 +43,7 @@ const FOUNDING: ClusterMap = foundMap({
   replicaSets: [[1]],
   replicaCount: 0
 })
-const NEWER: ClusterMap = { ...FOUNDING, epoch: toEpoch(3) }
+const NEWER: ClusterMap = { ...INITIAL_MAP, epoch: toEpoch(3) }
 
 /**
  * Starts a replica of the system partition, the Raft group that replicates the cluster map. `boot` is what the replica
@@ -78,11 +78,11 @@ function start(map: ClusterMap, boot: PartitionBoot | undefined) {
   const owner = {
     ...noQueueServices,
     sendToMember() {},
-    snapshotWanted() {},
+    requestSnapshot() {},
     applied() {},
     compare() {},
     mapApplied() {},
-    resliced() {},
+    onSliceChanged() {},
     replicasMayStart() {},
     isMajorityPresent: () => true
   }
@@ -91,8 +91,8 @@ function start(map: ClusterMap, boot: PartitionBoot | undefined) {
       commit,
       disk,
       effects,
-      sides: new BucketSides({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }),
-      overlay: new ValueOverlay(),
+      sides: new BucketDoubleBuffer({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }),
+      writeBuffer: new WriteBuffer(),
       filters: { buildNext() {} },
       events: owner
     }),
@@ -112,7 +112,7 @@ function start(map: ClusterMap, boot: PartitionBoot | undefined) {
 
 suite('the replica of the system partition at its start', ({ test }) => {
   test('writes the initial map at once: a newer map in the cache must not take its place', () => {
-    const { serves, at } = start(FOUNDING, undefined)
+    const { serves, at } = start(INITIAL_MAP, undefined)
     expect.is(serves, true)
     const record = at(systemMapKey())
     expect.is(record && decodeClusterMap(verifiedPayload(systemMapKey(), record)).epoch, 1)
@@ -129,13 +129,16 @@ suite('the replica of the system partition at its start', ({ test }) => {
   })
 
   test('continues from its disk, whatever the cached map is', () => {
-    const { serves, at } = start(NEWER, { ...emptyPartition, map: FOUNDING })
+    const { serves, at } = start(NEWER, { ...emptyPartition, map: INITIAL_MAP })
     expect.is(serves, true)
     expect.is(at(systemMapKey()), undefined)
   })
 
   test('stays without a state if a snapshot was being received', () => {
-    const { serves, at } = start(FOUNDING, { ...emptyPartition, group: { ...emptyPartition.group, installing: true } })
+    const { serves, at } = start(INITIAL_MAP, {
+      ...emptyPartition,
+      group: { ...emptyPartition.group, installing: true }
+    })
     expect.is(serves, false)
     expect.is(at(systemMapKey()), undefined)
   })
@@ -145,21 +148,21 @@ suite('the replica of the system partition at its start', ({ test }) => {
     const { replicas } = start(NEWER, {
       ...emptyPartition,
       group: { ...emptyPartition.group, configuration },
-      map: FOUNDING
+      map: INITIAL_MAP
     })
     const replica = replicas.get(SYSTEM_PARTITION)
     replica?.readFailed('a record is damaged')
     expect.is(replica?.serves, false)
     for (let nowMs = 0; nowMs <= 5000; nowMs += 100) {
       replicas.tick(nowMs)
-      replicas.carryOut()
+      replicas.executeEffects()
       replicas.apply()
     }
     expect.is(replica?.serves, true)
   })
 
   test('writes nothing if a record is damaged', () => {
-    const { serves, at } = start(FOUNDING, { ...emptyPartition, failure: 'a record is damaged' })
+    const { serves, at } = start(INITIAL_MAP, { ...emptyPartition, failure: 'a record is damaged' })
     expect.is(serves, false)
     expect.is(at(systemMapKey()), undefined)
   })

@@ -11,7 +11,7 @@ import {
 import type { ClusterMap, MapCommand, MapToken } from '../../protocols/cluster/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { grown, isReady, mapOn } from './scaling-world.js'
+import { startGrownCluster, waitUntilReady, mapOn } from './scaling-world.js'
 
 /** More seeds: `TOKEN_SEEDS=1000 node dist/test/run.js node/cluster/tokens`. */
 const SEED_COUNT = Number(process.env['TOKEN_SEEDS'] ?? 4)
@@ -44,7 +44,7 @@ async function change(world: World, at: string, what: TokenChange): Promise<stri
 
 suite('tokens in the cluster map', ({ test }) => {
   test('reach every node within 2 s, the receiving node before it responds, and nodes that restart or join', async () => {
-    const world = await grown('tokens', 'abcdefg', 2)
+    const world = await startGrownCluster('tokens', 'abcdefg', 2)
     expect.equal(
       [await change(world, 'g', { kind: 'add', token: tokenOf('web') }), namesAt(world, 'g')],
       ['done', 'web']
@@ -59,14 +59,14 @@ suite('tokens in the cluster map', ({ test }) => {
     for (const name of 'abcdef') world.start(name)
     world.add('h', { kind: 'joiner' }, [world.node('a').address])
     world.start('h')
-    await isReady(world, 'h')
+    await waitUntilReady(world, 'h')
     expect.equal([await change(world, 'h', { kind: 'revoke', name: 'web' }), namesAt(world, 'h')], ['done', ''])
     expect.ok(await world.until(() => everywhere(world, ''), 2000))
     expect.is(await change(world, 'a', { kind: 'revoke', name: 'web' }), 'token_unknown')
   })
 
   test('a late duplicate of a command neither brings a revoked token back, nor revokes its successor', async () => {
-    let map = mapOn(await grown('late', 'a', 1), 'a')
+    let map = mapOn(await startGrownCluster('late', 'a', 1), 'a')
     const apply = (command: MapCommand): string =>
       (map = applyMapCommand(map, command).map).tokens?.map(({ hash }) => hash.at(-1)).join() ?? ''
     const add: MapCommand = { kind: 'add-token', token: tokenOf('web'), epoch: map.epoch }
@@ -76,8 +76,8 @@ suite('tokens in the cluster map', ({ test }) => {
   })
 
   test('the most and largest tokens take a third of a frame, and one more is rejected', async () => {
-    let map: ClusterMap = mapOn(await grown('full', 'a', 1), 'a')
-    const rights = {
+    let map: ClusterMap = mapOn(await startGrownCluster('full', 'a', 1), 'a')
+    const permissions = {
       write: Array.from({ length: 32 }, () => 'x'.repeat(32)),
       databases: Array.from({ length: 16 }, () => 65_535),
       createdAtMs: 2 ** 52,
@@ -86,7 +86,7 @@ suite('tokens in the cluster map', ({ test }) => {
     for (let number = 0; number <= TOKEN_COUNT_MAX; number++) {
       map = applyMapCommand(map, {
         kind: 'add-token',
-        token: { ...tokenOf(String(number).padEnd(64, 'n'), number), ...rights },
+        token: { ...tokenOf(String(number).padEnd(64, 'n'), number), ...permissions },
         epoch: map.epoch
       }).map
     }
@@ -104,7 +104,7 @@ suite('tokens in the cluster map', ({ test }) => {
 async function underFaults(seed: string): Promise<void> {
   const random = new Prng(seed)
   const pick = (names: string): string => names[random.below(names.length)] as string
-  const world = await grown(seed, 'abcd', 2)
+  const world = await startGrownCluster(seed, 'abcd', 2)
   /** Whether each token must exist in the end. One with an unknown outcome is left out. */
   const expected = new Map<string, boolean>()
   for (let number = 1; number <= 12; number++) {

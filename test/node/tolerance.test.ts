@@ -1,7 +1,7 @@
 import { SYSTEM_PARTITION, toMemberId, toPartitionId } from '../../src/base/index.js'
 import type { KvErrorDetail } from '../../src/base/index.js'
 import { hardStateKey } from '../../src/core/disk-format/index.js'
-import { ReportedTolerance } from '../../src/node/coordinator/reported-tolerance.js'
+import { FailureToleranceCache } from '../../src/node/coordinator/reported-tolerance.js'
 import { failureTolerance } from '../../src/node/coordinator/tolerance.js'
 import type { Replica } from '../../src/node/replicas/replica.js'
 import { DiskError } from '../../src/ports/index.js'
@@ -9,11 +9,11 @@ import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { fake } from './fake-context.js'
-import { grown, mapOn } from './scaling-world.js'
+import { startGrownCluster, mapOn } from './scaling-world.js'
 
 suite('the number of nodes that may be lost', ({ test }) => {
   test('is updated at once when a node is killed, long before the failure detector declares it dead', async () => {
-    const world = await grown('tolerance', 'abc', 4)
+    const world = await startGrownCluster('tolerance', 'abc', 4)
     const tolerances = (): Array<number | undefined> =>
       world.running().map(({ driver }) => driver?.status().failureTolerance)
     expect.ok(await world.until(() => tolerances().every((tolerance) => tolerance === 1), 30_000))
@@ -23,7 +23,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
   })
 
   test('does not count a full disk', async () => {
-    const world = await grown('full disk', 'abc', 4)
+    const world = await startGrownCluster('full disk', 'abc', 4)
     const tolerances = (): Array<number | undefined> =>
       world.running().map(({ driver }) => driver?.status().failureTolerance)
     expect.ok(await world.until(() => tolerances().every((tolerance) => tolerance === 1), 30_000))
@@ -36,7 +36,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
   })
 
   test('does not count a disk that hangs', async () => {
-    const world = await grown('hanging disk', 'abc', 4)
+    const world = await startGrownCluster('hanging disk', 'abc', 4)
     const tolerances = (): Array<number | undefined> =>
       ['a', 'b'].map((name) => world.node(name).driver?.status().failureTolerance)
     expect.ok(await world.until(() => tolerances().every((tolerance) => tolerance === 1), 30_000))
@@ -46,7 +46,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
   })
 
   test('does not count replicas that have lost their logs, and is 0 if a partition therefore has no master', async () => {
-    const world = await grown('damaged', 'abc', 2)
+    const world = await startGrownCluster('damaged', 'abc', 2)
     const tolerances = (): string =>
       world
         .running()
@@ -67,7 +67,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
   })
 
   test('does not count a slave whose state cannot be read', async () => {
-    const world = await grown('unreadable', 'abc', 1)
+    const world = await startGrownCluster('unreadable', 'abc', 1)
     const tolerances = (): string => ['a', 'b'].map((name) => world.node(name).driver?.status().failureTolerance).join()
     expect.ok(await world.until(() => tolerances() === '1,1', 30_000))
     const { disk } = world.node('c')
@@ -85,7 +85,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
   })
 
   test('does not count a member that its master cannot reach; a member with a full disk counts for the map, but not for keys', async () => {
-    const map = mapOn(await grown('map', 'abc', 1), 'a')
+    const map = mapOn(await startGrownCluster('map', 'abc', 1), 'a')
     const voters = [1, 2, 3].map(toMemberId)
     const toleranceWith = (at: 'map' | 'keys', lacking: 'full' | 'silent'): number | undefined =>
       failureTolerance({
@@ -114,7 +114,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
   })
 
   test('rises only when a new voter is committed, but falls as soon as the removal of a voter begins', async () => {
-    const map = mapOn(await grown('change', 'abc', 1), 'a')
+    const map = mapOn(await startGrownCluster('change', 'abc', 1), 'a')
     const toleranceWith = (committed: readonly number[], newest: readonly number[]): number | undefined =>
       failureTolerance({
         nowMs: 0,
@@ -146,7 +146,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
   })
 
   test('does not count a slave that its master cannot reach although both are running, and all nodes know it within seconds', async () => {
-    const world = await grown('out of reach', 'abc', 4)
+    const world = await startGrownCluster('out of reach', 'abc', 4)
     const tolerances = (): Array<number | undefined> =>
       world.running().map(({ driver }) => driver?.status().failureTolerance)
     expect.ok(await world.until(() => tolerances().every((tolerance) => tolerance === 1), 30_000))
@@ -159,7 +159,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
   })
 
   test('is restored a moment after a slave has restarted, and does not change again', async () => {
-    const world = await grown('restarts', 'abc', 64)
+    const world = await startGrownCluster('restarts', 'abc', 64)
     const tolerances = (): string =>
       world
         .running()
@@ -176,7 +176,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
   })
 
   test('is known in a cluster that is too large for masters to report to all nodes', async () => {
-    const world = await grown('many', 'abcdefghijklmnopqrstuvwABCDEFGHJKLM', 4)
+    const world = await startGrownCluster('many', 'abcdefghijklmnopqrstuvwABCDEFGHJKLM', 4)
     const tolerances = (): string =>
       [...new Set(world.running().map(({ driver }) => driver?.status().failureTolerance))].join()
     await world.run(35_000) // a round of probes, after which all members know each other
@@ -191,12 +191,12 @@ suite('the number of nodes that may be lost', ({ test }) => {
   })
 
   test('is requested again each time it is needed, and old responses expire', () => {
-    let asked = 0
-    const reported = new ReportedTolerance(
+    let requested = 0
+    const reported = new FailureToleranceCache(
       fake({
-        ask: (_partitionCount, _timeoutMs, _nowMs, answer) => {
-          asked++
-          answer(asked === 3 ? undefined : { plan: undefined as never, tolerance: asked })
+        request: (_partitionCount, _timeoutMs, _nowMs, callback) => {
+          requested++
+          callback(requested === 3 ? undefined : { plan: undefined as never, tolerance: requested })
         }
       })
     )
@@ -206,7 +206,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
       return known
     }
     expect.equal([0, 10_000, 15_000, 20_000, 60_000, 60_001, 200_000].map(at), [undefined, 1, 2, 2, 2, 4, undefined])
-    expect.is(asked, 5)
+    expect.is(requested, 5)
   })
 
   test('is known soon to a named node that starts late', async () => {
@@ -222,7 +222,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
   test(
     'is known after a failure of all nodes, as are the partitions without a master, even if no master has reported since',
     async () => {
-      const world = await grown('power failure', 'abcde', 16)
+      const world = await startGrownCluster('power failure', 'abcde', 16)
       const names = ['a', 'b', 'c', 'd', 'e']
       expect.ok(
         await world.until(() => world.running().every(({ driver }) => driver?.status().failureTolerance === 1), 60_000)
@@ -238,12 +238,12 @@ suite('the number of nodes that may be lost', ({ test }) => {
         world.running().map(({ driver }) => driver?.status().partitions.masterless),
         [dead, dead, dead]
       )
-      let answer: readonly [KvErrorDetail | undefined] | undefined
+      let response: readonly [KvErrorDetail | undefined] | undefined
       world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 10_000 }, (given) => {
-        answer = [given]
+        response = [given]
       })
-      expect.ok(await world.until(() => answer !== undefined, 15_000), 'there is a response')
-      expect.match(JSON.stringify(answer), /cannot be declared lost/)
+      expect.ok(await world.until(() => response !== undefined, 15_000), 'there is a response')
+      expect.match(JSON.stringify(response), /cannot be declared lost/)
     },
     { limitMs: 60_000 }
   )

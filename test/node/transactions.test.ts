@@ -5,8 +5,8 @@ import type { NodeParts } from '../../src/node/assembly.js'
 import { PartitionClock } from '../../src/node/replicas/partition-clock.js'
 import type { RequestQueue } from '../../src/node/replicas/request-queue.js'
 import { expect, suite } from '../harness.js'
-import { ask, ends, grown } from './scaling-world.js'
-import { called, transact, valueAt } from './store-world.js'
+import { requestScaling, waitForPlanEnd, startGrownCluster } from './scaling-world.js'
+import { callStore, transact, valueAt } from './store-world.js'
 
 const bytes = (text: string): Buffer => Buffer.from(text)
 const set = (key: string, value: string, ttlMs?: number): Operation => ({
@@ -43,7 +43,7 @@ const recordCounts = (world: World): number[] =>
 
 suite('transactions in a cluster', ({ test }) => {
   test('give the same results through the master, a slave and a node without a replica, and those that only read are not logged', async () => {
-    const world = await grown('transactions', 'abcd', 1)
+    const world = await startGrownCluster('transactions', 'abcd', 1)
     for (const at of 'abcd')
       expect.is((await transact(world, at, [add('n'), set(`seen by ${at}`, 'x')], { database: 7 })).kind, 'committed')
     await world.run(500)
@@ -68,7 +68,7 @@ suite('transactions in a cluster', ({ test }) => {
     ['check', [{ kind: 'present', key: bytes('large') }], []]
   ] as const) {
     test(`that are short, but ${what} a large value, are applied a few at a time`, async () => {
-      const world = await grown('short', 'a', 1)
+      const world = await startGrownCluster('short', 'a', 1)
       await transact(world, 'a', [set('large', 'v'.repeat(1024 * 1024))], { database: 1 })
       const countByTime = new Map<number, number>()
       const kinds: string[] = []
@@ -90,7 +90,7 @@ suite('transactions in a cluster', ({ test }) => {
   }
 
   test('with an idempotency key count once, through other nodes, after all have restarted, and after a split and a merge', async () => {
-    const world = await grown('idempotent', 'abc', 2)
+    const world = await startGrownCluster('idempotent', 'abc', 2)
     const again = (at: string): ReturnType<typeof transact> =>
       transact(world, at, [add('n')], { idempotencyKey: bytes('first') })
     const first = await again('a')
@@ -100,16 +100,16 @@ suite('transactions in a cluster', ({ test }) => {
     await world.run(1000)
     expect.equal(await again('c'), first)
     for (const partitions of [4, 1]) {
-      expect.is(await ask(world, 'a', partitions), undefined)
+      expect.is(await requestScaling(world, 'a', partitions), undefined)
       await world.run(1000)
-      await ends(world)
+      await waitForPlanEnd(world)
       expect.equal(await again('b'), first)
     }
     expect.is(await valueAt(world, 'a', 'n'), '1')
   })
 
   test('with an idempotency key can delete on a full disk, and get their first result there', async () => {
-    const world = await grown('full', 'a', 1)
+    const world = await startGrownCluster('full', 'a', 1)
     const run = (name: string, operation: Operation): ReturnType<typeof transact> =>
       transact(world, 'a', [operation], { idempotencyKey: bytes(name) })
     const first = await run('first', add('n'))
@@ -125,10 +125,10 @@ suite('transactions in a cluster', ({ test }) => {
   })
 
   test('with a slot can delete on a full disk, also a key that is absent', async () => {
-    const world = await grown('full', 'a', 1)
+    const world = await startGrownCluster('full', 'a', 1)
     const run = async (slot: string, idempotencySequence: number, operation: Operation): Promise<string> => {
-      const answer = await transact(world, 'a', [operation], { idempotencyKey: bytes(slot), idempotencySequence })
-      return answer.kind === 'failed' ? answer.detail.code : answer.kind
+      const response = await transact(world, 'a', [operation], { idempotencyKey: bytes(slot), idempotencySequence })
+      return response.kind === 'failed' ? response.detail.code : response.kind
     }
     await run('used', 1, add('n'))
     world.node('a').disk.availableBytes = -1
@@ -148,7 +148,7 @@ suite('transactions in a cluster', ({ test }) => {
 
 suite('expiry in a cluster', ({ test }) => {
   test('a key is there until its time and gone right after it, at every node, also for plain and local reads', async () => {
-    const world = await grown('expiry', 'abcd', 1)
+    const world = await startGrownCluster('expiry', 'abcd', 1)
     for (const at of 'abcd') {
       await transact(world, at, [set('session', at, 400)])
       await world.run(300)
@@ -161,7 +161,7 @@ suite('expiry in a cluster', ({ test }) => {
   })
 
   test('expired keys leave the disks, also those that a new master has to find, and then nothing more is logged', async () => {
-    const world = await grown('reaped', 'abc', 2)
+    const world = await startGrownCluster('reaped', 'abc', 2)
     for (let round = 0; round < 12; round++)
       await transact(
         world,
@@ -181,7 +181,7 @@ suite('expiry in a cluster', ({ test }) => {
   })
 
   test('a key leaves the disk in time although keys of its bucket that expire later were written before and after it', async () => {
-    const world = await grown('overtaken', 'a', 1)
+    const world = await startGrownCluster('overtaken', 'a', 1)
     for (const [key, ttlMs] of [
       ['before', 3_600_000],
       ['short', 4000],
@@ -194,7 +194,7 @@ suite('expiry in a cluster', ({ test }) => {
   })
 
   test('many expired keys leave the disk as quickly as clients write more of them', async () => {
-    const world = await grown('paced', 'a', 1)
+    const world = await startGrownCluster('paced', 'a', 1)
     let count = 0
     const write = (): unknown =>
       transact(
@@ -209,16 +209,16 @@ suite('expiry in a cluster', ({ test }) => {
   })
 
   test('cleared keys leave the disk of a partition in which no key expires', async () => {
-    const world = await grown('only cleared', 'a', 1)
+    const world = await startGrownCluster('only cleared', 'a', 1)
     await transact(world, 'a', [set('k', 'x')], { database: 1 })
-    await called(world, 'a', (store, answer) => {
-      store.clear({ database: 1 }, { timeoutMs: 5000 }, answer)
+    await callStore(world, 'a', (store, callback) => {
+      store.clear({ database: 1 }, { timeoutMs: 5000 }, callback)
     })
     expect.ok(await world.until(() => keyCounts(world).join() === '0', 3000))
   })
 
   test('a time to live counts from the time at which its write was accepted, even if the clock jumps before the entry is complete', async () => {
-    const world = await grown('jump', 'a', 1)
+    const world = await startGrownCluster('jump', 'a', 1)
     const { clock } = queueOf(world, 'a')
     clock.stamp = (...given) => {
       clock.stamp = () => undefined
@@ -230,7 +230,7 @@ suite('expiry in a cluster', ({ test }) => {
   })
 
   test('a write does not see a key that has expired during a failover, although the new master had not applied that key yet', async () => {
-    const world = await grown('inherited', 'abc', 1)
+    const world = await startGrownCluster('inherited', 'abc', 1)
     expect.ok(await world.until(() => world.node('a').driver?.status().failureTolerance === 1, 30_000))
     const master = masterOf(world)
     await transact(world, master, [set('lock', 'mine', 20)])
@@ -245,12 +245,12 @@ suite('expiry in a cluster', ({ test }) => {
     world.events.after(100_000, () => {
       for (const disk of disks) disk.stall(false)
     })
-    const answer = await transact(world, successor, [{ op: 'persist', key: bytes('lock') }])
-    expect.equal(answer.kind === 'committed' && answer.results, [{ kind: 'missing' }])
+    const response = await transact(world, successor, [{ op: 'persist', key: bytes('lock') }])
+    expect.equal(response.kind === 'committed' && response.results, [{ kind: 'missing' }])
   })
 
   test('a write does not see a key that has expired long ago while the master does not know the time, and other keys are written meanwhile', async () => {
-    const world = await grown('no time', 'abc', 1)
+    const world = await startGrownCluster('no time', 'abc', 1)
     await transact(world, 'a', [set('lock', 'mine', 10_000)])
     await world.run(1000)
     for (const name of 'abc') world.crash(name, 'nothing')
@@ -262,12 +262,12 @@ suite('expiry in a cluster', ({ test }) => {
     expect.is((await transact(world, 'b', persist, { timeoutMs: 2000 })).kind, 'failed')
     expect.is((await transact(world, 'b', [set('other', 'x')], { database: 1 })).kind, 'committed')
     world.start('c')
-    const answer = await transact(world, 'b', persist)
-    expect.equal(answer.kind === 'committed' && answer.results, [{ kind: 'missing' }])
+    const response = await transact(world, 'b', persist)
+    expect.equal(response.kind === 'committed' && response.results, [{ kind: 'missing' }])
   })
 
   test('cleared keys leave the disk although other keys expire all the time', async () => {
-    const world = await grown('starved', 'a', 1)
+    const world = await startGrownCluster('starved', 'a', 1)
     for (let round = 0; round < 3; round++)
       await transact(
         world,
@@ -282,8 +282,8 @@ suite('expiry in a cluster', ({ test }) => {
       }
     }
     await write(1200)
-    await called(world, 'a', (store, answer) => {
-      store.clear({ database: 1 }, { timeoutMs: 5000 }, answer)
+    await callStore(world, 'a', (store, callback) => {
+      store.clear({ database: 1 }, { timeoutMs: 5000 }, callback)
     })
     await write(1500)
     expect.is(queueOf(world, 'a').machine.counts.clearedCount, 0)
@@ -292,7 +292,7 @@ suite('expiry in a cluster', ({ test }) => {
 
 suite('expiry while the log is an hour ahead of the clocks', ({ test }) => {
   async function ahead(seed: string): Promise<World> {
-    const world = await grown(seed, 'abc', 1)
+    const world = await startGrownCluster(seed, 'abc', 1)
     expect.ok(await world.until(() => world.node('a').driver?.status().failureTolerance === 1, 30_000))
     for (const errorMs of [3_600_000, 0]) {
       for (const { clock } of world.running()) clock.wallErrorMs = errorMs

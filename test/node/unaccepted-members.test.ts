@@ -1,7 +1,7 @@
 import { toLogIndex, toPartitionId, toTerm } from '../../src/base/index.js'
 import { encodeReplicationFrames } from '../../protocols/replication/index.js'
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
+import { startGrownCluster } from './scaling-world.js'
 
 const TERM = toTerm(1000)
 
@@ -10,7 +10,7 @@ suite(
   ({ test }) => {
     for (const channel of ['replication', 'urgent'] as const) {
       test(`cannot begin an election on the ${channel} stream`, async () => {
-        const world = await grown('unaccepted', 'abc', 1)
+        const world = await startGrownCluster('unaccepted', 'abc', 1)
         const [sender, { address, driver }] = [world.node('b'), world.node('a')]
         const [frame] = encodeReplicationFrames([
           {

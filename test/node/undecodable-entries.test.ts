@@ -3,11 +3,11 @@ import type { Logger, PartitionId } from '../../src/base/index.js'
 import type { NodeParts } from '../../src/node/assembly.js'
 import type { Replica } from '../../src/node/replicas/replica.js'
 import { decodeEntry } from '../../src/node/replicas/undecodable-entry.js'
-import type { KvAnswer } from '../../src/ports/index.js'
+import type { KvResponse } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { recover } from './recovery-life.js'
-import { grown, isReady } from './scaling-world.js'
+import { startGrownCluster, waitUntilReady } from './scaling-world.js'
 
 const PARTITION = toPartitionId(0)
 /** Field 1, with a length that exceeds the payload. */
@@ -19,8 +19,8 @@ function replicaOn(world: World, name: string, partition: PartitionId = PARTITIO
   return replica
 }
 
-const valueOf = (answer: KvAnswer): string =>
-  answer.kind === 'value' ? Buffer.from(answer.value).toString() : answer.kind
+const valueOf = (response: KvResponse): string =>
+  response.kind === 'value' ? Buffer.from(response.value).toString() : response.kind
 const reasonsAt = (world: World, name: string): string => world.node(name).driver?.status().reasons.join('; ') ?? ''
 
 async function three(seed: string, errors: string[] = []): Promise<World> {
@@ -30,7 +30,7 @@ async function three(seed: string, errors: string[] = []): Promise<World> {
       errors.push(`${node}: ${message}`)
     }
   })
-  const world = await grown(seed, 'abc', 1, { log })
+  const world = await startGrownCluster(seed, 'abc', 1, { log })
   expect.ok(await world.until(() => world.node('a').driver?.status().failureTolerance === 1, 30_000))
   expect.is((await world.set('a', 'k', 'before')).kind, 'set')
   return world
@@ -60,7 +60,7 @@ suite('a replica that cannot decode an entry', ({ test }) => {
 
       world.crash(name)
       world.start(name)
-      await isReady(world, name)
+      await waitUntilReady(world, name)
       expect.is(valueOf(await world.get(name, 'k')), 'after')
       expect.equal([replicaOn(world, name).serves, replicaOn(world, name).machine.revision], [true, 2])
     })
@@ -82,7 +82,7 @@ suite('a replica that cannot decode an entry', ({ test }) => {
     expect.is(valueOf(await world.get(master, 'k', { timeoutMs: 2000 })), 'failed')
     world.crash(master, 'nothing')
     world.start(master)
-    await isReady(world, master)
+    await waitUntilReady(world, master)
     expect.is(valueOf(await world.get(master, 'k', { timeoutMs: 10_000 })), 'before')
   })
 
@@ -101,11 +101,11 @@ suite('a replica that cannot decode an entry', ({ test }) => {
       world.crash(master, 'nothing')
       world.start(master)
       await world.run(10_000)
-      const answers = [
+      const responses = [
         await world.set(master, 'k', 'after', 2000),
         await world.get(master, 'k', { timeoutMs: 2000 })
       ].map(valueOf)
-      expect.equal(answers, kind === 'map' ? ['set', 'after'] : ['failed', 'failed'])
+      expect.equal(responses, kind === 'map' ? ['set', 'after'] : ['failed', 'failed'])
       expect.ok(world.running().some(({ name }) => reasonsAt(world, name).includes('cannot be decoded')))
     })
   }

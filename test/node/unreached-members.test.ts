@@ -3,7 +3,7 @@ import { UNREACHED_AFTER_MS } from '../../src/node/peers/unreached-members.js'
 import type { SurveyedMember } from '../../src/ports/index.js'
 import type { World, WorldOptions } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
+import { startGrownCluster } from './scaling-world.js'
 
 /** Long enough for each member to be probed twice, with `UNREACHED_AFTER_MS` between the probes. */
 const NOTICED_MS = 3 * UNREACHED_AFTER_MS
@@ -15,7 +15,7 @@ async function cluster(
   options: Partial<WorldOptions> = {}
 ): Promise<{ readonly world: World; readonly warnings: string[] }> {
   const warnings: string[] = []
-  const world = await grown(seed, names, 1, {
+  const world = await startGrownCluster(seed, names, 1, {
     ...options,
     log: (node) => ({
       ...silentLogger,
@@ -32,12 +32,12 @@ async function cluster(
  * members.
  */
 async function pairsAt(world: World, at: string): Promise<string> {
-  const answers: Array<readonly SurveyedMember[]> = []
+  const responses: Array<readonly SurveyedMember[]> = []
   world.node(at).driver?.surveyMembers((members) => {
-    answers.push(members)
+    responses.push(members)
   })
-  expect.ok(await world.until(() => answers.length > 0, 2000))
-  return answers
+  expect.ok(await world.until(() => responses.length > 0, 2000))
+  return responses
     .flat()
     .flatMap(({ name, cannotReach = [] }) => cannotReach.map((other) => `${name}>${other}`))
     .sort()

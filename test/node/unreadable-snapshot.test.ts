@@ -1,10 +1,10 @@
 import { expect, suite } from '../harness.js'
-import { complete, filled, grown } from './scaling-world.js'
+import { expectAllKeys, writeKeys, startGrownCluster } from './scaling-world.js'
 
 suite('a state that could not be read for a snapshot', ({ test }) => {
   test('is replaced, even if the report arrives when no snapshot is being sent any more', async () => {
-    const world = await grown('unreadable snapshot', 'abc', 1)
-    await filled(world, 5)
+    const world = await startGrownCluster('unreadable snapshot', 'abc', 1)
+    await writeKeys(world, 5)
     const node = world.running().find(({ driver }) => driver?.partitions()[0]?.role === 'slave')
     const driver = node?.driver
     const partition = driver?.partitions()[0]?.id
@@ -16,6 +16,6 @@ suite('a state that could not be read for a snapshot', ({ test }) => {
     })
     expect.ok(await world.until(() => !isSlave(), 5000), 'the replica gives up its state')
     expect.ok(await world.until(isSlave, 60_000), 'it gets a new one')
-    await complete(world, node.name, 5)
+    await expectAllKeys(world, node.name, 5)
   })
 })

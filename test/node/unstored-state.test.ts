@@ -1,11 +1,11 @@
 import { toLogIndex, toMemberId, toPartitionId, toTerm } from '../../src/base/index.js'
-import { UnstoredState } from '../../src/node/replicas/unstored-state.js'
+import { WriteBackTimer } from '../../src/node/replicas/unstored-state.js'
 import { expect, suite } from '../harness.js'
 
 const DELAY_MS = 2000
 
 function dueMsOf(partition: number, member: number, nowMs: number): number {
-  const state = new UnstoredState(toPartitionId(partition), toMemberId(member), DELAY_MS)
+  const state = new WriteBackTimer(toPartitionId(partition), toMemberId(member), DELAY_MS)
   state.defer(nowMs)
   return state.dueMs
 }
@@ -19,7 +19,7 @@ suite('the time at which a state is stored', ({ test }) => {
   })
 
   test('is postponed at most four times, and only while the replica is busy and nothing waits for the state', () => {
-    const state = new UnstoredState(toPartitionId(0), toMemberId(20), DELAY_MS)
+    const state = new WriteBackTimer(toPartitionId(0), toMemberId(20), DELAY_MS)
     const storedMs = (...entryCounts: number[]): number => {
       state.defer(0)
       do {

@@ -2,7 +2,15 @@ import { DiskError } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { leave } from './recovery-life.js'
-import { ask, complete, ends, filled, grown, mapOn, planAt } from './scaling-world.js'
+import {
+  requestScaling,
+  expectAllKeys,
+  waitForPlanEnd,
+  writeKeys,
+  startGrownCluster,
+  mapOn,
+  planAt
+} from './scaling-world.js'
 
 const KEY_COUNT = 20
 
@@ -22,8 +30,8 @@ suite('a node that runs, but cannot use its replica', ({ test }) => {
   test(
     'loses the replica to another node if its disk cannot be read for long',
     async () => {
-      const world = await grown('unreadable', 'abcd', 1, { tuning: { replaceAfterMs: 15_000 } })
-      await filled(world, KEY_COUNT)
+      const world = await startGrownCluster('unreadable', 'abcd', 1, { tuning: { replaceAfterMs: 15_000 } })
+      await writeKeys(world, KEY_COUNT)
       await world.run(5000)
       expect.is(placedOn(world, 0), 'abc')
       world.node('c').disk.failReads(new DiskError('read_failed', 'a simulated read error'))
@@ -39,7 +47,7 @@ suite('a node that runs, but cannot use its replica', ({ test }) => {
       const { epoch } = mapOn(world, 'a')
       await reading(120_000)
       expect.is(mapOn(world, 'a').epoch, epoch, 'nothing moves back')
-      await complete(world, 'c', KEY_COUNT)
+      await expectAllKeys(world, 'c', KEY_COUNT)
     },
     { limitMs: 60_000 }
   )
@@ -49,7 +57,7 @@ suite('a node that runs, but cannot use its replica', ({ test }) => {
    * writes their leaders lack.
    */
   const restored = async (names: string): Promise<World> => {
-    const world = await grown(`restored in turn ${names}`, names, 4, {
+    const world = await startGrownCluster(`restored in turn ${names}`, names, 4, {
       tuning: { replaceAfterMs: 15_000, planStallMsMax: 30_000 }
     })
     let isLoaded = true
@@ -77,21 +85,21 @@ suite('a node that runs, but cannot use its replica', ({ test }) => {
     }
     for (const name of names) world.start(name)
     await world.run(20_000)
-    expect.ok(keptCopies(world) > 0, 'some replicas contradict their masters')
+    expect.ok(keptReplicas(world) > 0, 'some replicas contradict their masters')
     return world
   }
-  const keptCopies = (world: World): number =>
+  const keptReplicas = (world: World): number =>
     world.running().filter(({ driver }) => driver?.readiness().checks.some(({ name }) => name === 'history')).length
 
   test(
     'gets no further replicas of that partition, so that plans end, and keeps data that no other member has',
     async () => {
       const world = await restored('abcd')
-      const keptCount = keptCopies(world)
-      expect.is(await ask(world, 'a', 2), undefined)
-      await ends(world)
+      const keptCount = keptReplicas(world)
+      expect.is(await requestScaling(world, 'a', 2), undefined)
+      await waitForPlanEnd(world)
       expect.ok(await world.until(() => tolerances(world) === '1', 60_000), tolerances(world))
-      expect.is(keptCopies(world), keptCount)
+      expect.is(keptReplicas(world), keptCount)
       for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set('b', `after ${i}`, 'x')).kind, 'set')
     },
     { limitMs: 60_000 }
@@ -123,13 +131,13 @@ suite('a node that runs, but cannot use its replica', ({ test }) => {
     'is named by a plan that has to wait for it, and no plan waits for ever',
     async () => {
       const world = await restored('abc')
-      expect.is(await ask(world, 'a', 1), undefined)
+      expect.is(await requestScaling(world, 'a', 1), undefined)
       await world.run(20_000)
       expect.match(
         (await planAt(world, 'a')).waitingFor,
         /^. (does not respond to the master|has no usable replica) of partition/
       )
-      await ends(world, 'cancelled')
+      await waitForPlanEnd(world, 'cancelled')
       expect.match((await planAt(world, 'a')).reason, /^it waited too long: . has no usable replica of partition/)
     },
     { limitMs: 60_000 }

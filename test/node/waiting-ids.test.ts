@@ -1,4 +1,4 @@
-import { WaitingIds } from '../../src/node/requests/waiting-ids.js'
+import { PendingRequestIds } from '../../src/node/requests/waiting-ids.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { expect, suite } from '../harness.js'
 
@@ -6,7 +6,7 @@ const [ONE, OTHER] = [peerOf('one'), peerOf('other')]
 
 suite('the ids of waiting requests', ({ test }) => {
   test('count only for their own sender, and only until they are removed', () => {
-    const waiting = new WaitingIds()
+    const waiting = new PendingRequestIds()
     waiting.add(ONE, 1)
     waiting.add(OTHER, 2)
     waiting.remove(waiting.add(ONE, 3))
@@ -14,7 +14,7 @@ suite('the ids of waiting requests', ({ test }) => {
   })
 
   test('use no more entries than the peak number of pending requests', () => {
-    const waiting = new WaitingIds()
+    const waiting = new PendingRequestIds()
     for (let id = 0; id < 10; id++) waiting.remove(waiting.add(ONE, id))
     expect.is(waiting.add(ONE, 10), 0)
   })

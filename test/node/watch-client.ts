@@ -2,7 +2,7 @@ import type { KvErrorDetail } from '../../src/base/index.js'
 import { bucketOf } from '../../src/core/placement/index.js'
 import type {
   KeyChange,
-  TransactionAnswer,
+  TransactionResponse,
   WatchEvent,
   WatchHandle,
   WatchRequest,
@@ -27,14 +27,14 @@ export async function transact(
   database: number,
   operations: readonly Operation[]
 ): Promise<void> {
-  let got: TransactionAnswer | undefined
+  let got: TransactionResponse | undefined
   world
     .node(at)
     .driver?.store.transact(
       { database, checks: [], operations, onFailure: 'abort' },
       { timeoutMs: 10_000 },
-      (answer) => {
-        got = answer
+      (response) => {
+        got = response
       }
     )
   await world.until(() => got !== undefined, 15_000)
@@ -47,7 +47,7 @@ export class WatchClient {
   readonly changes: KeyChange[] = []
   /** The keys of all databases together. */
   readonly copy = new Map<string, KeyChange>()
-  readonly problems: string[] = []
+  readonly errors: string[] = []
   position: string | undefined
   ended: KvErrorDetail | undefined
   /** How many more events the client takes before it requests a pause. */
@@ -111,11 +111,11 @@ export class WatchClient {
       await this.#world.until(condition, 30_000),
       `${what}; ${this.changes.length} changes, the last event is ${JSON.stringify(this.events.at(-1))?.slice(0, 300)}`
     )
-    expect.equal(this.problems, [])
+    expect.equal(this.errors, [])
   }
 
   /** Waits until the client has got this many changes in all. @returns them as text */
-  async gets(count: number): Promise<string[]> {
+  async waitForChanges(count: number): Promise<string[]> {
     await this.until(() => this.changes.length >= count, `${count} changes`)
     return this.changes.map(({ kind, key, value }) => [kind, text(key), text(value)].join(' ').trim())
   }
@@ -129,7 +129,7 @@ export class WatchClient {
   }
 
   #take(event: WatchEvent): boolean {
-    if (this.capacity <= 0 && event.kind !== 'ended') this.problems.push('an event came during a pause')
+    if (this.capacity <= 0 && event.kind !== 'ended') this.errors.push('an event came during a pause')
     this.events.push(event)
     this.position = event.kind === 'reset' ? 'start' : (event.position ?? this.position)
     if (event.kind === 'ended') this.ended = event.detail
@@ -153,7 +153,7 @@ export class WatchClient {
       return
     }
     if (revision <= (this.#revisions.get(key) ?? 0))
-      this.problems.push(`${key} has revision ${revision} after ${this.#revisions.get(key)}`)
+      this.errors.push(`${key} has revision ${revision} after ${this.#revisions.get(key)}`)
     this.#revisions.set(key, revision)
     if (kind === 'set') this.copy.set(key, change)
     else this.copy.delete(key)

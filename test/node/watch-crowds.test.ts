@@ -1,13 +1,13 @@
 import { toBucket, toGeneration, toRevision } from '../../src/base/index.js'
 import type { Change } from '../../protocols/kv/index.js'
-import { NumberedPlaces, parseNumberedPlace } from '../../src/node/operations/numbered-places.js'
+import { ScanCursorTable, parseNumericCursor } from '../../src/node/operations/numbered-places.js'
 import { ALL_BUCKETS } from '../../src/core/disk-format/index.js'
 import { HistoryServer } from '../../src/node/watches/history-server.js'
-import { mapTuning, MEMORY_BYTES_MIN, memoryBudgetsOf, nodeTuningOf } from '../../src/ports/index.js'
+import { mapTuning, MEMORY_BYTES_MIN, computeMemoryBudgets, buildNodeTuning } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { fake, fakeCalls, fakeContext } from './fake-context.js'
-import { grown, mapOn } from './scaling-world.js'
+import { startGrownCluster, mapOn } from './scaling-world.js'
 import { oneKey, prefix, setOf, transact, WatchClient } from './watch-client.js'
 
 const MIB = 1024 * 1024
@@ -17,7 +17,7 @@ const MIB = 1024 * 1024
  * waits five seconds for its reset.
  */
 async function withLostHistory(seed: string): Promise<World> {
-  const world = await grown(seed, 'abc', 1)
+  const world = await startGrownCluster(seed, 'abc', 1)
   await transact(world, 'a', 1, [setOf('k', 'not in the history')])
   world.crash('c')
   await transact(world, 'a', 1, [setOf('k', 'nor this')])
@@ -41,13 +41,13 @@ suite('contention between watches', ({ test }) => {
     const lost = Array.from({ length: 48 }, () => new WatchClient(world, [prefix('', 1)], { since: '0' }))
     for (const client of [...lost, away]) client.connect('a')
     const startMs = world.nowMs
-    await away.gets(1)
+    await away.waitForChanges(1)
     expect.ok(world.nowMs - startMs < 5000, `${world.nowMs - startMs} ms`)
     await away.until(() => lost.every((client) => client.count('current') === 1), 'all resets')
   })
 
   test('readers of a large state are not disconnected for pausing between its pages', async () => {
-    const world = await grown('crowd-pages', 'a', 1)
+    const world = await startGrownCluster('crowd-pages', 'a', 1)
     for (let i = 0; i < 8; i++) await transact(world, 'a', 1, [setOf(`${i}`, 'x'.repeat(MIB))])
     const clients = Array.from({ length: 17 }, () => new WatchClient(world, [prefix('', 1)], { since: 'start' }))
     for (const client of clients) {
@@ -60,11 +60,11 @@ suite('contention between watches', ({ test }) => {
       []
     )
     clients[0]?.resume()
-    await clients[0]?.gets(8)
+    await clients[0]?.waitForChanges(8)
   })
 
   test('readers that catch up are not disconnected for pausing within a span, and miss nothing', async () => {
-    const world = await grown('crowd-spans', 'a', 1)
+    const world = await startGrownCluster('crowd-spans', 'a', 1)
     const { position: since } = await new WatchClient(world, [prefix('other', 1)]).open('a')
     await transact(world, 'a', 1, [setOf('small', '1')])
     await transact(
@@ -91,7 +91,7 @@ suite('contention between watches', ({ test }) => {
   })
 
   test('a live reader is not disconnected because one large event waits for it', async () => {
-    const world = await grown('crowd-event', 'a', 1)
+    const world = await startGrownCluster('crowd-event', 'a', 1)
     const large = [0, 1, 2].map((i) => setOf(`${i}`, 'x'.repeat(MIB)))
     await transact(world, 'a', 1, large)
     const client = new WatchClient(world, [prefix('', 1)], { withPrevious: true })
@@ -101,15 +101,15 @@ suite('contention between watches', ({ test }) => {
     await transact(world, 'a', 2, [setOf('of another database', '1')])
     await world.run(10)
     client.resume()
-    await client.gets(3)
+    await client.waitForChanges(3)
   })
 
   test('with little memory, slow readers are disconnected sooner, and fewer watches are accepted', async () => {
-    const { watchQueuesBytesMax, watchesBytesMax } = nodeTuningOf(
+    const { watchQueuesBytesMax, watchesBytesMax } = buildNodeTuning(
       mapTuning((row) => row.default),
-      memoryBudgetsOf(MEMORY_BYTES_MIN)
+      computeMemoryBudgets(MEMORY_BYTES_MIN)
     )
-    const world = await grown('crowd-memory', 'a', 1, { tuning: { watchQueuesBytesMax, watchesBytesMax } })
+    const world = await startGrownCluster('crowd-memory', 'a', 1, { tuning: { watchQueuesBytesMax, watchesBytesMax } })
     const slow = Array.from({ length: 7 }, (_, i) => new WatchClient(world, [prefix('', i + 1)]))
     for (const [i, client] of slow.entries()) {
       client.capacity = 1
@@ -134,7 +134,7 @@ suite('contention between watches', ({ test }) => {
   })
 
   test('many pulls of large changes are not all served in one turn', async () => {
-    const world = await grown('crowd-pulls', 'a', 1)
+    const world = await startGrownCluster('crowd-pulls', 'a', 1)
     const [bucket, after, revision] = [toBucket(0), toRevision(0), toRevision(1)]
     const change = {
       bucket,
@@ -146,7 +146,7 @@ suite('contention between watches', ({ test }) => {
       value: Buffer.alloc(MIB),
       previous: undefined
     }
-    let answerCount = 0
+    let responseCount = 0
     const server = new HistoryServer(
       fakeContext({
         cluster: { map: mapOn(world, 'a') },
@@ -156,7 +156,7 @@ suite('contention between watches', ({ test }) => {
       fake({ read: () => ({ range: ALL_BUCKETS, after, upTo: revision, changes: [change as Change] }) }),
       fake({ renew: () => false }),
       () => {
-        answerCount++
+        responseCount++
       }
     )
     for (let id = 1; id <= 2000; id++)
@@ -165,14 +165,14 @@ suite('contention between watches', ({ test }) => {
         { kind: 'pull', id, recoveryCount: 0, bucket, after, mayWait: false, range: ALL_BUCKETS },
         0
       )
-    server.answer(0)
-    expect.equal([answerCount, server.nextDeadlineMs], [8, 0])
+    server.respond(0)
+    expect.equal([responseCount, server.nextDeadlineMs], [8, 0])
   })
 })
 
 suite('contention between scans', ({ test }) => {
   test('a fast scan does not displace the numeric cursor of a slow one', () => {
-    const places = new NumberedPlaces(
+    const places = new ScanCursorTable(
       fakeContext({ cluster: {}, boot: { generation: toGeneration(1) } }),
       fakeCalls(),
       fake({})
@@ -184,10 +184,10 @@ suite('contention between scans', ({ test }) => {
       order: 'any'
     } as const
     const cursorAt = (key: string): string =>
-      places.cursorOf(subject, { bucket: toBucket(512), after: Buffer.from(key) })
+      places.createCursor(subject, { bucket: toBucket(512), after: Buffer.from(key) })
     const keyAt = (cursor: string): string | undefined => {
       let key: string | undefined
-      const place = parseNumberedPlace(cursor)
+      const place = parseNumericCursor(cursor)
       if (place !== undefined)
         places.find(subject, place, 1000, (after) => {
           key = after && Buffer.from(after).toString()

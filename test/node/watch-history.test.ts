@@ -1,6 +1,6 @@
 import { toBucket, toPartitionId, toRevision } from '../../src/base/index.js'
-import { HistoryBoot } from '../../src/node/persistence/history-boot.js'
-import { History } from '../../src/node/watches/history.js'
+import { WatchHistoryLoader } from '../../src/node/persistence/history-boot.js'
+import { ChangeHistory } from '../../src/node/watches/history.js'
 import { rangeOf } from '../../src/node/watches/ranges.js'
 import { expect, suite } from '../harness.js'
 import { fakeContext } from './fake-context.js'
@@ -8,20 +8,20 @@ import { fakeContext } from './fake-context.js'
 const BUCKET = toBucket(0)
 
 /** A history whose chunks stay in memory. */
-function emptyHistory(freeSpace: 'ample' | 'short' = 'ample', historyMemoryBytesMax = 1 << 20): History {
+function emptyHistory(freeSpace: 'ample' | 'short' = 'ample', historyMemoryBytesMax = 1 << 20): ChangeHistory {
   const commit = { put() {}, putParts() {}, delete() {}, afterNextFlush() {}, freeSpace }
-  return new History(
+  return new ChangeHistory(
     fakeContext({
       commit,
       disk: { get: () => undefined },
       options: { tuning: { historyBytes: 1 << 20, historyMemoryBytesMax } }
     }),
-    new HistoryBoot()
+    new WatchHistoryLoader()
   )
 }
 
 /** The replica applies the change with this revision. */
-function apply(history: History, at: number): void {
+function apply(history: ChangeHistory, at: number): void {
   const revision = toRevision(at)
   const change = {
     bucket: BUCKET,
@@ -40,7 +40,8 @@ function apply(history: History, at: number): void {
   })
 }
 
-const reachFrom = (history: History, after: number): number | undefined => history.read(BUCKET, toRevision(after))?.upTo
+const reachFrom = (history: ChangeHistory, after: number): number | undefined =>
+  history.read(BUCKET, toRevision(after))?.upTo
 
 suite('the history for watches', ({ test }) => {
   test('never claims the revisions that its replica has skipped with a snapshot', () => {

@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { Prng } from '../../src/base/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect } from '../harness.js'
-import { grown } from './scaling-world.js'
+import { startGrownCluster } from './scaling-world.js'
 import { oneKey, prefix, text, WatchClient } from './watch-client.js'
 
 const NAMES = [...'abcd']
@@ -51,13 +51,13 @@ function stir(world: World, { client }: Watcher, random: Prng): void {
 }
 
 /** @returns the randomly chosen parameters, how many changes the watchers got, and how often they were reset */
-export async function watchLife(
+export async function runWatchScenario(
   seed: number,
   steps = 600
 ): Promise<{ replicas: number; isHistoryShort: boolean; changeCount: number; resetCount: number }> {
   const random = new Prng(`watch life ${seed}`)
   const [replicas, isHistoryShort] = [pick(random, [1, 3, 3]), random.between(0, 3) === 0]
-  const world = await grown(`watch life ${seed}`, NAMES.join(''), 2, {
+  const world = await startGrownCluster(`watch life ${seed}`, NAMES.join(''), 2, {
     replicas,
     tuning: isHistoryShort ? { historyBytes: 24 * 1024, logRetainBytes: 0, logBytesMin: 0 } : {}
   })
@@ -117,10 +117,10 @@ async function check(
   await world.run(3000)
   const stored: Record<string, string | undefined> = {}
   for (const key of keys) {
-    const answer = await world.get('a', key)
-    if (answer.kind === 'value') stored[key] = text(answer.value)
+    const response = await world.get('a', key)
+    if (response.kind === 'value') stored[key] = text(response.value)
   }
-  expect.equal([client.problems, client.ended, client.values], [[], undefined, stored])
+  expect.equal([client.errors, client.ended, client.values], [[], undefined, stored])
   if (!wantsAll || client.count('reset') > 0) return
   const got = new Set(client.changes.map(({ value }) => text(value)))
   expect.equal(
@@ -131,5 +131,5 @@ async function check(
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const [first = 0, count = 100] = process.argv.slice(2).map(Number)
-  for (let seed = first; seed < first + count; seed++) console.log(seed, await watchLife(seed))
+  for (let seed = first; seed < first + count; seed++) console.log(seed, await runWatchScenario(seed))
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { toBucket, toClusterId, toRevision } from '../../src/base/index.js'
-import { Heads } from '../../src/node/watches/heads.js'
-import type { HeadAnswer } from '../../src/node/watches/heads.js'
+import { HeadRevisionReader } from '../../src/node/watches/heads.js'
+import type { HeadResponse } from '../../src/node/watches/heads.js'
 import { LiveFeed } from '../../src/node/watches/live-feed.js'
 import {
   decodePosition,
@@ -9,27 +9,27 @@ import {
   encodeShortPosition,
   EVERY_BUCKET,
   Position,
-  Scope
+  BucketScope
 } from '../../src/node/watches/position.js'
-import { Pull } from '../../src/node/watches/pulls.js'
-import type { Wanted } from '../../src/node/watches/pulls.js'
+import { HistoryPull } from '../../src/node/watches/pulls.js'
+import type { PullTarget } from '../../src/node/watches/pulls.js'
 import { rangeOf } from '../../src/node/watches/ranges.js'
-import { Parcel, ReaderQueue } from '../../src/node/watches/reader-queue.js'
+import { SharedEvent, ReaderQueue } from '../../src/node/watches/reader-queue.js'
 import { distinctTargets, TargetIndex } from '../../src/node/watches/targets.js'
-import { Watches } from '../../src/node/watches/watches.js'
+import { WatchManager } from '../../src/node/watches/watches.js'
 import { bucketOf } from '../../src/core/placement/index.js'
 import { defaultTuning } from '../../src/ports/index.js'
 import type { KeyChange, WatchEvent, WatchReader } from '../../src/ports/index.js'
 import type { Change } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
 import { fake } from './fake-context.js'
-import { grown, mapOn } from './scaling-world.js'
+import { startGrownCluster, mapOn } from './scaling-world.js'
 import { oneKey, prefix, text as textOf } from './watch-client.js'
-import { watchLife } from './watch-life.js'
+import { runWatchScenario } from './watch-life.js'
 
 const timeline = { clusterId: toClusterId('00112233445566778899aabbccddeeff'), recoveryCount: 2 }
-const scopeOf = (buckets: readonly number[]): Scope =>
-  new Scope(buckets.toSorted((one, other) => one - other).map((bucket) => toBucket(bucket)))
+const scopeOf = (buckets: readonly number[]): BucketScope =>
+  new BucketScope(buckets.toSorted((one, other) => one - other).map((bucket) => toBucket(bucket)))
 const word = fc.string({ unit: fc.constantFrom('a', 'b', '{', '}'), maxLength: 6 })
 
 suite('the positions of watches', ({ test }) => {
@@ -168,7 +168,7 @@ suite('a reader that wants only the latest changes', ({ test }) => {
       },
       { total: 0, readers: new Set() }
     )
-    for (const event of [{ kind: 'reset' } as const, ...events]) queue.push(new Parcel(event))
+    for (const event of [{ kind: 'reset' } as const, ...events]) queue.push(new SharedEvent(event))
     queue.keepLatest()
     queue.resume()
     return got.slice(1).join(' ')
@@ -192,17 +192,17 @@ suite('a reader that wants only the latest changes', ({ test }) => {
 
 suite('the head revisions of a watch', ({ test }) => {
   test('buckets that were one partition at one of the reads get one revision, so that no later clear concerns only some of them', async () => {
-    const map = mapOn(await grown('heads', 'a', 2), 'a')
+    const map = mapOn(await startGrownCluster('heads', 'a', 2), 'a')
     for (const [whole, half] of [
       [8, 12],
       [105, 10]
     ] as const) {
-      const reads: Array<(answer: HeadAnswer) => void> = []
-      const heads = new Heads((_, done) => {
+      const reads: Array<(response: HeadResponse) => void> = []
+      const heads = new HeadRevisionReader((_, done) => {
         reads.push(done)
       })
       let found: number[] = []
-      heads.ask(EVERY_BUCKET, (head) => {
+      heads.request(EVERY_BUCKET, (head) => {
         if (head instanceof Position) found = [head.at(toBucket(0)), head.at(toBucket(1023))]
       })
       heads.send(map)
@@ -224,13 +224,13 @@ const HIGH = LETTERS.find((key) => bucketOf(Buffer.from(key)) >= 512) ?? ''
  * of both keys receives the head revisions. @returns the revisions that the new watch gets
  */
 async function revisionsOfNewWatch(other: string, lowHead: number): Promise<number[]> {
-  const map = mapOn(await grown('uneven-feed', 'a', 2), 'a')
-  const pulls = new Set<Pull>()
+  const map = mapOn(await startGrownCluster('uneven-feed', 'a', 2), 'a')
+  const pulls = new Set<HistoryPull>()
   const reads: Array<() => void> = []
-  const watches = new Watches(
+  const watches = new WatchManager(
     {
       pulls: fake({
-        start: (wanted, done) => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull,
+        start: (wanted, done) => [...pulls.add(new HistoryPull(wanted, done))].at(-1) as HistoryPull,
         cancel: (pull) => pulls.delete(pull)
       }),
       readHead: (bucket, done) => {
@@ -243,7 +243,7 @@ async function revisionsOfNewWatch(other: string, lowHead: number): Promise<numb
         })
       },
       store: { scan: () => {}, transact: () => {} },
-      watching: () => {},
+      markWatched: () => {},
       soon: () => {}
     },
     defaultTuning
@@ -260,7 +260,7 @@ async function revisionsOfNewWatch(other: string, lowHead: number): Promise<numb
       previous: undefined
     }
   })
-  const answerPulls = (upTo: number): void => {
+  const servePulls = (upTo: number): void => {
     for (let round = 0; round < 4; round++) {
       watches.step(map, 0)
       for (const pull of [...pulls].filter(({ wanted }) => wanted.after < upTo)) {
@@ -274,20 +274,20 @@ async function revisionsOfNewWatch(other: string, lowHead: number): Promise<numb
     }
   }
   const got: number[] = []
-  const ask = (keys: readonly string[], event: WatchReader['event']): void => {
+  const startWatch = (keys: readonly string[], event: WatchReader['event']): void => {
     watches.start({ targets: keys.map((key) => oneKey(key)), withPrevious: false, latestOnly: false }, { event }, 0)
     watches.step(map, 0)
   }
   watches.follow(timeline)
-  ask([LOW], () => true)
-  ask(
+  startWatch([LOW], () => true)
+  startWatch(
     [LOW, other],
     (event) => event.kind !== 'changes' || got.push(...event.changes.map(({ revision }) => revision)) > 0
   )
   reads.shift()?.()
-  answerPulls(3)
+  servePulls(3)
   for (const read of reads) read()
-  answerPulls(4)
+  servePulls(4)
   return got
 }
 
@@ -301,22 +301,23 @@ suite('the live feed', ({ test }) => {
   })
 
   test('after a merge, what the other half has left comes first, and then one pull serves both', async () => {
-    const map = mapOn(await grown('live-feed', 'a', 2), 'a')
-    const pulls = new Set<Pull>()
+    const map = mapOn(await startGrownCluster('live-feed', 'a', 2), 'a')
+    const pulls = new Set<HistoryPull>()
     const arrived: string[] = []
-    const start = (wanted: Wanted, done: Pull['done']): Pull => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull
+    const start = (wanted: PullTarget, done: HistoryPull['done']): HistoryPull =>
+      [...pulls.add(new HistoryPull(wanted, done))].at(-1) as HistoryPull
     const feed: LiveFeed = new LiveFeed(fake({ start, cancel: (pull) => pulls.delete(pull) }), {
-      watching: () => {},
-      interrupted: () => {},
-      arrived: ({ range, upTo }) => {
+      markWatched: () => {},
+      onInterrupted: () => {},
+      onSpan: ({ range, upTo }) => {
         arrived.push(`${range.first}-${range.last} up to ${upTo}`)
         feed.position.raise(range, upTo)
       }
     })
     const wanted = (): string[] =>
       [...pulls].map(({ wanted: { range, after } }) => `${range.first}-${range.last} after ${after}`)
-    const answerNewest = (first: number, last: number, upTo: number): void => {
-      const pull = [...pulls].at(-1) as Pull
+    const serveNewest = (first: number, last: number, upTo: number): void => {
+      const pull = [...pulls].at(-1) as HistoryPull
       pulls.delete(pull)
       pull.done({
         kind: 'span',
@@ -326,39 +327,39 @@ suite('the live feed', ({ test }) => {
     feed.follow(EVERY_BUCKET, new Position(EVERY_BUCKET, (bucket) => (bucket < 512 ? 40 : 100)))
     feed.plan(map)
     expect.equal(wanted(), ['0-511 after 40', '512-1023 after 100'])
-    answerNewest(0, 1023, 110)
+    serveNewest(0, 1023, 110)
     expect.equal([arrived, wanted().at(-1)], [[], '0-0 after 40'])
-    answerNewest(0, 511, 100)
-    answerNewest(0, 1023, 110)
+    serveNewest(0, 511, 100)
+    serveNewest(0, 1023, 110)
     expect.equal([arrived, wanted()], [['0-511 up to 100', '0-1023 up to 110'], ['0-1023 after 110']])
-    answerNewest(0, 255, 110)
+    serveNewest(0, 255, 110)
     expect.equal(wanted(), ['0-255 after 110', '256-1023 after 110'], 'a split that the map does not show yet')
   })
 })
 
 suite('a watch after a reset', ({ test }) => {
   test('gets no "current" event before it has a key that the state left out for being newer', async () => {
-    const map = mapOn(await grown('late-current', 'a', 1), 'a')
+    const map = mapOn(await startGrownCluster('late-current', 'a', 1), 'a')
     const key = Buffer.from('a')
     const [range, revision] = [rangeOf(0, 1023), toRevision(1)]
-    const pulls = new Set<Pull>()
-    const reads: Array<(answer: HeadAnswer) => void> = []
-    const watches = new Watches(
+    const pulls = new Set<HistoryPull>()
+    const reads: Array<(response: HeadResponse) => void> = []
+    const watches = new WatchManager(
       {
         pulls: fake({
-          start: (wanted, done) => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull,
+          start: (wanted, done) => [...pulls.add(new HistoryPull(wanted, done))].at(-1) as HistoryPull,
           cancel: (pull) => pulls.delete(pull)
         }),
         store: {
-          scan: (_request, _options, answer) => {
-            answer({ kind: 'page', keys: [{ key, value: key, revision }], cursor: undefined })
+          scan: (_request, _options, callback) => {
+            callback({ kind: 'page', keys: [{ key, value: key, revision }], cursor: undefined })
           },
           transact: () => {}
         },
         readHead: (_, done) => {
           reads.push(done)
         },
-        watching: () => {},
+        markWatched: () => {},
         soon: (work) => {
           work()
         }
@@ -400,6 +401,6 @@ suite('a watch after a reset', ({ test }) => {
 
 suite('watches during crashes, cuts and scaling', ({ test }) => {
   test('no change is missed, doubled or out of order', async () => {
-    expect.ok((await watchLife(2, 300)).changeCount > 100)
+    expect.ok((await runWatchScenario(2, 300)).changeCount > 100)
   })
 })

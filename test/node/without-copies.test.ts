@@ -1,8 +1,8 @@
 import { silentLogger, toEpoch, toGeneration, toPartitionId } from '../../src/base/index.js'
 import { recordRanges } from '../../src/core/disk-format/index.js'
-import type { KvAnswer, NodeTuning } from '../../src/ports/index.js'
+import type { KvResponse, NodeTuning } from '../../src/ports/index.js'
 import { encodeKvFrames } from '../../protocols/kv/index.js'
-import { leftBehind } from '../../sim/run/verify.js'
+import { describeLeaks } from '../../sim/run/verify.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { giveInvite } from '../../sim/world/invites.js'
 import { NEXT_CLUSTER_VERSION, World } from '../../sim/world/world.js'
@@ -37,25 +37,25 @@ async function cluster(
 }
 
 async function started(world: World, name: string, prepare?: (node: VirtualNode) => void): Promise<VirtualNode> {
-  const node = world.startWithoutCopies(name, prepare)
+  const node = world.startWithoutReplicas(name, prepare)
   expect.ok(await world.until(() => isReady(node), 10_000), `${name} is ready`)
   return node
 }
 
 async function write(world: World, node: VirtualNode): Promise<string> {
-  let answer: KvAnswer | undefined
+  let response: KvResponse | undefined
   node.write(
     { op: 'set', key: Buffer.from('k'), value: Buffer.from('v') },
     { timeoutMs: 3000 },
-    (given) => (answer = given)
+    (given) => (response = given)
   )
-  await world.until(() => answer !== undefined, 4000)
-  return answer?.kind ?? 'no response'
+  await world.until(() => response !== undefined, 4000)
+  return response?.kind ?? 'no response'
 }
 
 function vanish(world: World, node: VirtualNode): void {
   for (const { address } of world.nodes.values()) world.network.forgetFlows(node.address, address)
-  world.endWithoutCopies(node)
+  world.endWithoutReplicas(node)
 }
 
 suite('members without replicas', ({ test }) => {
@@ -70,17 +70,17 @@ suite('members without replicas', ({ test }) => {
           events: driver?.measurements().gossip().events,
           listed: driver?.members().length,
           peers: driver?.counts().peers,
-          left: leftBehind(driver?.counts()),
+          left: describeLeaks(driver?.counts()),
           records: recordRanges().flatMap((range) => [...disk.contents(range)]).length
         }))
     await world.set('a', 'k', 'v') // the partition's first write adds records
     await world.run(15_000)
     const before = state()
     for (let round = 0; round < 10; round++) {
-      const nodes = Array.from({ length: 20 }, (_, i) => world.startWithoutCopies(`app${20 * round + i}`))
+      const nodes = Array.from({ length: 20 }, (_, i) => world.startWithoutReplicas(`app${20 * round + i}`))
       await world.run(100)
       for (const node of nodes) expect.is(await write(world, node), 'set')
-      expect.ok((world.node('a').driver?.clusterState()?.withoutCopies?.length ?? 0) >= 20)
+      expect.ok((world.node('a').driver?.clusterState()?.withoutReplicas?.length ?? 0) >= 20)
       expect.is(world.node('a').driver?.status().time.clocks, 3)
       for (const node of nodes) vanish(world, node)
     }

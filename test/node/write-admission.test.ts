@@ -9,7 +9,7 @@ const DELETE = { op: 'delete', key: Buffer.from('k') }
 const TIME = { op: 'time' }
 
 /** The conditions that affect the admission of a write, in order of precedence, each with the expected decision. */
-const TROUBLES = [
+const CONDITIONS = [
   ['lagging slave', 'wait: the log keeps entries'],
   ['applied before', 'repeat: set'],
   ['moved', 'misrouted: the key has moved'],
@@ -20,7 +20,7 @@ const TROUBLES = [
   ['unreadable', 'unreadable'],
   ['short of memory', 'overloaded: the master is short of memory']
 ] as const
-type Trouble = (typeof TROUBLES)[number][0] | 'no time' | 'no such key'
+type Trouble = (typeof CONDITIONS)[number][0] | 'no time' | 'no such key'
 
 function decision(operation: object, troubles: readonly Trouble[]): string {
   const has = (trouble: Trouble): boolean => troubles.includes(trouble)
@@ -54,8 +54,8 @@ function decision(operation: object, troubles: readonly Trouble[]): string {
 
 suite('write admission', ({ test }) => {
   test('the first rule that applies decides', () => {
-    for (const [at, [, expected]] of TROUBLES.entries()) {
-      const troubles = TROUBLES.slice(at).map(([trouble]) => trouble)
+    for (const [at, [, expected]] of CONDITIONS.entries()) {
+      const troubles = CONDITIONS.slice(at).map(([trouble]) => trouble)
       expect.is(decision(SET, troubles).slice(0, expected.length), expected)
     }
     expect.is(decision(SET, []), 'admit')

@@ -1,7 +1,7 @@
 import { mock } from 'node:test'
 import { WriteBack } from '../../src/node/replicas/write-back.js'
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
+import { startGrownCluster } from './scaling-world.js'
 import { transact } from './store-world.js'
 
 const setOf = (key: string, value: Buffer) => ({ op: 'set', key: Buffer.from(key), value }) as const
@@ -10,7 +10,7 @@ suite('write-back with the default settings', ({ test, afterEach }) => {
   afterEach(() => mock.restoreAll())
 
   test('encodes many records in small steps, and finishes on an idle node', async () => {
-    const world = await grown('steps', 'a', 1)
+    const world = await startGrownCluster('steps', 'a', 1)
     const encode = mock.method(WriteBack.prototype, 'encode')
     for (let round = 0; round < 20; round++) {
       const sets = Array.from({ length: 100 }, (_, at) => setOf(`{t}${round}.${at}`, Buffer.alloc(100)))
@@ -24,7 +24,7 @@ suite('write-back with the default settings', ({ test, afterEach }) => {
   })
 
   test('counts a record once, however often short entries write it again', async () => {
-    const world = await grown('distinct', 'a', 1)
+    const world = await startGrownCluster('distinct', 'a', 1)
     await transact(world, 'a', [setOf('key', Buffer.alloc(500_000))])
     const commit = mock.method(WriteBack.prototype, 'commit')
     for (let round = 0; round < 40; round++) {

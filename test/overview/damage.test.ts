@@ -1,8 +1,8 @@
-import { Repairs } from '../../src/node/repair/repairs.js'
+import { RecordRepairer } from '../../src/node/repair/repairs.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { isReady, mapOn } from '../node/scaling-world.js'
-import { filled, forge, nodeWith, recordOn, scrub } from '../node/scrub/scrub-world.js'
+import { waitUntilReady, mapOn } from '../node/scaling-world.js'
+import { startFilledCluster, forge, nodeWith, recordOn, scrub } from '../node/scrub/scrub-world.js'
 import { checkAt } from './watcher.js'
 
 /** The verdict and the tolerance of `gokeydb check`, then the tolerance in `/status`. */
@@ -21,11 +21,11 @@ const isCaughtUp = (world: World, name: string): boolean => {
 
 suite('the health of a damaged cluster', ({ test }) => {
   test('does not count a damaged replica, from the moment when its node is ready again', async () => {
-    const world = await filled('abc')
+    const world = await startFilledCluster('abc')
     const slave = nodeWith(world, 'slave')
     const master = nodeWith(world, 'master')
-    const { step } = Repairs.prototype
-    Repairs.prototype.step = () => {} // no member responds, so the damage stays open
+    const { step } = RecordRepairer.prototype
+    RecordRepairer.prototype.step = () => {} // no member responds, so the damage stays open
     try {
       damage(world, slave)
       world.node(slave).driver?.scrub(undefined, () => {})
@@ -40,7 +40,7 @@ suite('the health of a damaged cluster', ({ test }) => {
       for (const name of 'abc') expect.is(await healthAt(world, name), 'warning replicas_damaged 0 0')
       expect.not.ok(isCaughtUp(world, slave))
     } finally {
-      Repairs.prototype.step = step
+      RecordRepairer.prototype.step = step
     }
     expect.ok(await world.until(() => isCaughtUp(world, slave), 40_000))
     await world.run(1500)
@@ -48,7 +48,7 @@ suite('the health of a damaged cluster', ({ test }) => {
   })
 
   test('is critical while a value is lost, but lets nodes restart, join and leave', async () => {
-    const world = await filled('abc')
+    const world = await startFilledCluster('abc')
     for (const name of 'abc') damage(world, name)
     await scrub(world)
     await world.run(1500)
@@ -58,7 +58,7 @@ suite('the health of a damaged cluster', ({ test }) => {
     expect.ok(await world.until(() => isCaughtUp(world, 'b'), 20_000))
     world.add('d', { kind: 'joiner' }, [world.node('a').address])
     world.start('d')
-    await isReady(world, 'd')
+    await waitUntilReady(world, 'd')
     world.node('a').driver?.changeMember('c', 'leave', { timeoutMs: 10_000 }, () => {})
     expect.ok(await world.until(() => mapOn(world, 'a').members.length === 3, 60_000))
     world.stop('c')
@@ -68,7 +68,7 @@ suite('the health of a damaged cluster', ({ test }) => {
   })
 
   test('is critical while replicas differ without a majority, also after a restart', async () => {
-    const world = await filled('abc')
+    const world = await startFilledCluster('abc')
     for (const name of 'bc') await forge(world, name, 'x', name)
     await scrub(world)
     for (const name of 'abc') world.crash(name, 'nothing')

@@ -1,19 +1,19 @@
 import { readFileSync } from 'node:fs'
 import {
   ELECTION_MS_MAX,
-  Elections,
+  ElectionTracker,
   type Facts,
-  HeardMasters,
-  informants,
-  overviewOf
+  RemoteMasterCache,
+  selectMembersToQuery,
+  buildOverview
 } from '../../src/overview/index.js'
 import { toPartitionId } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
-import { factsOf, wellState, withMembers, withPartition } from './states.js'
+import { factsOf, healthyState, withMembers, withPartition } from './states.js'
 
 const DEAD = { health: 'dead', running: false, goneSeconds: 60 } as const
 /** The partitions are on n0 to n5, and the map on n0 to n2. So n6 has no replica, and n5 only one. */
-const seven = wellState(7, 4)
+const seven = healthyState(7, 4)
 const doubtful = withPartition(withMembers(seven, 'n2', DEAD), 0, { unavailable: ['n1'] })
 const { status } = factsOf(seven)
 const told = (name: string, said: Partial<Facts['surveyed'][number]> = {}): Facts['surveyed'][number] => ({
@@ -48,7 +48,7 @@ const relayedBy = (...possibleRelays: string[]): Facts =>
  * Four nodes, of which the first three replicate the map. `letters` has each node's zone, and `preferring` its
  * preferred zone.
  */
-function zoned(letters: string, preferring = '', state = wellState(4, 4)): Facts {
+function zoned(letters: string, preferring = '', state = healthyState(4, 4)): Facts {
   const members = state.members.map((member, at) => ({
     ...member,
     ...(letters[at] !== undefined && { zone: letters[at] }),
@@ -57,17 +57,17 @@ function zoned(letters: string, preferring = '', state = wellState(4, 4)): Facts
   return factsOf({ ...state, members, preferredZone: preferring[0] })
 }
 const nextOf = (facts: Facts, code: string): string =>
-  overviewOf(facts).health.findings.find((finding) => finding.code === code)?.next ?? ''
+  buildOverview(facts).health.findings.find((finding) => finding.code === code)?.next ?? ''
 
 const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string]> = [
-  ['one node runs alone', factsOf(wellState(1, 4)), 'ok'],
-  ['two nodes run', factsOf(wellState(2, 4)), 'ok'],
+  ['one node runs alone', factsOf(healthyState(1, 4)), 'ok'],
+  ['two nodes run', factsOf(healthyState(2, 4)), 'ok'],
   ['all members are in one zone', zoned('aaaa'), 'ok'],
   ['a zone has two of three voters', zoned('abca'), 'warning zone_needed'],
   [
     'a zone has the only relays',
     zoned('abcd', '', {
-      ...wellState(4, 4),
+      ...healthyState(4, 4),
       relayed: [{ members: ['n0', 'n1'], through: 'n2', possibleRelays: ['n2'] }]
     }),
     'warning single_relay zone_needed'
@@ -116,7 +116,7 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   ],
   [
     'this node is in a minority',
-    factsOf(withMembers(wellState(3, 4), 'n1 n2', DEAD)),
+    factsOf(withMembers(healthyState(3, 4), 'n1 n2', DEAD)),
     'critical isolated no_quorum member_dead no_coordinator'
   ],
   ['a member is leaving', factsOf(withMembers(seven, 'n1', { leaving: true })), 'ok'],
@@ -250,7 +250,7 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
 suite('the health evaluation', ({ test }) => {
   for (const [when, facts, verdict] of CASES) {
     test(`is "${verdict}" when ${when}`, () => {
-      const { health } = overviewOf(facts)
+      const { health } = buildOverview(facts)
       expect.is([health.status, ...health.findings.map(({ code }) => code)].join(' '), verdict)
       for (const text of [health.summary, ...health.findings.flatMap(({ what, next }) => [what, next])])
         expect.match(text, /^(?!.*undefined)\S.*[.)]$/)
@@ -259,8 +259,8 @@ suite('the health evaluation', ({ test }) => {
 
   test('does not count a replica that is not intact towards the tolerance, but still counts its vote', () => {
     for (const kind of ['damaged', 'lost', 'differing'] as const) {
-      expect.is(overviewOf(surveyed(faulty('n1', kind))).failureTolerance, 0)
-      expect.is(overviewOf(surveyed(faulty('n1', kind), faulty('n2', kind))).partitions[0]?.master, 'n0')
+      expect.is(buildOverview(surveyed(faulty('n1', kind))).failureTolerance, 0)
+      expect.is(buildOverview(surveyed(faulty('n1', kind), faulty('n2', kind))).partitions[0]?.master, 'n0')
     }
   })
 
@@ -271,13 +271,13 @@ suite('the health evaluation', ({ test }) => {
   })
 
   test('says whether a zone may fail, and otherwise which partitions need it', () => {
-    const summaryOf = (facts: Facts): string => overviewOf(facts).health.summary
+    const summaryOf = (facts: Facts): string => buildOverview(facts).health.summary
     expect.is(
       summaryOf(zoned('abcd', 'b')),
       'Healthy: 4 nodes, 4 partitions; any 1 node may fail; any one of 4 zones may fail; masters prefer zone b.'
     )
     expect.is(summaryOf(zoned('abca')), 'The loss of zone a can stop partitions 2 and 3.')
-    const far = zoned('abcd', '', { ...wellState(4, 4), hearsMasters: false })
+    const far = zoned('abcd', '', { ...healthyState(4, 4), hearsMasters: false })
     expect.is(summaryOf(far), 'Healthy: 4 nodes, 4 partitions; any 1 node may fail.')
     expect.is(
       summaryOf({ ...far, status: { ...status, zones: [{ name: 'c', mayFail: false }] } }),
@@ -295,7 +295,7 @@ suite('the health evaluation', ({ test }) => {
       'are being replaced'
     )
     expect.match(nextOf(factsOf(withMembers(seven, 'n6', DEAD)), 'member_dead'), 'No replicas depend on it')
-    expect.match(nextOf(factsOf(withMembers(wellState(3, 4), 'n2', DEAD)), 'member_dead'), 'There is no other node')
+    expect.match(nextOf(factsOf(withMembers(healthyState(3, 4), 'n2', DEAD)), 'member_dead'), 'There is no other node')
     expect.match(
       nextOf(factsOf(withMembers(seven, 'n1 n2', DEAD)), 'member_dead'),
       'cannot be replaced without a quorum'
@@ -319,8 +319,8 @@ suite('the health evaluation', ({ test }) => {
   })
 
   test('names no master and no tolerance in a minority, whatever was last heard', () => {
-    const { partitions, failureTolerance, members } = overviewOf(
-      factsOf(withMembers(wellState(3, 3), 'n1 n2', { running: false }))
+    const { partitions, failureTolerance, members } = buildOverview(
+      factsOf(withMembers(healthyState(3, 3), 'n1 n2', { running: false }))
     )
     expect.equal([partitions.map(({ master }) => master), failureTolerance], [[undefined, undefined, undefined], 0])
     expect.equal(
@@ -330,8 +330,8 @@ suite('the health evaluation', ({ test }) => {
   })
 
   test('stays short with 50 nodes and 1,024 partitions', () => {
-    const { health } = overviewOf(
-      factsOf(withMembers(wellState(50, 1024), Array.from({ length: 20 }, (_, at) => `n${at + 10}`).join(' '), DEAD))
+    const { health } = buildOverview(
+      factsOf(withMembers(healthyState(50, 1024), Array.from({ length: 20 }, (_, at) => `n${at + 10}`).join(' '), DEAD))
     )
     expect.equal(
       health.findings.map(({ code }) => code),
@@ -344,7 +344,7 @@ suite('the health evaluation', ({ test }) => {
 
 suite('elections', ({ test }) => {
   test('are overdue after a while without a master, and begin anew after one', () => {
-    const elections = new Elections()
+    const elections = new ElectionTracker()
     const electing = withPartition(seven, 2, { master: undefined })
     const at = (state: typeof seven, nowMs: number): unknown => Object.values(elections.update(state, nowMs))
     expect.equal(at(electing, 0), [new Set(), true])
@@ -361,15 +361,19 @@ suite('cached remote masters', ({ test }) => {
 
   test('are requested only from the running replicas of a partition without one', () => {
     expect.equal(
-      [informants(seven), informants(orphaned), informants({ ...seven, hearsMasters: false })],
+      [
+        selectMembersToQuery(seven),
+        selectMembersToQuery(orphaned),
+        selectMembersToQuery({ ...seven, hearsMasters: false })
+      ],
       [[], ['n4', 'n5'], ['n1', 'n2']]
     )
   })
 
   test('count if their term is newer, they run, and no replica here knows better', () => {
-    const heard = new HeardMasters()
-    heard.hear([{ id: 3, master: 'n4', term: 3, arriving: undefined }], orphaned)
-    heard.hear([{ id: 3, master: 'n5', term: 2, arriving: undefined }], orphaned)
+    const heard = new RemoteMasterCache()
+    heard.record([{ id: 3, master: 'n4', term: 3, arriving: undefined }], orphaned)
+    heard.record([{ id: 3, master: 'n5', term: 2, arriving: undefined }], orphaned)
     const states = [
       orphaned,
       withPartition(orphaned, 3, { term: 4 }),

@@ -1,8 +1,8 @@
-import { COPY_IDLE_MS_MAX } from '../../src/overview/index.js'
+import { TRANSFER_IDLE_MS_MAX } from '../../src/overview/index.js'
 import { VirtualTransport } from '../../sim/network/virtual-transport.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { ask, ends, grown, mapOn } from '../node/scaling-world.js'
+import { requestScaling, waitForPlanEnd, startGrownCluster, mapOn } from '../node/scaling-world.js'
 import { checkAt, linesUntil } from './watcher.js'
 
 async function joined(world: World, name: string): Promise<void> {
@@ -21,7 +21,7 @@ function expectNoAlarm(lines: readonly string[], told: RegExp): void {
 
 suite('the health evaluation while replicas move', ({ test }) => {
   test('is ok while nodes join, partitions split and a node leaves', async () => {
-    const world = await grown('moves', 'ab', 4)
+    const world = await startGrownCluster('moves', 'ab', 4)
     for (const name of 'cd') {
       await joined(world, name)
       const untilMs = world.nowMs + 1500
@@ -30,7 +30,7 @@ suite('the health evaluation while replicas move', ({ test }) => {
         new RegExp(`${name} is receiving replicas, \\d of \\d partitions`)
       )
     }
-    await ask(world, 'a', 8)
+    await requestScaling(world, 'a', 8)
     expectNoAlarm(
       await linesUntil(world, 'ad', () => mapOn(world, 'a').plan?.state === 'done'),
       /Changing to 8 partitions\.$/m
@@ -40,20 +40,20 @@ suite('the health evaluation while replicas move', ({ test }) => {
   })
 
   test('is a warning once a replica has not advanced for a minute', async () => {
-    const world = await grown('stalled', 'ab', 1)
+    const world = await startGrownCluster('stalled', 'ab', 1)
     // A partition that was split off cannot be copied from its log.
-    await ask(world, 'a', 2)
-    await ends(world)
+    await requestScaling(world, 'a', 2)
+    await waitForPlanEnd(world)
     const { snapshotNext } = VirtualTransport.prototype
     VirtualTransport.prototype.snapshotNext = () => {}
     try {
       await joined(world, 'c')
-      await world.run(COPY_IDLE_MS_MAX / 2)
+      await world.run(TRANSFER_IDLE_MS_MAX / 2)
       expect.match(
         (await checkAt(world, 'a')).health.summary,
         /^Healthy.* c is receiving replicas, 0 of 2 partitions\.$/
       )
-      await world.run(COPY_IDLE_MS_MAX)
+      await world.run(TRANSFER_IDLE_MS_MAX)
       expect.is(
         (await checkAt(world, 'a')).health.summary,
         'No progress for a minute or more: c is receiving replicas, 0 of 2 partitions.'

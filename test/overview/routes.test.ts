@@ -4,15 +4,15 @@ import type { ClusterState } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { withFixture } from '../server/http/fixture.js'
 import { startRealNode } from '../server/http/real-node.js'
-import { ask, eventually, json } from '../process/processes.js'
-import { wellState, withMembers, withPartition } from './states.js'
-import { StreamReader } from './stream-reader.js'
+import { sendHttp, eventually, json } from '../process/processes.js'
+import { healthyState, withMembers, withPartition } from './states.js'
+import { OverviewStreamReader } from './stream-reader.js'
 
 suite('/v1/overview and /v1/health', ({ test }) => {
   test('send an event at once and after each change, and otherwise only keep-alives', () =>
     withFixture({}, async ({ node, url }) => {
-      node.state = wellState(3, 4)
-      const reader = new StreamReader(url)
+      node.state = healthyState(3, 4)
+      const reader = new OverviewStreamReader(url)
       await reader.until('the first event', ({ health }) => health.status === 'ok')
       await eventually('a sign of life', () => reader.text.includes(': alive\n\n'))
       expect.is(reader.seen.length, 1)
@@ -26,8 +26,8 @@ suite('/v1/overview and /v1/health', ({ test }) => {
   test('poll the node once for all readers, and not at all without one', () =>
     withFixture({}, async ({ node, url }) => {
       let looks = 0
-      node.clusterState = () => ({ ...wellState(3, 4), epoch: ++looks })
-      const readers = Array.from({ length: 10 }, () => new StreamReader(url))
+      node.clusterState = () => ({ ...healthyState(3, 4), epoch: ++looks })
+      const readers = Array.from({ length: 10 }, () => new OverviewStreamReader(url))
       const fromEpoch = Math.max(
         ...(await Promise.all(readers.map(async (reader) => (await reader.until('an event', () => true)).epoch)))
       )
@@ -48,14 +48,14 @@ suite('/v1/overview and /v1/health', ({ test }) => {
   test('wait for the end of an election before they give a single response', () =>
     withFixture({}, async ({ node, url }) => {
       let looks = 0
-      node.clusterState = () => withPartition(wellState(3, 1), 0, { master: ++looks < 5 ? undefined : 'n1' })
-      expect.match((await ask(url, 'GET', '/v1/overview')).body, '"master":"n1"')
+      node.clusterState = () => withPartition(healthyState(3, 1), 0, { master: ++looks < 5 ? undefined : 'n1' })
+      expect.match((await sendHttp(url, 'GET', '/v1/overview')).body, '"master":"n1"')
     }))
 
   test("learn a new partition's master from a report that first arrived before the partition", () =>
     withFixture({}, async ({ node, url }) => {
       const seenFromAfar = (count: number): ClusterState => {
-        const state = wellState(3, count)
+        const state = healthyState(3, count)
         return {
           ...state,
           epoch: count,
@@ -65,18 +65,18 @@ suite('/v1/overview and /v1/health', ({ test }) => {
       }
       node.state = seenFromAfar(1)
       const split = seenFromAfar(2)
-      node.surveyMasters = (_members, answer) => {
+      node.surveyMasters = (_members, callback) => {
         node.state = split
         setImmediate(() => {
-          answer([0, 1].map((id) => ({ id, master: 'n1', term: 1, arriving: [] })))
+          callback([0, 1].map((id) => ({ id, master: 'n1', term: 1, arriving: [] })))
         })
       }
-      expect.match((await ask(url, 'GET', '/v1/health')).body, 'Healthy: 3 nodes, 2 partitions')
+      expect.match((await sendHttp(url, 'GET', '/v1/health')).body, 'Healthy: 3 nodes, 2 partitions')
     }))
 
   test('skip snapshots for a reader that does not read, and then send it the newest', () =>
     withFixture({}, async ({ node, url }) => {
-      const state = wellState(1, 1)
+      const state = healthyState(1, 1)
       // Large members, so that the kernel's buffers fill quickly.
       const members = state.members.map((member) => ({ ...member, http: 'x'.repeat(3_000_000) }))
       let looks = 0
@@ -95,8 +95,8 @@ suite('/v1/overview and /v1/health', ({ test }) => {
 
   test('end a stream with the reason when the server drains', () =>
     withFixture({}, async ({ node, url, server }) => {
-      node.state = wellState(1, 1)
-      const reader = new StreamReader(url)
+      node.state = healthyState(1, 1)
+      const reader = new OverviewStreamReader(url)
       await reader.until('the first event', () => true)
       server.drain()
       await eventually('the stream has ended', () => reader.isEnded)
@@ -108,7 +108,7 @@ suite('/v1/overview and /v1/health', ({ test }) => {
       node.clusterState = () => {
         throw new Error('planted')
       }
-      expect.is((await ask(url, 'GET', '/v1/health')).status, 503)
+      expect.is((await sendHttp(url, 'GET', '/v1/health')).status, 503)
       expect.match(JSON.stringify(log), 'planted')
     }))
 
@@ -120,11 +120,11 @@ suite('/v1/overview and /v1/health', ({ test }) => {
         headers: { 'content-type': 'application/json' },
         body: '{"name":"t","read":["a*"]}'
       })
-      const reader = new StreamReader(node.http, {
+      const reader = new OverviewStreamReader(node.http, {
         authorization: `Bearer ${((await made.json()) as { token: string }).token}`
       })
       await reader.until('the cluster is healthy', ({ health }) => health.summary === 'Healthy: 1 node, 2 partitions.')
-      await ask(node.http, 'DELETE', '/v1/tokens?name=t')
+      await sendHttp(node.http, 'DELETE', '/v1/tokens?name=t')
       await eventually('the stream has ended', () => reader.isEnded)
       expect.match(reader.text, /event: ended\ndata: .*token/)
     } finally {

@@ -1,11 +1,17 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
-import { PlacementReports } from '../../src/node/coordinator/placement-reports.js'
-import { Elections, HeardMasters, type Overview, informants, overviewOf } from '../../src/overview/index.js'
+import { PlacementReporter } from '../../src/node/coordinator/placement-reports.js'
+import {
+  ElectionTracker,
+  RemoteMasterCache,
+  type Overview,
+  selectMembersToQuery,
+  buildOverview
+} from '../../src/overview/index.js'
 import { bucketOf } from '../../src/core/placement/index.js'
 import type { MasterNews } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { ask, ends, filled, grown } from '../node/scaling-world.js'
+import { requestScaling, waitForPlanEnd, writeKeys, startGrownCluster } from '../node/scaling-world.js'
 import { factsOf } from './states.js'
 
 const SURVEY_MS = 100
@@ -19,19 +25,19 @@ const SURVEY_WITH_DIAL_MS = SURVEY_MS + 250
 async function overviewAt(
   world: World,
   name: string,
-  heard = new HeardMasters(),
+  heard = new RemoteMasterCache(),
   limitMs = SURVEY_MS
 ): Promise<Overview> {
   const { driver } = world.node(name)
   const state = driver?.clusterState()
   expect.ok(driver && state)
   let news: readonly MasterNews[] | undefined
-  driver.surveyMasters(informants(heard.complete(state)), (given) => {
+  driver.surveyMasters(selectMembersToQuery(heard.complete(state)), (given) => {
     news = given
   })
   expect.ok(await world.until(() => news !== undefined, limitMs), 'the survey ends at once')
-  heard.hear(news ?? [], state)
-  return overviewOf(factsOf(heard.complete(driver.clusterState() ?? state), { status: driver.status() }))
+  heard.record(news ?? [], state)
+  return buildOverview(factsOf(heard.complete(driver.clusterState() ?? state), { status: driver.status() }))
 }
 
 const codesOf = ({ health }: Overview): string => [health.status, ...health.findings.map(({ code }) => code)].join(' ')
@@ -48,7 +54,7 @@ const trueMasters = (world: World): Array<string | undefined> => {
  * @returns the nodes that have listed that replica before d had it
  */
 async function tooEarlyInSplit(): Promise<string[]> {
-  const world = await grown('split', 'abcd', 1)
+  const world = await startGrownCluster('split', 'abcd', 1)
   const early = new Set<string>()
   const lists = (name: string): boolean =>
     world
@@ -79,25 +85,25 @@ suite('the overview of simulated nodes', ({ test }) => {
   })
 
   test('lists no replica before it has arrived, also without a report on the new partition', async () => {
-    const { of } = PlacementReports.prototype
-    PlacementReports.prototype.of = function (partition) {
+    const { of } = PlacementReporter.prototype
+    PlacementReporter.prototype.of = function (partition) {
       return partition === 0 || partition === SYSTEM_PARTITION ? of.call(this, partition) : undefined
     }
     try {
       expect.equal(await tooEarlyInSplit(), [])
     } finally {
-      PlacementReports.prototype.of = of
+      PlacementReporter.prototype.of = of
     }
   })
 
   test('is never critical in a rolling restart that waits for each node to catch up', async () => {
-    const world = await grown('rolling', 'abcd', 4)
-    const elections = new Elections()
+    const world = await startGrownCluster('rolling', 'abcd', 4)
+    const elections = new ElectionTracker()
     const seen = new Set<string>()
     const watchUntil = async (isOver: () => boolean): Promise<void> => {
       for (let round = 0; round < 1000 && !isOver(); round++) {
         const state = world.node('d').driver?.clusterState()
-        for (const { code } of overviewOf(factsOf(state, { overdue: elections.update(state, world.nowMs).overdue }))
+        for (const { code } of buildOverview(factsOf(state, { overdue: elections.update(state, world.nowMs).overdue }))
           .health.findings)
           seen.add(code)
         await world.run(20)
@@ -121,7 +127,7 @@ suite('the overview of simulated nodes', ({ test }) => {
   })
 
   test('is critical on the small side of a network cut, a warning on the large side, and ok after it', async () => {
-    const world = await grown('cut', 'abc', 4)
+    const world = await startGrownCluster('cut', 'abc', 4)
     await world.run(5000)
     expect.is(codesOf(await overviewAt(world, 'a')), 'ok')
     world.partition(['a'], ['b', 'c'])
@@ -134,9 +140,9 @@ suite('the overview of simulated nodes', ({ test }) => {
   })
 
   test('numbers the partitions as errors do, also after a split', async () => {
-    const world = await grown('numbers', 'abc', 2)
-    expect.is(await ask(world, 'a', 4), undefined)
-    await ends(world)
+    const world = await startGrownCluster('numbers', 'abc', 2)
+    expect.is(await requestScaling(world, 'a', 4), undefined)
+    await waitForPlanEnd(world)
     world.partition(['a'], ['b', 'c'])
     await world.run(4000)
     const { partitions } = await overviewAt(world, 'a')
@@ -147,15 +153,15 @@ suite('the overview of simulated nodes', ({ test }) => {
     const key = Array.from({ length: 100 }, (_, at) => `key ${at}`).find((each) =>
       isInside(bucketOf(Buffer.from(each)))
     ) as string
-    const answer = await world.get('a', key, { timeoutMs: 500 })
+    const response = await world.get('a', key, { timeoutMs: 500 })
     expect.is(
-      answer.kind === 'failed' && answer.detail.code === 'no_quorum' && answer.detail.partition,
+      response.kind === 'failed' && response.detail.code === 'no_quorum' && response.detail.partition,
       renumbered.partition
     )
   })
 
   test('names a member whose clock is wrong, through another node', async () => {
-    const world = await grown('clock', 'abc', 2)
+    const world = await startGrownCluster('clock', 'abc', 2)
     world.node('c').clock.wallErrorMs = -60_500
     await world.run(30_000)
     expect.match((await overviewAt(world, 'a')).health.summary, /^The clock is off on c \(60 s behind\)/)
@@ -163,12 +169,12 @@ suite('the overview of simulated nodes', ({ test }) => {
 
   test('shows moves, splits and a failover on a node to which masters do not report, without a false alarm', async () => {
     const names = 'abcdefghijklmnopqrstuvwyzABCDEFGJH' // without x and I: in the simulator they have the peer id of l
-    const world = await grown('large', names, 2)
-    await filled(world, 20)
+    const world = await startGrownCluster('large', names, 2)
+    await writeKeys(world, 20)
     await world.run(3000)
-    const [viewer, heard] = ['H', new HeardMasters()]
+    const [viewer, heard] = ['H', new RemoteMasterCache()]
     expect.is(world.node(viewer).driver?.clusterState()?.hearsMasters, false)
-    expect.is(await ask(world, 'a', 4), undefined)
+    expect.is(await requestScaling(world, 'a', 4), undefined)
     const seen = new Set<string>()
     for (let round = 0; round < 600 && !seen.has('done'); round++) {
       const { partitions, plan, health } = await overviewAt(world, viewer, heard, SURVEY_WITH_DIAL_MS)
@@ -187,7 +193,7 @@ suite('the overview of simulated nodes', ({ test }) => {
       'ok',
       'running'
     ])
-    await ends(world)
+    await waitForPlanEnd(world)
     const victim = trueMasters(world).find((name) => name !== viewer) as string
     world.crash(victim)
     expect.ok(await world.until(() => !trueMasters(world).includes(undefined), 10_000))

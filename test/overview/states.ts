@@ -15,7 +15,7 @@ const group = (voters: readonly string[]): GroupState => ({
 /**
  * A healthy cluster, seen by n0. Partition `p` is on the members from `p` on, and the cluster map on the first ones.
  */
-export function wellState(memberCount: number, partitionCount: number): ClusterState {
+export function healthyState(memberCount: number, partitionCount: number): ClusterState {
   const names = Array.from({ length: memberCount }, (_, at) => `n${at}`)
   const from = (first: number): string[] =>
     Array.from({ length: memberCount < 3 ? 1 : 3 }, (_, at) => names[(first + at) % memberCount] as string)

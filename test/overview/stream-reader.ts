@@ -2,11 +2,11 @@ import { type ClientRequest, get } from 'node:http'
 import type { Json, Overview } from '../../src/overview/index.js'
 import { eventually } from '../process/processes.js'
 
-export type Seen = Json<Overview> & { readonly atMs: number }
+export type ReceivedOverview = Json<Overview> & { readonly atMs: number }
 
 /** Reads the events of `/v1/overview`, and notes when each arrived. */
-export class StreamReader {
-  readonly seen: Seen[] = []
+export class OverviewStreamReader {
+  readonly seen: ReceivedOverview[] = []
   text = ''
   isEnded = false
   readonly #request: ClientRequest
@@ -43,14 +43,14 @@ export class StreamReader {
   }
 
   /** Waits until the newest event satisfies `fits`. */
-  async until(what: string, fits: (seen: Seen) => boolean): Promise<Seen> {
-    let found: Seen | undefined
+  async until(what: string, fits: (seen: ReceivedOverview) => boolean): Promise<ReceivedOverview> {
+    let found: ReceivedOverview | undefined
     await eventually(what, () => {
       found = this.seen.at(-1)
       if (found === undefined || !fits(found)) throw new Error(JSON.stringify(found?.health))
       return true
     })
-    return found as Seen
+    return found as ReceivedOverview
   }
 
   close(): void {

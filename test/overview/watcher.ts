@@ -1,11 +1,11 @@
-import { Elections, type Overview, overviewOf, surveyedFacts } from '../../src/overview/index.js'
+import { ElectionTracker, type Overview, buildOverview, surveyedFacts } from '../../src/overview/index.js'
 import type { SurveyedMember } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect } from '../harness.js'
 import { factsOf } from './states.js'
 
 /** The overview that `gokeydb check` gets through a simulated node. */
-export async function checkAt(world: World, name: string, elections = new Elections()): Promise<Overview> {
+export async function checkAt(world: World, name: string, elections = new ElectionTracker()): Promise<Overview> {
   const { driver } = world.node(name)
   expect.ok(driver)
   let members: readonly SurveyedMember[] | undefined
@@ -15,7 +15,9 @@ export async function checkAt(world: World, name: string, elections = new Electi
   expect.ok(await world.until(() => members !== undefined, 2000))
   const state = driver.clusterState()
   const { overdue } = elections.update(state, world.nowMs)
-  return overviewOf(factsOf(state, { status: driver.status(), overdue, surveyed: members?.map(surveyedFacts) ?? [] }))
+  return buildOverview(
+    factsOf(state, { status: driver.status(), overdue, surveyed: members?.map(surveyedFacts) ?? [] })
+  )
 }
 
 /** The distinct lines that `gokeydb check` prints through these nodes, until `isOver`. */

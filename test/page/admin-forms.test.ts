@@ -34,19 +34,19 @@ suite('permissions and times in the web UI', ({ test }) => {
   })
 
   test('the web UI allows exactly what the node allows', () => {
-    const rights = { name: 'web', admin: false, read: ['motd', 'ä*'], write: ['a:*', 'lock'], db: [1] }
-    const principal = new Principal('web', { ...rights, isAdmin: false, databases: rights.db })
+    const permissions = { name: 'web', admin: false, read: ['motd', 'ä*'], write: ['a:*', 'lock'], db: [1] }
+    const principal = new Principal('web', { ...permissions, isAdmin: false, databases: permissions.db })
     for (const right of ['read', 'write'] as const) {
       for (const db of [0, 1]) {
         for (const text of ['', 'a', 'a:', 'a:1', 'motd', 'motd2', 'lock', 'ä', 'äb']) {
           expect.is(
-            allows(rights, right, db, { kind: 'key', bytes: fromText(text) }),
+            allows(permissions, right, db, { kind: 'key', bytes: fromText(text) }),
             principal.may(right, db, Buffer.from(text)),
             text
           )
           expect.is(
-            allows(rights, right, db, { kind: 'prefix', bytes: fromText(text) }),
-            principal.prefixProblem(right, db, Buffer.from(text)) === undefined,
+            allows(permissions, right, db, { kind: 'prefix', bytes: fromText(text) }),
+            principal.authorizePrefix(right, db, Buffer.from(text)) === undefined,
             text
           )
         }

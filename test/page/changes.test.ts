@@ -1,13 +1,13 @@
 import { changesBetween } from '../../src/page/cluster/changes.js'
 import { bucketAt, middleOf, pointAt } from '../../src/page/cluster/geometry.js'
 import { expect, suite } from '../harness.js'
-import { after, during, healthy, type Seen, withMember, withPartitions } from './overviews.js'
+import { after, duringFailover, healthy, type OverviewJson, withMember, withPartitions } from './overviews.js'
 
 const FOUR = healthy(4, 4)
-const told = (from: Seen, to: Seen): string[] => changesBetween(from, to).map(({ text }) => text)
+const told = (from: OverviewJson, to: OverviewJson): string[] => changesBetween(from, to).map(({ text }) => text)
 
 /** Partition 1 of four is split, which renumbers the later ones. */
-const SPLIT: Seen = {
+const SPLIT: OverviewJson = {
   ...FOUR,
   partitions: FOUR.partitions
     .flatMap((each) =>
@@ -22,9 +22,12 @@ const SPLIT: Seen = {
 }
 const COPYING = withPartitions(FOUR, ({ partition }) => partition === 0 && { arriving: ['node4'] })
 const MOVED = withPartitions(FOUR, ({ partition }) => partition === 0 && { slaves: ['node2', 'node4'] })
-const HANDING_OVER = withMember(during(FOUR, 'node2'), 'node2', { health: 'alive' })
-const STUCK: Seen = { ...HANDING_OVER, health: { status: 'critical', summary: '', findings: [] } }
-const planned = (overview: Seen, state: 'running' | 'done'): Seen => ({ ...overview, plan: { state, from: 4, to: 8 } })
+const HANDING_OVER = withMember(duringFailover(FOUR, 'node2'), 'node2', { health: 'alive' })
+const STUCK: OverviewJson = { ...HANDING_OVER, health: { status: 'critical', summary: '', findings: [] } }
+const planned = (overview: OverviewJson, state: 'running' | 'done'): OverviewJson => ({
+  ...overview,
+  plan: { state, from: 4, to: 8 }
+})
 
 suite('the events that the web UI finds between two overviews', ({ test }) => {
   for (const [name, from, to, texts] of [
@@ -33,7 +36,7 @@ suite('the events that the web UI finds between two overviews', ({ test }) => {
     [
       'the loss of a master',
       FOUR,
-      during(FOUR, 'node2'),
+      duringFailover(FOUR, 'node2'),
       ['node2 does not respond', 'No master for partition 1 (before: node2)']
     ],
     ['no loss in a hand-over', FOUR, HANDING_OVER, []],
@@ -47,14 +50,14 @@ suite('the events that the web UI finds between two overviews', ({ test }) => {
     [
       'a master whose failure shows after the election has begun',
       HANDING_OVER,
-      during(FOUR, 'node2'),
+      duringFailover(FOUR, 'node2'),
       ['node2 does not respond', 'No master for partition 1']
     ],
     ['a running master that loses its quorum', FOUR, STUCK, ['No master for partition 1 (before: node2)']],
-    ['a loss only once', during(FOUR, 'node2'), { ...during(FOUR, 'node2'), health: STUCK.health }, []],
+    ['a loss only once', duringFailover(FOUR, 'node2'), { ...duringFailover(FOUR, 'node2'), health: STUCK.health }, []],
     [
       'the end of an election',
-      during(FOUR, 'node2'),
+      duringFailover(FOUR, 'node2'),
       after(FOUR, 'node2'),
       ['node2 is declared dead', 'node3 became master of partition 1']
     ],

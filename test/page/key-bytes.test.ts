@@ -7,15 +7,15 @@ import {
   fromText,
   keyText,
   parseKey,
-  percentEncoded,
+  percentEncode,
   toArray
 } from '../../src/page/keys/bytes.js'
-import { compactJson, draftOf, formatsOf, hexDump, indentedJson, readDraft } from '../../src/page/keys/values.js'
+import { compactJson, createDraft, detectFormats, hexDump, indentJson, readDraft } from '../../src/page/keys/values.js'
 import { expect, suite } from '../harness.js'
 
 const RUNS = { seed: 24, numRuns: 1000 }
 const bytes = (latin1: string): Bytes => latin1 as Bytes
-const pieces = fc.constantFrom(
+const chunks = fc.constantFrom(
   '\\',
   'x',
   '4',
@@ -34,7 +34,7 @@ const pieces = fc.constantFrom(
 const anyBytes = fc.oneof(
   fc.uint8Array().map(fromArray),
   fc.string({ unit: 'binary' }).map(fromText),
-  fc.array(pieces).map((parts) => bytes(parts.join('')))
+  fc.array(chunks).map((parts) => bytes(parts.join('')))
 )
 
 suite('a key in the web UI', ({ test }) => {
@@ -65,7 +65,7 @@ suite('a key in the web UI', ({ test }) => {
     fc.assert(
       fc.property(anyBytes, (key) => {
         expect.is(parseKey(keyText(key)), key)
-        expect.is(unescape(new URL(`http://node/?key=${percentEncoded(key)}`).search.slice('?key='.length)), key)
+        expect.is(unescape(new URL(`http://node/?key=${percentEncode(key)}`).search.slice('?key='.length)), key)
         expect.is(fromJson(Buffer.from(toArray(key)).toString('base64'), 'base64'), key)
       }),
       RUNS
@@ -83,7 +83,7 @@ suite('a key in the web UI', ({ test }) => {
 suite('a value in the web UI', ({ test }) => {
   test('opens in the format that fits it', () => {
     expect.equal(
-      ['{"a":1}', '42', 'hello', '', '\xff', 'a\0'].map((value) => formatsOf(bytes(value))[0]),
+      ['{"a":1}', '42', 'hello', '', '\xff', 'a\0'].map((value) => detectFormats(bytes(value))[0]),
       ['json', 'text', 'text', 'text', 'hex', 'hex']
     )
   })
@@ -91,7 +91,7 @@ suite('a value in the web UI', ({ test }) => {
   test('keeps each byte through every editor that accepts it', () => {
     fc.assert(
       fc.property(anyBytes, fc.constantFrom('text', 'json', 'hex'), (value, format) => {
-        const draft = draftOf(value, format)
+        const draft = createDraft(value, format)
         expect.ok(draft !== undefined || format !== 'hex')
         if (draft !== undefined)
           expect.is(readDraft({ ...draft, text: draft.text.replace(/\r\n?/g, '\n') }).value, value) // as a text area does
@@ -103,7 +103,7 @@ suite('a value in the web UI', ({ test }) => {
   test('is indented like JSON.stringify does it', () => {
     fc.assert(
       fc.property(fc.jsonValue(), (value) => {
-        expect.is(indentedJson(JSON.stringify(value)), JSON.stringify(value, undefined, 2))
+        expect.is(indentJson(JSON.stringify(value)), JSON.stringify(value, undefined, 2))
         expect.is(compactJson(JSON.stringify(value, undefined, '\t')), JSON.stringify(value))
       }),
       RUNS
@@ -112,23 +112,23 @@ suite('a value in the web UI', ({ test }) => {
 
   test('keeps large numbers, escapes, repeated names and their order when it is indented', () => {
     expect.is(
-      indentedJson('{"2":12345678901234567890,"1":1.10,"1":"\\u0041\\\\"}'),
+      indentJson('{"2":12345678901234567890,"1":1.10,"1":"\\u0041\\\\"}'),
       '{\n  "2": 12345678901234567890,\n  "1": 1.10,\n  "1": "\\u0041\\\\"\n}'
     )
   })
 
   test('is not indented beyond the size of a value', () => {
-    expect.is(indentedJson('['.repeat(5000) + ']'.repeat(5000)), undefined)
+    expect.is(indentJson('['.repeat(5000) + ']'.repeat(5000)), undefined)
   })
 
   test('cannot be saved as wrong hex, as wrong JSON, or above 1 MiB', () => {
-    const problem = (format: 'text' | 'json' | 'hex', text: string): string =>
-      readDraft({ format, text, lineBreak: '\n' }).problem ?? 'none'
-    expect.is(problem('hex', '00\n0g'), '"g" in line 2 is not a hex digit.')
-    expect.is(problem('hex', '0 1'), 'Each byte needs two hex digits.')
-    expect.match(problem('json', '{"a":}'), 'not valid JSON')
-    expect.match(problem('text', 'é'.repeat(524_289)), '1,048,578 bytes')
-    expect.is(problem('text', 'é'.repeat(524_288)), 'none')
+    const error = (format: 'text' | 'json' | 'hex', text: string): string =>
+      readDraft({ format, text, lineBreak: '\n' }).error ?? 'none'
+    expect.is(error('hex', '00\n0g'), '"g" in line 2 is not a hex digit.')
+    expect.is(error('hex', '0 1'), 'Each byte needs two hex digits.')
+    expect.match(error('json', '{"a":}'), 'not valid JSON')
+    expect.match(error('text', 'é'.repeat(524_289)), '1,048,578 bytes')
+    expect.is(error('text', 'é'.repeat(524_288)), 'none')
   })
 
   test('is dumped with offsets and its printable characters', () => {

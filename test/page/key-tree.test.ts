@@ -17,7 +17,7 @@ const numbered = (prefix: string, count: number, end = ''): string[] =>
   Array.from({ length: count }, (_, index) => `${prefix}${String(index).padStart(6, '0')}${end}`)
 
 /** A fake store whose scans return one turn after they have read, so that changes can overtake them. */
-class World {
+class KeyTreeFixture {
   readonly keys: Set<string>
   readonly tree: KeyTree
   scanCount = 0
@@ -49,21 +49,21 @@ class World {
 
 suite('the tree of keys', ({ test }) => {
   test('groups by each separator, and shows a key that is named like its folder', async () => {
-    const world = new World(['a', 'a/', 'a/b', 'a/c:d', 'a:x', 'b'])
+    const world = new KeyTreeFixture(['a', 'a/', 'a/b', 'a/c:d', 'a:x', 'b'])
     await world.tree.refresh()
     await world.tree.open(bytes('a/'))
     expect.equal(world.lines(), ['a', 'a/', ' a/', ' b', ' c:', 'a:', 'b'])
   })
 
   test('needs one scan for a large folder, and misses no key behind it', async () => {
-    const world = new World([...numbered('a/', 20_000), 'a/\xff\xff', 'a0', ...numbered('b:', 20_000), 'c'])
+    const world = new KeyTreeFixture([...numbered('a/', 20_000), 'a/\xff\xff', 'a0', ...numbered('b:', 20_000), 'c'])
     await world.tree.refresh()
     expect.equal([world.lines(), world.scanCount], [['a/', 'a0', 'b:', 'c'], 3])
   })
 
   test('has each key on exactly one page, forwards and backwards', async () => {
     const keys = numbered('k', 250)
-    const world = new World(keys, 30)
+    const world = new KeyTreeFixture(keys, 30)
     await world.tree.refresh()
     expect.equal(world.lines(), [...keys.slice(0, 100), '(next)'])
     await world.tree.turn(bytes(''), 'next')
@@ -74,7 +74,7 @@ suite('the tree of keys', ({ test }) => {
   })
 
   test('keeps a change that overtakes a scan', async () => {
-    const world = new World(['f/a', 'f/b'])
+    const world = new KeyTreeFixture(['f/a', 'f/b'])
     await world.tree.refresh()
     const opened = world.tree.open(bytes('f/'))
     world.change('delete', 'f/a')
@@ -84,7 +84,7 @@ suite('the tree of keys', ({ test }) => {
   })
 
   test('drops a folder with its last key, and not before', async () => {
-    const world = new World(['f/a', 'f/b'])
+    const world = new KeyTreeFixture(['f/a', 'f/b'])
     await world.tree.refresh()
     for (const [key, left] of [
       ['f/a', ['f/']],
@@ -97,7 +97,7 @@ suite('the tree of keys', ({ test }) => {
   })
 
   test('stays bounded however many keys come and folders are opened', async () => {
-    const world = new World([])
+    const world = new KeyTreeFixture([])
     await world.tree.refresh()
     for (const key of numbered('f', 5000, '/key').reverse()) world.change('set', key)
     expect.is(world.lines().length, PAGE_ENTRY_COUNT + 1)
@@ -106,7 +106,7 @@ suite('the tree of keys', ({ test }) => {
   })
 
   test('shows a failed scan as a row until a scan succeeds', async () => {
-    const world = new World(['a'])
+    const world = new KeyTreeFixture(['a'])
     world.failure = new Error('no quorum')
     await world.tree.refresh()
     expect.equal(world.lines(), ['(failed)'])
@@ -120,7 +120,7 @@ suite('the tree of keys', ({ test }) => {
     const step = fc.tuple(fc.constantFrom('set', 'delete', 'delete', 'open', 'refresh', 'probe', 'wait'), key, fc.nat())
     await fc.assert(
       fc.asyncProperty(fc.array(key), fc.array(step, { size: 'medium' }), async (keys, steps) => {
-        const world = new World(keys, 2)
+        const world = new KeyTreeFixture(keys, 2)
         const running = [world.tree.refresh()]
         for (const [kind, key, choice] of steps) {
           const folders = world.tree.rows().flatMap((row) => (row.kind === 'folder' ? row.entry.key : []))
@@ -134,7 +134,7 @@ suite('the tree of keys', ({ test }) => {
         }
         await Promise.all(running)
         for (let round = 0; round < 20; round++) await world.tree.dropEmptyFolders()
-        const fresh = new World([...world.keys])
+        const fresh = new KeyTreeFixture([...world.keys])
         await fresh.tree.refresh()
         for (const row of world.tree.rows())
           if (row.kind === 'folder' && row.isOpen) await fresh.tree.open(row.entry.key)
@@ -149,7 +149,7 @@ suite('following changes', ({ test }) => {
   const change: Change = { kind: 'set', key: bytes('a'), revision: 1 }
 
   /** Runs until `count` events have occurred, and returns them. */
-  async function story(watch: Watch, count: number): Promise<string[]> {
+  async function collectEvents(watch: Watch, count: number): Promise<string[]> {
     const seen: string[] = []
     const stop = new AbortController()
     const following = followChanges(
@@ -180,7 +180,7 @@ suite('following changes', ({ test }) => {
       onChanges([change], 1)
       throw new Error('the node has stopped')
     }
-    expect.equal(await story(breaking, 8), [
+    expect.equal(await collectEvents(breaking, 8), [
       'connecting',
       'live',
       'refresh',
@@ -201,7 +201,7 @@ suite('following changes', ({ test }) => {
         onChanges([], 0)
         while (!signal.aborted) onChanges(changes, sizeBytes)
       }
-      expect.equal(await story(flooding, 6), [
+      expect.equal(await collectEvents(flooding, 6), [
         'connecting',
         'live',
         'refresh',

@@ -1,12 +1,12 @@
 import type { Json, Overview, OverviewMember, OverviewPartition } from '../../src/overview/index.js'
 
-export type Seen = Json<Overview>
+export type OverviewJson = Json<Overview>
 
 /**
  * A healthy cluster with three replicas of each partition. The master of partition 0 is node1, that of partition 1
  * node2, and so on.
  */
-export function healthy(nodeCount: number, partitionCount: number): Seen {
+export function healthy(nodeCount: number, partitionCount: number): OverviewJson {
   const nameOf = (index: number): string => `node${(index % nodeCount) + 1}`
   const size = 1024 / partitionCount
   const partitions = Array.from({ length: partitionCount }, (_, at) => ({
@@ -52,28 +52,32 @@ export function healthy(nodeCount: number, partitionCount: number): Seen {
   }
 }
 
-export const withMember = (overview: Seen, name: string, fields: Partial<Json<OverviewMember>>): Seen => ({
+export const withMember = (
+  overview: OverviewJson,
+  name: string,
+  fields: Partial<Json<OverviewMember>>
+): OverviewJson => ({
   ...overview,
   members: overview.members.map((member) => (member.name === name ? { ...member, ...fields } : member))
 })
 
 export const withPartitions = (
-  overview: Seen,
+  overview: OverviewJson,
   change: (partition: Json<OverviewPartition>) => Partial<Json<OverviewPartition>> | false
-): Seen => ({
+): OverviewJson => ({
   ...overview,
   partitions: overview.partitions.map((partition) => ({ ...partition, ...change(partition) }))
 })
 
 /** The overview during a failover: the node is unresponsive, and its partitions have no master yet. */
-export const during = (overview: Seen, name: string): Seen =>
+export const duringFailover = (overview: OverviewJson, name: string): OverviewJson =>
   withPartitions(
     withMember(overview, name, { health: 'suspect' }),
     ({ master, slaves }) => master === name && { master: null, slaves: [name, ...slaves] }
   )
 
 /** The overview after a failover: the node is dead, and the first slave of each of its partitions has taken over. */
-export const after = (overview: Seen, name: string): Seen =>
+export const after = (overview: OverviewJson, name: string): OverviewJson =>
   withPartitions(
     withMember(overview, name, { health: 'dead' }),
     ({ master, slaves: [first = '', ...others] }) =>

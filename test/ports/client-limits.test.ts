@@ -3,7 +3,7 @@ import { decodeOriginCommands, encodeOriginCommands } from '../protocols/origins
 import type { Command } from '../../protocols/index.js'
 import { toBucket, toEpoch, toGeneration, toPartitionId, toRevision } from '../../src/base/index.js'
 import { dataKey, encodeValueRecord } from '../../src/core/disk-format/index.js'
-import { KEY_BYTES_MAX, VALUE_BYTES_MAX, keyProblem, valueProblem } from '../../src/ports/index.js'
+import { KEY_BYTES_MAX, VALUE_BYTES_MAX, validateKey, validateValue } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { peerA } from '../protocols/samples.js'
 
@@ -18,10 +18,10 @@ suite('limits for clients', ({ test }) => {
   const generation = toGeneration(1)
 
   test('accept the largest key and value, and nothing larger', () => {
-    expect.is(keyProblem(key), undefined)
-    expect.is(valueProblem(value), undefined)
-    expect.is(keyProblem(Buffer.alloc(KEY_BYTES_MAX + 1, 'k'))?.code, 'key_too_large')
-    expect.is(valueProblem(Buffer.alloc(VALUE_BYTES_MAX + 1))?.code, 'value_too_large')
+    expect.is(validateKey(key), undefined)
+    expect.is(validateValue(value), undefined)
+    expect.is(validateKey(Buffer.alloc(KEY_BYTES_MAX + 1, 'k'))?.code, 'key_too_large')
+    expect.is(validateValue(Buffer.alloc(VALUE_BYTES_MAX + 1))?.code, 'value_too_large')
   })
 
   test('the largest write can be forwarded, logged and returned', () => {

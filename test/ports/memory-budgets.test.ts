@@ -7,8 +7,8 @@ import {
   MEMORY_BUDGETS,
   MEMORY_BYTES_AMPLE,
   MEMORY_BYTES_MIN,
-  memoryBudgetsOf,
-  nodeTuningOf
+  computeMemoryBudgets,
+  buildNodeTuning
 } from '../../src/ports/index.js'
 import type { MemoryBudgetName, MemoryBudgets } from '../../src/ports/index.js'
 import { defaultGroupOptions } from '../../src/core/replication/index.js'
@@ -23,14 +23,14 @@ const LIMITS = Array.from({ length: 64 }, (_, step) => MEMORY_BYTES_MIN + step *
 const configured = mapTuning((row) => row.default)
 
 function budgetsOf(limitBytes: number): MemoryBudgets {
-  const budgets = memoryBudgetsOf(limitBytes)
+  const budgets = computeMemoryBudgets(limitBytes)
   if (budgets === undefined) throw new Error(`a limit of ${limitBytes} bytes has no budgets`)
   return budgets
 }
 
 suite('the budgets of a memory limit', ({ test }) => {
   test('do not exist without a limit, so every default stays', () => {
-    expect.is(memoryBudgetsOf(Infinity), undefined)
+    expect.is(computeMemoryBudgets(Infinity), undefined)
     expect.is(defaultTuning.uncommittedBytesMax, defaultGroupOptions.uncommittedBytesMax)
     expect.is(httpOptionsDefault.queuedBodiesBytesMax, undefined)
   })
@@ -38,13 +38,13 @@ suite('the budgets of a memory limit', ({ test }) => {
   test('are the defaults if there is ample memory', () => {
     const budgets = budgetsOf(MEMORY_BYTES_AMPLE)
     expect.equal(budgetsOf(64 * MEMORY_BYTES_AMPLE), budgets)
-    expect.equal(nodeTuningOf(configured, budgets), defaultTuning)
+    expect.equal(buildNodeTuning(configured, budgets), defaultTuning)
     expect.equal(toLevelDiskOptions({}, LARGE_DISK_BYTES, budgets), defaultLevelDiskOptions(LARGE_DISK_BYTES))
     expect.equal(
-      [budgets.bodiesBytesMax, budgets.answersBytesMax, budgets.clientConnectionsMax, budgets.sendQueueBytesMax],
+      [budgets.bodiesBytesMax, budgets.responsesBytesMax, budgets.clientConnectionsMax, budgets.sendQueueBytesMax],
       [
         httpOptionsDefault.bodiesBytesMax,
-        httpOptionsDefault.answersBytesMax,
+        httpOptionsDefault.responsesBytesMax,
         httpOptionsDefault.connectionsMax,
         transportLimits.sendQueueBytesMax
       ]
@@ -75,7 +75,7 @@ suite('the budgets of a memory limit', ({ test }) => {
     for (const limit of LIMITS) {
       const budgets = budgetsOf(limit)
       expect.ok(budgets.bodiesBytesMax >= setBodyBytesMax('json'), 'its body fits')
-      expect.ok(budgets.answersBytesMax >= setBodyBytesMax('json'), 'its response fits')
+      expect.ok(budgets.responsesBytesMax >= setBodyBytesMax('json'), 'its response fits')
       expect.ok(
         budgets.sendQueueBytesMax >= budgets.inflightBytesMax + LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX,
         'replication does not overflow its queue'
@@ -89,8 +89,8 @@ suite('the budgets of a memory limit', ({ test }) => {
 
   test("keep an operator's own limit on requests, and the smaller write buffer of a small disk", () => {
     const budgets = budgetsOf(256 * MIB)
-    expect.is(nodeTuningOf(configured, budgets).requestsMax, budgets.requestsMax)
-    expect.is(nodeTuningOf({ ...configured, requestsMax: 9000 }, budgets).requestsMax, 9000)
+    expect.is(buildNodeTuning(configured, budgets).requestsMax, budgets.requestsMax)
+    expect.is(buildNodeTuning({ ...configured, requestsMax: 9000 }, budgets).requestsMax, 9000)
     expect.is(toLevelDiskOptions({}, LARGE_DISK_BYTES, budgets).writeBufferBytes, budgets.writeBufferBytes)
     expect.is(toLevelDiskOptions({}, 256 * MIB, budgets).writeBufferBytes, MIB)
   })

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { decodeCommandEntry, encodeCommandEntry, TIME_MS_MAX } from '../../protocols/index.js'
 import type { Transaction } from '../../protocols/index.js'
-import { transactionProblem } from '../../src/ports/index.js'
+import { validateTransaction } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { from } from '../core/kv/harness.js'
 
@@ -41,7 +41,7 @@ const transaction = record({
 suite('the limits of transactions', ({ test }) => {
   test('let nothing through that a replica could not decode, which would stop its partition', () => {
     const accepted = (fc.sample(transaction, { seed: 1, numRuns: 5000 }) as Transaction[]).filter(
-      (each) => transactionProblem(each) === undefined
+      (each) => validateTransaction(each) === undefined
     )
     expect.ok(accepted.length > 500, `${accepted.length} are accepted`)
     for (const each of accepted)

@@ -1,17 +1,17 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
-import { Page, Terminal } from './followed-page.js'
+import { DocumentationPage, ScriptedTerminal } from './followed-page.js'
 import { temporaryDirectory } from './processes.js'
 
 const FILE = 'docs/getting-started/http-tutorial.md'
 
 suite(FILE, ({ test }) => {
   test('prints what it shows, when its commands are pasted in order', async () => {
-    const page = new Page(FILE)
+    const page = new DocumentationPage(FILE)
     const home = temporaryDirectory()
     writeFileSync(join(home, '.curlrc'), 'silent\nshow-error\n') // without a terminal, curl would show its progress
-    const terminal = await Terminal.open({ CURL_HOME: home })
+    const terminal = await ScriptedTerminal.open({ CURL_HOME: home })
     try {
       for (const [, heading = ''] of readFileSync(FILE, 'utf8').matchAll(/^## (.*)$/gm))
         await terminal.follow(...page.steps(heading))

@@ -3,7 +3,7 @@ import type { Multiaddr } from '../../src/base/index.js'
 import { decodeMembershipFrame, encodeMembershipFrame } from '../../protocols/index.js'
 import { expect, suite } from '../harness.js'
 import { heldMb } from '../memory.js'
-import { closeLinks, Link } from '../net/transport/links.js'
+import { closeLinks, FaultyLinkProxy } from '../net/transport/links.js'
 import {
   addressOf,
   connect,
@@ -23,27 +23,27 @@ const MB = 1_000_000
  */
 const BULK_BYTES = Number(process.env['GOKEYDB_BULK_MB'] ?? 8) * MB
 /** The minimum number of measured responses from each peer. */
-const ANSWERS = 100
+const RESPONSES = 100
 const PROBE_EVERY_MS = 20
 /**
  * The delay of a probe is measured in bytes of bulk data that arrive before its response. Unlike a time, a byte count
  * is the same on any machine. This constant is the limit for the 95th percentile: what the slow link transfers in 0.25
  * s. The window for bulk data lets 0.15 s queue up.
  */
-const BYTES_BEFORE_ANSWER = LINK_RATE / 4
+const BYTES_BEFORE_RESPONSE = LINK_RATE / 4
 /**
  * The limit for the 95th percentile when probes compete with six bulk streams (more than a state transfer uses). It is
  * what the slow link transfers in 0.5 s, the default probe timeout. A probe that is acknowledged within that time does
  * not make its target a suspect.
  */
-const MIXED_BYTES_BEFORE_ANSWER = LINK_RATE / 2
+const MIXED_BYTES_BEFORE_RESPONSE = LINK_RATE / 2
 /**
  * The limit for the median delay of probes to a peer that receives no bulk data: what the slow link transfers in 20 ms.
  * Bulk data to one member must not delay gossip to others by more than 10 %. Gossip is sent in rounds, every 200 ms,
  * and 10 % of that is 20 ms. In this test all nodes share one thread, so the limit is harder to meet than in a real
  * cluster.
  */
-const BYTES_BEFORE_OTHERS_ANSWER = LINK_RATE / 50
+const BYTES_BEFORE_OTHERS_RESPONSE = LINK_RATE / 50
 /** The amount of data that is sent to a peer that reads nothing. */
 const UNREAD_BYTES = 80 * MB
 /**
@@ -53,7 +53,7 @@ const UNREAD_BYTES = 80 * MB
 const HELD_MB_MORE = 40
 const VALUE_BYTES = 1024 * 1024
 /** The timeout for events that must happen eventually, however slow the machine is. */
-const PATIENCE_MS = 120_000
+const TIMEOUT_MS = 120_000
 
 const percentile = (values: readonly number[], share: number): number => {
   const sorted = [...values].sort((x, y) => x - y)
@@ -66,8 +66,8 @@ const describe = (waited: readonly number[]): string =>
 const portOf = (node: TestNode): number => Number(/tcp\/(\d+)/.exec(addressOf(node))?.[1])
 
 /** Connects two nodes over a link of their own. */
-async function connectOver(from: TestNode, to: TestNode, rate?: number): Promise<Link> {
-  const link = await Link.make({ to: portOf(to), ...(rate === undefined ? {} : { rate }) })
+async function connectOver(from: TestNode, to: TestNode, rate?: number): Promise<FaultyLinkProxy> {
+  const link = await FaultyLinkProxy.make({ to: portOf(to), ...(rate === undefined ? {} : { rate }) })
   from.transport.dial(`/ip4/127.0.0.1/tcp/${link.port}/p2p/${to.peer}` as Multiaddr)
   await trustEachOther(from, to)
   return link
@@ -94,7 +94,7 @@ function serve(node: TestNode): { bulkBytes: number } {
 }
 
 /** Pings some peers at a steady rate, and records how much bulk data arrived before each response. */
-class Prober {
+class PingLatencyProbe {
   readonly #node: TestNode
   readonly #bulk: { readonly bulkBytes: number }
   readonly #sent = new Map<number, number>()
@@ -114,7 +114,7 @@ class Prober {
       node.inputs.length = 0
       if (input.kind !== 'frame') return
       for (const message of decodeMembershipFrame(input.payload))
-        this.#answered(input.peer, message.kind === 'ack' ? message.sequence : 0)
+        this.#onAck(input.peer, message.kind === 'ack' ? message.sequence : 0)
     }
   }
 
@@ -127,12 +127,12 @@ class Prober {
   /** Waits for the pending pings. */
   async stop(): Promise<void> {
     clearInterval(this.#timer)
-    await until('every ping gets a response', () => this.#sent.size === 0, PATIENCE_MS)
+    await until('every ping gets a response', () => this.#sent.size === 0, TIMEOUT_MS)
   }
 
   /** Whether every peer has responded often enough. */
   get isDone(): boolean {
-    return [...this.#waited.values()].every(({ length }) => length >= ANSWERS)
+    return [...this.#waited.values()].every(({ length }) => length >= RESPONSES)
   }
 
   /** Bytes of bulk data that arrived before each response of one peer. */
@@ -146,7 +146,7 @@ class Prober {
     this.#node.transport.send(peer, 'membership', ping(sequence))
   }
 
-  #answered(peer: TestNode['peer'], sequence: number): void {
+  #onAck(peer: TestNode['peer'], sequence: number): void {
     const sentAt = this.#sent.get(sequence)
     if (sentAt === undefined) return
     this.#sent.delete(sequence)
@@ -172,7 +172,7 @@ class EndlessSnapshot {
 
   async stop(): Promise<void> {
     this.#stop = true
-    await until('the snapshot has arrived', () => this.ended, PATIENCE_MS)
+    await until('the snapshot has arrived', () => this.ended, TIMEOUT_MS)
     expect.is(this.error, undefined)
   }
 
@@ -196,12 +196,12 @@ suite('bulk and probes on one connection', ({ test, afterEach }) => {
       await connect(a, d)
       const read = serve(b)
       serve(d)
-      toC.swallow()
+      toC.blackhole()
       const snapshot = new EndlessSnapshot(a, b)
-      await until('the snapshot has begun', () => read.bulkBytes > 0, PATIENCE_MS)
+      await until('the snapshot has begun', () => read.bulkBytes > 0, TIMEOUT_MS)
       const idleMb = heldMb()
       let unread = 0
-      const prober = new Prober(a, [b, d], read)
+      const prober = new PingLatencyProbe(a, [b, d], read)
       prober.start()
       await until(
         'all of it was sent',
@@ -213,7 +213,7 @@ suite('bulk and probes on one connection', ({ test, afterEach }) => {
           }
           return unread >= UNREAD_BYTES && read.bulkBytes > BULK_BYTES && prober.isDone
         },
-        PATIENCE_MS
+        TIMEOUT_MS
       )
       const heldMore = heldMb() - idleMb
       await snapshot.stop()
@@ -222,8 +222,8 @@ suite('bulk and probes on one connection', ({ test, afterEach }) => {
       const [toB, toD] = [prober.waited(b), prober.waited(d)]
       const measured = `A–B ${describe(toB)}; A–D ${describe(toD)}; memory +${Math.round(heldMore)} MB`
       if (process.env['GOKEYDB_BULK_MB'] !== undefined) console.log(measured)
-      expect.ok(percentile(toB, 0.95) < BYTES_BEFORE_ANSWER, measured)
-      expect.ok(percentile(toD, 0.5) < BYTES_BEFORE_OTHERS_ANSWER, measured)
+      expect.ok(percentile(toB, 0.95) < BYTES_BEFORE_RESPONSE, measured)
+      expect.ok(percentile(toD, 0.5) < BYTES_BEFORE_OTHERS_RESPONSE, measured)
       expect.ok(heldMore < HELD_MB_MORE, measured)
       expect.is(
         a.transport.isConnected(c.peer),
@@ -231,7 +231,7 @@ suite('bulk and probes on one connection', ({ test, afterEach }) => {
         'a peer that reads nothing loses its streams, not its connection'
       )
     },
-    { limitMs: 2 * PATIENCE_MS }
+    { limitMs: 2 * TIMEOUT_MS }
   )
 
   test(
@@ -251,8 +251,8 @@ suite('bulk and probes on one connection', ({ test, afterEach }) => {
       // These streams are opened before the one for probes. By itself, libp2p would send the data of the oldest streams
       // first.
       for (const kind of kinds) a.transport.send(b.peer, kind, Buffer.alloc(1))
-      await until('both streams are open', () => kinds.every((kind) => perChannel[kind] > 0), PATIENCE_MS)
-      const prober = new Prober(a, [b], read)
+      await until('both streams are open', () => kinds.every((kind) => perChannel[kind] > 0), TIMEOUT_MS)
+      const prober = new PingLatencyProbe(a, [b], read)
       const feed = setInterval(() => {
         for (const kind of kinds) if (perChannel[kind] + 4 * VALUE_BYTES > sent[kind]) send(kind)
       }, 5).unref()
@@ -262,10 +262,10 @@ suite('bulk and probes on one connection', ({ test, afterEach }) => {
         sent[kind] += VALUE_BYTES
       }
       const snapshots = Array.from({ length: 4 }, () => new EndlessSnapshot(a, b))
-      await until('all have begun', () => read.bulkBytes > 4 * VALUE_BYTES, PATIENCE_MS)
+      await until('all have begun', () => read.bulkBytes > 4 * VALUE_BYTES, TIMEOUT_MS)
       prober.start()
       const begun = read.bulkBytes
-      await until('all of it was sent', () => read.bulkBytes - begun > BULK_BYTES && prober.isDone, PATIENCE_MS)
+      await until('all of it was sent', () => read.bulkBytes - begun > BULK_BYTES && prober.isDone, TIMEOUT_MS)
       clearInterval(feed)
       await prober.stop()
       await Promise.all(
@@ -279,10 +279,10 @@ suite('bulk and probes on one connection', ({ test, afterEach }) => {
       const share = (bytes: number): string => `${Math.round((100 * bytes) / total)} %`
       const measured = `${describe(toB)}; replication ${share(perChannel.replication)}, kv ${share(perChannel.kv)} of ${(total / 1e6).toFixed(1)} MB`
       if (process.env['GOKEYDB_BULK_MB'] !== undefined) console.log(measured)
-      expect.ok(percentile(toB, 0.95) < MIXED_BYTES_BEFORE_ANSWER, measured)
+      expect.ok(percentile(toB, 0.95) < MIXED_BYTES_BEFORE_RESPONSE, measured)
       for (const kind of kinds) expect.ok(perChannel[kind] > total / 20, `every kind gets its share: ${measured}`)
       expect.is(a.transport.counters().streamsLost, 0)
     },
-    { limitMs: 2 * PATIENCE_MS }
+    { limitMs: 2 * TIMEOUT_MS }
   )
 })

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
 import { slowness } from '../slowness.js'
-import { closeLinks, Link } from '../net/transport/links.js'
+import { closeLinks, FaultyLinkProxy } from '../net/transport/links.js'
 import { eventually, freePorts, json, NodeProcess, temporaryDirectory } from './processes.js'
 
 /** Long enough that a suspicion raised within one second cannot be the result of a failed probe. */
@@ -25,11 +25,11 @@ const both = [
   ['b', 'a']
 ] as const
 
-/** Two nodes that reach each other only through TCP proxies (`Link`), which the tests can cut. */
-class Pair {
+/** Two nodes that reach each other only through TCP proxies (`FaultyLinkProxy`), which the tests can cut. */
+class ProxiedNodePair {
   readonly #directory = temporaryDirectory()
   readonly #ports = new Map<string, { readonly http: number; readonly peer: number }>()
-  readonly links = new Map<string, Link>()
+  readonly links = new Map<string, FaultyLinkProxy>()
   readonly nodes = new Map<string, NodeProcess>()
   #config = ''
 
@@ -37,7 +37,7 @@ class Pair {
     const first = await freePorts(4)
     for (const [i, name] of ['a', 'b'].entries()) {
       this.#ports.set(name, { http: first + i, peer: first + 2 + i })
-      this.links.set(name, await Link.make({ to: first + 2 + i }))
+      this.links.set(name, await FaultyLinkProxy.make({ to: first + 2 + i }))
     }
     this.#config = join(this.#directory, 'config.yaml')
     const hosts = [...this.links].map(([name, { port }]) => `    ${name}: /ip4/127.0.0.1/tcp/${port}\n`).join('')
@@ -62,8 +62,8 @@ class Pair {
     )
   }
 
-  link(name: string): Link {
-    return this.links.get(name) as Link
+  link(name: string): FaultyLinkProxy {
+    return this.links.get(name) as FaultyLinkProxy
   }
 
   node(name: string): NodeProcess {
@@ -71,7 +71,7 @@ class Pair {
   }
 
   /** What the node `at` reports about the node `of`. */
-  async belief(at: string, of: string): Promise<Member> {
+  async memberView(at: string, of: string): Promise<Member> {
     const { members } = (await json(`http://127.0.0.1:${this.#ports.get(at)?.http}`, '/v1/members')) as {
       members: Member[]
     }
@@ -81,11 +81,11 @@ class Pair {
   }
 
   /** Waits until the node `at` reports this `health` for the node `of`. Returns how long that took, in ms. */
-  async believes(at: string, of: string, health: string, limitMs: number): Promise<number> {
+  async waitForHealth(at: string, of: string, health: string, limitMs: number): Promise<number> {
     const startMs = performance.now()
     await eventually(
       `${at} believes ${of} ${health}`,
-      async () => (await this.belief(at, of)).health === health,
+      async () => (await this.memberView(at, of)).health === health,
       limitMs
     )
     return performance.now() - startMs
@@ -93,14 +93,14 @@ class Pair {
 }
 
 suite('a closed connection, in real processes', ({ before, test, after }) => {
-  const pair = new Pair()
+  const pair = new ProxiedNodePair()
   before(async () => {
     await pair.make()
     pair.start('a')
     pair.start('b')
     for (const name of ['a', 'b']) await pair.node(name).listening()
-    await pair.believes('a', 'b', 'alive', 20_000)
-    await pair.believes('b', 'a', 'alive', 20_000)
+    await pair.waitForHealth('a', 'b', 'alive', 20_000)
+    await pair.waitForHealth('b', 'a', 'alive', 20_000)
   })
   after(async () => {
     await Promise.all(
@@ -114,7 +114,7 @@ suite('a closed connection, in real processes', ({ before, test, after }) => {
   test(
     '[M23] close is only a hint, in real processes: (a) a connection that is cut between two live nodes changes nothing',
     async () => {
-      const before = [await pair.belief('a', 'b'), await pair.belief('b', 'a')]
+      const before = [await pair.memberView('a', 'b'), await pair.memberView('b', 'a')]
       const seen = new Set<string>()
       const logged = ['a', 'b'].map((name) => pair.node(name).err.length)
       for (let i = 0; i < 3; i++) {
@@ -122,13 +122,13 @@ suite('a closed connection, in real processes', ({ before, test, after }) => {
         // a failed probe would show within an interval
         const endMs = performance.now() + PROBE_INTERVAL_MS + SLACK_MS
         await eventually('an interval is over', async () => {
-          for (const [at, of] of both) seen.add((await pair.belief(at, of)).health)
+          for (const [at, of] of both) seen.add((await pair.memberView(at, of)).health)
           return performance.now() > endMs
         })
       }
       expect.equal([...seen], ['alive'])
       for (const [i, [at, of]] of both.entries()) {
-        const { health, generation, incarnation } = await pair.belief(at, of)
+        const { health, generation, incarnation } = await pair.memberView(at, of)
         expect.equal(
           { health, generation, incarnation },
           { health: 'alive', generation: before[i]?.generation, incarnation: before[i]?.incarnation }
@@ -142,20 +142,20 @@ suite('a closed connection, in real processes', ({ before, test, after }) => {
   test(
     '[M23] close is only a hint, in real processes: (b) a killed process is suspected within a second, and dead no sooner than the suspicion ends',
     async () => {
-      const { incarnation } = await pair.belief('a', 'b')
+      const { incarnation } = await pair.memberView('a', 'b')
       pair.link('b').refuse()
       pair.node('b').signal('SIGKILL')
-      const suspectMs = await pair.believes('a', 'b', 'suspect', 10_000)
+      const suspectMs = await pair.waitForHealth('a', 'b', 'suspect', 10_000)
       expect.ok(
         suspectMs < 1000 * slowness(),
         `suspected after ${Math.round(suspectMs)} ms; a failed probe takes ${PROBE_INTERVAL_MS}`
       )
-      const deadMs = await pair.believes('a', 'b', 'dead', SUSPICION_MS + 10_000)
+      const deadMs = await pair.waitForHealth('a', 'b', 'dead', SUSPICION_MS + 10_000)
       expect.ok(
         deadMs >= SUSPICION_MS - SLACK_MS,
         `dead ${Math.round(deadMs)} ms after the suspicion, which lasts ${SUSPICION_MS}`
       )
-      expect.is((await pair.belief('a', 'b')).incarnation, incarnation)
+      expect.is((await pair.memberView('a', 'b')).incarnation, incarnation)
     },
     { limitMs: 60_000 }
   )
@@ -166,13 +166,13 @@ suite('a closed connection, in real processes', ({ before, test, after }) => {
       await pair.link('b').listen()
       pair.start('b')
       await pair.node('b').listening()
-      await pair.believes('a', 'b', 'alive', 20_000)
+      await pair.waitForHealth('a', 'b', 'alive', 20_000)
       await eventually(
         'the local health of a is good again',
-        async () => (await pair.belief('a', 'a')).localHealth === 0
+        async () => (await pair.memberView('a', 'a')).localHealth === 0
       )
-      for (const link of pair.links.values()) link.swallow()
-      const suspectMs = await pair.believes('a', 'b', 'suspect', 10 * PROBE_INTERVAL_MS)
+      for (const link of pair.links.values()) link.blackhole()
+      const suspectMs = await pair.waitForHealth('a', 'b', 'suspect', 10 * PROBE_INTERVAL_MS)
       expect.ok(
         suspectMs >= PROBE_INTERVAL_MS - SLACK_MS,
         `suspected after ${Math.round(suspectMs)} ms; a probe takes ${PROBE_INTERVAL_MS}`
@@ -180,13 +180,13 @@ suite('a closed connection, in real processes', ({ before, test, after }) => {
       const suspectedMs = performance.now()
       // Closed connections and dials without a response are only hints: they do not shorten the suspicion.
       for (const link of pair.links.values()) link.cut()
-      await pair.believes('a', 'b', 'dead', SUSPICION_MS + 10_000)
+      await pair.waitForHealth('a', 'b', 'dead', SUSPICION_MS + 10_000)
       const deadMs = performance.now() - suspectedMs
       expect.ok(
         deadMs >= SUSPICION_MS - SLACK_MS,
         `dead ${Math.round(deadMs)} ms after the suspicion, which lasts ${SUSPICION_MS}`
       )
-      expect.is((await pair.belief('a', 'b')).incarnation, 0)
+      expect.is((await pair.memberView('a', 'b')).incarnation, 0)
     },
     { limitMs: 60_000 }
   )

@@ -1,13 +1,23 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
-import { ask, each, eventually, freePorts, getKey, json, NodeProcess, setKey, temporaryDirectory } from './processes.js'
-import type { HttpAnswer } from './processes.js'
+import {
+  sendHttp,
+  each,
+  eventually,
+  freePorts,
+  getKey,
+  json,
+  NodeProcess,
+  setKey,
+  temporaryDirectory
+} from './processes.js'
+import type { HttpResponse } from './processes.js'
 
-const outcomeOf = ({ body }: HttpAnswer): string => (JSON.parse(body) as { error: { outcome: string } }).error.outcome
+const outcomeOf = ({ body }: HttpResponse): string => (JSON.parse(body) as { error: { outcome: string } }).error.outcome
 
 /** A cluster of three nodes that each hold a replica of every partition. It uses its own ports. */
-class Three {
+class ThreeNodeCluster {
   readonly directory = temporaryDirectory()
   readonly nodes = new Map<string, NodeProcess>()
   readonly http = new Map<string, string>()
@@ -51,8 +61,8 @@ class Three {
 }
 
 suite('bootstrap, in real processes', ({ test, after }) => {
-  const cluster = new Three()
-  const again = new Three()
+  const cluster = new ThreeNodeCluster()
+  const again = new ThreeNodeCluster()
   after(async () => {
     await Promise.all([cluster.stop(), again.stop()])
   })
@@ -61,7 +71,7 @@ suite('bootstrap, in real processes', ({ test, after }) => {
     await again.configure()
     await again.start('a', 'b')
     await eventually('b has accepted the cluster of a', async () =>
-      (await ask(again.at('b'), 'GET', '/readyz?verbose')).body.includes('accepted cluster')
+      (await sendHttp(again.at('b'), 'GET', '/readyz?verbose')).body.includes('accepted cluster')
     )
     await again.node('a').kill()
     rmSync(join(again.directory, 'data', 'a'), { recursive: true })
@@ -72,14 +82,14 @@ suite('bootstrap, in real processes', ({ test, after }) => {
   test('a single node of three accepts connections but bootstraps no cluster; it bootstraps one together with a majority of the others', async () => {
     await cluster.configure()
     await cluster.start('a')
-    expect.is((await ask(cluster.at('a'), 'GET', '/readyz')).status, 503)
+    expect.is((await sendHttp(cluster.at('a'), 'GET', '/readyz')).status, 503)
     const early = await setKey(cluster.at('a'), 'k', 'v', '?timeout=300')
     expect.is(early.status, 503)
     expect.ok(early.headers['retry-after'] !== undefined)
     expect.is(outcomeOf(early), 'unchanged')
     await cluster.start('b', 'c')
     await cluster.writable('c')
-    expect.is((await ask(cluster.at('b'), 'GET', '/readyz')).status, 200)
+    expect.is((await sendHttp(cluster.at('b'), 'GET', '/readyz')).status, 200)
   })
 
   test(
@@ -89,8 +99,12 @@ suite('bootstrap, in real processes', ({ test, after }) => {
       await Promise.all([cluster.node('b').kill(), cluster.node('c').kill()])
       // The master steps down within two election timeouts. Until then the result of a write may be unknown.
       await eventually('writes are rejected', async () => {
-        const answer = await setKey(cluster.at('a'), 'refused', 'x', '?timeout=400')
-        return answer.status === 503 && answer.headers['retry-after'] !== undefined && outcomeOf(answer) === 'unchanged'
+        const response = await setKey(cluster.at('a'), 'refused', 'x', '?timeout=400')
+        return (
+          response.status === 503 &&
+          response.headers['retry-after'] !== undefined &&
+          outcomeOf(response) === 'unchanged'
+        )
       })
       expect.is((await getKey(cluster.at('a'), 'kept', '&timeout=400')).status, 503)
       const local = await getKey(cluster.at('a'), 'kept', '&consistency=local')
@@ -110,8 +124,8 @@ suite('bootstrap, in real processes', ({ test, after }) => {
       rmSync(join(cluster.directory, 'data', 'a'), { recursive: true })
       await cluster.start('a')
       await eventually('it says why it is not admitted', async () => {
-        const answer = await ask(cluster.at('a'), 'GET', '/readyz?verbose')
-        return answer.status === 503 && /bound to another peer id/.test(answer.body)
+        const response = await sendHttp(cluster.at('a'), 'GET', '/readyz?verbose')
+        return response.status === 503 && /bound to another peer id/.test(response.body)
       })
       expect.is((await getKey(cluster.at('a'), 'kept')).body, 'before')
       expect.is((await setKey(cluster.at('a'), 'kept', 'after')).status, 200)
@@ -125,7 +139,7 @@ suite('bootstrap, in real processes', ({ test, after }) => {
 })
 
 suite('a slave that was down', ({ test, after }) => {
-  const cluster = new Three()
+  const cluster = new ThreeNodeCluster()
   after(() => cluster.stop())
 
   test(
@@ -140,8 +154,8 @@ suite('a slave that was down', ({ test, after }) => {
       // 20 MB in two partitions: more than the 4 MiB of log that a replica normally keeps. It keeps more only if a
       // slave needs the entries.
       await each(keys, 16, async (key) => {
-        const answer = await setKey(cluster.at('a'), key, `${key} ${value}`)
-        expect.is(answer.status, 200, answer.body)
+        const response = await setKey(cluster.at('a'), key, `${key} ${value}`)
+        expect.is(response.status, 200, response.body)
       })
       await cluster.start('c')
       await eventually('it has caught up', async () => {
@@ -168,8 +182,8 @@ suite('a slave that was down', ({ test, after }) => {
       })
       expect.not.match(cluster.node('c').err, /installing a snapshot","partition":[01],/)
       await each(keys, 16, async (key) => {
-        const answer = await getKey(cluster.at('c'), key, '&consistency=local')
-        expect.is(answer.body.slice(0, 20), `${key} ${value}`.slice(0, 20))
+        const response = await getKey(cluster.at('c'), key, '&consistency=local')
+        expect.is(response.body.slice(0, 20), `${key} ${value}`.slice(0, 20))
       })
     },
     { limitMs: 120_000 }
@@ -177,11 +191,11 @@ suite('a slave that was down', ({ test, after }) => {
 })
 
 suite('cluster.secret', ({ test, after }) => {
-  const cluster = new Three()
-  const strangers: NodeProcess[] = []
+  const cluster = new ThreeNodeCluster()
+  const nonMembers: NodeProcess[] = []
   after(async () => {
     await cluster.stop()
-    for (const stranger of strangers) if (stranger.exit === undefined) await stranger.kill()
+    for (const nonMember of nonMembers) if (nonMember.exit === undefined) await nonMember.kill()
   })
 
   test(
@@ -191,7 +205,7 @@ suite('cluster.secret', ({ test, after }) => {
       await cluster.start('a', 'b', 'c')
       await cluster.writable('a')
       const { multiaddr } = await cluster.node('a').listening()
-      const stranger = new NodeProcess([
+      const nonMember = new NodeProcess([
         '--data',
         join(cluster.directory, 'stranger'),
         '--port',
@@ -201,17 +215,17 @@ suite('cluster.secret', ({ test, after }) => {
         '--join',
         multiaddr
       ])
-      strangers.push(stranger)
-      const { http } = await stranger.listening()
+      nonMembers.push(nonMember)
+      const { http } = await nonMember.listening()
       await eventually('the node without the secret logs the reason', () =>
         /secret/.test(
-          stranger.err
+          nonMember.err
             .split('\n')
             .filter((line) => line.includes('cannot be reached') && line.includes('"level":"warn"'))
             .join('\n')
         )
       )
-      expect.match((await ask(http, 'GET', '/readyz?verbose')).body, /secret/)
+      expect.match((await sendHttp(http, 'GET', '/readyz?verbose')).body, /secret/)
       expect.is((await getKey(http, 'probe', '&timeout=300')).status, 503)
 
       const secretFile = join(cluster.directory, 'secret')
@@ -228,7 +242,7 @@ suite('cluster.secret', ({ test, after }) => {
         '--secret-file',
         secretFile
       ])
-      strangers.push(friend)
+      nonMembers.push(friend)
       const ready = await friend.listening()
       await eventually(
         'the node with the secret responds',

@@ -2,10 +2,10 @@ import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync 
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { expect, skipped, suite } from '../harness.js'
-import { RawClient } from '../server/http/fixture.js'
+import { RawHttpClient } from '../server/http/fixture.js'
 import { slowness } from '../slowness.js'
 import {
-  ask,
+  sendHttp,
   each,
   eventually,
   freePorts,
@@ -16,7 +16,7 @@ import {
   setKey,
   temporaryDirectory
 } from './processes.js'
-import { hasTerminals, InTerminal } from './terminal.js'
+import { hasTerminals, PseudoTerminalProcess } from './terminal.js'
 
 const lone = (directory: string, ...more: string[]): NodeProcess =>
   new NodeProcess(['--data', directory, '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', ...more])
@@ -95,14 +95,21 @@ suite('the command line, in real processes', ({ test }) => {
     const address = `/ip4/127.0.0.1/tcp/${await freePorts(1)}`
     const joiner = lone(join(temporaryDirectory(), 'data'), '--join', address)
     const listening = await joiner.listening()
-    expect.is((await ask(listening.http, 'GET', '/readyz')).status, 503)
+    expect.is((await sendHttp(listening.http, 'GET', '/readyz')).status, 503)
     expect.not.match(joiner.out, /^ready/m)
-    const founder = new NodeProcess(['--data', join(temporaryDirectory(), 'data'), '--port', '0', '--listen', address])
-    founder.child.stdout?.destroy()
+    const bootstrapMember = new NodeProcess([
+      '--data',
+      join(temporaryDirectory(), 'data'),
+      '--port',
+      '0',
+      '--listen',
+      address
+    ])
+    bootstrapMember.child.stdout?.destroy()
     expect.equal(await joiner.ready(), listening)
-    expect.is((await ask(listening.http, 'GET', '/readyz')).status, 200)
-    expect.is(founder.exit, undefined, founder.err)
-    await Promise.all([joiner.kill(), founder.kill()])
+    expect.is((await sendHttp(listening.http, 'GET', '/readyz')).status, 200)
+    expect.is(bootstrapMember.exit, undefined, bootstrapMember.err)
+    await Promise.all([joiner.kill(), bootstrapMember.kill()])
   })
 
   test('gokeydb alone says what it has started; the identity is readable by its owner only, and survives a restart', async () => {
@@ -148,10 +155,10 @@ suite('the command line, in real processes', ({ test }) => {
       ['http://evil.example', 403],
       ['https://shop.example', 200]
     ] as const) {
-      const client = new RawClient(Number(port)).send(
+      const client = new RawHttpClient(Number(port)).send(
         `GET /livez HTTP/1.1\r\nHost: 127.0.0.1:${port}\r\nOrigin: ${origin}\r\n\r\n`
       )
-      expect.is((await client.answer()).status, status, origin)
+      expect.is((await client.readResponse()).status, status, origin)
       client.close()
     }
     await node.kill()
@@ -169,9 +176,9 @@ suite('the command line, in real processes', ({ test }) => {
       '10m'
     ])
     const { http } = await node.ready()
-    expect.is((await ask(http, 'GET', '/readyz')).status, 200)
+    expect.is((await sendHttp(http, 'GET', '/readyz')).status, 200)
     node.signal('SIGTERM')
-    await eventually('it says that it stops', async () => (await ask(http, 'GET', '/readyz')).status === 503)
+    await eventually('it says that it stops', async () => (await sendHttp(http, 'GET', '/readyz')).status === 503)
     const set = await setKey(http, 'a', '1')
     expect.equal([set.status, set.headers['connection'], (await getKey(http, 'a')).body], [200, 'close', '1'])
     expect.is(((await json(http, '/status')) as { ready: boolean }).ready, false)
@@ -182,7 +189,7 @@ suite('the command line, in real processes', ({ test }) => {
   test('a node whose terminal is closed stops in all its steps, and exits with 0', async () => {
     if (!hasTerminals()) return skipped('the program "script" of util-linux provides the terminal')
     const directory = temporaryDirectory()
-    const terminal = new InTerminal(
+    const terminal = new PseudoTerminalProcess(
       directory,
       `${process.execPath} ${MAIN} --data data --port 0 --listen /ip4/127.0.0.1/tcp/0 2> log`
     )
@@ -207,11 +214,11 @@ suite('the command line, in real processes', ({ test }) => {
     const socket = connect(Number(port), '127.0.0.1')
     socket.on('error', () => {})
     socket.write('POST /set HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\nkey=a')
-    await eventually('the node responds', async () => (await ask(http, 'GET', '/livez')).status === 200)
+    await eventually('the node responds', async () => (await sendHttp(http, 'GET', '/livez')).status === 200)
     node.signal('SIGTERM')
     await eventually(
       'it is stopping',
-      async () => (await ask(http, 'GET', '/readyz').catch(() => ({ status: 503 }))).status !== 200
+      async () => (await sendHttp(http, 'GET', '/readyz').catch(() => ({ status: 503 }))).status !== 200
     )
     const begunMs = performance.now()
     node.signal('SIGTERM')
@@ -261,7 +268,7 @@ suite('the command line, in real processes', ({ test }) => {
     )
     const { http } = await node.listening()
     await eventually('a write succeeds', async () => (await setKey(http, 'a', '1')).status === 200)
-    let answeredCount = 0
+    let respondedCount = 0
     await each(
       Array.from({ length: clientCount }),
       50,
@@ -274,13 +281,13 @@ suite('the command line, in real processes', ({ test }) => {
               resolve()
             })
           client.once('data', () => {
-            answeredCount++
+            respondedCount++
             resolve()
           })
           client.write('GET /livez HTTP/1.1\r\nHost: a\r\n\r\n')
         })
     )
-    expect.ok(answeredCount > 0)
+    expect.ok(respondedCount > 0)
     const openCount = readdirSync(`/proc/${node.child.pid}/fd`).length
     expect.ok(openCount < 0.75 * filesMax, `${openCount} of ${filesMax} file descriptors are in use`)
     expect.is((await setKey(http, 'a', '2')).status, 200)
@@ -290,9 +297,9 @@ suite('the command line, in real processes', ({ test }) => {
   test('a command for a running node rejects options that start one, with exit code 2', async () => {
     const directory = join(temporaryDirectory(), 'data')
     for (const command of ['scale', 'leave']) {
-      const asking = new NodeProcess([command, '--data', directory, '--bind', '0.0.0.0'])
-      expect.equal(await asking.exited, { code: 2, signal: null })
-      expect.match(asking.err, /--bind: belongs to "start", "join" and "local", not to/)
+      const cli = new NodeProcess([command, '--data', directory, '--bind', '0.0.0.0'])
+      expect.equal(await cli.exited, { code: 2, signal: null })
+      expect.match(cli.err, /--bind: belongs to "start", "join" and "local", not to/)
     }
     const keyless = new NodeProcess(['members', '--data', directory])
     expect.equal(await keyless.exited, { code: 1, signal: null })

@@ -2,13 +2,13 @@ import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { promisify } from 'node:util'
 import { expect, suite } from '../harness.js'
-import { Terminal } from './followed-page.js'
+import { ScriptedTerminal } from './followed-page.js'
 
 const PAGES = ['README.md', 'docs/getting-started/library.md', 'docs/how-to/migrate-from-leveldb.md']
 
 suite('the JavaScript examples that need only a node', ({ test }) => {
   test('print what their comments say', async () => {
-    const terminal = await Terminal.open()
+    const terminal = await ScriptedTerminal.open()
     try {
       await terminal.follow(
         { commands: 'gokeydb --partitions 1 --port 8080 --listen /ip4/127.0.0.1/tcp/9080 &', prints: undefined },

@@ -4,22 +4,22 @@ import { dirname, resolve } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 
 /** How a process died. After a kill, everything it wrote remains. After a power failure, only synced data remains. */
-export type Death = 'killed' | 'without power'
+export type CrashKind = 'killed' | 'without power'
 
 /** Simulates the death of the process: thrown instead of applying a change to a file or database. */
-export class Died extends Error {}
+export class SimulatedCrashError extends Error {}
 
 /**
  * Counts the steps in which this process changes files and databases, and simulates a crash just before a chosen step:
  * from then on nothing is changed. Only one instance may be in use at a time.
  */
-export class FailingFiles {
+export class FileCrashInjector {
   readonly #original = { open: files.open, rename: files.rename, mkdir: files.mkdir, writeFile: files.writeFile }
   /**
    * Functions that undo changes that are not durable yet. Each change becomes durable when the file or directory in
    * `until` is synced.
    */
-  readonly #unsynced: Array<{ readonly until: string; readonly takeBack: () => Promise<void> }> = []
+  readonly #unsynced: Array<{ readonly until: string; readonly undo: () => Promise<void> }> = []
   readonly #diesBefore: number
   #steps = 0
 
@@ -32,7 +32,7 @@ export class FailingFiles {
       rename: async (from: string, to: string) => {
         this.#step()
         await rename(from, to)
-        this.#unsynced.push({ until: resolve(dirname(to)), takeBack: () => rename(to, from) })
+        this.#unsynced.push({ until: resolve(dirname(to)), undo: () => rename(to, from) })
       },
       mkdir: async (...given: Parameters<typeof mkdir>) => {
         this.#step()
@@ -71,7 +71,7 @@ export class FailingFiles {
   }
 
   #step(): void {
-    if (++this.#steps >= this.#diesBefore) throw new Died(`before step ${this.#diesBefore}`)
+    if (++this.#steps >= this.#diesBefore) throw new SimulatedCrashError(`before step ${this.#diesBefore}`)
   }
 
   async #open(path: string, flags: string | undefined, mode: number | undefined): Promise<files.FileHandle> {
@@ -80,8 +80,8 @@ export class FailingFiles {
     if (writes) this.#step()
     const handle = await open(path, flags, mode)
     if (writes) {
-      this.#unsynced.push({ until: resolve(dirname(path)), takeBack: () => files.rm(path, { force: true }) })
-      this.#unsynced.push({ until: resolve(path), takeBack: () => files.truncate(path, 7) })
+      this.#unsynced.push({ until: resolve(dirname(path)), undo: () => files.rm(path, { force: true }) })
+      this.#unsynced.push({ until: resolve(path), undo: () => files.truncate(path, 7) })
     }
     const sync = handle.sync.bind(handle)
     handle.sync = async () => {
@@ -97,11 +97,11 @@ export class FailingFiles {
    * Ends the simulation: files can be changed again, and contain what a new process would find after this kind of
    * death.
    */
-  async end(death: Death): Promise<void> {
+  async end(death: CrashKind): Promise<void> {
     Object.assign(files, this.#original)
     syncBuiltinESMExports()
     Reflect.deleteProperty(ClassicLevel.prototype, 'batch')
     if (death === 'killed') return
-    for (const { takeBack } of this.#unsynced.reverse()) await takeBack()
+    for (const { undo } of this.#unsynced.reverse()) await undo()
   }
 }

@@ -7,8 +7,8 @@ import { openDataDirectory } from '../../src/program/data-directory.js'
 import { nodeKey } from '../../src/core/disk-format/index.js'
 import { defaultTuning, DiskError } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
-import { Died, FailingFiles } from './failing-files.js'
-import type { Death } from './failing-files.js'
+import { SimulatedCrashError, FileCrashInjector } from './failing-files.js'
+import type { CrashKind } from './failing-files.js'
 import { temporaryDirectory } from './processes.js'
 
 const claim = { name: toNodeName('node1'), configuration: () => '', tuning: defaultTuning }
@@ -23,8 +23,8 @@ async function start(directory: string): Promise<void> {
  * Starts, and simulates a crash just before file operation number `diesBefore`.
  * @returns false if the start finished before that operation
  */
-async function startAndDie(directory: string, diesBefore: number, death: Death): Promise<boolean> {
-  const failing = new FailingFiles(diesBefore)
+async function startAndDie(directory: string, diesBefore: number, death: CrashKind): Promise<boolean> {
+  const failing = new FileCrashInjector(diesBefore)
   try {
     await start(directory)
     return false
@@ -36,9 +36,10 @@ async function startAndDie(directory: string, diesBefore: number, death: Death):
   }
 }
 
-const isDeath = (error: unknown): boolean => error instanceof Died || (error instanceof Error && isDeath(error.cause))
+const isDeath = (error: unknown): boolean =>
+  error instanceof SimulatedCrashError || (error instanceof Error && isDeath(error.cause))
 
-async function refusal(directory: string): Promise<string | undefined> {
+async function startError(directory: string): Promise<string | undefined> {
   return await start(directory).then(
     () => undefined,
     (error: unknown) => (error instanceof DiskError ? error.code : String(error))
@@ -96,7 +97,11 @@ suite("a node's very first start", ({ test }) => {
           if (!(await startAndDie(directory, step, death))) break
           await start(directory)
           await rename(join(directory, 'db'), join(directory, 'gone'))
-          expect.is(await refusal(directory), 'lost', `killed before step ${step}, the loss of its disk is not noticed`)
+          expect.is(
+            await startError(directory),
+            'lost',
+            `killed before step ${step}, the loss of its disk is not noticed`
+          )
         }
         expect.ok(step > 10, `there were only ${step} steps`)
       },
@@ -116,7 +121,7 @@ suite("a node's very first start", ({ test }) => {
     const directory = join(root, 'lost')
     await start(directory)
     for (const name of ['db', 'database-exists.json']) await rm(join(directory, name), { recursive: true })
-    expect.is(await refusal(directory), 'lost')
+    expect.is(await startError(directory), 'lost')
   })
 
   test('is not repeated if only the identity is missing: the error says so, and the node starts once the file is back', async () => {

@@ -13,7 +13,7 @@ export interface Step {
 }
 
 /** The commands on a page of the documentation, by section. */
-export class Page {
+export class DocumentationPage {
   readonly #sections = new Map<string, readonly Step[]>()
   readonly #unread = new Set<Step>()
 
@@ -60,7 +60,7 @@ const PORTS = 20
  * A user's terminal in an empty directory. Commands run as they are written, but with free ports, since those on the
  * page may be in use.
  */
-export class Terminal {
+export class ScriptedTerminal {
   readonly directory = temporaryDirectory()
   readonly #environment: Readonly<Record<string, string>>
   readonly #firstPort: number
@@ -83,8 +83,8 @@ export class Terminal {
   }
 
   /** @param environment the environment variables for all commands */
-  static async open(environment: Readonly<Record<string, string>> = {}): Promise<Terminal> {
-    return new Terminal(await freePorts(2 * PORTS), environment)
+  static async open(environment: Readonly<Record<string, string>> = {}): Promise<ScriptedTerminal> {
+    return new ScriptedTerminal(await freePorts(2 * PORTS), environment)
   }
 
   /** Replaces the page's ports in `text` with this terminal's ports. */

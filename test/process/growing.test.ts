@@ -1,7 +1,17 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
-import { ask, each, eventually, freePorts, getKey, json, NodeProcess, setKey, temporaryDirectory } from './processes.js'
+import {
+  sendHttp,
+  each,
+  eventually,
+  freePorts,
+  getKey,
+  json,
+  NodeProcess,
+  setKey,
+  temporaryDirectory
+} from './processes.js'
 
 const KEYS = Array.from({ length: 200 }, (_, i) => `key ${i}`)
 const SMALL = 'cluster:\n  nodes: 2\n  master_slaves:\n    - {master: node1, slaves: [node2]}\n'
@@ -28,7 +38,7 @@ suite('a cluster that grows and shrinks, in real processes', ({ before, test, af
     http.set(name, (await node.listening()).http)
   }
   const isServing = (name: string): Promise<void> =>
-    eventually(`${name} is ready`, async () => (await ask(at(name), 'GET', '/readyz')).status === 200)
+    eventually(`${name} is ready`, async () => (await sendHttp(at(name), 'GET', '/readyz')).status === 200)
   async function restart(name: string): Promise<void> {
     const node = nodes.get(name) as NodeProcess
     node.signal('SIGTERM')
@@ -115,7 +125,7 @@ suite('a cluster that grows and shrinks, in real processes', ({ before, test, af
       await restart('node1') // node1 was last started with this same file, so the file does not count as a change
       await isServing('node1')
       expect.match(
-        (await ask(at('node1'), 'GET', '/readyz?verbose')).body,
+        (await sendHttp(at('node1'), 'GET', '/readyz?verbose')).body,
         /the file says 2 partitions and the cluster has 8/
       )
       await restart('node2')

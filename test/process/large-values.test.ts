@@ -4,24 +4,33 @@ import { join } from 'node:path'
 import { dataKey } from '../../src/core/disk-format/index.js'
 import { bucketOf } from '../../src/core/placement/index.js'
 import { expect, suite } from '../harness.js'
-import { ask, eventually, getKey, json, NodeProcess, setKey, temporaryDirectory, loneFlags } from './processes.js'
+import {
+  sendHttp,
+  eventually,
+  getKey,
+  json,
+  NodeProcess,
+  setKey,
+  temporaryDirectory,
+  standaloneFlags
+} from './processes.js'
 
 suite('large values in a real node', ({ test }) => {
   test('are on its disk once, and writes that replace them know their sizes, revisions, expiries and bytes', async () => {
     const directory = temporaryDirectory()
     const [one, other] = [randomBytes(4096).toString('hex'), randomBytes(4096).toString('hex')]
-    let node = new NodeProcess(loneFlags(directory))
+    let node = new NodeProcess(standaloneFlags(directory))
     let { http } = await node.ready()
     const batch = async (checks: readonly object[], operation: object): Promise<void> => {
-      const answer = await fetch(`${http}/v1/batch`, {
+      const response = await fetch(`${http}/v1/batch`, {
         method: 'POST',
         headers: { 'content-type': 'application/json' },
         body: JSON.stringify({ checks, operations: [operation] })
       })
-      expect.is(answer.status, 200, await answer.text())
+      expect.is(response.status, 200, await response.text())
     }
     const { revision } = JSON.parse((await setKey(http, 'a', one)).body) as { readonly revision: number }
-    expect.is((await ask(http, 'POST', '/set', `key=b&value=${other}&ttl=600`)).status, 200)
+    expect.is((await sendHttp(http, 'POST', '/set', `key=b&value=${other}&ttl=600`)).status, 200)
     const segment = (): Buffer => readFileSync(join(directory, 'log', '0000000001.segment'))
     await eventually('the states are stored', () =>
       [Buffer.from('a'), Buffer.from('b')].every((key) => segment().includes(dataKey(bucketOf(key), key)))
@@ -32,7 +41,7 @@ suite('large values in a real node', ({ test }) => {
       [1, 1]
     )
 
-    node = new NodeProcess(loneFlags(directory))
+    node = new NodeProcess(standaloneFlags(directory))
     ;({ http } = await node.ready())
     await batch(
       [
@@ -51,7 +60,7 @@ suite('large values in a real node', ({ test }) => {
   test('are never served if they are damaged, but can be listed, replaced and deleted, also under a watch', async () => {
     const directory = temporaryDirectory()
     const value = randomBytes(4096).toString('hex')
-    const start = (): NodeProcess => new NodeProcess(loneFlags(directory))
+    const start = (): NodeProcess => new NodeProcess(standaloneFlags(directory))
     let node = start()
     let { http } = await node.ready()
     for (const key of ['{t}a', '{t}b']) await setKey(http, key, value)
@@ -65,14 +74,20 @@ suite('large values in a real node', ({ test }) => {
     ;({ http } = await node.ready())
     expect.match((await getKey(http, '{t}a')).body, 'is damaged')
     expect.match(
-      (await ask(http, 'POST', '/v1/batch', JSON.stringify({ operations: [{ op: 'expire', key: '{t}a', ttl: 600 }] })))
-        .body,
+      (
+        await sendHttp(
+          http,
+          'POST',
+          '/v1/batch',
+          JSON.stringify({ operations: [{ op: 'expire', key: '{t}a', ttl: 600 }] })
+        )
+      ).body,
       'is damaged'
     )
-    expect.match((await ask(http, 'GET', '/v1/kv?values=false')).body, /"keys".*\{t\}a.*\{t\}b.*\{t\}c/)
+    expect.match((await sendHttp(http, 'GET', '/v1/kv?values=false')).body, /"keys".*\{t\}a.*\{t\}b.*\{t\}c/)
     const watch = await fetch(`${http}/v1/watch`)
-    expect.is((await ask(http, 'POST', '/set', 'key={t}a&value=new&ttl=600')).status, 200)
-    await ask(http, 'DELETE', `/v1/kv/${encodeURIComponent('{t}b')}`)
+    expect.is((await sendHttp(http, 'POST', '/set', 'key={t}a&value=new&ttl=600')).status, 200)
+    await sendHttp(http, 'DELETE', `/v1/kv/${encodeURIComponent('{t}b')}`)
     expect.equal(
       [watch.status, (await getKey(http, '{t}a')).body, (await getKey(http, '{t}b')).status],
       [200, 'new', 404]

@@ -1,14 +1,14 @@
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
-import { Page, Terminal } from './followed-page.js'
+import { DocumentationPage, ScriptedTerminal } from './followed-page.js'
 import type { Step } from './followed-page.js'
 import { eventually } from './processes.js'
 import { mount, takeSpace, unmount } from './small-disks.js'
 
-const page = new Page('docs/how-to/disaster-recovery.md')
+const page = new DocumentationPage('docs/how-to/disaster-recovery.md')
 const [check] = page.steps('Check the cluster first') as [Step]
-const [replace, isWhole] = page.steps('Permanent loss of one machine') as [Step, Step]
+const [replace, checkHealth] = page.steps('Permanent loss of one machine') as [Step, Step]
 const [declareC = '', startC = ''] = replace.commands.trim().split('\n')
 const [start, isStarted, set, loseC] = page.steps('Recovery drill') as [Step, Step, Step, Step]
 const FILE =
@@ -22,15 +22,15 @@ const as = (name: string, commands: string): string =>
 
 const MEBIBYTE = 1024 * 1024
 const smallDisk = mount(128 * MEBIBYTE)
-const terminals: Terminal[] = []
-async function open(environment: Readonly<Record<string, string>> = {}): Promise<Terminal> {
-  const terminal = await Terminal.open(environment)
+const terminals: ScriptedTerminal[] = []
+async function open(environment: Readonly<Record<string, string>> = {}): Promise<ScriptedTerminal> {
+  const terminal = await ScriptedTerminal.open(environment)
   terminals.push(terminal)
   return terminal
 }
 
 /** Starts the page's practice cluster, and one extra node for each letter in `more`. */
-async function practise(more = '', environment: Readonly<Record<string, string>> = {}): Promise<Terminal> {
+async function practise(more = '', environment: Readonly<Record<string, string>> = {}): Promise<ScriptedTerminal> {
   const terminal = await open(environment)
   await terminal.follow(start)
   for (const name of more) await terminal.type(as(name, startC))
@@ -39,24 +39,25 @@ async function practise(more = '', environment: Readonly<Record<string, string>>
 }
 
 /** Waits until the node's failure is detected. Before that, `leave` would treat it as a running node. */
-async function declareLost(terminal: Terminal, name: string): Promise<void> {
+async function declareLost(terminal: ScriptedTerminal, name: string): Promise<void> {
   await terminal.follow({ ...check, prints: `${name} dead …` })
   expect.match(await terminal.type(as(name, declareC)), /is no longer a member/)
 }
 
-const logOf = ({ directory }: Terminal, name: string): string => readFileSync(join(directory, `${name}.log`), 'utf8')
+const logOf = ({ directory }: ScriptedTerminal, name: string): string =>
+  readFileSync(join(directory, `${name}.log`), 'utf8')
 
 const flows: Readonly<Record<string, () => Promise<void>>> = {
   'one of three nodes is permanently lost: it is declared lost before its successor starts, and another time only afterwards':
     async () => {
       const terminal = await practise()
-      await terminal.follow(loseC, check, replace, isWhole, ...page.steps('Verify the recovery'), loseC)
+      await terminal.follow(loseC, check, replace, checkHealth, ...page.steps('Verify the recovery'), loseC)
       await terminal.type(startC)
       await eventually('the new one says what it waits for', () =>
         logOf(terminal, 'c').includes('gokeydb leave HOST:PORT -node=c')
       )
       expect.match(await terminal.type(declareC), /c is lost, and another node has its name and its place/)
-      await terminal.follow(isWhole)
+      await terminal.follow(checkHealth)
       await terminal.close()
     },
 
@@ -65,10 +66,10 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
       const terminal = await practise('', { GOKEYDB_TUNING_REPLACE_AFTER_MS: '2000' })
       await terminal.type(loseC.commands.split('\n')[0] as string)
       await terminal.type(as('d', startC))
-      await terminal.follow(isWhole)
+      await terminal.follow(checkHealth)
       const [, replaced] = page.steps('A disk is damaged, or full') as [Step, Step]
       await terminal.type(replaced.commands) // `leave` fails if the cluster has removed c already
-      await terminal.follow({ ...isWhole, prints: `c alive …\n…\n${isWhole.prints}` })
+      await terminal.follow({ ...checkHealth, prints: `c alive …\n…\n${checkHealth.prints}` })
       await terminal.close()
     },
 
@@ -77,7 +78,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
     for (const name of 'ed') {
       await terminal.type(as(name, loseC.commands))
       await declareLost(terminal, name)
-      await terminal.follow(isWhole)
+      await terminal.follow(checkHealth)
     }
     await terminal.close('SIGTERM')
     const [copy, ...drill] = page.steps('Copies of the data directories') as [Step, ...Step[]]
@@ -94,7 +95,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
     const [successor] = page.steps('With static placement') as [Step]
     const startOfFile = successor.commands.trim().split('\n')[1] as string
     for (const name of 'abc') await terminal.type(as(name, startOfFile))
-    await terminal.follow(isStarted, loseC, successor, isWhole)
+    await terminal.follow(isStarted, loseC, successor, checkHealth)
     await terminal.close()
   },
 
@@ -103,12 +104,12 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
     for (const name of 'bc') await terminal.type(as(name, loseC.commands.split('\n')[0] as string))
     await terminal.follow(...page.steps('Quorum loss'))
     await terminal.type(startC)
-    await terminal.follow(isWhole)
+    await terminal.follow(checkHealth)
     await terminal.type(
       `${loseC.commands.split('\n')[0]}\nfor file in data/c/db/MANIFEST*; do echo damaged > $file; done\n${startC}`
     )
     const [damaged, replaced] = page.steps('A disk is damaged, or full') as [Step, Step]
-    await terminal.follow(damaged, replaced, isWhole)
+    await terminal.follow(damaged, replaced, checkHealth)
     await terminal.close()
   },
 
@@ -117,7 +118,7 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
     for (const name of 'bc') await terminal.type(as(name, loseC.commands))
     await terminal.follow(...page.steps('Forced recovery'))
     for (const name of 'bc') await terminal.type(as(name, startC))
-    await terminal.follow(isWhole)
+    await terminal.follow(checkHealth)
     await terminal.close()
   },
 
@@ -145,11 +146,11 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
       const [, , isFull] = page.steps('A disk is damaged, or full') as [Step, Step, Step]
       symlinkSync(smallDisk, join(terminal.directory, 'data/c'))
       await terminal.type(startC)
-      await terminal.follow(isWhole)
+      await terminal.follow(checkHealth)
       const giveBack = takeSpace(smallDisk, 2 * MEBIBYTE)
       await terminal.follow(isFull)
       giveBack()
-      await terminal.follow({ ...isFull, prints: isWhole.prints })
+      await terminal.follow({ ...isFull, prints: checkHealth.prints })
     }
     await terminal.close()
   }

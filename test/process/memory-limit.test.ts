@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto'
 import { VALUE_BYTES_MAX } from '../../src/ports/index.js'
 import { expect, skipped, suite } from '../harness.js'
 import { anonymousMib, canLimitMemory, MemoryGroup } from './memory-groups.js'
-import { ask, each, eventually, getKey, NodeProcess, Stop, temporaryDirectory } from './processes.js'
-import type { HttpAnswer } from './processes.js'
+import { sendHttp, each, eventually, getKey, NodeProcess, StopWaitingError, temporaryDirectory } from './processes.js'
+import type { HttpResponse } from './processes.js'
 
 const LIMIT_MIB = 256
 const CONNECTIONS = 64
@@ -23,17 +23,17 @@ suite('a node with a memory limit', ({ test }) => {
       const group = canLimitMemory() ? new MemoryGroup(LIMIT_MIB) : undefined
       const node = group === undefined ? startIn(undefined, `--memory=${LIMIT_MIB}MiB`) : startIn(group)
       let peakMib = 0
-      const answered = async (send: () => Promise<HttpAnswer>): Promise<string> => {
+      const sendUntilServed = async (send: () => Promise<HttpResponse>): Promise<string> => {
         let body = ''
         await eventually(
           'a request succeeds',
           async () => {
             if (node.exit !== undefined)
-              throw new Stop(`the node ended with ${JSON.stringify(node.exit)}: ${node.err.slice(-1000)}`)
-            const answer = await send()
+              throw new StopWaitingError(`the node ended with ${JSON.stringify(node.exit)}: ${node.err.slice(-1000)}`)
+            const response = await send()
             peakMib = Math.max(peakMib, anonymousMib(node.child.pid))
-            body = answer.body
-            return answer.status === 200
+            body = response.body
+            return response.status === 200
           },
           60_000,
           250
@@ -45,13 +45,13 @@ suite('a node with a memory limit', ({ test }) => {
         const value = randomBytes(VALUE_BYTES_MAX / 2).toString('hex')
         const keys = Array.from({ length: CONNECTIONS }, (_, i) => `key-${i}`)
         await each(keys, CONNECTIONS, async (key) => {
-          await answered(() => ask(http, 'POST', '/set', `key=${key}&value=${value}`))
+          await sendUntilServed(() => sendHttp(http, 'POST', '/set', `key=${key}&value=${value}`))
         })
         await each(keys, CONNECTIONS, async (key) => {
-          expect.ok((await answered(() => getKey(http, key))) === value, key)
+          expect.ok((await sendUntilServed(() => getKey(http, key))) === value, key)
         })
         expect.match(node.err, `"limitBytes":${LIMIT_MIB * 1024 * 1024}`)
-        expect.match((await ask(http, 'GET', '/status')).body, `"memoryBytes":${LIMIT_MIB * 1024 * 1024}`)
+        expect.match((await sendHttp(http, 'GET', '/status')).body, `"memoryBytes":${LIMIT_MIB * 1024 * 1024}`)
         expect.ok(peakMib < LIMIT_MIB, `the node took ${peakMib} MiB`)
       } finally {
         await node.kill()

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
-import { ask, each, eventually, getKey, NodeProcess, setKey, temporaryDirectory } from './processes.js'
+import { sendHttp, each, eventually, getKey, NodeProcess, setKey, temporaryDirectory } from './processes.js'
 
 const NAMES = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7', 'n8']
 
@@ -15,7 +15,7 @@ interface Seen {
  * Eight nodes without a configuration file: the first bootstraps the cluster, and the others join it. Every start uses
  * other ports.
  */
-class Eight {
+class EightNodeCluster {
   readonly directory = temporaryDirectory()
   readonly nodes = new Map<string, NodeProcess>()
   readonly http = new Map<string, string>()
@@ -58,10 +58,10 @@ class Eight {
   }
 
   /** Whether all nodes see all eight alive at their current ports. If not, throws an error with what one node sees. */
-  async isWhole(): Promise<boolean> {
+  async isConverged(): Promise<boolean> {
     const expected = NAMES.map((name) => `${name} alive ${this.at(name)}`)
     for (const name of NAMES) {
-      const { members } = JSON.parse((await ask(this.at(name), 'GET', '/v1/members')).body) as { members: Seen[] }
+      const { members } = JSON.parse((await sendHttp(this.at(name), 'GET', '/v1/members')).body) as { members: Seen[] }
       const seen = members.map((member) => `${member.name} ${member.health} ${member.http}`).sort()
       if (JSON.stringify(seen) !== JSON.stringify(expected)) throw new Error(`${name} sees ${seen.join(', ')}`)
     }
@@ -76,7 +76,7 @@ class Eight {
 }
 
 suite('eight nodes whose addresses change, in real processes', ({ test, after }) => {
-  const cluster = new Eight()
+  const cluster = new EightNodeCluster()
   after(() => cluster.stop())
 
   test(
@@ -84,7 +84,7 @@ suite('eight nodes whose addresses change, in real processes', ({ test, after })
     async () => {
       await cluster.start(['n1'])
       await cluster.start(NAMES.slice(1))
-      await eventually('all nodes see each other', () => cluster.isWhole(), 60_000)
+      await eventually('all nodes see each other', () => cluster.isConverged(), 60_000)
       await eventually('a write succeeds', async () => (await setKey(cluster.at('n8'), 'kept', 'value')).status === 200)
     },
     { limitMs: 110_000 }
@@ -97,7 +97,7 @@ suite('eight nodes whose addresses change, in real processes', ({ test, after })
         await cluster.node(name).kill()
         await cluster.start([name])
       }
-      await eventually('all nodes see each other at their new ports', () => cluster.isWhole(), 60_000)
+      await eventually('all nodes see each other at their new ports', () => cluster.isConverged(), 60_000)
       await each(NAMES, 8, async (name) => {
         expect.is((await getKey(cluster.at(name), 'kept')).body, 'value')
       })
@@ -111,7 +111,7 @@ suite('eight nodes whose addresses change, in real processes', ({ test, after })
       const half = NAMES.filter((_, i) => i % 2 === 0) // includes the node that bootstrapped the cluster
       await Promise.all(half.map((name) => cluster.node(name).kill()))
       await cluster.start(half)
-      await eventually('all nodes see each other at their new ports', () => cluster.isWhole(), 60_000)
+      await eventually('all nodes see each other at their new ports', () => cluster.isConverged(), 60_000)
       await each(NAMES, 8, async (name) => {
         expect.is((await getKey(cluster.at(name), 'kept')).body, 'value')
       })

@@ -40,14 +40,14 @@ export const ip = (...args: string[]): void => {
 }
 
 /** A network namespace, kept alive by a process that sleeps in it. */
-export class Namespace {
+export class NetworkNamespace {
   readonly #holder: ChildProcess
 
   private constructor(holder: ChildProcess) {
     this.#holder = holder
   }
 
-  static async make(): Promise<Namespace> {
+  static async make(): Promise<NetworkNamespace> {
     const holder = spawn('unshare', ['--net', 'sh', '-c', 'echo up; exec sleep 3600'], {
       stdio: ['ignore', 'pipe', 'inherit']
     })
@@ -61,7 +61,7 @@ export class Namespace {
         reject(new Error('a namespace could not be made'))
       })
     })
-    const namespace = new Namespace(holder)
+    const namespace = new NetworkNamespace(holder)
     namespace.ip('link', 'set', 'lo', 'up')
     return namespace
   }
@@ -104,15 +104,15 @@ export class Namespace {
 const SWITCH = 'switch'
 
 /** A simulated machine: a network namespace with its own addresses. */
-export class Machine {
+export class NamespaceMachine {
   /** The address at which the other machines reach this one, through the switch. */
   readonly address: string
   /** The address at which the test reaches this machine. It works even when the machine is unplugged. */
   readonly controlAddress: string
-  readonly #namespace: Namespace
+  readonly #namespace: NetworkNamespace
   readonly #plug: string
 
-  private constructor(namespace: Namespace, number: number) {
+  private constructor(namespace: NetworkNamespace, number: number) {
     this.#namespace = namespace
     this.#plug = `plug${number}`
     this.address = `10.77.0.${number}`
@@ -120,9 +120,9 @@ export class Machine {
   }
 
   /** @param number 1–254, different for each machine */
-  static async make(number: number): Promise<Machine> {
-    const namespace = await Namespace.make()
-    const machine = new Machine(namespace, number)
+  static async make(number: number): Promise<NamespaceMachine> {
+    const namespace = await NetworkNamespace.make()
+    const machine = new NamespaceMachine(namespace, number)
     namespace.wire(machine.#plug, 'wire', `${machine.address}/24`)
     namespace.wire(`control${number}`, 'control', `${machine.controlAddress}/24`)
     ip('address', 'add', `10.78.${number}.1/24`, 'dev', `control${number}`)

@@ -102,7 +102,7 @@ export class NodeProcess {
       `the node is ${expected}; stderr: ${this.err.slice(-2000)}`,
       () => {
         if (this.exit !== undefined)
-          throw new Stop(`the node ended with ${JSON.stringify(this.exit)}: ${this.err.slice(-2000)}`)
+          throw new StopWaitingError(`the node ended with ${JSON.stringify(this.exit)}: ${this.err.slice(-2000)}`)
         return this.out.split('\n').length > index + 1
       },
       limitMs
@@ -125,9 +125,9 @@ export class NodeProcess {
 }
 
 /** Thrown by a condition that can never become true. */
-export class Stop extends Error {}
+export class StopWaitingError extends Error {}
 
-/** Waits until a condition holds. If the condition throws an error, that means "not yet", except for `Stop`. */
+/** Waits until a condition holds. If the condition throws an error, that means "not yet", except for `StopWaitingError`. */
 export async function eventually(
   what: string,
   condition: () => boolean | Promise<boolean>,
@@ -141,7 +141,7 @@ export async function eventually(
       if (await condition()) return
       last = undefined
     } catch (error) {
-      if (error instanceof Stop) throw error
+      if (error instanceof StopWaitingError) throw error
       last = error
     }
     if (performance.now() > endMs)
@@ -152,7 +152,7 @@ export async function eventually(
   }
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number
   readonly body: string
   readonly headers: Readonly<Record<string, string | string[] | undefined>>
@@ -161,13 +161,13 @@ export interface HttpAnswer {
 const agent = new Agent({ keepAlive: true, maxSockets: 64 })
 
 /** One HTTP request; rejects if no response came. */
-export function ask(
+export function sendHttp(
   base: string,
   method: string,
   path: string,
   form?: string,
   headers: Readonly<Record<string, string>> = {}
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     const sent = request(
       base + path,
@@ -203,14 +203,14 @@ export function ask(
   })
 }
 
-export const setKey = (base: string, key: string, value: string, query = ''): Promise<HttpAnswer> =>
-  ask(base, 'POST', `/set${query}`, `key=${encodeURIComponent(key)}&value=${encodeURIComponent(value)}`)
+export const setKey = (base: string, key: string, value: string, query = ''): Promise<HttpResponse> =>
+  sendHttp(base, 'POST', `/set${query}`, `key=${encodeURIComponent(key)}&value=${encodeURIComponent(value)}`)
 
-export const getKey = (base: string, key: string, query = ''): Promise<HttpAnswer> =>
-  ask(base, 'GET', `/get?key=${encodeURIComponent(key)}${query}`)
+export const getKey = (base: string, key: string, query = ''): Promise<HttpResponse> =>
+  sendHttp(base, 'GET', `/get?key=${encodeURIComponent(key)}${query}`)
 
 export async function json(base: string, path: string): Promise<unknown> {
-  return JSON.parse((await ask(base, 'GET', path)).body)
+  return JSON.parse((await sendHttp(base, 'GET', path)).body)
 }
 
 /** Runs `work` for every item, at most `width` at once. */
@@ -253,7 +253,7 @@ function isFree(port: number): Promise<boolean> {
 }
 
 /** The flags with which a lone node runs on `directory`, at ports that the system chooses. */
-export const loneFlags = (directory: string): string[] => [
+export const standaloneFlags = (directory: string): string[] => [
   '--data',
   directory,
   '--port',

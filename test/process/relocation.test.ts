@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
-import { ask, eventually, getKey, json, NodeProcess, setKey, temporaryDirectory } from './processes.js'
+import { sendHttp, eventually, getKey, json, NodeProcess, setKey, temporaryDirectory } from './processes.js'
 
 interface Member {
   readonly name: string
@@ -11,7 +11,7 @@ interface Member {
 const KEYS = 200
 
 /** Nodes that form a cluster with just `--join` and no configuration file, the way a new user would start them. */
-class Joined {
+class JoinedCluster {
   readonly directory = temporaryDirectory()
   readonly nodes = new Map<string, NodeProcess>()
   readonly http = new Map<string, string>()
@@ -77,7 +77,7 @@ class Joined {
   }
 }
 
-async function complete(cluster: Joined, at: string): Promise<void> {
+async function complete(cluster: JoinedCluster, at: string): Promise<void> {
   for (let i = 0; i < KEYS; i++) {
     const { status, body } = await getKey(cluster.at(at), `key ${i}`, '&timeout=20000')
     if (status !== 200 || body !== `value ${i}`) throw new Error(`key ${i} at ${at}: ${status} ${body}`)
@@ -85,7 +85,7 @@ async function complete(cluster: Joined, at: string): Promise<void> {
 }
 
 suite('nodes that joined by multiaddr alone, in real processes', ({ test, after }) => {
-  const cluster = new Joined()
+  const cluster = new JoinedCluster()
   after(() => cluster.stop())
 
   test(
@@ -115,8 +115,8 @@ suite('nodes that joined by multiaddr alone, in real processes', ({ test, after 
       await cluster.start('d')
       await cluster.start('e')
       // The cluster expects the first node to return: no replica is moved until an operator declares it lost.
-      const farewell = new NodeProcess(['leave', cluster.at('b').replace('http://', ''), '-node=a'])
-      expect.equal(await farewell.exited, { code: 0, signal: null }, farewell.err + farewell.out)
+      const leaveCommand = new NodeProcess(['leave', cluster.at('b').replace('http://', ''), '-node=a'])
+      expect.equal(await leaveCommand.exited, { code: 0, signal: null }, leaveCommand.err + leaveCommand.out)
       await eventually(
         'the new nodes hold replicas',
         async () => (await cluster.held('d')) > 0 && (await cluster.held('e')) > 0,
@@ -138,7 +138,7 @@ suite('nodes that joined by multiaddr alone, in real processes', ({ test, after 
       const leave = new NodeProcess(['leave', cluster.at('b').replace('http://', ''), '-node=c'])
       expect.is((await leave.exited).code, 1)
       expect.match(leave.err, /the cluster was not changed: .*every partition should have/)
-      expect.is((await ask(cluster.at('b'), 'POST', '/v1/cluster/leave?member=nobody')).status, 404)
+      expect.is((await sendHttp(cluster.at('b'), 'POST', '/v1/cluster/leave?member=nobody')).status, 404)
       await complete(cluster, 'b')
     },
     { limitMs: 60_000 }

@@ -6,7 +6,7 @@ import { SAMPLE } from '../config/sample.js'
 import { expect, suite } from '../harness.js'
 import { slowness } from '../slowness.js'
 import {
-  ask,
+  sendHttp,
   each,
   eventually,
   freePorts,
@@ -56,14 +56,14 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
     await each([...written], 16, async ([key, value]) => {
       for (const name of through) {
         // A starved machine may need seconds for an election.
-        const answer = await getKey(at(name), key, '&timeout=30000')
-        expect.is(answer.status, 200, `${key} through ${name}: ${answer.body}`)
-        expect.is(answer.body, value, `${key} through ${name}`)
+        const response = await getKey(at(name), key, '&timeout=30000')
+        expect.is(response.status, 200, `${key} through ${name}: ${response.body}`)
+        expect.is(response.body, value, `${key} through ${name}`)
       }
     })
   }
 
-  async function mastersAtHome(): Promise<void> {
+  async function waitForPreferredMasters(): Promise<void> {
     await eventually('every partition is mastered by its preferred master', async () => {
       for (const name of ['node1', 'node4']) {
         for (const { role, master, preferred } of await partitionsOf(at(name))) {
@@ -84,9 +84,13 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
     }
     await start(...NAMES)
     await each(NAMES, 6, async (name) => {
-      await eventually(`${name} is ready`, async () => (await ask(at(name), 'GET', '/readyz')).status === 200, 30_000)
+      await eventually(
+        `${name} is ready`,
+        async () => (await sendHttp(at(name), 'GET', '/readyz')).status === 200,
+        30_000
+      )
     })
-    await mastersAtHome()
+    await waitForPreferredMasters()
   })
 
   test(
@@ -97,8 +101,8 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
         16,
         async ([key, i]) => {
           const value = `value of ${key}`
-          const answer = await setKey(at(NAMES[i % 6] as string), key, value)
-          expect.is(answer.status, 200, answer.body)
+          const response = await setKey(at(NAMES[i % 6] as string), key, value)
+          expect.is(response.status, 200, response.body)
           written.set(key, value)
         }
       )
@@ -108,10 +112,10 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   )
 
   test("a key that was set with curl's request format can be read", async () => {
-    const set = await ask(at('node2'), 'POST', '/set', 'key=mykey&value=myvalue')
+    const set = await sendHttp(at('node2'), 'POST', '/set', 'key=mykey&value=myvalue')
     expect.is(set.status, 200)
     expect.is((JSON.parse(set.body) as { key: string }).key, 'mykey')
-    expect.is((await ask(at('node5'), 'GET', '/get?key=mykey')).body, 'myvalue')
+    expect.is((await sendHttp(at('node5'), 'GET', '/get?key=mykey')).body, 'myvalue')
   })
 
   test('"gokeydb partitions" and "gokeydb members" show all masters and all versions through one slave', async () => {
@@ -134,9 +138,9 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   })
 
   test('a slave serves linearizable reads, and local reads report their maximum age', async () => {
-    const answer = await getKey(at('node3'), 'key-1', '&consistency=local')
-    expect.ok(answer.status === 200 || answer.status === 404, answer.body)
-    expect.match(String(answer.headers['x-max-age-ms']), /^\d+$/)
+    const response = await getKey(at('node3'), 'key-1', '&consistency=local')
+    expect.ok(response.status === 200 || response.status === 404, response.body)
+    expect.match(String(response.headers['x-max-age-ms']), /^\d+$/)
   })
 
   test(
@@ -146,8 +150,8 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
       // Keys of both groups: one of the groups has lost its master.
       await eventually('writes succeed again', async () => {
         for (const key of KEYS.slice(0, 16)) {
-          const answer = await setKey(at('node2'), key, `second value of ${key}`, '?timeout=2500')
-          if (answer.status !== 200) return false
+          const response = await setKey(at('node2'), key, `second value of ${key}`, '?timeout=2500')
+          if (response.status !== 200) return false
           written.set(key, `second value of ${key}`)
         }
         return true
@@ -162,7 +166,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
           own.every(({ partition, appliedIndex }) => appliedIndex === other.get(partition)?.appliedIndex)
         )
       })
-      await mastersAtHome()
+      await waitForPreferredMasters()
       await allThere(NAMES)
     },
     { limitMs: 90_000 }
@@ -203,13 +207,13 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
       http.set('seventh', ready.http)
       await eventually(
         'the seventh is ready',
-        async () => (await ask(ready.http, 'GET', '/readyz')).status === 200,
+        async () => (await sendHttp(ready.http, 'GET', '/readyz')).status === 200,
         30_000
       )
       await allThere(['seventh'])
       await each(KEYS.slice(0, 50), 8, async (key) => {
-        const answer = await setKey(ready.http, key, `third value of ${key}`)
-        expect.is(answer.status, 200, answer.body)
+        const response = await setKey(ready.http, key, `third value of ${key}`)
+        expect.is(response.status, 200, response.body)
         written.set(key, `third value of ${key}`)
       })
       await allThere(['seventh', 'node1', 'node6'])
@@ -235,7 +239,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
       http.set('seventh', back.http)
       await eventually(
         'the seventh is ready again',
-        async () => (await ask(back.http, 'GET', '/readyz')).status === 200,
+        async () => (await sendHttp(back.http, 'GET', '/readyz')).status === 200,
         30_000
       )
       await allThere(['seventh'])
@@ -248,7 +252,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   test(
     'on SIGTERM a node transfers its leaderships and exits with 0; writes through the others do not wait for an election',
     async () => {
-      await mastersAtHome()
+      await waitForPreferredMasters()
       const node1 = nodes.get('node1') as NodeProcess
       let longestMs = 0
       let stop = false
@@ -256,8 +260,8 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
         for (let i = 0; !stop; i++) {
           const begunMs = performance.now()
           const key = KEYS[i % 50] as string
-          const answer = await setKey(at('node2'), key, `fourth value ${i}`)
-          expect.is(answer.status, 200, answer.body)
+          const response = await setKey(at('node2'), key, `fourth value ${i}`)
+          expect.is(response.status, 200, response.body)
           written.set(key, `fourth value ${i}`)
           longestMs = Math.max(longestMs, performance.now() - begunMs)
         }
@@ -269,7 +273,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
       expect.ok(longestMs < 1500 * slowness(), `the slowest write took ${Math.round(longestMs)} ms`)
       await allThere(['node2', 'node5'])
       await start('node1')
-      await mastersAtHome()
+      await waitForPreferredMasters()
     },
     { limitMs: 60_000 }
   )

@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto'
 import { statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, skipped, suite } from '../harness.js'
-import { ask, each, eventually, json, NodeProcess, Stop } from './processes.js'
-import type { HttpAnswer } from './processes.js'
+import { sendHttp, each, eventually, json, NodeProcess, StopWaitingError } from './processes.js'
+import type { HttpResponse } from './processes.js'
 import { mount, takeSpace, unmount } from './small-disks.js'
 
 const MEBIBYTE = 1024 * 1024
@@ -18,11 +18,11 @@ const takenBytes = (directory: string): number => {
 const randomText = (): string => randomBytes((VALUE_BYTES * 3) / 4).toString('base64url')
 
 /** Writes values until a `/set` request is rejected. Returns the number of accepted values, and the rejection. */
-async function fill(http: string): Promise<{ readonly count: number; readonly refusal: HttpAnswer }> {
+async function fill(http: string): Promise<{ readonly count: number; readonly rejection: HttpResponse }> {
   const value = randomText()
   for (let count = 0; ; count++) {
-    const answer = await ask(http, 'POST', '/set?timeout=15000', `key=k${count}&value=${count}${value}`)
-    if (answer.status !== 200) return { count, refusal: answer }
+    const response = await sendHttp(http, 'POST', '/set?timeout=15000', `key=k${count}&value=${count}${value}`)
+    if (response.status !== 200) return { count, rejection: response }
   }
 }
 
@@ -65,8 +65,9 @@ suite('A small disk', ({ test, afterEach }) => {
    */
   const post = async (http: string, path: string, form: string): Promise<void> => {
     await eventually(`${path} ${form.slice(0, 20)} is done`, async () => {
-      if (nodes.some(({ exit, child }) => exit !== undefined && !child.killed)) throw new Stop('a node has ended')
-      const { status, body } = await ask(http, 'POST', `${path}?timeout=15000`, form)
+      if (nodes.some(({ exit, child }) => exit !== undefined && !child.killed))
+        throw new StopWaitingError('a node has ended')
+      const { status, body } = await sendHttp(http, 'POST', `${path}?timeout=15000`, form)
       if (status !== 200) throw new Error(`${status} ${body}`)
       return true
     })
@@ -106,13 +107,13 @@ suite('A small disk', ({ test, afterEach }) => {
   testNodes('that is full accepts deletions, also after a crash, and is nearly empty some time later', async () => {
     const directory = disk(192 * MEBIBYTE)
     const before = start(directory, '--partitions', '1')
-    const { count, refusal } = await fill((await before.listening()).http)
-    expect.is(refusal.status, 507, refusal.body)
+    const { count, rejection } = await fill((await before.listening()).http)
+    expect.is(rejection.status, 507, rejection.body)
     expect.ok(count > 40, `${count} values`)
     await before.kill()
     const giveBack = takeSpace(directory)
     const { http } = await start(directory).listening()
-    expect.is((await ask(http, 'GET', '/get?key=k0')).status, 200)
+    expect.is((await sendHttp(http, 'GET', '/get?key=k0')).status, 200)
     giveBack()
     await deleteAll(http, count)
     await eventually('the disk space is free again', () => takenBytes(directory) < 70 * MEBIBYTE, 120_000, 100)
@@ -129,14 +130,15 @@ suite('A small disk', ({ test, afterEach }) => {
       const giveBack = takeSpace(directory)
       let count = 20
       for (; count < 60; count++)
-        if ((await ask(http, 'POST', '/set?timeout=1000', `key=k${count}&value=${count}${value}`)).status !== 200) break
+        if ((await sendHttp(http, 'POST', '/set?timeout=1000', `key=k${count}&value=${count}${value}`)).status !== 200)
+          break
       expect.ok(count < 60, 'the disk cannot take that much')
       for (const key of ['k0', `k${count - 1}`])
-        expect.is((await ask(http, 'GET', `/get?key=${key}&consistency=local`)).status, 200, key)
+        expect.is((await sendHttp(http, 'GET', `/get?key=${key}&consistency=local`)).status, 200, key)
       giveBack()
       await post(http, '/set', 'key=again&value=1')
       for (let index = 0; index < count; index++) {
-        const { body } = await ask(http, 'GET', `/get?key=k${index}`)
+        const { body } = await sendHttp(http, 'GET', `/get?key=k${index}`)
         expect.ok(body === `${index}${value}`, `k${index} is as it was acknowledged`)
       }
     }
@@ -167,7 +169,7 @@ suite('A small disk', ({ test, afterEach }) => {
     for (const end = 2 * count; count < end;) await set()
     for (const key of ['k0', `k${count - 1}`])
       expect.is(
-        (await ask(smallHttp, 'GET', `/get?key=${key}`)).status,
+        (await sendHttp(smallHttp, 'GET', `/get?key=${key}`)).status,
         200,
         'it forwards reads of values that it lacks'
       )
@@ -175,7 +177,7 @@ suite('A small disk', ({ test, afterEach }) => {
     await post(http, '/set', 'key=last&value=here')
     await eventually(
       'the node with the small disk has caught up',
-      async () => (await ask(smallHttp, 'GET', '/get?key=last&consistency=local')).body === 'here',
+      async () => (await sendHttp(smallHttp, 'GET', '/get?key=last&consistency=local')).body === 'here',
       120_000,
       100
     )

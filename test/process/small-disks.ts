@@ -21,7 +21,7 @@ export function mount(sizeBytes: number): string | undefined {
  */
 export function takeSpace(directory: string, leftBytes = 0): () => void {
   const file = join(directory, 'other')
-  const piece = Buffer.alloc(1024 * 1024)
+  const chunk = Buffer.alloc(1024 * 1024)
   for (;;) {
     const { bavail, bsize } = statfsSync(directory)
     const excessBytes = bavail * bsize - leftBytes
@@ -30,7 +30,7 @@ export function takeSpace(directory: string, leftBytes = 0): () => void {
         rmSync(file, { force: true })
       }
     try {
-      appendFileSync(file, piece.subarray(0, excessBytes))
+      appendFileSync(file, chunk.subarray(0, excessBytes))
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error
     }

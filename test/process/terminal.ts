@@ -5,11 +5,11 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { endWithTests, eventually } from './processes.js'
 
-/** Whether `InTerminal` works on this machine. */
+/** Whether `PseudoTerminalProcess` works on this machine. */
 export const hasTerminals = (): boolean => String(spawnSync('script', ['--version']).stdout).includes('util-linux')
 
 /** A command that runs in a real pseudo-terminal, which the test can close. */
-export class InTerminal {
+export class PseudoTerminalProcess {
   /** All that the command has written to the terminal so far. */
   screen = ''
   readonly #directory: string

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
-import { ask, eventually, freePorts, NodeProcess, temporaryDirectory } from './processes.js'
+import { sendHttp, eventually, freePorts, NodeProcess, temporaryDirectory } from './processes.js'
 
 suite('a bootstrap member that is started again without its disk, in real processes', ({ test, after }) => {
   const directory = temporaryDirectory()
@@ -19,17 +19,17 @@ suite('a bootstrap member that is started again without its disk, in real proces
       nodes.push(node)
       return node
     }
-    const founder = start('a', 'a', 0)
-    await founder.ready()
+    const bootstrapMember = start('a', 'a', 0)
+    await bootstrapMember.ready()
     const old = ['b', 'c'].map((name, at) => start(name, name, at + 1, '--join', `127.0.0.1:${first + 3}`))
     for (const node of old) await node.ready()
-    await founder.kill()
+    await bootstrapMember.kill()
     const again = start('a', 'empty', 0)
 
     for (const node of [again, ...old]) {
       const { http } = await node.listening()
       await eventually('the log warns', () => node.err.includes('there are two clusters with this name'), 60_000)
-      expect.match((await ask(http, 'GET', '/metrics')).body, /^gokeydb_other_clusters 1$/m)
+      expect.match((await sendHttp(http, 'GET', '/metrics')).body, /^gokeydb_other_clusters 1$/m)
       const check = new NodeProcess(['check', http], {})
       expect.is((await check.exited).code, 2)
       expect.match(

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, skipped, suite } from '../harness.js'
-import { insideNamespace, Machine } from './namespaces.js'
-import { ask, each, eventually, getKey, NodeProcess, setKey, temporaryDirectory } from './processes.js'
+import { insideNamespace, NamespaceMachine } from './namespaces.js'
+import { sendHttp, each, eventually, getKey, NodeProcess, setKey, temporaryDirectory } from './processes.js'
 
 const LEFT = ['n1', 'n2', 'n3', 'n4']
 const RIGHT = ['n5', 'n6', 'n7', 'n8']
@@ -21,13 +21,13 @@ interface Seen {
  * Eight nodes on two machines. There are two data partitions (Raft groups), and each machine has the majority of the
  * replicas of one.
  */
-class Halves {
+class TwoMachineCluster {
   readonly directory = temporaryDirectory()
   readonly nodes = new Map<string, NodeProcess>()
-  readonly #machines: readonly [Machine, Machine]
+  readonly #machines: readonly [NamespaceMachine, NamespaceMachine]
   readonly #config = join(this.directory, 'config.yaml')
 
-  constructor(machines: readonly [Machine, Machine]) {
+  constructor(machines: readonly [NamespaceMachine, NamespaceMachine]) {
     this.#machines = machines
     const hosts = NAMES.map((name) => `    ${name}: ${this.machineOf(name).address}\n`).join('')
     writeFileSync(
@@ -54,7 +54,7 @@ ${hosts}tuning:
     )
   }
 
-  machineOf(name: string): Machine {
+  machineOf(name: string): NamespaceMachine {
     return this.#machines[LEFT.includes(name) ? 0 : 1]
   }
 
@@ -90,7 +90,7 @@ ${hosts}tuning:
    */
   async see(names: readonly string[], alive: readonly string[], others: RegExp): Promise<boolean> {
     for (const name of names) {
-      const { members } = JSON.parse((await ask(this.at(name), 'GET', '/v1/members')).body) as { members: Seen[] }
+      const { members } = JSON.parse((await sendHttp(this.at(name), 'GET', '/v1/members')).body) as { members: Seen[] }
       const wrong = NAMES.filter((other) => {
         const health = members.find((member) => member.name === other)?.health ?? 'missing'
         return alive.includes(other) ? health !== 'alive' : !others.test(health)
@@ -121,8 +121,8 @@ ${hosts}tuning:
 }
 
 const outside = insideNamespace(import.meta.url)
-const machines: readonly [Machine, Machine] | undefined =
-  outside === undefined ? [await Machine.make(1), await Machine.make(2)] : undefined
+const machines: readonly [NamespaceMachine, NamespaceMachine] | undefined =
+  outside === undefined ? [await NamespaceMachine.make(1), await NamespaceMachine.make(2)] : undefined
 
 suite('eight nodes on two machines, in real processes and network namespaces', ({ test, after }) => {
   if (machines === undefined) {
@@ -131,7 +131,7 @@ suite('eight nodes on two machines, in real processes and network namespaces', (
     })
     return
   }
-  const cluster = new Halves(machines)
+  const cluster = new TwoMachineCluster(machines)
   after(() => cluster.stop())
   /**
    * While the halves are isolated from each other, only the left one accepts writes to `leftKey`, and only the right

@@ -581,7 +581,14 @@ const mapToken: fc.Arbitrary<MapToken> = fc
       })
     )
   )
-  .map(([token, rights]) => ({ ...token, isAdmin: rights === null, read: [], write: [], databases: [], ...rights }))
+  .map(([token, permissions]) => ({
+    ...token,
+    isAdmin: permissions === null,
+    read: [],
+    write: [],
+    databases: [],
+    ...permissions
+  }))
 
 const admission = fc.record({
   closedEpoch: fc.option(mapEpoch, { nil: undefined }),
@@ -634,12 +641,12 @@ export const clusterMap: fc.Arbitrary<ClusterMap> = mapMembers.chain((members) =
         })
       ),
       plan: fc.option(plan, { nil: undefined, freq: 2 }),
-      foundingPower: fc.option(fc.nat(10), { nil: undefined }),
+      initialPower: fc.option(fc.nat(10), { nil: undefined }),
       recoveries: each(fc.option(recovery, { nil: undefined, freq: 1 }))
     })
-    .map(({ power, splits, replicas, initialVoters, ids, merges, plan, foundingPower, recoveries }) => {
-      const isUnderWay = plan?.state === 'running' || plan?.state === 'cancelling'
-      const partitions = rangesOf(power, isUnderWay ? splits : []).map((range, place): MapPartition => {
+    .map(({ power, splits, replicas, initialVoters, ids, merges, plan, initialPower, recoveries }) => {
+      const isInProgress = plan?.state === 'running' || plan?.state === 'cancelling'
+      const partitions = rangesOf(power, isInProgress ? splits : []).map((range, place): MapPartition => {
         const recovery = recoveries[place]
         return {
           id: ids?.[place] ?? toPartitionId(place),
@@ -650,9 +657,9 @@ export const clusterMap: fc.Arbitrary<ClusterMap> = mapMembers.chain((members) =
           ...(recovery === undefined ? {} : { recovery })
         }
       })
-      const initialPartitionCount = foundingPower === undefined ? 2 ** power : 2 ** foundingPower
+      const initialPartitionCount = initialPower === undefined ? 2 ** power : 2 ** initialPower
       return {
-        partitions: isUnderWay ? mergeSome(partitions, merges) : partitions,
+        partitions: isInProgress ? mergeSome(partitions, merges) : partitions,
         plan,
         initialPartitionCount,
         partitionIdMax: toPartitionId(Math.max(initialPartitionCount - 1, ...partitions.map(({ id }) => id)))
@@ -785,7 +792,7 @@ const groupPlacement: fc.Arbitrary<GroupPlacement> = fc
     ...(incomplete.length === 0 ? {} : { incomplete })
   }))
 
-const groupCopy: fc.Arbitrary<GroupReplica> = fc.record({
+const groupReplica: fc.Arbitrary<GroupReplica> = fc.record({
   partition,
   term,
   lastTerm: term,
@@ -799,7 +806,7 @@ const groupCopy: fc.Arbitrary<GroupReplica> = fc.record({
 })
 
 const maybeClusterId = fc.option(clusterId, { nil: undefined })
-const refusalCode = fc.constantFrom(
+const rejectionCode = fc.constantFrom(
   'version',
   'foreign_cluster',
   'configuration_differs',
@@ -817,7 +824,7 @@ const refusalCode = fc.constantFrom(
 )
 const changeOutcome: fc.Arbitrary<ChangeOutcome> = fc.oneof(
   fc.record({ kind: fc.constantFrom('done', 'not-coordinator') }),
-  fc.record({ kind: fc.constant('rejected' as const), code: refusalCode, reason: text(200) })
+  fc.record({ kind: fc.constant('rejected' as const), code: rejectionCode, reason: text(200) })
 )
 const stepKind = fc.constantFrom('split', 'move', 'merge')
 const planStep: fc.Arbitrary<PlanStep> = fc.record({
@@ -879,7 +886,7 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
     kind: fc.constant('replicas-reply' as const),
     id: count,
     epoch,
-    replicas: fc.array(groupCopy, { maxLength: 5 })
+    replicas: fc.array(groupReplica, { maxLength: 5 })
   }),
   fc.record({ kind: fc.constant('cluster-version-request' as const), promise: count }),
   fc.record({ kind: fc.constant('cluster-version-reply' as const), known: count, promised: count }),
@@ -1094,7 +1101,7 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
       kind: fc.constant('refuse' as const),
       reason: text(200),
       clusterId: maybeClusterId,
-      code: refusalCode,
+      code: rejectionCode,
       mark: fc.nat(2 ** 31 - 1)
     },
     { requiredKeys: ['kind', 'reason', 'clusterId', 'code'] }

@@ -61,7 +61,7 @@ export interface CodecCase {
   each(seed: number, runs: number, check: (sample: Sample) => void): void
   decode(bytes: Uint8Array): unknown
   /** `bytes` after one decode-encode round trip, and after two. The two results are equal if decoding loses nothing. */
-  again(bytes: Uint8Array): readonly [Buffer, Buffer]
+  roundTripTwice(bytes: Uint8Array): readonly [Buffer, Buffer]
 }
 
 export interface Sample {
@@ -96,7 +96,7 @@ function codecCase<Value>(protocol: string, message: string, codec: Codec<Value>
       )
     },
     decode: (bytes) => codec.decode(bytes),
-    again: (bytes) => {
+    roundTripTwice: (bytes) => {
       const once = codec.encode(codec.decode(bytes))
       return [once, codec.encode(codec.decode(once))]
     }
@@ -137,7 +137,7 @@ export const codecCases: readonly CodecCase[] = [
     decode: decodeSnapshotFrame,
     plain: snapshotPlain
   }),
-  codecCase('replication', 'LogRun', {
+  codecCase('replication', 'SegmentLogSimulation', {
     arbitrary: logEntries,
     encode: encodeLogEntries,
     decode: decodeLogEntries,

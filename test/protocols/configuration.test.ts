@@ -1,10 +1,6 @@
 import fc from 'fast-check'
 import { DecodeError, toMemberId } from '../../src/base/index.js'
-import {
-  decodeConfiguration,
-  encodeConfiguration,
-  findConfigurationProblem
-} from '../../protocols/replication/index.js'
+import { decodeConfiguration, encodeConfiguration, validateConfiguration } from '../../protocols/replication/index.js'
 import { expect, suite } from '../harness.js'
 import { configuration } from './arbitraries.js'
 
@@ -63,13 +59,13 @@ suite('the payload of a configuration entry', ({ test }) => {
       'voters that are not bytes': '0801',
       'a tag of field 0': '0001'
     })) {
-      let refusal: unknown
+      let rejection: unknown
       try {
         decodeConfiguration(hex(bytes))
       } catch (error) {
-        refusal = error
+        rejection = error
       }
-      expect.ok(refusal instanceof DecodeError, `${what}: ${String(refusal)}`)
+      expect.ok(rejection instanceof DecodeError, `${what}: ${String(rejection)}`)
     }
   })
 
@@ -77,7 +73,7 @@ suite('the payload of a configuration entry', ({ test }) => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         try {
-          expect.is(findConfigurationProblem(decodeConfiguration(bytes)), undefined)
+          expect.is(validateConfiguration(decodeConfiguration(bytes)), undefined)
         } catch (error) {
           if (!(error instanceof DecodeError)) throw error
         }

@@ -1,6 +1,6 @@
 import {
   AssertionError,
-  joinBytes,
+  concatBytes,
   Prng,
   toBucket,
   toEpoch,
@@ -347,7 +347,7 @@ suite('several frames', ({ test }) => {
       ] as const) {
         const parts = frames.flatMap((frame) => (frame instanceof Uint8Array ? [frame] : frame.parts))
         expect.ok(
-          frames.every((frame, index) => flat[index]?.equals(joinBytes(frame))),
+          frames.every((frame, index) => flat[index]?.equals(concatBytes(frame))),
           `seed ${seed}`
         )
         expect.ok(Buffer.concat(parts).equals(Buffer.concat(flat)), `seed ${seed}`)
@@ -399,20 +399,20 @@ suite('values', ({ test }) => {
 
   test('a deadline is rounded down and an age up, to whole milliseconds within the limits', () => {
     const within = (timeoutMs: number): KvMessage => request({ ...get, timeoutMs })
-    for (const [given, whole] of [
+    for (const [given, rounded] of [
       [0.9, 0],
       [1.1, 1],
       [-5, 0],
       [Infinity, 2 ** 32 - 1]
     ] as const)
-      expectSame(sent(within(given)), within(whole))
+      expectSame(sent(within(given)), within(rounded))
     const aged = (ageMsMax: number): KvMessage => response({ id: 1, kind: 'missing', revision, ageMsMax })
-    for (const [given, whole] of [
+    for (const [given, rounded] of [
       [0.1, 1],
       [7, 7],
       [Infinity, Number.MAX_SAFE_INTEGER]
     ] as const)
-      expectSame(sent(aged(given)), aged(whole))
+      expectSame(sent(aged(given)), aged(rounded))
   })
 
   test('payloads, keys and values are views of the received bytes', () => {

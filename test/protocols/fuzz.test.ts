@@ -34,7 +34,7 @@ suite('damaged bytes', ({ test, before }) => {
         const seed = `damaged ${codec.name}`
         const prng = new Prng(seed)
         const bases = basesOf(codec)
-        let refused = 0
+        let rejected = 0
         let slowestMs = 0
         for (let i = 0; i < mutants; i++) {
           const base = bases[prng.below(bases.length)] as Buffer
@@ -46,18 +46,18 @@ suite('damaged bytes', ({ test, before }) => {
             codec.decode(mutant)
           } catch (error) {
             if (!(error instanceof DecodeError)) throw new Error(where(), { cause: error })
-            refused++
+            rejected++
             continue
           } finally {
             slowestMs = Math.max(slowestMs, performance.now() - startMs)
           }
           // An accepted value must be legal: the encoder writes it without a failed assertion, and its bytes are
           // decoded to the same value.
-          const [once, again] = codec.again(mutant)
+          const [once, again] = codec.roundTripTwice(mutant)
           if (!once.equals(again)) expect.unreachable(where())
         }
-        expect.ok(refused > mutants / 10, `only ${refused} of ${mutants} were rejected`)
-        expect.ok(refused < mutants * 0.99, `${refused} of ${mutants} were rejected: the bases are not legal`)
+        expect.ok(rejected > mutants / 10, `only ${rejected} of ${mutants} were rejected`)
+        expect.ok(rejected < mutants * 0.99, `${rejected} of ${mutants} were rejected: the bases are not legal`)
         expect.ok(slowestMs < 20_000, `the slowest took ${slowestMs} ms`)
       },
       { limitMs: 300_000 }

@@ -56,7 +56,7 @@ function kvName(message: KvMessage): string {
   return response.kind === 'result' ? `result of ${response.result.kind}` : response.kind
 }
 
-const splitCopy = {
+const splitReplica = {
   partition: toPartitionId(1),
   term: toTerm(7),
   lastTerm: toTerm(6),
@@ -145,7 +145,7 @@ suite('the golden bytes', ({ test, after }) => {
   )
   golden(
     'cluster replicas-reply of a copy that was split',
-    [{ kind: 'replicas-reply', id: 7, epoch: toEpoch(9), replicas: [splitCopy] }],
+    [{ kind: 'replicas-reply', id: 7, epoch: toEpoch(9), replicas: [splitReplica] }],
     encodeClusterFrame,
     decodeClusterFrame
   )

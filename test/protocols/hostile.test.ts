@@ -49,8 +49,8 @@ import {
 
 const isDecodeError = (error: unknown): boolean => error instanceof DecodeError
 const hex = (text: string): Buffer => Buffer.from(text, 'hex')
-/** The bytes of `piece` (hex), `count` times. */
-const repeat = (piece: string, count: number): Buffer => Buffer.alloc((count * piece.length) / 2, hex(piece))
+/** The bytes of `chunk` (hex), `count` times. */
+const repeat = (chunk: string, count: number): Buffer => Buffer.alloc((count * chunk.length) / 2, hex(chunk))
 /** A frame with one message. `kind` is the field number of the message's body, which identifies the kind of message. */
 const frameOf = (kind: number, ...body: readonly Uint8Array[]): Buffer =>
   new Writer()

@@ -72,13 +72,13 @@ function changed(plain: Plain, changes: Readonly<Record<string, unknown>>): Plai
 type Changes = Readonly<Record<string, unknown>>
 
 /**
- * Returns checks for one message: the decoder has to reject each change passed to `refused`, and to accept each change
+ * Returns checks for one message: the decoder has to reject each change passed to `rejected`, and to accept each change
  * passed to `legal`.
  */
 function table(protocol: string, message: string, decode: (bytes: Uint8Array) => unknown) {
   const type = schemaType(protocol, message)
   return {
-    refused: (plain: Plain, changes: readonly Changes[]): void => {
+    rejected: (plain: Plain, changes: readonly Changes[]): void => {
       decode(schemaEncode(type, plain))
       for (const change of changes) {
         expect.throws(
@@ -111,7 +111,7 @@ const each = (path: string, values: readonly unknown[]): Changes[] => values.map
 
 suite('numbers and texts out of range', ({ test }) => {
   test('replication: partitions, votes and unsafe numbers', () => {
-    const { refused, partition } = table('replication', 'ReplicationFrame', decodeReplicationFrame)
+    const { rejected, partition } = table('replication', 'ReplicationFrame', decodeReplicationFrame)
     for (const [place, kind] of [
       'append',
       'appendReply',
@@ -125,10 +125,10 @@ suite('numbers and texts out of range', ({ test }) => {
     ].entries()) {
       const plain = replicationPlain(replicationSamples.slice(place, place + 1), false)
       partition(plain, `messages.0.${kind}.partition`)
-      refused(plain, each(`messages.0.${kind}.term`, [TOO_LARGE]))
+      rejected(plain, each(`messages.0.${kind}.term`, [TOO_LARGE]))
     }
     const state = table('replication', 'HardState', decodeHardState)
-    state.refused({ term: 1, vote: 1, commitIndex: 1 }, [
+    state.rejected({ term: 1, vote: 1, commitIndex: 1 }, [
       ...each('term', [TOO_LARGE]),
       ...each('commitIndex', [TOO_LARGE])
     ])
@@ -144,9 +144,9 @@ suite('numbers and texts out of range', ({ test }) => {
   })
 
   test("replication: the entries' terms never fall, are never 0, and never exceed the message's term; kinds are known; entries fit", () => {
-    const { refused, legal } = table('replication', 'ReplicationFrame', decodeReplicationFrame)
+    const { rejected, legal } = table('replication', 'ReplicationFrame', decodeReplicationFrame)
     const plain = replicationPlain(replicationSamples.slice(0, 1), false)
-    refused(plain, [
+    rejected(plain, [
       { 'messages.0.append.entries.1.term': 8 },
       { 'messages.0.append.entries.2.term': 9 },
       { 'messages.0.append.entries.2.term': 12 },
@@ -164,9 +164,9 @@ suite('numbers and texts out of range', ({ test }) => {
       { 'messages.0.append.entries.1.kind': 5 },
       { 'messages.0.append.entries.0.payload': bytes(5 * 1024 * 1024) }
     ])
-    const run = table('replication', 'LogRun', decodeLogEntries)
+    const run = table('replication', 'SegmentLogSimulation', decodeLogEntries)
     const runPlain = { firstIndex: 5, entries: [{ term: 3, kind: 2, payload: bytes(3) }, { kind: 1 }] }
-    run.refused(runPlain, [
+    run.rejected(runPlain, [
       { firstIndex: 0 },
       { firstIndex: Number.MAX_SAFE_INTEGER },
       { entries: [] },
@@ -180,16 +180,16 @@ suite('numbers and texts out of range', ({ test }) => {
   })
 
   test('kv: keys, values, deadlines, masters and what belongs to an operation', () => {
-    const { refused, legal, partition } = table('kv', 'KvFrame', decodeKvFrame)
+    const { rejected, legal, partition } = table('kv', 'KvFrame', decodeKvFrame)
     const get = kvPlain(kvSamples.slice(0, 1))
     const badKeys = [bytes(0), bytes(1025), Uint8Array.of(0xff), Uint8Array.of(0xc3), Uint8Array.of(0xed, 0xa0, 0x80)]
     const goodKeys = [bytes(1), bytes(1024), new Uint8Array(Buffer.from('käse😀\u0000'))]
-    refused(get, [...each('messages.0.get.key', badKeys), ...each('messages.0.get.id', [TOO_LARGE])])
+    rejected(get, [...each('messages.0.get.key', badKeys), ...each('messages.0.get.id', [TOO_LARGE])])
     legal(get, [...each('messages.0.get.key', goodKeys), ...each('messages.0.get.timeoutMs', [0, 2 ** 32 - 1])])
     partition(get, 'messages.0.get.partition')
     const set = kvPlain(kvSamples.slice(1, 2))
     partition(set, 'messages.0.write.partition')
-    refused(set, [
+    rejected(set, [
       ...each('messages.0.write.command.key', badKeys),
       { 'messages.0.write.command.value': bytes(1024 * 1024 + 1) },
       { 'messages.0.write.command.value': undefined },
@@ -202,13 +202,13 @@ suite('numbers and texts out of range', ({ test }) => {
       ...each('messages.0.write.command.value', [bytes(0), bytes(1024 * 1024)]),
       ...each('messages.0.write.command.key', goodKeys)
     ])
-    refused(kvPlain(kvSamples.slice(3, 4)), [{ 'messages.0.setResult.revision': TOO_LARGE }])
-    refused(kvPlain(kvSamples.slice(6, 7)), [
+    rejected(kvPlain(kvSamples.slice(3, 4)), [{ 'messages.0.setResult.revision': TOO_LARGE }])
+    rejected(kvPlain(kvSamples.slice(6, 7)), [
       { 'messages.0.value.revision': TOO_LARGE },
       { 'messages.0.value.value': bytes(1024 * 1024 + 1) }
     ])
     const failed = kvPlain(kvSamples.slice(8, 9))
-    refused(failed, [{ 'messages.0.failed.reason': 'x'.repeat(1025) }])
+    rejected(failed, [{ 'messages.0.failed.reason': 'x'.repeat(1025) }])
     legal(failed, [
       { 'messages.0.failed.reason': 'x'.repeat(1024) },
       ...each('messages.0.failed.master', [0, 2 ** 32 - 1])
@@ -216,9 +216,9 @@ suite('numbers and texts out of range', ({ test }) => {
   })
 
   test('kv: the payload of a log entry has only known operations and valid origins', () => {
-    const { refused, legal } = table('kv', 'CommandBatch', decodeOriginCommands)
+    const { rejected, legal } = table('kv', 'CommandBatch', decodeOriginCommands)
     const plain = originCommandsPlain(origins)
-    refused(plain, [
+    rejected(plain, [
       ...each('origins.0.commands.0.op', [0, 2, 3, 77]),
       ...each('origins.0.commands.1.op', [0, 1, 3]),
       ...each('origins.0.commands.0.key', [bytes(0), bytes(1025), Uint8Array.of(0x80)]),
@@ -228,12 +228,12 @@ suite('numbers and texts out of range', ({ test }) => {
   })
 
   test('kv: a log entry that changes a slice is valid', () => {
-    const { refused, legal } = table('kv', 'SliceCommand', decodeSliceCommand)
+    const { rejected, legal } = table('kv', 'SliceCommand', decodeSliceCommand)
     const split = { split: { mapEpoch: 1, at: 1, right: 7, master: 1 } }
     const absorb = { absorb: { mapEpoch: 1, right: 7, seal: 1, last: 1, index: 1, term: 1 } }
-    refused(split, [...each('split.at', [0, 1024]), ...each('split.right', [65_535]), ...each('split.master', [0])])
+    rejected(split, [...each('split.at', [0, 1024]), ...each('split.right', [65_535]), ...each('split.master', [0])])
     legal(split, [...each('split.at', [1023]), ...each('split.right', [0, 65_536, 2 ** 32 - 1])])
-    refused(absorb, [
+    rejected(absorb, [
       ...each('absorb.right', [65_535]),
       ...each('absorb.last', [0, 1024]),
       ...each('absorb.seal', [0, TOO_LARGE]),
@@ -242,15 +242,15 @@ suite('numbers and texts out of range', ({ test }) => {
       ...each('absorb.term', [0, TOO_LARGE])
     ])
     for (const kind of ['seal', 'unseal'])
-      refused({ [kind]: { mapEpoch: 1, seal: 1 } }, each(`${kind}.seal`, [undefined, 0, TOO_LARGE]))
+      rejected({ [kind]: { mapEpoch: 1, seal: 1 } }, each(`${kind}.seal`, [undefined, 0, TOO_LARGE]))
     expect.throws(() => decodeSliceCommand(Buffer.from('2a00', 'hex')), /unknown kind/)
   })
 
   test('membership: peers, names, addresses', () => {
-    const { refused, legal } = table('membership', 'MembershipFrame', decodeMembershipFrame)
+    const { rejected, legal } = table('membership', 'MembershipFrame', decodeMembershipFrame)
     const plain = membershipPlain([sync])
     const at = 'messages.0.sync.records.0'
-    refused(plain, [
+    rejected(plain, [
       ...each(`${at}.peer`, ['', 'node1', `${peerA}l`, peerA.repeat(3)]),
       ...each(`${at}.name`, ['', '.hidden', 'a/b', 'a b', 'ä', 'x'.repeat(65), '../../etc']),
       ...each(`${at}.multiaddrs`, [
@@ -274,13 +274,13 @@ suite('numbers and texts out of range', ({ test }) => {
       ...each(`${at}.http`, ['', `http://${'a'.repeat(249)}`])
     ])
     const nack = membershipPlain(membershipSamples.slice(3, 4))
-    refused(nack, [
+    rejected(nack, [
       { 'messages.0.nack.target': undefined },
       { 'messages.0.nack.target': 'nobody' },
       { 'messages.0.nack.sequence': TOO_LARGE }
     ])
     const digest = membershipPlain(membershipSamples.filter(({ kind }) => kind === 'digest'))
-    refused(
+    rejected(
       digest,
       ['listed', 'remembered'].flatMap((list) => [
         ...each(`messages.0.digest.${list}.0.peer`, [undefined, '', 'nobody']),
@@ -291,14 +291,14 @@ suite('numbers and texts out of range', ({ test }) => {
   })
 
   test('snapshot: headers, record sizes', () => {
-    const { refused, legal } = table('snapshot', 'SnapshotFrame', decodeSnapshotFrame)
+    const { rejected, legal } = table('snapshot', 'SnapshotFrame', decodeSnapshotFrame)
     legal(snapshotPlain(header), [
       ...each('header.partition', [1024, 2 ** 32 - 1]),
       { 'header.partition': 65_535, 'header.slice': undefined },
       ...each('header.slice.sealed', [0]),
       { 'header.slice.first': 0, 'header.slice.last': 1023 }
     ])
-    refused(snapshotPlain(header), [
+    rejected(snapshotPlain(header), [
       ...each('header.clusterId', [
         '',
         'ABCDEF112233445566778899aabbccdd',
@@ -314,7 +314,7 @@ suite('numbers and texts out of range', ({ test }) => {
       ...each('header.keyCount', [TOO_LARGE])
     ])
     const chunk = snapshotPlain(records)
-    refused(chunk, [
+    rejected(chunk, [
       ...each('records.records.0.key', [bytes(0), bytes(2049)]),
       ...each('records.records.1.value', [bytes(3_932_161)])
     ])
@@ -330,9 +330,9 @@ suite('numbers and texts out of range', ({ test }) => {
   })
 
   test('cluster: hello, rejections, bootstrap messages, map commands', () => {
-    const { refused, legal, partition } = table('cluster', 'ClusterFrame', decodeClusterFrame)
+    const { rejected, legal, partition } = table('cluster', 'ClusterFrame', decodeClusterFrame)
     const plain = (place: number): Plain => clusterPlain(clusterSamples.slice(place, place + 1))
-    refused(plain(0), [
+    rejected(plain(0), [
       ...each('messages.0.hello.clusterName', ['x'.repeat(257), 'ä'.repeat(129)]),
       ...each('messages.0.hello.clusterId', ['', 'nonsense']),
       ...each('messages.0.hello.name', ['', '-a']),
@@ -344,12 +344,12 @@ suite('numbers and texts out of range', ({ test }) => {
       ...each('messages.0.hello.clusterName', ['', 'ä'.repeat(128)]),
       ...each('messages.0.hello.version', [2, Number.MAX_SAFE_INTEGER])
     ])
-    refused(plain(1), [...each('messages.0.refuse.reason', ['x'.repeat(1025)])])
-    refused(plain(2), [...each('messages.0.bootstrapPropose.configuration', ['x'.repeat(65_537), undefined])])
+    rejected(plain(1), [...each('messages.0.refuse.reason', ['x'.repeat(1025)])])
+    rejected(plain(2), [...each('messages.0.bootstrapPropose.configuration', ['x'.repeat(65_537), undefined])])
     legal(plain(2), [...each('messages.0.bootstrapPropose.configuration', ['', 'x'.repeat(65_536)])])
-    refused(plain(6), [...each('messages.0.admitRequest.name', ['', '/etc/passwd'])])
+    rejected(plain(6), [...each('messages.0.admitRequest.name', ['', '/etc/passwd'])])
     const report = 'messages.0.placementReport.placements.0'
-    refused(plain(7), [
+    rejected(plain(7), [
       ...each(`${report}.voters`, [[], [1, 1], [0], Array.from({ length: 15 }, (_, id) => id + 10)]),
       ...each(`${report}.learners`, [[1], [2, 2], Array.from({ length: 8 }, (_, id) => id + 10)]),
       ...each(`${report}.term`, [TOO_LARGE]),
@@ -363,15 +363,15 @@ suite('numbers and texts out of range', ({ test }) => {
       { [`${report}.slice.first`]: 1023 }
     ])
     partition(plain(7), `${report}.partition`)
-    refused(plain(8), [
+    rejected(plain(8), [
       ...each('messages.0.changeRequest.command', [undefined, {}]),
       ...each('messages.0.changeRequest.command.leave.member', [0, 2 ** 32])
     ])
-    refused(plain(9), [...each('messages.0.changeReply.rejection.reason', ['x'.repeat(1025)])])
-    refused(plain(10), each('messages.0.planRequest.partitionCount', [3, 2048, 2 ** 31]))
+    rejected(plain(9), [...each('messages.0.changeReply.rejection.reason', ['x'.repeat(1025)])])
+    rejected(plain(10), each('messages.0.planRequest.partitionCount', [3, 2048, 2 ** 31]))
     legal(plain(10), each('messages.0.planRequest.partitionCount', [0, 1, 1024]))
     const plan = 'messages.0.planReply.plan'
-    refused(plain(11), [
+    rejected(plain(11), [
       ...each(`${plan}.waitingFor`, ['x'.repeat(1025)]),
       ...each(`${plan}.reason`, ['x'.repeat(1025)]),
       ...each(`${plan}.now`, [TOO_LARGE]),
@@ -379,9 +379,9 @@ suite('numbers and texts out of range', ({ test }) => {
       ...each(`${plan}.left.0.to`, [[], [0]])
     ])
     const command = table('cluster', 'MapCommand', decodeMapCommand)
-    command.refused({ place: { partition: 1, from: [1], to: [2] } }, [{ 'place.from': [] }, { 'place.to': [0] }])
+    command.rejected({ place: { partition: 1, from: [1], to: [2] } }, [{ 'place.from': [] }, { 'place.to': [0] }])
     command.partition({ place: { partition: 1, from: [1], to: [2] } }, 'place.partition')
-    command.refused({ bind: { name: 'a', peer: peerA } }, [
+    command.rejected({ bind: { name: 'a', peer: peerA } }, [
       { 'bind.name': '' },
       { 'bind.peer': 'x' },
       { bind: undefined }
@@ -390,7 +390,7 @@ suite('numbers and texts out of range', ({ test }) => {
   })
 
   test('cluster: the commands of a plan are valid', () => {
-    const { refused, legal, partition } = table('cluster', 'MapCommand', decodeMapCommand)
+    const { rejected, legal, partition } = table('cluster', 'MapCommand', decodeMapCommand)
     const scale = {
       scale: {
         partitionCount: 8,
@@ -400,7 +400,7 @@ suite('numbers and texts out of range', ({ test }) => {
       }
     }
     const at = 'scale.placement'
-    refused(scale, [
+    rejected(scale, [
       ...each('scale.partitionCount', [0, 3, 2048, 2 ** 31]),
       ...each('scale.sizeBytes', [TOO_LARGE]),
       ...each(`${at}.replicaCount`, [3, 8]),
@@ -421,31 +421,31 @@ suite('numbers and texts out of range', ({ test }) => {
       { [`${at}.replicaCount`]: 7, [`${at}.groups`]: [] },
       { [`${at}.replicaCount`]: 1, [`${at}.groups`]: [], [`${at}.names`]: [] }
     ])
-    refused({ split: { partitionCount: 8 } }, each('split.partitionCount', [undefined, 0, 3, 2048]))
-    refused({ cancel: { epoch: 0, reason: '' } }, [
+    rejected({ split: { partitionCount: 8 } }, each('split.partitionCount', [undefined, 0, 3, 2048]))
+    rejected({ cancel: { epoch: 0, reason: '' } }, [
       ...each('cancel.reason', [undefined, 'x'.repeat(1025)]),
       ...each('cancel.epoch', [undefined, TOO_LARGE])
     ])
-    refused({ finish: { epoch: 1 } }, each('finish.epoch', [undefined, 0, TOO_LARGE]))
+    rejected({ finish: { epoch: 1 } }, each('finish.epoch', [undefined, 0, TOO_LARGE]))
     const commitMerge = { commitMerge: { partition: 1, epoch: 1, sealedAt: { index: 1, term: 1 } } }
-    refused(commitMerge, [
+    rejected(commitMerge, [
       ...each('commitMerge.epoch', [0]),
       ...each('commitMerge.sealedAt', [undefined, {}, { index: 0, term: 1 }, { index: 1, term: 0 }])
     ])
     partition(commitMerge, 'commitMerge.partition')
     partition({ seal: { partition: 1 } }, 'seal.partition')
     for (const kind of ['unseal', 'merged']) {
-      refused({ [kind]: { partition: 1, epoch: 1 } }, each(`${kind}.epoch`, [undefined, 0]))
+      rejected({ [kind]: { partition: 1, epoch: 1 } }, each(`${kind}.epoch`, [undefined, 0]))
       partition({ [kind]: { partition: 1, epoch: 1 } }, `${kind}.partition`)
     }
   })
 
   test('cluster: a map is consistent', () => {
-    const { refused, legal } = table('cluster', 'ClusterFrame', decodeClusterFrame)
+    const { rejected, legal } = table('cluster', 'ClusterFrame', decodeClusterFrame)
     const plain = { messages: [{ map: clusterMapPlain(map) }] }
     const at = 'messages.0.map'
     const partitionsOf = (count: number): Plain[] => Array.from({ length: count }, () => ({ replicas: [1] }))
-    refused(plain, [
+    rejected(plain, [
       ...each(`${at}.epoch`, [0, TOO_LARGE]),
       ...each(`${at}.clusterName`, ['x'.repeat(257)]),
       ...each(`${at}.members`, [[]]),
@@ -464,7 +464,7 @@ suite('numbers and texts out of range', ({ test }) => {
       ...each(`${at}.members.1.peer`, [record.peer.replace('G', 'H')])
     ])
     const members = Array.from({ length: 513 }, (_, place) => ({ id: place + 1, name: `n${place}` }))
-    refused(plain, [
+    rejected(plain, [
       ...each(`${at}.memberIdMax`, [300, 2 ** 32]),
       ...each(`${at}.systemInitialVoters`, [[302], [1, 1], [0]]),
       ...each(`${at}.replicaCount`, [8]),
@@ -481,7 +481,7 @@ suite('numbers and texts out of range', ({ test }) => {
       [`${at}.partitions`]: [{ replicas: [1, 2, 3, 4, 5, 6, 7] }]
     })
     legal(wide, [{ [`${at}.members`]: members.slice(0, 512) }])
-    refused(changed(wide, { [`${at}.members`]: members.slice(0, 512) }), [
+    rejected(changed(wide, { [`${at}.members`]: members.slice(0, 512) }), [
       { [`${at}.members`]: members },
       { [`${at}.partitions.0.replicas`]: [1, 2, 3, 4, 5, 6, 7, 8] },
       { [`${at}.systemVoters`]: [1, 2, 3, 4, 5, 6] }
@@ -489,9 +489,9 @@ suite('numbers and texts out of range', ({ test }) => {
   })
 
   test('cluster: the partitions of a map have every bucket once, at every stage of a plan', () => {
-    const { refused, legal } = table('cluster', 'ClusterMap', decodeClusterMap)
+    const { rejected, legal } = table('cluster', 'ClusterMap', decodeClusterMap)
     const plain = clusterMapPlain(scalingMap)
-    refused(plain, [
+    rejected(plain, [
       // Hash buckets that belong to no partition or to two, and bucket ranges that cannot result from splitting
       // partitions in half.
       ...each('partitions.4.bucketCount', [undefined, 0, 64, 256, 2 ** 31]),
@@ -534,9 +534,9 @@ suite('numbers and texts out of range', ({ test }) => {
     ])
     const equal = { ...clusterMapPlain(map), plan: plain['plan'] }
     legal(equal, [...each('plan.state', [3, 4, 5, 6]), { initialPartitionCount: 1 }, { partitionIdMax: 2 ** 32 - 1 }])
-    refused(equal, [{ initialPartitionCount: 4 }, { partitionIdMax: 65_535 }, { partitionIdMax: 0 }])
+    rejected(equal, [{ initialPartitionCount: 4 }, { partitionIdMax: 65_535 }, { partitionIdMax: 0 }])
     legal(changed(equal, { 'partitions.1.replicas': [1, 300, 2] }), [{ 'partitions.1.merge': { epoch: 5 } }])
-    refused(changed(equal, { 'partitions.1.replicas': [1, 300, 2], 'plan.state': 5 }), [
+    rejected(changed(equal, { 'partitions.1.replicas': [1, 300, 2], 'plan.state': 5 }), [
       { 'partitions.1.merge': { epoch: 5 } }
     ])
   })

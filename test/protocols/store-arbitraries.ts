@@ -129,7 +129,7 @@ export const program: fc.Arbitrary<Program> = record(
         )
     ),
     scripts: few(record({ sum: text, text: maybe(text) })),
-    rights: maybe(record({ who: text, read: words, write: words, publish: words })),
+    permissions: maybe(record({ who: text, read: words, write: words, publish: words })),
     ticket: maybe(revision),
     received: maybe(few(revision, 1)),
     collectCount: maybe(fc.nat()),

@@ -89,7 +89,7 @@ function originReplyPlain({ command, reply, scope }: Program['steps'][number]['o
 export const programPlain = ({
   steps,
   scripts,
-  rights,
+  permissions,
   received = [],
   block,
   callLengths = [],
@@ -116,11 +116,11 @@ export const programPlain = ({
     'scripts',
     scripts.map(({ sum, text }) => wordsPlain(text === undefined ? [sum] : [sum, text]))
   ),
-  ...(rights && {
-    who: bytesPlain(rights.who),
-    read: wordsPlain(rights.read),
-    write: wordsPlain(rights.write),
-    publish: wordsPlain(rights.publish)
+  ...(permissions && {
+    who: bytesPlain(permissions.who),
+    read: wordsPlain(permissions.read),
+    write: wordsPlain(permissions.write),
+    publish: wordsPlain(permissions.publish)
   }),
   ...repeated('received', received),
   ...(block && { block: blockPlain(block) })

@@ -145,7 +145,7 @@ suite('strictness, at every field of every golden message', ({ test }) => {
     return { name, codec, tree: parse(codec.type, new Reader(Buffer.from(golden, 'hex'))) }
   })
 
-  function refusedWhere(change: WritePart, applies: (part: Part) => boolean): number {
+  function rejectedWhere(change: WritePart, applies: (part: Part) => boolean): number {
     let count = 0
     for (const { name, codec, tree } of samples) {
       for (const part of allParts(tree)) {
@@ -173,15 +173,15 @@ suite('strictness, at every field of every golden message', ({ test }) => {
   })
 
   test('a value of the wrong wire type is rejected', () => {
-    expect.ok(refusedWhere(wrongWireType, () => true) > 200)
+    expect.ok(rejectedWhere(wrongWireType, () => true) > 200)
   })
 
   test('a length beyond the end is rejected', () => {
-    expect.ok(refusedWhere(tooLong, () => true) > 200)
+    expect.ok(rejectedWhere(tooLong, () => true) > 200)
   })
 
   test('a repeated singular field is rejected', () => {
-    expect.ok(refusedWhere(twice, ({ schema }) => !schema.repeated || isPacked(schema)) > 150)
+    expect.ok(rejectedWhere(twice, ({ schema }) => !schema.repeated || isPacked(schema)) > 150)
   })
 
   test('a missing field is rejected unless the schema allows its absence', () => {
@@ -189,7 +189,7 @@ suite('strictness, at every field of every golden message', ({ test }) => {
       (!part.schema.repeated || isPacked(part.schema)) &&
       !(part.schema.partOf?.name === 'kind') &&
       !MAY_BE_ABSENT.has(nameOf(part))
-    expect.ok(refusedWhere(nothing, applies) > 150)
+    expect.ok(rejectedWhere(nothing, applies) > 150)
   })
 
   test('every optional field is absent in some sample', () => {
@@ -218,7 +218,7 @@ suite('strictness, at every field of every golden message', ({ test }) => {
 function codecName(golden: string): string {
   switch (golden) {
     case 'log run':
-      return 'replication LogRun'
+      return 'replication SegmentLogSimulation'
     case 'hard state':
       return 'replication HardState'
     case 'origin commands':

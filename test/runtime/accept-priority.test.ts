@@ -1,10 +1,10 @@
-import { AcceptPriority } from '../../src/runtime/accept-priority.js'
+import { ConnectionAcceptPrioritizer } from '../../src/runtime/accept-priority.js'
 import { expect, suite } from '../harness.js'
 
 /** The times of the turns, if one is due in every pass of the event loop, and each pass takes 1 ms. */
 function turnsMs(passCount: number, acceptsAt: (nowMs: number) => boolean): number[] {
   let [nowMs, acceptedCount] = [0, 0]
-  const priority = new AcceptPriority(
+  const priority = new ConnectionAcceptPrioritizer(
     () => acceptedCount,
     () => nowMs
   )

@@ -1,14 +1,14 @@
-import { HeapGrowth } from '../../src/runtime/heap-growth.js'
+import { HeapGrowthTuner } from '../../src/runtime/heap-growth.js'
 import { expect, suite } from '../harness.js'
 
 const MIB = 1024 * 1024
 
 /** The percentages after full collections that come every `everyMs`, and leave `liveMib` of each peak. */
 function percents(liveMib: number, everyMs: number, peaksMib: readonly number[], youngMib = 4): number[] {
-  const growth = new HeapGrowth()
+  const growth = new HeapGrowthTuner()
   return peaksMib.map((peakMib, at) => {
-    growth.collectedYoung(peakMib * MIB)
-    return growth.collectedAll(liveMib * MIB, youngMib * MIB, at * everyMs)
+    growth.recordYoungCollection(peakMib * MIB)
+    return growth.recordFullCollection(liveMib * MIB, youngMib * MIB, at * everyMs)
   })
 }
 

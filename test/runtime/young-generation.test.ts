@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { YoungLimit } from '../../src/runtime/young-generation.js'
+import { YoungGenerationSizer } from '../../src/runtime/young-generation.js'
 import { expect, skipped, suite } from '../harness.js'
 
 /** Allocates objects that survive collections, in many turns of the event loop. */
@@ -54,12 +54,12 @@ const RARE: Second = [4, 2, 650]
  * @param stallMs the first pause of each second takes this much longer
  */
 function limitsMib(seconds: readonly Second[], stallMs = 0): number[] {
-  const limit = new YoungLimit()
+  const limit = new YoungGenerationSizer()
   let [youngBytes, oldBytes] = [4 * MIB, 20 * MIB]
   return seconds.map(([count, pauseMs, promotedKib], second) => {
     for (let at = 1; at <= count; at++) {
       oldBytes = at % 20 === 0 ? 20 * MIB : oldBytes + promotedKib * 1024 // a full collection
-      limit.collected({
+      limit.recordCollections({
         nowMs: 1000 * (second + at / count),
         pausesMs: [pauseMs + (at === 1 ? stallMs : 0)],
         youngBytes,

@@ -1,9 +1,9 @@
-import { exponential, heavyTail, KeyedChance } from '../../sim/kernel/chance.js'
+import { exponential, heavyTail, KeyedRandom } from '../../sim/kernel/chance.js'
 import { expect, suite } from '../harness.js'
 
 suite('random numbers with integers only', ({ test }) => {
   test('the exponential table has the mean and the tail of the distribution', () => {
-    const chance = new KeyedChance('exponential')
+    const chance = new KeyedRandom('exponential')
     const count = 200_000
     let sum = 0
     let beyond = 0
@@ -32,7 +32,7 @@ suite('random numbers with integers only', ({ test }) => {
 
   test('the heavy tail stays below its maximum and reaches it', () => {
     expect.is(heavyTail(6_400_000, 0), 100_000)
-    const chance = new KeyedChance('tail')
+    const chance = new KeyedRandom('tail')
     let most = 0
     let upperHalf = 0
     for (let i = 0; i < 100_000; i++) {
@@ -46,12 +46,12 @@ suite('random numbers with integers only', ({ test }) => {
   })
 
   test('draws depend on seed, event and purpose, and are the same on every engine', () => {
-    const chance = new KeyedChance('fixed')
+    const chance = new KeyedRandom('fixed')
     expect.equal(
       [chance.uint32(0, 0), chance.uint32(1, 0), chance.uint32(0, 1), chance.uint32(2 ** 31, 0)],
       [3680654311, 3955957977, 2980866447, 1533891600]
     )
-    expect.is.not(new KeyedChance('other').uint32(0, 0), chance.uint32(0, 0))
+    expect.is.not(new KeyedRandom('other').uint32(0, 0), chance.uint32(0, 0))
     let hits = 0
     for (let i = 0; i < 100_000; i++) if (chance.oneIn(50, i, 3)) hits++
     expect.ok(Math.abs(hits - 2000) < 200, `${hits} of 100,000 one in 50`)

@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import { parseArguments } from '../../sim/cli/arguments.js'
-import { jobsOf } from '../../sim/cli/command.js'
-import { violationText } from '../../sim/cli/jobs.js'
+import { createJobs } from '../../sim/cli/command.js'
+import { formatViolation } from '../../sim/cli/jobs.js'
 import { expect, suite } from '../harness.js'
 import { temporaryDirectory } from '../process/processes.js'
 
@@ -36,7 +36,7 @@ suite('the command of the simulator', ({ test }) => {
     const seedsOf = (text: string, ...args: string[]): unknown => {
       writeFileSync(file, text)
       const parsed = parseArguments(['--scenario', file, ...args])
-      const found = 'problem' in parsed ? parsed : jobsOf(parsed)
+      const found = 'error' in parsed ? parsed : createJobs(parsed)
       return 'jobs' in found ? found.jobs.map(({ seed }) => seed) : found
     }
     expect.equal([seedsOf('seed: 73'), seedsOf('seed: 73', '--seed', '5'), seedsOf('nodes: 3')], [['73'], ['5'], ['1']])
@@ -44,7 +44,7 @@ suite('the command of the simulator', ({ test }) => {
 
   test('calls the partition of the cluster map "system", as the report page does', () => {
     const texts = [3, SYSTEM_PARTITION].map((partition) =>
-      violationText({ invariant: 'vote-once', atUs: 1000, node: 'node1', partition, text: 'twice' })
+      formatViolation({ invariant: 'vote-once', atUs: 1000, node: 'node1', partition, text: 'twice' })
     )
     expect.equal(texts, [
       'vote-once: at 1 ms on node1 (partition 3): twice',
@@ -53,12 +53,12 @@ suite('the command of the simulator', ({ test }) => {
   })
 
   test('rejects a number of nodes or operations that would have no effect', () => {
-    const problemOf = (args: string): string | undefined => {
+    const errorOf = (args: string): string | undefined => {
       const parsed = parseArguments(args.split(' '))
-      return 'problem' in parsed ? parsed.problem.split(':')[0] : undefined
+      return 'error' in parsed ? parsed.error.split(':')[0] : undefined
     }
     for (const life of ['', '--moving ', '--scaling ', '--leases '])
-      expect.is(problemOf(`${life}--nodes 4 --ops 10`), undefined, life)
+      expect.is(errorOf(`${life}--nodes 4 --ops 10`), undefined, life)
     for (const life of [
       '--steady',
       '--lies',
@@ -69,8 +69,8 @@ suite('the command of the simulator', ({ test }) => {
       '--kept',
       '--scenario some.yaml'
     ])
-      expect.is(problemOf(`${life} --nodes 4`), '--nodes', life)
+      expect.is(errorOf(`${life} --nodes 4`), '--nodes', life)
     for (const life of ['--steady', '--kept', '--scenario some.yaml'])
-      expect.is(problemOf(`${life} --ops 4`), '--ops', life)
+      expect.is(errorOf(`${life} --ops 4`), '--ops', life)
   })
 })

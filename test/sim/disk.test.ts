@@ -428,11 +428,11 @@ suite('a slow, stalled or full virtual disk', ({ test }) => {
   })
 
   test('a slow disk reports its factor to the simulation for flushes, but its callbacks are never slower', () => {
-    const asked: string[] = []
+    const requested: string[] = []
     const steps: Array<() => void> = []
     const disk = new VirtualDisk({
       defer: (step, kind, factor) => {
-        asked.push(`${kind} ${factor}`)
+        requested.push(`${kind} ${factor}`)
         steps.push(step)
       }
     })
@@ -440,7 +440,7 @@ suite('a slow, stalled or full virtual disk', ({ test }) => {
     disk.flushFactor = 100
     disk.write([put('b', '1')], ignore)
     for (let index = 0; index < steps.length; index++) steps[index]?.()
-    expect.equal(asked, ['flush 1', 'notify 1', 'flush 100', 'notify 1'])
+    expect.equal(requested, ['flush 1', 'notify 1', 'flush 100', 'notify 1'])
   })
 
   test('a full disk fails every write until there is space, including those of the next process', () => {

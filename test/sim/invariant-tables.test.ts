@@ -1,7 +1,7 @@
 import { DurableLog } from '../../sim/invariants/durable-log.js'
 import { EntryTable } from '../../sim/invariants/entry-table.js'
 import { StateTable } from '../../sim/invariants/state-table.js'
-import { firstDifference, TermRuns } from '../../sim/invariants/term-runs.js'
+import { firstDifference, RunLengthTermLog } from '../../sim/invariants/term-runs.js'
 import { Prng } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 import { settled } from './invariant-support.js'
@@ -11,7 +11,7 @@ suite('the tables behind the invariants', ({ test }) => {
   test('runs of terms give the same result for every index as a list of terms', () => {
     for (let seed = 0; seed < 50; seed++) {
       const random = new Prng(`runs ${seed}`)
-      const runs = new TermRuns()
+      const runs = new RunLengthTermLog()
       const terms = new Map<number, number>([[0, 0]])
       let base = 0
       let last = 0
@@ -48,10 +48,10 @@ suite('the tables behind the invariants', ({ test }) => {
   })
 
   test('the first difference of two logs is the first index at which their terms differ', () => {
-    const left = new TermRuns()
+    const left = new RunLengthTermLog()
     left.extend(5, 1)
     left.extend(9, 3)
-    const right = new TermRuns()
+    const right = new RunLengthTermLog()
     right.extend(7, 1)
     right.extend(9, 3)
     expect.is(firstDifference(left, right, 0, 9), 6)
@@ -83,12 +83,13 @@ suite('the tables behind the invariants', ({ test }) => {
 
   test('entries and states that all replicas have passed are forgotten', () => {
     const entries = new EntryTable()
-    for (let index = 1; index <= 3000; index++) expect.is(entries.see(index, 1, index === 1 ? 0 : 1, index), undefined)
+    for (let index = 1; index <= 3000; index++)
+      expect.is(entries.record(index, 1, index === 1 ? 0 : 1, index), undefined)
     expect.ok(entries.isPruneDue)
     entries.prune(2500)
     expect.is(entries.size, 500)
     expect.ok(!entries.isPruneDue)
-    expect.is(typeof entries.see(2600, 1, 1, 7), 'string')
+    expect.is(typeof entries.record(2600, 1, 1, 7), 'string')
     const states = new StateTable()
     const digest = (hash: number) => ({
       node: 'node1',
@@ -99,11 +100,11 @@ suite('the tables behind the invariants', ({ test }) => {
       revision: 1,
       keyCount: 1
     })
-    for (let applied = 1; applied <= 3000; applied++) expect.is(states.see(applied, digest(applied)), undefined)
+    for (let applied = 1; applied <= 3000; applied++) expect.is(states.record(applied, digest(applied)), undefined)
     expect.ok(states.isPruneDue)
     states.prune(2500)
     expect.is(states.size, 501)
-    expect.is(typeof states.see(2600, digest(1)), 'string')
+    expect.is(typeof states.record(2600, digest(1)), 'string')
   })
 
   test('only the selected invariants are reported, each once per node and partition', () => {

@@ -6,7 +6,7 @@ import { expect, suite } from '../harness.js'
 import {
   append,
   batchNumber,
-  birth,
+  splitRecords,
   data,
   dataGone,
   entry,
@@ -18,11 +18,11 @@ import {
   map,
   NAMES,
   report,
-  Script,
+  ScriptedCluster,
   slice,
   state
 } from './observer-support.js'
-import { ALL, bites, settled } from './invariant-support.js'
+import { ALL, expectViolations, settled } from './invariant-support.js'
 
 suite('invariants: partitions that split and merge, violated by', ({ test }) => {
   const NODES = ['node1', 'node2', 'node3']
@@ -30,12 +30,12 @@ suite('invariants: partitions that split and merge, violated by', ({ test }) => 
   /** The disk records that a node writes when it splits partition 0 into two halves. */
   const halves = (master = 1, voters?: readonly number[]) => [
     slice(0, [0, 511], { index: 3 }),
-    ...birth(1, master, voters),
+    ...splitRecords(1, master, voters),
     slice(1, [512, 1023])
   ]
 
   /** All nodes have committed a third entry, and none has applied it. */
-  function ready(): Script {
+  function ready(): ScriptedCluster {
     const script = settled()
     for (const node of NODES) script.write(node, log(entry(3, 1)))
     for (const node of NODES) script.write(node, hard(1, 1, 3))
@@ -46,7 +46,7 @@ suite('invariants: partitions that split and merge, violated by', ({ test }) => 
    * As in `ready`, but the third entry has split the partition. All nodes have committed an entry in the new partition,
    * `RIGHT`.
    */
-  function split(): Script {
+  function split(): ScriptedCluster {
     const script = ready()
     for (const node of NODES) script.write(node, ...halves())
     for (const node of NODES) script.write(node, logOf(RIGHT, entry(2, 2)))
@@ -63,29 +63,29 @@ suite('invariants: partitions that split and merge, violated by', ({ test }) => 
     for (const node of NODES) script.write(node, log(entry(4, 1)))
     for (const node of NODES)
       script.write(node, hard(1, 1, 4), ...gone(1), slice(0, [0, 1023], { index: 4, revision: 3 }))
-    bites(script)
+    expectViolations(script)
   })
 
   test('two replicas on one node that have the same buckets, as after an incorrect split or merge', () => {
     const script = ready()
     script.write('node1', ...halves(), slice(0, [0, 1023], { index: 3 }))
-    bites(script, 'one-holder')
+    expectViolations(script, 'one-holder')
   })
 
   test('nodes that record different first masters for a new partition, or different voters', () => {
     const script = ready()
     script.write('node1', ...halves())
     script.write('node2', ...halves(2))
-    bites(script, 'born-alike')
+    expectViolations(script, 'born-alike')
     script.write('node3', ...halves(1, [1, 2]))
-    bites(script, 'born-alike', 'born-alike')
+    expectViolations(script, 'born-alike', 'born-alike')
   })
 
   test('a partition whose state after a split differs between nodes', () => {
     const script = ready()
     script.write('node1', ...halves())
     script.write('node2', ...halves(), slice(1, [512, 1023], { revision: 4 }))
-    bites(script, 'state-hash')
+    expectViolations(script, 'state-hash')
   })
 
   test('a first master that is still master after a restart, without an election', () => {
@@ -95,7 +95,7 @@ suite('invariants: partitions that split and merge, violated by', ({ test }) => 
     script.start('node1')
     script.write('node1')
     script.turn('node1', mastering)
-    bites(script, 'election-safety')
+    expectViolations(script, 'election-safety')
   })
 
   test('a sealed partition that still changes', () => {
@@ -104,23 +104,23 @@ suite('invariants: partitions that split and merge, violated by', ({ test }) => 
     script.write('node1', logOf(RIGHT, entry(3, 2)))
     script.write('node2', logOf(RIGHT, entry(3, 2)))
     script.write('node1', hard(2, 1, 3, RIGHT), slice(1, [512, 1023], { index: 3, term: 2, sealed: 7, revision: 4 }))
-    bites(script, 'sealed-untouched')
+    expectViolations(script, 'sealed-untouched')
   })
 
   test('a merged partition that leaves records behind', () => {
     const script = split()
     script.write('node1', ...gone(1).slice(0, 1))
-    bites(script, 'nothing-left')
+    expectViolations(script, 'nothing-left')
   })
 })
 
 suite('invariants: states, violated by', ({ test }) => {
   test('a replica that is dropped before there is a newer replica', () => {
-    const script = new Script()
+    const script = new ScriptedCluster()
     script.write('node3', hard(1, 0, 0), state(0, 0, 9, 0), installing(1, 1))
-    bites(script)
+    expectViolations(script)
     script.write('node2', hard(1, 0, 0), data('b', 9, 'old'), state(0, 0, 9, ['b']), installing(1, 1))
-    bites(script, 'replica-kept')
+    expectViolations(script, 'replica-kept')
   })
 
   test('two replicas with different data at the same applied index', () => {
@@ -131,7 +131,7 @@ suite('invariants: states, violated by', ({ test }) => {
     script.send('node1', 'node2', append(1, 3, 1, 3, [next]))
     script.write('node1', hard(1, 1, 4), data('a', 1, 'x'), state(4, 1, 1, ['a']))
     script.write('node2', hard(1, 1, 4), data('a', 1, 'y'), state(4, 1, 1, ['a']))
-    bites(script, 'state-hash')
+    expectViolations(script, 'state-hash')
   })
 
   test('two replicas with a different revision, key count or applied term', () => {
@@ -142,7 +142,7 @@ suite('invariants: states, violated by', ({ test }) => {
     ] as const) {
       const script = settled()
       script.write('node2', other)
-      bites(script, ...invariants)
+      expectViolations(script, ...invariants)
     }
   })
 
@@ -150,7 +150,7 @@ suite('invariants: states, violated by', ({ test }) => {
     const script = settled()
     script.write('node1', data('a', 1, 'x'), data('b', 2, 'x'), state(2, 1, 0, ['a', 'b']))
     script.violations.length = 0
-    const lone = new Script(['node1'])
+    const lone = new ScriptedCluster(['node1'])
     lone.write(
       'node1',
       hard(1, 1, 1),
@@ -159,53 +159,53 @@ suite('invariants: states, violated by', ({ test }) => {
       data('b', 2, 'x'),
       state(1, 1, 2, ['a', 'b'])
     )
-    bites(lone)
+    expectViolations(lone)
     lone.write('node1', hard(1, 1, 2), log(entry(2, 1)), dataGone('a'), dataGone('missing'), state(2, 1, 3, ['b']))
-    bites(lone)
+    expectViolations(lone)
     lone.write('node1', hard(1, 1, 3), log(entry(3, 1)), dataGone('b'), state(3, 1, 4, ['b']))
-    bites(lone, 'key-count')
+    expectViolations(lone, 'key-count')
   })
 
   test('replicas that differ at the end, by a key, a value or an applied index', () => {
     const values = settled()
-    const replace = (script: Script, operation: ReturnType<typeof data>): void => {
+    const replace = (script: ScriptedCluster, operation: ReturnType<typeof data>): void => {
       if (operation.kind === 'put') script.disk('node2').set(Buffer.from(operation.key).toString('hex'), operation)
     }
     values.atEnd('node1', 'node2', 'node3')
-    bites(values)
+    expectViolations(values)
     replace(values, data('a', 1, 'x'))
     values.atEnd('node1', 'node2')
-    bites(values, 'replicas-equal')
+    expectViolations(values, 'replicas-equal')
     expect.ok(values.violations[0]?.text.includes('"a"'), values.violations[0]?.text)
     const positions = settled()
     replace(positions, state(1, 1, 0, 0))
     positions.atEnd('node1', 'node3')
-    bites(positions)
+    expectViolations(positions)
     positions.atEnd('node1', 'node2', 'node3')
-    bites(positions, 'replicas-equal')
+    expectViolations(positions, 'replicas-equal')
     const marked = settled()
     replace(marked, installing(3, 1))
     marked.atEnd('node1', 'node2', 'node3')
-    bites(marked, 'replicas-equal')
+    expectViolations(marked, 'replicas-equal')
   })
 
   test('a batch with a number other than the next, with none, or with two', () => {
     const skipped = settled()
     skipped.submitRaw('node1', hard(1, 1, 2), batchNumber(99))()
-    bites(skipped, 'batch-sequence')
+    expectViolations(skipped, 'batch-sequence')
     const missing = settled()
     missing.submitRaw('node1', hard(1, 1, 2))()
-    bites(missing, 'batch-sequence')
+    expectViolations(missing, 'batch-sequence')
     const lost = settled()
     lost.submit('node1', hard(1, 1, 2))
     lost.write('node1', hard(1, 1, 2))
-    bites(lost, 'batch-sequence')
+    expectViolations(lost, 'batch-sequence')
   })
 
   test('a frame that cannot be decoded', () => {
     const script = settled()
-    script.observer.sent(1, 'node1', 'node2', 'replication', Buffer.from('0affff', 'hex'))
-    bites(script, 'frame-readable')
+    script.observer.onSent(1, 'node1', 'node2', 'replication', Buffer.from('0affff', 'hex'))
+    expectViolations(script, 'frame-readable')
   })
 
   test('the tests of the invariants violate every invariant', () => {
@@ -230,33 +230,33 @@ suite('the invariants of access', ({ test }) => {
     })
 
   test('each peer that joins a closed cluster needs an invite of its own', () => {
-    const script = new Script()
+    const script = new ScriptedCluster()
     for (const [name, key] of [
       ['a', 'one'],
       ['a', 'two'],
       ['b', 'one'],
       ['c', 'two']
     ] as const)
-      script.observer.access.invited(peerOf(name), peerOf(key))
+      script.observer.access.onInvited(peerOf(name), peerOf(key))
     script.write('node1', closed(2))
     script.write('node1', closed(4, 'a', 'b'))
-    bites(script)
+    expectViolations(script)
     script.write('node1', closed(6, 'a', 'b', 'c', 'd'))
-    bites(script, 'invite-once', 'invited-only')
+    expectViolations(script, 'invite-once', 'invited-only')
   })
 
   test('a revoked peer is sent nothing by a node that has stored the revocation', () => {
     const script = settled()
     script.write('node2', closed(2))
     script.send('node1', 'node3', append(1, 2, 1, 2))
-    bites(script)
+    expectViolations(script)
     script.write('node1', closed(2))
     script.send('node1', 'node3', append(1, 2, 1, 2))
-    bites(script, 'revoked-shut-out')
+    expectViolations(script, 'revoked-shut-out')
   })
 
   test('a revoked token may be in an older map, but in no newer one', () => {
-    const script = new Script()
+    const script = new ScriptedCluster()
     const tokens = [
       {
         name: 'web',
@@ -273,8 +273,8 @@ suite('the invariants of access', ({ test }) => {
     script.write('node1', withToken(2))
     script.write('node1', map(NAMES, { epoch: toEpoch(3), clusterVersion: 4 }))
     script.write('node2', withToken(2))
-    bites(script)
+    expectViolations(script)
     script.write('node2', withToken(4))
-    bites(script, 'token-stays-revoked')
+    expectViolations(script, 'token-stays-revoked')
   })
 })

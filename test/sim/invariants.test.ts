@@ -12,14 +12,14 @@ import {
   logGone,
   logStart,
   onBack,
-  refuse,
+  reject,
   report,
-  Script,
+  ScriptedCluster,
   state,
   storageKey,
   vote
 } from './observer-support.js'
-import { bites, settled } from './invariant-support.js'
+import { expectViolations, settled } from './invariant-support.js'
 
 suite('invariants: a correct run has no violations', ({ test }) => {
   test('an election, replication, a new election, compaction and restarts', () => {
@@ -37,14 +37,14 @@ suite('invariants: a correct run has no violations', ({ test }) => {
     script.write('node2', logStart(2, 1), logGone(1), logGone(2))
     script.turn('node2', report('master', 2, 3, 3))
     script.atEnd('node1', 'node2', 'node3')
-    bites(script)
+    expectViolations(script)
   })
 
   test('a vote may still be sent after a later one has reached the disk', () => {
     const script = settled()
     script.write('node3', hard(4, 2, 2))
     script.send('node3', 'node1', vote(3))
-    bites(script)
+    expectViolations(script)
   })
 
   test('uncommitted entries may be overwritten', () => {
@@ -58,11 +58,11 @@ suite('invariants: a correct run has no violations', ({ test }) => {
     script.send('node2', 'node1', append(2, 2, 1, 3, [entry(3, 2)]))
     script.write('node1', hard(2, 0, 3), log(entry(3, 2)), state(3, 2, 0, 0))
     script.send('node1', 'node2', accept(2, 3))
-    bites(script)
+    expectViolations(script)
   })
 
   test('a snapshot replaces a log and a state, and only its end is compared', () => {
-    const script = new Script()
+    const script = new ScriptedCluster()
     script.elect('node1', 'node2', 1)
     const first = entry(1, 1)
     script.send('node1', 'node2', append(1, 0, 0, 0, [first]))
@@ -78,7 +78,7 @@ suite('invariants: a correct run has no violations', ({ test }) => {
     script.clear('node3', storageKey('b'))
     script.send('node3', 'node1', accept(1, 1))
     script.atEnd('node1', 'node2', 'node3')
-    bites(script)
+    expectViolations(script)
   })
 })
 
@@ -86,13 +86,13 @@ suite('invariants: elections, violated by', ({ test }) => {
   test('two masters of one term, according to their messages', () => {
     const script = settled()
     script.send('node2', 'node3', append(1, 2, 1, 2))
-    bites(script, 'election-safety')
+    expectViolations(script, 'election-safety')
   })
 
   test('two masters of one term, according to their reports', () => {
     const script = settled()
     script.turn('node3', report('master', 1, 2, 2))
-    bites(script, 'election-safety')
+    expectViolations(script, 'election-safety')
   })
 
   test('a voter that votes for two candidates of one term', () => {
@@ -101,7 +101,7 @@ suite('invariants: elections, violated by', ({ test }) => {
     script.send('node3', 'node1', vote(2))
     script.write('node3', hard(3, 2, 2))
     script.send('node3', 'node2', vote(2))
-    bites(script, 'vote-once')
+    expectViolations(script, 'vote-once')
   })
 
   test('a voter that votes again after a restart', () => {
@@ -111,7 +111,7 @@ suite('invariants: elections, violated by', ({ test }) => {
     script.crash('node3')
     script.start('node3')
     script.send('node3', 'node2', vote(2))
-    bites(script, 'vote-once', 'vote-durability')
+    expectViolations(script, 'vote-once', 'vote-durability')
   })
 
   test('a vote that is sent before its batch is durable', () => {
@@ -119,26 +119,26 @@ suite('invariants: elections, violated by', ({ test }) => {
     script.write('node3', hard(2, 0, 2))
     const flush = script.submit('node3', hard(2, 1, 2))
     script.send('node3', 'node1', vote(2))
-    bites(script, 'vote-durability')
+    expectViolations(script, 'vote-durability')
     flush()
     script.send('node3', 'node1', vote(2))
-    bites(script, 'vote-durability')
+    expectViolations(script, 'vote-durability')
   })
 
   test('a vote for another candidate than the one on the disk', () => {
     const script = settled()
     script.write('node3', hard(2, 2, 2))
     script.send('node3', 'node1', vote(2))
-    bites(script, 'vote-durability')
+    expectViolations(script, 'vote-durability')
   })
 
   test('a reply in a term that is not durable', () => {
     const script = settled()
     script.submit('node3', hard(2, 0, 2))
     script.send('node3', 'node2', vote(3, { preVote: true }))
-    bites(script)
-    script.send('node3', 'node1', refuse(2, 2))
-    bites(script, 'term-durability')
+    expectViolations(script)
+    script.send('node3', 'node1', reject(2, 2))
+    expectViolations(script, 'term-durability')
   })
 
   test('a master that lacks a committed entry, according to its messages', () => {
@@ -148,9 +148,9 @@ suite('invariants: elections, violated by', ({ test }) => {
     script.forget('node3')
     script.start('node3')
     script.write('node3', hard(2, 3, 0))
-    bites(script)
+    expectViolations(script)
     script.send('node3', 'node1', append(2, 0, 0, 0, [entry(1, 2)]))
-    bites(script, 'leader-completeness')
+    expectViolations(script, 'leader-completeness')
   })
 
   test("an entry that is committed without being in a newer master's log", () => {
@@ -162,7 +162,7 @@ suite('invariants: elections, violated by', ({ test }) => {
     script.write('node1', log(entry(3, 1)))
     script.write('node3', log(entry(3, 1)))
     script.send('node1', 'node3', append(1, 3, 1, 3))
-    bites(script, 'leader-completeness')
+    expectViolations(script, 'leader-completeness')
   })
 })
 
@@ -172,7 +172,7 @@ suite('invariants: logs, violated by', ({ test }) => {
     script.send('node1', 'node2', append(1, 2, 1, 2, [entry(3, 1)]))
     const flush = script.submit('node2', log(entry(3, 1)))
     script.send('node2', 'node1', accept(1, 3))
-    bites(script, 'append-durability')
+    expectViolations(script, 'append-durability')
     flush()
   })
 
@@ -186,14 +186,14 @@ suite('invariants: logs, violated by', ({ test }) => {
     script.send('node2', 'node3', accept(2, 3))
     // the voter's log is longer than the candidate's, so its vote was wrong as well, but that cannot be seen from
     // outside
-    bites(script, 'append-durability')
+    expectViolations(script, 'append-durability')
   })
 
   test("an acknowledgement beyond the master's log", () => {
     const script = settled()
     script.write('node2', log(entry(3, 1)))
     script.send('node2', 'node1', accept(1, 3))
-    bites(script, 'append-durability')
+    expectViolations(script, 'append-durability')
   })
 
   test('a master that overwrites its log on the disk', () => {
@@ -201,7 +201,7 @@ suite('invariants: logs, violated by', ({ test }) => {
     script.write('node1', log(entry(3, 1)))
     script.send('node1', 'node2', append(1, 2, 1, 2, [entry(3, 1)]))
     script.write('node1', cut(3))
-    bites(script, 'leader-append-only')
+    expectViolations(script, 'leader-append-only')
   })
 
   test('a master that sends different entries than before', () => {
@@ -209,40 +209,40 @@ suite('invariants: logs, violated by', ({ test }) => {
     script.elect('node1', 'node2', 3, 2, 1, 2)
     script.send('node1', 'node2', append(3, 2, 1, 2, [entry(3, 3)]))
     script.send('node1', 'node3', append(3, 2, 1, 2, [entry(3, 2)]))
-    bites(script, 'leader-append-only')
+    expectViolations(script, 'leader-append-only')
   })
 
   test('the same entry with other bytes, in a message', () => {
     const script = settled()
     script.send('node1', 'node2', append(1, 2, 1, 2, [entry(3, 1)]))
     script.send('node1', 'node3', append(1, 2, 1, 2, [entry(3, 1, 'something else')]))
-    bites(script, 'log-matching')
+    expectViolations(script, 'log-matching')
   })
 
   test('the same entry with other bytes, on a disk', () => {
     const script = settled()
     script.send('node1', 'node2', append(1, 2, 1, 2, [entry(3, 1)]))
     script.write('node2', log(entry(3, 1, 'something else')))
-    bites(script, 'log-matching')
+    expectViolations(script, 'log-matching')
   })
 
   test('the same entry after different entries', () => {
     const script = settled()
     script.write('node3', hard(3, 0, 2), log(entry(3, 2), entry(4, 3)))
     script.write('node2', hard(3, 0, 2), log(entry(3, 3), entry(4, 3)))
-    bites(script, 'log-matching')
+    expectViolations(script, 'log-matching')
   })
 
   test('a committed entry that is deleted from a disk', () => {
     const script = settled()
     script.write('node3', hard(1, 1, 2), logGone(2))
-    bites(script, 'committed-kept', 'bootable')
+    expectViolations(script, 'committed-kept', 'bootable')
   })
 
   test('a committed entry that is replaced by another one', () => {
     const script = settled()
     script.write('node3', hard(2, 0, 2), log(entry(2, 2)))
-    bites(script, 'committed-kept')
+    expectViolations(script, 'committed-kept')
   })
 
   test('a committed entry that is missing after a restart', () => {
@@ -250,26 +250,26 @@ suite('invariants: logs, violated by', ({ test }) => {
     script.crash('node3')
     for (const [key, { key: bytes }] of script.disk('node3')) if (bytes[0] === 0x30) script.disk('node3').delete(key)
     script.start('node3')
-    bites(script, 'committed-kept')
+    expectViolations(script, 'committed-kept')
   })
 
   test('a log with a gap', () => {
     const script = settled()
     script.write('node3', log(entry(4, 1)))
-    bites(script, 'bootable')
+    expectViolations(script, 'bootable')
   })
 
   test('an entry whose term is newer than the term on its disk', () => {
     const script = settled()
     script.write('node3', log(entry(3, 2)))
-    bites(script, 'bootable')
+    expectViolations(script, 'bootable')
   })
 
   test('a record that cannot be decoded', () => {
     const script = settled()
     const { key } = log(entry(3, 1))
     script.write('node3', { kind: 'put', key, value: Buffer.from('0000000012ff', 'hex') })
-    bites(script, 'bootable')
+    expectViolations(script, 'bootable')
   })
 })
 
@@ -280,9 +280,9 @@ suite('invariants: commits, violated by', ({ test }) => {
     script.write('node1', log(entry(3, 1)))
     script.submit('node2', log(entry(3, 1)))
     script.send('node1', 'node2', append(1, 3, 1, 3))
-    bites(script) // no violation yet: the next disk write might store a new set of voters that makes the commit valid
+    expectViolations(script) // no violation yet: the next disk write might store a new set of voters that makes the commit valid
     script.submit('node1', log(entry(4, 1)))
-    bites(script, 'commit-durability')
+    expectViolations(script, 'commit-durability')
   })
 
   test('an entry of an earlier term that is committed only because a majority has it (figure 8)', () => {
@@ -297,9 +297,9 @@ suite('invariants: commits, violated by', ({ test }) => {
     script.send('node1', 'node2', append(3, 2, 1, 2, [entry(3, 1), entry(4, 3)]))
     script.write('node2', log(entry(3, 1)))
     script.send('node2', 'node1', accept(3, 3))
-    bites(script)
+    expectViolations(script)
     script.send('node1', 'node2', append(3, 4, 3, 3))
-    bites(script, 'commit-own-term')
+    expectViolations(script, 'commit-own-term')
   })
 
   test('a commit with durable copies only on a minority, according to a report', () => {
@@ -308,7 +308,7 @@ suite('invariants: commits, violated by', ({ test }) => {
     script.write('node1', log(entry(3, 1)))
     script.turn('node1', report('master', 1, 3, 3))
     script.submit('node1', log(entry(4, 1)))
-    bites(script, 'commit-durability')
+    expectViolations(script, 'commit-durability')
   })
 
   test('nothing if a commit counts acknowledgements of a node that has lost its disk since', () => {
@@ -321,16 +321,16 @@ suite('invariants: commits, violated by', ({ test }) => {
     script.disk('node2').clear()
     script.forget('node2')
     script.send('node1', 'node3', append(1, 3, 1, 3))
-    bites(script)
+    expectViolations(script)
   })
 
   test('on a single node, a commit before the entry is on its own disk', () => {
-    const script = new Script(['node1'])
+    const script = new ScriptedCluster(['node1'])
     script.write('node1', hard(1, 1, 0))
     script.submit('node1', log(entry(1, 1)))
     script.send('node1', 'node1', append(1, 0, 0, 1, [entry(1, 1)]))
     script.submit('node1', log(entry(2, 1)))
-    bites(script, 'commit-durability')
+    expectViolations(script, 'commit-durability')
   })
 
   test('two committed entries at one index', () => {
@@ -341,19 +341,19 @@ suite('invariants: commits, violated by', ({ test }) => {
     script.write('node2', hard(2, 0, 3))
     script.write('node1', log(entry(3, 1)))
     script.write('node1', hard(1, 1, 3))
-    bites(script, 'committed-prefix')
+    expectViolations(script, 'committed-prefix')
   })
 
   test('a term, a vote and a commit index that become older on the disk', () => {
     const terms = settled()
     terms.write('node3', hard(0, 0, 2))
-    bites(terms, 'term-monotonic', 'bootable')
+    expectViolations(terms, 'term-monotonic', 'bootable')
     const votes = settled()
     votes.write('node3', hard(1, 2, 2))
-    bites(votes, 'vote-stability')
+    expectViolations(votes, 'vote-stability')
     const commits = settled()
     commits.write('node3', hard(1, 1, 1), state(1, 1, 0, 0))
-    bites(commits, 'commit-monotonic')
+    expectViolations(commits, 'commit-monotonic')
   })
 
   test('a term, a vote and a commit index that are older after a restart', () => {
@@ -366,13 +366,13 @@ suite('invariants: commits, violated by', ({ test }) => {
       script.crash('node3')
       if (older.kind === 'put') script.disk('node3').set(Buffer.from(older.key).toString('hex'), older)
       script.start('node3')
-      bites(script, invariant)
+      expectViolations(script, invariant)
       const excused = settled()
       excused.crash('node3')
       if (older.kind === 'put') excused.disk('node3').set(Buffer.from(older.key).toString('hex'), older)
       excused.forget('node3')
       excused.start('node3')
-      bites(excused)
+      expectViolations(excused)
     }
   })
 
@@ -380,21 +380,21 @@ suite('invariants: commits, violated by', ({ test }) => {
     const terms = settled()
     terms.turn('node2', report('slave', 5, 2, 2))
     terms.turn('node2', report('slave', 4, 2, 2))
-    bites(terms)
+    expectViolations(terms)
     terms.write('node2', hard(4, 0, 2))
     terms.turn('node2', report('slave', 4, 2, 2))
-    bites(terms, 'term-monotonic')
+    expectViolations(terms, 'term-monotonic')
     const commits = settled()
     commits.turn('node2', report('slave', 1, 1, 1))
-    bites(commits, 'commit-monotonic')
+    expectViolations(commits, 'commit-monotonic')
     const applied = settled()
     applied.turn('node2', report('slave', 1, 2, 3))
-    bites(applied, 'applied-within-commit')
+    expectViolations(applied, 'applied-within-commit')
   })
 
   test('an applied index beyond the commit index on the disk', () => {
     const script = settled()
     script.write('node2', log(entry(3, 1)), state(3, 1, 0, 0))
-    bites(script, 'applied-within-commit')
+    expectViolations(script, 'applied-within-commit')
   })
 })

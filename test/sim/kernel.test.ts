@@ -1,4 +1,4 @@
-import { guarded, LeakError } from '../../sim/kernel/guards.js'
+import { runGuarded, LeakError } from '../../sim/kernel/guards.js'
 import { TraceHash } from '../../sim/kernel/trace-hash.js'
 import { expect, suite } from '../harness.js'
 
@@ -18,7 +18,7 @@ suite('what makes a run replayable', ({ test }) => {
   for (const [name, leak] of Object.entries(LEAKS)) {
     test(`${name} throws inside a run and works again after it`, () => {
       expect.throws(
-        () => guarded(leak),
+        () => runGuarded(leak),
         (error: unknown) => error instanceof LeakError
       )
       const after = leak()
@@ -28,7 +28,7 @@ suite('what makes a run replayable', ({ test }) => {
 
   test('creating a date from a number is allowed', () => {
     expect.is(
-      guarded(() => new Date(0).toISOString()),
+      runGuarded(() => new Date(0).toISOString()),
       '1970-01-01T00:00:00.000Z'
     )
   })
@@ -36,7 +36,7 @@ suite('what makes a run replayable', ({ test }) => {
   test('an error inside a run removes the guards too', () => {
     expect.throws(
       () =>
-        guarded(() => {
+        runGuarded(() => {
           throw new Error('inside')
         }),
       /inside/

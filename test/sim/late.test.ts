@@ -8,7 +8,7 @@ import { expect, suite } from '../harness.js'
 
 function read(text: string): Scenario {
   const result = readScenario(text, 'late.yaml')
-  if ('problems' in result) throw new Error(JSON.stringify(result.problems))
+  if ('errors' in result) throw new Error(JSON.stringify(result.errors))
   return result.scenario
 }
 

@@ -7,7 +7,13 @@ import {
 } from '../../sim/linearizability/index.js'
 import type { CheckResult, RegisterOperation } from '../../sim/linearizability/index.js'
 import { expect, suite } from '../harness.js'
-import { anyHistory, bend, faultOf, isLinearizableByTrying, trueHistory } from './linearizability-support.js'
+import {
+  anyHistory,
+  perturb,
+  validateLinearization,
+  isLinearizableByBruteForce,
+  linearizableHistory
+} from './linearizability-support.js'
 import type { HistoryShape } from './linearizability-support.js'
 
 /** A history is not compared if its search needs more than `stepsMax` steps. */
@@ -30,11 +36,12 @@ function randomShape(random: Prng, operationsMax: number): HistoryShape {
 
 const KINDS: ReadonlyArray<readonly [string, (random: Prng, operationsMax: number) => RegisterOperation[]]> = [
   ['any', (random, operationsMax) => anyHistory(random, randomShape(random, operationsMax))],
-  ['true', (random, operationsMax) => trueHistory(random, randomShape(random, operationsMax))],
-  ['bent', (random, operationsMax) => bend(random, trueHistory(random, randomShape(random, operationsMax)))],
+  ['true', (random, operationsMax) => linearizableHistory(random, randomShape(random, operationsMax))],
+  ['bent', (random, operationsMax) => perturb(random, linearizableHistory(random, randomShape(random, operationsMax)))],
   [
     'bent twice',
-    (random, operationsMax) => bend(random, bend(random, trueHistory(random, randomShape(random, operationsMax))))
+    (random, operationsMax) =>
+      perturb(random, perturb(random, linearizableHistory(random, randomShape(random, operationsMax))))
   ]
 ]
 
@@ -65,11 +72,11 @@ suite('the two methods that check the history of one key', ({ test }) => {
     const counts = { ok: 0, illegal: 0 }
     eachHistory(3000, 6, (history, says) => {
       const { verdict, order, offender } = search(history)
-      const expected = isLinearizableByTrying(registerModel, history) ? 'ok' : 'illegal'
+      const expected = isLinearizableByBruteForce(registerModel, history) ? 'ok' : 'illegal'
       counts[expected]++
       expect.is(verdict, expected, says('search'))
       expect.is(
-        faultOf(registerModel, history, order, (operation) => verdict === 'ok' && returned(operation)),
+        validateLinearization(registerModel, history, order, (operation) => verdict === 'ok' && returned(operation)),
         undefined,
         says('order')
       )
@@ -89,7 +96,7 @@ suite('the two methods that check the history of one key', ({ test }) => {
       expect.is(result.verdict, expected.verdict, says('unique writes'))
       if (kind === 'true') expect.is(result.verdict, 'ok', says('is true'))
       if (result.verdict === 'ok')
-        expect.is(faultOf(registerModel, history, result.order, returned), undefined, says('order'))
+        expect.is(validateLinearization(registerModel, history, result.order, returned), undefined, says('order'))
     })
     expect.ok(counts.ok > 5000 && counts.illegal > 5000, JSON.stringify(counts))
   })
@@ -102,7 +109,7 @@ suite('the two methods that check the history of one key', ({ test }) => {
       counts[expected.verdict]++
       if (expected.verdict !== 'unknown') expect.is(result?.verdict, expected.verdict, says('unique writes'))
       if (result?.verdict === 'ok')
-        expect.is(faultOf(registerModel, history, result.order, returned), undefined, says('order'))
+        expect.is(validateLinearization(registerModel, history, result.order, returned), undefined, says('order'))
     })
     expect.ok(counts.ok > 250 && counts.illegal > 250 && counts.unknown < 20, JSON.stringify(counts))
   })
@@ -120,7 +127,7 @@ suite('the two methods that check the history of one key', ({ test }) => {
         operation === offender ? { ...operation, returnedAt: Infinity } : operation
       )
       expect.is(
-        faultOf(registerModel, known, result.order, ({ returnedAt }) => returnedAt < offender.returnedAt),
+        validateLinearization(registerModel, known, result.order, ({ returnedAt }) => returnedAt < offender.returnedAt),
         undefined,
         says('beginning')
       )

@@ -4,7 +4,7 @@ import {
   casRegisterModel,
   checkParts,
   DEFAULT_CHECK_LIMITS,
-  REFUSED,
+  REJECTED,
   searchLinearization
 } from '../../sim/linearizability/index.js'
 import type { CasOperation, Interval, KeysResult, Model } from '../../sim/linearizability/index.js'
@@ -18,7 +18,7 @@ import {
   toCasOperations
 } from './linearizability-formats.js'
 import type { HistoryEvent, KeyedAppend, KnownVerdict } from './linearizability-formats.js'
-import { faultOf } from './linearizability-support.js'
+import { validateLinearization } from './linearizability-support.js'
 
 /** Time limit for checking all files together, in ms. */
 const ALL_MS_MAX = 100_000
@@ -57,7 +57,7 @@ function wholeMapModel(keys: readonly string[]): Model<number, KeyedAppend> {
       const texts = states[state] ?? []
       const at = keys.indexOf(operation.key)
       const after = appendModel.apply(texts[at] ?? '', operation)
-      if (after === REFUSED || operation.kind === 'get') return after === REFUSED ? REFUSED : state
+      if (after === REJECTED || operation.kind === 'get') return after === REJECTED ? REJECTED : state
       const next = texts.with(at, after)
       const name = JSON.stringify(next)
       const number = numbers.get(name) ?? states.push(next) - 1
@@ -93,8 +93,8 @@ suite('histories of other systems with known verdicts', ({ test }) => {
         const isDue = ({ returnedAt }: Interval): boolean => verdict === 'ok' && returnedAt !== Infinity
         const fault =
           histories === undefined
-            ? faultOf(casRegisterModel, toCasOperations(events), order, isDue)
-            : faultOf(appendModel, histories.get(key) ?? [], order, isDue)
+            ? validateLinearization(casRegisterModel, toCasOperations(events), order, isDue)
+            : validateLinearization(appendModel, histories.get(key) ?? [], order, isDue)
         expect.is(fault, undefined, `${known.file} ${key}`)
       }
     }
@@ -178,7 +178,7 @@ suite('histories of other systems with known verdicts', ({ test }) => {
       const { verdict, order } = searchLinearization(model, operations, DEFAULT_CHECK_LIMITS)
       expect.is(verdict, name.endsWith('ok') ? 'ok' : 'illegal')
       expect.is(
-        faultOf(model, operations, order, () => verdict === 'ok'),
+        validateLinearization(model, operations, order, () => verdict === 'ok'),
         undefined
       )
     })

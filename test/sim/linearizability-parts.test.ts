@@ -1,5 +1,5 @@
 import { Prng } from '../../src/base/index.js'
-import { Configurations } from '../../sim/linearizability/configurations.js'
+import { VisitedConfigurationSet } from '../../sim/linearizability/configurations.js'
 import { expect, suite } from '../harness.js'
 
 /**
@@ -12,11 +12,11 @@ const OPERATIONS = 64
 
 suite('the parts of the checker', ({ test }) => {
   test('configurations are distinguished if their hashes collide, and are still found after the table has grown', () => {
-    const configurations = new Configurations(OPERATIONS, 256 * 1024 * 1024)
+    const configurations = new VisitedConfigurationSet(OPERATIONS, 256 * 1024 * 1024)
     /** Adds random sets of operations, the same ones at each call. @returns how often each result was given */
     const walk = (): Record<string, number> => {
       const random = new Prng('configurations')
-      const answers: Record<string, number> = {}
+      const results: Record<string, number> = {}
       const placed = new Set<number>()
       for (let i = 0; i < CONFIGURATIONS; i++) {
         for (let j = 0; j < 9; j++) {
@@ -25,18 +25,18 @@ suite('the parts of the checker', ({ test }) => {
           if (!placed.delete(operation)) placed.add(operation)
           configurations.toggle(operation)
         }
-        const answer = configurations.add(0, 0)
-        answers[answer] = (answers[answer] ?? 0) + 1
+        const result = configurations.add(0, 0)
+        results[result] = (results[result] ?? 0) + 1
       }
       for (const operation of placed) configurations.toggle(operation)
-      return answers
+      return results
     }
     expect.equal(walk(), { new: CONFIGURATIONS })
     expect.equal(walk(), { known: CONFIGURATIONS })
   })
 
   test('the same operations in another state are another configuration', () => {
-    const configurations = new Configurations(3, 1_000_000)
+    const configurations = new VisitedConfigurationSet(3, 1_000_000)
     configurations.toggle(2)
     expect.equal(
       [1, 2, 1, 2].map((state) => configurations.add(state, 0)),
@@ -50,12 +50,12 @@ suite('the parts of the checker', ({ test }) => {
   })
 
   test('beyond the memory limit no new configurations are stored, and earlier ones are still found', () => {
-    const configurations = new Configurations(3, 20_000)
-    const answers = Array.from({ length: 2000 }, (_, state) => configurations.add(state, 0))
-    const kept = answers.indexOf('full')
+    const configurations = new VisitedConfigurationSet(3, 20_000)
+    const results = Array.from({ length: 2000 }, (_, state) => configurations.add(state, 0))
+    const kept = results.indexOf('full')
     expect.ok(kept > 100, String(kept))
-    expect.is(answers.lastIndexOf('new'), kept - 1)
+    expect.is(results.lastIndexOf('new'), kept - 1)
     expect.is(configurations.add(0, 0), 'known')
-    expect.is(new Configurations(3, 20_000).add(0, 30_000), 'full')
+    expect.is(new VisitedConfigurationSet(3, 20_000).add(0, 30_000), 'full')
   })
 })

@@ -1,5 +1,5 @@
 import type { Prng } from '../../src/base/index.js'
-import { REFUSED } from '../../sim/linearizability/index.js'
+import { REJECTED } from '../../sim/linearizability/index.js'
 import type { Interval, Model, RegisterOperation } from '../../sim/linearizability/index.js'
 
 /**
@@ -7,7 +7,7 @@ import type { Interval, Model, RegisterOperation } from '../../sim/linearizabili
  * nothing is.
  * @param isDue whether an operation must be part of the order
  */
-export function faultOf<State extends string | number | undefined, Operation extends Interval>(
+export function validateLinearization<State extends string | number | undefined, Operation extends Interval>(
   model: Model<State, Operation>,
   history: readonly Operation[],
   order: readonly number[],
@@ -24,7 +24,7 @@ export function faultOf<State extends string | number | undefined, Operation ext
       return `operation ${position} returned before one was called that is in front of it`
     lastCall = Math.max(lastCall, operation.calledAt)
     const after = model.apply(state, operation)
-    if (after === REFUSED) return `operation ${position} does not fit the state ${String(state)}`
+    if (after === REJECTED) return `operation ${position} does not fit the state ${String(state)}`
     state = after
   }
   for (const [position, operation] of history.entries()) {
@@ -40,7 +40,7 @@ export function faultOf<State extends string | number | undefined, Operation ext
  * Brute force: tries every order of the completed operations, with any subset of the writes that never returned. For
  * short histories only.
  */
-export function isLinearizableByTrying<State extends string | number | undefined, Operation extends Interval>(
+export function isLinearizableByBruteForce<State extends string | number | undefined, Operation extends Interval>(
   model: Model<State, Operation>,
   history: readonly Operation[]
 ): boolean {
@@ -50,7 +50,7 @@ export function isLinearizableByTrying<State extends string | number | undefined
       if (rest.some(({ returnedAt }) => returnedAt < operation.calledAt)) return false
       const after = model.apply(state, operation)
       return (
-        after !== REFUSED &&
+        after !== REJECTED &&
         extend(
           after,
           rest.filter((other) => other !== operation)
@@ -98,7 +98,7 @@ export function anyHistory(random: Prng, shape: HistoryShape): RegisterOperation
 }
 
 /** The history of a correct register with several clients: linearizable. The operations are in random order. */
-export function trueHistory(random: Prng, shape: HistoryShape): RegisterOperation[] {
+export function linearizableHistory(random: Prng, shape: HistoryShape): RegisterOperation[] {
   const points = Array.from({ length: shape.operations }, () => random.below(shape.time)).sort((a, b) => a - b)
   let state: string | undefined
   const history = points.map((point, i): RegisterOperation => {
@@ -117,7 +117,7 @@ export function trueHistory(random: Prng, shape: HistoryShape): RegisterOperatio
 }
 
 /** Changes one thing in the history: the value that a get returned, or a time. The result may still be linearizable. */
-export function bend(random: Prng, history: readonly RegisterOperation[]): RegisterOperation[] {
+export function perturb(random: Prng, history: readonly RegisterOperation[]): RegisterOperation[] {
   const at = random.below(history.length)
   const values = [undefined, ...history.flatMap(({ kind, value }) => (kind === 'set' ? [value] : []))]
   return history.map((operation, i) => {

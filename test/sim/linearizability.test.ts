@@ -14,7 +14,7 @@ import {
 import type { AppendOperation, CasOperation, RegisterOperation, Verdict } from '../../sim/linearizability/index.js'
 import { expect, suite } from '../harness.js'
 import { slowness } from '../slowness.js'
-import { faultOf, trueHistory } from './linearizability-support.js'
+import { validateLinearization, linearizableHistory } from './linearizability-support.js'
 
 const set = (value: string, calledAt: number, returnedAt: number): RegisterOperation => ({
   kind: 'set',
@@ -226,7 +226,7 @@ suite('the checker of all keys', ({ test }) => {
     const histories = new Map(
       keys.map((key) => [
         key,
-        trueHistory(new Prng(key), {
+        linearizableHistory(new Prng(key), {
           operations: 500,
           time: 30_000_000,
           durationMax: 400_000,
@@ -247,7 +247,12 @@ suite('the checker of all keys', ({ test }) => {
     expect.is(result.verdict, 'ok')
     for (const [key, { order }] of result.perKey) {
       expect.is(
-        faultOf(registerModel, histories.get(key) ?? [], order, ({ returnedAt }) => returnedAt !== Infinity),
+        validateLinearization(
+          registerModel,
+          histories.get(key) ?? [],
+          order,
+          ({ returnedAt }) => returnedAt !== Infinity
+        ),
         undefined,
         key
       )

@@ -1,8 +1,8 @@
 import { losingScenario } from '../../sim/nemesis/index.js'
-import { Observer } from '../../sim/observe/index.js'
-import { Commands } from '../../sim/run/commands.js'
+import { ClusterObserver } from '../../sim/observe/index.js'
+import { AdminCommandRunner } from '../../sim/run/commands.js'
 import { runScenario } from '../../sim/run/index.js'
-import { canSpare, toleranceOf, weakness } from '../../sim/run/safety.js'
+import { canSpare, computeTolerance, findWeakGroup } from '../../sim/run/safety.js'
 import { readScenario } from '../../sim/scenario/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
@@ -14,9 +14,9 @@ const NAMES = ['a', 'b', 'c', 'd']
 async function four(
   seed: string,
   replaceAfterMs: number
-): Promise<{ readonly world: World; readonly observer: Observer }> {
+): Promise<{ readonly world: World; readonly observer: ClusterObserver }> {
   const world = new World({ seed, tuning: { replaceAfterMs, probeIntervalMs: 500, probeTimeoutMs: 200 } })
-  const observer = new Observer({ onViolation() {} })
+  const observer = new ClusterObserver({ onViolation() {} })
   world.watch(observer)
   for (const name of NAMES) {
     world.add(name, namedOrigin(NAMES, { partitions: 1 }))
@@ -34,7 +34,7 @@ async function four(
 
 async function outcome(text: string, seed = '1'): Promise<{ readonly violations: string[]; readonly notes: string[] }> {
   const read = readScenario(text, 'losses.yaml')
-  if ('problems' in read) throw new Error(JSON.stringify(read.problems))
+  if ('errors' in read) throw new Error(JSON.stringify(read.errors))
   const notes: string[] = []
   const { violations } = await runScenario(read.scenario, {
     seed,
@@ -66,39 +66,42 @@ suite('machines that are permanently lost', ({ test }) => {
       const { world, observer } = await four('weaker', 10_000)
       const isThere = ({ driver }: { readonly driver: unknown }): boolean => driver !== undefined
       const system = 0xffff
-      expect.is(weakness({ world, observer }, 3, isThere), undefined)
+      expect.is(findWeakGroup({ world, observer }, 3, isThere), undefined)
       const holder = world.running().find(({ driver }) => driver?.partitions()[0]?.role === 'slave')
       if (holder === undefined) throw new Error('no node is a slave')
       expect.ok(canSpare({ world, observer }, holder))
       world.lose(holder.name)
-      expect.is(toleranceOf({ world, observer }, 0, isThere), 0)
-      expect.match(weakness({ world, observer }, 3, isThere) ?? '', /^partition 0 tolerates the loss of 0 more nodes/)
+      expect.is(computeTolerance({ world, observer }, 0, isThere), 0)
+      expect.match(
+        findWeakGroup({ world, observer }, 3, isThere) ?? '',
+        /^partition 0 tolerates the loss of 0 more nodes/
+      )
       const others = world.running().filter(({ driver }) => driver?.partitions()[0]?.role !== 'none')
       expect.ok(
         others.every((other) => !canSpare({ world, observer }, other)),
         'of two replicas with three votes none can be lost'
       )
       expect.ok(
-        await world.until(() => weakness({ world, observer }, 3, isThere) === undefined, 60_000),
-        weakness({ world, observer }, 3, isThere)
+        await world.until(() => findWeakGroup({ world, observer }, 3, isThere) === undefined, 60_000),
+        findWeakGroup({ world, observer }, 3, isThere)
       )
-      expect.is(toleranceOf({ world, observer }, system, isThere), 1)
+      expect.is(computeTolerance({ world, observer }, system, isThere), 1)
     },
     { limitMs: 60_000 }
   )
 
   test('a false "done" is detected if the member stays', async () => {
     const { world } = await four('liar', 1000)
-    const commands = new Commands(world, 'liar')
+    const commands = new AdminCommandRunner(world, 'liar')
     const node = world.node('a')
     Object.defineProperty(node.driver, 'changeMember', {
-      value: (_name: string, _change: string, _options: object, answer: (failure: undefined) => void) => {
-        answer(undefined)
+      value: (_name: string, _change: string, _options: object, callback: (failure: undefined) => void) => {
+        callback(undefined)
       }
     })
     commands.leave('b', node)
     expect.is(
-      commands.problem([world.node('c')]),
+      commands.findViolation([world.node('c')]),
       '"leave b" through a returned "done": by the map of c, b is still a member, and is not leaving'
     )
   })

@@ -38,7 +38,7 @@ suite('a membership layer that lies', ({ test }) => {
       `nodes: 5\nclients: 100/s\nduration: 6s\nexpect: {master-changes-max: 0}\nsteps:\n${lies}`,
       'lies.yaml'
     )
-    if ('problems' in read) throw new Error(JSON.stringify(read.problems))
+    if ('errors' in read) throw new Error(JSON.stringify(read.errors))
     let passedOn = 0
     const { violations, faults } = await runScenario(read.scenario, {
       seed: 'dead by hearsay',

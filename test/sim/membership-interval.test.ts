@@ -1,5 +1,5 @@
 import { noTotals, runInterval } from '../../sim/membership/interval.js'
-import { modeOf } from '../../sim/membership/modes.js'
+import { createMode } from '../../sim/membership/modes.js'
 import { measureInterval } from '../../sim/membership/workloads/w2.js'
 import { suite, expect } from '../harness.js'
 
@@ -29,7 +29,15 @@ suite('sim: membership interval workload', ({ test }) => {
     const run = (seed: string): unknown => {
       const totals = noTotals()
       runInterval(
-        { seed, mode: modeOf('lifeguard'), anomalous: 4, durationMs: 2048, pauseMs: 64, size: 24, measuresBytes: true },
+        {
+          seed,
+          mode: createMode('lifeguard'),
+          anomalous: 4,
+          durationMs: 2048,
+          pauseMs: 64,
+          size: 24,
+          measuresBytes: true
+        },
         totals
       )
       return totals

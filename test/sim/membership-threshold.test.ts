@@ -1,5 +1,5 @@
 import { median } from '../../sim/membership/metrics.js'
-import { modeOf } from '../../sim/membership/modes.js'
+import { createMode } from '../../sim/membership/modes.js'
 import type { ModeName } from '../../sim/membership/modes.js'
 import { runThreshold } from '../../sim/membership/threshold.js'
 import type { Latencies } from '../../sim/membership/threshold.js'
@@ -13,7 +13,7 @@ function latencies(name: ModeName, seed: string): Latencies {
   const into: Latencies = { firstS: [], fullS: [], virtualS: 0 }
   for (const anomalous of [8, 16, 24, 32]) {
     for (const durationMs of [16_384, 32_768])
-      runThreshold({ seed: `${seed} ${anomalous} ${durationMs}`, mode: modeOf(name), anomalous, durationMs }, into)
+      runThreshold({ seed: `${seed} ${anomalous} ${durationMs}`, mode: createMode(name), anomalous, durationMs }, into)
   }
   return into
 }
@@ -36,14 +36,14 @@ suite('sim: membership threshold workload', ({ test }) => {
 
   test('[M18] an anomaly shorter than the shortest suspicion time declares no member dead', () => {
     const into: Latencies = { firstS: [], fullS: [], virtualS: 0 }
-    runThreshold({ seed: 'M18 short', mode: modeOf('swim'), anomalous: 16, durationMs: 8192 }, into)
+    runThreshold({ seed: 'M18 short', mode: createMode('swim'), anomalous: 16, durationMs: 8192 }, into)
     expect.equal(into.firstS, [])
   })
 
   test('[M18] the same seed gives the same latencies to the microsecond, and another seed gives different ones', () => {
     const run = (seed: string): Latencies => {
       const into: Latencies = { firstS: [], fullS: [], virtualS: 0 }
-      runThreshold({ seed, mode: modeOf('lifeguard'), anomalous: 8, durationMs: 16_384, size: 48 }, into)
+      runThreshold({ seed, mode: createMode('lifeguard'), anomalous: 8, durationMs: 16_384, size: 48 }, into)
       return into
     }
     expect.equal(run('a'), run('a'))

@@ -1,7 +1,7 @@
 import { meetsTarget, quantile, row } from '../../sim/membership/metrics.js'
 import { runMembershipCommand } from '../../sim/membership/index.js'
-import { LossyLinks } from '../../sim/membership/links.js'
-import { modeOf } from '../../sim/membership/modes.js'
+import { LossyLinkModel } from '../../sim/membership/links.js'
+import { createMode } from '../../sim/membership/modes.js'
 import type { MemberNode } from '../../sim/membership/node.js'
 import { quietWorld } from '../../sim/membership/workload.js'
 import { runJoins } from '../../sim/membership/workloads/w7.js'
@@ -9,7 +9,7 @@ import { w12 } from '../../sim/membership/workloads/w12.js'
 import type { MembershipWorld } from '../../sim/membership/world.js'
 import { suite, expect } from '../harness.js'
 
-const swim = modeOf('swim')
+const swim = createMode('swim')
 
 /** Records the messages sent from now on, as `from>to kind sequence`, with the time in ms. */
 function traffic(
@@ -51,17 +51,17 @@ suite('sim: membership anomalies', ({ test }) => {
     world.block(blocked)
     const before = traffic(world)
     world.runFor(3500)
-    const asked = before
+    const requested = before
       .filter(({ line }) => line.includes('>0 ping '))
       .map(({ line }) => line.replace(/^(\d)>0 ping/, '0>$1 ack'))
-    expect.ok(asked.length >= 2, `only ${asked.length} probes in 3.5 s`)
+    expect.ok(requested.length >= 2, `only ${requested.length} probes in 3.5 s`)
     const sent = traffic(world)
     world.release(blocked)
     const released = sent.filter(({ from }) => from === 0).map(({ line }) => line)
     expect.match(released[0] ?? '', /^0>\d ping /)
     expect.equal(
-      released.filter((line) => asked.includes(line)),
-      asked
+      released.filter((line) => requested.includes(line)),
+      requested
     )
     expect.ok(
       sent.every(({ atMs }) => atMs === world.nowUs / 1000),
@@ -74,18 +74,18 @@ suite('sim: membership anomalies', ({ test }) => {
       ['swim', ['suspected', 'died']],
       ['gokeydb', ['suspected']]
     ] as const) {
-      const world = quietWorld({ seed: 'judge', size: 2, mode: modeOf(name) })
-      const [judge, gone] = [nodeAt(world, 0), nodeAt(world, 1)]
+      const world = quietWorld({ seed: 'judge', size: 2, mode: createMode(name) })
+      const [suspecter, gone] = [nodeAt(world, 0), nodeAt(world, 1)]
       const noted: string[] = []
       world.onEvent = (_observer, _subject, { kind }) => {
         noted.push(kind)
       }
       world.crash(gone, 'silent')
       expect.ok(world.runUntil(() => noted.length > 0, 5000, 1))
-      world.block(judge)
+      world.block(suspecter)
       world.runFor(20_000)
       expect.equal(noted, ['suspected'])
-      world.release(judge)
+      world.release(suspecter)
       expect.equal(noted, kinds, name)
     }
   })
@@ -107,7 +107,7 @@ suite('sim: membership anomalies', ({ test }) => {
 
   test('without the buddy system a suspected member learns it only by gossip', () => {
     const told = (name: 'swim' | 'buddy'): number => {
-      const world = quietWorld({ seed: 'buddies', size: 8, mode: modeOf(name) })
+      const world = quietWorld({ seed: 'buddies', size: 8, mode: createMode(name) })
       world.block(nodeAt(world, 0))
       let count = 0
       world.runFor(4000) // long enough for gossip about the suspicion to end
@@ -130,7 +130,7 @@ suite('sim: membership anomalies', ({ test }) => {
 suite('sim: membership streams', ({ test }) => {
   test('messages after a lost one wait for it', () => {
     const lossUntilUs = 15_350_000
-    const links = new LossyLinks('order', (from, to, atUs) =>
+    const links = new LossyLinkModel('order', (from, to, atUs) =>
       from === 0 && to === 1 && atUs > 15_000_000 && atUs < lossUntilUs ? 1000 : 0
     )
     const world = quietWorld({ seed: 'order', size: 2, mode: swim, links })
@@ -155,7 +155,9 @@ suite('sim: membership streams', ({ test }) => {
   })
 
   test('a stream that transfers nothing for 15 s is reset, and both sides are told', () => {
-    const links = new LossyLinks('reset', (from, to, atUs) => (from === 0 && to === 1 && atUs > 15_000_000 ? 1000 : 0))
+    const links = new LossyLinkModel('reset', (from, to, atUs) =>
+      from === 0 && to === 1 && atUs > 15_000_000 ? 1000 : 0
+    )
     const world = quietWorld({ seed: 'reset', size: 3, mode: swim, links })
     const [from, to] = [nodeAt(world, 0), nodeAt(world, 1)]
     world.runFor(14_000)
@@ -167,7 +169,7 @@ suite('sim: membership streams', ({ test }) => {
 
   test('W7, small: 17 members join while a tenth of all messages is late or resets its stream, and all members see all others', () => {
     for (const resets of [false, true]) {
-      const { sizeMin, deaths } = runJoins('small', modeOf('gokeydb'), resets)
+      const { sizeMin, deaths } = runJoins('small', createMode('gokeydb'), resets)
       expect.is(sizeMin, 17, `resets ${resets}`)
       expect.is(deaths, 0, `resets ${resets}`)
     }
@@ -216,11 +218,11 @@ suite('sim: membership figures', ({ test }) => {
       let text = ''
       let log = ''
       const code = runMembershipCommand(args, {
-        out: (piece) => {
-          text += piece
+        out: (chunk) => {
+          text += chunk
         },
-        log: (piece) => {
-          log += piece
+        log: (chunk) => {
+          log += chunk
         }
       })
       return { code, text, log }

@@ -11,15 +11,15 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { parseArguments } from '../../sim/mutants/arguments.js'
-import { edited, editedFiles } from '../../sim/mutants/edits.js'
+import { applyEdit, applyEdits } from '../../sim/mutants/edits.js'
 import type { Outcome } from '../../sim/mutants/hunt.js'
 import { CLASSIC_MUTANT_IDS, MUTANTS } from '../../sim/mutants/list/index.js'
 import { editsOf } from '../../sim/mutants/mutant.js'
 import type { Mutant } from '../../sim/mutants/mutant.js'
-import { plant } from '../../sim/mutants/plant.js'
+import { buildMutant } from '../../sim/mutants/plant.js'
 import { scenarioFile } from '../../sim/mutants/scenario-file.js'
 import { readVerdict } from '../../sim/mutants/simulator.js'
-import { withRows } from '../../sim/mutants/table.js'
+import { updateRows } from '../../sim/mutants/table.js'
 import { parseTestResult } from '../../sim/mutants/test-file.js'
 import { expect, suite } from '../harness.js'
 
@@ -68,7 +68,7 @@ suite('the list of mutants', ({ test }) => {
 
   test('fits the sources: every text to replace occurs once, and the replacement differs', () => {
     for (const mutant of MUTANTS) {
-      const files = editedFiles('.', editsOf(mutant)) // throws an error with the file and the text if one does not fit
+      const files = applyEdits('.', editsOf(mutant)) // throws an error with the file and the text if one does not fit
       for (const [file, text] of files) expect.is.not(text, readFileSync(file, 'utf8'), mutant.id)
       for (const { file, find, replace } of editsOf(mutant)) {
         expect.ok(/^(src|protocols)\//.test(file) && file.endsWith('.ts'), mutant.id)
@@ -96,12 +96,12 @@ suite('an edit', ({ test }) => {
   const edit = { file: 'src/a.ts', find: 'x > 1', replace: 'x >= $&1' }
 
   test('replaces the text literally, whatever characters it contains', () => {
-    expect.is(edited('if (x > 1) {}', edit), 'if (x >= $&1) {}')
+    expect.is(applyEdit('if (x > 1) {}', edit), 'if (x >= $&1) {}')
   })
 
   test('is rejected if the text is missing or occurs twice', () => {
-    expect.throws(() => edited('if (x > 2) {}', edit), /0 times, not once/)
-    expect.throws(() => edited('x > 1 || x > 1', edit), /2 times, not once/)
+    expect.throws(() => applyEdit('if (x > 2) {}', edit), /0 times, not once/)
+    expect.throws(() => applyEdit('x > 1 || x > 1', edit), /2 times, not once/)
   })
 })
 
@@ -132,7 +132,7 @@ suite('planting', ({ test, after }) => {
     write('out/protocols/index.js', 'export {}\n')
     write('out/sim/main.js', 'console.log(1)\n')
     symlinkSync(join(process.cwd(), 'node_modules'), join(root, 'node_modules')) // for the compiler of this checkout
-    const planted = await plant({ root, compiled }, [{ file: 'src/base/limit.ts', find: '> 1', replace: '>= 1' }])
+    const planted = await buildMutant({ root, compiled }, [{ file: 'src/base/limit.ts', find: '> 1', replace: '>= 1' }])
     try {
       const text = readFileSync(join(planted.root, 'dist/src/base/limit.js'), 'utf8')
       expect.match(text, 'x >= 1')
@@ -151,7 +151,7 @@ suite('planting', ({ test, after }) => {
     const before = leftovers().length
     let failure = ''
     try {
-      await plant({ root, compiled }, [{ file: 'src/base/limit.ts', find: '> 1', replace: '> (' }])
+      await buildMutant({ root, compiled }, [{ file: 'src/base/limit.ts', find: '> 1', replace: '> (' }])
     } catch (error) {
       failure = String(error)
     }
@@ -215,14 +215,14 @@ suite('the table', ({ test }) => {
 
   test('replaces the rows of the tested mutants and keeps the others, in the order of the list', () => {
     const first =
-      withRows(
+      updateRows(
         document,
         [killed('b-b', '3'), killed('a-a', '1')],
         ['a-a', 'b-b'],
         '| *unmodified* | | 0 alarms in 9 | | 5 |'
       ) ?? ''
     const second =
-      withRows(
+      updateRows(
         first,
         [{ mutant: mutant('b-b'), result: { kind: 'survived', seeds: 40 }, seconds: 70 }],
         ['a-a', 'b-b'],
@@ -238,16 +238,16 @@ suite('the table', ({ test }) => {
       '| *unmodified* | | 0 alarms in 9 | | 5 |'
     ])
     expect.ok(second.startsWith('before\n') && second.endsWith('after\n'))
-    expect.is(withRows(second, [], ['a-a', 'b-b'], undefined), second)
+    expect.is(updateRows(second, [], ['a-a', 'b-b'], undefined), second)
   })
 
   test('drops mutants that are no longer in the list', () => {
-    const first = withRows(document, [killed('a-a', '1')], ['a-a'], undefined) ?? ''
-    expect.not.match(withRows(first, [], ['b-b'], undefined) ?? '', 'a-a')
+    const first = updateRows(document, [killed('a-a', '1')], ['a-a'], undefined) ?? ''
+    expect.not.match(updateRows(first, [], ['b-b'], undefined) ?? '', 'a-a')
   })
 
   test('is not written into a document without its markers', () => {
-    expect.is(withRows('# title\n', [], [], undefined), undefined)
+    expect.is(updateRows('# title\n', [], [], undefined), undefined)
   })
 })
 
@@ -276,6 +276,6 @@ suite('the arguments of the mutation table', ({ test }) => {
 
   test('are rejected if they are invalid', () => {
     for (const args of [['--seeds', '0'], ['--jobs', '3'], ['--only'], ['--fast', '1'], ['--seeds', 'many']])
-      expect.ok('problem' in parseArguments(args), args.join(' '))
+      expect.ok('error' in parseArguments(args), args.join(' '))
   })
 })

@@ -12,20 +12,20 @@ export { peerOf }
 
 export const addressOf = (name: string): Multiaddr => `/ip4/10.0.0.${name.charCodeAt(0)}/tcp/9080` as Multiaddr
 
-export interface Told {
+export interface ReceivedInput {
   readonly atUs: number
   readonly input: TransportInput
 }
 
-export class Host {
-  readonly told: Told[] = []
+export class TestHost {
+  readonly inputs: ReceivedInput[] = []
   readonly transport: VirtualTransport
   readonly #events: EventQueue
 
-  constructor(bench: Bench, name: string, identity = name) {
+  constructor(bench: NetworkHarness, name: string, identity = name) {
     this.#events = bench.events
     this.transport = new VirtualTransport(bench.network, peerOf(identity), addressOf(name), (input) => {
-      this.told.push({ atUs: this.#events.nowUs, input })
+      this.inputs.push({ atUs: this.#events.nowUs, input })
     })
   }
 
@@ -35,18 +35,18 @@ export class Host {
   }
 
   get frames(): Array<{ readonly atUs: number; readonly text: string }> {
-    return this.told.flatMap(({ atUs, input }) =>
+    return this.inputs.flatMap(({ atUs, input }) =>
       input.kind === 'frame' ? [{ atUs, text: Buffer.from(input.payload).toString('latin1') }] : []
     )
   }
 
   /** The kinds of all inputs except frames. */
-  get news(): string[] {
-    return this.told.flatMap(({ input }) => (input.kind === 'frame' ? [] : [input.kind]))
+  get eventKinds(): string[] {
+    return this.inputs.flatMap(({ input }) => (input.kind === 'frame' ? [] : [input.kind]))
   }
 
-  first(kind: TransportInput['kind']): Told | undefined {
-    return this.told.find(({ input }) => input.kind === kind)
+  first(kind: TransportInput['kind']): ReceivedInput | undefined {
+    return this.inputs.find(({ input }) => input.kind === kind)
   }
 
   send(to: string, text: string, channel: ChannelName = 'kv'): void {
@@ -55,19 +55,19 @@ export class Host {
 }
 
 /** A network and the hosts on it. */
-export class Bench {
+export class NetworkHarness {
   readonly events = new EventQueue()
   readonly network: VirtualNetwork
-  readonly hosts = new Map<string, Host>()
+  readonly hosts = new Map<string, TestHost>()
 
   constructor(options: Partial<LinkOptions> = {}, seed = 'network', limits: ChannelLimits = channelLimits) {
     this.network = new VirtualNetwork(this.events, seed, { ...calmLink, ...options }, limits)
   }
 
   /** Starts a host at the address of `name`. If a host already runs there, it is killed first. */
-  host(name: string, identity = name): Host {
+  host(name: string, identity = name): TestHost {
     this.hosts.get(name)?.transport.kill()
-    const host = new Host(this, name, identity)
+    const host = new TestHost(this, name, identity)
     this.hosts.set(name, host)
     return host
   }
@@ -93,20 +93,20 @@ export class Bench {
   }
 }
 
-/** Two connected hosts. The inputs that they received while connecting are already cleared from `told`. */
+/** Two connected hosts. The inputs that they received while connecting are already cleared from `inputs`. */
 export function pair(
   options: Partial<LinkOptions> = {},
   seed = 'network',
   limits: ChannelLimits = channelLimits
-): { bench: Bench; a: Host; b: Host } {
-  const bench = new Bench(options, seed, limits)
+): { bench: NetworkHarness; a: TestHost; b: TestHost } {
+  const bench = new NetworkHarness(options, seed, limits)
   const a = bench.host('a')
   const b = bench.host('b')
   connect(bench, a, b)
   return { bench, a, b }
 }
 
-export function connect(bench: Bench, a: Host, b: Host): void {
+export function connect(bench: NetworkHarness, a: TestHost, b: TestHost): void {
   a.transport.dial(`${b.transport.address}/p2p/${b.transport.self}` as Multiaddr)
   bench.run(10_000_000)
   expect.ok(
@@ -115,8 +115,8 @@ export function connect(bench: Bench, a: Host, b: Host): void {
   )
   a.transport.trust(b.transport.self)
   b.transport.trust(a.transport.self)
-  a.told.length = 0
-  b.told.length = 0
+  a.inputs.length = 0
+  b.inputs.length = 0
 }
 
 export const numbered = (count: number): string[] => Array.from({ length: count }, (_, i) => `${i}`)

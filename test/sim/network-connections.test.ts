@@ -1,12 +1,12 @@
 import { Prng } from '../../src/base/index.js'
 import type { Multiaddr } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
-import { A, addressOf, B, Bench, connect, numbered, pair, peerOf } from './network-bench.js'
-import type { Host } from './network-bench.js'
+import { A, addressOf, B, NetworkHarness, connect, numbered, pair, peerOf } from './network-bench.js'
+import type { TestHost } from './network-bench.js'
 
 suite('connections of the virtual network', ({ test }) => {
   test('sending causes a dial, frames wait for the connection, and both sides are notified once', () => {
-    const bench = new Bench()
+    const bench = new NetworkHarness()
     const a = bench.host('a')
     const b = bench.host('b')
     a.transport.setAddresses(peerOf('b'), [`${B}/p2p/${peerOf('b')}` as Multiaddr])
@@ -14,15 +14,15 @@ suite('connections of the virtual network', ({ test }) => {
     expect.not(a.transport.isConnected(peerOf('b')))
     bench.run(1_000_000)
     expect.equal(
-      b.told.map(({ input }) => input.kind),
+      b.inputs.map(({ input }) => input.kind),
       ['peer-connected', 'frame', 'frame', 'frame']
     )
-    expect.equal(a.news, ['peer-connected'])
+    expect.equal(a.eventKinds, ['peer-connected'])
     expect.ok(a.transport.isConnected(peerOf('b')))
   })
 
   test('if both sides dial at the same time, there is one connection', () => {
-    const bench = new Bench()
+    const bench = new NetworkHarness()
     const a = bench.host('a')
     const b = bench.host('b')
     a.transport.dial(B)
@@ -36,13 +36,13 @@ suite('connections of the virtual network', ({ test }) => {
   })
 
   test('a dial fails as in reality: no process, another peer, a cut, no address', () => {
-    const bench = new Bench()
+    const bench = new NetworkHarness()
     const a = bench.host('a')
     const failure = (begin: () => void): string => {
-      a.told.length = 0
+      a.inputs.length = 0
       begin()
       bench.run(5_000_000)
-      return a.told
+      return a.inputs
         .map(({ input }) => (input.kind === 'dial-failed' ? `${input.reason} ${input.refused}` : input.kind))
         .join()
     }
@@ -102,8 +102,8 @@ suite('connections of the virtual network', ({ test }) => {
     a.send('b', 'from beyond')
     bench.run(1_000_000)
     expect.equal(b.texts, numbered(20))
-    expect.is(b.told.at(-1)?.input.kind, 'peer-disconnected')
-    expect.equal(a.told, [])
+    expect.is(b.inputs.at(-1)?.input.kind, 'peer-disconnected')
+    expect.equal(a.inputs, [])
     expect.not(b.transport.isConnected(peerOf('a')))
   })
 
@@ -112,16 +112,16 @@ suite('connections of the virtual network', ({ test }) => {
     late.bench.network.cut(A, B)
     late.a.transport.kill()
     late.bench.run(399_000)
-    expect.equal(late.b.news, [])
+    expect.equal(late.b.eventKinds, [])
     late.bench.run(2000)
-    expect.equal(late.b.news, ['peer-disconnected'])
+    expect.equal(late.b.eventKinds, ['peer-disconnected'])
     const healed = pair({ cutNoticedUs: 400_000 })
     healed.bench.network.cut(A, B)
     healed.a.transport.kill()
     healed.bench.run(100_000)
     healed.bench.network.heal()
     healed.bench.run(10_000)
-    expect.equal(healed.b.news, ['peer-disconnected'])
+    expect.equal(healed.b.eventKinds, ['peer-disconnected'])
   })
 
   test('frames that are sent or in flight when a cut begins are lost; healing resets the connections that lost frames, and no others', () => {
@@ -142,7 +142,7 @@ suite('connections of the virtual network', ({ test }) => {
     expect.ok(a.transport.isConnected(peerOf('b')), 'neither side has noticed yet')
     bench.network.heal()
     bench.run(100_000)
-    expect.equal([a.news, b.news, c.news], [['peer-disconnected'], ['peer-disconnected'], []])
+    expect.equal([a.eventKinds, b.eventKinds, c.eventKinds], [['peer-disconnected'], ['peer-disconnected'], []])
     a.send('c', 'still there')
     bench.run(100_000)
     expect.equal(c.texts, ['still there'])
@@ -157,22 +157,22 @@ suite('connections of the virtual network', ({ test }) => {
     bench.run(100_000)
     expect.equal([a.texts, b.texts], [['through'], []])
     bench.run(250_000)
-    expect.equal(a.news, ['peer-disconnected'])
+    expect.equal(a.eventKinds, ['peer-disconnected'])
     expect.ok(b.transport.isConnected(peerOf('a')), 'b cannot know that')
     b.send('a', 'into nothing')
     bench.run(1_000_000)
-    expect.equal([a.texts, b.news], [['through'], ['peer-disconnected']])
+    expect.equal([a.texts, b.eventKinds], [['through'], ['peer-disconnected']])
   })
 
   test('after a hang-up frames already sent arrive, and both sides are told', () => {
     const { bench, a, b } = pair()
     a.send('b', 'goodbye')
     a.transport.hangUp(peerOf('b'))
-    expect.equal(a.told, [], 'the result never comes during the call')
+    expect.equal(a.inputs, [], 'the result never comes during the call')
     expect.ok(a.transport.isConnected(peerOf('b')))
     bench.run(100_000)
     expect.equal(b.texts, ['goodbye'])
-    expect.equal([a.news, b.news], [['peer-disconnected'], ['peer-disconnected']])
+    expect.equal([a.eventKinds, b.eventKinds], [['peer-disconnected'], ['peer-disconnected']])
   })
 
   test('a reset loses the frames in flight in both directions, and both sides are told', () => {
@@ -182,7 +182,7 @@ suite('connections of the virtual network', ({ test }) => {
     bench.network.reset(A, B)
     bench.run(100_000)
     expect.equal([a.texts, b.texts], [[], []])
-    expect.equal([a.news, b.news], [['peer-disconnected'], ['peer-disconnected']])
+    expect.equal([a.eventKinds, b.eventKinds], [['peer-disconnected'], ['peer-disconnected']])
     connect(bench, a, b)
     a.send('b', 'anew')
     bench.run(100_000)
@@ -193,7 +193,7 @@ suite('connections of the virtual network', ({ test }) => {
     const { bench, a, b } = pair()
     bench.network.halfOpen(A, B, 500_000)
     bench.run(10_000)
-    expect.equal([a.news, b.news], [[], ['peer-disconnected']])
+    expect.equal([a.eventKinds, b.eventKinds], [[], ['peer-disconnected']])
     expect.ok(a.transport.isConnected(peerOf('b')) && !b.transport.isConnected(peerOf('a')))
     a.send('b', 'into nothing')
     b.transport.dial(A)
@@ -203,7 +203,7 @@ suite('connections of the virtual network', ({ test }) => {
     bench.run(100_000)
     expect.equal([a.texts, b.texts], [['anew'], []])
     bench.run(500_000)
-    expect.equal(a.news, [], 'there is a new connection, so a is told nothing')
+    expect.equal(a.eventKinds, [], 'there is a new connection, so a is told nothing')
     a.send('b', 'heard again')
     bench.run(100_000)
     expect.equal(b.texts, ['heard again'])
@@ -227,7 +227,7 @@ suite('connections of the virtual network', ({ test }) => {
     )
     bench.run(1_000_000)
     expect.equal(a.texts, ['new', 'old'], 'on the other channel the old stream is still the newest')
-    expect.equal(a.news, [], 'there was always a connection')
+    expect.equal(a.eventKinds, [], 'there was always a connection')
   })
 
   test('healing ends half-open connections', () => {
@@ -236,7 +236,7 @@ suite('connections of the virtual network', ({ test }) => {
     bench.run(1000)
     bench.network.heal()
     bench.run(10_000)
-    expect.equal(a.news, ['peer-disconnected'])
+    expect.equal(a.eventKinds, ['peer-disconnected'])
   })
 
   test('a restarted peer that dials again is accepted, and its old connection is dropped', () => {
@@ -266,17 +266,17 @@ suite('connections of the virtual network', ({ test }) => {
     other.bench.network.replay(A, B, 'replication', 50_000, 20_000_000)
     other.a.send('b', 'old', 'replication')
     other.bench.run(10_000)
-    const stranger = other.bench.host('b', 'stranger')
-    connect(other.bench, other.a, stranger)
+    const otherPeer = other.bench.host('b', 'stranger')
+    connect(other.bench, other.a, otherPeer)
     other.bench.run(30_000_000)
-    expect.equal(stranger.texts, [])
+    expect.equal(otherPeer.texts, [])
   })
 
   test('a garbled frame has random bytes, and arrives only while there is a connection', () => {
     const { bench, b } = pair()
     bench.network.garble(A, B, 'cluster', new Prng('garble'))
     bench.run(10_000)
-    const [got] = b.told
+    const [got] = b.inputs
     expect.ok(
       got?.input.kind === 'frame' &&
         got.input.channel === 'cluster' &&
@@ -285,10 +285,10 @@ suite('connections of the virtual network', ({ test }) => {
     )
     bench.network.reset(A, B)
     bench.run(10_000)
-    b.told.length = 0
+    b.inputs.length = 0
     bench.network.garble(A, B, 'cluster', new Prng('garble'))
     bench.run(10_000)
-    expect.equal(b.told, [])
+    expect.equal(b.inputs, [])
   })
 
   test('hooks see every frame that is sent and every one that arrives', () => {
@@ -318,17 +318,17 @@ suite('connections of the virtual network', ({ test }) => {
     a.transport.findAddresses(peerOf('c'))
     bench.run(100_000)
     expect.equal(
-      a.told.map(({ input }) => input),
+      a.inputs.map(({ input }) => input),
       [{ kind: 'peer-found', peer: peerOf('b'), multiaddrs: b.transport.multiaddrs() }]
     )
     bench.network.forgetFlows(A, B)
     a.transport.findAddresses(peerOf('b'))
     bench.run(100_000)
-    expect.is(a.told.length, 1)
+    expect.is(a.inputs.length, 1)
   })
 })
 
-function connectLater(bench: Bench, a: Host): void {
+function connectLater(bench: NetworkHarness, a: TestHost): void {
   a.transport.dial(B)
   bench.run(10_000)
 }

@@ -1,6 +1,6 @@
 import { expect, suite } from '../harness.js'
 import { A, B, pair, peerOf } from './network-bench.js'
-import type { Bench, Host, Told } from './network-bench.js'
+import type { NetworkHarness, TestHost, ReceivedInput } from './network-bench.js'
 
 async function* frames(count: number, sizeBytes: number, closed: () => void): AsyncGenerator<Uint8Array> {
   try {
@@ -19,7 +19,7 @@ interface Sent {
 }
 
 /** `a` sends a snapshot. `b` requests one frame after the other, and confirms the snapshot after `count` frames. */
-function transfer(a: Host, b: Host, count: number, sizeBytes = 1000): Sent {
+function transfer(a: TestHost, b: TestHost, count: number, sizeBytes = 1000): Sent {
   const sent: Sent = { errors: [], closed: 0 }
   a.transport.sendSnapshot(
     peerOf('b'),
@@ -31,8 +31,8 @@ function transfer(a: Host, b: Host, count: number, sizeBytes = 1000): Sent {
     }
   )
   let got = 0
-  const { told } = b
-  told.push = (...items: Told[]): number => {
+  const { inputs } = b
+  inputs.push = (...items: ReceivedInput[]): number => {
     for (const { input } of items) {
       if (input.kind === 'snapshot-opened') b.transport.snapshotNext(input.stream)
       if (input.kind === 'snapshot-frame') {
@@ -40,7 +40,7 @@ function transfer(a: Host, b: Host, count: number, sizeBytes = 1000): Sent {
         else b.transport.snapshotNext(input.stream)
       }
     }
-    return Array.prototype.push.apply(told, items)
+    return Array.prototype.push.apply(inputs, items)
   }
   return sent
 }
@@ -50,7 +50,7 @@ suite('snapshot streams of the virtual network', ({ test }) => {
     const { bench, a, b } = pair()
     const sent = transfer(a, b, 5)
     const yields = await bench.runSettling(1_000_000)
-    expect.equal(b.news, ['snapshot-opened', ...Array.from({ length: 5 }, () => 'snapshot-frame')])
+    expect.equal(b.eventKinds, ['snapshot-opened', ...Array.from({ length: 5 }, () => 'snapshot-frame')])
     expect.equal(sent, { errors: [undefined], closed: 1 })
     expect.ok(yields >= 5 && yields <= 7, `${yields}`)
     expect.is(bench.network.unsettledCount, 0)
@@ -65,7 +65,7 @@ suite('snapshot streams of the virtual network', ({ test }) => {
     // at 1 byte per µs: 16 + 32 bytes to open the stream, then three frames of 10,000 bytes; the link delays each of
     // the four by 1 ms
     expect.equal(
-      b.told.map(({ atUs }) => atUs - begunUs),
+      b.inputs.map(({ atUs }) => atUs - begunUs),
       [1048, 12_048, 23_048, 34_048]
     )
   })
@@ -94,13 +94,13 @@ suite('snapshot streams of the virtual network', ({ test }) => {
     bench.network.reset(A, B)
     await bench.runSettling(10_000)
     expect.equal(
-      b.news,
+      b.eventKinds,
       ['snapshot-opened', 'snapshot-frame', 'peer-disconnected'],
       'the side that closes the stream is not told'
     )
   })
 
-  for (const [what, breakIt] of Object.entries<(bench: Bench, a: Host, b: Host) => void>({
+  for (const [what, breakIt] of Object.entries<(bench: NetworkHarness, a: TestHost, b: TestHost) => void>({
     'a reset': (bench) => {
       bench.network.reset(A, B)
     },
@@ -127,7 +127,7 @@ suite('snapshot streams of the virtual network', ({ test }) => {
         a.transport.isAlive ? 1 : 0,
         JSON.stringify(sent.errors)
       )
-      const ends = b.told.filter(({ input }) => input.kind === 'snapshot-closed' && input.error !== undefined)
+      const ends = b.inputs.filter(({ input }) => input.kind === 'snapshot-closed' && input.error !== undefined)
       expect.is(ends.length, b.transport.isAlive ? 1 : 0, JSON.stringify(ends))
       expect.is(bench.network.unsettledCount, 0)
     })
@@ -151,7 +151,7 @@ suite('snapshot streams of the virtual network', ({ test }) => {
     }
     await bench.runSettling(10_000)
     expect.equal(errors, ['the disk cannot be read'])
-    expect.equal(b.news, ['snapshot-opened', 'snapshot-frame', 'snapshot-closed'])
+    expect.equal(b.eventKinds, ['snapshot-opened', 'snapshot-frame', 'snapshot-closed'])
   })
 
   test('a stream without progress is aborted, and one to an unknown peer is never opened', async () => {
@@ -168,7 +168,7 @@ suite('snapshot streams of the virtual network', ({ test }) => {
     expect.equal(errors, [])
     await bench.runSettling(2_000_000)
     expect.equal(errors, ['no progress for 30000 ms'])
-    expect.equal(b.news, ['snapshot-opened', 'snapshot-closed'])
+    expect.equal(b.eventKinds, ['snapshot-opened', 'snapshot-closed'])
     a.transport.sendSnapshot(
       peerOf('c'),
       frames(5, 10, () => {}),

@@ -2,7 +2,7 @@ import type { ChannelLimits, ChannelName } from '../../src/ports/index.js'
 import { calmLink } from '../../sim/network/link-options.js'
 import type { LinkOptions } from '../../sim/network/link-options.js'
 import { expect, suite } from '../harness.js'
-import { A, B, Bench, numbered, pair, peerOf } from './network-bench.js'
+import { A, B, NetworkHarness, numbered, pair, peerOf } from './network-bench.js'
 
 suite('links of the virtual network', ({ test }) => {
   test('frames arrive complete, in order and after the minimum delay, and their bytes are not copied', () => {
@@ -79,8 +79,8 @@ suite('links of the virtual network', ({ test }) => {
     bench.network.setDefault({ ...calmLink, delayUs: 200, jitterUs: 0 })
     const measure = (): number[] => {
       const begunUs = bench.events.nowUs
-      a.told.length = 0
-      b.told.length = 0
+      a.inputs.length = 0
+      b.inputs.length = 0
       a.send('b', 'x')
       b.send('a', 'y')
       bench.run(100_000)
@@ -122,7 +122,7 @@ suite('links of the virtual network', ({ test }) => {
       b.texts,
       [...b.texts].sort((x, y) => Number(x) - Number(y))
     )
-    expect.equal(b.news, [])
+    expect.equal(b.eventKinds, [])
   })
 
   test('a duplicated frame arrives twice, the second time later', () => {
@@ -155,7 +155,7 @@ suite('links of the virtual network', ({ test }) => {
     const { length } = b.texts
     expect.ok(length < 300)
     expect.equal(b.texts, numbered(length))
-    expect.equal([a.news, b.news], [['peer-disconnected'], ['peer-disconnected']])
+    expect.equal([a.eventKinds, b.eventKinds], [['peer-disconnected'], ['peer-disconnected']])
     const noticedUs = (a.first('peer-disconnected')?.atUs ?? 0) - begunUs
     expect.ok(noticedUs >= 150_000 && noticedUs < 200_000, `${noticedUs}`)
   })
@@ -167,7 +167,7 @@ suite('links of the virtual network', ({ test }) => {
     const { length } = b.texts
     expect.ok(length < 300)
     expect.equal(b.texts, numbered(length))
-    expect.equal([a.news, b.news], [['peer-disconnected'], ['peer-disconnected']])
+    expect.equal([a.eventKinds, b.eventKinds], [['peer-disconnected'], ['peer-disconnected']])
     expect.ok((b.first('peer-disconnected')?.atUs ?? 0) <= (a.first('peer-disconnected')?.atUs ?? 0))
   })
 
@@ -213,7 +213,7 @@ suite('links of the virtual network', ({ test }) => {
     expect.is(arrivals('membership'), '0345')
     expect.is(arrivals('replication'), '05')
     const dialled = (channel: ChannelName): string => {
-      const bench = new Bench({}, 'overflow', limits)
+      const bench = new NetworkHarness({}, 'overflow', limits)
       const a = bench.host('a')
       const b = bench.host('b')
       a.transport.setAddresses(peerOf('b'), [B])

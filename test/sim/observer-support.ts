@@ -42,7 +42,7 @@ import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { encodeHardState, encodeReplicationFrame } from '../../protocols/replication/index.js'
 import type { LogEntry, ReplicationMessage } from '../../protocols/replication/index.js'
 import { encodeLogEntries } from '../protocols/log-entries.js'
-import { Observer } from '../../sim/observe/index.js'
+import { ClusterObserver } from '../../sim/observe/index.js'
 import type { Fact, Violation } from '../../sim/observe/index.js'
 import { peerOf } from '../../sim/world/identities.js'
 
@@ -161,7 +161,11 @@ export const slice = (
 /**
  * The records that a member writes for the new partition (the right half) after a split, except for the state record.
  */
-export function birth(partition: number, master: number, voters: readonly number[] = [1, 2, 3]): DiskOperation[] {
+export function splitRecords(
+  partition: number,
+  master: number,
+  voters: readonly number[] = [1, 2, 3]
+): DiskOperation[] {
   const id = toPartitionId(partition)
   const configuration = { index: toLogIndex(0), voters: voters.map(toMemberId), learners: [] }
   return [
@@ -238,7 +242,7 @@ export const accept = (term: number, index: number): Message<'append-reply'> => 
   freeSpace: 'ample',
   logFull: false
 })
-export const refuse = (term: number, index: number): Message<'append-reply'> => ({
+export const reject = (term: number, index: number): Message<'append-reply'> => ({
   ...accept(term, index),
   accepted: false
 })
@@ -287,10 +291,10 @@ export const report = (
 })
 
 /** A cluster that consists only of disks and messages, which the test produces one by one. */
-export class Script {
+export class ScriptedCluster {
   readonly violations: Violation[] = []
   readonly facts: Fact[] = []
-  readonly observer = new Observer({
+  readonly observer = new ClusterObserver({
     onFact: (fact) => {
       this.facts.push(fact)
     },
@@ -332,11 +336,11 @@ export class Script {
         .sort((left, right) => Buffer.compare(left.key, right.key))
 
   start(name: string): void {
-    this.observer.started(this.nowUs, name, peerOf(name), this.#read(name))
+    this.observer.onStarted(this.nowUs, name, peerOf(name), this.#read(name))
   }
 
   crash(name: string): void {
-    this.observer.crashed(this.nowUs, name, this.#read(name))
+    this.observer.onCrashed(this.nowUs, name, this.#read(name))
   }
 
   forget(name: string): void {
@@ -356,10 +360,10 @@ export class Script {
   }
 
   submitRaw(name: string, ...operations: DiskOperation[]): () => void {
-    this.observer.submitted(this.nowUs, name, operations)
+    this.observer.onSubmitted(this.nowUs, name, operations)
     return () => {
       this.#put(name, operations)
-      this.observer.durable(this.nowUs, name, operations)
+      this.observer.onDurable(this.nowUs, name, operations)
     }
   }
 
@@ -383,7 +387,7 @@ export class Script {
   /** A torn write: `operations` are the only part of a batch that reaches the disk before a crash. */
   tear(name: string, ...operations: DiskOperation[]): void {
     this.#put(name, operations)
-    this.observer.durable(this.nowUs, name, operations)
+    this.observer.onDurable(this.nowUs, name, operations)
   }
 
   write(name: string, ...operations: DiskOperation[]): void {
@@ -395,17 +399,17 @@ export class Script {
       name,
       keys.map((key) => ({ kind: 'delete', key }))
     )
-    this.observer.cleared(this.nowUs, name, keys)
+    this.observer.onCleared(this.nowUs, name, keys)
   }
 
   send(from: string, to: string, ...messages: ReplicationMessage[]): void {
-    this.observer.sent(this.nowUs, from, to, 'replication', encodeReplicationFrame(messages), peerOf(to))
+    this.observer.onSent(this.nowUs, from, to, 'replication', encodeReplicationFrame(messages), peerOf(to))
   }
 
   /** Ends a turn. First advances the clock by 1 s, because the observer requests reports only at intervals. */
   turn(name: string, ...reports: PartitionReport[]): void {
     this.#nowUs += 1_000_000
-    this.observer.turned(this.nowUs, name, () => reports)
+    this.observer.onTurnEnded(this.nowUs, name, () => reports)
   }
 
   /**

@@ -30,8 +30,8 @@ import { encodeKvFrame } from '../../protocols/kv/index.js'
 import { encodeMembershipFrame } from '../../protocols/membership/index.js'
 import { decodeReplicationFrame, encodeReplicationFrame } from '../../protocols/replication/index.js'
 import type { LogEntry, ReplicationMessage } from '../../protocols/replication/index.js'
-import { FrameScan } from '../../sim/observe/frame-scan.js'
-import { describeFrame, Observer } from '../../sim/observe/index.js'
+import { FrameScanner } from '../../sim/observe/frame-scan.js'
+import { describeFrame, ClusterObserver } from '../../sim/observe/index.js'
 import type { Fact, Violation } from '../../sim/observe/index.js'
 import { hashBytes } from '../../sim/observe/record-hash.js'
 import { hashRecord, scanRecord } from '../../sim/observe/record-scan.js'
@@ -54,9 +54,9 @@ import {
   log,
   logGone,
   logStart,
-  refuse,
+  reject,
   report,
-  Script,
+  ScriptedCluster,
   state,
   storageKey,
   vote
@@ -80,7 +80,7 @@ const kinds = (facts: readonly Fact[]): string[] =>
 
 suite('facts', ({ test }) => {
   test('report an election, a replication, a crash and an installation', () => {
-    const script = new Script()
+    const script = new ScriptedCluster()
     script.facts.length = 0
     script.elect('node1', 'node2', 1)
     script.send('node1', 'node2', append(1, 0, 0, 0, [entry(1, 1)]))
@@ -120,14 +120,14 @@ suite('facts', ({ test }) => {
   })
 
   test('report a deposed master because of its new term, its reply to another master, or its status', () => {
-    const deposed = (script: Script): number => script.facts.filter(({ kind }) => kind === 'deposed').length
+    const deposed = (script: ScriptedCluster): number => script.facts.filter(({ kind }) => kind === 'deposed').length
     for (const how of ['term', 'answer', 'report'] as const) {
-      const script = new Script()
+      const script = new ScriptedCluster()
       script.elect('node1', 'node2', 1)
       script.replicate('node1', ['node2'], entry(1, 1), ORIGIN)
       expect.is(deposed(script), 0)
       if (how === 'term') script.submit('node1', hard(2, 0, 1))
-      else if (how === 'answer') script.send('node1', 'node3', refuse(1, 1))
+      else if (how === 'answer') script.send('node1', 'node3', reject(1, 1))
       else script.turn('node1', report('slave', 1, 1, 1))
       expect.is(deposed(script), 1, how)
       script.turn('node1', report('slave', 1, 1, 1))
@@ -136,37 +136,37 @@ suite('facts', ({ test }) => {
   })
 
   test("require a node's status only from time to time, and at once after an election", () => {
-    const script = new Script()
-    let asked = 0
+    const script = new ScriptedCluster()
+    let requested = 0
     const turn = (atUs: number): void => {
-      script.observer.turned(atUs, 'node1', () => {
-        asked++
+      script.observer.onTurnEnded(atUs, 'node1', () => {
+        requested++
         return [report('slave', 1, 0, 0)]
       })
     }
     script.write('node1', hard(1, 1, 0))
     turn(1_000_000)
-    expect.is(asked, 1)
+    expect.is(requested, 1)
     turn(9_000_000)
-    expect.is(asked, 1, 'nothing has happened since')
+    expect.is(requested, 1, 'nothing has happened since')
     script.send('node1', 'node2', campaign(2, 0, 0, true))
     turn(9_000_001)
-    expect.is(asked, 2)
+    expect.is(requested, 2)
     script.send('node1', 'node2', campaign(2, 0, 0, true))
     turn(9_000_002)
-    expect.is(asked, 2, 'it is too soon')
+    expect.is(requested, 2, 'it is too soon')
     script.write('node1', hard(1, 1, 1))
     turn(9_000_003)
-    expect.is(asked, 2, 'the frames show the commit index as well')
+    expect.is(requested, 2, 'the frames show the commit index as well')
     script.write('node1', hard(2, 0, 1))
     turn(9_000_004)
-    expect.is(asked, 3)
+    expect.is(requested, 3)
   })
 })
 
 suite('damage by the disk is not a violation by the node', ({ test }) => {
-  const settled = (): Script => {
-    const script = new Script()
+  const settled = (): ScriptedCluster => {
+    const script = new ScriptedCluster()
     script.elect('node1', 'node2', 1)
     script.replicate('node1', ['node2', 'node3'], entry(1, 1), ORIGIN)
     for (const node of ['node1', 'node2', 'node3']) script.write(node, log(entry(2, 1)))
@@ -174,7 +174,7 @@ suite('damage by the disk is not a violation by the node', ({ test }) => {
       script.write(node, hard(1, 1, 2), data('a', 1, 'x'), state(2, 1, 1, ['a']))
     return script
   }
-  const damage = (script: Script, name: string, matches: (key: Uint8Array) => boolean): void => {
+  const damage = (script: ScriptedCluster, name: string, matches: (key: Uint8Array) => boolean): void => {
     for (const [hex, { key, value }] of script.disk(name)) {
       if (!matches(key)) continue
       const damaged = Buffer.from(value)
@@ -210,7 +210,7 @@ suite('damage by the disk is not a violation by the node', ({ test }) => {
   })
 
   test('a replica without durable records has no state to compare (seed 100821)', () => {
-    const script = new Script()
+    const script = new ScriptedCluster()
     // A state that came from no log entry, like a cluster's first map.
     for (const node of ['node1', 'node2']) script.write(node, state(0, 0, 1, 0))
     script.submit('node3', installing(0, 0))
@@ -237,8 +237,8 @@ suite("the observer's own decoders", ({ test }) => {
       const messages = Array.from({ length: random.between(1, 5) }, () => randomMessage(random))
       const scanned: unknown[] = []
       const payload = encodeReplicationFrame(messages)
-      new FrameScan().scan(payload, (message) => {
-        const { entryCount, entryTerms, entryHashes, configurations: _, ...rest } = message as FrameScan
+      new FrameScanner().scan(payload, (message) => {
+        const { entryCount, entryTerms, entryHashes, configurations: _, ...rest } = message as FrameScanner
         scanned.push({
           ...rest,
           entryTerms: entryTerms.slice(0, entryCount),
@@ -259,12 +259,12 @@ suite("the observer's own decoders", ({ test }) => {
     const known = encodeReplicationFrame([accept(3, 4)])
     const newer = Buffer.concat([Buffer.from('0a05fa03020801', 'hex'), known])
     const terms: number[] = []
-    new FrameScan().scan(newer, ({ term }) => {
+    new FrameScanner().scan(newer, ({ term }) => {
       terms.push(term)
     })
     expect.equal(terms, [3])
     expect.throws(() => {
-      new FrameScan().scan(known.subarray(0, known.length - 1), () => {})
+      new FrameScanner().scan(known.subarray(0, known.length - 1), () => {})
     }, /length/)
   })
 
@@ -490,7 +490,7 @@ suite('describeFrame', ({ test }) => {
           append(3, 5, 3, 5, [entry(6, 3), entry(7, 3)]),
           append(3, 7, 3, 5),
           accept(3, 7),
-          refuse(3, 4),
+          reject(3, 4),
           vote(2),
           campaign(4, 7, 3, true)
         ])
@@ -594,7 +594,7 @@ suite('a complete simulation, observed', ({ test }) => {
     test(`${seed}: crashes, cuts and snapshots violate no invariant, and every kind of fact occurs`, async () => {
       const violations: Violation[] = []
       const facts = new Map<string, number>()
-      const observer = new Observer({
+      const observer = new ClusterObserver({
         onFact: ({ kind }) => {
           facts.set(kind, (facts.get(kind) ?? 0) + 1)
         },

@@ -1,6 +1,6 @@
 import { EventQueue } from '../../sim/kernel/event-queue.js'
 import { NodeClock } from '../../sim/world/node-clock.js'
-import { ProcessTiming } from '../../sim/world/process-timing.js'
+import { VirtualScheduler } from '../../sim/world/process-timing.js'
 import { expect, suite } from '../harness.js'
 
 suite('the timing of a simulated process', ({ test }) => {
@@ -9,7 +9,7 @@ suite('the timing of a simulated process', ({ test }) => {
     const events = new EventQueue()
     const turns: number[] = []
     const machine = { clock: new NodeClock({ offsetUs: 0, driftPpm: 0 }), slowness: 1, pausedUntilUs: 0 }
-    new ProcessTiming(events, machine, 20, (nowMs) => {
+    new VirtualScheduler(events, machine, 20, (nowMs) => {
       turns.push(nowMs)
     }).wakeAt(deadlineMs)
     for (let count = 0; count < 10; count++) events.step(3_000_000)

@@ -1,6 +1,6 @@
 import { parseArguments } from '../../sim/cli/arguments.js'
-import { jobsOf } from '../../sim/cli/command.js'
-import { again, runJob, scenarioOf } from '../../sim/cli/jobs.js'
+import { createJobs } from '../../sim/cli/command.js'
+import { formatReplayCommand, runJob, buildScenario } from '../../sim/cli/jobs.js'
 import type { Job } from '../../sim/cli/jobs.js'
 import { combineProfiles, drawScenario, losingScenario, PROFILES, validateProfiles } from '../../sim/nemesis/index.js'
 import { retargetSteps } from '../../sim/nemesis/steps.js'
@@ -10,9 +10,9 @@ import { SUITES } from '../suites.js'
 
 function parseJobs(line: string): readonly Job[] {
   const parsed = parseArguments(line.trim().split(' '))
-  if ('problem' in parsed) throw new Error(parsed.problem)
-  const found = jobsOf(parsed)
-  if ('problems' in found) throw new Error(found.problems.join('\n'))
+  if ('error' in parsed) throw new Error(parsed.error)
+  const found = createJobs(parsed)
+  if ('errors' in found) throw new Error(found.errors.join('\n'))
   return found.jobs
 }
 
@@ -23,7 +23,7 @@ suite("the simulator's profiles", ({ test }) => {
   test('run the production log in at least half of the seeds: by default, in CI, and with a flag', () => {
     for (const flags of ['--time 10s', '--seeds 500', CI_FLAGS, '--zones --seeds 100', '--losses --seeds 100']) {
       const jobs = parseJobs(flags)
-      const count = jobs.filter((job) => scenarioOf(job).segments !== undefined).length
+      const count = jobs.filter((job) => buildScenario(job).segments !== undefined).length
       expect.ok(2 * count >= jobs.length, `${flags}: ${count} of ${jobs.length}`)
     }
   })
@@ -51,7 +51,7 @@ suite("the simulator's profiles", ({ test }) => {
         const both = combineProfiles(first, [first, second], OPTIONS)
         const read = readScenario(writeScenario(both), 'kept.yaml')
         expect.equal(
-          'scenario' in read ? read.scenario.steps.length : read.problems,
+          'scenario' in read ? read.scenario.steps.length : read.errors,
           both.steps.length,
           `--${first} --${second}`
         )
@@ -74,8 +74,8 @@ suite("the simulator's profiles", ({ test }) => {
     async () => {
       const job = parseJobs('--only --damage --zones --seed 1 --time 4s')[0]!
       const { violations, totals } = await runJob(job, { trace: false })
-      expect.equal(violations, [], again(job))
-      expect.ok(Object.keys(scenarioOf(job).zones).length >= 3)
+      expect.equal(violations, [], formatReplayCommand(job))
+      expect.ok(Object.keys(buildScenario(job).zones).length >= 3)
       expect.ok(totals['damage: records hit']! > 0)
       expect.equal(
         ['zones', 'damage', 'segments'].map((name) => totals[`seeds by profile: ${name}`]),
@@ -94,18 +94,19 @@ suite("the simulator's profiles", ({ test }) => {
 
   test('are drawn so that --nodes and the given flags hold for every seed', () => {
     for (const nodes of [1, 2, 4])
-      for (const job of parseJobs(`--nodes ${nodes} --seeds 60`)) expect.is(scenarioOf(job).nodes, nodes, again(job))
+      for (const job of parseJobs(`--nodes ${nodes} --seeds 60`))
+        expect.is(buildScenario(job).nodes, nodes, formatReplayCommand(job))
     for (const { profiles } of parseJobs('--no-replicas --scaling --seeds 60'))
       expect.ok(profiles.includes('no-replicas') && profiles.includes('scaling'))
   })
 
   test('are all named in the command that reproduces a seed', () => {
     for (const job of [...parseJobs('--seeds 50 --time 3s'), ...parseJobs('--store locks --nodes 3 --ops 7')])
-      expect.equal(parseJobs(again(job).replace('npm run sim --', '')), [job])
+      expect.equal(parseJobs(formatReplayCommand(job).replace('npm run sim --', '')), [job])
   })
 
   test("leave a generator's scenario unchanged with --only", () => {
-    expect.equal(parseJobs('--only --seed 7 --time 5s').map(scenarioOf), [drawScenario('7', OPTIONS)])
-    expect.equal(parseJobs('--only --losses --seed 7 --time 5s').map(scenarioOf), [losingScenario('7', OPTIONS)])
+    expect.equal(parseJobs('--only --seed 7 --time 5s').map(buildScenario), [drawScenario('7', OPTIONS)])
+    expect.equal(parseJobs('--only --losses --seed 7 --time 5s').map(buildScenario), [losingScenario('7', OPTIONS)])
   })
 })

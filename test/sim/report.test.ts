@@ -10,15 +10,15 @@ import {
   formatMessage,
   formatOperation,
   formatViolation,
-  Recorder,
+  RunRecorder,
   renderReport
 } from '../../sim/report/index.js'
 import { decodeFact, encodeFacts } from '../../sim/report/columns.js'
 import { escapeShell } from '../../sim/report/escape.js'
 import { faultSpans } from '../../sim/report/fault-spans.js'
 import { SYSTEM } from '../../sim/report/format.js'
-import { againCommand } from '../../sim/report/header.js'
-import { keyStories } from '../../sim/report/key-story.js'
+import { formatReplayCommand } from '../../sim/report/header.js'
+import { buildKeyVerdicts } from '../../sim/report/key-story.js'
 import { pageData } from '../../sim/report/page-build.js'
 import type { PageData } from '../../sim/report/page-data.js'
 import { processSpans, roleSpans } from '../../sim/report/roles.js'
@@ -95,7 +95,7 @@ const operation = (
   through: 'node1',
   calledUs,
   returnedUs,
-  answer: returnedUs === undefined ? 'unknown' : kind === 'get' && value === undefined ? 'missing' : 'ok'
+  response: returnedUs === undefined ? 'unknown' : kind === 'get' && value === undefined ? 'missing' : 'ok'
 })
 
 const nodeOf = (name: string): number => Number(name.slice(-1)) - 1
@@ -112,8 +112,8 @@ const blocks = (html: string, tag: 'script' | 'style'): string[] =>
 
 suite('the recorder', ({ test }) => {
   const bytes = (size = 1): Uint8Array => new Uint8Array(size)
-  const recorder = (options: Partial<ConstructorParameters<typeof Recorder>[0]> = {}): Recorder =>
-    new Recorder({ describe: (channel, payload) => `${channel} ${payload.length}`, ...options })
+  const recorder = (options: Partial<ConstructorParameters<typeof RunRecorder>[0]> = {}): RunRecorder =>
+    new RunRecorder({ describe: (channel, payload) => `${channel} ${payload.length}`, ...options })
 
   test('matches received frames with sent ones, and marks the rest as lost', () => {
     const sink = recorder()
@@ -329,7 +329,7 @@ suite('the content of a report', ({ test }) => {
       operation(4, 'set', 'c', 35, undefined),
       operation(5, 'get', undefined, 0, 9, 'other')
     ]
-    const [story, other] = keyStories({
+    const [story, other] = buildKeyVerdicts({
       operations,
       linearizations: new Map([
         ['k', { verdict: 'illegal' as const, order: [0, 1] }],
@@ -495,7 +495,7 @@ suite('the report page', ({ test }) => {
   test('quotes the command for a shell', () => {
     expect.is(escapeShell("it's"), "'it'\\''s'")
     expect.is(
-      againCommand({ seed: 'a-1', scenario: { ...SCENARIO, name: 'seed a-1' } }),
+      formatReplayCommand({ seed: 'a-1', scenario: { ...SCENARIO, name: 'seed a-1' } }),
       'npm run sim -- --only --seed a-1 --time 1000ms'
     )
   })
@@ -538,7 +538,7 @@ suite('the report page', ({ test }) => {
       }
     ]
     const scenario = { ...SCENARIO, clients, steps }
-    const sink = new Recorder({ describe: describeFrame })
+    const sink = new RunRecorder({ describe: describeFrame })
     const { traceHash, linearizations, warmUpEndUs, healedUs, virtualUs } = await runScenario(scenario, {
       seed: 'report',
       sink

@@ -1,10 +1,10 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
-import type { RUN_PROMISES } from '../../sim/invariants/index.js'
-import { Observer } from '../../sim/observe/index.js'
-import { lag } from '../../sim/run/checks.js'
-import { Clients } from '../../sim/run/clients.js'
-import { Commands } from '../../sim/run/commands.js'
-import { findReunionProblem } from '../../sim/run/reunion.js'
+import type { RUN_GUARANTEES } from '../../sim/invariants/index.js'
+import { ClusterObserver } from '../../sim/observe/index.js'
+import { describeLag } from '../../sim/run/checks.js'
+import { ClientWorkload } from '../../sim/run/clients.js'
+import { AdminCommandRunner } from '../../sim/run/commands.js'
+import { checkMembershipConvergence } from '../../sim/run/reunion.js'
 import { verify } from '../../sim/run/verify.js'
 import { readScenario } from '../../sim/scenario/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
@@ -33,16 +33,16 @@ async function three(seed: string, named: readonly string[] = NAMES): Promise<Wo
 suite('what the membership layer must achieve after everything is healed', ({ test }) => {
   test('the check succeeds when all nodes have seen each other alive for a while', async () => {
     const world = await three('together')
-    expect.is(await findReunionProblem({ world, lost: NOBODY }), undefined)
+    expect.is(await checkMembershipConvergence({ world, lost: NOBODY }), undefined)
   })
 
   test('a node that the others cannot reach is reported by name, unless it was lost on purpose', async () => {
     const world = await three('apart')
     world.partition(['a', 'b'], ['c'])
     await world.run(20_000)
-    const problem = await findReunionProblem({ world, lost: NOBODY })
-    expect.ok(problem?.includes('believes c dead'), problem)
-    expect.is(await findReunionProblem({ world, lost: new Set(['c']) }), undefined)
+    const error = await checkMembershipConvergence({ world, lost: NOBODY })
+    expect.ok(error?.includes('believes c dead'), error)
+    expect.is(await checkMembershipConvergence({ world, lost: new Set(['c']) }), undefined)
   })
 
   test('such a node may still return within the time limit', async () => {
@@ -50,7 +50,7 @@ suite('what the membership layer must achieve after everything is healed', ({ te
     world.partition(['a', 'b'], ['c'])
     await world.run(20_000)
     world.network.heal()
-    expect.is(await findReunionProblem({ world, lost: NOBODY }), undefined)
+    expect.is(await checkMembershipConvergence({ world, lost: NOBODY }), undefined)
   })
 
   test(
@@ -59,21 +59,21 @@ suite('what the membership layer must achieve after everything is healed', ({ te
       const world = await three('verified')
       world.partition(['a', 'b'], ['c'])
       const read = readScenario('nodes: 3', 'three.yaml')
-      if ('problems' in read) throw new Error(JSON.stringify(read.problems))
+      if ('errors' in read) throw new Error(JSON.stringify(read.errors))
       const broken: string[] = []
       await verify({
         world,
         scenario: read.scenario,
-        clients: new Clients(world, 'verified', { acknowledged() {}, broken() {} }),
-        observer: new Observer({ onViolation() {} }),
-        commands: new Commands(world, 'verified'),
+        clients: new ClientWorkload(world, 'verified', { acknowledged() {}, broken() {} }),
+        observer: new ClusterObserver({ onViolation() {} }),
+        commands: new AdminCommandRunner(world, 'verified'),
         lost: NOBODY,
         masterChanges: 0,
         violate: (invariant) => {
           broken.push(invariant)
         }
       })
-      expect.ok(broken.includes('membership' satisfies keyof typeof RUN_PROMISES), broken.join(' '))
+      expect.ok(broken.includes('membership' satisfies keyof typeof RUN_GUARANTEES), broken.join(' '))
     },
     { limitMs: 60_000 }
   )
@@ -82,11 +82,14 @@ suite('what the membership layer must achieve after everything is healed', ({ te
 suite('whether all nodes have the newest map', ({ test }) => {
   test('a node that is stopping is not ready, unless it may be lost', async () => {
     const world = await three('stopping')
-    expect.is(lag(world, SYSTEM_PARTITION), undefined)
+    expect.is(describeLag(world, SYSTEM_PARTITION), undefined)
     world.stop('c')
     expect.ok(await world.until(() => world.node('c').driver?.readiness().ready === false, 5000))
-    expect.ok(lag(world, SYSTEM_PARTITION)?.startsWith('c is not ready: running'), lag(world, SYSTEM_PARTITION))
-    expect.is(lag(world, SYSTEM_PARTITION, new Set(['c'])), undefined)
+    expect.ok(
+      describeLag(world, SYSTEM_PARTITION)?.startsWith('c is not ready: running'),
+      describeLag(world, SYSTEM_PARTITION)
+    )
+    expect.is(describeLag(world, SYSTEM_PARTITION, new Set(['c'])), undefined)
   })
 
   test('a node that has not received a newer map is behind until it does', async () => {
@@ -95,10 +98,13 @@ suite('whether all nodes have the newest map', ({ test }) => {
     world.start('d')
     expect.ok(await world.until(() => world.node('d').driver?.status().admitted === true, 20_000))
     expect.ok(
-      await world.until(() => lag(world, SYSTEM_PARTITION)?.includes('c has the map of epoch 1') === true, 5000),
-      lag(world, SYSTEM_PARTITION)
+      await world.until(
+        () => describeLag(world, SYSTEM_PARTITION)?.includes('c has the map of epoch 1') === true,
+        5000
+      ),
+      describeLag(world, SYSTEM_PARTITION)
     )
     world.network.heal()
-    expect.ok(await world.until(() => lag(world, SYSTEM_PARTITION) === undefined, 60_000))
+    expect.ok(await world.until(() => describeLag(world, SYSTEM_PARTITION) === undefined, 60_000))
   })
 })

@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { EVENTS, lateMax, segmentsProblem, WORKLOADS } from '../../sim/scenario/index.js'
+import { EVENTS, lateMax, validateForSegments, WORKLOADS } from '../../sim/scenario/index.js'
 import type { Action, Check, Scenario, Step, When } from '../../sim/scenario/index.js'
 
 const ZONES = { zone: fc.constantFrom('a', '1', undefined), preferredZone: fc.constantFrom('b', undefined) }
@@ -115,7 +115,7 @@ function actionOf(sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
   const groups = fc.array(nodes, { minLength: 1, maxLength: 4 })
   const channel = fc.constantFrom('cluster', 'membership', 'replication', 'kv')
   const end = fc.oneof(node, fc.constant('all'))
-  const request = { key: anyText(1), through: node, timeoutUs: periodUs, answer: maybe(anyText(1)) }
+  const request = { key: anyText(1), through: node, timeoutUs: periodUs, response: maybe(anyText(1)) }
   const ofNode = <Name extends 'start' | 'stop' | 'wipe' | 'bridge' | 'star' | 'readdress' | 'upgrade'>(
     ...names: Name[]
   ): fc.Arbitrary<Action> => fc.record({ do: fc.constantFrom(...names), node }) as fc.Arbitrary<Action>
@@ -350,6 +350,6 @@ export const scenarios: fc.Arbitrary<Scenario> = sizesOf.chain((sizes) => {
         masterChangesMax: maybe(fc.nat({ max: 100 }))
       })
     })
-    .map((scenario) => (segmentsProblem(scenario) === undefined ? scenario : { ...scenario, segments: undefined }))
+    .map((scenario) => (validateForSegments(scenario) === undefined ? scenario : { ...scenario, segments: undefined }))
     .map((scenario) => structuredClone(scenario)) // fast-check's records have no prototype
 })

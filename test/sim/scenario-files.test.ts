@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { Prng } from '../../src/base/index.js'
-import { formatProblem, readScenario, writeScenario } from '../../sim/scenario/index.js'
+import { formatError, readScenario, writeScenario } from '../../sim/scenario/index.js'
 import type { Scenario } from '../../sim/scenario/index.js'
 import { expect, suite } from '../harness.js'
 import { scenarios } from './scenario-arbitrary.js'
@@ -14,15 +14,15 @@ const textOf = (file: string): string => readFileSync(`${DIRECTORY}/${file}`, 'u
 
 function read(text: string, file = 'test.yaml'): Scenario {
   const result = readScenario(text, file)
-  if ('problems' in result)
-    throw new Error(`${result.problems.map((problem) => formatProblem(file, problem)).join('\n')}\nin\n${text}`)
+  if ('errors' in result)
+    throw new Error(`${result.errors.map((error) => formatError(file, error)).join('\n')}\nin\n${text}`)
   return result.scenario
 }
 
 /** The mistakes in a scenario file, as `line:column message`. */
-function problemsOf(text: string): string[] {
+function errorsOf(text: string): string[] {
   const result = readScenario(text, 'test.yaml')
-  return 'problems' in result ? result.problems.map(({ line, column, message }) => `${line}:${column} ${message}`) : []
+  return 'errors' in result ? result.errors.map(({ line, column, message }) => `${line}:${column} ${message}`) : []
 }
 
 const step = (yaml: string): string => `steps:\n  - at: 1s\n    ${yaml}\n`
@@ -288,23 +288,22 @@ const WRONG: ReadonlyArray<{
 suite('reading a scenario file', ({ test }) => {
   for (const { name, text, at, says } of WRONG) {
     test(`rejects ${name}`, () => {
-      const problems = problemsOf(text)
-      expect.is(problems.length >= 1, true, 'it was accepted')
-      const found = problems.some((problem) => problem.startsWith(`${at} `) && problem.includes(says))
-      expect.ok(found, `wanted ${at} … ${says}\ngot ${problems.join('\n')}`)
-      if (!['nodes: *n', 'nodes: [3]', '- 1', 'steps: ['].includes(text))
-        expect.is(problems.length, 1, problems.join('\n'))
+      const errors = errorsOf(text)
+      expect.is(errors.length >= 1, true, 'it was accepted')
+      const found = errors.some((error) => error.startsWith(`${at} `) && error.includes(says))
+      expect.ok(found, `wanted ${at} … ${says}\ngot ${errors.join('\n')}`)
+      if (!['nodes: *n', 'nodes: [3]', '- 1', 'steps: ['].includes(text)) expect.is(errors.length, 1, errors.join('\n'))
     })
   }
 
   test('reports all mistakes at once, in reading order', () => {
-    const problems = problemsOf(
+    const errors = errorsOf(
       'nodes: many\npartitions: 3\nsteps:\n  - at: 5\n    crash: nobody\n  - on: winning\n    heal: now\n'
     )
     expect.equal(
-      problems.map((problem) => problem.split(' ')[0]),
+      errors.map((error) => error.split(' ')[0]),
       ['1:8', '2:13', '4:9', '5:12', '6:9', '7:11'],
-      problems.join('\n')
+      errors.join('\n')
     )
   })
 
@@ -393,7 +392,7 @@ suite('reading a scenario file', ({ test }) => {
       value: '1.0',
       through: 'any running',
       timeoutUs: 5_000_000,
-      answer: undefined
+      response: undefined
     })
   })
 
@@ -421,12 +420,12 @@ suite('hostile scenario files', ({ test }) => {
   ]
   for (const [name, text] of deep) {
     test(`nesting by ${name} is rejected`, () => {
-      expect.match(problemsOf(text).join('\n'), 'nests deeper')
+      expect.match(errorsOf(text).join('\n'), 'nests deeper')
     })
   }
 
   test('a file that is too large is rejected without being parsed', () => {
-    expect.equal(problemsOf('#'.repeat(1024 * 1024 + 1)), [
+    expect.equal(errorsOf('#'.repeat(1024 * 1024 + 1)), [
       '1:1 the file has 1048577 characters; at most 1048576 are allowed'
     ])
   })
@@ -436,16 +435,16 @@ suite('hostile scenario files', ({ test }) => {
       { length: 9 },
       (_, i) => `k${i}: &k${i} [${Array.from({ length: 10 }, () => (i === 0 ? 'x' : `*k${i - 1}`)).join(', ')}]`
     ).join('\n')
-    expect.match(problemsOf(bomb).join('\n'), 'expands to more than')
-    expect.match(problemsOf('a: &a [*a]').join('\n'), 'nests deeper')
+    expect.match(errorsOf(bomb).join('\n'), 'expands to more than')
+    expect.match(errorsOf('a: &a [*a]').join('\n'), 'nests deeper')
   })
 
   test('many keys, many mistakes and many aliases take little time', () => {
     const keys = Array.from({ length: 8_000 }, (_, i) => `k${i}:`).join('\n')
-    const problems = problemsOf(keys)
-    expect.is(problems.length, 101)
-    expect.match(problems.at(-1) ?? '', 'and 7900 more errors')
-    problemsOf(`a: &a x\nb: [${'*a,'.repeat(20_000)}]`)
+    const errors = errorsOf(keys)
+    expect.is(errors.length, 101)
+    expect.match(errors.at(-1) ?? '', 'and 7900 more errors')
+    errorsOf(`a: &a x\nb: [${'*a,'.repeat(20_000)}]`)
   })
 
   test('any text is either read or rejected, without an exception', () => {
@@ -498,9 +497,9 @@ suite('hostile scenario files', ({ test }) => {
       } catch (error) {
         throw new Error(`round ${i}: ${String(error)}\n${text}`, { cause: error })
       }
-      if ('problems' in result) {
-        expect.ok(result.problems.length > 0, `round ${i}: neither read nor rejected\n${text}`)
-        for (const { line, column } of result.problems)
+      if ('errors' in result) {
+        expect.ok(result.errors.length > 0, `round ${i}: neither read nor rejected\n${text}`)
+        for (const { line, column } of result.errors)
           expect.ok(line >= 1 && column >= 1, `round ${i}: ${line}:${column}`)
       } else expect.equal(read(writeScenario(result.scenario)), result.scenario, `round ${i}`)
     }
@@ -537,7 +536,7 @@ suite('the scenarios of sim/scenarios', ({ test }) => {
   test('are all in their README, and the README has no others', () => {
     const listed = [...textOf('README.md').matchAll(/`([a-z0-9-]+\.yaml)`/g)].flatMap(([, name]) => name ?? [])
     const missing = FILES.filter((name) => !listed.includes(name))
-    const strangers = listed.filter((name) => !FILES.includes(name))
-    expect.equal({ missing, strangers }, { missing: [], strangers: [] })
+    const unknownFiles = listed.filter((name) => !FILES.includes(name))
+    expect.equal({ missing, unknownFiles }, { missing: [], unknownFiles: [] })
   })
 })

@@ -8,7 +8,7 @@ import { expect, suite } from '../harness.js'
  * The directed (hand-written) scenarios are divided among this many test files, because the test runner runs two files
  * at the same time.
  */
-const SHARES = 4
+const SHARD_COUNT = 4
 
 const root = process.cwd()
 
@@ -22,21 +22,19 @@ export function load(directory: string, name: string) {
   const path = join(root, 'sim', directory, name)
   const read = readScenario(readFileSync(path, 'utf8'), path)
   if (!('scenario' in read))
-    throw new Error(
-      read.problems.map(({ line, column, message }) => `${path}:${line}:${column}: ${message}`).join('\n')
-    )
+    throw new Error(read.errors.map(({ line, column, message }) => `${path}:${line}:${column}: ${message}`).join('\n'))
   return read.scenario
 }
 
 /**
- * Runs one test file's share of the directed scenarios. `share` is from 1 to `SHARES`, and is also the seed of each
+ * Runs one test file's share of the directed scenarios. `share` is from 1 to `SHARD_COUNT`, and is also the seed of each
  * run.
  */
 export function directedScenarios(share: number): void {
   runsAsExpected(
-    `directed scenarios, share ${share} of ${SHARES}`,
+    `directed scenarios, share ${share} of ${SHARD_COUNT}`,
     String(share),
-    filesOf('scenarios').filter((_, i) => i % SHARES === share - 1)
+    filesOf('scenarios').filter((_, i) => i % SHARD_COUNT === share - 1)
   )
 }
 

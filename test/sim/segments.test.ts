@@ -1,10 +1,10 @@
 import { parseArguments } from '../../sim/cli/arguments.js'
-import { jobsOf } from '../../sim/cli/command.js'
-import { again, scenarioOf } from '../../sim/cli/jobs.js'
+import { createJobs } from '../../sim/cli/command.js'
+import { formatReplayCommand, buildScenario } from '../../sim/cli/jobs.js'
 import { SegmentDisk } from '../../sim/disk/segment-disk.js'
 import { EventQueue } from '../../sim/kernel/event-queue.js'
 import { runScenario } from '../../sim/run/index.js'
-import { padded, readScenario, unpadded, writeScenario } from '../../sim/scenario/index.js'
+import { padValue, readScenario, unpadValue, writeScenario } from '../../sim/scenario/index.js'
 import type { Scenario } from '../../sim/scenario/index.js'
 import { Prng, toLogIndex, toPartitionId } from '../../src/base/index.js'
 import { LARGE_VALUE_BYTES, logKey } from '../../src/core/disk-format/index.js'
@@ -27,13 +27,13 @@ steps:
 
 function read(text: string): Scenario {
   const found = readScenario(text, 'segments.yaml')
-  if ('problems' in found) throw new Error(JSON.stringify(found.problems))
+  if ('errors' in found) throw new Error(JSON.stringify(found.errors))
   return found.scenario
 }
 
-function jobsFor(args: string): ReturnType<typeof jobsOf> {
+function jobsFor(args: string): ReturnType<typeof createJobs> {
   const parsed = parseArguments(args.split(' '))
-  return 'problem' in parsed ? { problems: [parsed.problem] } : jobsOf(parsed)
+  return 'error' in parsed ? { errors: [parsed.error] } : createJobs(parsed)
 }
 
 suite('simulated clusters on the real log', ({ test }) => {
@@ -85,9 +85,9 @@ suite('simulated clusters on the real log', ({ test }) => {
   })
 
   test('take padding off only if it is intact', () => {
-    const long = padded('v1', 1)
+    const long = padValue('v1', 1)
     expect.equal(
-      [long.length >= 200, unpadded(long, 1), unpadded(long.slice(0, -1), 1), padded('v1', 0)],
+      [long.length >= 200, unpadValue(long, 1), unpadValue(long.slice(0, -1), 1), padValue('v1', 0)],
       [true, 'v1', long.slice(0, -1), 'v1']
     )
   })
@@ -95,14 +95,14 @@ suite('simulated clusters on the real log', ({ test }) => {
   test('are selected with --segments beside another profile, which a repeated or saved run remembers', () => {
     const found = jobsFor('--only --segments --scaling --seed 7')
     const job = ('jobs' in found ? found.jobs[0] : undefined)!
-    expect.is(again(job), 'npm run sim -- --only --scaling --segments --seed 7')
-    expect.ok(scenarioOf(job).segments !== undefined)
-    expect.equal(read(writeScenario(scenarioOf(job))).segments, scenarioOf(job).segments)
+    expect.is(formatReplayCommand(job), 'npm run sim -- --only --scaling --segments --seed 7')
+    expect.ok(buildScenario(job).segments !== undefined)
+    expect.equal(read(writeScenario(buildScenario(job))).segments, buildScenario(job).segments)
   })
 
   test('reject faults that they do not simulate', () => {
     expect.equal(jobsFor('--segments --scenario sim/scenarios/lying-disk.yaml'), {
-      problems: ['--segments: the disk fault "lies" is not simulated with segments']
+      errors: ['--segments: the disk fault "lies" is not simulated with segments']
     })
   })
 })

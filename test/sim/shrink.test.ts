@@ -67,7 +67,7 @@ suite('the shrinker', ({ test }) => {
         `${shrunk.eventsBefore} events became ${shrunk.eventsAfter}`
       )
       const read = readScenario(writeScenario(shrunk.scenario), 'shrunk.yaml')
-      if (!('scenario' in read)) throw new Error(JSON.stringify(read.problems))
+      if (!('scenario' in read)) throw new Error(JSON.stringify(read.errors))
       expect.is(read.scenario.seed, seed)
       const again = await runScenario(read.scenario, { seed })
       expect.ok(

@@ -2,7 +2,7 @@ import { parseArguments } from '../../sim/cli/arguments.js'
 import { storeScenario } from '../../sim/nemesis/index.js'
 import { runScenario } from '../../sim/run/index.js'
 import { readScenario, writeScenario } from '../../sim/scenario/index.js'
-import { Totals } from '../../sim/store/index.js'
+import { EventCounters } from '../../sim/store/index.js'
 import { expect, suite } from '../harness.js'
 
 const OPTIONS = { durationUs: 3_000_000, nodes: 3, operationsPerSecond: 100 }
@@ -30,7 +30,7 @@ suite('seeds of the store', ({ test }) => {
   test(
     'violate no guarantee, and keep every workload busy',
     async () => {
-      const totals = new Totals()
+      const totals = new EventCounters()
       for (const seed of ['1', '2']) {
         const result = await runScenario(storeScenario(seed, OPTIONS, undefined), { seed })
         expect.equal(
@@ -59,7 +59,7 @@ suite('seeds of the store', ({ test }) => {
     for (let seed = 1; seed <= 10; seed++) {
       const drawn = storeScenario(String(seed), OPTIONS, undefined)
       const read = readScenario(writeScenario(drawn), 'kept.yaml')
-      expect.equal('scenario' in read ? [read.scenario.store, read.scenario.steps] : read.problems, [
+      expect.equal('scenario' in read ? [read.scenario.store, read.scenario.steps] : read.errors, [
         drawn.store,
         drawn.steps
       ])
@@ -71,7 +71,7 @@ suite('seeds of the store', ({ test }) => {
     async () => {
       const drawn = storeScenario('1', { ...OPTIONS, durationUs: 1_000_000, nodes: 1 }, 'clears')
       const read = readScenario(writeScenario(drawn), 'kept.yaml')
-      if (!('scenario' in read)) throw new Error(JSON.stringify(read.problems))
+      if (!('scenario' in read)) throw new Error(JSON.stringify(read.errors))
       const [first, second] = [await runScenario(drawn, { seed: '1' }), await runScenario(read.scenario, { seed: '1' })]
       expect.equal([second.traceHash, second.totals], [first.traceHash, first.totals])
     },
@@ -81,7 +81,7 @@ suite('seeds of the store', ({ test }) => {
   test('are selected with --store, with or without a kind', () => {
     const kindOf = (...args: string[]): string => {
       const parsed = parseArguments(args)
-      return 'problem' in parsed ? parsed.problem : [...parsed.profiles, parsed.workload ?? []].flat().join('=')
+      return 'error' in parsed ? parsed.error : [...parsed.profiles, parsed.workload ?? []].flat().join('=')
     }
     expect.equal(
       [kindOf('--store'), kindOf('--store', '--seeds', '3'), kindOf('--store', 'locks'), kindOf('--store=scans')],

@@ -1,15 +1,15 @@
-import { History } from '../../sim/run/history.js'
+import { OperationHistory } from '../../sim/run/history.js'
 import { readScenario } from '../../sim/scenario/index.js'
 import { runScenario } from '../../sim/run/index.js'
 import { expect, suite } from '../harness.js'
 
 suite('the description of a linearizability violation', ({ test }) => {
   test('contains the request, the node that it was sent to, and the response', () => {
-    const history = new History()
+    const history = new OperationHistory()
     const request = { key: 'k', through: 'node2', timeoutUs: 1, consistency: 'linearizable' } as const
     history.call({ ...request, kind: 'set', value: 'v1' }, 1500)
     history.call({ ...request, kind: 'get', value: undefined }, 2000)
-    history.answered(1, { kind: 'value', value: Buffer.from('v1'), revision: 1 as never, ageMsMax: 0 }, 2500)
+    history.recordResponse(1, { kind: 'value', value: Buffer.from('v1'), revision: 1 as never, ageMsMax: 0 }, 2500)
     expect.is(history.text(0), '#0 set k "v1" through node2 at 1.5 ms, returned open')
     expect.is(history.text(1), '#1 get k through node2 at 2 ms, returned ok "v1"')
   })
@@ -31,7 +31,7 @@ suite('the description of a linearizability violation', ({ test }) => {
         ].join('\n'),
         'lying.yaml'
       )
-      if ('problems' in read) throw new Error(JSON.stringify(read.problems))
+      if ('errors' in read) throw new Error(JSON.stringify(read.errors))
       const { violations } = await runScenario(read.scenario, { seed: 'lying' })
       const broken = violations.find(({ invariant }) => invariant === 'linearizability')
       expect.ok(

@@ -1,7 +1,7 @@
 import { connect } from 'node:net'
 import { each, getKey, setKey } from '../process/processes.js'
-import type { HttpAnswer } from '../process/processes.js'
-import type { Ledger } from './ledger.js'
+import type { HttpResponse } from '../process/processes.js'
+import type { WriteLedger } from './ledger.js'
 import { bytesOf } from './requests.js'
 import type { Request } from './requests.js'
 import { ResponseReader } from './response-reader.js'
@@ -20,16 +20,16 @@ interface KeyRequests {
   /** The next key; undefined: there are no more. */
   take(): number | undefined
   requestOf(key: number): Request
-  answered(key: number, status: number, body: string): void
+  onResponse(key: number, status: number, body: string): void
 }
 
-const allKeys = ({ keyCount }: Ledger): number[] => Array.from({ length: keyCount }, (_, key) => key)
+const allKeys = ({ keyCount }: WriteLedger): number[] => Array.from({ length: keyCount }, (_, key) => key)
 
 /**
  * Writes every key once, through all nodes, while there are no other writes. Requests are pipelined, because a million
  * keys one at a time would take ten minutes.
  */
-export async function writeKeys(urls: readonly string[], ledger: Ledger): Promise<void> {
+export async function writeKeys(urls: readonly string[], ledger: WriteLedger): Promise<void> {
   const writes = new Map<number, number>()
   const begin = (key: number): string => {
     const write = writes.get(key) ?? ledger.begin(key)
@@ -41,18 +41,18 @@ export async function writeKeys(urls: readonly string[], ledger: Ledger): Promis
     ledger.end(key, writes.get(key) as number, true)
     writes.delete(key)
   }
-  const unasked = await askForAll(urls, allKeys(ledger), {
+  const unasked = await requestAllKeys(urls, allKeys(ledger), {
     requestOf: (key) => ({
       method: 'POST',
       path: '/set',
       body: `key=${encodeURIComponent(nameOf(key))}&value=${encodeURIComponent(begin(key))}`
     }),
-    answered: (key, status) => {
+    onResponse: (key, status) => {
       if (status === 200) end(key)
     }
   })
   await each([...writes.keys(), ...unasked], WIDTH, async (key) => {
-    await answerOf(urls, key, (base) => setKey(base, nameOf(key), begin(key)))
+    await requestWithRetry(urls, key, (base) => setKey(base, nameOf(key), begin(key)))
     end(key)
   })
 }
@@ -61,7 +61,7 @@ export async function writeKeys(urls: readonly string[], ledger: Ledger): Promis
  * Sends one request for each key, over several connections to each node.
  * @returns keys that were not requested because all connections had closed
  */
-async function askForAll(
+async function requestAllKeys(
   urls: readonly string[],
   keys: readonly number[],
   requests: Omit<KeyRequests, 'take'>
@@ -69,7 +69,7 @@ async function askForAll(
   let next = 0
   const take = (): number | undefined => keys[next++]
   await Promise.all(
-    urls.flatMap((base) => Array.from({ length: CONNECTIONS }, () => askThrough(base, { ...requests, take })))
+    urls.flatMap((base) => Array.from({ length: CONNECTIONS }, () => sendPipelined(base, { ...requests, take })))
   )
   return keys.slice(next)
 }
@@ -78,26 +78,26 @@ async function askForAll(
  * Sends requests over one connection until there are no more keys. If the connection closes earlier, some requests get
  * no response.
  */
-async function askThrough(base: string, { take, requestOf, answered }: KeyRequests): Promise<void> {
+async function sendPipelined(base: string, { take, requestOf, onResponse }: KeyRequests): Promise<void> {
   const { hostname, port } = new URL(base)
   const socket = connect({ host: hostname, port: Number(port), noDelay: true })
-  const underWay: number[] = []
+  const inFlight: number[] = []
   const fill = (): void => {
     const messages: Buffer[] = []
-    while (underWay.length < PIPELINED_MAX) {
+    while (inFlight.length < PIPELINED_MAX) {
       const key = take()
       if (key === undefined) break
-      underWay.push(key)
+      inFlight.push(key)
       messages.push(bytesOf(requestOf(key), base))
     }
     if (messages.length > 0) socket.write(Buffer.concat(messages))
-    else if (underWay.length === 0) socket.end()
+    else if (inFlight.length === 0) socket.end()
   }
   let body = ''
   const reader = new ResponseReader(
     (status) => {
-      const key = underWay.shift()
-      if (key !== undefined) answered(key, status, body)
+      const key = inFlight.shift()
+      if (key !== undefined) onResponse(key, status, body)
       body = ''
     },
     (part) => {
@@ -121,18 +121,20 @@ async function askThrough(base: string, { take, requestOf, answered }: KeyReques
  * Retries a request, through another node each time, until it is served. The request is not part of the measured load,
  * so a rejection or a closed connection does not count as a failure.
  */
-async function answerOf(
+async function requestWithRetry(
   urls: readonly string[],
   key: number,
-  send: (base: string) => Promise<HttpAnswer>
-): Promise<HttpAnswer> {
+  send: (base: string) => Promise<HttpResponse>
+): Promise<HttpResponse> {
   for (let tries = 1; ; tries++) {
-    const answer = await send(urls[(key + tries) % urls.length] as string).catch((error: unknown) =>
+    const response = await send(urls[(key + tries) % urls.length] as string).catch((error: unknown) =>
       error instanceof Error ? error : new Error(String(error))
     )
-    if (!(answer instanceof Error) && (answer.status === 200 || answer.status === 404)) return answer
+    if (!(response instanceof Error) && (response.status === 200 || response.status === 404)) return response
     if (tries === TRIES_MAX)
-      throw new Error(`${nameOf(key)}: ${answer instanceof Error ? answer.message : `${answer.status} ${answer.body}`}`)
+      throw new Error(
+        `${nameOf(key)}: ${response instanceof Error ? response.message : `${response.status} ${response.body}`}`
+      )
   }
 }
 
@@ -144,22 +146,22 @@ async function answerOf(
  */
 export async function findLost(
   urls: readonly string[],
-  ledger: Ledger,
+  ledger: WriteLedger,
   keys: readonly number[] = allKeys(ledger)
 ): Promise<string[]> {
   const doubted = new Set<number>()
-  const unasked = await askForAll(urls, keys, {
+  const unasked = await requestAllKeys(urls, keys, {
     requestOf: (key) => {
       doubted.add(key)
       return { method: 'GET', path: `/get?key=${encodeURIComponent(nameOf(key))}`, body: undefined }
     },
-    answered: (key, status, body) => {
+    onResponse: (key, status, body) => {
       if (status === 200 && ledger.isPossible(key, body)) doubted.delete(key)
     }
   })
   const lost: string[] = []
   await each([...doubted, ...unasked], WIDTH, async (key) => {
-    const { status, body } = await answerOf(urls, key, (base) => getKey(base, nameOf(key)))
+    const { status, body } = await requestWithRetry(urls, key, (base) => getKey(base, nameOf(key)))
     if (status !== 200 || !ledger.isPossible(key, body))
       lost.push(`${nameOf(key)} (written by ${ledger.lastAcknowledged(key)}): ${status} ${body.trimEnd().slice(0, 80)}`)
   })

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { eventually, json, NodeProcess, Stop, temporaryDirectory } from '../process/processes.js'
+import { eventually, json, NodeProcess, StopWaitingError, temporaryDirectory } from '../process/processes.js'
 
 /**
  * How long to wait between two checks of the nodes, in ms. More frequent checks would take CPU time from the measured
@@ -15,13 +15,13 @@ interface JoinedNode {
 }
 
 /** The maximum number of `--join` addresses that a new node gets. */
-const DOORS_MAX = 2
+const SEEDS_MAX = 2
 
 /**
  * Real nodes without a configuration file: the first bootstraps a cluster, the others join it by its multiaddr, and the
  * cluster places all replicas.
  */
-export class JoinedNodes {
+export class JoinedCluster {
   readonly #directory = temporaryDirectory()
   readonly #nodes = new Map<string, JoinedNode>()
   readonly #partitions: number
@@ -63,8 +63,8 @@ export class JoinedNodes {
    * lacks replicas.
    */
   async start(name: string): Promise<void> {
-    const doors = this.names.slice(0, DOORS_MAX).flatMap((member) => ['--join', this.#node(member).multiaddr])
-    const origin = doors.length === 0 ? ['--partitions', String(this.#partitions)] : doors
+    const seeds = this.names.slice(0, SEEDS_MAX).flatMap((member) => ['--join', this.#node(member).multiaddr])
+    const origin = seeds.length === 0 ? ['--partitions', String(this.#partitions)] : seeds
     const process = new NodeProcess(
       [
         'start',
@@ -108,15 +108,16 @@ export class JoinedNodes {
    */
   async settle(partitions: number, limitMs: number): Promise<void> {
     const { names } = this
-    const copies = partitions * Math.min(3, names.length)
+    const replicaCount = partitions * Math.min(3, names.length)
     await eventually(
-      `${copies} replicas are spread over ${names.length} nodes`,
+      `${replicaCount} replicas are spread over ${names.length} nodes`,
       async () => {
         const held = await Promise.all(names.map((name) => this.#heldBy(name)))
         const isEven = held.every(
-          (count) => count === Math.floor(copies / names.length) || count === Math.ceil(copies / names.length)
+          (count) =>
+            count === Math.floor(replicaCount / names.length) || count === Math.ceil(replicaCount / names.length)
         )
-        if (!isEven || held.reduce((sum, count) => sum + count, 0) !== copies)
+        if (!isEven || held.reduce((sum, count) => sum + count, 0) !== replicaCount)
           throw new Error(`they hold ${held.join(', ')}`)
         const { failureTolerance } = (await json(this.at(names[0] as string), '/status')) as {
           failureTolerance: number
@@ -132,12 +133,12 @@ export class JoinedNodes {
   async #heldBy(name: string): Promise<number> {
     const { process, http } = this.#node(name)
     if (process.exit !== undefined)
-      throw new Stop(`${name} ended with ${JSON.stringify(process.exit)}: ${process.err.slice(-2000)}`)
+      throw new StopWaitingError(`${name} ended with ${JSON.stringify(process.exit)}: ${process.err.slice(-2000)}`)
     return ((await json(http, '/status')) as { partitions: { replicas: number } }).partitions.replicas
   }
 
   /** Waits until the process of a leaving node has ended successfully. */
-  async gone(name: string, limitMs: number): Promise<void> {
+  async waitForExit(name: string, limitMs: number): Promise<void> {
     const { process } = this.#node(name)
     await eventually(`${name} has left and ended`, () => process.exit !== undefined, limitMs, CHECK_EVERY_MS)
     if (process.exit?.code !== 0)

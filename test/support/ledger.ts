@@ -4,7 +4,7 @@ import { VALUE_BYTES } from './requests.js'
  * Tracks which values each key can have, as far as the clients know: that of its last acknowledged write, or of any
  * write with an unknown result.
  */
-export class Ledger {
+export class WriteLedger {
   /** The number of the last acknowledged write of each key; 0: never written. */
   readonly #acknowledged: Uint32Array
   readonly #doubtful = new Map<number, Set<number>>()
@@ -37,7 +37,7 @@ export class Ledger {
   }
 
   /** Records that the result of a write is unknown: it may take effect now or at any later time. */
-  doubt(key: number, write: number): void {
+  markUnknown(key: number, write: number): void {
     const doubtful = this.#doubtful.get(key) ?? new Set()
     this.#doubtful.set(key, doubtful.add(write))
   }

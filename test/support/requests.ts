@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
  * A template for one kind of request to one benchmarked system. The placeholders `{key}` and `{value}` are filled in
  * for each request.
  */
-export interface Work {
+export interface RequestTemplate {
   readonly base: string
   readonly method: 'GET' | 'POST' | 'PUT'
   readonly path: string
@@ -13,7 +13,7 @@ export interface Work {
 
 /** A request in the form that an HTTP client needs. */
 export interface Request {
-  readonly method: Work['method']
+  readonly method: RequestTemplate['method']
   readonly path: string
   readonly body: string | undefined
 }
@@ -32,7 +32,7 @@ export const keyCountOf = (valueBytes: number): number =>
  * Builds one request. The value is random, so that no system can compress it, and in base64url, so that it needs no
  * escaping in a form.
  */
-export function requestOf({ method, path, body }: Work, key: number, valueBytes: number): Request {
+export function requestOf({ method, path, body }: RequestTemplate, key: number, valueBytes: number): Request {
   const fill = (text: string): string =>
     text
       .replace('{key}', `key-${key}`)

@@ -2,7 +2,7 @@ import { expect, suite } from '../harness.js'
 import { ResponseReader } from './response-reader.js'
 
 suite('the reader of HTTP responses', ({ test }) => {
-  const ANSWERS = [
+  const RESPONSES = [
     'HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 9\r\n\r\nbody\r\n\r\nx',
     'HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 404 Not Found\r\ncontent-length:0\r\n\r\n',
     'HTTP/1.1 201 Created\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nab\r\n\r\nA;note=1\r\n0123456789\r\n0\r\nTrailer: x\r\n\r\n',
@@ -11,7 +11,7 @@ suite('the reader of HTTP responses', ({ test }) => {
   ]
 
   test('finds every response, however the bytes are divided', () => {
-    const bytes = Buffer.from(ANSWERS.join(''))
+    const bytes = Buffer.from(RESPONSES.join(''))
     for (let size = 1; size <= bytes.length; size++) {
       const found: number[] = []
       let text = ''
@@ -30,15 +30,15 @@ suite('the reader of HTTP responses', ({ test }) => {
   })
 
   test('reports a response only when its last byte has arrived', () => {
-    for (const answer of ANSWERS) {
+    for (const response of RESPONSES) {
       let count = 0
       const reader = new ResponseReader(() => {
         count++
       })
-      reader.push(Buffer.from(answer.slice(0, -1)))
-      expect.is(count, 0, answer)
-      reader.push(Buffer.from(answer.slice(-1)))
-      expect.is(count, 1, answer)
+      reader.push(Buffer.from(response.slice(0, -1)))
+      expect.is(count, 0, response)
+      reader.push(Buffer.from(response.slice(-1)))
+      expect.is(count, 1, response)
     }
   })
 

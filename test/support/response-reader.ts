@@ -7,7 +7,7 @@ const NOTHING: Buffer = Buffer.alloc(0)
  * the status is kept.
  */
 export class ResponseReader {
-  readonly #onAnswer: (status: number) => void
+  readonly #onResponse: (status: number) => void
   readonly #onBody: (part: Buffer) => void
   /**
    * What comes next, once `#skip` more bytes have been skipped: a head, the end of a body, a chunk's size, or a trailer
@@ -20,12 +20,12 @@ export class ResponseReader {
   #rest: Buffer = NOTHING
 
   /**
-   * @param onAnswer called with the status when the last byte of a response has arrived
-   * @param onBody called with each chunk of the body, before `onAnswer`; only for responses with a Content-Length
+   * @param onResponse called with the status when the last byte of a response has arrived
+   * @param onBody called with each chunk of the body, before `onResponse`; only for responses with a Content-Length
    * header
    */
-  constructor(onAnswer: (status: number) => void, onBody: (part: Buffer) => void = () => {}) {
-    this.#onAnswer = onAnswer
+  constructor(onResponse: (status: number) => void, onBody: (part: Buffer) => void = () => {}) {
+    this.#onResponse = onResponse
     this.#onBody = onBody
   }
 
@@ -83,6 +83,6 @@ export class ResponseReader {
 
   #finish(): void {
     this.#next = 'head'
-    this.#onAnswer(this.#status)
+    this.#onResponse(this.#status)
   }
 }

@@ -1,23 +1,23 @@
 import { join } from 'node:path'
-import { Program } from '../acceptance/redis/programs.js'
-import { ask, eventually, freePorts, json, Stop } from '../process/processes.js'
+import { ExternalProcess } from '../acceptance/redis/programs.js'
+import { sendHttp, eventually, freePorts, json, StopWaitingError } from '../process/processes.js'
 import { redisCli } from './redis-cli.js'
 import type { System } from './system.js'
 
 const SHOWN_CHARACTERS_MAX = 2000
 
 /** The processes of a system that GoKeyDB is compared with. They end with this process at the latest. */
-class Servers {
+class ServerProcessGroup {
   readonly pids: readonly number[]
-  readonly #programs: readonly Program[]
+  readonly #programs: readonly ExternalProcess[]
   #lastWords: string | undefined
 
   /**
    * Starts the program `name` from the PATH once for each list of arguments.
-   * @throws {NotInstalled}
+   * @throws {NotInstalledError}
    */
   constructor(name: string, argumentLists: ReadonlyArray<readonly string[]>) {
-    this.#programs = argumentLists.map((args) => new Program(name, args))
+    this.#programs = argumentLists.map((args) => new ExternalProcess(name, args))
     this.pids = this.#programs.map(({ pid }) => pid)
     for (const program of this.#programs)
       void program.exited.then(() => (this.#lastWords ??= program.output.slice(-SHOWN_CHARACTERS_MAX)))
@@ -29,7 +29,8 @@ class Servers {
       await eventually(
         what,
         () => {
-          if (this.#lastWords !== undefined) throw new Stop(`a process ended before ${what}:\n${this.#lastWords}`)
+          if (this.#lastWords !== undefined)
+            throw new StopWaitingError(`a process ended before ${what}:\n${this.#lastWords}`)
           return condition()
         },
         60_000,
@@ -52,7 +53,7 @@ export async function startEtcd(directory: string): Promise<System> {
   const port = await freePorts(2 * members.length)
   const clientUrl = (member: number): string => `http://127.0.0.1:${port + member}`
   const peerUrl = (member: number): string => clientUrl(members.length + member)
-  const servers = new Servers(
+  const servers = new ServerProcessGroup(
     'etcd',
     members.map((member) => [
       `--name=e${member}`,
@@ -70,7 +71,7 @@ export async function startEtcd(directory: string): Promise<System> {
   await servers.until('etcd (3.4 or 3.5, for the v2 API) accepts writes', async () => {
     const stats = await Promise.all(members.map((member) => json(clientUrl(member), '/v2/stats/self')))
     leader = stats.findIndex((each) => (each as { state: string }).state === 'StateLeader')
-    return leader !== -1 && (await ask(clientUrl(leader), 'PUT', '/v2/keys/ready', 'value=1')).status < 300
+    return leader !== -1 && (await sendHttp(clientUrl(leader), 'PUT', '/v2/keys/ready', 'value=1')).status < 300
   })
   const base = clientUrl((leader + 1) % members.length)
   return {
@@ -89,7 +90,7 @@ export async function startEtcd(directory: string): Promise<System> {
 export async function startRedis(directory: string): Promise<System> {
   const port = await freePorts(1)
   const settings = { bind: '127.0.0.1', port, dir: directory, appendonly: 'yes', appendfsync: 'always', save: '' }
-  const servers = new Servers('redis-server', [
+  const servers = new ServerProcessGroup('redis-server', [
     Object.entries(settings).flatMap(([name, value]) => [`--${name}`, String(value)])
   ])
   await servers.until('Redis listens', async () => (await redisCli(port, ['ping'])) === 'PONG')

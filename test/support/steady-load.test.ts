@@ -1,17 +1,17 @@
-import { answering } from '../cli/answering.js'
-import type { Answer } from '../cli/answering.js'
+import { withStubServer } from '../cli/answering.js'
+import type { StubResponse } from '../cli/answering.js'
 import { expect, suite } from '../harness.js'
 import { eventually } from '../process/processes.js'
-import { Ledger } from './ledger.js'
+import { WriteLedger } from './ledger.js'
 import { SteadyLoad } from './steady-load.js'
-import type { Phase } from './steady-load.js'
+import type { LoadPhaseStats } from './steady-load.js'
 
 suite('the ledger of a load', ({ test }) => {
   test('knows the possible values of a key: the last acknowledged write, and writes with an unknown result', () => {
-    const ledger = new Ledger(2)
+    const ledger = new WriteLedger(2)
     const writes = [true, true, false, false].map((isAcknowledged, i) => {
       const write = ledger.begin(1) as number
-      if (i === 2) ledger.doubt(1, write)
+      if (i === 2) ledger.markUnknown(1, write)
       ledger.end(1, write, isAcknowledged)
       return write
     })
@@ -26,7 +26,7 @@ suite('the ledger of a load', ({ test }) => {
   })
 
   test('detects a read of an older value than the last write that was acknowledged before the read began', () => {
-    const ledger = new Ledger(1)
+    const ledger = new WriteLedger(1)
     for (let i = 0; i < 3; i++) ledger.end(0, ledger.begin(0) as number, true)
     expect.equal(
       [1, 2, 3].map((write) => ledger.isFresh(0, ledger.valueOf(0, write), 2)),
@@ -35,7 +35,7 @@ suite('the ledger of a load', ({ test }) => {
   })
 
   test('allows only one write of a key at a time', () => {
-    const ledger = new Ledger(1)
+    const ledger = new WriteLedger(1)
     const write = ledger.begin(0) as number
     expect.is(ledger.begin(0), undefined)
     ledger.end(0, write, true)
@@ -49,26 +49,31 @@ suite('a steady load', ({ test }) => {
    * value of write `read(n)`, where n is the number of the last acknowledged write. If `first` is given, the first node
    * returns that response to every request instead.
    */
-  async function phaseOf(read: (write: number) => number, first?: Answer): Promise<Phase> {
-    const ledger = new Ledger(1)
+  async function phaseOf(read: (write: number) => number, first?: StubResponse): Promise<LoadPhaseStats> {
+    const ledger = new WriteLedger(1)
     for (let i = 0; i < 5; i++) ledger.end(0, ledger.begin(0) as number, true)
-    const store = (request: string): Answer => [
+    const store = (request: string): StubResponse => [
       200,
       request.startsWith('GET') ? ledger.valueOf(0, read(ledger.lastAcknowledged(0))) : {}
     ]
-    let phase: Phase | undefined
-    await answering(store, (good) =>
-      answering(
+    let phase: LoadPhaseStats | undefined
+    await withStubServer(store, (good) =>
+      withStubServer(
         (request) => first ?? store(request),
         async (other) => {
-          const load = new SteadyLoad({ ledger, perSecond: 500, targets: () => [other], refuges: () => [good, other] })
+          const load = new SteadyLoad({
+            ledger,
+            perSecond: 500,
+            targets: () => [other],
+            retryTargets: () => [good, other]
+          })
           const begun = (phase = load.begin('all'))
           await eventually('50 requests got a response', () => begun.latenciesMs.length >= 50)
           await load.stop()
         }
       )
     )
-    return phase as Phase
+    return phase as LoadPhaseStats
   }
 
   test('finds no errors if there are none', async () => {
@@ -89,12 +94,12 @@ suite('a steady load', ({ test }) => {
   })
 
   test('measures latencies from the time when requests were due, even if the client itself was busy', async () => {
-    const ledger = new Ledger(1)
+    const ledger = new WriteLedger(1)
     ledger.end(0, ledger.begin(0) as number, true)
-    await answering(
+    await withStubServer(
       (request) => [200, request.startsWith('GET') ? ledger.valueOf(0, ledger.lastAcknowledged(0)) : {}],
       async (url) => {
-        const load = new SteadyLoad({ ledger, perSecond: 100, targets: () => [url], refuges: () => [url] })
+        const load = new SteadyLoad({ ledger, perSecond: 100, targets: () => [url], retryTargets: () => [url] })
         const phase = load.begin('all')
         const endMs = performance.now() + 300
         while (performance.now() < endMs) {

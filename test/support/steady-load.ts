@@ -1,12 +1,12 @@
 import { getKey, setKey } from '../process/processes.js'
-import type { HttpAnswer } from '../process/processes.js'
-import type { Ledger } from './ledger.js'
+import type { HttpResponse } from '../process/processes.js'
+import type { WriteLedger } from './ledger.js'
 
 /** The number of different failure reasons that are kept for the output. */
 const REASONS_MAX = 5
 
 /** The results of the requests that were due in one phase. */
-export class Phase {
+export class LoadPhaseStats {
   readonly name: string
   readonly begunMs = performance.now()
   endMs = Infinity
@@ -45,7 +45,7 @@ export class Phase {
 
 /** The options of a steady load. */
 export interface SteadyLoadOptions {
-  readonly ledger: Ledger
+  readonly ledger: WriteLedger
   readonly perSecond: number
   /**
    * HTTP addresses, used round-robin. Like a load balancer, the load drops an address from the rotation once it refuses
@@ -53,7 +53,7 @@ export interface SteadyLoadOptions {
    */
   targets(): readonly string[]
   /** HTTP addresses to which failed requests are sent again: those of the running nodes, at least two. */
-  refuges(): readonly string[]
+  retryTargets(): readonly string[]
 }
 
 /**
@@ -62,9 +62,9 @@ export interface SteadyLoadOptions {
  * while the cluster is slow, and so undersample its slowest moments ("coordinated omission").
  */
 export class SteadyLoad {
-  readonly phases: Phase[] = []
+  readonly phases: LoadPhaseStats[] = []
   readonly #options: SteadyLoadOptions
-  readonly #underWay = new Set<Promise<void>>()
+  readonly #inFlight = new Set<Promise<void>>()
   readonly #begunMs = performance.now()
   readonly #refused = new Set<string>()
   #count = 0
@@ -76,9 +76,9 @@ export class SteadyLoad {
   }
 
   /** Requests that are due from now on belong to a new phase. */
-  begin(name: string): Phase {
+  begin(name: string): LoadPhaseStats {
     this.#endPhase()
-    const phase = new Phase(name)
+    const phase = new LoadPhaseStats(name)
     this.phases.push(phase)
     return phase
   }
@@ -87,7 +87,7 @@ export class SteadyLoad {
   async stop(): Promise<void> {
     clearTimeout(this.#timer)
     this.#endPhase()
-    await Promise.all(this.#underWay)
+    await Promise.all(this.#inFlight)
   }
 
   #endPhase(): void {
@@ -109,14 +109,14 @@ export class SteadyLoad {
       const phase = this.phases.at(-1)
       const request = phase === undefined ? Promise.resolve() : this.#request(this.#count, dueMs, phase)
       this.#count++
-      this.#underWay.add(request)
+      this.#inFlight.add(request)
       void request.finally(() => {
-        this.#underWay.delete(request)
+        this.#inFlight.delete(request)
       })
     }
   }
 
-  async #request(number: number, dueMs: number, phase: Phase): Promise<void> {
+  async #request(number: number, dueMs: number, phase: LoadPhaseStats): Promise<void> {
     const { ledger } = this.#options
     const key = Math.floor(Math.random() * ledger.keyCount)
     const write = number % 2 === 0 ? ledger.begin(key) : undefined
@@ -125,12 +125,12 @@ export class SteadyLoad {
       ledger.end(
         key,
         write,
-        (await this.#twice(
+        (await this.#sendWithRetry(
           number,
           phase,
           (base) => setKey(base, nameOf(key), ledger.valueOf(key, write)),
           () => {
-            ledger.doubt(key, write)
+            ledger.markUnknown(key, write)
           }
         )) !== undefined
       )
@@ -139,18 +139,19 @@ export class SteadyLoad {
     if (write !== undefined) phase.setLatenciesMs.push(latencyMs)
   }
 
-  async #get(number: number, key: number, phase: Phase): Promise<void> {
+  async #get(number: number, key: number, phase: LoadPhaseStats): Promise<void> {
     const since = this.#options.ledger.lastAcknowledged(key)
-    const answer = await this.#twice(
+    const response = await this.#sendWithRetry(
       number,
       phase,
       (base) => getKey(base, nameOf(key)),
       () => {}
     )
-    if (answer === undefined || (answer.status === 200 && this.#options.ledger.isFresh(key, answer.body, since))) return
+    if (response === undefined || (response.status === 200 && this.#options.ledger.isFresh(key, response.body, since)))
+      return
     phase.wrong++
     phase.note(
-      `${nameOf(key)} was written by ${since}, and read as ${answer.status} ${answer.body.trimEnd().slice(0, 80)}`
+      `${nameOf(key)} was written by ${since}, and read as ${response.status} ${response.body.trimEnd().slice(0, 80)}`
     )
   }
 
@@ -158,29 +159,29 @@ export class SteadyLoad {
    * Sends a request, and retries once on another node if it fails. Returns undefined if both attempts fail. A 404 (no
    * such key) is not a failure.
    */
-  async #twice(
+  async #sendWithRetry(
     number: number,
-    phase: Phase,
-    send: (base: string) => Promise<HttpAnswer>,
+    phase: LoadPhaseStats,
+    send: (base: string) => Promise<HttpResponse>,
     doubt: () => void
-  ): Promise<HttpAnswer | undefined> {
-    const { refuges, targets } = this.#options
+  ): Promise<HttpResponse | undefined> {
+    const { retryTargets, targets } = this.#options
     const open = targets().filter((base) => !this.#refused.has(base))
     const first = open[number % open.length] as string
-    const others = refuges().filter((base) => base !== first)
+    const others = retryTargets().filter((base) => base !== first)
     for (const [attempt, base] of [
       ['at first', first],
       ['again', others[number % others.length] as string]
     ] as const) {
-      const answer = await send(base).catch((error: unknown) =>
+      const response = await send(base).catch((error: unknown) =>
         error instanceof Error ? error : new Error(String(error))
       )
-      if (!(answer instanceof Error) && (answer.status === 200 || answer.status === 404)) return answer
-      if (answer instanceof Error || !answer.body.includes('"outcome":"unchanged"')) doubt()
-      if (answer instanceof Error && 'code' in answer && answer.code === 'ECONNREFUSED') this.#refused.add(base)
+      if (!(response instanceof Error) && (response.status === 200 || response.status === 404)) return response
+      if (response instanceof Error || !response.body.includes('"outcome":"unchanged"')) doubt()
+      if (response instanceof Error && 'code' in response && response.code === 'ECONNREFUSED') this.#refused.add(base)
       if (attempt === 'at first') phase.failedFirst++
       else phase.failedTwice++
-      phase.note(`${attempt}: ${answer instanceof Error ? answer.message : `${answer.status} ${answer.body}`}`)
+      phase.note(`${attempt}: ${response instanceof Error ? response.message : `${response.status} ${response.body}`}`)
     }
     return undefined
   }

@@ -1,4 +1,4 @@
-import type { Work } from './requests.js'
+import type { RequestTemplate } from './requests.js'
 
 /** A running system under test: GoKeyDB, etcd or Redis. It lacks the fields of what it does not support. */
 export interface System {
@@ -9,7 +9,7 @@ export interface System {
   /** Another server, which was a master at the start, and whose failure the system survives. */
   readonly masterPid?: number | undefined
   /** A set and a linearizable get over HTTP. */
-  readonly http?: Readonly<Record<'set' | 'get', Work>>
+  readonly http?: Readonly<Record<'set' | 'get', RequestTemplate>>
   /** The ports of all servers for the Redis protocol, that of `url` first. */
   readonly redisPorts?: readonly [number, ...number[]]
   /** The executable of a GoKeyDB build. */

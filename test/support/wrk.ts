@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 import { requireProgram } from '../acceptance/redis/programs.js'
 import { endWithTests, temporaryDirectory } from '../process/processes.js'
 import { bytesOf, keyCountOf, requestOf, VALUE_BYTES } from './requests.js'
-import type { Work } from './requests.js'
+import type { RequestTemplate } from './requests.js'
 
 /** `count` and `perSecond` cover only successful requests. */
 type WrkResult = Readonly<Record<'count' | 'perSecond' | 'p50Ms' | 'p99Ms' | 'slowestMs' | 'failures', number>>
@@ -41,9 +41,12 @@ end
 /**
  * Builds a request for each key in advance, so that wrk takes little CPU time from the servers.
  * @returns a function that runs wrk once
- * @throws {NotInstalled}
+ * @throws {NotInstalledError}
  */
-export function prepareWrk(work: Work, valueBytes = VALUE_BYTES): (options: WrkOptions) => Promise<WrkResult> {
+export function prepareWrk(
+  work: RequestTemplate,
+  valueBytes = VALUE_BYTES
+): (options: WrkOptions) => Promise<WrkResult> {
   requireProgram('wrk')
   const directory = temporaryDirectory()
   const [script, file] = [join(directory, 'load.lua'), join(directory, 'requests')]

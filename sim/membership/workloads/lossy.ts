@@ -1,8 +1,8 @@
-import { LossyLinks } from '../links.js'
+import { LossyLinkModel } from '../links.js'
 import type { Loss } from '../links.js'
 import { row } from '../metrics.js'
 import type { Row } from '../metrics.js'
-import { modeOf } from '../modes.js'
+import { createMode } from '../modes.js'
 import { watchRemovals } from '../removals.js'
 import { QUIET_MS, quietWorld } from '../workload.js'
 import type { WorkloadReport, WorkloadRequest } from '../workload.js'
@@ -25,15 +25,17 @@ export interface LossyCase {
   readonly loss: Loss
   readonly published: string
   /** Whether all faulty members must be removed permanently. */
-  readonly owesRemoval: boolean
+  readonly expectsRemoval: boolean
 }
 
 /** One run with bad links between healthy and faulty members. */
 export function runLossy(lossy: LossyCase, request: WorkloadRequest): WorkloadReport {
-  const mode = modeOf(request.mode ?? 'gokeydb', request)
+  const mode = createMode(request.mode ?? 'gokeydb', request)
   const seed = `${request.seed} ${lossy.id}`
   const beginUs = QUIET_MS * 1000
-  const links = new LossyLinks(seed, (from, to, atUs) => (atUs < beginUs ? 0 : lossy.loss(from, to, atUs - beginUs)))
+  const links = new LossyLinkModel(seed, (from, to, atUs) =>
+    atUs < beginUs ? 0 : lossy.loss(from, to, atUs - beginUs)
+  )
   const world = quietWorld({ seed, size: lossy.size, mode, links })
   const faulty = new Set(world.nodes.slice(0, lossy.faulty))
   const removals = watchRemovals(world, faulty)
@@ -49,7 +51,7 @@ export function runLossy(lossy: LossyCase, request: WorkloadRequest): WorkloadRe
       note: `${removals.healthyRemovedAtFaulty} times by faulty members`
     })
   ]
-  if (lossy.owesRemoval) {
+  if (lossy.expectsRemoval) {
     rows.push(
       row({
         metric: 'faulty members removed everywhere',

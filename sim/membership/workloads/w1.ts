@@ -1,6 +1,6 @@
 import { median, quantile, row } from '../metrics.js'
 import type { Row, Target } from '../metrics.js'
-import { modeOf } from '../modes.js'
+import { createMode } from '../modes.js'
 import type { ModeName } from '../modes.js'
 import { runThreshold } from '../threshold.js'
 import type { Latencies } from '../threshold.js'
@@ -41,7 +41,7 @@ const ALPHA_4_FULL_S = 10.89
 
 /** Latencies of one mode, over all parameter combinations. */
 export function measureThreshold(name: ModeName, request: WorkloadRequest): Latencies {
-  const mode = modeOf(name, request)
+  const mode = createMode(name, request)
   const latencies: Latencies = { firstS: [], fullS: [], virtualS: 0 }
   const seeds = request.seeds ?? (request.isFull === true ? SEEDS_FULL : SEEDS)
   for (const durationMs of DURATIONS_MS) {
@@ -70,14 +70,14 @@ export const w1: Workload = {
     for (const name of request.mode === undefined ? (['swim', 'lifeguard', 'gokeydb'] as const) : [request.mode]) {
       const latencies = measureThreshold(name, request)
       virtualS += latencies.virtualS
-      rows.push(...rowsOf(name, request, latencies))
+      rows.push(...buildRows(name, request, latencies))
     }
     return { rows, virtualS }
   }
 }
 
-function rowsOf(name: ModeName, request: WorkloadRequest, { firstS, fullS }: Latencies): Row[] {
-  const mode = modeOf(name, request).name
+function buildRows(name: ModeName, request: WorkloadRequest, { firstS, fullS }: Latencies): Row[] {
+  const mode = createMode(name, request).name
   const isPublished = request.alpha === undefined && request.beta === undefined
   const figures = isPublished ? published[name] : undefined
   const isOurs = name === 'gokeydb' && isPublished

@@ -21,7 +21,7 @@ export const w10: Workload = {
         durationMs: DURATION_MS,
         loss: (_from, to, atUs) => (to < FAULTY && Math.floor(atUs / PHASE_US) % 2 === 0 ? 1000 : 0),
         published: 'memberlist: views oscillate',
-        owesRemoval: true
+        expectsRemoval: true
       },
       request
     )

@@ -20,7 +20,7 @@ export const w11: Workload = {
         durationMs: DURATION_MS,
         loss: (from, to) => (to < FAULTY || from < FAULTY ? LOSS_PER_MILLE : 0),
         published: 'memberlist: views disagree',
-        owesRemoval: true
+        expectsRemoval: true
       },
       request
     )

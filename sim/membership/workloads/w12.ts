@@ -20,7 +20,7 @@ export const w12: Workload = {
         durationMs: DURATION_MS,
         loss: (from, to) => (from + to === 1 ? 1000 : 0),
         published: 'gossip: repeated failovers; Rapid: 0',
-        owesRemoval: false
+        expectsRemoval: false
       },
       request
     )

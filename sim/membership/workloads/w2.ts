@@ -2,7 +2,7 @@ import { noTotals, runInterval } from '../interval.js'
 import type { IntervalTotals } from '../interval.js'
 import { row } from '../metrics.js'
 import type { Row } from '../metrics.js'
-import { modeOf } from '../modes.js'
+import { createMode } from '../modes.js'
 import type { ModeName } from '../modes.js'
 import type { Workload, WorkloadRequest } from '../workload.js'
 
@@ -39,7 +39,7 @@ export function measureInterval(
   request: WorkloadRequest,
   deal = { part: 0, parts: 1 }
 ): IntervalTotals & { runs: number } {
-  const mode = modeOf(name, request)
+  const mode = createMode(name, request)
   const grid = request.isFull === true ? FULL : SUBSET
   const totals = { ...noTotals(), runs: 0 }
   let number = 0
@@ -79,11 +79,11 @@ export const w2: Workload = {
     const swim = measureInterval('swim', { ...request, alpha: undefined, beta: undefined })
     const totals = name === 'swim' ? swim : measureInterval(name, request)
     const virtualS = name === 'swim' ? swim.virtualS : swim.virtualS + totals.virtualS
-    return { rows: rowsOf(modeOf(name, request).name, published[name], totals, swim), virtualS }
+    return { rows: buildRows(createMode(name, request).name, published[name], totals, swim), virtualS }
   }
 }
 
-function rowsOf(
+function buildRows(
   mode: string,
   figures: readonly [number, number, number, number] | undefined,
   totals: IntervalTotals & { runs: number },

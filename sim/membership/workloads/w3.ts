@@ -1,7 +1,7 @@
 import { Prng } from '../../../src/base/index.js'
 import { exponential } from '../../kernel/chance.js'
 import { row } from '../metrics.js'
-import { modeOf } from '../modes.js'
+import { createMode } from '../modes.js'
 import type { MemberNode } from '../node.js'
 import { drawMembers, quietWorld } from '../workload.js'
 import type { Workload } from '../workload.js'
@@ -37,7 +37,7 @@ export const w3: Workload = {
   id: 'W3',
   title: 'slow members: S of 100 run 200 ms and block 800 ms, on average, for 5 minutes',
   run: (request) => {
-    const mode = modeOf(request.mode ?? 'gokeydb', request)
+    const mode = createMode(request.mode ?? 'gokeydb', request)
     let virtualS = 0
     const rows = SLOW.map((slow) => {
       let total = 0

@@ -1,5 +1,5 @@
 import { row } from '../metrics.js'
-import { modeOf } from '../modes.js'
+import { createMode } from '../modes.js'
 import { quietWorld } from '../workload.js'
 import type { Workload } from '../workload.js'
 
@@ -14,7 +14,7 @@ export const w4: Workload = {
   id: 'W4',
   title: `load: idle, ${PERIODS} periods`,
   run: (request) => {
-    const mode = modeOf(request.mode ?? 'gokeydb', request)
+    const mode = createMode(request.mode ?? 'gokeydb', request)
     let virtualS = 0
     const rows = SIZES.map((size) => {
       const world = quietWorld({ seed: `${request.seed} W4 ${size}`, size, mode })

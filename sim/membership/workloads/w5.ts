@@ -1,7 +1,7 @@
 import { Prng } from '../../../src/base/index.js'
 import { mean, row } from '../metrics.js'
 import type { Row } from '../metrics.js'
-import { modeOf } from '../modes.js'
+import { createMode } from '../modes.js'
 import type { Mode } from '../modes.js'
 import { quietWorld } from '../workload.js'
 import type { Workload } from '../workload.js'
@@ -27,7 +27,7 @@ const PERIODS = 40
 /** The simulation then runs for this many more periods, so that the last crashes can still be detected. */
 const PERIODS_AFTER = 20
 /**
- * Number of processes that `hintedWaits` kills, one after another. Their connections close, which gives the other
+ * Number of processes that `measureHintedWaits` kills, one after another. Their connections close, which gives the other
  * members a hint of the crash.
  */
 const HINTED = 5
@@ -40,7 +40,7 @@ const HINTED_GAP_MS = 30_000
  * alive or not. Each member begins exactly one probe per period. So the wait, rounded up, is the number of the round
  * that finds the crash, which is result (a).
  */
-function waits(
+function measureWaits(
   mode: Mode,
   size: number,
   crashes: number,
@@ -73,7 +73,7 @@ function waits(
  * The waits if members really crash, one after another: the connections of a killed process close, which triggers a
  * probe.
  */
-function hintedWaits(
+function measureHintedWaits(
   mode: Mode,
   size: number,
   seed: string
@@ -98,12 +98,12 @@ export const w5: Workload = {
   id: 'W5',
   title: 'first detection: one crash',
   run: (request) => {
-    const mode = modeOf(request.mode ?? 'gokeydb', request)
+    const mode = createMode(request.mode ?? 'gokeydb', request)
     const rows: Row[] = []
     let virtualS = 0
     SIZES.forEach((size, position) => {
       const seed = `${request.seed} W5 ${size}`
-      const silent = waits(mode, size, request.isFull === true ? CRASHES_FULL : CRASHES, seed)
+      const silent = measureWaits(mode, size, request.isFull === true ? CRASHES_FULL : CRASHES, seed)
       virtualS += silent.virtualS
       const round = ROUNDS[position] as number
       const wait = WAITS[position] as number
@@ -123,7 +123,7 @@ export const w5: Workload = {
         })
       )
       if (size > HINTED_SIZE_MAX) return
-      const hinted = hintedWaits(mode, size, seed)
+      const hinted = measureHintedWaits(mode, size, seed)
       virtualS += hinted.virtualS
       rows.push(
         row({

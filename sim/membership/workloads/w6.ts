@@ -1,7 +1,7 @@
 import { addressOf } from '../node.js'
 import { mean, median, row } from '../metrics.js'
 import type { Row } from '../metrics.js'
-import { modeOf } from '../modes.js'
+import { createMode } from '../modes.js'
 import { quietWorld } from '../workload.js'
 import type { Workload } from '../workload.js'
 
@@ -16,7 +16,7 @@ export const w6: Workload = {
   id: 'W6',
   title: `infection: one update, ${UPDATES} times`,
   run: (request) => {
-    const mode = modeOf(request.mode ?? 'gokeydb', request)
+    const mode = createMode(request.mode ?? 'gokeydb', request)
     const rows: Row[] = []
     let virtualS = 0
     for (const size of SIZES) {

@@ -1,6 +1,6 @@
 import { row } from '../metrics.js'
-import { RoughLinks } from '../links.js'
-import { modeOf } from '../modes.js'
+import { JitteryLinkModel } from '../links.js'
+import { createMode } from '../modes.js'
 import { MembershipWorld } from '../world.js'
 import type { Workload } from '../workload.js'
 
@@ -18,10 +18,10 @@ const SEEDS = 10
  */
 export function runJoins(
   seed: string,
-  mode: ReturnType<typeof modeOf>,
+  mode: ReturnType<typeof createMode>,
   resets: boolean
 ): { readonly sizeMin: number; readonly deaths: number; readonly virtualS: number } {
-  const world = new MembershipWorld({ seed, size: SIZE, mode, links: new RoughLinks(seed, resets) })
+  const world = new MembershipWorld({ seed, size: SIZE, mode, links: new JitteryLinkModel(seed, resets) })
   const [first] = world.nodes
   for (const node of world.nodes) {
     world.start(node)
@@ -44,7 +44,7 @@ export const w7: Workload = {
   id: 'W7',
   title: '17 members join one after another while 10 % of all sends are late',
   run: (request) => {
-    const mode = modeOf(request.mode ?? 'gokeydb', request)
+    const mode = createMode(request.mode ?? 'gokeydb', request)
     let virtualS = 0
     const rows = [false, true].map((resets) => {
       let sizeMin = SIZE

@@ -1,7 +1,7 @@
 import { row } from '../metrics.js'
 import type { Row } from '../metrics.js'
 import { defaultMembershipOptions } from '../../../src/core/membership/index.js'
-import { modeOf } from '../modes.js'
+import { createMode } from '../modes.js'
 import type { Mode } from '../modes.js'
 import { MembershipWorld } from '../world.js'
 import type { Workload } from '../workload.js'
@@ -58,7 +58,7 @@ export const w8: Workload = {
   id: 'W8',
   title: 'bootstrap: one seed, N - 1 join at once',
   run: (request) => {
-    const mode = modeOf(request.mode ?? 'gokeydb', request)
+    const mode = createMode(request.mode ?? 'gokeydb', request)
     const rows: Row[] = []
     let virtualS = 0
     for (const size of request.isFull === true ? [1000, 1500, 2000] : [1000]) {

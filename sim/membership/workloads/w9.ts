@@ -1,7 +1,7 @@
 import { KIB } from '../../../src/base/index.js'
 import { mean, quantile, row } from '../metrics.js'
 import type { Row } from '../metrics.js'
-import { modeOf } from '../modes.js'
+import { createMode } from '../modes.js'
 import { watchRemovals } from '../removals.js'
 import { drawMembers, quietWorld } from '../workload.js'
 import type { Workload } from '../workload.js'
@@ -15,7 +15,7 @@ export const w9: Workload = {
   id: 'W9',
   title: `crash: ${FAULTY} of ${RAPID_SIZE} at once`,
   run: (request) => {
-    const mode = modeOf(request.mode ?? 'gokeydb', request)
+    const mode = createMode(request.mode ?? 'gokeydb', request)
     const rows: Row[] = []
     let virtualS = 0
     for (const manner of ['silent', 'killed'] as const) {

@@ -5,7 +5,7 @@ import type { Mutant } from '../mutant.js'
  * Bugs in the handling of absent members. They are planted to test whether the simulator finds them. Nothing may wait
  * for an absent member for ever, and its old data must be checked when it returns.
  */
-export const attendanceMutants: readonly Mutant[] = [
+export const availabilityMutants: readonly Mutant[] = [
   {
     id: 'vote-waits-for-the-lost',
     area: 'map',
@@ -13,10 +13,10 @@ export const attendanceMutants: readonly Mutant[] = [
       "A voter's seat in the system partition that was reserved for one member is given to no other, even if that member is lost before it becomes a voter.",
     breaks: 'the remaining nodes are soon as safe as their number allows',
     file: 'src/node/coordinator/coordinator.ts',
-    find: 'const seated = placement.voters',
+    find: 'const currentVoters = placement.voters',
     replace: lines(
       'if (map.systemVoters.some((member) => !placement.voters.includes(member))) return undefined',
-      '    const seated = placement.voters'
+      '    const currentVoters = placement.voters'
     ),
     scenario: 'voter-lost-on-its-way',
     liveness: true,
@@ -29,8 +29,8 @@ export const attendanceMutants: readonly Mutant[] = [
     about: 'Voters on the map keep their votes, however long they have been gone.',
     breaks: 'the remaining nodes are soon as safe as their number allows',
     file: 'src/node/coordinator/coordinator.ts',
-    find: 'isAwaited: (member) => this.#attendance.isAwaited(map, member, nowMs) && isReached(member)',
-    replace: 'isAwaited: (member) => this.#attendance.isAwaited(map, member, nowMs) || member > 0',
+    find: 'isAwaited: (member) => this.#availability.isAwaited(map, member, nowMs) && isReached(member)',
+    replace: 'isAwaited: (member) => this.#availability.isAwaited(map, member, nowMs) || member > 0',
     scenario: 'lost-one-after-another',
     liveness: true,
     scenarioKind: 'moving',

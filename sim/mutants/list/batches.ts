@@ -22,7 +22,7 @@ export const batchMutants: readonly Mutant[] = [
     ...OUTCOME,
     id: 'batch-ignores-revocation',
     about: "A batch is sent without a check of its members' permissions.",
-    find: ' && !this.#hasLapsed(member)',
+    find: ' && !this.#dropIfInvalidated(member)',
     replace: ''
   },
   {

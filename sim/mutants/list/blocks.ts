@@ -17,8 +17,8 @@ export const blockMutants: readonly Mutant[] = [
     file: 'src/core/kv/idempotency.ts',
     id: 'block-forgets-its-slot',
     about: 'A retried block is applied again.',
-    find: 'repeatedResult(block, slot.value)',
-    replace: 'repeatedResult({ ...block, sequence: Infinity }, slot.value)',
+    find: 'resultForRetry(block, slot.value)',
+    replace: 'resultForRetry({ ...block, sequence: Infinity }, slot.value)',
     seedsMax: 40
   },
   {
@@ -44,7 +44,7 @@ export const blockMutants: readonly Mutant[] = [
     id: 'block-keeps-expired-key',
     about: 'A key that has expired, but is still stored, counts as existing for a block.',
     breaks: 'an expired key is absent',
-    find: 'stored !== undefined && !hasEnded(stored, timeMs)',
+    find: 'stored !== undefined && !hasExpired(stored, timeMs)',
     replace: 'stored !== undefined',
     seedsMax: 40
   },
@@ -104,8 +104,8 @@ export const blockMutants: readonly Mutant[] = [
     id: 'ranges-omit-blocks',
     about: 'Scans, exports and the scrub do not see a block until it is on the disk.',
     file: 'src/node/persistence/range-reader.ts',
-    find: 'overlay.blocksOf(read.bucket)',
-    replace: 'overlay.blocksOf(read.bucket).slice(0, 0)',
+    find: 'writeBuffer.blocksOf(read.bucket)',
+    replace: 'writeBuffer.blocksOf(read.bucket).slice(0, 0)',
     seedsMax: 40
   },
   {

@@ -15,11 +15,11 @@ export const damageMutants: readonly Mutant[] = [
     about: 'One replica applies one write with other bytes, and stores them with a valid checksum.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/replicas/kv-machine.ts',
-    find: '      const unstored = overlay.put(write)',
+    find: '      const unstored = writeBuffer.put(write)',
     replace: lines(
       '      const wrong = hasDiverged ? undefined : write.value',
       '      hasDiverged ||= wrong !== undefined',
-      '      const unstored = overlay.put(wrong ? { ...write, value: { ...wrong, value: wrong.value.map((byte) => byte ^ 1) } } : write)'
+      '      const unstored = writeBuffer.put(wrong ? { ...write, value: { ...wrong, value: wrong.value.map((byte) => byte ^ 1) } } : write)'
     ),
     more: [
       {
@@ -91,7 +91,7 @@ export const damageMutants: readonly Mutant[] = [
     about: 'A value counts as lost if the first member that is queried has no good copy.',
     breaks: NOT_LOST,
     file: REPAIRS,
-    find: 'if (!attempt.isComplete) return this.#hurry(job)',
+    find: 'if (!attempt.isComplete) return this.#expedite(job)',
     replace: '',
     seedsMax: 40
   },

@@ -32,8 +32,8 @@ export const determinismMutants: readonly Mutant[] = [
     about: 'A flush starts when a real timer fires.',
     breaks: 'a run depends only on its seed',
     file: 'src/node/persistence/group-commit.ts',
-    find: "this.#effects.ask({ kind: 'write-batch', operations: batch.operations })",
-    replace: "setTimeout(() => { this.#effects.ask({ kind: 'write-batch', operations: batch.operations }) }, 0)",
+    find: "this.#effects.emit({ kind: 'write-batch', operations: batch.operations })",
+    replace: "setTimeout(() => { this.#effects.emit({ kind: 'write-batch', operations: batch.operations }) }, 0)",
     seedsMax: 5
   },
   {

@@ -23,7 +23,7 @@ export const durabilityMutants: readonly Mutant[] = [
     about: 'A new term is stored only together with a vote or a commit: after a restart, a voter is in an older term.',
     breaks: "a node's term never decreases",
     file: 'src/core/replication/replica-state.ts',
-    find: lines('this.#vote = undefined', '    this.durability.voteChanged()'),
+    find: lines('this.#vote = undefined', '    this.durability.onVoteChanged()'),
     replace: 'this.#vote = undefined',
     scenario: 'term-durability',
     seedsMax: 200
@@ -77,8 +77,8 @@ export const durabilityMutants: readonly Mutant[] = [
       'The early reply that keeps reads from waiting for the disk also acknowledges entries that are not on the disk yet.',
     breaks: 'an acknowledged entry is durable',
     file: 'src/core/replication/following.ts',
-    find: 'if (isEchoed) this.#answer(true, true, durableIndex, toTerm(0))',
-    replace: 'if (isEchoed) this.#answer(true, true, this.#matchedIndex, toTerm(0))',
+    find: 'if (isEchoed) this.#sendReply(true, true, durableIndex, toTerm(0))',
+    replace: 'if (isEchoed) this.#sendReply(true, true, this.#matchedIndex, toTerm(0))',
     scenario: 'append-durability',
     seedsMax: 50
   },

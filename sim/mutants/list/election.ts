@@ -9,10 +9,10 @@ export const electionMutants: readonly Mutant[] = [
     about: 'A voter that replies twice counts as two voters.',
     breaks: 'one master per partition and term',
     file: 'src/core/replication/candidacy.ts',
-    find: 'if (!this.#answers.has(from)) this.#answers.set(from, granted)',
+    find: 'if (!this.#votes.has(from)) this.#votes.set(from, granted)',
     replace: lines(
-      'const counted = this.#answers.has(from) ? this.#state.voters.others.find((member) => !this.#answers.has(member)) : from',
-      '    if (counted !== undefined) this.#answers.set(counted, granted)'
+      'const counted = this.#votes.has(from) ? this.#state.voters.others.find((member) => !this.#votes.has(member)) : from',
+      '    if (counted !== undefined) this.#votes.set(counted, granted)'
     ),
     scenario: 'duplicate-votes',
     seedsMax: 500
@@ -115,8 +115,8 @@ export const electionMutants: readonly Mutant[] = [
     about: "An idle partition starts no election although its master's node has stopped sending heartbeats.",
     breaks: 'a master that is paused or isolated is replaced, even in an idle cluster',
     file: 'src/core/replication/node-liveness.ts',
-    find: 'if (nowMs >= link.heardMs + this.#silenceMsMax) this.disconnected(member)',
-    replace: 'if (nowMs >= link.heardMs + this.#silenceMsMax && nowMs < 0) this.disconnected(member)',
+    find: 'if (nowMs >= link.heardMs + this.#silenceMsMax) this.onDisconnected(member)',
+    replace: 'if (nowMs >= link.heardMs + this.#silenceMsMax && nowMs < 0) this.onDisconnected(member)',
     scenario: 'idle-master-lost',
     seedsMax: 20,
     liveness: true
@@ -127,13 +127,17 @@ export const electionMutants: readonly Mutant[] = [
     about: 'A slave that considers its master dead becomes master of the next term at once, without a single vote.',
     breaks: 'only a quorum of votes makes a master',
     file: 'src/core/replication/group.ts',
-    find: "if (role.role === 'follower' && isLeader) role.leaderLost()",
+    find: "if (role.role === 'follower' && isLeader) role.onLeaderLost()",
     replace: "if (role.role === 'follower' && isLeader && !this.#state.installing) this.#roles.campaign('transfer')",
     more: [
       {
         file: 'src/core/replication/roles.ts',
-        find: lines('candidacy.ask()', '    this.countVotes()'),
-        replace: lines('candidacy.ask()', "    if (how === 'transfer') this.#lead()", '    else this.countVotes()')
+        find: lines('candidateRole.requestVotes()', '    this.countVotes()'),
+        replace: lines(
+          'candidateRole.requestVotes()',
+          "    if (how === 'transfer') this.#lead()",
+          '    else this.countVotes()'
+        )
       }
     ],
     seedsMax: 100

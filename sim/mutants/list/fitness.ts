@@ -36,8 +36,8 @@ export const fitnessMutants: readonly Mutant[] = [
       'A disk counts as slow only if one flush takes an election timeout. Many shorter delays in a row go unnoticed.',
     breaks: 'masterships move to nodes that work',
     file: 'src/node/peers/fitness-monitor.ts',
-    find: 'this.#lost.payOff(nowMs - beforeMs)',
-    replace: 'this.#lost.payOff(PROOF_FACTOR * PROOF_FACTOR * (nowMs - beforeMs))',
+    find: 'this.#lost.drain(nowMs - beforeMs)',
+    replace: 'this.#lost.drain(PROOF_FACTOR * PROOF_FACTOR * (nowMs - beforeMs))',
     scenario: 'crawling-disk-master',
     seedsMax: 1,
     liveness: true
@@ -84,8 +84,8 @@ export const fitnessMutants: readonly Mutant[] = [
     about: 'An idle disk is not probed: a hanging disk is noticed only at the next write.',
     breaks: 'a hanging disk is noticed before the next write',
     file: 'src/node/persistence/group-commit.ts',
-    find: 'const PROVE_EVERY_MS = 10_000',
-    replace: 'const PROVE_EVERY_MS = 600_000',
+    find: 'const PROBE_EVERY_MS = 10_000',
+    replace: 'const PROBE_EVERY_MS = 600_000',
     scenario: 'hanging-disk-while-idle',
     seedsMax: 1,
     liveness: true

@@ -4,7 +4,7 @@ const CORE = 'src/core/cluster-map/founding-expected.ts'
 const common = { area: 'map', scenarioKind: 'expect', seedsMax: 100 } as const
 
 /** Bugs in how identically configured nodes bootstrap their cluster. */
-export const foundingMutants: readonly Mutant[] = [
+export const bootstrapMutants: readonly Mutant[] = [
   {
     ...common,
     id: 'bootstraps-one-short',

@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.js'
 import { accessMutants } from './access.js'
-import { attendanceMutants } from './attendance.js'
+import { availabilityMutants } from './attendance.js'
 import { batchMutants } from './batches.js'
 import { blockMutants } from './blocks.js'
 import { commitMutants } from './commit.js'
@@ -11,10 +11,10 @@ import { durabilityMutants } from './durability.js'
 import { electionMutants } from './election.js'
 import { filterMutants } from './filters.js'
 import { fitnessMutants } from './fitness.js'
-import { lastCopyMutants } from './last-copy.js'
+import { lastReplicaMutants } from './last-copy.js'
 import { leaseMutants } from './leases.js'
 import { logMutants } from './log.js'
-import { foundingMutants } from './founding.js'
+import { bootstrapMutants } from './founding.js'
 import { mapMutants } from './map.js'
 import { membershipMutants } from './membership.js'
 import { otherClusterMutants } from './other-clusters.js'
@@ -33,7 +33,7 @@ import { storageMutants } from './storage.js'
 import { storeMutants } from './store.js'
 import { writeBackMutants } from './write-back.js'
 import { zoneMutants } from './zones.js'
-import { withoutCopiesMutants } from './without-copies.js'
+import { withoutReplicasMutants } from './without-copies.js'
 
 /** All mutants (planted bugs that the simulator must find), by area. */
 export const MUTANTS: readonly Mutant[] = [
@@ -49,18 +49,18 @@ export const MUTANTS: readonly Mutant[] = [
   ...segmentLogMutants,
   ...sessionMutants,
   ...deployMutants,
-  ...withoutCopiesMutants,
+  ...withoutReplicasMutants,
   ...snapshotMutants,
-  ...lastCopyMutants,
+  ...lastReplicaMutants,
   ...membershipMutants,
   ...nameMutants,
   ...routingMutants,
   ...relayMutants,
   ...mapMutants,
-  ...foundingMutants,
+  ...bootstrapMutants,
   ...otherClusterMutants,
   ...scalingMutants,
-  ...attendanceMutants,
+  ...availabilityMutants,
   ...zoneMutants,
   ...fitnessMutants,
   ...storeMutants,

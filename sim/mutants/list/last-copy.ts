@@ -17,14 +17,14 @@ const mutant = (id: string, scenario: string, about: string, file: string, find:
 /**
  * Bugs that lose the last good replica of a value. Detecting them takes damage to the same value on several replicas.
  */
-export const lastCopyMutants: readonly Mutant[] = [
+export const lastReplicaMutants: readonly Mutant[] = [
   mutant(
     'removal-without-an-intact-replica',
     'last-copy-is-removed',
     'A master removes a member although no new replica was written, and without reading its own.',
     'coordinator/removals',
-    '(hasNewCopy && repairs',
-    '(hasNewCopy || repairs'
+    '(hasNewReplica && repairs',
+    '(hasNewReplica || repairs'
   ),
   mutant(
     'removal-after-an-old-verification',

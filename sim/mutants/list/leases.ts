@@ -16,7 +16,7 @@ export const leaseMutants: readonly Mutant[] = [
     find: lines(
       'return (',
       '      options.clockDriftPercentMax > 0 &&',
-      '      !this.handover.hasSentTimeoutNow &&',
+      '      !this.leadershipTransfer.hasSentTimeoutNow &&',
       '      nowMs < voters.quorumValue(this.#promiseOf)',
       '    )'
     ),

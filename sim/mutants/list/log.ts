@@ -38,12 +38,12 @@ export const logMutants: readonly Mutant[] = [
     breaks: 'an acknowledged entry stays, and a slave follows the master of its term',
     file: 'src/core/replication/receive.ts',
     find: lines(
-      "if (message.kind === 'append') roles.refuseAppend(from)",
-      "    else if (message.kind === 'vote-request') roles.refuseVote(from, message)",
+      "if (message.kind === 'append') roles.rejectAppend(from)",
+      "    else if (message.kind === 'vote-request') roles.rejectVote(from, message)",
       '    return'
     ),
     replace: lines(
-      "if (message.kind === 'vote-request') roles.refuseVote(from, message)",
+      "if (message.kind === 'vote-request') roles.rejectVote(from, message)",
       "    if (message.kind !== 'append') return"
     ),
     scenario: 'stale-messages',
@@ -55,9 +55,9 @@ export const logMutants: readonly Mutant[] = [
     about: 'A master counts acknowledgements of an older term, which were meant for another mastership.',
     breaks: 'a committed entry is durable on a majority',
     file: 'src/core/replication/receive.ts',
-    find: lines("else if (message.kind === 'vote-request') roles.refuseVote(from, message)", '    return'),
+    find: lines("else if (message.kind === 'vote-request') roles.rejectVote(from, message)", '    return'),
     replace: lines(
-      "else if (message.kind === 'vote-request') roles.refuseVote(from, message)",
+      "else if (message.kind === 'vote-request') roles.rejectVote(from, message)",
       "    if (message.kind !== 'append-reply') return"
     ),
     scenario: 'stale-acknowledgement',

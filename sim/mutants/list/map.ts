@@ -12,7 +12,7 @@ export const mapMutants: readonly Mutant[] = [
     breaks: 'one configuration is one cluster',
     file: 'src/core/cluster-map/founding.ts',
     find: "return at({ kind: 'waiting' })",
-    replace: 'return foundAlone(setup, record)',
+    replace: 'return bootstrapAlone(setup, record)',
     seedsMax: 5,
     liveness: true
   },
@@ -22,8 +22,8 @@ export const mapMutants: readonly Mutant[] = [
     about: 'The first-listed node bootstraps the cluster alone, without the agreement of the others.',
     breaks: 'a node that bootstrapped the cluster and then lost its disk does not start a second cluster',
     file: 'src/core/cluster-map/founding.ts',
-    find: 'if (isAlone) return foundAlone(setup, record)',
-    replace: 'if (names.length >= 1) return foundAlone(setup, record)',
+    find: 'if (isAlone) return bootstrapAlone(setup, record)',
+    replace: 'if (names.length >= 1) return bootstrapAlone(setup, record)',
     seedsMax: 200
   },
   {
@@ -32,8 +32,8 @@ export const mapMutants: readonly Mutant[] = [
     about: 'A node that has lost its disk gets its previous member id, and votes.',
     breaks: 'an acknowledged write survives',
     file: 'src/core/cluster-map/map-commands.ts',
-    find: 'if (member.peer !== undefined) return refuse(',
-    replace: 'if (member.peer !== undefined && member.id < 0) return refuse(',
+    find: 'if (member.peer !== undefined) return reject(',
+    replace: 'if (member.peer !== undefined && member.id < 0) return reject(',
     more: [
       {
         file: 'src/node/cluster/admission.ts',

@@ -15,8 +15,8 @@ export const nameMutants: readonly Mutant[] = [
     id: 'stale-lookup-kept',
     about: 'Once a name has resolved to addresses, later DNS responses are ignored.',
     breaks: 'a cluster comes back after all its addresses have changed',
-    find: 'asked.multiaddrs = [',
-    replace: 'if (asked.multiaddrs.length === 0) asked.multiaddrs = ['
+    find: 'queried.multiaddrs = [',
+    replace: 'if (queried.multiaddrs.length === 0) queried.multiaddrs = ['
   },
   {
     ...common,
@@ -31,7 +31,7 @@ export const nameMutants: readonly Mutant[] = [
     id: 'failed-name-not-retried',
     about: 'A name is not resolved again after the name server has failed once.',
     breaks: 'nodes find each other once the name server is back',
-    find: 'asked.askedMs = nowMs',
-    replace: 'if (error === undefined) asked.askedMs = nowMs'
+    find: 'queried.queriedMs = nowMs',
+    replace: 'if (error === undefined) queried.queriedMs = nowMs'
   }
 ]

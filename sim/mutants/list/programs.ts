@@ -31,8 +31,8 @@ export const programMutants: readonly Mutant[] = [
     id: 'program-runs-again',
     about: 'A master does not look whether a program has run before.',
     file: QUEUE,
-    find: 'this.#proposer.admission.priorProblem(work) ??',
-    replace: "[this.#proposer.admission.priorProblem(work)].find((each) => each?.kind !== 'repeat') ??"
+    find: 'this.#proposer.admission.precheck(work) ??',
+    replace: "[this.#proposer.admission.precheck(work)].find((each) => each?.kind !== 'repeat') ??"
   },
   {
     ...ATOMIC,
@@ -107,8 +107,8 @@ export const programMutants: readonly Mutant[] = [
     id: 'push-wakes-no-waiter',
     about: 'A program that changes a key does not wake the commands that wait for it.',
     file: WAITERS,
-    find: 'this.#lines.size === 0 ? undefined',
-    replace: 'this.#lines.size >= 0 ? undefined'
+    find: 'this.#queues.size === 0 ? undefined',
+    replace: 'this.#queues.size >= 0 ? undefined'
   },
   {
     ...WOKEN,

@@ -51,8 +51,8 @@ export const pubSubMutants: readonly Mutant[] = [
     about: 'A link hands on items that it has already received.',
     breaks: 'a message arrives at most once',
     file: 'src/node/pubsub/link.ts',
-    find: lines('this.answer()', '    return items'),
-    replace: lines('this.answer()', '    return frame.items')
+    find: lines('this.acknowledge()', '    return items'),
+    replace: lines('this.acknowledge()', '    return frame.items')
   },
   {
     ...KIND,
@@ -69,9 +69,9 @@ export const pubSubMutants: readonly Mutant[] = [
     about: 'In a frame, messages to shard channels are put behind those to other channels.',
     breaks: 'messages arrive in the order of their publisher',
     file: 'src/node/pubsub/link.ts',
-    find: 'items: this.#items.slice(first, this.#flyingCount)',
+    find: 'items: this.#items.slice(first, this.#inFlightCount)',
     replace:
-      "items: this.#items.slice(first, this.#flyingCount).sort((a, b) => Number(a.kind === 'shard' && b.kind === 'channel') - Number(a.kind === 'channel' && b.kind === 'shard'))"
+      "items: this.#items.slice(first, this.#inFlightCount).sort((a, b) => Number(a.kind === 'shard' && b.kind === 'channel') - Number(a.kind === 'channel' && b.kind === 'shard'))"
   },
   {
     ...KIND,

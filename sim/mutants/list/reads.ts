@@ -157,7 +157,7 @@ export const readMutants: readonly Mutant[] = [
     file: 'src/node/replicas/replica.ts',
     find: lines(
       'if (effects.committed.length > 0)',
-      '      this.#parts.pace.measure(this, effects.committed, () => {',
+      '      this.#parts.throttle.measure(this, effects.committed, () => {',
       '        this.#apply(effects.committed)',
       '      })',
       '    for (const id of effects.readsReady) {'
@@ -177,7 +177,7 @@ export const readMutants: readonly Mutant[] = [
     breaks: 'the stated age of local reads',
     file: 'src/core/replication/freshness.ts',
     find: 'this.#next ??= { index, asOfMs: this.#timed.atMs - quorumAgeMs }',
-    replace: 'if (index >= 0) this.reached(this.#timed.atMs - quorumAgeMs)',
+    replace: 'if (index >= 0) this.recordFreshAsOf(this.#timed.atMs - quorumAgeMs)',
     scenario: 'slave-away-says-its-age',
     seedsMax: 20
   },

@@ -34,8 +34,8 @@ export const routingMutants: readonly Mutant[] = [
     about: 'A forwarded write whose connection broke is reported as "unchanged".',
     breaks: 'a client is never told a wrong outcome',
     file: 'src/node/requests/gateway.ts',
-    find: lines('this.#missed(request.target)', '    request.uncertain = true'),
-    replace: 'this.#missed(request.target)',
+    find: lines('this.#markUnreached(request.target)', '    request.uncertain = true'),
+    replace: 'this.#markUnreached(request.target)',
     seedsMax: 300
   },
   {
@@ -44,8 +44,8 @@ export const routingMutants: readonly Mutant[] = [
     about: 'A write that is forwarded again gets a new number, so that both attempts are applied.',
     breaks: 'a write is applied at most once',
     file: 'src/node/requests/gateway.ts',
-    find: 'command: commandOf(sequence, write, request.beganMs),',
-    replace: 'command: commandOf(sequence + (id - firstId) * 2 ** 20, write, request.beganMs),',
+    find: 'command: createCommand(sequence, write, request.beganMs),',
+    replace: 'command: createCommand(sequence + (id - firstId) * 2 ** 20, write, request.beganMs),',
     more: [
       {
         file: 'src/node/requests/client-request.ts',
@@ -121,7 +121,7 @@ export const routingMutants: readonly Mutant[] = [
     breaks: 'linearizable reads',
     file: 'src/node/replicas/request-queue.ts',
     find: "work.settle(failed('read_timeout', 'the master confirmed no read index in time'))",
-    replace: 'this.#answer(work, LINEARIZABLE)',
+    replace: 'this.#serve(work, LINEARIZABLE)',
     seedsMax: 200
   },
   {
@@ -161,8 +161,8 @@ export const routingMutants: readonly Mutant[] = [
     about: 'A forwarded write that is sent again replaces the earlier request, which then never gets a response.',
     breaks: 'an idle node keeps no data of finished requests',
     file: 'src/node/replicas/awaited-results.ts',
-    find: 'earlier?.settle(ASKED_AGAIN)',
-    replace: 'if (earlier?.generation !== work.generation) earlier?.settle(ASKED_AGAIN)',
+    find: 'earlier?.settle(SUPERSEDED_BY_RETRY)',
+    replace: 'if (earlier?.generation !== work.generation) earlier?.settle(SUPERSEDED_BY_RETRY)',
     scenario: 'forwarded-writes-let-go',
     seedsMax: 10
   },
@@ -174,7 +174,7 @@ export const routingMutants: readonly Mutant[] = [
     breaks: 'an idle node keeps no data of finished requests',
     file: 'src/node/requests/gateway.ts',
     find: 'if (request.write !== undefined) this.#writes.close(request.sequence)',
-    replace: "if (request.write !== undefined && answer.kind !== 'failed') this.#writes.close(request.sequence)",
+    replace: "if (request.write !== undefined && callback.kind !== 'failed') this.#writes.close(request.sequence)",
     seedsMax: 50
   },
   {

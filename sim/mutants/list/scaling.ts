@@ -74,8 +74,8 @@ export const scalingMutants: readonly Mutant[] = [
       'The merge of a partition is decided as soon as its master has sealed it, even if its slaves have not stored its state yet.',
     breaks: 'no acknowledged write is lost',
     file: 'src/node/coordinator/reconciler.ts',
-    find: 'matchIndex < index || !hasState || nowMs - answeredMs > this.#silenceMsMax',
-    replace: 'matchIndex < 0 && !hasState && nowMs - answeredMs > this.#silenceMsMax',
+    find: 'matchIndex < index || !hasState || nowMs - repliedMs > this.#silenceMsMax',
+    replace: 'matchIndex < 0 && !hasState && nowMs - repliedMs > this.#silenceMsMax',
     scenario: 'states-lost-at-the-seal',
     scenarioKind: 'scaling',
     seedsMax: 100
@@ -89,7 +89,7 @@ export const scalingMutants: readonly Mutant[] = [
     find: lines(
       'if (merge.sealedAt !== undefined)',
       '    return sealedAt === undefined',
-      "      ? refuse(map, 'outdated', `the merge of partition ${id} is decided and cannot be revoked`)",
+      "      ? reject(map, 'outdated', `the merge of partition ${id} is decided and cannot be revoked`)",
       '      : unchanged(map)'
     ),
     replace: 'if (merge.sealedAt !== undefined && sealedAt !== undefined) return unchanged(map)',
@@ -124,7 +124,7 @@ export const scalingMutants: readonly Mutant[] = [
       'A new replica of a partition that was split or merged starts without a state, and applies the log from its beginning.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/replicas/replica-set.ts',
-    find: 'if (map.partitionIdMax < map.initialPartitionCount && foundingRange(map, id)?.last === range.last) return boot',
+    find: 'if (map.partitionIdMax < map.initialPartitionCount && initialRange(map, id)?.last === range.last) return boot',
     replace: 'if (map.partitionIdMax >= 0) return boot',
     scenario: 'scale-up-and-down',
     scenarioKind: 'scaling',

@@ -116,8 +116,8 @@ export const segmentLogMutants: readonly Mutant[] = [
     'Changes leave the overlay before the database has them.',
     READS,
     'writer',
-    'const changes = overlay.take()',
-    'const changes = overlay.take()\n    overlay.release()'
+    'const changes = memtable.take()',
+    'const changes = memtable.take()\n    memtable.release()'
   ),
   mutant(
     'clear-before-checkpoint',
@@ -132,7 +132,7 @@ export const segmentLogMutants: readonly Mutant[] = [
     'A write into a range does not wait for its clear.',
     READS,
     'writer',
-    " || (job.kind === 'write' && this.#meetsClear(job.operations))",
+    " || (job.kind === 'write' && this.#overlapsClear(job.operations))",
     ''
   ),
   mutant(
@@ -276,7 +276,7 @@ export const segmentLogMutants: readonly Mutant[] = [
     'A snapshot for a slave lacks the keys after the last one that the database has.',
     READS,
     'read-view',
-    'yield this.#overlay.layOver([], rest)',
+    'yield this.#memtable.mergeWith([], rest)',
     ''
   ),
   inCluster(
@@ -284,8 +284,8 @@ export const segmentLogMutants: readonly Mutant[] = [
     'A moved value loses its first part.',
     READS,
     'cleaner',
-    'record.addReference(key, pieces)',
-    'record.addReference(key, pieces.slice(-1))'
+    'record.addReference(key, chunks)',
+    'record.addReference(key, chunks.slice(-1))'
   ),
   inCluster(
     'torn-tail-refuses-start',

@@ -172,8 +172,8 @@ export const snapshotMutants: readonly Mutant[] = [
       },
       {
         file: 'src/core/replication/group.ts',
-        find: 'if (this.#state.installing) this.#state.effects.readsRefused.push(id)',
-        replace: 'if (this.#state.term === 0) this.#state.effects.readsRefused.push(id)'
+        find: 'if (this.#state.installing) this.#state.effects.readsRejected.push(id)',
+        replace: 'if (this.#state.term === 0) this.#state.effects.readsRejected.push(id)'
       },
       {
         file: 'src/node/replicas/replica.ts',

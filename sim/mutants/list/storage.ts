@@ -65,12 +65,12 @@ export const storageMutants: readonly Mutant[] = [
     file: 'src/node/driver.ts',
     find: lines(
       'this.parts.commit.complete(input.error)',
-      '        if (input.error !== undefined) this.#diskFailed(input.error)',
-      '        else this.parts.overlay.release(this.parts.commit.durable)'
+      '        if (input.error !== undefined) this.#onDiskError(input.error)',
+      '        else this.parts.writeBuffer.release(this.parts.commit.durable)'
     ),
     replace: lines(
       'this.parts.commit.complete(undefined)',
-      '        this.parts.overlay.release(this.parts.commit.durable)'
+      '        this.parts.writeBuffer.release(this.parts.commit.durable)'
     ),
     scenario: 'fsync-error-slave',
     seedsMax: 200
@@ -81,8 +81,8 @@ export const storageMutants: readonly Mutant[] = [
     about: 'Reads only use the database, not the applied values that are not stored yet.',
     breaks: 'linearizable reads',
     file: 'src/node/replicas/kv-machine.ts',
-    find: 'if (known !== undefined) return this.#unlessEnded(known.value)',
-    replace: 'if (known !== undefined && key.length === 0) return this.#unlessEnded(known.value)',
+    find: 'if (known !== undefined) return this.#unlessExpired(known.value)',
+    replace: 'if (known !== undefined && key.length === 0) return this.#unlessExpired(known.value)',
     seedsMax: 20
   },
   {
@@ -91,8 +91,8 @@ export const storageMutants: readonly Mutant[] = [
     about: 'When a flush completes, values that belong to a later batch are dropped from memory too.',
     breaks: 'linearizable reads',
     file: 'src/node/driver.ts',
-    find: 'else this.parts.overlay.release(this.parts.commit.durable)',
-    replace: 'else this.parts.overlay.release(this.parts.commit.gathering)',
+    find: 'else this.parts.writeBuffer.release(this.parts.commit.durable)',
+    replace: 'else this.parts.writeBuffer.release(this.parts.commit.gathering)',
     seedsMax: 50
   },
   {
@@ -160,7 +160,7 @@ export const storageMutants: readonly Mutant[] = [
       'A node does not compare the newest batch number on its disk with the one that it had earlier announced as durable.',
     breaks: 'a disk that was rolled back is detected',
     file: 'src/node/connections/handshakes.ts',
-    find: 'if (hello.heardBatch > durableBatch && this.#mayJudge(from, hello)) {',
+    find: 'if (hello.heardBatch > durableBatch && this.#isAuthoritative(from, hello)) {',
     replace: 'if (hello.heardBatch > durableBatch && hello.heardBatch < 0) {',
     more: [
       {
@@ -290,7 +290,7 @@ export const storageMutants: readonly Mutant[] = [
       'A replica that cannot read its state stops until its process is restarted, although its master could send the state again.',
     breaks: 'a replica is repaired if others have its state',
     file: 'src/node/replicas/replica.ts',
-    find: 'this.#refills.begin(this.#nowMs)',
+    find: 'this.#resyncBackoff.begin(this.#nowMs)',
     replace: 'if (this.#nowMs >= 0) return this.stop(reason)',
     scenario: 'merged-after-a-read-error',
     seedsMax: 1

@@ -81,8 +81,8 @@ export const storeMutants: readonly Mutant[] = [
       'A read that meets a key which has ended by the clock returns it, until the master logs the time on its own.',
     breaks: 'expiry: a key is seen at most 50 ms too long',
     file: 'src/node/replicas/request-queue.ts',
-    find: 'work.isTimeLogged === true || !this.mayHaveEnded',
-    replace: 'work.isTimeLogged !== true || !this.mayHaveEnded',
+    find: 'work.isTimeLogged === true || !this.mayHaveExpired',
+    replace: 'work.isTimeLogged !== true || !this.mayHaveExpired',
     scenario: 'store-scans-and-watches',
     scenarioKind: 'store=expiry',
     seedsMax: 50
@@ -129,8 +129,8 @@ export const storeMutants: readonly Mutant[] = [
     about: 'A cached range is not notified of deletions.',
     breaks: 'scan: a page shows the state of a moment during its call',
     file: 'src/node/operations/listing-cache.ts',
-    find: 'stretch.write(record.key, write.value)',
-    replace: 'if (write.value !== undefined) stretch.write(record.key, write.value)',
+    find: 'cachedRange.write(record.key, write.value)',
+    replace: 'if (write.value !== undefined) cachedRange.write(record.key, write.value)',
     scenario: 'store-scans-from-memory',
     scenarioKind: 'store=scans',
     seedsMax: 20
@@ -165,8 +165,8 @@ export const storeMutants: readonly Mutant[] = [
     about: 'The first result of an idempotency key is stored, but a repetition is applied all the same.',
     breaks: 'counter: a counter raised N times shows N',
     file: 'src/core/kv/entry-changes.ts',
-    find: 'stored === undefined || hasEnded(stored, timeMs) ? undefined',
-    replace: 'stored === undefined || !hasEnded(stored, timeMs) ? undefined',
+    find: 'stored === undefined || hasExpired(stored, timeMs) ? undefined',
+    replace: 'stored === undefined || !hasExpired(stored, timeMs) ? undefined',
     scenario: 'store-counters-and-locks',
     scenarioKind: 'store=counters',
     seedsMax: 20

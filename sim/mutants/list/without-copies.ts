@@ -3,7 +3,7 @@ import type { Mutant } from '../mutant.js'
 const KIND = { area: 'sessions', scenarioKind: 'no-replicas' } as const
 
 /** Bugs in how members without replicas are kept out of the cluster's state, and how their sessions are forgotten. */
-export const withoutCopiesMutants: readonly Mutant[] = [
+export const withoutReplicasMutants: readonly Mutant[] = [
   {
     ...KIND,
     id: 'forgotten-write-begins-anew',

@@ -8,8 +8,8 @@ export const zoneMutants: readonly Mutant[] = [
     about: 'Balancing gives a partition any member, whatever its zone.',
     breaks: 'replicas are spread evenly over the zones',
     file: 'src/core/placement/balance.ts',
-    find: 'new Spread(zones, copies)',
-    replace: 'new Spread(zones.map(NO_ZONES), copies)',
+    find: 'new ZoneSpreadConstraint(zones, replicasPerSet)',
+    replace: 'new ZoneSpreadConstraint(zones.map(NO_ZONES), replicasPerSet)',
     scenarioKind: 'zones',
     seedsMax: 30
   },

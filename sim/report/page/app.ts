@@ -6,17 +6,17 @@ import { drawKeys } from './draw-keys.js'
 import { ARROWS_MAX, drawMessages, messagesInView } from './draw-messages.js'
 import { drawBands, drawFacts, drawFaults, drawFaultTints, drawNodeNames, drawProcesses } from './draw-nodes.js'
 import { drawOverview } from './draw-overview.js'
-import { Filter } from './filter.js'
+import { EventFilter } from './filter.js'
 import { EventList } from './list.js'
-import { eventId, Model } from './model.js'
+import { eventId, ReportModel } from './model.js'
 import { attachOverview, attachPointer } from './pointer.js'
 import { layOutKeys, layOutNodes } from './rows.js'
 import type { KeyRows, NodeRows } from './rows.js'
-import { GUTTER, Surface } from './surface.js'
+import { GUTTER, CanvasSurface } from './surface.js'
 import type { Hit } from './surface.js'
 import { readColours, watchTheme } from './theme.js'
 import { describeEvent } from './tooltip.js'
-import { View } from './view.js'
+import { TimeViewport } from './view.js'
 
 /** When the page zooms in on an event, it shows at least this much time before and after the event, in µs. */
 const CLOSE_US = 20_000
@@ -30,15 +30,15 @@ const KEYS_PX = 380
 const MARGIN = 8
 
 /** Holds the state of the page (view, filter and selection), and draws everything. */
-export class App {
-  readonly model: Model
-  readonly view: View
-  readonly filter: Filter
+export class ReportApp {
+  readonly model: ReportModel
+  readonly view: TimeViewport
+  readonly filter: EventFilter
   readonly list: EventList
-  readonly #overview = new Surface('overview')
-  readonly #axis = new Surface('axis')
-  readonly #nodes = new Surface('nodes')
-  readonly #keys = new Surface('keys')
+  readonly #overview = new CanvasSurface('overview')
+  readonly #axis = new CanvasSurface('axis')
+  readonly #nodes = new CanvasSurface('nodes')
+  readonly #keys = new CanvasSurface('keys')
   readonly #keyRows: KeyRows
   #nodeRows: NodeRows
   #colours = readColours()
@@ -50,9 +50,9 @@ export class App {
   })
 
   constructor(data: PageData) {
-    this.model = new Model(data)
-    this.view = new View(data.endUs)
-    this.filter = new Filter(this.model)
+    this.model = new ReportModel(data)
+    this.view = new TimeViewport(data.endUs)
+    this.filter = new EventFilter(this.model)
     this.list = new EventList(this.model, this.view)
     this.#keyRows = layOutKeys(data)
     this.#nodeRows = layOutNodes(data, -1)
@@ -82,11 +82,11 @@ export class App {
     const resized = new ResizeObserver(this.draw)
     for (const surface of [this.#overview, this.#axis, this.#nodes, this.#keys]) resized.observe(surface.box)
     this.#keys.box.hidden = data.operations.length === 0
-    this.filtered()
+    this.onFilterChanged()
   }
 
   /** To be called when the filter has changed. */
-  filtered(): void {
+  onFilterChanged(): void {
     this.filter.apply()
     this.#nodeRows = layOutNodes(this.model.data, this.filter.partition)
     this.#nodes.setContentHeight(this.#nodeRows.height, NODES_PX)

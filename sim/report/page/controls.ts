@@ -1,5 +1,5 @@
 import { partitionText, SYSTEM } from '../format.js'
-import type { App } from './app.js'
+import type { ReportApp } from './app.js'
 import { create, element, oncePerFrame } from './dom.js'
 import { channelsOf } from './filter.js'
 import { EVENT_KINDS } from './model.js'
@@ -9,7 +9,7 @@ const PAN_SHARE = 0.2
 const SCROLL_PX = 60
 
 /** Connects the page's buttons, menus and keyboard shortcuts with the functions of the app. */
-export function attachControls(app: App): void {
+export function attachControls(app: ReportApp): void {
   const { view } = app
   const middleUs = (): number => (view.startUs + view.stopUs) / 2
   const actions: Readonly<Record<string, () => void>> = {
@@ -46,15 +46,15 @@ export function attachControls(app: App): void {
   attachKeys(app, actions)
 }
 
-function attachFilters(app: App): void {
+function attachFilters(app: ReportApp): void {
   const { filter, model } = app
-  const filtered = oncePerFrame(() => {
-    app.filtered()
+  const onFilterChanged = oncePerFrame(() => {
+    app.onFilterChanged()
   })
   const text = element('filter-text')
   text.addEventListener('input', () => {
     if (text instanceof HTMLInputElement) filter.text = text.value
-    filtered()
+    onFilterChanged()
   })
   const partitions = [...new Set(model.data.replicas.flat())].sort(
     (a, b) => (a === SYSTEM ? -1 : a) - (b === SYSTEM ? -1 : b)
@@ -64,7 +64,7 @@ function attachFilters(app: App): void {
     partitions.map((partition) => [partition, partitionText(partition)]),
     (value) => {
       filter.partition = value
-      app.filtered()
+      app.onFilterChanged()
     }
   )
   attachChoice(
@@ -72,7 +72,7 @@ function attachFilters(app: App): void {
     model.data.nodes.map((name, node) => [node, name]),
     (value) => {
       filter.node = value
-      app.filtered()
+      app.onFilterChanged()
     }
   )
   attachSwitches('channels', channelsOf(model), filter.channels, app)
@@ -92,7 +92,7 @@ function attachChoice(
   })
 }
 
-function attachSwitches<Name extends string>(id: string, names: readonly Name[], on: Set<Name>, app: App): void {
+function attachSwitches<Name extends string>(id: string, names: readonly Name[], on: Set<Name>, app: ReportApp): void {
   for (const name of names) {
     const label = create('label', `switch ${name}`)
     const input = document.createElement('input')
@@ -101,7 +101,7 @@ function attachSwitches<Name extends string>(id: string, names: readonly Name[],
     input.addEventListener('change', () => {
       if (input.checked) on.add(name)
       else on.delete(name)
-      app.filtered()
+      app.onFilterChanged()
     })
     label.append(input, create('span', '', id === 'kinds' ? `${name}s` : name))
     element(id).append(label)
@@ -109,7 +109,7 @@ function attachSwitches<Name extends string>(id: string, names: readonly Name[],
 }
 
 /** Keyboard shortcuts, which are off while text is being typed. */
-function attachKeys(app: App, actions: Readonly<Record<string, () => void>>): void {
+function attachKeys(app: ReportApp, actions: Readonly<Record<string, () => void>>): void {
   const { view } = app
   const keys: Readonly<Record<string, () => void>> = {
     '+': () => {

@@ -1,9 +1,9 @@
-import type { Model } from './model.js'
+import type { ReportModel } from './model.js'
 import { eventId } from './model.js'
 import { FONT, FONT_BOLD } from './surface.js'
-import type { Surface } from './surface.js'
+import type { CanvasSurface } from './surface.js'
 import type { Colours } from './theme.js'
-import type { View } from './view.js'
+import type { TimeViewport } from './view.js'
 
 const TICK_PX_MIN = 90
 const STEPS = [1, 2, 5]
@@ -11,7 +11,7 @@ const STEPS = [1, 2, 5]
 /**
  * The distance between two ticks of the time axis, in µs: a round number that leaves enough space for the tick labels.
  */
-export function tickUs(view: View): number {
+export function tickUs(view: TimeViewport): number {
   const leastUs = (view.spanUs * TICK_PX_MIN) / view.width
   for (let power = 1; ; power *= 10) {
     for (const step of STEPS) if (step * power >= leastUs) return step * power
@@ -21,13 +21,13 @@ export function tickUs(view: View): number {
 /** Formats a time in ms, with enough decimals to tell apart ticks that are `stepUs` apart. */
 export function tickText(us: number, stepUs: number): string {
   const digits = stepUs % 1000 === 0 ? 0 : stepUs % 100 === 0 ? 1 : stepUs % 10 === 0 ? 2 : 3
-  const [whole = '', fraction] = (us / 1000).toFixed(digits).split('.')
-  const grouped = whole.replace(/\B(?=(\d{3})+$)/g, '\u202f')
+  const [integer = '', fraction] = (us / 1000).toFixed(digits).split('.')
+  const grouped = integer.replace(/\B(?=(\d{3})+$)/g, '\u202f')
   return fraction === undefined ? grouped : `${grouped}.${fraction}`
 }
 
 /** Thin vertical lines at the ticks. */
-export function drawGrid(surface: Surface, view: View, colours: Colours): void {
+export function drawGrid(surface: CanvasSurface, view: TimeViewport, colours: Colours): void {
   const { context } = surface
   const stepUs = tickUs(view)
   context.fillStyle = colours.line
@@ -36,7 +36,7 @@ export function drawGrid(surface: Surface, view: View, colours: Colours): void {
 }
 
 /** Draws the time axis: tick labels, the phases of the simulated run, and flags that mark invariant violations. */
-export function drawAxis(surface: Surface, model: Model, view: View, colours: Colours): void {
+export function drawAxis(surface: CanvasSurface, model: ReportModel, view: TimeViewport, colours: Colours): void {
   const context = surface.begin()
   const stepUs = tickUs(view)
   context.fillStyle = colours.muted
@@ -57,7 +57,7 @@ export function drawAxis(surface: Surface, model: Model, view: View, colours: Co
   context.restore()
 }
 
-function drawPhases(surface: Surface, { data }: Model, view: View, colours: Colours): void {
+function drawPhases(surface: CanvasSurface, { data }: ReportModel, view: TimeViewport, colours: Colours): void {
   const { context } = surface
   const healedUs = data.healedUs < 0 ? data.endUs : data.healedUs
   const phases: ReadonlyArray<readonly [string, number, number]> = [
@@ -76,7 +76,7 @@ function drawPhases(surface: Surface, { data }: Model, view: View, colours: Colo
 }
 
 /** Violations whose flags would overlap share one flag. */
-function drawFlags(surface: Surface, { data }: Model, view: View, colours: Colours): void {
+function drawFlags(surface: CanvasSurface, { data }: ReportModel, view: TimeViewport, colours: Colours): void {
   const { context } = surface
   context.font = FONT_BOLD
   let i = 0
@@ -100,7 +100,13 @@ function drawFlags(surface: Surface, { data }: Model, view: View, colours: Colou
 }
 
 /** Draws a line through a pane for each violation, and for the selected event. */
-export function drawMarks(surface: Surface, model: Model, view: View, colours: Colours, selected: number): void {
+export function drawMarks(
+  surface: CanvasSurface,
+  model: ReportModel,
+  view: TimeViewport,
+  colours: Colours,
+  selected: number
+): void {
   const { context } = surface
   let lastX = -Infinity
   context.fillStyle = colours.bad

@@ -1,18 +1,18 @@
 import type { RecordedOperation } from '../../run/recording.js'
-import type { KeyStory } from '../page-data.js'
+import type { KeyVerdict } from '../page-data.js'
 import { eventId } from './model.js'
-import type { Model } from './model.js'
+import type { ReportModel } from './model.js'
 import { OPERATION_LINE } from './rows.js'
 import type { KeyRow, KeyRows } from './rows.js'
 import { fillClipped, FONT_BOLD, FONT_SMALL } from './surface.js'
-import type { Surface } from './surface.js'
+import type { CanvasSurface } from './surface.js'
 import type { Colours } from './theme.js'
-import type { View } from './view.js'
+import type { TimeViewport } from './view.js'
 
 export interface KeysScene {
-  readonly surface: Surface
-  readonly model: Model
-  readonly view: View
+  readonly surface: CanvasSurface
+  readonly model: ReportModel
+  readonly view: TimeViewport
   readonly colours: Colours
   readonly rows: KeyRows
   readonly selected: number
@@ -39,7 +39,7 @@ export function drawKeys(scene: KeysScene): void {
   }
 }
 
-function drawName({ surface, view, colours }: KeysScene, row: KeyRow, { key, verdict, text }: KeyStory): void {
+function drawName({ surface, view, colours }: KeysScene, row: KeyRow, { key, verdict, text }: KeyVerdict): void {
   const { context } = surface
   const y = row.y - surface.scrollTop
   const isBroken = verdict === 'illegal' || verdict === 'unknown'
@@ -59,7 +59,7 @@ function drawName({ surface, view, colours }: KeysScene, row: KeyRow, { key, ver
   )
 }
 
-function drawRow(scene: KeysScene, row: KeyRow, story: KeyStory): void {
+function drawRow(scene: KeysScene, row: KeyRow, story: KeyVerdict): void {
   const { surface, model, view, colours, rows } = scene
   const { context } = surface
   const y = row.y - surface.scrollTop
@@ -96,7 +96,7 @@ function drawOperation(
   operation: RecordedOperation,
   i: number,
   y: number,
-  story: KeyStory
+  story: KeyVerdict
 ): void {
   const { context } = surface
   const id = eventId('operation', i)
@@ -155,9 +155,9 @@ function drawPointer(context: CanvasRenderingContext2D, x: number, y: number): v
   context.fill()
 }
 
-function labelOf({ kind, value, answer }: RecordedOperation, place: number): string {
+function labelOf({ kind, value, response }: RecordedOperation, place: number): string {
   const order = place < 0 ? '' : `${place + 1}· `
-  if (kind === 'set') return `${order}=${value ?? ''}${answer === 'ok' ? '' : ` ${answer}`}`
-  if (kind === 'delete') return `${order}del${answer === 'ok' ? '' : ` ${answer}`}`
-  return `${order}${answer === 'ok' ? (value ?? '') : answer === 'missing' ? '∅' : answer}`
+  if (kind === 'set') return `${order}=${value ?? ''}${response === 'ok' ? '' : ` ${response}`}`
+  if (kind === 'delete') return `${order}del${response === 'ok' ? '' : ` ${response}`}`
+  return `${order}${response === 'ok' ? (value ?? '') : response === 'missing' ? '∅' : response}`
 }

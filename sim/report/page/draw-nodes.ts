@@ -1,23 +1,23 @@
 import { msText, partitionText } from '../format.js'
 import type { RoleSpan } from '../page-data.js'
 import { eventId, firstAt } from './model.js'
-import type { Model } from './model.js'
+import type { ReportModel } from './model.js'
 import { bandKey, FAULT_ROW, PROCESS_HEIGHT } from './rows.js'
 import type { NodeRows } from './rows.js'
 import { fillClipped, FONT, FONT_BOLD, FONT_SMALL } from './surface.js'
-import type { Surface } from './surface.js'
+import type { CanvasSurface } from './surface.js'
 import { termColour } from './theme.js'
 import type { Colours } from './theme.js'
-import type { View } from './view.js'
+import type { TimeViewport } from './view.js'
 
 /**
  * Everything that is needed to draw the nodes' lanes. A lane shows a node's process, its replicas, and their events
  * over time.
  */
 export interface NodesScene {
-  readonly surface: Surface
-  readonly model: Model
-  readonly view: View
+  readonly surface: CanvasSurface
+  readonly model: ReportModel
+  readonly view: TimeViewport
   readonly colours: Colours
   readonly rows: NodeRows
 }
@@ -103,7 +103,7 @@ export function drawProcesses({ surface, model, view, colours, rows }: NodesScen
   }
 }
 
-function drawCross({ context }: Surface, x: number, y: number, colour: string): void {
+function drawCross({ context }: CanvasSurface, x: number, y: number, colour: string): void {
   context.strokeStyle = colour
   context.lineWidth = 2
   context.beginPath()

@@ -1,8 +1,8 @@
-import type { Model } from './model.js'
+import type { ReportModel } from './model.js'
 import { FONT } from './surface.js'
-import type { Surface } from './surface.js'
+import type { CanvasSurface } from './surface.js'
 import type { Colours } from './theme.js'
-import type { View } from './view.js'
+import type { TimeViewport } from './view.js'
 
 const BIN_PX = 2
 
@@ -10,7 +10,13 @@ const BIN_PX = 2
  * Draws an overview of the whole run: its message rate, faults and violations, with a box around the time range that is
  * currently in view.
  */
-export function drawOverview(surface: Surface, model: Model, view: View, colours: Colours, messages: Uint8Array): void {
+export function drawOverview(
+  surface: CanvasSurface,
+  model: ReportModel,
+  view: TimeViewport,
+  colours: Colours,
+  messages: Uint8Array
+): void {
   const context = surface.begin()
   const { data } = model
   const x = (us: number): number => view.left + (us * view.width) / view.endUs
@@ -46,7 +52,13 @@ function drawBreak(context: CanvasRenderingContext2D, x: number): void {
   context.fill()
 }
 
-function drawDensity(surface: Surface, model: Model, view: View, colours: Colours, messages: Uint8Array): void {
+function drawDensity(
+  surface: CanvasSurface,
+  model: ReportModel,
+  view: TimeViewport,
+  colours: Colours,
+  messages: Uint8Array
+): void {
   const counts = new Uint32Array(Math.max(1, Math.ceil(view.width / BIN_PX)))
   const perUs = counts.length / view.endUs
   const { sentUs } = model

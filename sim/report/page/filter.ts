@@ -1,9 +1,9 @@
 import { partitionText } from '../format.js'
 import { eventOf } from './model.js'
-import type { EventKind, Model } from './model.js'
+import type { EventKind, ReportModel } from './model.js'
 
 /** The user's filter. */
-export class Filter {
+export class EventFilter {
   text = ''
   /** -1 selects all partitions. */
   partition = -1
@@ -13,9 +13,9 @@ export class Filter {
   readonly kinds: Set<EventKind> = new Set(['violation', 'fault', 'fact', 'operation'])
   /** For each message: whether its arrow is drawn. */
   messages: Uint8Array
-  readonly #model: Model
+  readonly #model: ReportModel
 
-  constructor(model: Model) {
+  constructor(model: ReportModel) {
     this.#model = model
     this.channels = new Set(channelsOf(model))
     this.messages = new Uint8Array(model.sentUs.length).fill(1)
@@ -84,7 +84,7 @@ export class Filter {
   }
 }
 
-export function channelsOf({ data }: Model): string[] {
+export function channelsOf({ data }: ReportModel): string[] {
   return [...new Set(data.messages.channel)].map((at) => data.texts[at] ?? '')
 }
 

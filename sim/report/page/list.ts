@@ -1,8 +1,8 @@
 import { msText } from '../format.js'
 import { create, element, oncePerFrame } from './dom.js'
 import { eventOf, firstAt } from './model.js'
-import type { Model } from './model.js'
-import type { View } from './view.js'
+import type { ReportModel } from './model.js'
+import type { TimeViewport } from './view.js'
 
 const ROW_PX = 19
 /**
@@ -13,8 +13,8 @@ const SCROLL_PX_MAX = 8_000_000
 
 /** The list of events. Only the visible lines are in the document. */
 export class EventList {
-  readonly #model: Model
-  readonly #view: View
+  readonly #model: ReportModel
+  readonly #view: TimeViewport
   readonly #box = element('list')
   readonly #inner = element('list-inner')
   readonly #count = element('list-count')
@@ -28,19 +28,19 @@ export class EventList {
   /** Called when the user chooses an event. @param close whether to zoom in on it */
   onSelect: (id: number, close: boolean) => void = () => {}
 
-  constructor(model: Model, view: View) {
+  constructor(model: ReportModel, view: TimeViewport) {
     this.#model = model
     this.#view = view
     this.#box.addEventListener('scroll', this.#draw)
     new ResizeObserver(this.#draw).observe(this.#box)
     this.#inner.addEventListener('click', (event) => {
-      this.#clicked(event, false)
+      this.#onClick(event, false)
     })
     this.#inner.addEventListener('dblclick', (event) => {
-      this.#clicked(event, true)
+      this.#onClick(event, true)
     })
     this.#box.addEventListener('keydown', (event) => {
-      this.#pressed(event)
+      this.#onKeyDown(event)
     })
   }
 
@@ -113,13 +113,13 @@ export class EventList {
     this.#box.scrollTop = row * this.#step
   }
 
-  #clicked(event: MouseEvent, close: boolean): void {
+  #onClick(event: MouseEvent, close: boolean): void {
     const row = event.target instanceof HTMLElement ? event.target.closest('.event') : null
     const id = Number(row instanceof HTMLElement ? row.dataset['id'] : Number.NaN)
     if (!Number.isNaN(id)) this.onSelect(id, close)
   }
 
-  #pressed(event: KeyboardEvent): void {
+  #onKeyDown(event: KeyboardEvent): void {
     const steps: Readonly<Record<string, number>> = {
       ArrowDown: 1,
       ArrowUp: -1,

@@ -22,7 +22,7 @@ export const eventOf = (id: number): PageEvent => ({
 })
 
 /** The data of the run, decoded for drawing. */
-export class Model {
+export class ReportModel {
   readonly data: PageData
   readonly factUs: Float64Array
   readonly sentUs: Float64Array
@@ -38,7 +38,7 @@ export class Model {
   readonly placeInOrder: Int32Array
   /**
    * Indexes into `data.operations`: for each key that is not linearizable, the first operation that cannot be placed
-   * (`KeyStory.blocked`).
+   * (`KeyVerdict.blocked`).
    */
   readonly blocked: ReadonlySet<number>
 

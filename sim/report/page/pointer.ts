@@ -1,10 +1,10 @@
 import { showTip } from './tooltip.js'
-import type { Hit, Surface } from './surface.js'
-import type { View } from './view.js'
+import type { Hit, CanvasSurface } from './surface.js'
+import type { TimeViewport } from './view.js'
 
-/** The callbacks and state that the pointer handlers of a `Surface` (one canvas of the page) use. */
+/** The callbacks and state that the pointer handlers of a `CanvasSurface` (one canvas of the page) use. */
 export interface PointerHost {
-  readonly view: View
+  readonly view: TimeViewport
   describe(hit: Hit): string
   select(id: number): void
 }
@@ -18,7 +18,7 @@ const DRAG_PX = 4
  * The wheel zooms at the pointer. Shift+wheel or horizontal scrolling pans, and Alt+wheel scrolls the rows. Dragging
  * pans and scrolls.
  */
-export function attachPointer(surface: Surface, host: PointerHost): void {
+export function attachPointer(surface: CanvasSurface, host: PointerHost): void {
   const { box, canvas } = surface
   const { view } = host
   box.addEventListener(
@@ -77,7 +77,7 @@ export function attachPointer(surface: Surface, host: PointerHost): void {
 }
 
 /** In the overview of the whole run, clicking or dragging moves the visible time range, and the wheel zooms. */
-export function attachOverview({ box, canvas }: Surface, view: View): void {
+export function attachOverview({ box, canvas }: CanvasSurface, view: TimeViewport): void {
   const move = (event: PointerEvent): void => {
     const us = ((event.offsetX - view.left) * view.endUs) / view.width
     view.show(us - view.spanUs / 2, us + view.spanUs / 2)

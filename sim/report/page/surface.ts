@@ -1,4 +1,4 @@
-import type { View } from './view.js'
+import type { TimeViewport } from './view.js'
 
 /** Width of the margin for names, to the left of the time axis, in px. */
 export const GUTTER = 96
@@ -22,7 +22,7 @@ export interface Hit {
 const REACH = 4
 
 /** A canvas with the screen's resolution, in a box that can scroll its rows. */
-export class Surface {
+export class CanvasSurface {
   readonly box: HTMLElement
   readonly canvas: HTMLCanvasElement
   readonly context: CanvasRenderingContext2D
@@ -78,7 +78,7 @@ export class Surface {
   }
 
   /** Limits drawing to the area of the time axis, without the names. */
-  clipTime(view: View): void {
+  clipTime(view: TimeViewport): void {
     this.context.save()
     this.context.beginPath()
     this.context.rect(view.left, 0, view.width, this.height)

@@ -1,10 +1,10 @@
 import { msText } from '../format.js'
 import { element } from './dom.js'
 import { eventOf } from './model.js'
-import type { Model } from './model.js'
+import type { ReportModel } from './model.js'
 
 /** The full description of an event. */
-export function describeEvent(model: Model, id: number): string {
+export function describeEvent(model: ReportModel, id: number): string {
   const { kind, i } = eventOf(id)
   const [atUs, endUs] = [model.atUs(id), model.endUs(id)]
   const head = `${msText(atUs)} ms  ${model.nodeText(id)}  ${kind}`

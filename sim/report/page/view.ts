@@ -2,7 +2,7 @@
 const SPAN_US_MIN = 20
 
 /** The visible range of simulated time, shared by all panes with a time axis. */
-export class View {
+export class TimeViewport {
   readonly endUs: number
   startUs = 0
   spanUs: number

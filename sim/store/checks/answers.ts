@@ -1,11 +1,11 @@
-import type { Call, StoreClients } from '../clients.js'
+import type { Call, RecordingStoreClient } from '../clients.js'
 import type { ReadExport } from '../workloads/backups.js'
 import type { Scan } from '../workloads/scans.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
 import { checkExport, checkRestore } from './backups.js'
 import { checkBlocks } from './blocks.js'
-import type { Evidence } from './evidence.js'
-import { Floors } from './floors.js'
+import type { CheckContext } from './evidence.js'
+import { ReadFloorTracker } from './floors.js'
 import { checkPrograms, checkUnlogged, checkWatched, isUnlogged } from './programs.js'
 import { checkRead } from './reads.js'
 import { checkCount, checkPage, checkScan } from './scans.js'
@@ -16,28 +16,31 @@ import type { Placed } from './writes.js'
  * Checks all responses against the model in time order, because each response limits how old a state later requests may
  * see.
  */
-export function checkAnswers(
-  given: Omit<Evidence, 'floors'>,
-  clients: StoreClients,
+export function checkResponses(
+  given: Omit<CheckContext, 'floors'>,
+  clients: RecordingStoreClient,
   scans: readonly Scan[],
   readExports: readonly ReadExport[] = []
 ): Placed {
-  const evidence: Evidence = { ...given, floors: new Floors() }
+  const checkContext: CheckContext = { ...given, floors: new ReadFloorTracker() }
   const checks: Array<{ readonly call: Call; readonly check: () => void }> = []
-  const add = <Some extends Call>(calls: readonly Some[], check: (evidence: Evidence, call: Some) => void): void => {
+  const add = <Some extends Call>(
+    calls: readonly Some[],
+    check: (checkContext: CheckContext, call: Some) => void
+  ): void => {
     for (const call of calls)
-      if (call.answer !== undefined)
+      if (call.response !== undefined)
         checks.push({
           call,
           check: () => {
-            check(evidence, call)
+            check(checkContext, call)
           }
         })
   }
-  const placed = checkWrites(evidence, clients)
-  checkBlocks(evidence, clients.blocks, placed)
-  checkPrograms(evidence, clients.programs, placed)
-  checkWatched(evidence)
+  const placed = checkWrites(checkContext, clients)
+  checkBlocks(checkContext, clients.blocks, placed)
+  checkPrograms(checkContext, clients.programs, placed)
+  checkWatched(checkContext)
   add([...placed.keys()], ({ floors }, call) => {
     for (const { bucket, step } of placed.get(call) ?? []) floors.raise(bucket, step, call.returnedUs)
   })
@@ -50,8 +53,8 @@ export function checkAnswers(
   add(clients.counts, checkCount)
   add(clients.clears, checkPrefixCleared)
   for (const { check } of checks.sort((a, b) => a.call.returnedUs - b.call.returnedUs)) check()
-  for (const scan of scans) checkScan(evidence, scan)
-  for (const exported of readExports) checkExport(evidence, exported)
-  for (const exported of readExports) checkRestore(evidence, exported)
+  for (const scan of scans) checkScan(checkContext, scan)
+  for (const exported of readExports) checkExport(checkContext, exported)
+  for (const exported of readExports) checkRestore(checkContext, exported)
   return placed
 }

@@ -6,7 +6,7 @@ import { visible } from '../model/timelines.js'
 import { nameOf, show, textOf } from '../text.js'
 import { lostNames, savedName } from '../workloads/backups.js'
 import type { ReadExport } from '../workloads/backups.js'
-import type { Evidence } from './evidence.js'
+import type { CheckContext } from './evidence.js'
 
 /** A collection in a form that can be compared. A hash or a set may have any order. */
 const describeCollection = ({ type, pairs, lastId }: Content): unknown => [
@@ -32,7 +32,7 @@ function describeKeys(keys: readonly SavedKey[]): string[] {
  * any earlier response.
  */
 export function checkExport(
-  { model, floors, report, totals }: Evidence,
+  { model, floors, report, totals }: CheckContext,
   { calledUs, bucket: first, held, keys }: ReadExport
 ): void {
   const fail = (text: string): void => {
@@ -73,7 +73,7 @@ export function checkExport(
  * may be missing only if it has expired, or if all databases were cleared meanwhile.
  */
 export function checkRestore(
-  { model, report, totals }: Evidence,
+  { model, report, totals }: CheckContext,
   { calledUs, held, keys, restored }: ReadExport
 ): void {
   if (restored === undefined) return

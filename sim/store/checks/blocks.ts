@@ -5,15 +5,15 @@ import { groupBy } from '../group-by.js'
 import { blockName, DEADLINE_MS_MAX } from '../model/blocks.js'
 import type { LoggedBlock } from '../model/blocks.js'
 import { canonical, show } from '../text.js'
-import type { Evidence } from './evidence.js'
+import type { CheckContext } from './evidence.js'
 import type { Placed } from './writes.js'
 
-export function checkBlocks(evidence: Evidence, calls: readonly BlockCall[], placed: Placed): void {
-  const { model, report, totals } = evidence
+export function checkBlocks(checkContext: CheckContext, calls: readonly BlockCall[], placed: Placed): void {
+  const { model, report, totals } = checkContext
   const callsByName = groupBy(calls, ({ request }) => blockName(request))
-  const copiesByName = groupBy(model.blocks, ({ name }) => name)
-  for (const [name, copies] of copiesByName) {
-    const [applied, again] = copies.filter(({ isApplied }) => isApplied)
+  const occurrencesByName = groupBy(model.blocks, ({ name }) => name)
+  for (const [name, occurrences] of occurrencesByName) {
+    const [applied, again] = occurrences.filter(({ isApplied }) => isApplied)
     if (again !== undefined)
       report('block', again.loggedUs, `block ${name} was applied twice: ${show([applied, again])}`)
     if (applied === undefined) continue
@@ -29,13 +29,14 @@ export function checkBlocks(evidence: Evidence, calls: readonly BlockCall[], pla
       'blocks: keys that had expired': expired,
       'blocks: keys deleted': deleted
     })
-    for (const { result } of copies.slice(copies.indexOf(applied) + 1))
-      totals.add(`blocks: ${LATER_COPIES[result.kind]}`)
+    for (const { result } of occurrences.slice(occurrences.indexOf(applied) + 1))
+      totals.add(`blocks: ${LATER_DUPLICATES[result.kind]}`)
   }
-  for (const call of calls) checkAnswer(evidence, call, copiesByName.get(blockName(call.request)) ?? [], placed)
+  for (const call of calls)
+    checkResponse(checkContext, call, occurrencesByName.get(blockName(call.request)) ?? [], placed)
 }
 
-const LATER_COPIES = {
+const LATER_DUPLICATES = {
   block: 'duplicates that got the first result',
   superseded: 'duplicates after the next block of their slot',
   untimely: "duplicates after their slot's record"
@@ -43,28 +44,29 @@ const LATER_COPIES = {
 
 function allows(call: BlockCall, { peer, loggedUs }: LoggedBlock): boolean {
   if (call.peer !== peer || call.calledUs > loggedUs) return false
-  return outcomeOf(call) === 'unknown' || (call.answer?.kind === 'block' && loggedUs <= call.returnedUs)
+  return outcomeOf(call) === 'unknown' || (call.response?.kind === 'block' && loggedUs <= call.returnedUs)
 }
 
 /** Success means that the block was applied before, with this result. So it is never applied after success. */
-function checkAnswer(
-  { report, totals }: Evidence,
+function checkResponse(
+  { report, totals }: CheckContext,
   call: BlockCall,
-  copies: readonly LoggedBlock[],
+  occurrences: readonly LoggedBlock[],
   placed: Placed
 ): void {
-  const { request, answer, returnedUs } = call
-  const applied = copies.find(({ isApplied }) => isApplied)
+  const { request, response, returnedUs } = call
+  const applied = occurrences.find(({ isApplied }) => isApplied)
   const fail = (text: string): void => {
     report('block', returnedUs, `${text}: ${describeCall(call)}`)
   }
-  if (answer?.kind === 'block') {
+  if (response?.kind === 'block') {
     if (applied === undefined || applied.loggedUs > returnedUs) fail('no log applies it before its response')
-    else if (canonical(applied.result) !== canonical(answer)) fail(`by the log, the result is ${show(applied.result)}`)
+    else if (canonical(applied.result) !== canonical(response))
+      fail(`by the log, the result is ${show(applied.result)}`)
     else placed.set(call, [applied])
-  } else if (answer?.kind === 'late') {
-    const lateMs = answer.timeMs - request.deadlineMs
-    const isLogged = copies.some(({ result }) => result.kind === 'untimely' && result.timeMs === answer.timeMs)
+  } else if (response?.kind === 'late') {
+    const lateMs = response.timeMs - request.deadlineMs
+    const isLogged = occurrences.some(({ result }) => result.kind === 'untimely' && result.timeMs === response.timeMs)
     if (lateMs <= 0 || !isLogged) fail('no log has it at that time, after its deadline')
     else if (applied !== undefined && lateMs < DEADLINE_MS_MAX) fail(`it was applied, as ${show(applied)}`)
     totals.add('blocks: reported as late')

@@ -23,12 +23,12 @@ import type { VirtualNode } from '../../world/world.js'
 import { groupBy } from '../group-by.js'
 import { typeOfTag } from '../../../protocols/kv/index.js'
 import type { Content } from '../model/commands.js'
-import type { Model } from '../model/model.js'
+import type { StoreModel } from '../model/model.js'
 import type { Position } from '../model/partition.js'
 import { nameOf, show, textOf } from '../text.js'
-import type { Totals } from '../totals.js'
+import type { EventCounters } from '../totals.js'
 import type { Report } from './evidence.js'
-import { treeProblem } from './trees.js'
+import { checkTrees } from './trees.js'
 
 /** One replica, as it was on its disk at one moment. */
 interface Sample {
@@ -44,7 +44,7 @@ interface Sample {
 const STATE_PREFIX = replicaStateKey(toPartitionId(0))[0] ?? 0
 
 /** The replicas of a disk that have a complete state, except those for which `isKnown` is true. */
-export function replicasOf(
+export function readReplicas(
   { name, disk }: VirtualNode,
   atUs: number,
   isKnown: (partition: number, index: number) => boolean
@@ -71,12 +71,12 @@ export function replicasOf(
     })
 }
 
-export class DiskSamples {
+export class DiskStateChecker {
   readonly #samples: Sample[] = []
   readonly #taken = new Set<string>()
 
   take(node: VirtualNode, atUs: number): void {
-    for (const sample of replicasOf(node, atUs, (partition, index) =>
+    for (const sample of readReplicas(node, atUs, (partition, index) =>
       this.#taken.has(`${node.name} ${partition} ${index}`)
     )) {
       this.#taken.add(`${node.name} ${sample.partition} ${sample.index}`)
@@ -87,7 +87,7 @@ export class DiskSamples {
   /** Keys of cleared databases that are still on one of these disks. */
   leftover(nodes: readonly VirtualNode[]): string | undefined {
     const sample = nodes
-      .flatMap((node) => replicasOf(node, 0, () => false))
+      .flatMap((node) => readReplicas(node, 0, () => false))
       .find(({ slice }) => slice.catalog?.databases.some(({ clearedCount }) => clearedCount > 0))
     return sample === undefined ? undefined : `${sample.node} still has cleared keys of partition ${sample.partition}`
   }
@@ -95,23 +95,23 @@ export class DiskSamples {
   /** Trees of deleted collections that are still on one of these disks. */
   garbage(nodes: readonly VirtualNode[]): string | undefined {
     const sample = nodes
-      .flatMap((node) => replicasOf(node, 0, () => false))
+      .flatMap((node) => readReplicas(node, 0, () => false))
       .find(({ slice }) => slice.catalog?.trees?.some(({ garbageCount }) => garbageCount > 0))
     return sample && `${sample.node} still has garbage of partition ${sample.partition}`
   }
 
-  check(model: Model, report: Report, totals: Totals): void {
+  check(model: StoreModel, report: Report, totals: EventCounters): void {
     for (const sample of this.#samples) {
       const position = model.position(sample.partition, sample.index)
-      const problem = position === undefined ? 'no such entry is committed' : difference(sample, position, model)
+      const violation = position === undefined ? 'no such entry is committed' : difference(sample, position, model)
       const place = `partition ${sample.partition} on ${sample.node}, at applied index ${sample.index}`
-      if (problem !== undefined) report('visible-state', sample.atUs, `${place}: ${problem}`)
+      if (violation !== undefined) report('visible-state', sample.atUs, `${place}: ${violation}`)
       if (position === undefined || model.programs.length === 0) continue
       const contentOf = (database: number, key: string, revision: number): Content | undefined => {
         const item = model.timelines.find(database, key)?.at(position.step)
         return item?.revision === revision ? item.content : undefined
       }
-      const broken = treeProblem(sample.records, sample.slice.catalog, contentOf, totals)
+      const broken = checkTrees(sample.records, sample.slice.catalog, contentOf, totals)
       if (broken !== undefined) report('trees', sample.atUs, `${place}: ${broken}`)
     }
     totals.add('disks: replicas compared with the model', this.#samples.length)
@@ -121,7 +121,7 @@ export class DiskSamples {
 function difference(
   { revision, slice: { range, catalog }, records }: Sample,
   position: Position,
-  model: Model
+  model: StoreModel
 ): string | undefined {
   const own = { ...range, revision, timeMs: catalog?.timeMs ?? 0, forgottenMs: catalog?.forgottenMs ?? 0 }
   if (show(own) !== show({ ...position, step: undefined }))
@@ -165,14 +165,14 @@ function difference(
   }
   const [missing] = expected.values()
   if (missing !== undefined) return `it lacks ${show(missing)}`
-  return model.blocks.length + model.programs.length === 0 ? undefined : orderProblem(records)
+  return model.blocks.length + model.programs.length === 0 ? undefined : checkExpiryIndex(records)
 }
 
 /**
  * Checks that the expiry index lists exactly the records that expire. Blocks derive their index entries by separate
  * code.
  */
-function orderProblem(records: readonly DiskEntry[]): string | undefined {
+function checkExpiryIndex(records: readonly DiskEntry[]): string | undefined {
   const [named, expiring] = [new Set<string>(), new Set<string>()]
   for (const record of records) {
     const { bucket, key } = parseDataKey(record.key)

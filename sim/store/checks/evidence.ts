@@ -1,19 +1,19 @@
-import type { STORE_PROMISES } from '../../invariants/names.js'
-import type { Model } from '../model/model.js'
-import type { Totals } from '../totals.js'
-import type { Floors } from './floors.js'
+import type { STORE_GUARANTEES } from '../../invariants/names.js'
+import type { StoreModel } from '../model/model.js'
+import type { EventCounters } from '../totals.js'
+import type { ReadFloorTracker } from './floors.js'
 
-export type StorePromise = keyof typeof STORE_PROMISES
+export type StoreGuarantee = keyof typeof STORE_GUARANTEES
 
 /** Reports that a guarantee of the store was violated at a virtual time, in µs. */
-export type Report = (promise: StorePromise, atUs: number, text: string) => void
+export type Report = (guarantee: StoreGuarantee, atUs: number, text: string) => void
 
 /** The context shared by all checks of responses. */
-export interface Evidence {
-  readonly model: Model
-  readonly floors: Floors
+export interface CheckContext {
+  readonly model: StoreModel
+  readonly floors: ReadFloorTracker
   readonly report: Report
-  readonly totals: Totals
+  readonly totals: EventCounters
   /** Whether a request that was sent at `calledUs` must no longer see a key with this expiry time, by the true time. */
   readonly isOverdue: (request: 'read' | 'scan', expiresAtMs: number | undefined, calledUs: number) => boolean
 }

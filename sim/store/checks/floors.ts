@@ -4,7 +4,7 @@
  * times, and give each read the earliest step that explains it. As the order of the writes is known, this finds a valid
  * order whenever there is one, without a search.
  */
-export class Floors {
+export class ReadFloorTracker {
   readonly #byBucket = new Map<number, Array<{ readonly atUs: number; readonly step: number }>>()
 
   /** A response at `atUs` has shown the bucket as it was after `step`. Times must not fall from call to call. */

@@ -2,24 +2,24 @@
 import { isDeepStrictEqual } from 'node:util'
 import { describeCall, outcomeOf } from '../clients.js'
 import type { ProgramCall } from '../clients.js'
-import type { Model } from '../model/model.js'
+import type { StoreModel } from '../model/model.js'
 import { compare, isMarked, runSteps } from '../model/programs.js'
 import type { AppliedProgram } from '../model/programs.js'
 import type { Item } from '../model/timelines.js'
 import { show, textOf } from '../text.js'
-import type { Totals } from '../totals.js'
-import type { Evidence } from './evidence.js'
+import type { EventCounters } from '../totals.js'
+import type { CheckContext } from './evidence.js'
 import type { Placed } from './writes.js'
 
-const hasTimedOut = ({ request, answer }: ProgramCall): boolean =>
-  !isMarked(request.steps) && answer?.kind === 'ran' && answer.replies[0] === '*-1\r\n'
+const hasTimedOut = ({ request, response }: ProgramCall): boolean =>
+  !isMarked(request.steps) && response?.kind === 'ran' && response.replies[0] === '*-1\r\n'
 
 /** Whether the call leaves no log entry: it is a read, or has timed out. */
 export const isUnlogged = (call: ProgramCall): boolean => call.request.isRead || hasTimedOut(call)
 
-function fits({ answer, returnedUs }: ProgramCall, { loggedUs, revision, output }: AppliedProgram): boolean {
-  if (answer?.kind !== 'ran') return true
-  return loggedUs <= returnedUs && answer.revision === revision && isDeepStrictEqual(answer.replies, output.replies)
+function fits({ response, returnedUs }: ProgramCall, { loggedUs, revision, output }: AppliedProgram): boolean {
+  if (response?.kind !== 'ran') return true
+  return loggedUs <= returnedUs && response.revision === revision && isDeepStrictEqual(response.replies, output.replies)
 }
 
 /**
@@ -27,11 +27,11 @@ function fits({ answer, returnedUs }: ProgramCall, { loggedUs, revision, output 
  * with that response or an unknown outcome. As the model has run them all, no element is lost or popped twice.
  */
 export function checkPrograms(
-  { model, report, totals }: Evidence,
+  { model, report, totals }: CheckContext,
   calls: readonly ProgramCall[],
   placed: Placed
 ): void {
-  for (const { loggedUs, text } of model.programProblems) report('program', loggedUs, text)
+  for (const { loggedUs, text } of model.programViolations) report('program', loggedUs, text)
   const owners = new Map<AppliedProgram, ProgramCall>()
   /** Matches the call with a logged program, reassigning other calls if necessary (bipartite matching). */
   const place = (call: ProgramCall, tried = new Set<AppliedProgram>()): boolean =>
@@ -48,17 +48,17 @@ export function checkPrograms(
     if (outcomeOf(call) === 'succeeded' && !place(call))
       report('program', call.returnedUs, `no log has this result between call and response: ${describeCall(call)}`)
   for (const call of writes) {
-    const { answer, request, returnedUs } = call
+    const { response, request, returnedUs } = call
     const isApplied = outcomeOf(call) === 'unknown' && place(call)
     const what = isMarked(request.steps) ? 'programs' : 'blocking commands'
     totals.add(`${what}: ${outcomeOf(call)}${isApplied ? ' but applied' : ''}`)
-    if (answer?.kind === 'ran' && answer.stop !== undefined) totals.add(`${what}: stopped (${answer.stop.kind})`)
-    if (answer?.kind === 'failed' && show(answer).includes('no longer kept'))
+    if (response?.kind === 'ran' && response.stop !== undefined) totals.add(`${what}: stopped (${response.stop.kind})`)
+    if (response?.kind === 'failed' && show(response).includes('no longer kept'))
       report('reply-kept', returnedUs, describeCall(call))
   }
   for (const program of model.programs) {
     const owner = owners.get(program)
-    if (owner?.answer?.kind === 'ran') placed.set(owner, [program])
+    if (owner?.response?.kind === 'ran') placed.set(owner, [program])
     if (owner === undefined && program.calls.length > 0)
       report(
         'program',
@@ -69,7 +69,7 @@ export function checkPrograms(
 }
 
 /** Checks that a step guarded by `WATCH` ran only if its key had not changed since the read. */
-export function checkWatched({ model, report, totals }: Evidence): void {
+export function checkWatched({ model, report, totals }: CheckContext): void {
   for (const {
     calls: [call],
     output,
@@ -92,15 +92,15 @@ export function checkWatched({ model, report, totals }: Evidence): void {
  * A read, or a blocking command that timed out, must match one model step between call and response, at the response's
  * revision.
  */
-export function checkUnlogged({ model, floors, report, totals, isOverdue }: Evidence, call: ProgramCall): void {
-  const { request, answer, calledUs, returnedUs } = call
-  if (answer?.kind !== 'ran') return
+export function checkUnlogged({ model, floors, report, totals, isOverdue }: CheckContext, call: ProgramCall): void {
+  const { request, response, calledUs, returnedUs } = call
+  if (response?.kind !== 'ran') return
   const { bucket, database } = request
   const floor = floors.before(bucket, calledUs)
   const timelines = model.timelines.all.filter((each) => each.bucket === bucket && each.database === database)
   const versions = timelines.flatMap((timeline) => timeline.from(floor, returnedUs))
   const steps = [...new Set([floor, ...versions.map(({ step }) => Math.max(step, floor))])].sort((a, b) => a - b)
-  let problem = (): string => 'no state has its revision'
+  let violation = (): string => 'no state has its revision'
   let seen: Array<Item | undefined> = []
   const explains = (step: number): boolean => {
     seen = []
@@ -112,16 +112,16 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Evid
     const isAtRevision = timelines.every((timeline) => {
       const revision = timeline.at(step)?.revision ?? 0
       const isMissed = ({ item, ...version }: (typeof versions)[number]): boolean =>
-        version.step > step && item !== undefined && item.revision > revision && item.revision <= answer.revision
-      return revision <= answer.revision && !timeline.from(step, returnedUs).some(isMissed)
+        version.step > step && item !== undefined && item.revision > revision && item.revision <= response.revision
+      return revision <= response.revision && !timeline.from(step, returnedUs).some(isMissed)
     })
     if (!isAtRevision) return false
-    const compared = compare(request, find, 0, answer)
-    problem = compared.problem ?? problem
-    return compared.problem === undefined
+    const compared = compare(request, find, 0, response)
+    violation = compared.violation ?? violation
+    return compared.violation === undefined
   }
   const isLate = (): boolean =>
-    isMarked(request.steps) && seen.some((item) => !item?.isEnded && isOverdue('read', item?.expiresAtMs, calledUs))
+    isMarked(request.steps) && seen.some((item) => !item?.isExpired && isOverdue('read', item?.expiresAtMs, calledUs))
   // A reply may be the same before and after a key expires.
   const inTime = steps.find((step) => explains(step) && !isLate())
   const found = inTime ?? steps.find(explains)
@@ -129,7 +129,7 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Evid
     return report(
       'program',
       returnedUs,
-      `no state between call and response explains ${describeCall(call)}: ${problem()}`
+      `no state between call and response explains ${describeCall(call)}: ${violation()}`
     )
   floors.raise(bucket, found, returnedUs)
   totals.add(hasTimedOut(call) ? 'blocking commands: timed out' : 'programs: reads')
@@ -137,7 +137,7 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Evid
 }
 
 /** Finds a missed wake-up: a blocking command that still waits although an element is available. */
-export function sleeperProblem(model: Model, waiting: readonly ProgramCall[]): string | undefined {
+export function findMissedWakeUp(model: StoreModel, waiting: readonly ProgramCall[]): string | undefined {
   const sleeper = waiting.find(({ request }) => {
     const [reply] = runSteps(request, (key) => model.timelines.find(request.database, key)?.now, 0).replies
     return reply !== null && !(typeof reply === 'string' && reply.startsWith('-'))
@@ -150,11 +150,11 @@ export function sleeperProblem(model: Model, waiting: readonly ProgramCall[]): s
  * run in any order after a failover.
  * @param pops in the order of their calls. Each names one list
  */
-export function overtakingProblem(
-  model: Model,
+export function findOvertakingPop(
+  model: StoreModel,
   pops: readonly ProgramCall[],
   placed: Placed,
-  totals: Totals
+  totals: EventCounters
 ): string | undefined {
   const served = pops.flatMap((call) => (placed.get(call) ?? []).map(({ step }) => ({ call, step })))
   for (const [at, { call, step }] of served.entries()) {

@@ -9,7 +9,7 @@ import type { Lock } from '../workloads/locks.js'
 /** The values that were read at the end of a run, by `nameOf`. */
 export type FinalValues = ReadonlyMap<string, string>
 
-export function counterProblem(
+export function checkCounter(
   { database, key, raisedCount, unknownCount }: Counter,
   values: FinalValues
 ): string | undefined {
@@ -23,7 +23,7 @@ export function counterProblem(
  * Fencing tokens and writes are revisions of one bucket, so they show the order in which the locks were taken and the
  * writes were applied.
  */
-export function fencingProblem({ key, tokens, writes }: Lock): string | undefined {
+export function checkFencing({ key, tokens, writes }: Lock): string | undefined {
   for (const { token, revision } of writes) {
     const newer = tokens.find((other) => other > token && other < revision)
     if (newer !== undefined)

@@ -5,11 +5,11 @@ import { evaluate } from '../model/evaluate.js'
 import { bucketFor } from '../model/model.js'
 import type { Item } from '../model/timelines.js'
 import { canonical, show, textOf } from '../text.js'
-import type { Evidence } from './evidence.js'
+import type { CheckContext } from './evidence.js'
 
-export function checkRead({ model, floors, report, totals, isOverdue }: Evidence, call: TransactionCall): void {
-  const { request, answer, isLocal, calledUs, returnedUs } = call
-  if (answer === undefined || answer.kind === 'failed') return
+export function checkRead({ model, floors, report, totals, isOverdue }: CheckContext, call: TransactionCall): void {
+  const { request, response, isLocal, calledUs, returnedUs } = call
+  if (response === undefined || response.kind === 'failed') return
   const keys = [...request.checks, ...request.operations].map(({ key }) => textOf(key))
   const bucket = bucketFor(request.database, keys[0] ?? '')
   const floor = isLocal ? 0 : floors.before(bucket, calledUs)
@@ -20,7 +20,7 @@ export function checkRead({ model, floors, report, totals, isOverdue }: Evidence
       ...timelines.flatMap((timeline) => timeline.from(floor, returnedUs).map(({ step }) => Math.max(step, floor)))
     ])
   ].sort((a, b) => a - b)
-  const results = answer.kind === 'committed' ? (answer.results ?? []) : []
+  const results = response.kind === 'committed' ? (response.results ?? []) : []
   const missing = new Set(
     request.operations.filter((_, at) => results[at]?.kind === 'missing').map(({ key }) => textOf(key))
   )
@@ -35,21 +35,21 @@ export function checkRead({ model, floors, report, totals, isOverdue }: Evidence
     }
     const { result } = evaluate(request, {
       find,
-      revision: answer.kind === 'committed' ? answer.revision : 0,
+      revision: response.kind === 'committed' ? response.revision : 0,
       timeMs: 0,
       aheadMs: 0
     })
-    return canonical(result) === canonical({ ...answer, ageMsMax: undefined })
+    return canonical(result) === canonical({ ...response, ageMsMax: undefined })
   }
-  const endedIfMissing = (item: Item, key: string): Item => ({
+  const expiredIfMissing = (item: Item, key: string): Item => ({
     ...item,
-    isEnded: item.expiresAtMs !== undefined && missing.has(key)
+    isExpired: item.expiresAtMs !== undefined && missing.has(key)
   })
   // A local read also hides the keys that have expired by its node's own estimate.
-  const hiddenLocally = (item: Item, key: string): Item => (item.isEnded ? item : endedIfMissing(item, key))
+  const hiddenLocally = (item: Item, key: string): Item => (item.isExpired ? item : expiredIfMissing(item, key))
   const step = steps.find((each) => (isLocal ? explains(each, hiddenLocally) : explains(each)))
   if (step === undefined) {
-    const isOfExpiry = steps.some((each) => explains(each, endedIfMissing))
+    const isOfExpiry = steps.some((each) => explains(each, expiredIfMissing))
     const past = timelines.map((timeline) => ({
       key: timeline.key,
       versions: timeline.from(floor, returnedUs).slice(-5)
@@ -64,7 +64,7 @@ export function checkRead({ model, floors, report, totals, isOverdue }: Evidence
   if (!isLocal) floors.raise(bucket, step, returnedUs)
   for (const result of results) {
     if (result.kind !== 'value') continue
-    if (answer.kind === 'committed' && result.revision > answer.revision)
+    if (response.kind === 'committed' && result.revision > response.revision)
       report('store-results', returnedUs, `a key is newer than its partition: ${describeCall(call)}`)
     if (!isLocal && isOverdue('read', result.expiresAtMs, calledUs))
       report('expiry', returnedUs, `a key is seen after its end: ${describeCall(call)}`)
@@ -72,7 +72,7 @@ export function checkRead({ model, floors, report, totals, isOverdue }: Evidence
   }
   totals.add(
     'expiry: reads of a key that has ended but is stored',
-    timelines.some((timeline) => timeline.at(step)?.isEnded === true) ? 1 : 0
+    timelines.some((timeline) => timeline.at(step)?.isExpired === true) ? 1 : 0
   )
   totals.add(isLocal ? 'reads: local' : 'reads: linearizable')
 }

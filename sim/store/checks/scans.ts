@@ -4,10 +4,10 @@ import { describeCall } from '../clients.js'
 import type { CountCall, ScanCall } from '../clients.js'
 import { groupBy } from '../group-by.js'
 import { listed, visible } from '../model/timelines.js'
-import type { Item, Timeline } from '../model/timelines.js'
+import type { Item, KeyTimeline } from '../model/timelines.js'
 import { show, textOf } from '../text.js'
 import type { Scan } from '../workloads/scans.js'
-import type { Evidence } from './evidence.js'
+import type { CheckContext } from './evidence.js'
 
 function isInRange({ prefix, lower, upper }: ScanRequest, key: string): boolean {
   if (prefix !== undefined && !key.startsWith(textOf(prefix))) return false
@@ -15,7 +15,7 @@ function isInRange({ prefix, lower, upper }: ScanRequest, key: string): boolean 
   return upper === undefined || (upper.isIncluded ? key <= textOf(upper.key) : key < textOf(upper.key))
 }
 
-const keysOf = ({ answer }: ScanCall): readonly ScannedKey[] => (answer?.kind === 'page' ? answer.keys : [])
+const keysOf = ({ response }: ScanCall): readonly ScannedKey[] => (response?.kind === 'page' ? response.keys : [])
 
 const isSame = (
   { revision, value, type, expiresAtMs }: ScannedKey,
@@ -32,7 +32,7 @@ const isSame = (
  * Checks that every key of a page was visible, exactly as returned, at some point between the page's call and its
  * response.
  */
-export function checkPage({ model, floors, report, isOverdue }: Evidence, call: ScanCall): void {
+export function checkPage({ model, floors, report, isOverdue }: CheckContext, call: ScanCall): void {
   const { request, calledUs, returnedUs } = call
   if (keysOf(call).length > request.limit)
     report('scan', returnedUs, `a page has more keys than its limit: ${describeCall(call)}`)
@@ -59,7 +59,7 @@ export function checkPage({ model, floors, report, isOverdue }: Evidence, call: 
  * The keys come in order, and none is left out that was visible from the first call to the last response. To be called
  * after all `checkPage`.
  */
-export function checkScan({ model, floors, report, totals }: Evidence, { request, pages, isComplete }: Scan): void {
+export function checkScan({ model, floors, report, totals }: CheckContext, { request, pages, isComplete }: Scan): void {
   const [first] = pages
   const last = pages.at(-1)
   if (first === undefined || last === undefined) return
@@ -102,9 +102,9 @@ export function checkScan({ model, floors, report, totals }: Evidence, { request
  * A count lies between the sums of the least and the most that each bucket held meanwhile. For one bucket, it is
  * one of its states. Keys that have expired, and are not removed yet, may be left out.
  */
-export function checkCount({ model, floors, report, totals }: Evidence, call: CountCall): void {
-  const { request: database, answer, calledUs, returnedUs } = call
-  if (answer?.kind !== 'count') return
+export function checkCount({ model, floors, report, totals }: CheckContext, call: CountCall): void {
+  const { request: database, response, calledUs, returnedUs } = call
+  if (response?.kind !== 'count') return
   const buckets = groupBy(
     model.timelines.all.filter((timeline) => timeline.database === database),
     ({ bucket }) => bucket
@@ -118,7 +118,7 @@ export function checkCount({ model, floors, report, totals }: Evidence, call: Co
   })
   const sum = (field: 'keyCount' | 'sizeBytes', end: (...values: number[]) => number): number =>
     states.reduce((total, each) => total + end(...each.flatMap(({ least, most }) => [least[field], most[field]])), 0)
-  // Splits and clears divide the bytes of database 0 among its buckets by estimate (`CountAnswer`).
+  // Splits and clears divide the bytes of database 0 among its buckets by estimate (`CountResponse`).
   const dividedUs = [
     ...model.reslicedUs,
     ...model.clears.filter(({ emptied }) => emptied.includes(0)).map(({ loggedUs }) => loggedUs)
@@ -133,22 +133,22 @@ export function checkCount({ model, floors, report, totals }: Evidence, call: Co
   const isRight =
     states.length === 1
       ? states[0]?.some(({ least, most }) =>
-          fields.every((field) => answer[field] >= least[field] && answer[field] <= most[field])
+          fields.every((field) => response[field] >= least[field] && response[field] <= most[field])
         )
-      : ranges.every(({ field, min, max }) => answer[field] >= min && answer[field] <= max)
+      : ranges.every(({ field, min, max }) => response[field] >= min && response[field] <= max)
   if (isRight !== true)
     report('store-results', returnedUs, `the database held ${show(ranges)}, but it was counted: ${describeCall(call)}`)
   totals.add('reads: counts')
 }
 
 function countAt(
-  timelines: readonly Timeline[],
+  timelines: readonly KeyTimeline[],
   step: number,
   withExpired: boolean
 ): { readonly keyCount: number; readonly sizeBytes: number } {
   const sizes = timelines.flatMap((timeline) => {
     const item = timeline.at(step)
-    return item === undefined || (item.isEnded && !withExpired) ? [] : timeline.key.length + item.value.length
+    return item === undefined || (item.isExpired && !withExpired) ? [] : timeline.key.length + item.value.length
   })
   return { keyCount: sizes.length, sizeBytes: sizes.reduce((sum, size) => sum + size, 0) }
 }

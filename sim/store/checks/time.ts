@@ -1,10 +1,10 @@
 /** Checks the logged time against the true time, which only the simulator knows. */
 import type { Scenario } from '../../scenario/index.js'
 import { describeCall } from '../clients.js'
-import type { StoreClients } from '../clients.js'
-import type { Model } from '../model/model.js'
+import type { RecordingStoreClient } from '../clients.js'
+import type { StoreModel } from '../model/model.js'
 import { trueWallMs } from '../wall-time.js'
-import type { Evidence, Report } from './evidence.js'
+import type { CheckContext, Report } from './evidence.js'
 
 /**
  * How much longer than its time to live a key may be seen, beyond the clocks' error: by reads, and by scans and
@@ -50,7 +50,7 @@ function errorOf({ nodes, clocks, steps, durationUs }: Scenario): number {
   )
 }
 
-export class TimeRules {
+export class ExpiryTimeChecker {
   readonly errorMs: number
   readonly #calmUs: number
 
@@ -64,7 +64,7 @@ export class TimeRules {
    * A read makes the master log the time, or fails. A scan does not, and nothing expires without a master, so scans are
    * checked for overdue keys only in a healthy cluster.
    */
-  readonly isOverdue: Evidence['isOverdue'] = (request, expiresAtMs, calledUs) => {
+  readonly isOverdue: CheckContext['isOverdue'] = (request, expiresAtMs, calledUs) => {
     if (expiresAtMs === undefined || (request === 'scan' && expiresAtMs < trueWallMs(this.#calmUs))) return false
     return (
       trueWallMs(calledUs) > expiresAtMs + this.errorMs + (request === 'read' ? READ_LATE_MS_MAX : SCAN_LATE_MS_MAX)
@@ -80,7 +80,7 @@ export class TimeRules {
    * its call.
    * @param untilUs from this virtual time on, all wall clocks may be wrong
    */
-  check(model: Model, clients: StoreClients, report: Report, untilUs: number): void {
+  check(model: StoreModel, clients: RecordingStoreClient, report: Report, untilUs: number): void {
     const early = model.times.find(
       ({ loggedUs, timeMs }) => loggedUs < untilUs && timeMs > trueWallMs(loggedUs) + this.errorMs
     )
@@ -91,10 +91,10 @@ export class TimeRules {
         `partition ${early.partition} logs a time that is ${early.timeMs - trueWallMs(early.loggedUs)} ms ahead, so its keys expire early`
       )
     for (const call of clients.transactions) {
-      const { request, answer, calledUs, returnedUs } = call
-      if (answer?.kind !== 'committed' || request.idempotencyKey !== undefined) continue
+      const { request, response, calledUs, returnedUs } = call
+      if (response?.kind !== 'committed' || request.idempotencyKey !== undefined) continue
       for (const [at, operation] of request.operations.entries()) {
-        const result = answer.results?.[at]
+        const result = response.results?.[at]
         if (
           (operation.op !== 'set' && operation.op !== 'expire') ||
           typeof operation.expiry !== 'object' ||

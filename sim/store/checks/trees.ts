@@ -6,7 +6,7 @@ import type { DiskEntry } from '../../../src/ports/index.js'
 import { garbageId, treeRecordBytes } from '../../../protocols/kv/index.js'
 import type { Content } from '../model/commands.js'
 import { nameOf, show, textOf } from '../text.js'
-import type { Totals } from '../totals.js'
+import type { EventCounters } from '../totals.js'
 
 const ID_BYTES = 10
 
@@ -18,11 +18,11 @@ interface Forest {
   treeBytes: number
 }
 
-class Broken extends Error {}
+class CorruptTreeError extends Error {}
 
 function take({ records }: Forest, id: string): Buffer {
   const bytes = records.get(id)
-  if (bytes === undefined) throw new Broken(`the record ${show(id)} is missing, or is reached twice`)
+  if (bytes === undefined) throw new CorruptTreeError(`the record ${show(id)} is missing, or is reached twice`)
   records.delete(id)
   return bytes
 }
@@ -39,13 +39,13 @@ function walk(forest: Forest, node: Buffer, height: number, found: Buffer[]): Bu
     const size =
       height === 0 ? (found.push(bytes), bytes.length) : walk(forest, bytes, height - 1, found).length - before
     if (!isInline && size !== node.readUIntBE(start + ID_BYTES, at - start - ID_BYTES))
-      throw new Broken(`a node of height ${height} is wrong about a size of ${size} below it`)
+      throw new CorruptTreeError(`a node of height ${height} is wrong about a size of ${size} below it`)
   }
   return found
 }
 
 /** @returns the values in the first tree */
-function walkRoot(forest: Forest, root: Buffer, totals: Totals): Buffer[] {
+function walkRoot(forest: Forest, root: Buffer, totals: EventCounters): Buffer[] {
   const count = root.readUInt8(root.length - 2)
   const heightsAt = root.length - 2 - count
   const lengthsAt = heightsAt - 2 * (count - 1)
@@ -62,11 +62,11 @@ function walkRoot(forest: Forest, root: Buffer, totals: Totals): Buffer[] {
  * Each record of a tree is reached exactly once, from a key or from the stack of garbage, and the counts are exact.
  * @param contentOf what the model has for a key of the present generation
  */
-export function treeProblem(
+export function checkTrees(
   records: readonly DiskEntry[],
   catalog: Catalog | undefined,
   contentOf: (database: number, key: string, revision: number) => Content | undefined,
-  totals: Totals
+  totals: EventCounters
 ): string | undefined {
   const forests = new Map<string, Forest>()
   const forestOf = (name: string): Forest =>
@@ -99,14 +99,15 @@ export function treeProblem(
           found.length !== pairs.length ||
           (type === 'list' && found.some((each, at) => textOf(each) !== pairs[at]?.[1]))
         )
-          throw new Broken(`the ${found.length} elements of ${key} are not the model's ${pairs.length}`)
+          throw new CorruptTreeError(`the ${found.length} elements of ${key} are not the model's ${pairs.length}`)
       }
       for (let at = 0; at < garbageCount; at++) walkRoot(forest, take(forest, textOf(garbageId(at))), totals)
       totals.add('trees: on stacks of garbage', garbageCount)
-      if (forest.records.size > 0) throw new Broken(`nothing leads to ${forest.records.size} records`)
-      if (forest.treeBytes !== treeBytes) throw new Broken(`${forest.treeBytes} bytes count as ${treeBytes}`)
+      if (forest.records.size > 0) throw new CorruptTreeError(`nothing leads to ${forest.records.size} records`)
+      if (forest.treeBytes !== treeBytes) throw new CorruptTreeError(`${forest.treeBytes} bytes count as ${treeBytes}`)
     } catch (error) {
-      if (error instanceof Broken || error instanceof RangeError) return `in database/bucket ${name}, ${error.message}`
+      if (error instanceof CorruptTreeError || error instanceof RangeError)
+        return `in database/bucket ${name}, ${error.message}`
       throw error
     }
   }

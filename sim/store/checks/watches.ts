@@ -3,13 +3,13 @@ import { BUCKET_COUNT } from '../../../src/base/index.js'
 import type { KeyChange, WatchEvent, WatchRequest, WatchTarget } from '../../../src/ports/index.js'
 import { groupBy } from '../group-by.js'
 import { bucketFor } from '../model/model.js'
-import type { Change, Model } from '../model/model.js'
+import type { Change, StoreModel } from '../model/model.js'
 import { canonical, nameOf, show, textOf } from '../text.js'
-import type { WatchStory } from '../workloads/watches.js'
+import type { WatchHistory } from '../workloads/watches.js'
 
 export interface WatchVerdict {
   /** The first event that the logs do not allow. */
-  readonly problem: { readonly atUs: number; readonly text: string } | undefined
+  readonly violation: { readonly atUs: number; readonly text: string } | undefined
   /** A change that has not been delivered yet. */
   readonly awaited: string | undefined
   readonly changeCount: number
@@ -50,7 +50,7 @@ function bucketsOf({ database, kind, key }: WatchTarget): number[] {
   return isSpread ? Array.from({ length: BUCKET_COUNT / 64 }, (_, i) => 64 * i) : [bucketFor(database, textOf(key))]
 }
 
-function lanesOf(model: Model, { targets }: WatchRequest): ReadonlyMap<string, Lane> {
+function lanesOf(model: StoreModel, { targets }: WatchRequest): ReadonlyMap<string, Lane> {
   const lanes = new Map<string, Lane>()
   const open = (database: number, bucket: number): Lane => {
     const lane = lanes.get(laneName(database, bucket)) ?? { database, bucket, changes: [] }
@@ -83,8 +83,8 @@ const isSame = (given: KeyChange, change: Change): boolean =>
   textOf(given.key) === change.key
 
 /** Checks the events of one watcher. Each method returns a violation, or undefined. */
-class Follower {
-  readonly #model: Model
+class WatchEventChecker {
+  readonly #model: StoreModel
   readonly #request: WatchRequest
   readonly #hasDamage: boolean
   readonly #lanes: ReadonlyMap<string, Lane>
@@ -95,7 +95,7 @@ class Follower {
   readonly #lastSteps = new Map<number, number>()
   #isBeginning = false
 
-  constructor(model: Model, request: WatchRequest, hasDamage: boolean) {
+  constructor(model: StoreModel, request: WatchRequest, hasDamage: boolean) {
     this.#hasDamage = hasDamage
     this.#model = model
     this.#request = request
@@ -199,7 +199,7 @@ class Follower {
     const hasEnded = ({ key, revision }: Change): boolean =>
       this.#model.timelines
         .find(database, key)
-        ?.versions.some(({ item, loggedUs }) => item?.revision === revision && item.isEnded && loggedUs <= atUs) ===
+        ?.versions.some(({ item, loggedUs }) => item?.revision === revision && item.isExpired && loggedUs <= atUs) ===
       true
     const isHeld = ({ key, revision, value }: KeyChange): boolean =>
       held.get(textOf(key))?.revision === revision && canonical(value) === canonical(held.get(textOf(key))?.value)
@@ -307,31 +307,35 @@ class Follower {
 }
 
 /** @param hasDamage whether records are damaged. An event may then omit the previous value, if it says so */
-export function checkWatch(model: Model, { name, request, records }: WatchStory, hasDamage: boolean): WatchVerdict {
-  const follower = new Follower(model, request, hasDamage)
+export function checkWatch(
+  model: StoreModel,
+  { name, request, records }: WatchHistory,
+  hasDamage: boolean
+): WatchVerdict {
+  const checker = new WatchEventChecker(model, request, hasDamage)
   const resumedFrom = new Set(records.map((record) => (record.kind === 'opened' ? record.after : undefined)))
   const saved = new Map<number, Progress>()
   const counts = { changeCount: 0, resetCount: 0 }
   let openedUs = 0
   for (const [at, record] of records.entries()) {
     if (record.kind === 'opened') {
-      follower.opened(typeof record.after === 'string' ? record.after : (saved.get(record.after) ?? 'start'))
+      checker.opened(typeof record.after === 'string' ? record.after : (saved.get(record.after) ?? 'start'))
       openedUs = record.atUs
       continue
     }
     const { event, atUs, through } = record
     if (event.kind === 'changes') counts.changeCount += event.changes.length
     if (event.kind === 'reset') counts.resetCount++
-    const problem = follower.event(event, atUs)
-    if (problem !== undefined) {
-      const text = `${name} got ${show(event)} through ${through}, but ${problem}. It watches ${show(request)}, in this connection since ${openedUs / 1000} ms`
-      return { problem: { atUs, text }, awaited: undefined, ...counts }
+    const violation = checker.event(event, atUs)
+    if (violation !== undefined) {
+      const text = `${name} got ${show(event)} through ${through}, but ${violation}. It watches ${show(request)}, in this connection since ${openedUs / 1000} ms`
+      return { violation: { atUs, text }, awaited: undefined, ...counts }
     }
-    if (resumedFrom.has(at)) saved.set(at, follower.progress)
+    if (resumedFrom.has(at)) saved.set(at, checker.progress)
   }
-  const awaited = follower.awaited()
+  const awaited = checker.awaited()
   return {
-    problem: undefined,
+    violation: undefined,
     awaited: awaited === undefined ? undefined : `${name}, which watches ${show(request)}, has not got ${awaited}`,
     ...counts
   }

@@ -6,23 +6,23 @@ import { BUCKET_COUNT } from '../../../src/base/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { Operation, Transaction } from '../../../protocols/kv/index.js'
 import { describeCall, outcomeOf } from '../clients.js'
-import type { Call, ClearCall, StoreClients, TransactionCall } from '../clients.js'
+import type { Call, ClearCall, RecordingStoreClient, TransactionCall } from '../clients.js'
 import { groupBy } from '../group-by.js'
 import type { AppliedDeletions } from '../model/blocks.js'
 import { bucketFor } from '../model/model.js'
 import type { AppliedClear, AppliedTransaction } from '../model/model.js'
 import { canonical, show, textOf } from '../text.js'
-import type { Evidence } from './evidence.js'
+import type { CheckContext } from './evidence.js'
 
 /** For each write with a result, the buckets that it has seen, and the step after which it saw them. */
 export type Placed = Map<Call, ReadonlyArray<{ readonly bucket: number; readonly step: number }>>
 
 /** Whether a client was told the model's result. */
-function isTold({ answer }: TransactionCall, { result, isShort }: AppliedTransaction): boolean {
-  if (answer === undefined) return false
-  if (answer.kind === 'failed') return result.kind === 'rejected' && result.reason === answer.detail.code
+function matchesResult({ response }: TransactionCall, { result, isShort }: AppliedTransaction): boolean {
+  if (response === undefined) return false
+  if (response.kind === 'failed') return result.kind === 'rejected' && result.reason === response.detail.code
   // A session keeps 64 KiB of results. The workloads never have as many in flight, so no response may lack its results.
-  const told = canonical({ ...answer, ageMsMax: undefined })
+  const told = canonical({ ...response, ageMsMax: undefined })
   return told === canonical(result) || (isShort && told === canonical(result).replace('created:true', 'created:false'))
 }
 
@@ -31,10 +31,12 @@ const nameOfWrite = (peer: string, transaction: Transaction): string =>
   `${peer} ${canonical(transaction.operations.length === 1 && transaction.operations[0]?.op !== 'add' ? { ...transaction, onFailure: undefined } : transaction)}`
 
 const hasResult = (call: TransactionCall): boolean =>
-  call.answer?.kind === 'failed' ? call.answer.detail.code === 'idempotency_key_reused' : call.answer !== undefined
+  call.response?.kind === 'failed'
+    ? call.response.detail.code === 'idempotency_key_reused'
+    : call.response !== undefined
 
-export function checkWrites(evidence: Evidence, clients: StoreClients): Placed {
-  const { model, report } = evidence
+export function checkWrites(checkContext: CheckContext, clients: RecordingStoreClient): Placed {
+  const { model, report } = checkContext
   const placed: Placed = new Map()
   const commands = groupBy(model.transactions, ({ peer, transaction }) => nameOfWrite(peer, transaction))
   const calls = groupBy(
@@ -42,7 +44,7 @@ export function checkWrites(evidence: Evidence, clients: StoreClients): Placed {
     ({ peer, request }) => nameOfWrite(peer, request)
   )
   for (const [name, same] of calls) {
-    for (const left of pair(evidence, same, commands.get(name) ?? [], placed)) {
+    for (const left of pair(checkContext, same, commands.get(name) ?? [], placed)) {
       report(
         'store-results',
         left.loggedUs,
@@ -57,14 +59,14 @@ export function checkWrites(evidence: Evidence, clients: StoreClients): Placed {
     if (command.isShort) continue
     report('store-results', command.loggedUs, `no client has sent ${show(command.transaction)}, but it was applied`)
   }
-  checkClears(evidence, clients.clears, placed)
-  checkDeletions(evidence, clients.clears)
+  checkClears(checkContext, clients.clears, placed)
+  checkDeletions(checkContext, clients.clears)
   return placed
 }
 
 /** Pairs the calls and the commands of one transaction through one node. @returns the commands that no call explains */
 function pair(
-  { model, report, totals }: Evidence,
+  { model, report, totals }: CheckContext,
   calls: readonly TransactionCall[],
   commands: readonly AppliedTransaction[],
   placed: Placed
@@ -74,7 +76,7 @@ function pair(
   // command.
   for (const call of calls.filter(hasResult).toSorted((one, other) => one.returnedUs - other.returnedUs)) {
     const meanwhile = [...left].filter(({ loggedUs }) => loggedUs >= call.calledUs && loggedUs <= call.returnedUs)
-    const command = meanwhile.find((each) => isTold(call, each))
+    const command = meanwhile.find((each) => matchesResult(call, each))
     const first = command === undefined ? firstWithKey(call, model.transactions) : undefined
     if (first !== undefined) {
       totals.add('writes: served from an idempotency key, without a log entry')
@@ -109,7 +111,7 @@ function pair(
  * @returns the command that has left this record, if the response follows from it
  */
 function firstWithKey(call: TransactionCall, commands: readonly AppliedTransaction[]): AppliedTransaction | undefined {
-  const { request, returnedUs, answer } = call
+  const { request, returnedUs, response } = call
   if (request.idempotencyKey === undefined) return undefined
   const key = textOf(request.idempotencyKey)
   return commands.find((command) => {
@@ -135,7 +137,7 @@ function firstWithKey(call: TransactionCall, commands: readonly AppliedTransacti
       bucket !== bucketFor(database, textOf((request.operations[0] as Operation).key))
     )
       return false
-    return canonical(transaction) === canonical(request) ? isTold(call, command) : answer?.kind === 'failed'
+    return canonical(transaction) === canonical(request) ? matchesResult(call, command) : response?.kind === 'failed'
   })
 }
 
@@ -156,18 +158,18 @@ function isPartOf(call: ClearCall, { peer, loggedUs, keys, deletedCount }: Appli
 /**
  * Each block of deletions belongs to a clear of a prefix, whose response counts the keys that its blocks have deleted.
  */
-function checkDeletions({ model, report }: Evidence, calls: readonly ClearCall[]): void {
+function checkDeletions({ model, report }: CheckContext, calls: readonly ClearCall[]): void {
   const parts = model.deletions.map((block) => ({ block, owners: calls.filter((call) => isPartOf(call, block)) }))
   for (const { block, owners } of parts)
     if (owners.length === 0) report('store-results', block.loggedUs, `${show(block)} was applied, which no call allows`)
   for (const call of calls) {
-    if (call.answer?.kind !== 'cleared' || !('prefix' in call.request)) continue
+    if (call.response?.kind !== 'cleared' || !('prefix' in call.request)) continue
     let [least, most] = [0, 0]
     for (const { block, owners } of parts.filter((part) => part.owners.includes(call))) {
       most += block.deletedCount
       if (owners.length === 1) least += block.deletedCount
     }
-    if (call.answer.keyCount < least || call.answer.keyCount > most)
+    if (call.response.keyCount < least || call.response.keyCount > most)
       report(
         'store-results',
         call.returnedUs,
@@ -180,7 +182,7 @@ function checkDeletions({ model, report }: Evidence, calls: readonly ClearCall[]
  * A clear of whole databases empties each bucket at most once, and exactly once if it succeeded. One that says
  * "unchanged" may have found nothing.
  */
-function checkClears({ model, report, totals }: Evidence, calls: readonly ClearCall[], placed: Placed): void {
+function checkClears({ model, report, totals }: CheckContext, calls: readonly ClearCall[], placed: Placed): void {
   const parts = new Map<ClearCall, AppliedClear[]>(
     calls.filter(({ request }) => !('prefix' in request)).map((call) => [call, []])
   )
@@ -202,7 +204,7 @@ function checkClears({ model, report, totals }: Evidence, calls: readonly ClearC
     else owner[1].push(clear)
   }
   for (const [call, clears] of parts) {
-    if (call.answer?.kind !== 'cleared') continue
+    if (call.response?.kind !== 'cleared') continue
     const { database } = call.request
     const steps = (
       database === 'all' || database === 0 ? [...Array(BUCKET_COUNT).keys()] : [bucketFor(database, '')]
@@ -218,7 +220,7 @@ function checkClears({ model, report, totals }: Evidence, calls: readonly ClearC
         call.returnedUs,
         `no log clears bucket ${missed.bucket} between call and response: ${describeCall(call)}`
       )
-    else if (keyCount !== call.answer.keyCount && !alike.has(call))
+    else if (keyCount !== call.response.keyCount && !alike.has(call))
       report('store-results', call.returnedUs, `by the logs, ${keyCount} keys were cleared: ${describeCall(call)}`)
     placed.set(call, steps)
     totals.add(database === 'all' || database === 0 ? 'clears: of all partitions' : 'clears: of a database')
@@ -228,13 +230,13 @@ function checkClears({ model, report, totals }: Evidence, calls: readonly ClearC
 /**
  * A prefix is not cleared atomically, but no key with it may be visible from the call to the response without a change.
  */
-export function checkPrefixCleared({ model, floors, report, totals }: Evidence, call: ClearCall): void {
-  const { request, answer, calledUs, returnedUs } = call
-  if (answer?.kind !== 'cleared' || !('prefix' in request) || request.prefix === undefined) return
+export function checkPrefixCleared({ model, floors, report, totals }: CheckContext, call: ClearCall): void {
+  const { request, response, calledUs, returnedUs } = call
+  if (response?.kind !== 'cleared' || !('prefix' in request) || request.prefix === undefined) return
   for (const timeline of model.timelines.all) {
     if (timeline.database !== request.database || !timeline.key.startsWith(textOf(request.prefix))) continue
     const versions = timeline.from(floors.before(timeline.bucket, calledUs), returnedUs)
-    if (versions.every(({ item }) => item?.isEnded === false))
+    if (versions.every(({ item }) => item?.isExpired === false))
       report('store-results', returnedUs, `${show(timeline.key)} stood throughout: ${describeCall(call)}`)
   }
   totals.add('clears: of a prefix')

@@ -68,7 +68,7 @@ export function evaluateBlock({ slot, keys, mode, deadlineMs }: Block, before: B
       return []
     }
     counts.written++
-    const item = { value: textOf(saved.value), revision: before.revision + 1, expiresAtMs, isEnded: false }
+    const item = { value: textOf(saved.value), revision: before.revision + 1, expiresAtMs, isExpired: false }
     return [{ ...place, item }]
   })
   const revision = toRevision(before.revision + Math.sign(written.length))

@@ -41,10 +41,10 @@ export function parseReply(text: string): Reply {
   return next()
 }
 
-class WrongType extends Error {}
+class WrongTypeError extends Error {}
 
 /** Typed access to a command's first key. */
-class Key {
+class TypedKeyAccessor {
   readonly keys: Keys
   readonly name: string
   readonly type: ValueType
@@ -57,7 +57,7 @@ class Key {
 
   get content(): Content | undefined {
     const content = this.keys.get(this.name)
-    if (content !== undefined && content.type !== this.type) throw new WrongType()
+    if (content !== undefined && content.type !== this.type) throw new WrongTypeError()
     return content
   }
 
@@ -65,8 +65,8 @@ class Key {
     return this.content?.pairs ?? []
   }
 
-  other(name: string): Key {
-    return new Key(this.keys, name, this.type)
+  other(name: string): TypedKeyAccessor {
+    return new TypedKeyAccessor(this.keys, name, this.type)
   }
 
   find(name: string): string | undefined {
@@ -117,7 +117,8 @@ const inPairs = (words: Words): Pair[] =>
   words.flatMap((word, at) => (at % 2 ? [[words[at - 1] ?? '', word] as const] : []))
 const entries = (pairs: readonly Pair[]): Reply => pairs.map(([id, value]) => [id, ['f', value]])
 const rankOfId = (id: string): bigint => id.split('-').reduce((sum, part) => (sum << 64n) + BigInt(part), 0n)
-const after = ({ pairs }: Key, id: string): Pair[] => pairs.filter(([each]) => rankOfId(each) > rankOfId(id))
+const after = ({ pairs }: TypedKeyAccessor, id: string): Pair[] =>
+  pairs.filter(([each]) => rankOfId(each) > rankOfId(id))
 const listOf = (reply: Reply | undefined): string[] => (Array.isArray(reply) ? reply.map(String) : [])
 
 /** Sorts the pairs into the order of the store's reply, since any order is valid. */
@@ -128,7 +129,7 @@ function ordered(pairs: readonly Pair[], told: Reply | undefined): Pair[] {
 
 type Args = readonly [string, string, string, string, ...string[]]
 /** @param told the store's reply, which decides only what Redis leaves open */
-type Run = (key: Key, args: Args, told: Reply | undefined) => Reply
+type Run = (key: TypedKeyAccessor, args: Args, told: Reply | undefined) => Reply
 
 const size: Run = (key) => key.pairs.length
 const removeNamed: Run = (key, names) => key.remove(key.named(names)).length
@@ -157,7 +158,7 @@ const move: Run = (key, [name, from, to]) => {
   return values(moved)[0] as string
 }
 
-function expire({ keys, name }: Key, expiresAtMs: number | undefined): number {
+function expire({ keys, name }: TypedKeyAccessor, expiresAtMs: number | undefined): number {
   const content = keys.get(name)
   if (content === undefined || (expiresAtMs ?? content.expiresAtMs) === undefined) return 0
   keys.set(name, { ...content, expiresAtMs })
@@ -275,9 +276,9 @@ export function runCommand(keys: Keys, words: Words, told: Reply | undefined): R
   if (type === undefined) return '-ERR'
   const [key = '', ...args] = words.slice(name === 'xread' ? -2 : 1)
   try {
-    return (COMMANDS[type][name] as Run)(new Key(keys, key, type), args as unknown as Args, told)
+    return (COMMANDS[type][name] as Run)(new TypedKeyAccessor(keys, key, type), args as unknown as Args, told)
   } catch (error) {
-    if (error instanceof WrongType) return '-WRONGTYPE'
+    if (error instanceof WrongTypeError) return '-WRONGTYPE'
     throw error
   }
 }

@@ -74,7 +74,7 @@ function run(
     expiresAtMs: number | undefined,
     revision = before.revision + 1
   ): { expiresAtMs?: number } => {
-    written.set(key, { value, revision, expiresAtMs, isEnded: (expiresAtMs ?? Infinity) <= timeMs })
+    written.set(key, { value, revision, expiresAtMs, isExpired: (expiresAtMs ?? Infinity) <= timeMs })
     return ending(expiresAtMs)
   }
   switch (operation.op) {

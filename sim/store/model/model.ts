@@ -20,21 +20,21 @@ import type {
   Transaction,
   TransactionResult
 } from '../../../protocols/kv/index.js'
-import type { BlockCall, ProgramCall, StoreClients } from '../clients.js'
-import type { LoggedEntry, Logs } from '../logs.js'
+import type { BlockCall, ProgramCall, RecordingStoreClient } from '../clients.js'
+import type { LoggedEntry, LogEntryArchive } from '../logs.js'
 import { bytesOf, canonical, nameOf, textOf } from '../text.js'
-import type { Totals } from '../totals.js'
+import type { EventCounters } from '../totals.js'
 import { blockName, evaluateBlock } from './blocks.js'
 import type { AppliedDeletions, LoggedBlock } from './blocks.js'
 import { evaluate } from './evaluate.js'
-import { Partition } from './partition.js'
+import { PartitionModel } from './partition.js'
 import type { Position } from './partition.js'
 import { CollectionRestoreModel } from './parts.js'
 import { splitCalls } from './batches.js'
 import { evaluateEffects, matchEffects } from './programs.js'
 import type { AppliedProgram, LoggedCall } from './programs.js'
-import { listed, Timelines, visible } from './timelines.js'
-import type { Item, Moment, Timeline } from './timelines.js'
+import { listed, KeyTimelineIndex, visible } from './timelines.js'
+import type { Item, Moment, KeyTimeline } from './timelines.js'
 
 export const bucketFor = (database: number, key: string): number => bucketOf(bytesOf(key), database)
 
@@ -86,27 +86,27 @@ const IDEMPOTENCY_MS = 600_000
  * Replays the committed logs of all partitions, across splits and merges, and remembers everything that happened. From
  * the product it takes only the decoders of entries and record keys, and the hash function of buckets.
  */
-export class Model {
-  readonly timelines = new Timelines()
+export class StoreModel {
+  readonly timelines = new KeyTimelineIndex()
   readonly transactions: AppliedTransaction[] = []
   readonly blocks: LoggedBlock[] = []
   readonly deletions: AppliedDeletions[] = []
   readonly clears: AppliedClear[] = []
   readonly programs: AppliedProgram[] = []
   /** Violations: logged effects that differ from the model's result for their program. */
-  readonly programProblems: Array<{ readonly loggedUs: number; readonly text: string }> = []
+  readonly programViolations: Array<{ readonly loggedUs: number; readonly text: string }> = []
   /** The changes of single keys. */
   readonly changes: Change[] = []
   /** Every logged timestamp that advanced a partition's time. */
   readonly times: Array<{ readonly loggedUs: number; readonly partition: number; readonly timeMs: number }> = []
   /** When splits and merges were logged. */
   readonly reslicedUs: number[] = []
-  readonly #logs: Logs
-  readonly #totals: Totals
+  readonly #logs: LogEntryArchive
+  readonly #totals: EventCounters
   readonly #programCalls: readonly ProgramCall[]
   readonly #blockCalls: readonly BlockCall[]
   readonly #parts = new CollectionRestoreModel()
-  readonly #partitions = new Map<number, Partition>()
+  readonly #partitions = new Map<number, PartitionModel>()
   /** All commands that have taken effect. Unlike a session, the model never forgets one. */
   readonly #applied = new Set<string>()
   readonly #firstResults = new Map<
@@ -128,17 +128,22 @@ export class Model {
    */
   readonly #generations = new Map<string, number>()
   /** The keys that are going to expire. */
-  readonly #ending = new Set<Timeline>()
+  readonly #expiring = new Set<KeyTimeline>()
   #stepCount = 0
 
   /** @param partitionCount the number of partitions with which the cluster was bootstrapped */
-  constructor(logs: Logs, partitionCount: number, totals: Totals, calls?: Pick<StoreClients, 'programs' | 'blocks'>) {
+  constructor(
+    logs: LogEntryArchive,
+    partitionCount: number,
+    totals: EventCounters,
+    calls?: Pick<RecordingStoreClient, 'programs' | 'blocks'>
+  ) {
     this.#programCalls = calls?.programs ?? []
     this.#blockCalls = calls?.blocks ?? []
     this.#logs = logs
     this.#totals = totals
     for (let id = 0; id < partitionCount; id++)
-      this.#partitions.set(id, new Partition(id, bucketRange(toPartitionId(id), partitionCount)))
+      this.#partitions.set(id, new PartitionModel(id, bucketRange(toPartitionId(id), partitionCount)))
   }
 
   /** The partition's state after a log entry. Undefined unless the entry has been replayed. */
@@ -158,7 +163,7 @@ export class Model {
   }
 
   /** Replays one partition's log as far as it can. @returns whether there was an entry to replay */
-  #follow(partition: Partition): boolean {
+  #follow(partition: PartitionModel): boolean {
     const before = partition.index
     for (
       let entry;
@@ -169,7 +174,7 @@ export class Model {
   }
 
   /** @returns false if the entry has to wait */
-  #replay(partition: Partition, entry: LoggedEntry): boolean {
+  #replay(partition: PartitionModel, entry: LoggedEntry): boolean {
     partition.loggedUs = Math.max(partition.loggedUs, entry.loggedUs)
     if (entry.kind === 'slice') return this.#reslice(partition, decodeSliceCommand(entry.payload))
     if (entry.kind === 'commands' && partition.sealed === undefined)
@@ -180,7 +185,7 @@ export class Model {
   /**
    * A command that follows an older map than the one before it, or that does not fit the partition, changes nothing.
    */
-  #reslice(partition: Partition, command: SliceCommand): boolean {
+  #reslice(partition: PartitionModel, command: SliceCommand): boolean {
     if (command.mapEpoch < partition.mapEpoch) return true
     partition.mapEpoch = command.mapEpoch
     if (command.kind === 'unseal' && partition.sealed === command.seal) partition.sealed = undefined
@@ -197,42 +202,45 @@ export class Model {
       if (right === undefined || right.index < command.index) return false
       partition.last = right.last
       partition.inherit(right)
-      this.#endKeys(partition)
+      this.#expireKeys(partition)
       this.reslicedUs.push(partition.loggedUs)
       this.#totals.add('logs: merges')
     }
     return true
   }
 
-  #step(partition: Partition): Moment {
+  #step(partition: PartitionModel): Moment {
     partition.step = ++this.#stepCount
     return { step: partition.step, loggedUs: partition.loggedUs }
   }
 
-  #endKeys(partition: Partition): void {
+  #expireKeys(partition: PartitionModel): void {
     const moment = this.#step(partition)
-    for (const timeline of this.#ending) {
+    for (const timeline of this.#expiring) {
       const { now } = timeline
       if (now === undefined || !partition.holds(timeline.bucket) || (now.expiresAtMs ?? Infinity) > partition.timeMs)
         continue
-      this.#put(timeline, moment, { ...now, isEnded: true })
+      this.#put(timeline, moment, { ...now, isExpired: true })
       this.#totals.add('expiry: keys expired')
     }
   }
 
-  #put(timeline: Timeline, moment: Moment, item: Item | undefined): void {
+  #put(timeline: KeyTimeline, moment: Moment, item: Item | undefined): void {
     timeline.put(moment, item)
-    if (visible(item)?.expiresAtMs === undefined) this.#ending.delete(timeline)
-    else this.#ending.add(timeline)
+    if (visible(item)?.expiresAtMs === undefined) this.#expiring.delete(timeline)
+    else this.#expiring.add(timeline)
   }
 
-  #commands(partition: Partition, { origins, timeMs = 0, aheadMs = 0, removals = [], forgetMs }: CommandEntry): void {
+  #commands(
+    partition: PartitionModel,
+    { origins, timeMs = 0, aheadMs = 0, removals = [], forgetMs }: CommandEntry
+  ): void {
     if (forgetMs !== undefined) partition.forget(forgetMs)
     if (forgetMs !== undefined) this.#totals.add('logs: sessions were forgotten')
     if (timeMs > partition.timeMs) {
       partition.timeMs = timeMs
       this.times.push({ loggedUs: partition.loggedUs, partition: partition.id, timeMs })
-      this.#endKeys(partition)
+      this.#expireKeys(partition)
     }
     for (const removal of removals) if (partition.holds(removal.bucket)) this.#remove(partition, removal)
     for (const origin of origins) {
@@ -256,7 +264,7 @@ export class Model {
   }
 
   /** @returns false if the write is not for this partition */
-  #write(partition: Partition, peer: string, write: LoggedWrite, aheadMs: number): boolean {
+  #write(partition: PartitionModel, peer: string, write: LoggedWrite, aheadMs: number): boolean {
     if (write.op === 'time' || write.op === 'program' || write.op === 'effects') return false
     if (write.op === 'block') return this.#block(partition, peer, write.block, aheadMs)
     if (write.op === 'clear') {
@@ -303,7 +311,7 @@ export class Model {
     return true
   }
 
-  #effects(partition: Partition, peer: string, effects: Effects, aheadMs: number): void {
+  #effects(partition: PartitionModel, peer: string, effects: Effects, aheadMs: number): void {
     if (!partition.holds(effects.bucket)) return
     if (this.#isOfBlock(effects)) return this.#blockEffects(partition, peer, effects, aheadMs)
     const { calls, batchLength } = splitCalls(effects)
@@ -315,7 +323,7 @@ export class Model {
     for (const call of calls) this.#applyCall(partition, peer, effects, call)
   }
 
-  #applyCall(partition: Partition, peer: string, { bucket, database }: Effects, logged: LoggedCall): void {
+  #applyCall(partition: PartitionModel, peer: string, { bucket, database }: Effects, logged: LoggedCall): void {
     const { result } = logged
     const moment = this.#step(partition)
     const possible = this.#programCalls.filter(
@@ -328,11 +336,11 @@ export class Model {
     )
     const { revision, timeMs } = partition
     const find = (key: string): Item | undefined => this.timelines.find(database, key)?.now
-    const { output, calls, items, problem } = evaluateEffects(logged, possible, { find, revision, timeMs })
-    if (problem !== undefined)
-      this.programProblems.push({
+    const { output, calls, items, violation } = evaluateEffects(logged, possible, { find, revision, timeMs })
+    if (violation !== undefined)
+      this.programViolations.push({
         ...moment,
-        text: `at revision ${result.revision} of partition ${partition.id}, ${problem}`
+        text: `at revision ${result.revision} of partition ${partition.id}, ${violation}`
       })
     if (output.replies.length > 0) this.programs.push({ ...moment, bucket, revision: result.revision, output, calls })
     partition.revision = result.revision
@@ -351,7 +359,7 @@ export class Model {
   }
 
   /** The effects of a block of collections. Without a record for its slot, it is a duplicate, and changes nothing. */
-  #blockEffects(partition: Partition, peer: string, effects: Effects, aheadMs: number): void {
+  #blockEffects(partition: PartitionModel, peer: string, effects: Effects, aheadMs: number): void {
     const { bucket, database, slot } = effects
     const { revision } = effects.result
     const moment = this.#step(partition)
@@ -361,8 +369,8 @@ export class Model {
     const find = (key: string): Item | undefined => this.timelines.find(database, key)?.now
     const before = { find, revision: partition.revision, timeMs: partition.timeMs, aheadMs }
     const applied = block && this.#parts.evaluate(block, effects, before)
-    const { items, problem } = matchEffects(effects, applied?.written ?? new Map(), before)
-    if (problem !== undefined) this.programProblems.push({ ...moment, text: `in block ${name}, ${problem}` })
+    const { items, violation } = matchEffects(effects, applied?.written ?? new Map(), before)
+    if (violation !== undefined) this.programViolations.push({ ...moment, text: `in block ${name}, ${violation}` })
     if (name !== undefined && applied !== undefined) {
       const result = { kind: 'block', revision, ...applied.counts } as const
       this.blocks.push({ ...moment, peer, bucket, name, result, isApplied: true })
@@ -372,22 +380,22 @@ export class Model {
   }
 
   /** @returns false if the block is not for this partition */
-  #block(partition: Partition, peer: string, block: Block, aheadMs: number): boolean {
+  #block(partition: PartitionModel, peer: string, block: Block, aheadMs: number): boolean {
     const bucket = blockBucket(block)
     if (!partition.holds(bucket)) return false
     const { revision, timeMs } = partition
     const moment = this.#step(partition)
-    const copy = { ...moment, peer, bucket, name: blockName(block) }
+    const occurrence = { ...moment, peer, bucket, name: blockName(block) }
     const slot = `${bucket} ${textOf(block.slot)}`
     const newest = this.#blockSlots.get(slot)
     if (newest !== undefined && newest.untilMs > timeMs && block.sequence <= newest.sequence) {
       const result = block.sequence === newest.sequence ? newest.result : ({ kind: 'superseded' } as const)
-      this.blocks.push({ ...copy, result, isApplied: false })
+      this.blocks.push({ ...occurrence, result, isApplied: false })
       return true
     }
     const find = (database: number, key: string): Item | undefined => this.timelines.find(database, key)?.now
     const { result, written } = evaluateBlock(block, { find, revision, timeMs, aheadMs })
-    if (block.slot.length > 0) this.blocks.push({ ...copy, result, isApplied: result.kind === 'block' })
+    if (block.slot.length > 0) this.blocks.push({ ...occurrence, result, isApplied: result.kind === 'block' })
     if (result.kind !== 'block') return true
     partition.revision = result.revision
     for (const { database, key, item } of written)
@@ -403,7 +411,7 @@ export class Model {
   }
 
   #transact(
-    partition: Partition,
+    partition: PartitionModel,
     moment: Moment,
     { transaction, bucket, aheadMs }: { transaction: Transaction; bucket: number; aheadMs: number }
   ): TransactionResult {
@@ -420,20 +428,25 @@ export class Model {
   }
 
   /** A write that finds an expired key removes it first. A key that keeps its revision wakes no watcher. */
-  #change({ id: partition, revision }: Partition, moment: Moment, timeline: Timeline, item: Item | undefined): void {
+  #change(
+    { id: partition, revision }: PartitionModel,
+    moment: Moment,
+    timeline: KeyTimeline,
+    item: Item | undefined
+  ): void {
     const { database, key, bucket, now: before } = timeline
     this.#put(timeline, moment, item)
     if (item?.revision === before?.revision) return
     const change = { ...moment, partition, bucket, database, key, revision }
     const previous = listed(visible(before)).value
-    if (before?.isEnded === true) this.changes.push({ ...change, kind: 'expired', previous: listed(before).value })
+    if (before?.isExpired === true) this.changes.push({ ...change, kind: 'expired', previous: listed(before).value })
     if (item !== undefined)
       this.changes.push({ ...change, kind: 'set', ...listed(item), expiresAtMs: item.expiresAtMs, previous })
     else if (visible(before) !== undefined) this.changes.push({ ...change, kind: 'delete', previous })
   }
 
   /** Applies a removal only after rechecking the key, which may have been rewritten since the master found it. */
-  #remove(partition: Partition, { bucket, record }: Removal): void {
+  #remove(partition: PartitionModel, { bucket, record }: Removal): void {
     const named = parseRecordKey(record)
     if (
       named.kind !== 'value' ||
@@ -441,14 +454,14 @@ export class Model {
     )
       return
     const timeline = this.timelines.find(named.database, textOf(named.key))
-    if (timeline?.now?.isEnded !== true) return
+    if (timeline?.now?.isExpired !== true) return
     partition.revision = toRevision(partition.revision + 1)
     this.#change(partition, this.#step(partition), timeline, undefined)
     this.#totals.add('expiry: keys removed by masters')
   }
 
   #clear(
-    partition: Partition,
+    partition: PartitionModel,
     peer: string,
     { database, buckets: { first, ...buckets } }: LoggedWrite & { readonly op: 'clear' }
   ): void {

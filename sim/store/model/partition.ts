@@ -16,9 +16,9 @@ export interface Position {
  * The session state that decides which of a node's commands the partition still accepts (`src/core/kv/DESIGN.md`, "At
  * most once").
  */
-type Door = Pick<OriginCommands, 'generation' | 'floor'> & { readonly newestMs: number }
+type Session = Pick<OriginCommands, 'generation' | 'floor'> & { readonly newestMs: number }
 
-export class Partition implements Position {
+export class PartitionModel implements Position {
   readonly id: number
   step = 0
   first: number
@@ -38,7 +38,7 @@ export class Partition implements Position {
   /** The newest epoch of the map that a split or a step of a merge has followed. */
   mapEpoch = 0
   readonly positions = new Map<number, Position>()
-  readonly #doors = new Map<string, Door>()
+  readonly #sessions = new Map<string, Session>()
 
   constructor(id: number, { first, last }: Pick<Position, 'first' | 'last'>) {
     this.id = id
@@ -59,23 +59,27 @@ export class Partition implements Position {
   }
 
   /** @returns the lowest sequence number of this process that may still take effect here */
-  admit(peer: string, door: Door): number {
-    const known = this.#doors.get(peer) ?? door
-    if (door.generation < known.generation) return Infinity
-    const floor = door.generation > known.generation ? door.floor : Math.max(door.floor, known.floor)
-    this.#doors.set(peer, { generation: door.generation, floor, newestMs: Math.max(door.newestMs, known.newestMs) })
+  admit(peer: string, session: Session): number {
+    const known = this.#sessions.get(peer) ?? session
+    if (session.generation < known.generation) return Infinity
+    const floor = session.generation > known.generation ? session.floor : Math.max(session.floor, known.floor)
+    this.#sessions.set(peer, {
+      generation: session.generation,
+      floor,
+      newestMs: Math.max(session.newestMs, known.newestMs)
+    })
     return floor
   }
 
   forget(upToMs: number): void {
     this.forgottenMs = Math.max(this.forgottenMs, upToMs)
-    for (const [peer, { newestMs }] of this.#doors)
-      if (newestMs > 0 && newestMs <= this.forgottenMs) this.#doors.delete(peer)
+    for (const [peer, { newestMs }] of this.#sessions)
+      if (newestMs > 0 && newestMs <= this.forgottenMs) this.#sessions.delete(peer)
   }
 
   /** Splits off the right half, which begins as if it had applied one entry. */
-  split(id: number, at: number): Partition {
-    const right = new Partition(id, { first: at, last: this.last })
+  split(id: number, at: number): PartitionModel {
+    const right = new PartitionModel(id, { first: at, last: this.last })
     this.last = at - 1
     right.mapEpoch = this.mapEpoch
     right.loggedUs = this.loggedUs
@@ -88,11 +92,11 @@ export class Partition implements Position {
    * Takes the maximum of the two partitions' counters, times and floors. `loggedUs` is excluded, because a sealed log
    * may grow after it was absorbed.
    */
-  inherit(other: Partition): void {
+  inherit(other: PartitionModel): void {
     this.step = Math.max(this.step, other.step)
     this.revision = Math.max(this.revision, other.revision)
     this.timeMs = Math.max(this.timeMs, other.timeMs)
     this.forgottenMs = Math.max(this.forgottenMs, other.forgottenMs)
-    for (const [peer, door] of other.#doors) this.admit(peer, door)
+    for (const [peer, session] of other.#sessions) this.admit(peer, session)
   }
 }

@@ -44,7 +44,7 @@ function contentOf(stored: Item | undefined): Content | undefined {
   return item && { type: 'string', pairs: [['', item.value]], ...item.content, expiresAtMs: item.expiresAtMs }
 }
 
-class OtherTag extends Error {}
+class HashTagMismatchError extends Error {}
 
 /**
  * Runs as many steps as the store has, or one more if it has not stopped for lack of room or for a listing.
@@ -62,7 +62,7 @@ export function runSteps(
   for (const { commands, isTransaction, checks, tag } of isFull ? steps.slice(0, told.length) : steps) {
     const draft = new Map(written)
     const own = (key: string): string => {
-      if (database === 0 && !key.startsWith(`{${tag}}`)) throw new OtherTag()
+      if (database === 0 && !key.startsWith(`{${tag}}`)) throw new HashTagMismatchError()
       return key
     }
     const keys: Keys = {
@@ -80,7 +80,7 @@ export function runSteps(
       const all = holds ? commands.map((words, at) => runCommand(keys, words, each[at])) : null
       replies.push(isTransaction ? all : (all?.[0] ?? null))
     } catch (error) {
-      if (error instanceof OtherTag) break
+      if (error instanceof HashTagMismatchError) break
       throw error
     }
     written = draft
@@ -88,23 +88,23 @@ export function runSteps(
   return { replies, written }
 }
 
-/** Calls `runSteps`, and compares the result with the store's output. `problem` describes the difference. */
+/** Calls `runSteps`, and compares the result with the store's output. `violation` describes the difference. */
 export function compare(
   request: ProgramCall['request'],
   find: Find,
   timeMs: number,
   output: ProgramOutput
-): { written: Written; problem: (() => string) | undefined } {
+): { written: Written; violation: (() => string) | undefined } {
   const told = output.replies.map(parseReply)
   const isListing = request.steps[told.length]?.commands.some((words) => words.includes(LIST_KEYS[1])) === true
   const isFull = output.stop?.kind === 'full' || (output.stop?.kind === 'command' && isListing)
   const { replies, written } = runSteps(request, find, timeMs, told, isFull)
   const stop = replies.length === request.steps.length ? undefined : isFull ? output.stop?.kind : 'key'
-  if (stop === output.stop?.kind && isDeepStrictEqual(replies, told)) return { written, problem: undefined }
+  if (stop === output.stop?.kind && isDeepStrictEqual(replies, told)) return { written, violation: undefined }
   const at = request.steps.findIndex((_, each) => !isDeepStrictEqual(replies[each], told[each]))
-  const problem = (): string =>
+  const violation = (): string =>
     `${show(request.steps[at]?.commands)} replies ${show(told[at])} instead of ${show(replies[at])}, with the stop ${show(output.stop)}`
-  return { written, problem }
+  return { written, violation }
 }
 
 /** The partition before the effects. */
@@ -119,7 +119,12 @@ export function evaluateEffects(
   { result, takeKeys }: LoggedCall,
   possible: readonly ProgramCall[],
   before: Before
-): { output: ProgramOutput; calls: ProgramCall[]; items: Map<string, Item | undefined>; problem: string | undefined } {
+): {
+  output: ProgramOutput
+  calls: ProgramCall[]
+  items: Map<string, Item | undefined>
+  violation: string | undefined
+} {
   const { find, timeMs } = before
   const output = decodeProgramOutput(result.output as Uint8Array)
   const [first] = output.replies
@@ -128,23 +133,23 @@ export function evaluateEffects(
   const tries = (first === undefined ? [] : possible)
     .filter(({ request: { steps } }) => (mark === undefined ? !isMarked(steps) : steps[0]?.commands[0]?.[0] === mark))
     .map((call) => ({ call, ...compare(call.request, find, timeMs, output) }))
-  const fitting = tries.filter((each) => each.problem === undefined)
+  const fitting = tries.filter((each) => each.violation === undefined)
   const written: Written = (fitting[0] ?? tries.at(-1))?.written ?? new Map()
-  const problem =
+  const violation =
     first !== undefined && fitting.length === 0
-      ? (tries.at(-1)?.problem?.() ?? `no client has sent what replies ${show(output.replies)}`)
+      ? (tries.at(-1)?.violation?.() ?? `no client has sent what replies ${show(output.replies)}`)
       : undefined
-  const { items, problem: mismatch } = matchEffects({ keys: takeKeys(written), result }, written, before)
-  return { output, calls: fitting.map(({ call }) => call), items, problem: problem ?? mismatch }
+  const { items, violation: mismatch } = matchEffects({ keys: takeKeys(written), result }, written, before)
+  return { output, calls: fitting.map(({ call }) => call), items, violation: violation ?? mismatch }
 }
 
-/** The keys after the effects. `problem` says how they differ from what the model has `written`. */
+/** The keys after the effects. `violation` says how they differ from what the model has `written`. */
 export function matchEffects(
   { keys, result }: Pick<Effects, 'keys' | 'result'>,
   written: Written,
   { find, revision }: Before
-): { items: Map<string, Item | undefined>; problem: string | undefined } {
-  let problem: string | undefined
+): { items: Map<string, Item | undefined>; violation: string | undefined } {
+  let violation: string | undefined
   const items = new Map<string, Item | undefined>()
   for (const { key: bytes, patch, typeTag, expiresAtMs, keepsRevision } of keys) {
     const key = textOf(bytes)
@@ -155,23 +160,24 @@ export function matchEffects(
       show([type, ends, type === 'string' && text])
     const logged = patch && describe(typeOfTag(typeTag), expiresAtMs, value)
     const due = content && describe(content.type, content.expiresAtMs, content.pairs[0]?.[1])
-    if (logged !== due) problem ??= `${key} becomes ${logged} instead of ${due}`
+    if (logged !== due) violation ??= `${key} becomes ${logged} instead of ${due}`
     if (keepsRevision && !isDeepStrictEqual(content?.pairs, contentOf(before)?.pairs))
-      problem ??= `${key} changes, but keeps its revision`
+      violation ??= `${key} changes, but keeps its revision`
     const kept = keepsRevision ? before?.revision : undefined
     items.set(
       key,
       value === undefined
         ? undefined
-        : { value, revision: kept ?? result.revision, expiresAtMs, isEnded: false, ...(content && { content }) }
+        : { value, revision: kept ?? result.revision, expiresAtMs, isExpired: false, ...(content && { content }) }
     )
   }
   for (const [key, content] of written)
-    if (!items.has(key) && !isDeepStrictEqual(content, contentOf(find(key)))) problem ??= `the change of ${key} is lost`
+    if (!items.has(key) && !isDeepStrictEqual(content, contentOf(find(key))))
+      violation ??= `the change of ${key} is lost`
   const least = revision + Number(keys.some(({ keepsRevision }) => !keepsRevision))
   if (result.revision < least || result.revision > revision + 1)
-    problem ??= `the revision ${result.revision} follows ${revision}`
-  return { items, problem }
+    violation ??= `the revision ${result.revision} follows ${revision}`
+  return { items, violation }
 }
 
 function applyPatch(old: string, { keptStart, keptEnd, bytes, overwrites }: Patch): string {

@@ -17,7 +17,7 @@ export interface Item {
    * The logged time has reached `expiresAtMs`. The key is invisible, but stays on the disk and is counted until it is
    * removed.
    */
-  readonly isEnded: boolean
+  readonly isExpired: boolean
 }
 
 /** One step of the model. The steps that concern one bucket are numbered in the order of the logs. */
@@ -32,7 +32,7 @@ export interface Version extends Moment {
   readonly item: Item | undefined
 }
 
-export const visible = (item: Item | undefined): Item | undefined => (item?.isEnded === true ? undefined : item)
+export const visible = (item: Item | undefined): Item | undefined => (item?.isExpired === true ? undefined : item)
 
 /** A key as scans and watches show it: the value of a string, but only the type of a collection. */
 export function listed(item: Item | undefined): { readonly value?: string | undefined; readonly type?: string } {
@@ -40,7 +40,7 @@ export function listed(item: Item | undefined): { readonly value?: string | unde
   return type === 'string' ? { value: item?.value } : { type }
 }
 
-export class Timeline {
+export class KeyTimeline {
   readonly database: number
   readonly key: string
   readonly bucket: number
@@ -79,18 +79,18 @@ export class Timeline {
   }
 }
 
-export class Timelines {
-  readonly all: Timeline[] = []
-  readonly #byName = new Map<string, Timeline>()
+export class KeyTimelineIndex {
+  readonly all: KeyTimeline[] = []
+  readonly #byName = new Map<string, KeyTimeline>()
 
-  find(database: number, key: string): Timeline | undefined {
+  find(database: number, key: string): KeyTimeline | undefined {
     return this.#byName.get(nameOf(database, key))
   }
 
-  open(database: number, key: string, bucket: number): Timeline {
+  open(database: number, key: string, bucket: number): KeyTimeline {
     let timeline = this.find(database, key)
     if (timeline === undefined) {
-      timeline = new Timeline(database, key, bucket)
+      timeline = new KeyTimeline(database, key, bucket)
       this.#byName.set(nameOf(database, key), timeline)
       this.all.push(timeline)
     }

@@ -1,21 +1,21 @@
 import { Prng } from '../../../src/base/index.js'
 import type { StoreOptions } from '../../../src/ports/index.js'
 import type { Transaction } from '../../../protocols/kv/index.js'
-import { padded } from '../../scenario/index.js'
+import { padValue } from '../../scenario/index.js'
 import type { StoreLoad } from '../../scenario/scenario.js'
 import type { VirtualNode, World } from '../../world/world.js'
-import type { StoreClients, TransactionCall } from '../clients.js'
-import type { Totals } from '../totals.js'
+import type { RecordingStoreClient, TransactionCall } from '../clients.js'
+import type { EventCounters } from '../totals.js'
 
 /** The context shared by all workloads of a run. */
-export interface Stage {
+export interface WorkloadContext {
   readonly world: World
   readonly seed: string
   readonly load: StoreLoad
   /** See `SegmentSetup`. */
   readonly paddedOneIn: number
-  readonly clients: StoreClients
-  readonly totals: Totals
+  readonly clients: RecordingStoreClient
+  readonly totals: EventCounters
   /** Set when the faults end. Clients then finish what they have begun, and begin nothing new. */
   isClosing: boolean
   /** Number of clients with an operation in progress that they must finish. */
@@ -23,19 +23,19 @@ export interface Stage {
 }
 
 /** How long a client waits before it looks again for a node that takes requests, in µs. */
-const LOOK_AGAIN_US = 50_000
+const RETRY_US = 50_000
 
 /**
  * One simulated client. It has random numbers of its own, so that leaving out one workload does not change what the
  * others draw.
  */
-export class Actor {
-  readonly stage: Stage
+export class SimulatedClient {
+  readonly stage: WorkloadContext
   readonly name: string
   readonly random: Prng
   #uniqueCount = 0
 
-  constructor(stage: Stage, name: string) {
+  constructor(stage: WorkloadContext, name: string) {
     this.stage = stage
     this.name = name
     this.random = new Prng(`${stage.seed}/store/${name}`)
@@ -52,7 +52,7 @@ export class Actor {
 
   /** Like `unique`, but long if the scenario pads values. */
   uniqueValue(): string {
-    return padded(this.unique(), this.stage.paddedOneIn)
+    return padValue(this.unique(), this.stage.paddedOneIn)
   }
 
   /** Some timeouts are very short, so that outcomes are unknown even without a fault. */
@@ -100,11 +100,11 @@ export class Actor {
    */
   withNode(use: (node: VirtualNode) => void, avoided?: string): void {
     const { world } = this.stage
-    const open = [...world.running(), ...world.withoutCopies].filter((node) => node.isOpen)
+    const open = [...world.running(), ...world.withoutReplicas].filter((node) => node.isOpen)
     const others = open.filter(({ name }) => name !== avoided)
     if (open.length > 0) use(this.pick(others.length > 0 ? others : open))
     else
-      world.events.after(LOOK_AGAIN_US, () => {
+      world.events.after(RETRY_US, () => {
         this.withNode(use, avoided)
       })
   }
@@ -119,14 +119,14 @@ export class Actor {
    * Retries a transaction through different nodes until it has a result. The transaction must only read, or have an
    * idempotency key.
    */
-  insist(transaction: Transaction, over: (call: TransactionCall) => void, avoided?: string): void {
+  transactWithRetry(transaction: Transaction, over: (call: TransactionCall) => void, avoided?: string): void {
     this.transact(
       transaction,
       (call) => {
-        if (call.answer !== undefined && call.answer.kind !== 'failed') over(call)
+        if (call.response !== undefined && call.response.kind !== 'failed') over(call)
         else
-          this.after(LOOK_AGAIN_US, () => {
-            this.insist(transaction, over, call.through)
+          this.after(RETRY_US, () => {
+            this.transactWithRetry(transaction, over, call.through)
           })
       },
       avoided

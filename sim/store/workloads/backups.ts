@@ -4,18 +4,18 @@
  */
 import { BUCKET_COUNT, toBucket } from '../../../src/base/index.js'
 import type { Bucket } from '../../../src/base/index.js'
-import type { ExportAnswer, ExportRequest } from '../../../src/ports/index.js'
+import type { ExportResponse, ExportRequest } from '../../../src/ports/index.js'
 import { decodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { nameOf, textOf } from '../text.js'
-import { Actor } from './actor.js'
-import type { Stage } from './actor.js'
+import { SimulatedClient } from './actor.js'
+import type { WorkloadContext } from './actor.js'
 
 /** An export that was read to its end. */
 export interface ReadExport {
   readonly calledUs: number
   readonly bucket: number
-  readonly held: ExportAnswer & { readonly kind: 'held' }
+  readonly held: ExportResponse & { readonly kind: 'held' }
   readonly keys: readonly SavedKey[]
   /** Set if the export reads a restore back: the keys that were written, and when that began, in virtual µs. */
   readonly restored?: { readonly keys: readonly SavedKey[]; readonly beganUs: number }
@@ -32,26 +32,26 @@ export const lostNames = (keys: readonly SavedKey[]): Set<string> =>
  * @param over gets nothing if the export could not be held, or was lost
  */
 export function backUp(
-  actor: Actor,
+  actor: SimulatedClient,
   { bucket, pausesUs }: { readonly bucket: Bucket; readonly pausesUs: readonly number[] },
   broken: (text: string) => void,
   over: (exported?: ReadExport) => void
 ): void {
   const { stage } = actor
-  const ask = (request: ExportRequest, answered: (answer: ExportAnswer | undefined) => void): void => {
+  const sendRequest = (request: ExportRequest, responded: (response: ExportResponse | undefined) => void): void => {
     actor.withNode((node) => {
-      stage.clients.export(node, request, actor.options(), ({ answer }) => {
-        answered(answer)
+      stage.clients.export(node, request, actor.options(), ({ response }) => {
+        responded(response)
       })
     })
   }
   const calledUs = stage.world.events.nowUs
-  ask({ step: 'hold', bucket }, (held) => {
+  sendRequest({ step: 'hold', bucket }, (held) => {
     if (held?.kind !== 'held') return over()
     const keys: SavedKey[] = []
     const read = (cursor: Uint8Array | undefined): void => {
       actor.after(stage.isClosing ? 1000 : actor.pick(pausesUs), () => {
-        ask({ step: 'read', id: held.id, cursor }, (page) => {
+        sendRequest({ step: 'read', id: held.id, cursor }, (page) => {
           if (page?.kind === 'failed' && page.detail.code === 'export_gone') {
             if (page.detail.reason.includes('keys of bucket'))
               broken(`an export does not match its counts: ${page.detail.reason}`)
@@ -63,7 +63,7 @@ export function backUp(
           for (const { key, value } of saved) if (value === undefined) stage.world.onValueLost(textOf(key))
           keys.push(...saved)
           if (page.cursor !== undefined) return read(page.cursor)
-          ask({ step: 'release', id: held.id }, () => over({ calledUs, bucket, held, keys }))
+          sendRequest({ step: 'release', id: held.id }, () => over({ calledUs, bucket, held, keys }))
         })
       })
     }
@@ -72,9 +72,9 @@ export function backUp(
 }
 
 /** Starts the workload, which adds its exports to `readExports`. */
-export function runBackups(stage: Stage, readExports: ReadExport[], broken: (text: string) => void): void {
+export function runBackups(stage: WorkloadContext, readExports: ReadExport[], broken: (text: string) => void): void {
   for (const name of ['backup1', 'backup2']) {
-    const actor = new Actor(stage, name)
+    const actor = new SimulatedClient(stage, name)
     actor.loop(1 / 10, (again) => {
       const bucket = toBucket(actor.pick([0, 0, BUCKET_COUNT / 2, actor.random.below(BUCKET_COUNT)]))
       backUp(actor, { bucket, pausesUs: [100, 50_000, 500_000] }, broken, (exported) => {

@@ -12,8 +12,8 @@ import { DEADLINE_MS_MAX } from '../model/blocks.js'
 import { bucketFor } from '../model/model.js'
 import { bytesOf, textOf } from '../text.js'
 import { trueWallMs } from '../wall-time.js'
-import { Actor } from './actor.js'
-import type { Stage } from './actor.js'
+import { SimulatedClient } from './actor.js'
+import type { WorkloadContext } from './actor.js'
 import { readScan } from './scans.js'
 import type { Scan } from './scans.js'
 import { LOOSE_KEYS, SPACES } from './spaces.js'
@@ -29,7 +29,7 @@ const LARGE_VALUE_BYTES = [4100, 4100, 9000, 70_000]
 /** The size of a wall clock jump, in ms. Exceeds the retention time of an idempotency slot. */
 const LEAP_MS = 12 * 60_000
 const SET_BACK_MS = 60_000
-const LATE_COPY_COUNT = 4
+const LATE_DUPLICATE_COUNT = 4
 const REPEAT_AFTER_US = 50_000
 
 type Place = Pick<SavedKey, 'bucket' | 'database' | 'key'>
@@ -66,7 +66,7 @@ const sharedBuckets = (): Place[][] => [
 const isFinal = (detail: KvErrorDetail): boolean =>
   detail.code === 'bad_request' || (detail.code === 'write_unknown' && detail.reason.includes('slot'))
 
-class BlockWriter extends Actor {
+class BlockWriter extends SimulatedClient {
   /** The blocks that a node has reported as applied. */
   readonly succeeded: Block[] = []
   readonly #buckets: readonly Place[][]
@@ -74,7 +74,7 @@ class BlockWriter extends Actor {
   #places: readonly Place[] = []
   #sequence = 0
 
-  constructor(stage: Stage, name: string, buckets: readonly Place[][], scans: Scan[]) {
+  constructor(stage: WorkloadContext, name: string, buckets: readonly Place[][], scans: Scan[]) {
     super(stage, name)
     this.#buckets = buckets
     this.#scans = scans
@@ -94,14 +94,14 @@ class BlockWriter extends Actor {
       })
     if (random.chance(1, 2))
       this.after(this.pick([300, 3000, 30_000]), () => {
-        this.#ask(place.database, { op: 'set', key: place.key, value: bytesOf(this.unique()) }, () => {})
+        this.#sendOperation(place.database, { op: 'set', key: place.key, value: bytesOf(this.unique()) }, () => {})
       })
     this.after(this.pick([300, 3000]), () => {
       if (random.chance(1, 4)) {
         this.#send(block, () => {})
         again()
       } else
-        this.insistOn(block, () => {
+        this.writeWithRetry(block, () => {
           if (random.chance(1, 4)) this.#setAndDelete(this.pick(this.#places), again)
           else this.#read(place, again)
         })
@@ -138,7 +138,7 @@ class BlockWriter extends Actor {
     return this.random.chance(1, 10) ? this.pick(['', '7']) : this.unique()
   }
 
-  #ask(database: number, operation: Operation, over: () => void): void {
+  #sendOperation(database: number, operation: Operation, over: () => void): void {
     if (this.stage.isClosing) over()
     else this.transact({ database, checks: [], operations: [operation], onFailure: 'abort' }, over)
   }
@@ -146,15 +146,15 @@ class BlockWriter extends Actor {
   /** Sets a key and deletes it. The delete must find the key although no block has written it. */
   #setAndDelete({ database, key }: Place, over: () => void): void {
     const own = Buffer.concat([key, bytesOf(this.unique())])
-    this.#ask(database, { op: 'set', key: own, value: own }, () => {
-      this.#ask(database, { op: 'delete', key: own }, over)
+    this.#sendOperation(database, { op: 'set', key: own, value: own }, () => {
+      this.#sendOperation(database, { op: 'delete', key: own }, over)
     })
   }
 
   /** Reads a key right after its block's response, when the block is often not on the disks yet. */
   #read({ database, key }: Place, over: () => void): void {
     const isInOneBucket = database > 0 || key.includes('{'.charCodeAt(0))
-    if (!isInOneBucket || this.random.chance(1, 2)) return this.#ask(database, { op: 'get', key }, over)
+    if (!isInOneBucket || this.random.chance(1, 2)) return this.#sendOperation(database, { op: 'get', key }, over)
     const request = { database, prefix: key, reverse: false, order: 'bytes', withValues: true, limit: 5 } as const
     this.#scans.push(readScan(this, request, 1, over))
   }
@@ -166,15 +166,15 @@ class BlockWriter extends Actor {
   }
 
   /** Retries a block through different nodes until it has a result, or its slot or its deadline rules one out. */
-  insistOn(block: Block, over: () => void, avoided?: string): void {
+  writeWithRetry(block: Block, over: () => void, avoided?: string): void {
     this.#send(
       block,
-      ({ answer, through }) => {
-        if (answer?.kind === 'block') this.succeeded.push(block)
-        if (answer !== undefined && (answer.kind !== 'failed' || isFinal(answer.detail))) over()
+      ({ response, through }) => {
+        if (response?.kind === 'block') this.succeeded.push(block)
+        if (response !== undefined && (response.kind !== 'failed' || isFinal(response.detail))) over()
         else
           this.after(REPEAT_AFTER_US, () => {
-            this.insistOn(block, over, through)
+            this.writeWithRetry(block, over, through)
           })
       },
       avoided
@@ -182,12 +182,12 @@ class BlockWriter extends Actor {
   }
 }
 
-export class BlockClients {
-  readonly #stage: Stage
+export class BlockWorkload {
+  readonly #stage: WorkloadContext
   readonly #writers: readonly BlockWriter[]
 
   /** Starts the workload. Its scans are added to `scans`, so that they are checked like all others. */
-  constructor(stage: Stage, scans: Scan[]) {
+  constructor(stage: WorkloadContext, scans: Scan[]) {
     const buckets = sharedBuckets()
     this.#stage = stage
     this.#writers = Array.from(
@@ -206,13 +206,13 @@ export class BlockClients {
    * clocks are then set back, and more blocks are written to a log that is ahead of them.
    * @returns whether all got a response within `limitMs`
    */
-  async deliverOldCopies(limitMs: number): Promise<boolean> {
+  async deliverOldDuplicates(limitMs: number): Promise<boolean> {
     const { world } = this.#stage
     const [writer] = this.#writers as [BlockWriter]
     const { random } = writer
     const write = async (blocks: readonly Block[]): Promise<boolean> => {
       let openCount = blocks.length
-      for (const block of blocks) writer.insistOn(block, () => openCount--)
+      for (const block of blocks) writer.writeWithRetry(block, () => openCount--)
       return await world.until(() => openCount === 0, limitMs)
     }
     const moveClocks = (byMs: number): void => {
@@ -222,7 +222,7 @@ export class BlockClients {
     moveClocks(LEAP_MS)
     // The masters may or may not have removed the records by then.
     await world.run(writer.pick([0, 0, 2000]))
-    const old = random.shuffle(this.#writers.flatMap(({ succeeded }) => succeeded)).slice(0, LATE_COPY_COUNT)
+    const old = random.shuffle(this.#writers.flatMap(({ succeeded }) => succeeded)).slice(0, LATE_DUPLICATE_COUNT)
     if (!(await write(old))) return false
     if (random.chance(1, 2)) return true
     const nowMs = Math.round(trueWallMs(world.events.nowUs)) + LEAP_MS

@@ -12,8 +12,8 @@ import { bucketFor } from '../model/model.js'
 import { markOf } from '../model/programs.js'
 import { LIST_KEYS, LISTED_KEYS, packScript, RAISE, SCRIPT } from '../model/scripts.js'
 import { bytesOf, textOf } from '../text.js'
-import { Actor } from './actor.js'
-import type { Stage } from './actor.js'
+import { SimulatedClient } from './actor.js'
+import type { WorkloadContext } from './actor.js'
 import { CheckedConnection } from './connection.js'
 import { StoreWatcher } from './watches.js'
 
@@ -68,7 +68,7 @@ const READ_ALL: Readonly<Record<CollectionType, (key: string) => Words>> = {
   stream: (key) => ['xrange', key, '-', '+']
 }
 
-export class CollectionClients extends Actor {
+export class CollectionWorkload extends SimulatedClient {
   /** The blocked commands, with the functions that cancel them. */
   readonly #blocked = new Map<ProgramCall, () => void>()
   /** The elements that were sent to each key, so that later commands can name them. */
@@ -80,7 +80,7 @@ export class CollectionClients extends Actor {
   readonly #report: Report
   #openCount = 0
 
-  constructor(stage: Stage, report: Report) {
+  constructor(stage: WorkloadContext, report: Report) {
     super(stage, 'collections')
     this.#report = report
     this.#spaces = this.random.shuffle([...SPACES]).slice(0, this.random.between(1, 3))
@@ -123,7 +123,7 @@ export class CollectionClients extends Actor {
       const commands = (['jobs', 'mail', 'due', 'log'] as const).flatMap((name) =>
         this.#adding(name === 'due' ? 'zset' : name === 'log' ? 'stream' : 'list', space, name, BLOCKED_COUNT_MAX, 0)
       )
-      this.#insist(space, commands, false)
+      this.#runWithRetry(space, commands, false)
     }
   }
 
@@ -131,20 +131,20 @@ export class CollectionClients extends Actor {
   finish(): void {
     for (const cancel of this.#blocked.values()) cancel()
     for (const space of this.#spaces)
-      this.#insist(
+      this.#runWithRetry(
         space,
         TYPES.flatMap((type) => NAMES.map((name) => READ_ALL[type](keyOf(space, name)))),
         true
       )
   }
 
-  #insist(space: Space, commands: readonly Words[], isRead: boolean): void {
+  #runWithRetry(space: Space, commands: readonly Words[], isRead: boolean): void {
     this.#openCount++
-    this.#run(space, [stepOf(space, commands, true)], isRead, ({ answer }) => {
-      if (answer?.kind === 'ran' && answer.stop?.kind !== 'full') return void this.#openCount--
+    this.#run(space, [stepOf(space, commands, true)], isRead, ({ response }) => {
+      if (response?.kind === 'ran' && response.stop?.kind !== 'full') return void this.#openCount--
       this.after(50_000, () => {
         this.#openCount--
-        this.#insist(space, commands, isRead)
+        this.#runWithRetry(space, commands, isRead)
       })
     })
   }
@@ -155,10 +155,10 @@ export class CollectionClients extends Actor {
     this.withNode((node) => {
       const request = { ...requestOf(space, marked, !hasWrites(steps) && !isOrdered), isOrdered }
       this.stage.clients.run(node, request, this.options(), (call) => {
-        const replies = call.answer?.kind === 'ran' && !isRead ? call.answer.replies : []
+        const replies = call.response?.kind === 'ran' && !isRead ? call.response.replies : []
         for (const reply of replies) this.#ids.push(...(/\d{13}-\d+/.exec(reply) ?? []))
-        if (call.answer?.kind === 'ran' && call.answer.stop?.kind === 'command')
-          this.#list(space, marked[call.answer.replies.length] as ProgramStep, call.answer.stop.mark as string)
+        if (call.response?.kind === 'ran' && call.response.stop?.kind === 'command')
+          this.#list(space, marked[call.response.replies.length] as ProgramStep, call.response.stop.mark as string)
         over?.(call)
       })
     })
@@ -175,7 +175,7 @@ export class CollectionClients extends Actor {
       limit: 1000
     } as const
     this.withNode((node) =>
-      this.stage.clients.scan(node, request, this.options(), ({ answer: page }) => {
+      this.stage.clients.scan(node, request, this.options(), ({ response: page }) => {
         if (page?.kind !== 'page' || page.cursor !== undefined) return
         const found = page.keys.filter(({ key }) => LISTED_KEYS.includes(textOf(key)))
         const expiries = found.map(({ expiresAtMs = 0 }) => expiresAtMs)
@@ -200,8 +200,8 @@ export class CollectionClients extends Actor {
     const write = (words: Words, next?: () => void): void => {
       if (!this.stage.isClosing) this.#run(space, [stepOf(space, [words])], false, next)
     }
-    this.transact({ ...transaction, checks: [{ kind: 'absent', key }], operations: [] }, ({ answer }) => {
-      if (answer?.kind !== 'committed') return write(['lpop', name])
+    this.transact({ ...transaction, checks: [{ kind: 'absent', key }], operations: [] }, ({ response }) => {
+      if (response?.kind !== 'committed') return write(['lpop', name])
       if (this.random.chance(1, 2))
         write(['rpush', name, this.#element(name, 0)], () =>
           write(
@@ -211,7 +211,7 @@ export class CollectionClients extends Actor {
             ])
           )
         )
-      const checks = [{ kind: 'absent', key, since: answer.revision } as const]
+      const checks = [{ kind: 'absent', key, since: response.revision } as const]
       const step = { ...stepOf(space, this.#adding('set', space, 'set', 1, 0), true), checks }
       this.after(this.pick([5000, 50_000, 500_000]), () => {
         if (!this.stage.isClosing) this.#run(space, [step], false)
@@ -396,7 +396,7 @@ export class CollectionClients extends Actor {
       const fault = random.chance(1, 4) ? this.pick(['isClosed', 'isRevoked'] as const) : undefined
       if (fault !== undefined) this.after(this.pick([1, 5000, 100_000]), () => (requester[fault] = true))
       this.stage.clients.run(node, requestOf(space, steps, false), { timeoutMs, requester }, (call) => {
-        const violation = call.answer && requester.findViolation(call.answer)
+        const violation = call.response && requester.findViolation(call.response)
         if (violation !== undefined) this.#report('program', call.returnedUs, `${violation}: ${describeCall(call)}`)
       })
     }
@@ -461,7 +461,7 @@ export class CollectionClients extends Actor {
     const later = `${this.unique()}!`
     const { call, cancel } = this.stage.clients.runBlocking(node, request, this.options(), (over) => {
       this.#blocked.delete(over)
-      if (over.answer?.kind === 'ran' && over.answer.replies[0]?.includes(later) === true)
+      if (over.response?.kind === 'ran' && over.response.replies[0]?.includes(later) === true)
         this.#report('left-client', over.returnedUs, describeCall(over))
     })
     this.#blocked.set(call, cancel)

@@ -1,6 +1,6 @@
 import type { KvErrorDetail } from '../../../src/base/index.js'
 import { ownHolder, RESOURCES } from '../../../src/ports/index.js'
-import type { ProgramAnswer, Requester } from '../../../src/ports/index.js'
+import type { ProgramResponse, Requester } from '../../../src/ports/index.js'
 
 const REVOKED: KvErrorDetail = { code: 'unauthorized', reason: 'the token is revoked' }
 
@@ -14,7 +14,7 @@ export class CheckedConnection implements Requester {
   #wasRouted = false
   #violation: string | undefined
 
-  readonly lapse = (): KvErrorDetail | undefined => {
+  readonly invalidation = (): KvErrorDetail | undefined => {
     if (this.client.held[RESOURCES.routedRequests] !== 1) this.#violation ??= 'it is not counted in its quota'
     if (this.#wasRouted) this.#violation ??= 'it was routed again without a check of its connection'
     this.#wasRouted = true
@@ -28,7 +28,7 @@ export class CheckedConnection implements Requester {
   }
 
   /** Returns a violation in the result or the routing of a write without scripts, if there is one. */
-  findViolation(result: ProgramAnswer): string | undefined {
+  findViolation(result: ProgramResponse): string | undefined {
     if (result.kind === 'ran') return this.#wasPermitted ? this.#violation : 'it was executed without permission'
     const text = JSON.stringify(result.detail)
     const isForeign =

@@ -4,8 +4,8 @@
  */
 import type { Transaction } from '../../../protocols/kv/index.js'
 import { bytesOf } from '../text.js'
-import { Actor } from './actor.js'
-import type { Stage } from './actor.js'
+import { SimulatedClient } from './actor.js'
+import type { WorkloadContext } from './actor.js'
 
 export interface Counter {
   readonly database: number
@@ -18,7 +18,7 @@ export interface Counter {
 
 const CLIENT_COUNT = 3
 
-export function runCounters(stage: Stage): readonly Counter[] {
+export function runCounters(stage: WorkloadContext): readonly Counter[] {
   const counters: Counter[] = [
     [0, 'counter-a'],
     [0, '{c}counter'],
@@ -30,7 +30,7 @@ export function runCounters(stage: Stage): readonly Counter[] {
     unknownCount: 0
   }))
   for (let client = 0; client < CLIENT_COUNT; client++) {
-    const actor = new Actor(stage, `counter${client}`)
+    const actor = new SimulatedClient(stage, `counter${client}`)
     actor.loop(1 / 15, (again) => {
       const counter = actor.pick(counters)
       const { database, key } = counter
@@ -41,8 +41,8 @@ export function runCounters(stage: Stage): readonly Counter[] {
         onFailure: 'abort',
         idempotencyKey: bytesOf(actor.unique())
       }
-      actor.insist(increment, ({ answer, through }) => {
-        if (answer?.kind === 'committed') counter.raisedCount++
+      actor.transactWithRetry(increment, ({ response, through }) => {
+        if (response?.kind === 'committed') counter.raisedCount++
         // A client whose connection broke just before the response arrived retries, perhaps much later.
         if (actor.random.chance(1, 4))
           actor.after(actor.pick([1000, 1_000_000]), () => {

@@ -3,12 +3,12 @@
  * client writes.
  */
 import type { Operation } from '../../../protocols/kv/index.js'
-import type { TimeRules } from '../checks/time.js'
+import type { ExpiryTimeChecker } from '../checks/time.js'
 import { READ_LATE_MS_MAX, SCAN_LATE_MS_MAX } from '../checks/time.js'
 import type { TransactionCall } from '../clients.js'
 import { bytesOf, nameOf, textOf } from '../text.js'
-import { Actor } from './actor.js'
-import type { Stage } from './actor.js'
+import { SimulatedClient } from './actor.js'
+import type { WorkloadContext } from './actor.js'
 import type { Counter } from './counters.js'
 import { readScan } from './scans.js'
 import type { Scan } from './scans.js'
@@ -19,7 +19,7 @@ import { StoreWatcher } from './watches.js'
 const QUIET_DATABASE = 11
 const QUIET_TTL_MS = 200
 
-export class Finale extends Actor {
+export class FinalCheckClient extends SimulatedClient {
   /** The counters' final values, by `nameOf`. */
   readonly values = new Map<string, string>()
   readonly #scans: Scan[]
@@ -31,7 +31,12 @@ export class Finale extends Actor {
    * This client's scans are added to `scans`, and its watcher is passed to `watch`, so that they are checked like all
    * others.
    */
-  constructor(stage: Stage, scans: Scan[], watch: (watcher: StoreWatcher) => void, broken: (text: string) => void) {
+  constructor(
+    stage: WorkloadContext,
+    scans: Scan[],
+    watch: (watcher: StoreWatcher) => void,
+    broken: (text: string) => void
+  ) {
     super(stage, 'finale')
     this.#scans = scans
     this.#watch = watch
@@ -41,11 +46,11 @@ export class Finale extends Actor {
   /** @returns a violation, if any. The responses themselves are checked later */
   async run(
     counters: readonly Counter[],
-    time: TimeRules,
+    time: ExpiryTimeChecker,
     limitMs: number
   ): Promise<{ readonly invariant: string; readonly text: string } | undefined> {
     const { world, load, clients } = this.stage
-    const isAnswered = async (): Promise<boolean> => await world.until(() => this.#openCount === 0, limitMs)
+    const isResponded = async (): Promise<boolean> => await world.until(() => this.#openCount === 0, limitMs)
     const stuck = (): { invariant: string; text: string } => ({
       invariant: 'liveness',
       text: `a calm cluster does not respond: ${clients.lastFailure}`
@@ -54,12 +59,12 @@ export class Finale extends Actor {
     if (load.workloads.includes('scans')) for (const database of DATABASES) this.#scan(database)
     // Seeds with blocks or collections have to be cheap, and the rest only waits for single keys to expire.
     if (load.workloads.some((each) => each === 'blocks' || each === 'collections' || each === 'queues'))
-      return (await isAnswered()) ? undefined : stuck()
+      return (await isResponded()) ? undefined : stuck()
     this.#setQuietly('read')
-    if (!(await isAnswered())) return stuck()
+    if (!(await isResponded())) return stuck()
     await world.run(QUIET_TTL_MS + READ_LATE_MS_MAX + 2 * time.errorMs + 1)
     this.#read(QUIET_DATABASE, bytesOf('read'))
-    if (!(await isAnswered())) return stuck()
+    if (!(await isResponded())) return stuck()
     if (!load.workloads.includes('scans') && !load.workloads.includes('watches')) return undefined
     const watcher = load.workloads.includes('watches')
       ? new StoreWatcher(this.stage, 'quiet watcher', this.#broken, [
@@ -70,17 +75,17 @@ export class Finale extends Actor {
     watcher?.connect()
     await world.until(() => watcher === undefined || watcher.hasPosition, limitMs)
     this.#setQuietly('scanned')
-    if (!(await isAnswered())) return stuck()
+    if (!(await isResponded())) return stuck()
     await world.run(QUIET_TTL_MS + SCAN_LATE_MS_MAX + 2 * time.errorMs + 1)
-    const isTold = watcher?.records.some(
+    const matchesResult = watcher?.records.some(
       (record) =>
         record.kind === 'event' &&
         record.event.kind === 'changes' &&
         record.event.changes.some(({ kind }) => kind === 'expired')
     )
     if (load.workloads.includes('scans')) this.#scan(QUIET_DATABASE)
-    if (!(await isAnswered())) return stuck()
-    return isTold === false
+    if (!(await isResponded())) return stuck()
+    return matchesResult === false
       ? {
           invariant: 'expiry',
           text: `in a calm cluster, a watcher has not seen a key expire ${SCAN_LATE_MS_MAX} ms after its end`
@@ -88,24 +93,24 @@ export class Finale extends Actor {
       : undefined
   }
 
-  #ask(database: number, operation: Operation, over: (call: TransactionCall) => void): void {
+  #sendOperation(database: number, operation: Operation, over: (call: TransactionCall) => void): void {
     this.#openCount++
     const once = operation.op === 'get' ? {} : { idempotencyKey: bytesOf(this.unique()) }
-    this.insist({ database, checks: [], operations: [operation], onFailure: 'abort', ...once }, (call) => {
+    this.transactWithRetry({ database, checks: [], operations: [operation], onFailure: 'abort', ...once }, (call) => {
       this.#openCount--
       over(call)
     })
   }
 
   #read(database: number, key: Buffer): void {
-    this.#ask(database, { op: 'get', key }, ({ answer }) => {
-      const result = answer?.kind === 'committed' ? answer.results?.[0] : undefined
+    this.#sendOperation(database, { op: 'get', key }, ({ response }) => {
+      const result = response?.kind === 'committed' ? response.results?.[0] : undefined
       if (result?.kind === 'value') this.values.set(nameOf(database, textOf(key)), textOf(result.value))
     })
   }
 
   #setQuietly(key: string): void {
-    this.#ask(
+    this.#sendOperation(
       QUIET_DATABASE,
       { op: 'set', key: bytesOf(key), value: bytesOf('soon gone'), expiry: { kind: 'after', ms: QUIET_TTL_MS } },
       () => {}

@@ -4,8 +4,8 @@
 import type { Revision } from '../../../src/base/index.js'
 import type { Operation, Transaction } from '../../../protocols/kv/index.js'
 import { bytesOf } from '../text.js'
-import { Actor } from './actor.js'
-import type { Stage } from './actor.js'
+import { SimulatedClient } from './actor.js'
+import type { WorkloadContext } from './actor.js'
 
 /** The results that the clients of one lock received. A fencing token is the revision of the lock's key. */
 export interface Lock {
@@ -21,7 +21,7 @@ const CLIENT_COUNT = 3
 /** Maximum number of requests under one fencing token. */
 const STEP_COUNT_MAX = 5
 
-class Holder extends Actor {
+class LockClient extends SimulatedClient {
   /** Tries to take the lock, and works under it. */
   take(lock: Lock, again: () => void): void {
     const { database, key } = lock
@@ -29,11 +29,11 @@ class Holder extends Actor {
     const operations: Operation[] = [
       { op: 'set', key, value: bytesOf(this.unique()), expiry: { kind: 'after', ms: ttlMs } }
     ]
-    this.transact({ database, checks: [{ kind: 'absent', key }], operations, onFailure: 'abort' }, ({ answer }) => {
-      if (answer?.kind !== 'committed') return again()
-      lock.tokens.push(answer.revision)
+    this.transact({ database, checks: [{ kind: 'absent', key }], operations, onFailure: 'abort' }, ({ response }) => {
+      if (response?.kind !== 'committed') return again()
+      lock.tokens.push(response.revision)
       this.stage.totals.add('locks: taken')
-      this.#work(lock, { token: answer.revision, ttlMs, stepsLeft: this.random.between(1, STEP_COUNT_MAX) }, again)
+      this.#work(lock, { token: response.revision, ttlMs, stepsLeft: this.random.between(1, STEP_COUNT_MAX) }, again)
     })
   }
 
@@ -60,25 +60,25 @@ class Holder extends Actor {
       onFailure: 'abort'
     }
     this.after(isPaused ? 2000 * ttlMs : 5000, () => {
-      this.transact(transaction, ({ answer }) => {
-        if (answer?.kind === 'committed' && step === 'write') lock.writes.push({ token, revision: answer.revision })
-        if (answer?.kind === 'committed') totals.add(`locks: ${step}s`)
-        if (answer?.kind === 'conflict' && step === 'write') totals.add('locks: writes fenced off')
-        if (step === 'release' || answer?.kind === 'conflict') again()
+      this.transact(transaction, ({ response }) => {
+        if (response?.kind === 'committed' && step === 'write') lock.writes.push({ token, revision: response.revision })
+        if (response?.kind === 'committed') totals.add(`locks: ${step}s`)
+        if (response?.kind === 'conflict' && step === 'write') totals.add('locks: writes fenced off')
+        if (step === 'release' || response?.kind === 'conflict') again()
         else this.#work(lock, { ...held, stepsLeft: stepsLeft - 1 }, again)
       })
     })
   }
 }
 
-export function runLocks(stage: Stage): readonly Lock[] {
+export function runLocks(stage: WorkloadContext): readonly Lock[] {
   const locks: Lock[] = [
     { database: 0, key: bytesOf('{job}lock'), guarded: bytesOf('{job}data'), tokens: [], writes: [] },
     { database: 9, key: bytesOf('lock'), guarded: bytesOf('data'), tokens: [], writes: [] }
   ]
   stage.totals.add('locks: writes fenced off', 0)
   for (let client = 0; client < CLIENT_COUNT; client++) {
-    const holder = new Holder(stage, `holder${client}`)
+    const holder = new LockClient(stage, `holder${client}`)
     holder.loop(1 / 10, (again) => {
       holder.take(holder.pick(locks), again)
     })

@@ -9,8 +9,8 @@ import { describeCall, outcomeOf } from '../clients.js'
 import type { ProgramCall } from '../clients.js'
 import { markOf } from '../model/programs.js'
 import { canonical } from '../text.js'
-import { Actor } from './actor.js'
-import type { Stage } from './actor.js'
+import { SimulatedClient } from './actor.js'
+import type { WorkloadContext } from './actor.js'
 import { keyOf, requestOf, SPACES, stepOf } from './collections.js'
 
 /** The actions that neither delay messages nor change clocks. */
@@ -32,7 +32,7 @@ export const isOrderly = ({ network, clocks, slowness, steps }: Scenario): boole
   canonical([network, clocks, slowness]) === canonical([calmLink, {}, {}]) &&
   steps.every(({ action }) => ORDERLY_ACTIONS.has(action.do))
 
-const PATIENT = { timeoutMs: 30_000 }
+const LONG_TIMEOUT = { timeoutMs: 30_000 }
 /** Workers arrive at least this many µs after each other. */
 const GAP_US = 10_000
 const BLOCKED_COUNT_MAX = 12
@@ -41,7 +41,7 @@ const SILENCE_MS = 1500
 /** Nodes learn of each other's free space within this many virtual ms. */
 const NOTICE_MS = 1500
 
-export class QueueClients extends Actor {
+export class QueueWorkload extends SimulatedClient {
   /**
    * The blocking commands, oldest first. Members without replicas are left out, because they pause and are isolated. So
    * is a node that does not know the master of one of its replicas, as during an election or just after its start.
@@ -54,7 +54,7 @@ export class QueueClients extends Actor {
   #openCount = 0
   #arrivedUs = 0
 
-  constructor(stage: Stage, orderly: boolean, report: Report) {
+  constructor(stage: WorkloadContext, orderly: boolean, report: Report) {
     super(stage, 'queues')
     this.isOrderly = orderly
     this.#report = report
@@ -107,12 +107,16 @@ export class QueueClients extends Actor {
     const [backlog = '', active = '', due = ''] = ['backlog', 'active', 'due'].map((name) => keyOf(this.#space, name))
     const expect = async (isTaken: boolean, ...commands: Words[]): Promise<void> => {
       this.#run(commands, (call) => {
-        const { answer } = call
-        const isRun = answer?.kind === 'ran' && answer.stop === undefined
-        if (answer !== undefined && isRun !== isTaken && (answer.kind === 'ran' || answer.detail.code === 'disk_full'))
+        const { response } = call
+        const isRun = response?.kind === 'ran' && response.stop === undefined
+        if (
+          response !== undefined &&
+          isRun !== isTaken &&
+          (response.kind === 'ran' || response.detail.code === 'disk_full')
+        )
           this.#report('drains', call.returnedUs, `${hasReserve ? 'with' : 'without'} a reserve: ${describeCall(call)}`)
       })
-      await world.until(() => this.isIdle, 2 * PATIENT.timeoutMs)
+      await world.until(() => this.isIdle, 2 * LONG_TIMEOUT.timeoutMs)
     }
     const scored = Array.from({ length: 60 }, () => ['1', this.#job()]).flat()
     await expect(true, ...this.#push('backlog', 60), ['zadd', due, ...scored])
@@ -144,7 +148,7 @@ export class QueueClients extends Actor {
     const steps = [stepOf(space, [[markOf(this.unique())]]), stepOf(space, commands, commands.length > 1)]
     this.#openCount++
     this.withNode((node) =>
-      this.stage.clients.run(node, requestOf(space, steps, false), PATIENT, (call) => {
+      this.stage.clients.run(node, requestOf(space, steps, false), LONG_TIMEOUT, (call) => {
         this.#openCount--
         this.#checkKept(node, call)
         over?.(call)
@@ -165,19 +169,19 @@ export class QueueClients extends Actor {
       type: 'list',
       waitMs: Infinity
     } as const
-    const { call, cancel } = clients.runBlocking(node, request, PATIENT, (over) => {
+    const { call, cancel } = clients.runBlocking(node, request, LONG_TIMEOUT, (over) => {
       this.#blocked.delete(over)
       this.#checkKept(node, over)
     })
     this.#arrivedUs = call.calledUs
     const knowsMasters = node.driver?.partitions().every(({ master }) => master !== undefined) === true
-    if (knowsMasters && !world.withoutCopies.has(node)) this.pops.push(call)
+    if (knowsMasters && !world.withoutReplicas.has(node)) this.pops.push(call)
     this.#blocked.set(call, cancel)
   }
 
   /** Checks that a call's outcome is unknown only if its node's process has ended. */
   #checkKept(node: VirtualNode, call: ProgramCall): void {
-    if (this.isOrderly && node.isOpen && call.answer !== undefined && outcomeOf(call) === 'unknown')
+    if (this.isOrderly && node.isOpen && call.response !== undefined && outcomeOf(call) === 'unknown')
       this.#report('reply-kept', call.returnedUs, describeCall(call))
   }
 }

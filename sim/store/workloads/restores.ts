@@ -10,8 +10,8 @@ import { bucketFor } from '../model/model.js'
 import { markOf } from '../model/programs.js'
 import { bytesOf } from '../text.js'
 import { trueWallMs } from '../wall-time.js'
-import { Actor } from './actor.js'
-import type { Stage } from './actor.js'
+import { SimulatedClient } from './actor.js'
+import type { WorkloadContext } from './actor.js'
 import { backUp, lostNames, savedName } from './backups.js'
 import type { ReadExport } from './backups.js'
 import { requestOf, stepOf } from './collections.js'
@@ -49,14 +49,14 @@ function cutBlocks(keys: readonly SavedKey[]): SavedKey[][] {
   return [...inChunks(strings, BLOCK_KEY_COUNT), ...inChunks(collections, BLOCK_KEY_COUNT), ...inChunks(others, 1)]
 }
 
-export class RestoreClient extends Actor {
+export class RestoreClient extends SimulatedClient {
   readonly #readExports: ReadExport[]
   readonly #broken: (text: string) => void
   #sequence = 0
   #addedCount = 0
 
   /** The client's exports are added to `readExports`, so that they are checked like all others. */
-  constructor(stage: Stage, readExports: ReadExport[], broken: (text: string) => void) {
+  constructor(stage: WorkloadContext, readExports: ReadExport[], broken: (text: string) => void) {
     super(stage, 'restore')
     this.#readExports = readExports
     this.#broken = broken
@@ -126,8 +126,8 @@ export class RestoreClient extends Actor {
       })
     const send = (avoided?: string): void =>
       this.withNode((node) => {
-        clients.writeBlock(node, block, this.options(), ({ answer, through }) => {
-          if (answer === undefined || answer.kind === 'failed') this.after(RETRY_AFTER_US, () => send(through))
+        clients.writeBlock(node, block, this.options(), ({ response, through }) => {
+          if (response === undefined || response.kind === 'failed') this.after(RETRY_AFTER_US, () => send(through))
           else this.#restore(rest, over)
         })
       }, avoided)

@@ -6,8 +6,8 @@ import type { KeyBound, ScanRequest } from '../../../src/ports/index.js'
 import type { Operation } from '../../../protocols/kv/index.js'
 import type { ScanCall } from '../clients.js'
 import { bytesOf } from '../text.js'
-import { Actor } from './actor.js'
-import type { Stage } from './actor.js'
+import { SimulatedClient } from './actor.js'
+import type { WorkloadContext } from './actor.js'
 import { LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
 
 /** One scan, from its first page on. */
@@ -29,17 +29,22 @@ const STANDING_COUNT = 32
 const PAGE_COUNT_MAX = 3000
 
 /** Reads a scan to its end, and retries the pages that fail. Calls `over` then, or after `PAGE_COUNT_MAX` pages. */
-export function readScan(actor: Actor, request: ScanRequest, pauseUs: number, over: (scan: Scan) => void): Scan {
+export function readScan(
+  actor: SimulatedClient,
+  request: ScanRequest,
+  pauseUs: number,
+  over: (scan: Scan) => void
+): Scan {
   const { stage } = actor
   const scan: Scan = { request, pages: [], isComplete: false }
   const read = (cursor: string | undefined): void => {
     actor.withNode((node) => {
       stage.clients.scan(node, { ...request, cursor }, actor.options(), (call) => {
-        if (call.answer?.kind !== 'page')
+        if (call.response?.kind !== 'page')
           return actor.after(50_000, () => {
             read(cursor)
           })
-        const next = call.answer.cursor
+        const next = call.response.cursor
         scan.pages.push(call)
         scan.isComplete = next === undefined
         if (scan.isComplete || scan.pages.length >= PAGE_COUNT_MAX) over(scan)
@@ -54,7 +59,7 @@ export function readScan(actor: Actor, request: ScanRequest, pauseUs: number, ov
   return scan
 }
 
-function drawScan(actor: Actor): ScanRequest {
+function drawScan(actor: SimulatedClient): ScanRequest {
   const { random } = actor
   const { database, prefix, keys } = random.chance(1, 2)
     ? { database: 0, prefix: actor.pick(['', '', LOOSE_PREFIX, STANDING_PREFIX, '\xff']), keys: LOOSE_KEYS }
@@ -75,8 +80,8 @@ function drawScan(actor: Actor): ScanRequest {
   }
 }
 
-export function runScans(stage: Stage, scans: Scan[]): void {
-  const filler = new Actor(stage, 'standing')
+export function runScans(stage: WorkloadContext, scans: Scan[]): void {
+  const filler = new SimulatedClient(stage, 'standing')
   const set = (key: string): Operation => ({ op: 'set', key: bytesOf(key), value: bytesOf(filler.uniqueValue()) })
   const fill = (database: number, keys: readonly string[]): void => {
     filler.after(200_000, () => {
@@ -90,7 +95,7 @@ export function runScans(stage: Stage, scans: Scan[]): void {
       ['0', 'a\x00\x00', 'aa', 'c', '\xff\xff'].map((ending) => prefix + ending)
     )
   for (const name of ['scan1', 'scan2']) {
-    const actor = new Actor(stage, name)
+    const actor = new SimulatedClient(stage, name)
     actor.loop(1 / 15, (again) => {
       scans.push(readScan(actor, drawScan(actor), actor.pick([100, 20_000, 150_000]), again))
     })

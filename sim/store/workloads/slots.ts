@@ -5,13 +5,13 @@
 import type { Transaction } from '../../../protocols/kv/index.js'
 import type { TransactionCall } from '../clients.js'
 import { bytesOf } from '../text.js'
-import { Actor } from './actor.js'
-import type { Stage } from './actor.js'
+import { SimulatedClient } from './actor.js'
+import type { WorkloadContext } from './actor.js'
 import type { Counter } from './counters.js'
 
 const CLIENT_COUNT = 3
 
-export function runSlots(stage: Stage): readonly Counter[] {
+export function runSlots(stage: WorkloadContext): readonly Counter[] {
   const counters = [0, 0, 8].map((database, at): Counter => ({
     database,
     key: bytesOf(`slotted${at}`),
@@ -19,7 +19,7 @@ export function runSlots(stage: Stage): readonly Counter[] {
     unknownCount: 0
   }))
   for (let client = 0; client < CLIENT_COUNT; client++) {
-    const actor = new Actor(stage, `slot${client}`)
+    const actor = new SimulatedClient(stage, `slot${client}`)
     const { random } = actor
     let idempotencySequence = 0
     actor.loop(1 / 10, (again) => {
@@ -35,8 +35,8 @@ export function runSlots(stage: Stage): readonly Counter[] {
         idempotencySequence
       }
       let isCounted = false
-      const count = ({ answer }: TransactionCall): void => {
-        if (isCounted || answer?.kind !== 'committed') return
+      const count = ({ response }: TransactionCall): void => {
+        if (isCounted || response?.kind !== 'committed') return
         isCounted = true
         counter.unknownCount--
         counter.raisedCount++
@@ -50,7 +50,7 @@ export function runSlots(stage: Stage): readonly Counter[] {
         actor.transact(increment, count)
         again()
       } else
-        actor.insist(increment, (call) => {
+        actor.transactWithRetry(increment, (call) => {
           count(call)
           again()
         })

@@ -15,12 +15,12 @@ export interface Space {
 /**
  * Key suffixes: some are prefixes of others, and some are not UTF-8. On disk, the store's own records begin with 0xFF.
  */
-const ENDINGS = ['a', 'a\x00', 'ab', 'b', 'n', '\xff', '\xff\xff\x00']
+const SUFFIXES = ['a', 'a\x00', 'ab', 'b', 'n', '\xff', '\xff\xff\x00']
 
 const spaceOf = (database: number, prefix: string): Space => ({
   database,
   prefix,
-  keys: ENDINGS.map((ending) => bytesOf(prefix + ending))
+  keys: SUFFIXES.map((ending) => bytesOf(prefix + ending))
 })
 
 /** The databases above 0 have the same keys, and 1 and 1025 may share a bucket. */

@@ -5,8 +5,8 @@ import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { Check, Expiry, Operation, Transaction } from '../../../protocols/kv/index.js'
 import type { TransactionCall } from '../clients.js'
 import { bytesOf, canonical, nameOf, textOf } from '../text.js'
-import { Actor } from './actor.js'
-import type { Stage } from './actor.js'
+import { SimulatedClient } from './actor.js'
+import type { WorkloadContext } from './actor.js'
 import { DATABASES, LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
 import type { Space } from './spaces.js'
 import { trueWallMs } from '../wall-time.js'
@@ -17,7 +17,7 @@ const TTLS_MS = [1, 20, 100, 100, 400, 400, 1200, SHORT_TTL_MS_MAX, 86_400_000]
 const ADDENDS = [1n, 1n, 5n, -3n, 0n, 2n ** 63n - 1n, -(2n ** 63n)]
 
 /** Draws transactions. It remembers what it has read, so that its checks often hold. */
-class Writer extends Actor {
+class TransactionClient extends SimulatedClient {
   readonly #hasExpiry: boolean
   readonly #seen = new Map<
     string,
@@ -25,7 +25,7 @@ class Writer extends Actor {
   >()
   readonly #sent = new Set<string>()
 
-  constructor(stage: Stage, name: string, hasExpiry: boolean) {
+  constructor(stage: WorkloadContext, name: string, hasExpiry: boolean) {
     super(stage, name)
     this.#hasExpiry = hasExpiry
   }
@@ -44,7 +44,7 @@ class Writer extends Actor {
         transaction,
         { ...this.options(), consistency: isLocal ? 'local' : 'linearizable' },
         (call) => {
-          this.#answered(call)
+          this.#onResponse(call)
         }
       )
     })
@@ -151,15 +151,15 @@ class Writer extends Actor {
     }
   }
 
-  #answered({ request, answer, through }: TransactionCall): void {
-    if (answer?.kind === 'committed') {
-      for (const [at, result] of (answer.results ?? []).entries()) {
+  #onResponse({ request, response, through }: TransactionCall): void {
+    if (response?.kind === 'committed') {
+      for (const [at, result] of (response.results ?? []).entries()) {
         const operation = request.operations[at]
         if (operation === undefined) continue
         const name = nameOf(request.database, textOf(operation.key))
         if (result.kind === 'value') this.#seen.set(name, result)
         else if (result.kind === 'set' && operation.op === 'set')
-          this.#seen.set(name, { ...result, revision: answer.revision, value: operation.value })
+          this.#seen.set(name, { ...result, revision: response.revision, value: operation.value })
       }
     }
     if (request.idempotencyKey === undefined || this.stage.isClosing || this.random.chance(1, 2)) return
@@ -175,7 +175,7 @@ class Writer extends Actor {
         this.transact(
           next,
           (call) => {
-            this.#answered(call)
+            this.#onResponse(call)
           },
           through
         )
@@ -184,8 +184,8 @@ class Writer extends Actor {
 }
 
 /** One client for both workloads: with `expiry`, most keys get a time to live. */
-export function runTransactions(stage: Stage): void {
-  const writer = new Writer(stage, 'w', stage.load.workloads.includes('expiry'))
+export function runTransactions(stage: WorkloadContext): void {
+  const writer = new TransactionClient(stage, 'w', stage.load.workloads.includes('expiry'))
   writer.keepSending(1, () => {
     writer.send()
   })
@@ -195,8 +195,8 @@ export function runTransactions(stage: Stage): void {
  * Counts databases, and clears prefixes and databases above 0. With the workload `clears`, also clears database 0 and
  * everything.
  */
-export function runClears(stage: Stage): void {
-  const actor = new Actor(stage, 'clear')
+export function runClears(stage: WorkloadContext): void {
+  const actor = new SimulatedClient(stage, 'clear')
   const requests: ClearRequest[] = [
     ...SPACES.map(({ database, prefix }) => (database === 0 ? { database, prefix: bytesOf(prefix) } : { database })),
     { database: 1, prefix: bytesOf('a') },
@@ -210,7 +210,7 @@ export function runClears(stage: Stage): void {
       stage.clients.clear(node, actor.pick(actor.random.chance(1, 2) ? wide : requests), actor.options(), again)
     })
   })
-  const counter = new Actor(stage, 'count')
+  const counter = new SimulatedClient(stage, 'count')
   counter.keepSending(1 / 20, () => {
     counter.withNode((node) => {
       stage.clients.countKeys(node, counter.pick(DATABASES), counter.options(), () => {})

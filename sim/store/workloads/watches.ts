@@ -4,10 +4,10 @@
  */
 import type { WatchEvent, WatchHandle, WatchRequest, WatchTarget } from '../../../src/ports/index.js'
 import type { VirtualNode } from '../../world/world.js'
-import { NEVER_DESERVED } from '../clients.js'
+import { UNEXPECTED_ERRORS } from '../clients.js'
 import { bytesOf, show } from '../text.js'
-import { Actor } from './actor.js'
-import type { Stage } from './actor.js'
+import { SimulatedClient } from './actor.js'
+import type { WorkloadContext } from './actor.js'
 import { DATABASES, LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
 
 /** One action of a watcher, or one event that it received. */
@@ -19,7 +19,7 @@ export type WatchRecord = { readonly atUs: number; readonly through: string } &
   )
 
 /** The request of a watcher, and the records of all its connections. */
-export interface WatchStory {
+export interface WatchHistory {
   readonly name: string
   readonly request: WatchRequest
   readonly records: readonly WatchRecord[]
@@ -34,7 +34,7 @@ interface Connection {
 const WATCHER_COUNT = 3
 
 /** One client that watches the same targets during the whole run. */
-export class StoreWatcher extends Actor implements WatchStory {
+export class StoreWatcher extends SimulatedClient implements WatchHistory {
   readonly request: WatchRequest
   readonly records: WatchRecord[] = []
   /**
@@ -48,7 +48,7 @@ export class StoreWatcher extends Actor implements WatchStory {
   #connection: Connection | undefined
   #isStopped = false
 
-  constructor(stage: Stage, name: string, broken: (text: string) => void, targets?: readonly WatchTarget[]) {
+  constructor(stage: WorkloadContext, name: string, broken: (text: string) => void, targets?: readonly WatchTarget[]) {
     super(stage, name)
     const { random } = this
     this.#broken = broken
@@ -120,7 +120,7 @@ export class StoreWatcher extends Actor implements WatchStory {
     const { world, totals } = this.stage
     const isUnwanted =
       connection !== this.#connection ||
-      (event.kind === 'ended' ? NEVER_DESERVED.has(event.detail.code) : connection.isPaused)
+      (event.kind === 'ended' ? UNEXPECTED_ERRORS.has(event.detail.code) : connection.isPaused)
     if (isUnwanted)
       this.#broken(
         `${this.name} got ${show(event)} through ${connection.node.name}${connection.isPaused ? ' while it could take nothing' : ''}`
@@ -159,7 +159,7 @@ export class StoreWatcher extends Actor implements WatchStory {
     })
   }
 
-  nodeEnded(node: VirtualNode): void {
+  onNodeEnded(node: VirtualNode): void {
     if (this.#connection?.node === node) this.#lost(this.#connection)
   }
 
@@ -173,10 +173,10 @@ export class StoreWatcher extends Actor implements WatchStory {
  * A watcher that briefly watches all keys and never resumes. It connects to the node of another watcher (its host),
  * which already follows some of the buckets.
  */
-class Visitor extends StoreWatcher {
+class TransientWatcher extends StoreWatcher {
   readonly #host: StoreWatcher
 
-  constructor(stage: Stage, broken: (text: string) => void, host: StoreWatcher) {
+  constructor(stage: WorkloadContext, broken: (text: string) => void, host: StoreWatcher) {
     super(
       stage,
       'visitor',
@@ -194,7 +194,7 @@ class Visitor extends StoreWatcher {
   }
 }
 
-export function runWatches(stage: Stage, broken: (text: string) => void): StoreWatcher[] {
+export function runWatches(stage: WorkloadContext, broken: (text: string) => void): StoreWatcher[] {
   const others = Array.from({ length: WATCHER_COUNT }, (_, i) => new StoreWatcher(stage, `watcher${i + 1}`, broken))
   const host = new StoreWatcher(
     stage,
@@ -204,7 +204,7 @@ export function runWatches(stage: Stage, broken: (text: string) => void): StoreW
   )
   const watchers = stage.load.workloads.includes('blocks')
     ? [...others.slice(1), host] // such seeds have to be cheap
-    : [...others, host, new Visitor(stage, broken, host)]
+    : [...others, host, new TransientWatcher(stage, broken, host)]
   for (const watcher of watchers)
     watcher.after(500_000, () => {
       watcher.connect()

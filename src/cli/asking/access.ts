@@ -1,6 +1,6 @@
-import type { WithToken } from './ask-node.js'
+import type { ClientCredentials } from './ask-node.js'
 import { readClientCertificate } from './client-certificate.js'
-import type { Arguments } from '../parsing/arguments.js'
+import type { ArgumentReader } from '../parsing/arguments.js'
 import type { Host } from '../parsing/command.js'
 
 /**
@@ -14,23 +14,31 @@ export type Access = { readonly token: string } | { readonly directory: string }
  * over `GOKEYDB_DATA`, since it is set to have fewer permissions. A node's `GOKEYDB_STORAGE_PATH` is ignored: every
  * command in its container would send an administrator's proof, to any URL.
  */
-export function readAccess(args: Arguments): Access | undefined {
+export function readAccess(args: ArgumentReader): Access | undefined {
   const [given] = args.texts('data')
   if (given !== undefined) return { directory: given }
   const token = args.variable('GOKEYDB_TOKEN')?.trim() ?? ''
   const directory = args.variable('GOKEYDB_DATA')
   if (token === '') return directory === undefined ? undefined : { directory }
   if (!/^gkdb_[\w.-]+$/.test(token))
-    args.refuse('GOKEYDB_TOKEN', 'is not what "gokeydb token create" has printed, which begins with gkdb_')
+    args.reject('GOKEYDB_TOKEN', 'is not what "gokeydb token create" has printed, which begins with gkdb_')
   return { token }
 }
 
 /** @throws {Error} if the key or the certificate cannot be read */
-export async function presentedBy(access: Access | undefined, withKey: boolean, host: Host): Promise<WithToken> {
+export async function loadCredentials(
+  access: Access | undefined,
+  withKey: boolean,
+  host: Host
+): Promise<ClientCredentials> {
   return { token: await tokenOf(access, withKey, host), certificate: readClientCertificate(host.env) }
 }
 
-async function tokenOf(access: Access | undefined, withKey: boolean, { keyProofs }: Host): Promise<WithToken['token']> {
+async function tokenOf(
+  access: Access | undefined,
+  withKey: boolean,
+  { keyProofs }: Host
+): Promise<ClientCredentials['token']> {
   if (access === undefined) return undefined
   if ('token' in access) return () => access.token
   return withKey ? await keyProofs(access.directory) : undefined

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { parseConfig, SETTINGS, show } from '../../config/index.js'
 import { isLoopbackHost } from '../../net/sockets/index.js'
-import { AccessDenied, NodeClient } from './ask-node.js'
-import type { Arguments, Environment } from '../parsing/arguments.js'
+import { AccessDeniedError, NodeClient } from './ask-node.js'
+import type { ArgumentReader, Environment } from '../parsing/arguments.js'
 import type { Flag, Flags } from '../parsing/flag.js'
 
 /** The file that `npm start` runs. */
@@ -31,7 +31,7 @@ export const ONE_NODE_FLAGS = {
   data: DATA_FLAG
 } as const satisfies Flags
 
-/** The flags of a command that fails over between nodes. `urlsOf` reads them. */
+/** The flags of a command that fails over between nodes. `readUrls` reads them. */
 export const ANY_NODE_FLAGS = {
   url: {
     ...ONE_NODE_FLAGS.url,
@@ -63,7 +63,7 @@ export function nodeUrl(address = ADDRESS_DEFAULT): string | undefined {
 }
 
 /** The nodes that `--url` or `GOKEYDB_URL` names. */
-export function urlsOf(args: Arguments): string[] {
+export function readUrls(args: ArgumentReader): string[] {
   const [source, lists] = args.has('url')
     ? ['--url', args.texts('url')]
     : [URL_VARIABLE, [args.variable(URL_VARIABLE) ?? '']]
@@ -71,11 +71,11 @@ export function urlsOf(args: Arguments): string[] {
     .flatMap((list) => list.split(','))
     .map((address) => address.trim())
     .filter((address) => address !== '')
-  if (args.has('url') && addresses.length === 0) args.refuse(source, 'names no node')
+  if (args.has('url') && addresses.length === 0) args.reject(source, 'names no node')
   return addresses.flatMap(
     (address) =>
       nodeUrl(address) ??
-      args.refuse(source, `${show(address)} is not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT`) ??
+      args.reject(source, `${show(address)} is not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT`) ??
       []
   )
 }
@@ -87,19 +87,19 @@ export function urlsOf(args: Arguments): string[] {
  * @param tooMany the message for each further word
  */
 export function readNodes(
-  args: Arguments,
+  args: ArgumentReader,
   words = args.words,
   tooMany = `"${args.command}" takes one address`
 ): string[] {
   const [address, ...extra] = words
-  for (const word of extra) args.refuse(word, tooMany)
+  for (const word of extra) args.reject(word, tooMany)
   if (address === undefined) {
-    const urls = urlsOf(args)
+    const urls = readUrls(args)
     return urls.length > 0 ? urls : [nodeUrl(localPort(args.env)) as string]
   }
-  if (args.has('url')) args.refuse('--url', 'the node is also named by an argument; keep one')
+  if (args.has('url')) args.reject('--url', 'the node is also named by an argument; keep one')
   return [
-    nodeUrl(address) ?? args.refuse(address, 'not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT') ?? ''
+    nodeUrl(address) ?? args.reject(address, 'not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT') ?? ''
   ]
 }
 
@@ -107,14 +107,14 @@ export function readNodes(
  * The first of the nodes that responds at all, or else the first, whose failure the command will then explain. The
  * choice is made before the command begins, so that no change is ever sent twice.
  */
-export async function firstAnswering(urls: readonly string[]): Promise<string> {
+export async function findResponsiveNode(urls: readonly string[]): Promise<string> {
   const probe = (url: string): Promise<boolean> =>
-    new NodeClient(url, '', [], {}).ask('/livez', 'GET', PROBE_MS_MAX).then(
+    new NodeClient(url, '', [], {}).request('/livez', 'GET', PROBE_MS_MAX).then(
       () => true,
-      (error: unknown) => error instanceof AccessDenied
+      (error: unknown) => error instanceof AccessDeniedError
     )
   const probes = urls.length > 1 ? urls.map(probe) : []
-  for (const [index, answers] of probes.entries()) if (await answers) return urls[index] as string
+  for (const [index, responses] of probes.entries()) if (await responses) return urls[index] as string
   return urls[0] as string
 }
 
@@ -162,7 +162,7 @@ export interface Endpoint {
 }
 
 /** The host and port of a multiaddr such as `/ip4/10.0.0.1/tcp/9080`. */
-export function endpointOf(multiaddr: string): Endpoint {
+export function parseEndpoint(multiaddr: string): Endpoint {
   const [, , host = '', , port = '0'] = multiaddr.split('/')
   return { host, port: Number(port) }
 }

@@ -1,8 +1,8 @@
-import { AccessDenied, isLoopback, NodeClient, plainIfLocal, refusalOf } from './ask-node.js'
-import type { NodeAnswer, WithToken } from './ask-node.js'
+import { AccessDeniedError, isLoopback, NodeClient, plainIfLocal, parseRejection } from './ask-node.js'
+import type { NodeResponse, ClientCredentials } from './ask-node.js'
 
 /** How long a command retries without any response before it fails, in ms. Elections and restarts take much less. */
-export const PATIENCE_MS = 60_000
+export const WAIT_TIMEOUT_MS = 60_000
 /** Milliseconds between two tries. */
 const RETRY_EVERY_MS = 500
 /**
@@ -40,7 +40,7 @@ export function otherUrls(members: readonly Member[], givenUrl: string): string[
 }
 
 /** The output and clock of a long-running command. They are injected so that tests do not have to wait in real time. */
-export interface CommandIo extends WithToken {
+export interface CommandIo extends ClientCredentials {
   say(line: string): void
   nowMs(): number
   wait(ms: number): Promise<void>
@@ -71,38 +71,38 @@ export class ClusterClient {
    * @throws {Error} after a minute without a response, or immediately if the node given to the constructor has never
    * responded
    */
-  async ask(path: string, method: 'GET' | 'POST' = 'GET'): Promise<NodeAnswer> {
-    const untilMs = this.#io.nowMs() + PATIENCE_MS
+  async request(path: string, method: 'GET' | 'POST' = 'GET'): Promise<NodeResponse> {
+    const untilMs = this.#io.nowMs() + WAIT_TIMEOUT_MS
     let reason: Error | undefined
     for (let tries = 1; ; tries++) {
       const url = this.#urls[0] as string
-      const answer = await this.#try(url, path, method)
-      if (!(answer instanceof Error)) return answer
+      const response = await this.#try(url, path, method)
+      if (!(response instanceof Error)) return response
       // A node's error is more informative than a connection failure.
-      if (reason === undefined || answer.cause === undefined) reason = answer
-      if (this.#io.nowMs() > untilMs) throw new Error(`timed out after ${PATIENCE_MS / 1000} s: ${reason.message}`)
+      if (reason === undefined || response.cause === undefined) reason = response
+      if (this.#io.nowMs() > untilMs) throw new Error(`timed out after ${WAIT_TIMEOUT_MS / 1000} s: ${reason.message}`)
       if (tries === 1)
-        this.#io.say(`${answer.message}; retrying${this.#urls.length > 1 ? ', also at the other nodes' : ''}`)
+        this.#io.say(`${response.message}; retrying${this.#urls.length > 1 ? ', also at the other nodes' : ''}`)
       this.#urls = [...this.#urls.slice(1), url]
       await this.#io.wait(RETRY_EVERY_MS)
     }
   }
 
-  async #try(url: string, path: string, method: 'GET' | 'POST'): Promise<NodeAnswer | Error> {
+  async #try(url: string, path: string, method: 'GET' | 'POST'): Promise<NodeResponse | Error> {
     const node = new NodeClient(url, this.#command, this.#flags, this.#io)
     try {
       await this.#updateUrls(node)
-      const answer = await node.ask(path, method)
-      return TEMPORARY_STATUSES.includes(answer.status)
-        ? (refusalOf(answer.body) ?? node.unexpectedAnswer(answer.status))
-        : answer
+      const response = await node.request(path, method)
+      return TEMPORARY_STATUSES.includes(response.status)
+        ? (parseRejection(response.body) ?? node.unexpectedResponse(response.status))
+        : response
     } catch (error) {
       if (this.#nextUpdateMs === -Infinity) throw error
       // A command needs no token at a node on its own machine, but does at the others. Without one, it waits for its
       // own node to return.
-      const hasPresented =
+      const hasCredentials =
         this.#io.token !== undefined || (this.#givenUrl.startsWith('https:') && this.#io.certificate !== undefined)
-      if (error instanceof AccessDenied && hasPresented) throw error
+      if (error instanceof AccessDeniedError && hasCredentials) throw error
       return new Error(`${url} no longer responds`, { cause: error })
     }
   }

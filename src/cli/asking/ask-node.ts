@@ -1,6 +1,6 @@
 import { text } from 'node:stream/consumers'
 import { GoKeyDbError } from '../../client/database/index.js'
-import { isObject, Nodes, parseObject } from '../../client/http/index.js'
+import { isObject, NodePool, parseObject } from '../../client/http/index.js'
 import type { ClientCertificate, Incoming, JsonObject } from '../../client/http/index.js'
 import { isLoopbackHost } from '../../net/sockets/index.js'
 
@@ -10,20 +10,20 @@ const TIMEOUT_MS = 10_000
 type Method = 'GET' | 'POST' | 'DELETE'
 
 /** A node's response. `body` is undefined unless it is a JSON object. */
-export interface NodeAnswer {
+export interface NodeResponse {
   readonly status: number
   readonly body: unknown
 }
 
-export interface WithToken {
+export interface ClientCredentials {
   /** Returns the token for each request. Undefined if the command was given none. */
   readonly token?: (() => string) | undefined
   readonly certificate?: ClientCertificate | undefined
 }
 
 /** An authentication or authorisation failure. Neither a retry nor another node helps. */
-export class AccessDenied extends Error {
-  override readonly name = 'AccessDenied'
+export class AccessDeniedError extends Error {
+  override readonly name = 'AccessDeniedError'
 }
 
 /**
@@ -34,7 +34,7 @@ export class NodeClient {
   readonly url: string
   readonly #command: string
   readonly #flags: readonly string[]
-  readonly #presented: WithToken
+  readonly #credentials: ClientCredentials
 
   /**
    * @param url `http://HOST:PORT` or `https://HOST:PORT`
@@ -42,8 +42,8 @@ export class NodeClient {
    * with another address
    * @param flags flags to include in that suggestion, so that the command has the same effect at the other address
    */
-  constructor(url: string, command: string, flags: readonly string[], presented: WithToken) {
-    this.#presented = presented
+  constructor(url: string, command: string, flags: readonly string[], credentials: ClientCredentials) {
+    this.#credentials = credentials
     this.url = url
     this.#command = command
     this.#flags = flags
@@ -51,23 +51,23 @@ export class NodeClient {
 
   /**
    * @param timeoutMs how long to wait for the response
-   * @throws {Error} if there is no response, and {AccessDenied}; the message says what to do
+   * @throws {Error} if there is no response, and {AccessDeniedError}; the message says what to do
    */
-  async ask(path: string, method: Method = 'GET', timeoutMs = TIMEOUT_MS, json?: object): Promise<NodeAnswer> {
-    const answer = await this.#send(path, method, AbortSignal.timeout(timeoutMs), json)
-    const denial = answer.status === 401 || answer.status === 403 ? refusalOf(answer.body) : undefined
-    if (denial !== undefined) throw new AccessDenied(`${this.url}: ${denial.message}`)
-    return answer
+  async request(path: string, method: Method = 'GET', timeoutMs = TIMEOUT_MS, json?: object): Promise<NodeResponse> {
+    const response = await this.#send(path, method, AbortSignal.timeout(timeoutMs), json)
+    const denial = response.status === 401 || response.status === 403 ? parseRejection(response.body) : undefined
+    if (denial !== undefined) throw new AccessDeniedError(`${this.url}: ${denial.message}`)
+    return response
   }
 
   /**
-   * Like `ask`, for a request that has to succeed.
+   * Like `request`, for a request that has to succeed.
    * @throws {Error} also with the node's reason if it rejects the request
    */
   async call(path: string, method: Method = 'GET', json?: object): Promise<JsonObject> {
-    const { status, body } = await this.ask(path, method, TIMEOUT_MS, json)
+    const { status, body } = await this.request(path, method, TIMEOUT_MS, json)
     if (status < 300 && isObject(body)) return body
-    throw refusalOf(body) ?? this.unexpectedAnswer(status)
+    throw parseRejection(body) ?? this.unexpectedResponse(status)
   }
 
   /**
@@ -80,8 +80,8 @@ export class NodeClient {
     method: Method = 'GET',
     body = ''
   ): Promise<Incoming> {
-    const { token, certificate } = this.#presented
-    const nodes = new Nodes({ urls: [this.url], token, certificate })
+    const { token, certificate } = this.#credentials
+    const nodes = new NodePool({ urls: [this.url], token, certificate })
     // No keep-alive, because the request is not retried if the node closes an idle connection at the wrong moment.
     const request = { method, path, body, headers: { ...headers, connection: 'close' } }
     try {
@@ -91,10 +91,10 @@ export class NodeClient {
     }
   }
 
-  async #send(path: string, method: Method, signal: AbortSignal, json: object | undefined): Promise<NodeAnswer> {
+  async #send(path: string, method: Method, signal: AbortSignal, json: object | undefined): Promise<NodeResponse> {
     const headers = json === undefined ? {} : { 'content-type': 'application/json' }
     try {
-      return await answerOf(await this.open(path, headers, signal, method, JSON.stringify(json)))
+      return await readResponse(await this.open(path, headers, signal, method, JSON.stringify(json)))
     } catch (error) {
       if (error instanceof GoKeyDbError) throw error
       const { message, code = '' } = (signal.aborted ? signal.reason : error) as NodeJS.ErrnoException
@@ -113,19 +113,19 @@ export class NodeClient {
    * @throws {Error} if there is no response, or the response does not come from a GoKeyDB node
    */
   async members<Member>(query: '' | '?verbose' = ''): Promise<readonly Member[]> {
-    const { status, body } = await this.ask(`/v1/members${query}`)
+    const { status, body } = await this.request(`/v1/members${query}`)
     if (status !== 200 || !isObject(body) || !Array.isArray(body['members']))
-      throw (status === 400 ? refusalOf(body) : undefined) ?? this.unexpectedAnswer(status)
+      throw (status === 400 ? parseRejection(body) : undefined) ?? this.unexpectedResponse(status)
     return body['members'] as readonly Member[]
   }
 
   /** The error for a response that does not come from a GoKeyDB node. */
-  unexpectedAnswer(status: number): Error {
+  unexpectedResponse(status: number): Error {
     return new Error(`${this.url} does not respond like a GoKeyDB node (HTTP ${status}); check the address`)
   }
 }
 
-export const answerOf = async (response: Incoming): Promise<NodeAnswer> => ({
+export const readResponse = async (response: Incoming): Promise<NodeResponse> => ({
   status: response.status,
   body: parseObject(await text(response.body))
 })
@@ -142,7 +142,7 @@ export const plainIfLocal = (url: string): string => (isLoopback(url) ? url.repl
  * Returns an error with the reason that a node gave for rejecting a request, or undefined if the response gives no
  * reason.
  */
-export function refusalOf(body: unknown): Error | undefined {
+export function parseRejection(body: unknown): Error | undefined {
   const error = isObject(body) ? body['error'] : undefined
   return isObject(error) && typeof error['message'] === 'string' ? new Error(error['message']) : undefined
 }

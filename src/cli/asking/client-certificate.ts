@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { certificateProblemOf } from '../../client/http/index.js'
+import { validateCertificate } from '../../client/http/index.js'
 import type { ClientCertificate } from '../../client/http/index.js'
 
 const VARIABLES = { cert: 'GOKEYDB_CLIENT_CERT', key: 'GOKEYDB_CLIENT_KEY' } as const
@@ -29,7 +29,7 @@ export function readClientCertificate(
     }
   }
   const certificate = { cert: read(VARIABLES.cert), key: read(VARIABLES.key) }
-  const problem = certificateProblemOf(certificate)
-  if (problem !== undefined) throw new Error(`${VARIABLES.cert}, ${VARIABLES.key}: ${problem}`)
+  const error = validateCertificate(certificate)
+  if (error !== undefined) throw new Error(`${VARIABLES.cert}, ${VARIABLES.key}: ${error}`)
   return certificate
 }

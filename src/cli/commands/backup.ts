@@ -1,9 +1,9 @@
 import { backUp, BackupError } from '../../client/backup/index.js'
 import { looksLikeAddress } from '../asking/addresses.js'
-import { BackupRun, CLUSTER_FLAGS, readCluster, readPaths, refuseTerminal } from '../data/backup-run.js'
+import { BackupCommandRunner, CLUSTER_FLAGS, readCluster, readPaths, rejectTerminal } from '../data/backup-run.js'
 import { lostFacts, lostLines } from '../data/lost-keys.js'
 import { jsonLine } from '../output/escapes.js'
-import { countText, sizeText } from '../output/text.js'
+import { countText, formatSize } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 
 export const backupCommand = defineCommand({
@@ -30,21 +30,21 @@ See docs/how-to/backup.md.`,
   parse(args) {
     const [path = '', ...extra] = readPaths(args, 'stdout')
     for (const word of extra)
-      args.refuse(word, `is one argument too many; name the node to contact with --url; ${args.usage}`)
+      args.reject(word, `is one argument too many; name the node to contact with --url; ${args.usage}`)
     // An address mistaken for a file name would back up whichever cluster is at the default address.
     if (looksLikeAddress(path))
-      args.refuse(
+      args.reject(
         path,
         `looks like a node's address, which goes after --url; for a file with this name, write ./${path}; ${args.usage}`
       )
     if (path === '-' && args.has('resume'))
-      args.refuse('--resume', 'needs a file: what went to stdout cannot be continued')
+      args.reject('--resume', 'needs a file: what went to stdout cannot be continued')
     const flags = { resume: args.has('resume'), skipLost: args.has('skip-lost'), json: args.has('json') }
     return { path, bases: args.texts('base'), ...flags, ...readCluster(args) }
   },
   run: ({ path, bases, resume, skipLost, json, ...cluster }, context) =>
-    new BackupRun(context).perform(async (run) => {
-      refuseTerminal([path], context.stdio.stdout)
+    new BackupCommandRunner(context).perform(async (run) => {
+      rejectTerminal([path], context.stdio.stdout)
       const print = async (bytes: Buffer): Promise<void> => {
         if (!(await run.streams.print(bytes))) throw new BackupError('the reader of stdout has ended')
       }
@@ -52,7 +52,7 @@ See docs/how-to/backup.md.`,
       const saved = await backUp(await run.connect(cluster), run.files, request, run.progress)
       const changes = bases.length === 0 ? '' : `${countText(saved.recordCount, 'change')} among `
       const what = `${changes}${countText(saved.keyCount, 'key')} of ${countText(saved.partitionCount, 'partition')}`
-      const where = `${path === '-' ? 'stdout' : path}, ${sizeText(saved.sizeBytes)}`
+      const where = `${path === '-' ? 'stdout' : path}, ${formatSize(saved.sizeBytes)}`
       const { keyCount, recordCount, partitionCount, sizeBytes, lost } = saved
       const changeCount = bases.length === 0 ? null : recordCount
       const lines = json

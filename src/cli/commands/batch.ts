@@ -1,13 +1,13 @@
 import { isUtf8 } from 'node:buffer'
-import { bytesIn, errorIn, isObject, stepJson } from '../../client/http/index.js'
+import { readBytes, parseError, isObject, stepJson } from '../../client/http/index.js'
 import type { JsonObject } from '../../client/http/index.js'
 import { defineDataCommand } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
-import { printWritten, refusal } from '../data/session.js'
+import { printWritten, reportFailure } from '../data/session.js'
 import type { Session } from '../data/session.js'
-import { conflictText, FENCED_FLAG, fenceOf, sendBatch } from '../data/writes.js'
+import { conflictText, FENCED_FLAG, readFence, sendBatch } from '../data/writes.js'
 import type { Condition } from '../data/writes.js'
-import { escapedText, jsonLine } from '../output/escapes.js'
+import { escapeBytes, jsonLine } from '../output/escapes.js'
 import type { Source } from '../output/streams.js'
 import { Table } from '../output/table.js'
 import type { Cell } from '../output/table.js'
@@ -32,7 +32,7 @@ above 0:
   completes: 'file',
   flags: { fenced: FENCED_FLAG, json: JSON_FLAG },
   wordCountMax: 1,
-  parse: (args) => ({ source: { file: args.words[0] ?? '-' }, conditions: fenceOf(args) }),
+  parse: (args) => ({ source: { file: args.words[0] ?? '-' }, conditions: readFence(args) }),
   run: batch
 })
 
@@ -47,33 +47,33 @@ async function batch({ source, conditions }: BatchAction, session: Session): Pro
   const allChecks = [...(checks as unknown[]), ...conditions.map(({ check }) => stepJson(check))]
   const operations = objectsOf(given['operations'])
   const kind = operations.every(({ op }) => op === 'get') ? 'read' : atomic === false ? 'once' : 'atomic'
-  const { status, answer } = await sendBatch(
+  const { status, response } = await sendBatch(
     session,
     { ...given, db, checks: allChecks.length > 0 ? allChecks : undefined },
     kind
   )
   if (status === 412) {
-    const check = Number(answer['check'])
-    return refusal(
+    const check = Number(response['check'])
+    return reportFailure(
       session,
       EXIT.conflict,
-      conflictText(conditions[check - checks.length]?.flag ?? `check ${check}`, Number(answer['revision'])),
-      answer
+      conflictText(conditions[check - checks.length]?.flag ?? `check ${check}`, Number(response['revision'])),
+      response
     )
   }
-  const results = objectsOf(answer['results'])
+  const results = objectsOf(response['results'])
   const rows = operations.map((operation, index) => [
     String(operation['op']),
-    escapedText(Buffer.from(bytesIn(operation, 'key') ?? '')),
-    ...resultCells(results[index], answer)
+    escapeBytes(Buffer.from(readBytes(operation, 'key') ?? '')),
+    ...resultCells(results[index], response)
   ])
   await printWritten(
     session,
-    session.json ? jsonLine(answer) : new Table(['OPERATION', 'KEY', 'REVISION', 'RESULT']).text(rows)
+    session.json ? jsonLine(response) : new Table(['OPERATION', 'KEY', 'REVISION', 'RESULT']).text(rows)
   )
-  const errors = results.flatMap((result) => errorIn(result) ?? [])
+  const errors = results.flatMap((result) => parseError(result) ?? [])
   if (errors.length === 0) return EXIT.done
-  session.streams.tell(
+  session.streams.printMessage(
     `${errors.length} of ${operations.length} operations failed; the others hold, because the batch is not atomic`
   )
   return errors.some(({ outcome }) => outcome === 'unknown') ? EXIT.unknown : EXIT.partly
@@ -81,13 +81,13 @@ async function batch({ source, conditions }: BatchAction, session: Session): Pro
 
 function parseBatch(bytes: Buffer): JsonObject {
   if (!isUtf8(bytes)) throw new Error('the batch is not UTF-8; write such values in base64, with "encoding":"base64"')
-  const refuseRounded = (field: string, value: unknown): unknown => {
+  const rejectRounded = (field: string, value: unknown): unknown => {
     if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
       throw new Error(`"${field}" is too large for a number; write it in quotes`)
     return value
   }
   try {
-    const parsed: unknown = JSON.parse(bytes.toString(), refuseRounded)
+    const parsed: unknown = JSON.parse(bytes.toString(), rejectRounded)
     if (isObject(parsed)) return parsed
     throw new Error('it must be an object with "operations"')
   } catch (error) {
@@ -98,14 +98,14 @@ function parseBatch(bytes: Buffer): JsonObject {
 const objectsOf = (list: unknown): JsonObject[] =>
   Array.isArray(list) ? list.map((item) => (isObject(item) ? item : {})) : []
 
-function resultCells(result: JsonObject | undefined, answer: JsonObject): [revision: string, result: Cell] {
-  const revision = result?.['revision'] ?? answer['revision']
+function resultCells(result: JsonObject | undefined, response: JsonObject): [revision: string, result: Cell] {
+  const revision = result?.['revision'] ?? response['revision']
   const revisionCell = typeof revision === 'number' ? String(revision) : '-'
   if (result === undefined || result['resultLost'] === true) return [revisionCell, '(done, but the response was lost)']
-  const error = errorIn(result)
+  const error = parseError(result)
   if (result['missing'] === true || result['deleted'] === false) return ['-', '(no such key)']
-  if (error !== undefined) return ['-', `(failed: ${escapedText(Buffer.from(error.message))})`]
-  if (typeof result['type'] === 'string') return [revisionCell, `(${escapedText(Buffer.from(result['type']))})`]
-  const value = bytesIn(result, 'value')
+  if (error !== undefined) return ['-', `(failed: ${escapeBytes(Buffer.from(error.message))})`]
+  if (typeof result['type'] === 'string') return [revisionCell, `(${escapeBytes(Buffer.from(result['type']))})`]
+  const value = readBytes(result, 'value')
   return [revisionCell, value === undefined ? '(done)' : Buffer.from(value)]
 }

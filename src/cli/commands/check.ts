@@ -1,9 +1,9 @@
 import { messageOf } from '../../base/index.js'
 import { isObject } from '../../client/http/index.js'
 import type { Health, Json, Severity } from '../../overview/index.js'
-import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
-import { NodeClient, refusalOf } from '../asking/ask-node.js'
-import type { NodeAnswer, WithToken } from '../asking/ask-node.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { NodeClient, parseRejection } from '../asking/ask-node.js'
+import type { NodeResponse, ClientCredentials } from '../asking/ask-node.js'
 import { finish } from '../output/closed-output.js'
 import type { Outcome } from '../output/closed-output.js'
 import { jsonLine, oneLine } from '../output/escapes.js'
@@ -42,22 +42,22 @@ See docs/how-to/health-checks.md.`,
     json: args.has('json'),
     timeoutMs: args.ms('timeout', 100, 600_000) ?? CHECK_TIMEOUT_MS_DEFAULT
   }),
-  run: async (line, { present }) =>
-    finish(await checkCluster({ ...line, url: await firstAnswering(line.urls) }, present))
+  run: async (line, { getCredentials }) =>
+    finish(await checkCluster({ ...line, url: await findResponsiveNode(line.urls) }, getCredentials))
 })
 
 /**
  * `gokeydb check`. It never rejects: any failure to get the health report gives the status `unknown`.
- * @param present reads the token and the certificate
+ * @param getCredentials reads the token and the certificate
  */
 export async function checkCluster(
   { url, json, timeoutMs }: { readonly url: string; readonly json: boolean; readonly timeoutMs: number },
-  present: () => Promise<WithToken>
+  getCredentials: () => Promise<ClientCredentials>
 ): Promise<Outcome> {
   let verdict: Verdict
   try {
-    const node = new NodeClient(url, 'check', json ? ['--json'] : [], await present())
-    verdict = healthIn(await node.ask('/v1/health', 'GET', timeoutMs), node)
+    const node = new NodeClient(url, 'check', json ? ['--json'] : [], await getCredentials())
+    verdict = parseHealth(await node.request('/v1/health', 'GET', timeoutMs), node)
   } catch (error) {
     verdict = { status: 'unknown', summary: messageOf(error), findings: [] }
   }
@@ -67,12 +67,12 @@ export async function checkCluster(
 }
 
 /** Extracts the health report from a response to `GET /v1/health`. @throws {Error} if there is none */
-export function healthIn({ status, body }: NodeAnswer, node: NodeClient): Json<Health> {
+export function parseHealth({ status, body }: NodeResponse, node: NodeClient): Json<Health> {
   if (status === 200 && isHealth(body)) return body
-  const refusal = refusalOf(body)
-  if (refusal === undefined) throw node.unexpectedAnswer(status)
-  if (status !== 503) throw new Error(`${node.url}: ${refusal.message}`)
-  const what = `${node.url}: ${refusal.message}`
+  const rejection = parseRejection(body)
+  if (rejection === undefined) throw node.unexpectedResponse(status)
+  if (status !== 503) throw new Error(`${node.url}: ${rejection.message}`)
+  const what = `${node.url}: ${rejection.message}`
   return {
     status: 'critical',
     summary: what,

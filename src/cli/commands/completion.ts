@@ -16,7 +16,7 @@ export const completionCommand = defineCommand({
   parse(args) {
     const shell = args.words.length === 1 ? SHELLS.find((known) => known === args.words[0]) : undefined
     if (shell === undefined)
-      args.refuse('completion', `takes the name of one shell: gokeydb completion ${SHELLS.join('|')}`)
+      args.reject('completion', `takes the name of one shell: gokeydb completion ${SHELLS.join('|')}`)
     return { shell: shell ?? 'bash' }
   },
   run: ({ shell }, { commands }) => completionScript(shell, commands)
@@ -49,7 +49,7 @@ const wordsOf = (command: CommandInfo): readonly string[] => [
  * Bash splits `--flag=value` into three arguments: `--flag`, `=` and `value`.
  * @param otherCommand completes the command line that begins after the first `count` words of `typed`
  */
-function decision(commands: CommandTable, offers: Offers, otherCommand: string): string {
+function renderSharedLogic(commands: CommandTable, offers: Offers, otherCommand: string): string {
   const names = Object.keys(commands)
   const completing = (what: CommandInfo['completes']): string[] =>
     names.filter((name) => commands[name]?.completes === what)
@@ -86,7 +86,7 @@ function bash(commands: CommandTable): string {
   return `_gokeydb () {
   local current=\${COMP_WORDS[COMP_CWORD]#=} typed=("\${COMP_WORDS[@]:1:COMP_CWORD-1}")
   COMPREPLY=()
-${decision(commands, { files: paths('-f'), directories: paths('-d'), nothing: ':', words: (words) => reply(`-W '${words.join(' ')}'`) }, otherCommand)}
+${renderSharedLogic(commands, { files: paths('-f'), directories: paths('-d'), nothing: ':', words: (words) => reply(`-W '${words.join(' ')}'`) }, otherCommand)}
 }
 complete -F _gokeydb gokeydb
 `
@@ -99,7 +99,7 @@ function zsh(commands: CommandTable): string {
   local -a typed
   typed=("\${(@)words[2,CURRENT-1]}")
   if (( ! $typed[(Ie)--] )) && compset -P 1 '-*='; then typed+=("\${IPREFIX%=}"); fi
-${decision(commands, { files: '_files', directories: '_files -/', nothing: ':', words: (words) => `compadd -- ${words.join(' ')}` }, otherCommand)}
+${renderSharedLogic(commands, { files: '_files', directories: '_files -/', nothing: ':', words: (words) => `compadd -- ${words.join(' ')}` }, otherCommand)}
 }
 (( $+functions[compdef] )) || { autoload -Uz compinit && compinit }
 compdef _gokeydb gokeydb

@@ -1,8 +1,8 @@
 import { isObject } from '../../client/http/index.js'
-import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
-import type { WithToken } from '../asking/ask-node.js'
-import { jsonText, tableText, UNKNOWN } from '../output/text.js'
+import type { ClientCredentials } from '../asking/ask-node.js'
+import { jsonText, formatTable, UNKNOWN } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
@@ -39,20 +39,21 @@ export const configCommand = defineCommand({
 queried node's file differs.`,
   flags: { ...ONE_NODE_FLAGS, json: JSON_FLAG },
   parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
-  run: async ({ urls, json }, { present }) => configText(await firstAnswering(urls), { json, ...(await present()) })
+  run: async ({ urls, json }, { getCredentials }) =>
+    fetchConfigText(await findResponsiveNode(urls), { json, ...(await getCredentials()) })
 })
 
 /**
  * Queries the node at `url` for the cluster's settings, and renders them as tables with explanations, or as JSON.
  * @throws {Error} if the node does not respond, or cannot serve the request; the message says what to do
  */
-export async function configText(
+export async function fetchConfigText(
   url: string,
-  { json, ...presented }: WithToken & { readonly json: boolean }
+  { json, ...credentials }: ClientCredentials & { readonly json: boolean }
 ): Promise<string> {
-  const node = new NodeClient(url, 'config', json ? ['--json'] : [], presented)
+  const node = new NodeClient(url, 'config', json ? ['--json'] : [], credentials)
   const body: unknown = await node.call('/v1/cluster/config?timeout=3000')
-  if (!isSettings(body)) throw node.unexpectedAnswer(200)
+  if (!isSettings(body)) throw node.unexpectedResponse(200)
   return json ? jsonText(body) : renderConfig(body, url.replace('http://', ''))
 }
 
@@ -95,8 +96,8 @@ export function renderConfig({ node, confirmed, changing, settings, requests }: 
     )
   ]
   return [
-    tableText([['THE CLUSTER FOLLOWS', 'FROM', 'MAP VERSION'], ...followed]),
-    ...(others.length === 0 ? [] : [tableText([['OTHER REQUESTS', 'FROM', 'MAP VERSION', 'OUTCOME'], ...others])]),
+    formatTable([['THE CLUSTER FOLLOWS', 'FROM', 'MAP VERSION'], ...followed]),
+    ...(others.length === 0 ? [] : [formatTable([['OTHER REQUESTS', 'FROM', 'MAP VERSION', 'OUTCOME'], ...others])]),
     ...(notes.length === 0 ? [] : [notes.join('')])
   ].join('\n')
 }

@@ -1,22 +1,22 @@
 import { messageOf } from '../../base/index.js'
 import { dialableIp, parseConfig } from '../../config/index.js'
-import { endpointText, firstAnswering, ONE_NODE_FLAGS, readNodes, urlsOf } from '../asking/addresses.js'
+import { endpointText, findResponsiveNode, ONE_NODE_FLAGS, readNodes, readUrls } from '../asking/addresses.js'
 import type { Endpoint } from '../asking/addresses.js'
-import { AccessDenied, NodeClient, plainIfLocal } from '../asking/ask-node.js'
+import { AccessDeniedError, NodeClient, plainIfLocal } from '../asking/ask-node.js'
 import { PLUGIN_EXIT } from './check.js'
-import { clockDiagnosis } from '../doctor/clock.js'
-import { configurationDiagnoses, invalid, secretFileDiagnoses } from '../doctor/configuration.js'
-import { diagnosesOf, reportOf } from '../doctor/diagnosis.js'
+import { diagnoseClock } from '../doctor/clock.js'
+import { diagnoseConfiguration, invalid, diagnoseSecretFiles } from '../doctor/configuration.js'
+import { createDiagnosisFactories, renderReport } from '../doctor/diagnosis.js'
 import type { Diagnosis } from '../doctor/diagnosis.js'
-import { diskDiagnoses, examineInTime } from '../doctor/disk.js'
-import { lanDiagnoses } from '../doctor/lan.js'
+import { diagnoseDisk, examineInTime } from '../doctor/disk.js'
+import { diagnoseLan } from '../doctor/lan.js'
 import type { Machine } from '../doctor/machine.js'
-import { DIALS_MAX, portDiagnoses, reachDiagnoses } from '../doctor/network.js'
-import { contact, runningDiagnoses } from '../doctor/running-node.js'
+import { DIALS_MAX, diagnosePorts, diagnoseReachability } from '../doctor/network.js'
+import { contact, diagnoseRunningNode } from '../doctor/running-node.js'
 import type { Contact } from '../doctor/running-node.js'
 import { finish } from '../output/closed-output.js'
 import type { Outcome } from '../output/closed-output.js'
-import type { Arguments } from '../parsing/arguments.js'
+import type { ArgumentReader } from '../parsing/arguments.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 import { readOptions, START_FLAGS } from '../start/options.js'
@@ -31,7 +31,7 @@ const NODE_JS_MIN = [20, 19] as const
  * The target of the checks: a running node, perhaps with its data directory, or the options with which a node is
  * started. `isUnnamed`: no flag or file describes a node, so any node that runs at the default port is meant.
  */
-type Patient =
+type Target =
   | { readonly urls: readonly string[]; readonly directory: string | undefined }
   | { readonly options: Options; readonly isUnnamed: boolean }
 
@@ -54,34 +54,34 @@ Exit codes: 0 ok, 1 warning, 2 critical, 3 bad usage.`,
     json: JSON_FLAG
   },
   usageExitCode: PLUGIN_EXIT.unknown,
-  parse: (args) => ({ patient: readPatient(args), json: args.has('json') }),
-  run: async (line, { machine, present }) => finish(await runDoctor(line, await machine(present)))
+  parse: (args) => ({ target: readTarget(args), json: args.has('json') }),
+  run: async (line, { machine, getCredentials }) => finish(await runDoctor(line, await machine(getCredentials)))
 })
 
 /** Flags that describe a node take precedence over `GOKEYDB_URL`. */
-function readPatient(args: Arguments): Patient {
+function readTarget(args: ArgumentReader): Target {
   const startFlags = args.flagNames.filter((name) => name in START_FLAGS && name !== 'data')
   const isNamed = args.words.length > 0 || args.has('url')
-  if (!isNamed && (startFlags.length > 0 || urlsOf(args).length === 0)) {
+  if (!isNamed && (startFlags.length > 0 || readUrls(args).length === 0)) {
     const options = readOptions(args)
     return { options, isUnnamed: startFlags.length === 0 && !args.has('data') && options.config === undefined }
   }
   for (const name of startFlags)
-    args.refuse(`--${name}`, 'describes a node that is to start; give either such flags or an address')
+    args.reject(`--${name}`, 'describes a node that is to start; give either such flags or an address')
   return { urls: readNodes(args), directory: args.texts('data')[0] ?? args.variable('GOKEYDB_DATA') }
 }
 
 /** `gokeydb doctor`. It changes nothing, and every check has a timeout. */
 export async function runDoctor(
-  { patient, json }: { readonly patient: Patient; readonly json: boolean },
+  { target, json }: { readonly target: Target; readonly json: boolean },
   machine: Machine
 ): Promise<Outcome> {
   const found =
-    'options' in patient
-      ? await byOptions(patient.options, patient.isUnnamed, machine)
-      : await byAddress(await firstAnswering(patient.urls), patient.directory, machine)
+    'options' in target
+      ? await diagnoseOptions(target.options, target.isUnnamed, machine)
+      : await diagnoseAddress(await findResponsiveNode(target.urls), target.directory, machine)
   // Removes duplicates: the node and the doctor may both report an expiring certificate.
-  return reportOf(
+  return renderReport(
     [
       runtimeDiagnosis(machine),
       ...found.filter(
@@ -93,7 +93,7 @@ export async function runDoctor(
 }
 
 function runtimeDiagnosis({ version }: Machine): Diagnosis {
-  const { ok, critical } = diagnosesOf('versions')
+  const { ok, critical } = createDiagnosisFactories('versions')
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
   const what = `This is GoKeyDB ${version} on Node.js ${process.versions.node}.`
   return major > NODE_JS_MIN[0] || (major === NODE_JS_MIN[0] && minor >= NODE_JS_MIN[1])
@@ -101,52 +101,55 @@ function runtimeDiagnosis({ version }: Machine): Diagnosis {
     : critical('runtime_old', what, `Install Node.js ${NODE_JS_MIN.join('.')} or newer.`)
 }
 
-async function byAddress(url: string, directory: string | undefined, machine: Machine): Promise<Diagnosis[]> {
+async function diagnoseAddress(url: string, directory: string | undefined, machine: Machine): Promise<Diagnosis[]> {
   const disk =
     directory === undefined
       ? [
-          diagnosesOf('disk').skipped(
+          createDiagnosisFactories('disk').skipped(
             'directory',
             'Permissions and fsync were not looked at.',
             "Run this on the node's machine, with --data and its directory."
           )
         ]
-      : [...diskDiagnoses(directory, await examineInTime(directory, machine))]
+      : [...diagnoseDisk(directory, await examineInTime(directory, machine))]
   try {
     return [
-      ...(await runningDiagnoses(
-        await contact(new NodeClient(url, 'doctor', [], await machine.present(true)), machine),
+      ...(await diagnoseRunningNode(
+        await contact(new NodeClient(url, 'doctor', [], await machine.getCredentials(true)), machine),
         machine
       )),
       ...disk
     ]
   } catch (error) {
     return [
-      notAsked(error, 'If the node does not start, run "gokeydb doctor" on its machine with the flags that start it.'),
+      notQueried(
+        error,
+        'If the node does not start, run "gokeydb doctor" on its machine with the flags that start it.'
+      ),
       ...disk
     ]
   }
 }
 
-const notAsked = (error: unknown, next: string): Diagnosis =>
-  error instanceof AccessDenied
-    ? diagnosesOf('ports').critical(
+const notQueried = (error: unknown, next: string): Diagnosis =>
+  error instanceof AccessDeniedError
+    ? createDiagnosisFactories('ports').critical(
         'access_denied',
         messageOf(error),
         "Set GOKEYDB_TOKEN, or run this as the node's user with its --data."
       )
-    : diagnosesOf('ports').critical('no_response', messageOf(error), next)
+    : createDiagnosisFactories('ports').critical('no_response', messageOf(error), next)
 
-async function byOptions(options: Options, isUnnamed: boolean, machine: Machine): Promise<Diagnosis[]> {
+async function diagnoseOptions(options: Options, isUnnamed: boolean, machine: Machine): Promise<Diagnosis[]> {
   const resolved = resolveStart(options, machine.readFile)
-  if (!resolved.ok) return resolved.problems.map(invalid)
+  if (!resolved.ok) return resolved.errors.map(invalid)
   const { settings, secretFiles } = resolved
   const facts = await examineInTime(settings.dataDirectory, machine)
   const own = [
-    ...configurationDiagnoses(settings, options.config, machine),
-    ...secretFileDiagnoses(secretFiles, machine),
-    ...(await lanDiagnoses(settings, machine)),
-    ...diskDiagnoses(settings.dataDirectory, facts)
+    ...diagnoseConfiguration(settings, options.config, machine),
+    ...diagnoseSecretFiles(secretFiles, machine),
+    ...(await diagnoseLan(settings, machine)),
+    ...diagnoseDisk(settings.dataDirectory, facts)
   ]
   const holder = facts !== undefined && 'holder' in facts ? facts.holder : undefined
   // A node in a container has written a process id that means nothing here, so any node that has been started is looked
@@ -156,22 +159,22 @@ async function byOptions(options: Options, isUnnamed: boolean, machine: Machine)
       ? await contactOwn(settings, machine).catch((error: unknown) => new Error('no contact', { cause: error }))
       : undefined
   if (reached !== undefined && !(reached instanceof Error) && (await isOwn(reached, settings, machine)))
-    return [...own, ...(await runningDiagnoses(reached, machine))]
+    return [...own, ...(await diagnoseRunningNode(reached, machine))]
   // The running node has another data directory, such as one of `gokeydb local`.
-  if (isUnnamed && reached !== undefined && (!(reached instanceof Error) || reached.cause instanceof AccessDenied))
-    return byAddress(ownUrl(settings), undefined, machine)
+  if (isUnnamed && reached !== undefined && (!(reached instanceof Error) || reached.cause instanceof AccessDeniedError))
+    return diagnoseAddress(ownUrl(settings), undefined, machine)
   const [ports, reach, clock] = await Promise.all([
-    portDiagnoses(settings),
-    reachDiagnoses(settings, machine),
-    clockDiagnosis(otherNodes(options, settings, machine), machine)
+    diagnosePorts(settings),
+    diagnoseReachability(settings, machine),
+    diagnoseClock(otherNodes(options, settings, machine), machine)
   ])
   if (holder === undefined) return [...own, ...ports, ...reach, clock]
-  const { critical, warning } = diagnosesOf('disk')
+  const { critical, warning } = createDiagnosisFactories('disk')
   const isListening = ports.some(({ code }) => code === 'port_in_use') && reached instanceof Error
   if (isListening)
     return [
       ...own,
-      notAsked(
+      notQueried(
         reached.cause,
         `Process ${holder} has the data directory. Look at its log: it may be starting, or frozen.`
       ),
@@ -194,14 +197,16 @@ const ownUrl = ({ httpHost, httpPort, tls }: StartSettings): string =>
 /** The node's key is used only if the node requires a token. */
 async function contactOwn(settings: StartSettings, machine: Machine): Promise<Contact> {
   const url = ownUrl(settings)
-  const presented = await machine.present(false)
+  const credentials = await machine.getCredentials(false)
   try {
-    return await contact(new NodeClient(url, 'doctor', [], presented), machine)
+    return await contact(new NodeClient(url, 'doctor', [], credentials), machine)
   } catch (error) {
     const token =
-      error instanceof AccessDenied ? await machine.keyProofs(settings.dataDirectory).catch(() => undefined) : undefined
+      error instanceof AccessDeniedError
+        ? await machine.keyProofs(settings.dataDirectory).catch(() => undefined)
+        : undefined
     if (token === undefined) throw error
-    return await contact(new NodeClient(url, 'doctor', [], { ...presented, token }), machine)
+    return await contact(new NodeClient(url, 'doctor', [], { ...credentials, token }), machine)
   }
 }
 

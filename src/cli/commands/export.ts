@@ -1,11 +1,11 @@
 import { DATABASE_MAX } from '../../../protocols/kv/index.js'
 import { exportKeys } from '../../client/transfer/index.js'
 import { looksLikeAddress } from '../asking/addresses.js'
-import { BackupRun, CLUSTER_FLAGS, readCluster } from '../data/backup-run.js'
+import { BackupCommandRunner, CLUSTER_FLAGS, readCluster } from '../data/backup-run.js'
 import { ESCAPED_FLAG } from '../data/data-command.js'
 import { lostFacts, lostLines } from '../data/lost-keys.js'
 import { jsonLine } from '../output/escapes.js'
-import { countText, sizeText } from '../output/text.js'
+import { countText, formatSize } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 
 export const exportCommand = defineCommand({
@@ -29,15 +29,15 @@ Exit codes: 0 done, or the reader of stdout has ended, 1 failed, 2 bad usage.`,
   },
   parse(args) {
     const [path = '-', ...extra] = args.words
-    for (const word of extra) args.refuse(word, `is one argument too many; ${args.usage}`)
-    if (path === '') args.refuse('export', `needs the name of a file, or none for stdout; ${args.usage}`)
+    for (const word of extra) args.reject(word, `is one argument too many; ${args.usage}`)
+    if (path === '') args.reject('export', `needs the name of a file, or none for stdout; ${args.usage}`)
     if (looksLikeAddress(path) || path.includes('://'))
-      args.refuse(path, `looks like an address; a node's goes after --url, and the keys go to a file; ${args.usage}`)
-    const selection = { database: args.whole('db', 0, DATABASE_MAX), prefix: args.allBytes('prefix')[0] }
+      args.reject(path, `looks like an address; a node's goes after --url, and the keys go to a file; ${args.usage}`)
+    const selection = { database: args.integer('db', 0, DATABASE_MAX), prefix: args.allBytes('prefix')[0] }
     return { path, selection, skipLost: args.has('skip-lost'), json: args.has('json'), ...readCluster(args) }
   },
   run: ({ path, selection, skipLost, json, ...cluster }, context) =>
-    new BackupRun(context).perform(async (run) => {
+    new BackupCommandRunner(context).perform(async (run) => {
       let [hasPrinted, isClosed] = [false, false]
       const print = async (bytes: Buffer): Promise<void> => {
         run.progress.clear()
@@ -58,7 +58,7 @@ Exit codes: 0 done, or the reader of stdout has ended, 1 failed, 2 bad usage.`,
       const lines = json
         ? [jsonLine({ file: path, keyCount, sizeBytes, ...lostFacts(lost) }).trimEnd()]
         : [
-            `exported ${countText(keyCount, 'key')} ${run.took}: ${path === '-' ? 'stdout' : path}, ${sizeText(sizeBytes)}`,
+            `exported ${countText(keyCount, 'key')} ${run.took}: ${path === '-' ? 'stdout' : path}, ${formatSize(sizeBytes)}`,
             ...lostLines(lost, false, 'export')
           ]
       for (const line of lines) run.say(line, path === '-' ? 'stderr' : 'stdout')

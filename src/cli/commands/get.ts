@@ -1,10 +1,10 @@
 import { isUtf8 } from 'node:buffer'
 import { wrongType } from '../../client/database/index.js'
 import { entryLine } from '../../client/transfer/index.js'
-import { defineDataCommand, ESCAPED_FLAG, keyOf } from '../data/data-command.js'
+import { defineDataCommand, ESCAPED_FLAG, readKey } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
-import { missing } from '../data/session.js'
-import { escapedText, harmlessText } from '../output/escapes.js'
+import { reportMissing } from '../data/session.js'
+import { escapeBytes, sanitizeText } from '../output/escapes.js'
 
 export const getCommand = defineDataCommand({
   usage: 'get KEY',
@@ -13,16 +13,16 @@ export const getCommand = defineDataCommand({
 a line break at the end. A collection is an error, but --json prints its type.`,
   flags: { escaped: ESCAPED_FLAG, json: { help: 'prints JSON with the value, its revision and its expiry' } },
   wordCountMax: 1,
-  parse: (args) => ({ key: keyOf(args, args.words[0]) }),
+  parse: (args) => ({ key: readKey(args, args.words[0]) }),
   async run({ key }, session) {
     const { db, json, streams } = session
     const entry = await db.bytes().byteKeys().getEntry(key)
-    if (entry === undefined) return missing(session, key)
+    if (entry === undefined) return reportMissing(session, key)
     if (entry.type !== undefined && !json) throw wrongType(key, entry.type)
     const value = Buffer.from(entry.value ?? '')
     if (json) await streams.print(entryLine({ ...entry, expiresAtMs: entry.expiresAt }))
     else if (streams.isTerminal)
-      await streams.print(`${isUtf8(value) ? harmlessText(value.toString().replace(/\n$/, '')) : escapedText(value)}\n`)
+      await streams.print(`${isUtf8(value) ? sanitizeText(value.toString().replace(/\n$/, '')) : escapeBytes(value)}\n`)
     else await streams.print(value)
     return EXIT.done
   }

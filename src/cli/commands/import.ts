@@ -1,14 +1,14 @@
 import { readFile } from 'node:fs/promises'
 import { DATABASE_MAX } from '../../../protocols/kv/index.js'
-import { certificateProblemOf } from '../../client/http/index.js'
+import { validateCertificate } from '../../client/http/index.js'
 import type { ClientCertificate } from '../../client/http/index.js'
 import { importKeys, parseSource, PASSWORD_VARIABLE } from '../../client/transfer/index.js'
 import type { Source } from '../../client/transfer/index.js'
 import { looksLikeAddress } from '../asking/addresses.js'
-import { BackupRun, CLUSTER_FLAGS, readCluster } from '../data/backup-run.js'
+import { BackupCommandRunner, CLUSTER_FLAGS, readCluster } from '../data/backup-run.js'
 import { ESCAPED_FLAG } from '../data/data-command.js'
 import { ImportReport } from '../data/import-report.js'
-import type { Arguments } from '../parsing/arguments.js'
+import type { ArgumentReader } from '../parsing/arguments.js'
 import { defineCommand } from '../parsing/command.js'
 
 const TLS_FLAGS = ['source-ca', 'source-cert', 'source-key'] as const
@@ -42,13 +42,13 @@ Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway
   },
   parse(args) {
     const source = readSource(args)
-    const database = args.whole('db', 0, DATABASE_MAX)
+    const database = args.integer('db', 0, DATABASE_MAX)
     if (database !== undefined && source?.hasManyDatabases === true)
-      args.refuse('--db', 'says where the keys go, and would mix all databases; name the one to read: redis://HOST/0')
+      args.reject('--db', 'says where the keys go, and would mix all databases; name the one to read: redis://HOST/0')
     for (const name of TLS_FLAGS.filter((each) => args.has(each) && source?.isTls === false))
-      args.refuse(`--${name}`, 'needs a source with TLS: rediss:// or etcds://')
+      args.reject(`--${name}`, 'needs a source with TLS: rediss:// or etcds://')
     if (args.has('source-cert') !== args.has('source-key'))
-      args.refuse('--source-cert', 'and --source-key are given together')
+      args.reject('--source-cert', 'and --source-key are given together')
     return {
       source: source as Source,
       selection: { database, prefix: args.allBytes('prefix')[0] ?? Buffer.alloc(0) },
@@ -60,30 +60,30 @@ Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway
     }
   },
   run: ({ source, selection, tlsPaths, replace, dryRun, json, ...address }, context) =>
-    new BackupRun(context).perform(async (run) => {
+    new BackupCommandRunner(context).perform(async (run) => {
       const { stdin } = context.stdio
       const report = new ImportReport(run, { source: source.name, replace, dryRun, json })
-      const { note, onRefusal } = report
+      const { note, onRejection } = report
       const tls = await readTls(tlsPaths)
       const cluster = dryRun ? undefined : await run.connect(address)
       // A wrong address or token shows before the source is read, and while it is certain that nothing has changed.
-      await cluster?.ask({ method: 'GET', path: '/v1/rights', effect: 'read' })
+      await cluster?.request({ method: 'GET', path: '/v1/rights', effect: 'read' })
       if (source.name === 'stdin' && stdin.isTTY === true) note('reading lines from the terminal; Ctrl-D ends it')
       const batches = source.read({ ...selection, ...tls, stdin, timeoutMs: address.timeoutMs, note })
-      return report.finish(await importKeys(batches, { cluster, replace, onRefusal }, run.progress))
+      return report.finish(await importKeys(batches, { cluster, replace, onRejection }, run.progress))
     })
 })
 
 /** No message quotes the source, which may have a password. */
-function readSource(args: Arguments): Source | undefined {
+function readSource(args: ArgumentReader): Source | undefined {
   const [text = '', ...extra] = args.words
-  if (text === '') return args.refuse('import', `needs an address, a directory, a file, or - for stdin; ${args.usage}`)
+  if (text === '') return args.reject('import', `needs an address, a directory, a file, or - for stdin; ${args.usage}`)
   if (extra.length > 0)
-    return args.refuse('import', `takes one source; name the node to contact with --url; ${args.usage}`)
+    return args.reject('import', `takes one source; name the node to contact with --url; ${args.usage}`)
   if (looksLikeAddress(text))
-    return args.refuse('SOURCE', "a source's address begins with redis:// or etcd://, and a node's goes after --url")
+    return args.reject('SOURCE', "a source's address begins with redis:// or etcd://, and a node's goes after --url")
   const source = parseSource(text, args.variable(PASSWORD_VARIABLE))
-  return typeof source === 'string' ? args.refuse('SOURCE', source) : source
+  return typeof source === 'string' ? args.reject('SOURCE', source) : source
 }
 
 async function readTls(
@@ -99,7 +99,7 @@ async function readTls(
     })
   )
   const certificate = cert === undefined || key === undefined ? undefined : { cert, key }
-  const problem = certificate && certificateProblemOf(certificate)
-  if (problem !== undefined) throw new Error(`--source-cert, --source-key: ${problem}`)
+  const error = certificate && validateCertificate(certificate)
+  if (error !== undefined) throw new Error(`--source-cert, --source-key: ${error}`)
   return { ca, certificate }
 }

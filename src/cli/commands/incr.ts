@@ -1,9 +1,9 @@
 import { bytesJson } from '../../client/http/index.js'
-import { defineDataCommand, keyOf } from '../data/data-command.js'
+import { defineDataCommand, readKey } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
-import { done, refusal } from '../data/session.js'
-import { conditionsOf, PRESENCE_FLAGS, ttlOf, write, WRITE_FLAGS } from '../data/writes.js'
-import { harmlessText } from '../output/escapes.js'
+import { reportDone, reportFailure } from '../data/session.js'
+import { readConditions, PRESENCE_FLAGS, readTtl, write, WRITE_FLAGS } from '../data/writes.js'
+import { sanitizeText } from '../output/escapes.js'
 
 export const incrCommand = defineDataCommand({
   usage: 'incr KEY [AMOUNT]',
@@ -18,16 +18,16 @@ to be retried.`,
   wordCountMax: 2,
   parse(args) {
     const [word, text = '1'] = args.words
-    const key = keyOf(args, word)
-    const isWhole = /^[-+]?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text)
-    if (!isWhole) args.refuse(text, 'is not a 64-bit integer')
-    return { key, by: isWhole ? BigInt(text) : 0n, ttl: ttlOf(args), conditions: conditionsOf(args, key) }
+    const key = readKey(args, word)
+    const isInteger = /^[-+]?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text)
+    if (!isInteger) args.reject(text, 'is not a 64-bit integer')
+    return { key, by: isInteger ? BigInt(text) : 0n, ttl: readTtl(args), conditions: readConditions(args, key) }
   },
   run: ({ key, by, ttl, conditions }, session) =>
     write(session, conditions, { op: 'add', key, by, expiry: ttl }, (revision, { value, expiresAtMs: expiresAt }) =>
       typeof value === 'string'
-        ? done(session, harmlessText(value), { ...bytesJson('key', key), value, revision, expiresAt })
-        : refusal(session, EXIT.done, `${by} was added once, but the response with the sum was lost`, {
+        ? reportDone(session, sanitizeText(value), { ...bytesJson('key', key), value, revision, expiresAt })
+        : reportFailure(session, EXIT.done, `${by} was added once, but the response with the sum was lost`, {
             ...bytesJson('key', key),
             revision
           })

@@ -1,11 +1,11 @@
 /** `gokeydb invite` (`docs/reference/security.md`, "Nodes"). */
-import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
-import type { WithToken } from '../asking/ask-node.js'
+import type { ClientCredentials } from '../asking/ask-node.js'
 import { timeText } from './token.js'
 import { Terminal } from '../output/terminal.js'
-import { jsonText, tableText } from '../output/text.js'
-import type { Arguments } from '../parsing/arguments.js'
+import { jsonText, formatTable } from '../output/text.js'
+import type { ArgumentReader } from '../parsing/arguments.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
@@ -47,17 +47,17 @@ See docs/reference/security.md.`,
     const action = readInviteAction(args, words)
     return { action, urls: readNodes(args, words), json: args.has('json') }
   },
-  async run({ action, urls, json }, { stdio, present }) {
+  async run({ action, urls, json }, { stdio, getCredentials }) {
     const note = new Terminal(stdio.stderr).say
-    return inviteOutput(await firstAnswering(urls), action, { json, note, ...(await present()) })
+    return runInvite(await findResponsiveNode(urls), action, { json, note, ...(await getCredentials()) })
   }
 })
 
 /** Takes the action's word, if there is one, from the front of `words`. */
-function readInviteAction(args: Arguments, words: string[]): InviteAction {
+function readInviteAction(args: ArgumentReader, words: string[]): InviteAction {
   const kind = ACTIONS.find((word) => word === words[0])
   if (kind === undefined) return { kind: 'create', ttlMs: args.ms('ttl', 1) }
-  if (args.has('ttl')) args.refuse('--ttl', `belongs to a new invite, not to "invite ${kind}"`)
+  if (args.has('ttl')) args.reject('--ttl', `belongs to a new invite, not to "invite ${kind}"`)
   words.shift()
   return { kind }
 }
@@ -68,12 +68,12 @@ function readInviteAction(args: Arguments, words: string[]): InviteAction {
  * @param note receives the human-readable notes
  * @throws {Error} if the node rejects the request or does not respond; the message says what to do
  */
-async function inviteOutput(
+async function runInvite(
   url: string,
   action: InviteAction,
-  { json, note, ...presented }: WithToken & { readonly json: boolean; readonly note: (line: string) => void }
+  { json, note, ...credentials }: ClientCredentials & { readonly json: boolean; readonly note: (line: string) => void }
 ): Promise<string> {
-  const node = new NodeClient(url, action.kind === 'create' ? 'invite' : `invite ${action.kind}`, [], presented)
+  const node = new NodeClient(url, action.kind === 'create' ? 'invite' : `invite ${action.kind}`, [], credentials)
   if (action.kind === 'cancel' || action.kind === 'off') {
     const body = await node.call(`/v1/invites?required=${action.kind === 'cancel'}`, 'DELETE')
     return json
@@ -93,7 +93,7 @@ async function inviteOutput(
 function listText({ required, invites, revoked }: Listed): string {
   const rows = invites.map(({ key, state, expiresAt }) => [key, state, timeText(expiresAt)])
   return (
-    `${required ? 'only invited nodes are admitted' : 'nodes need no invite'}\n${rows.length === 0 ? '' : tableText([['INVITE', 'STATE', 'EXPIRES'], ...rows])}` +
+    `${required ? 'only invited nodes are admitted' : 'nodes need no invite'}\n${rows.length === 0 ? '' : formatTable([['INVITE', 'STATE', 'EXPIRES'], ...rows])}` +
     revoked.map((peer) => `revoked: ${peer}\n`).join('')
   )
 }

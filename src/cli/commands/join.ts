@@ -16,7 +16,7 @@ change that. To replace a node of a configuration file, add --config and -node.`
       args.words.length > 0
         ? { value: args.words.join(''), source: 'the invite' }
         : { value: args.variable('GOKEYDB_INVITE') ?? '', source: 'GOKEYDB_INVITE' }
-    if (invite.value === '') args.refuse('join', 'needs what "gokeydb invite" prints on a member: gokeydb join INVITE')
+    if (invite.value === '') args.reject('join', 'needs what "gokeydb invite" prints on a member: gokeydb join INVITE')
     return { options: { ...readOptions(args), invite } }
   },
   run({ options }, { runNode }) {

@@ -1,7 +1,7 @@
 import { isObject } from '../../client/http/index.js'
-import { firstAnswering, ONE_NODE_FLAGS, readNodes, URL_VARIABLE } from '../asking/addresses.js'
-import { NodeClient, refusalOf } from '../asking/ask-node.js'
-import type { WithToken } from '../asking/ask-node.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes, URL_VARIABLE } from '../asking/addresses.js'
+import { NodeClient, parseRejection } from '../asking/ask-node.js'
+import type { ClientCredentials } from '../asking/ask-node.js'
 import { EXIT } from '../data/exit-codes.js'
 import { INVITE_ADVICE, isUnreachable, MEMBERS_TO_LOSE_ONE, OTHER_NAME_ADVICE } from '../output/advice.js'
 import { Terminal } from '../output/terminal.js'
@@ -40,7 +40,7 @@ interface Member {
 }
 
 /** Output and clock of `gokeydb leave`, so that tests need no real time. */
-export interface LeaveIo extends WithToken {
+export interface LeaveIo extends ClientCredentials {
   say(line: string): void
   wait(ms: number): Promise<void>
 }
@@ -60,12 +60,16 @@ export const leaveCommand = defineCommand({
     // commands.
     const advice = `say which node leaves, by its address or with -node; ${args.usage}`
     const isInVariable = args.words.length === 0 && !args.has('url') && args.variable(URL_VARIABLE) !== undefined
-    if (member === undefined && isInVariable) args.refuse(URL_VARIABLE, `is set, and may name another node; ${advice}`)
-    else if (member === undefined && urls.length > 1) args.refuse('--url', `names several nodes; ${advice}`)
+    if (member === undefined && isInVariable) args.reject(URL_VARIABLE, `is set, and may name another node; ${advice}`)
+    else if (member === undefined && urls.length > 1) args.reject('--url', `names several nodes; ${advice}`)
     return { urls, member }
   },
-  async run({ urls, member }, { stdio, present }) {
-    await leaveCluster(await firstAnswering(urls), member, Object.assign(new Terminal(stdio.stdout), await present()))
+  async run({ urls, member }, { stdio, getCredentials }) {
+    await leaveCluster(
+      await findResponsiveNode(urls),
+      member,
+      Object.assign(new Terminal(stdio.stdout), await getCredentials())
+    )
     return EXIT.done
   }
 })
@@ -83,13 +87,13 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
     .filter(isAdmitted)
     .find((each) => (name === undefined ? each.self === true : each.name === name))?.memberId
   const query = name === undefined ? '' : `&member=${encodeURIComponent(name)}`
-  const { status, body } = await node.ask(
+  const { status, body } = await node.request(
     `/v1/cluster/leave?timeout=${DECISION_MS_MAX}${query}`,
     'POST',
     2 * DECISION_MS_MAX
   )
   const member = isObject(body) ? body['member'] : undefined
-  if (status !== 200 || typeof member !== 'string') throw refusalOf(body) ?? node.unexpectedAnswer(status)
+  if (status !== 200 || typeof member !== 'string') throw parseRejection(body) ?? node.unexpectedResponse(status)
   node = clientFor(url, member, io)
   let isLost = false
   let isReported = false
@@ -156,7 +160,7 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
 }
 
 async function needsInvites(node: NodeClient): Promise<boolean> {
-  const { body } = await node.ask('/status')
+  const { body } = await node.request('/status')
   return isObject(body) && body['needsInvites'] === true
 }
 
@@ -180,8 +184,8 @@ function freeNameLines(member: string, peers: readonly Member[]): readonly strin
  * command at another address. The suggested command must name the leaving member with `-node`, or else the node at the
  * other address would leave instead.
  */
-const clientFor = (url: string, member: string, presented: WithToken): NodeClient =>
-  new NodeClient(url, 'leave', [`-node=${member}`], presented)
+const clientFor = (url: string, member: string, credentials: ClientCredentials): NodeClient =>
+  new NodeClient(url, 'leave', [`-node=${member}`], credentials)
 
 /**
  * Returns a message that names the other members that should hold replicas but are unreachable, or undefined if there
@@ -210,7 +214,7 @@ const slowLossText = (member: string): string =>
  * @throws {Error} if no coordinator responds
  */
 async function checkCoordinator(node: NodeClient, member: string): Promise<void> {
-  const { status } = await node.ask(`/v1/cluster/plan?timeout=${DECISION_MS_MAX}`, 'GET', 2 * DECISION_MS_MAX)
+  const { status } = await node.request(`/v1/cluster/plan?timeout=${DECISION_MS_MAX}`, 'GET', 2 * DECISION_MS_MAX)
   if (status === 503)
     throw new Error(
       `${member} is still a member: its leave waits until the cluster has a coordinator again; "gokeydb members" shows what to do`

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { Freezer } from '../../client/lab/index.js'
-import type { Clock, Lab } from '../../client/lab/index.js'
-import { formatProblem, originOf, SETTINGS } from '../../config/index.js'
+import { ProcessFreezer } from '../../client/lab/index.js'
+import type { Clock, FaultLab } from '../../client/lab/index.js'
+import { formatConfigError, originOf, SETTINGS } from '../../config/index.js'
 import { LineSplitter } from '../local/lines.js'
 import { LOCAL_NODE_COUNT_DEFAULT } from '../local/local-file.js'
 import { localLab } from '../local/local-lab.js'
@@ -68,9 +68,9 @@ them.`,
   },
   notes: START_EXIT_TEXT,
   parse(args) {
-    for (const word of args.words) args.refuse(word, '"local" takes options only')
+    for (const word of args.words) args.reject(word, '"local" takes options only')
     if (args.has('nodes') && args.has('config'))
-      args.refuse('--nodes', 'contradicts --config, whose file names the nodes; keep one of them')
+      args.reject('--nodes', 'contradicts --config, whose file names the nodes; keep one of them')
     return { options: readOptions(args) }
   },
   run: async ({ options }, host) => process.exit(await runLocal(options, host.main, host))
@@ -96,7 +96,7 @@ export async function runLocal(
   }
   const resolved = prepare(options, containerBytes)
   if (!resolved.ok) {
-    for (const problem of resolved.problems) warn(formatProblem(problem))
+    for (const error of resolved.errors) warn(formatConfigError(error))
     return 2
   }
   if (resolved.warning !== undefined) warn(resolved.warning)
@@ -141,7 +141,7 @@ function prepare(options: Options, containerBytes: number): LocalResult {
     return resolved
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error
-    return { ok: false, problems: [{ ...originOf('--data'), message: `cannot use the directory: ${error.message}` }] }
+    return { ok: false, errors: [{ ...originOf('--data'), message: `cannot use the directory: ${error.message}` }] }
   }
 }
 
@@ -150,7 +150,7 @@ function prepare(options: Options, containerBytes: number): LocalResult {
  * through the supervisor. The `ipc` channel closes when the supervisor exits for any reason, and the child then stops
  * (`onSupervisorGone`). It also carries the messages of the fault lab.
  */
-function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents, lab: Lab): Child {
+function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents, lab: FaultLab): Child {
   const env = { MALLOC_ARENA_MAX: '1', ...process.env, ...node.env } // `docs/internals/measurements.md`, "Memory settings"
   const child = spawn(process.execPath, [main, ...node.args], {
     env,
@@ -176,10 +176,10 @@ function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: C
     if (ended) return
     ended = true
     onExit(reason)
-    lab.exited(node.name)
+    lab.onExit(node.name)
   }
-  child.on('error', (problem) => {
-    if (child.pid === undefined) end(problem.message)
+  child.on('error', (error) => {
+    if (child.pid === undefined) end(error.message)
   })
   child.on('close', (code, signal) => {
     end(signal ?? `exit code ${code ?? '?'}`)
@@ -187,7 +187,7 @@ function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: C
   child.on('message', (message) => {
     lab.receive(node.name, message)
   })
-  const freezer = new Freezer(child)
+  const freezer = new ProcessFreezer(child)
   // A message to a process that has just ended is dropped.
   const send: Child['send'] = (message) => {
     if (child.connected) child.send(message, () => {})

@@ -1,20 +1,20 @@
 import { spawn } from 'node:child_process'
 import { constants, hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { doubling, messageOf } from '../../base/index.js'
+import { exponentialDelays, messageOf } from '../../base/index.js'
 import {
   GoKeyDbError,
   LOCK_TTL_MS_DEFAULT,
   LOCK_TTL_MS_MAX,
   LOCK_TTL_MS_MIN,
   onAbort,
-  quoted,
+  quoteKey,
   STOP_SHARE,
   TIMER_MS_MAX
 } from '../../client/database/index.js'
 import type { Lock } from '../../client/database/index.js'
 import { URL_VARIABLE } from '../asking/addresses.js'
-import { defineDataCommand, keyOf, LOCK_VARIABLES } from '../data/data-command.js'
+import { defineDataCommand, readKey, LOCK_VARIABLES } from '../data/data-command.js'
 import { LOCK_EXIT, LOCK_EXIT_TEXT } from '../data/exit-codes.js'
 import { isGroupRunning } from '../data/process-group.js'
 import type { Session } from '../data/session.js'
@@ -87,8 +87,8 @@ A write with --fenced is in the database of the lock; all other commands still n
     const [program = '', ...rest] = args.afterDashes
     const [key = ''] = args.words
     if (program === '' || args.words.length !== rest.length + 2)
-      args.refuse('lock', `needs one key, then --, then a command; ${args.usage}`)
-    else keyOf(args, key)
+      args.reject('lock', `needs one key, then --, then a command; ${args.usage}`)
+    else readKey(args, key)
     const ttlMs = args.ms('ttl', LOCK_TTL_MS_MIN, LOCK_TTL_MS_MAX) ?? LOCK_TTL_MS_DEFAULT
     return { key, ttlMs, waitMs: args.ms('wait', 0) ?? Infinity, command: [program, ...rest] }
   },
@@ -112,7 +112,7 @@ async function runLocked(action: LockAction, session: Session): Promise<number> 
   let lock: Lock
   try {
     const onWaiting = (): void => {
-      streams.tell(`waiting for the lock "${key}", which another has`)
+      streams.printMessage(`waiting for the lock "${key}", which another has`)
     }
     lock = await db.acquire(key, {
       holder: `process ${process.pid} on ${hostname()}`,
@@ -124,7 +124,7 @@ async function runLocked(action: LockAction, session: Session): Promise<number> 
   } catch (error) {
     if (interrupted.signal.aborted) return signalCode()
     const isBusy = error instanceof GoKeyDbError && error.code === 'lock_busy'
-    streams.tell(
+    streams.printMessage(
       isBusy
         ? `another has the lock "${key}"; the command was not started`
         : `the command was not started: ${messageOf(error)}`
@@ -136,12 +136,12 @@ async function runLocked(action: LockAction, session: Session): Promise<number> 
   onSignal = command.signal
   const lost = new Promise<string>((resolve) => {
     onAbort(lock.signal, () => {
-      resolve(messageOf(lock.signal.reason).replace(`the lock ${quoted(key)} is lost: `, ''))
+      resolve(messageOf(lock.signal.reason).replace(`the lock ${quoteKey(key)} is lost: `, ''))
     })
   })
   const lostFor = await Promise.race([lost, command.ended.then(() => undefined)])
   if (lostFor !== undefined) {
-    streams.tell(`the lock "${key}" is lost, so the command is stopped: ${lostFor}`)
+    streams.printMessage(`the lock "${key}" is lost, so the command is stopped: ${lostFor}`)
     await command.stop(ttlMs * STOP_SHARE)
     return LOCK_EXIT.lost
   }
@@ -154,10 +154,10 @@ async function runLocked(action: LockAction, session: Session): Promise<number> 
 async function release({ streams }: Session, lock: Lock, exitCode: number): Promise<number> {
   try {
     if (await lock.release()) return exitCode
-    streams.tell(`the lock was lost before the command had ended with exit code ${exitCode}`)
+    streams.printMessage(`the lock was lost before the command had ended with exit code ${exitCode}`)
     return LOCK_EXIT.lost
   } catch (error) {
-    streams.tell(`the lock could not be released, and will end by itself: ${messageOf(error)}`)
+    streams.printMessage(`the lock could not be released, and will end by itself: ${messageOf(error)}`)
     return exitCode
   }
 }
@@ -203,7 +203,7 @@ function spawnCommand(
     },
     (error: unknown) => {
       const { code } = error as NodeJS.ErrnoException
-      streams.tell(`${program} ${code === 'ENOENT' ? 'was not found' : `cannot be run (${code})`}`)
+      streams.printMessage(`${program} ${code === 'ENOENT' ? 'was not found' : `cannot be run (${code})`}`)
       return code === 'ENOENT' ? LOCK_EXIT.notFound : LOCK_EXIT.cannotRun
     }
   )
@@ -212,7 +212,7 @@ function spawnCommand(
       if (pid !== undefined) process.kill(hasGroups ? -pid : pid, name)
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ESRCH')
-        streams.tell(`the command cannot be sent a signal: ${messageOf(error)}`)
+        streams.printMessage(`the command cannot be sent a signal: ${messageOf(error)}`)
     }
   }
   if (hasGroups) followTerminal(signal)
@@ -232,10 +232,12 @@ function spawnCommand(
  * child may still finish its work.
  */
 async function awaitGroup(groupId: number, streams: Session['streams']): Promise<void> {
-  const pauseMs = doubling(GONE_CHECK_MS_MIN, GONE_CHECK_MS_MAX)
+  const pauseMs = exponentialDelays(GONE_CHECK_MS_MIN, GONE_CHECK_MS_MAX)
   for (let count = 1; isGroupRunning(groupId); count++) {
     if (pauseMs(count) === GONE_CHECK_MS_MAX && pauseMs(count - 1) < GONE_CHECK_MS_MAX)
-      streams.tell(`the command has ended; waiting for the processes that it has started (process group ${groupId})`)
+      streams.printMessage(
+        `the command has ended; waiting for the processes that it has started (process group ${groupId})`
+      )
     await sleep(pauseMs(count))
   }
 }

@@ -1,11 +1,11 @@
 import { isObject } from '../../client/http/index.js'
 import { isLoopbackMultiaddr } from '../../base/index.js'
-import { endpointOf, endpointText, firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { parseEndpoint, endpointText, findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
-import type { WithToken } from '../asking/ask-node.js'
-import { adviceOf, fullDiskAdvice, isUnreachable } from '../output/advice.js'
+import type { ClientCredentials } from '../asking/ask-node.js'
+import { buildAdvice, fullDiskAdvice, isUnreachable } from '../output/advice.js'
 import type { AdvisedStatus } from '../output/advice.js'
-import { durationText, jsonText, sizeText, tableText, UNKNOWN } from '../output/text.js'
+import { formatDuration, jsonText, formatSize, formatTable, UNKNOWN } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
@@ -53,7 +53,8 @@ uptime.
 --json also has peer ids, multiaddrs, round trip times, and how often each member has started.`,
   flags: { ...ONE_NODE_FLAGS, json: JSON_FLAG },
   parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
-  run: async ({ urls, json }, { present }) => membersText(await firstAnswering(urls), { json, ...(await present()) })
+  run: async ({ urls, json }, { getCredentials }) =>
+    fetchMembersText(await findResponsiveNode(urls), { json, ...(await getCredentials()) })
 })
 
 /**
@@ -61,17 +62,17 @@ uptime.
  * @throws {Error} if the node does not respond, or its response is not that of a GoKeyDB node; the message says what to
  * do
  */
-export async function membersText(
+export async function fetchMembersText(
   url: string,
-  { json, ...presented }: WithToken & { readonly json: boolean } = { json: false }
+  { json, ...credentials }: ClientCredentials & { readonly json: boolean } = { json: false }
 ): Promise<string> {
-  const node = new NodeClient(url, 'members', json ? ['--json'] : [], presented)
+  const node = new NodeClient(url, 'members', json ? ['--json'] : [], credentials)
   const members = await node.members<Member>('?verbose')
-  const { body } = await node.ask('/status')
+  const { body } = await node.request('/status')
   const status = isObject(body) ? body : {}
   const advice = [
-    ...notesOf(members),
-    ...adviceOf(members, status, url.replace('http://', '')),
+    ...collectNotes(members),
+    ...buildAdvice(members, status, url.replace('http://', '')),
     ...(await olderFileAdvice(node, status))
   ]
   if (json)
@@ -85,9 +86,9 @@ export async function membersText(
 
 /**
  * Returns notes on the members other than the queried node: why details are missing for some that are running, and
- * which are low on disk space. `adviceOf` covers the queried node's own disk.
+ * which are low on disk space. `buildAdvice` covers the queried node's own disk.
  */
-function notesOf(members: readonly Member[]): string[] {
+function collectNotes(members: readonly Member[]): string[] {
   const others = members.filter(
     ({ self, memberId, health }) => !self && typeof memberId === 'number' && !isUnreachable(health)
   )
@@ -117,7 +118,7 @@ async function olderFileAdvice(node: NodeClient, { reasons = [] }: AdvisedStatus
   const isAdvice = (text: unknown): text is string =>
     typeof text === 'string' && text.includes('the cluster follows an older file')
   if (reasons.some(isAdvice)) return []
-  const { body } = await node.ask('/readyz?verbose')
+  const { body } = await node.request('/readyz?verbose')
   const checks: readonly unknown[] = isObject(body) && Array.isArray(body['checks']) ? body['checks'] : []
   return checks
     .map((check) => (isObject(check) ? check['detail'] : undefined))
@@ -127,13 +128,13 @@ async function olderFileAdvice(node: NodeClient, { reasons = [] }: AdvisedStatus
 
 function diskText({ freeSpace, freeBytes }: Member): string {
   if (typeof freeBytes !== 'number') return UNKNOWN
-  return `${sizeText(freeBytes)}${freeSpace === 'none' ? ' (full)' : freeSpace === 'short' ? ' (nearly full)' : ''}`
+  return `${formatSize(freeBytes)}${freeSpace === 'none' ? ' (full)' : freeSpace === 'short' ? ' (nearly full)' : ''}`
 }
 
 /** The member's address, in the form that `--join` accepts. */
 function peerAddressText({ multiaddrs }: Member): string {
   const multiaddr = multiaddrs.find((each) => !isLoopbackMultiaddr(each)) ?? multiaddrs[0]
-  return multiaddr === undefined ? '-' : endpointText(endpointOf(multiaddr))
+  return multiaddr === undefined ? '-' : endpointText(parseEndpoint(multiaddr))
 }
 
 /** Renders one line per member. The queried node comes first, and is marked with `*`. */
@@ -148,12 +149,12 @@ export function renderMembers(members: readonly Member[]): string {
       : isMapKnown && member.memberId === null && isUnreachable(member.health)
         ? 'gone'
         : `${member.health}${member.hasNoReplicas === true ? ', no replicas' : ''}`,
-    durationText(member.sinceMs),
+    formatDuration(member.sinceMs),
     member.version ?? UNKNOWN,
     typeof member.ready !== 'boolean' ? UNKNOWN : member.ready ? 'yes' : 'no',
     diskText(member),
     member.http === '' ? '-' : member.http.replace('http://', ''),
     peerAddressText(member)
   ])
-  return tableText([COLUMN_NAMES.filter((name) => hasZones || name !== 'ZONE'), ...rows])
+  return formatTable([COLUMN_NAMES.filter((name) => hasZones || name !== 'ZONE'), ...rows])
 }

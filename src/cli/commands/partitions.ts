@@ -1,7 +1,7 @@
-import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
-import type { WithToken } from '../asking/ask-node.js'
-import { jsonText, tableText, UNKNOWN } from '../output/text.js'
+import type { ClientCredentials } from '../asking/ask-node.js'
+import { jsonText, formatTable, UNKNOWN } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
@@ -23,7 +23,8 @@ export const partitionsCommand = defineCommand({
   summary: 'lists all partitions with their masters and slaves',
   flags: { ...ONE_NODE_FLAGS, json: JSON_FLAG },
   parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
-  run: async ({ urls, json }, { present }) => partitionsText(await firstAnswering(urls), { json, ...(await present()) })
+  run: async ({ urls, json }, { getCredentials }) =>
+    fetchPartitionsText(await findResponsiveNode(urls), { json, ...(await getCredentials()) })
 })
 
 /**
@@ -31,13 +32,13 @@ export const partitionsCommand = defineCommand({
  * @throws {Error} if the node does not respond, or its response is not that of a GoKeyDB node; the message says what to
  * do
  */
-export async function partitionsText(
+export async function fetchPartitionsText(
   url: string,
-  { json, ...presented }: WithToken & { readonly json: boolean }
+  { json, ...credentials }: ClientCredentials & { readonly json: boolean }
 ): Promise<string> {
-  const node = new NodeClient(url, 'partitions', json ? ['--json'] : [], presented)
+  const node = new NodeClient(url, 'partitions', json ? ['--json'] : [], credentials)
   const body = await node.call('/v1/partitions')
-  if (!Array.isArray(body['partitions'])) throw node.unexpectedAnswer(200)
+  if (!Array.isArray(body['partitions'])) throw node.unexpectedResponse(200)
   const partitions = body['partitions'] as readonly Partition[]
   return json ? jsonText({ partitions }) : renderPartitions(partitions, url.replace('http://', ''))
 }
@@ -69,7 +70,7 @@ export function renderPartitions(partitions: readonly Partition[], address: stri
     ...note('none', 'none of the replicas is the master now; an election takes a few seconds'),
     ...note('unknown', `the master is unknown, because some replicas did not respond; ${seeMembers}`)
   ]
-  return `${tableText([COLUMN_NAMES, ...rows])}${notes.length === 0 ? '' : '\n'}${notes.join('')}`
+  return `${formatTable([COLUMN_NAMES, ...rows])}${notes.length === 0 ? '' : '\n'}${notes.join('')}`
 }
 
 function masterText({ master, masterState }: Partition): string {

@@ -1,7 +1,7 @@
 import { PAYLOAD_BYTES_MAX } from '../../../protocols/pubsub/index.js'
 import { defineDataCommand, ESCAPED_FLAG } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
-import { done } from '../data/session.js'
+import { reportDone } from '../data/session.js'
 
 export const publishCommand = defineDataCommand({
   usage: 'publish CHANNEL [MESSAGE]',
@@ -19,8 +19,8 @@ may have been delivered.`,
   parse(args) {
     const [channel = '', text] = args.words
     const [file = '-'] = args.texts('file')
-    if (channel === '') args.refuse(args.command, `needs a channel; ${args.usage}`)
-    if (text !== undefined && args.has('file')) args.refuse('--file', 'the message is given twice; keep one')
+    if (channel === '') args.reject(args.command, `needs a channel; ${args.usage}`)
+    if (text !== undefined && args.has('file')) args.reject('--file', 'the message is given twice; keep one')
     return {
       channel: args.bytes('CHANNEL', channel),
       message: text === undefined ? { file } : args.bytes('MESSAGE', text)
@@ -29,6 +29,6 @@ may have been delivered.`,
   async run({ channel, message: given }, session) {
     const message = 'file' in given ? await session.streams.read(given, 'the message', PAYLOAD_BYTES_MAX) : given
     const receivers = await session.db.bytes().publish(channel, message)
-    return done(session, String(receivers), { receivers })
+    return reportDone(session, String(receivers), { receivers })
   }
 })

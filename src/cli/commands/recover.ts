@@ -1,6 +1,6 @@
 import { isObject } from '../../client/http/index.js'
-import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
-import { NodeClient, refusalOf } from '../asking/ask-node.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { NodeClient, parseRejection } from '../asking/ask-node.js'
 import type { LeaveIo } from './leave.js'
 import { EXIT } from '../data/exit-codes.js'
 import { Terminal } from '../output/terminal.js'
@@ -11,7 +11,7 @@ import { defineCommand } from '../parsing/command.js'
  * checking, both in ms.
  */
 const POLL_INTERVAL_MS = 500
-const PATIENCE_MS = 60_000
+const WAIT_TIMEOUT_MS = 60_000
 /**
  * How long to wait for the cluster to decide on the recovery, in ms. The cluster must first learn who is unreachable
  * and which replicas remain.
@@ -46,14 +46,18 @@ Without --lost, all nodes must run: partitions that damage has stopped continue 
       .map((name) => name.trim())
       .filter((name) => name !== '')
     if (lost.length === 0 && args.texts('lost').length > 0)
-      args.refuse(
+      args.reject(
         '--lost',
         'must name the nodes that are permanently lost, disks and all: gokeydb recover HOST:PORT --lost NAMES'
       )
     return { urls, lost }
   },
-  async run({ urls, lost }, { stdio, present }) {
-    await recoverCluster(await firstAnswering(urls), lost, Object.assign(new Terminal(stdio.stdout), await present()))
+  async run({ urls, lost }, { stdio, getCredentials }) {
+    await recoverCluster(
+      await findResponsiveNode(urls),
+      lost,
+      Object.assign(new Terminal(stdio.stdout), await getCredentials())
+    )
     return EXIT.done
   }
 })
@@ -61,27 +65,31 @@ Without --lost, all nodes must run: partitions that damage has stopped continue 
 /**
  * Declares members of a cluster permanently lost, which may be none. Then waits until the partitions that lost their
  * quorum accept writes again.
- * @throws {Error} if the cluster rejects the request, or partitions still have no master after `PATIENCE_MS`; the
+ * @throws {Error} if the cluster rejects the request, or partitions still have no master after `WAIT_TIMEOUT_MS`; the
  * message says why, and what to do
  */
 export async function recoverCluster(url: string, lost: readonly string[], io: LeaveIo): Promise<void> {
   const node = new NodeClient(url, 'recover', lost.length === 0 ? [] : [`--lost ${lost.join(',')}`], io)
-  const before = (await node.ask('/v1/cluster/map')).body
-  const { status, body } = await node.ask(
+  const before = (await node.request('/v1/cluster/map')).body
+  const { status, body } = await node.request(
     `/v1/cluster/recover?timeout=${DECISION_MS_MAX}${lost.length === 0 ? '' : `&lost=${encodeURIComponent(lost.join(','))}`}`,
     'POST',
     2 * DECISION_MS_MAX
   )
-  if (status !== 200) throw refusalOf(body) ?? node.unexpectedAnswer(status)
+  if (status !== 200) throw parseRejection(body) ?? node.unexpectedResponse(status)
   if (lost.length > 0)
     io.say(
       `${lost.join(', ')} ${lost.length > 1 ? 'are' : 'is'} declared lost: the cluster continues without ${lost.length > 1 ? 'them' : 'it'}`
     )
-  await node.ask(`/v1/cluster/map?after=${numberIn(before, 'epoch') ?? 0}&timeout=${MAP_UPDATE_MS_MAX}`) // waits for the new map, because the queried node may be the last to learn of the decision
-  const lines = summaryOf(recoveriesIn(before), recoveriesIn((await node.ask('/v1/cluster/map')).body), lost.length > 0)
+  await node.request(`/v1/cluster/map?after=${numberIn(before, 'epoch') ?? 0}&timeout=${MAP_UPDATE_MS_MAX}`) // waits for the new map, because the queried node may be the last to learn of the decision
+  const lines = formatSummary(
+    parseRecoveries(before),
+    parseRecoveries((await node.request('/v1/cluster/map')).body),
+    lost.length > 0
+  )
   for (const line of lines) io.say(line)
-  for (let waitedMs = 0; waitedMs < PATIENCE_MS; waitedMs += POLL_INTERVAL_MS) {
-    const { body: now } = await node.ask('/status')
+  for (let waitedMs = 0; waitedMs < WAIT_TIMEOUT_MS; waitedMs += POLL_INTERVAL_MS) {
+    const { body: now } = await node.request('/status')
     if (isObject(now) && numberIn(now['partitions'], 'masterless') === 0)
       return io.say('every partition takes writes again')
     await io.wait(POLL_INTERVAL_MS)
@@ -90,7 +98,7 @@ export async function recoverCluster(url: string, lost: readonly string[], io: L
 }
 
 /** The recoveries of all partitions, by partition id. */
-function recoveriesIn(map: unknown): ReadonlyMap<unknown, Recovery> {
+function parseRecoveries(map: unknown): ReadonlyMap<unknown, Recovery> {
   const partitions: unknown = isObject(map) ? map['partitions'] : undefined
   return new Map(
     (Array.isArray(partitions) ? partitions : []).flatMap((partition: unknown) =>
@@ -101,7 +109,7 @@ function recoveriesIn(map: unknown): ReadonlyMap<unknown, Recovery> {
   )
 }
 
-function summaryOf(
+function formatSummary(
   before: ReadonlyMap<unknown, Recovery>,
   after: ReadonlyMap<unknown, Recovery>,
   hasLost: boolean

@@ -1,6 +1,6 @@
 import { restore } from '../../client/backup/index.js'
 import type { Backup } from '../../client/backup/index.js'
-import { BackupRun, CLUSTER_FLAGS, readCluster, readPaths, refuseTerminal } from '../data/backup-run.js'
+import { BackupCommandRunner, CLUSTER_FLAGS, readCluster, readPaths, rejectTerminal } from '../data/backup-run.js'
 import { EXIT } from '../data/exit-codes.js'
 import { lostLines } from '../data/lost-keys.js'
 import { countText } from '../output/text.js'
@@ -23,8 +23,8 @@ Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway
   },
   parse: (args) => ({ paths: readPaths(args, 'stdin'), replace: args.has('replace'), ...readCluster(args) }),
   run: ({ paths, replace, ...cluster }, context) =>
-    new BackupRun(context).perform(async (run) => {
-      refuseTerminal(paths, context.stdio.stdin)
+    new BackupCommandRunner(context).perform(async (run) => {
+      rejectTerminal(paths, context.stdio.stdin)
       const nodes = await run.connect(cluster)
       const { chain, keyCount, endedCount, rejected } = await restore(
         nodes,

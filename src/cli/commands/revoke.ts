@@ -1,6 +1,6 @@
-import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
-import type { WithToken } from '../asking/ask-node.js'
+import type { ClientCredentials } from '../asking/ask-node.js'
 import { defineCommand } from '../parsing/command.js'
 
 export const revokeCommand = defineCommand({
@@ -13,27 +13,27 @@ It also cancels all unused invites, and only invited nodes are admitted from the
   parse(args) {
     const [member, ...words] = args.words
     if (member === undefined)
-      args.refuse(
+      args.reject(
         'revoke',
         'needs the name of a node: gokeydb revoke NODE; for the token of a client: gokeydb token revoke NAME'
       )
     const urls = readNodes(args, words, '"revoke" takes one node and one address')
     return { member: member ?? '', urls, force: args.has('force') }
   },
-  run: async ({ member, urls, force }, { present }) =>
-    revokeOutput(await firstAnswering(urls), member, { force, ...(await present()) })
+  run: async ({ member, urls, force }, { getCredentials }) =>
+    runRevoke(await findResponsiveNode(urls), member, { force, ...(await getCredentials()) })
 })
 
 /**
  * Revokes a node, and returns what the command prints.
  * @throws {Error} if the node rejects the request or does not respond; the message says what to do
  */
-async function revokeOutput(
+async function runRevoke(
   url: string,
   member: string,
-  { force, ...presented }: WithToken & { readonly force: boolean }
+  { force, ...credentials }: ClientCredentials & { readonly force: boolean }
 ): Promise<string> {
-  const node = new NodeClient(url, `revoke ${member}`, force ? ['--force'] : [], presented)
+  const node = new NodeClient(url, `revoke ${member}`, force ? ['--force'] : [], credentials)
   await node.call(`/v1/cluster/revoke?member=${encodeURIComponent(member)}&force=${force}`, 'POST')
   return `${member} is revoked. Unused invites are cancelled, and only invited nodes are admitted from now on.
 "gokeydb members" shows how its replicas are replaced; if that needs another machine, run "gokeydb invite".

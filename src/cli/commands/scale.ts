@@ -1,23 +1,23 @@
-import { closest, partitionCountProblem } from '../../base/index.js'
-import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
-import { ClusterClient, PATIENCE_MS } from '../asking/ask-cluster.js'
+import { closest, validatePartitionCount } from '../../base/index.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { ClusterClient, WAIT_TIMEOUT_MS } from '../asking/ask-cluster.js'
 import type { CommandIo } from '../asking/ask-cluster.js'
-import { refusalOf } from '../asking/ask-node.js'
+import { parseRejection } from '../asking/ask-node.js'
 import { EXIT } from '../data/exit-codes.js'
 import {
-  headlineOf,
+  formatHeadline,
   isPlan,
-  isUnderWay,
+  isInProgress,
   progressBar,
-  progressOf,
+  formatProgress,
   stepsTable,
-  summaryOf,
-  waitOf
+  formatSummary,
+  formatWait
 } from '../output/plan.js'
 import type { Plan } from '../output/plan.js'
 import { Terminal } from '../output/terminal.js'
 import { jsonText } from '../output/text.js'
-import type { Arguments } from '../parsing/arguments.js'
+import type { ArgumentReader } from '../parsing/arguments.js'
 import { defineCommand } from '../parsing/command.js'
 
 /**
@@ -57,7 +57,7 @@ export const scaleCommand = defineCommand({
     const action = readAction(args)
     return { action, urls: readNodes(args, args.words.slice(action.kind === 'show' ? 0 : 1)), json: args.has('json') }
   },
-  async run({ action, urls, json }, { stdio, present }) {
+  async run({ action, urls, json }, { stdio, getCredentials }) {
     const isChange = action.kind === 'begin' || action.kind === 'cancel'
     const terminal = new Terminal(!json ? stdio.stdout : isChange ? stdio.stderr : { write: () => {} })
     process.once('SIGINT', () => {
@@ -68,7 +68,11 @@ export const scaleCommand = defineCommand({
       process.exit(EXIT.failed)
     })
     try {
-      const plan = await scaleCluster(await firstAnswering(urls), action, Object.assign(terminal, await present()))
+      const plan = await scaleCluster(
+        await findResponsiveNode(urls),
+        action,
+        Object.assign(terminal, await getCredentials())
+      )
       return json ? jsonText(plan) : EXIT.done
     } finally {
       terminal.end()
@@ -76,19 +80,19 @@ export const scaleCommand = defineCommand({
   }
 })
 
-function readAction(args: Arguments): ScaleAction {
+function readAction(args: ArgumentReader): ScaleAction {
   const [first = ''] = args.words
   // Tells a partition count from an IPv4 address, which has four parts.
   if (/^[-+]?[0-9.]+$/.test(first) && first.split('.').length < 4) {
-    const wrong = partitionCountProblem(Number(first))
+    const wrong = validatePartitionCount(Number(first))
     if (wrong !== undefined)
-      args.refuse(first, `the number of partitions ${wrong}; a port alone is written 127.0.0.1:PORT here`)
+      args.reject(first, `the number of partitions ${wrong}; a port alone is written 127.0.0.1:PORT here`)
     return { kind: args.has('dry-run') ? 'propose' : 'begin', partitions: Number(first) }
   }
-  if (args.has('dry-run')) args.refuse('--dry-run', 'needs a number of partitions: gokeydb scale 8 --dry-run')
+  if (args.has('dry-run')) args.reject('--dry-run', 'needs a number of partitions: gokeydb scale 8 --dry-run')
   if (first === 'cancel') return { kind: 'cancel' }
   if (closest(first, ['cancel']) !== undefined)
-    args.refuse(first, 'neither a number of partitions nor an address; did you mean "cancel"?')
+    args.reject(first, 'neither a number of partitions nor an address; did you mean "cancel"?')
   return { kind: 'show' }
 }
 
@@ -100,7 +104,10 @@ function readAction(args: Arguments): ScaleAction {
  */
 export async function scaleCluster(url: string, action: ScaleAction, io: ScaleIo): Promise<Plan> {
   const command = action.kind === 'show' ? 'scale' : `scale ${action.kind === 'cancel' ? 'cancel' : action.partitions}`
-  const scaling = new Scaling(new ClusterClient(url, command, action.kind === 'propose' ? ['--dry-run'] : [], io), io)
+  const scaling = new ScalePlanRunner(
+    new ClusterClient(url, command, action.kind === 'propose' ? ['--dry-run'] : [], io),
+    io
+  )
   switch (action.kind) {
     case 'show':
       return await scaling.show('')
@@ -113,7 +120,7 @@ export async function scaleCluster(url: string, action: ScaleAction, io: ScaleIo
   }
 }
 
-class Scaling {
+class ScalePlanRunner {
   readonly #cluster: ClusterClient
   readonly #io: ScaleIo
 
@@ -124,7 +131,7 @@ class Scaling {
 
   async show(query: string): Promise<Plan> {
     const plan = await this.#plan(query)
-    this.#io.say(`${headlineOf(plan)}${plan.state === 'proposed' ? '; nothing was changed' : ''}`)
+    this.#io.say(`${formatHeadline(plan)}${plan.state === 'proposed' ? '; nothing was changed' : ''}`)
     const table = stepsTable(plan)
     if (table !== '') this.#io.say(`\n${table.trimEnd()}`)
     return plan
@@ -135,34 +142,36 @@ class Scaling {
     const before = await this.#plan()
     if (before.state === 'running' && isRequested(before)) {
       this.#io.say('this plan is already running')
-    } else if (!isUnderWay(before) && before.partitions.now === partitions) {
-      this.#io.say(`nothing to do: ${headlineOf(before)}`)
+    } else if (!isInProgress(before) && before.partitions.now === partitions) {
+      this.#io.say(`nothing to do: ${formatHeadline(before)}`)
       return before
     } else {
-      this.#io.say(summaryOf(await this.#plan(`?partitions=${partitions}`)))
+      this.#io.say(formatSummary(await this.#plan(`?partitions=${partitions}`)))
       await this.#change(`scale?partitions=${partitions}`, (plan) => plan.state === 'running' && isRequested(plan))
     }
     const end = await this.#watch(before, isRequested)
-    if (end.state !== 'done' || !isRequested(end)) throw new Error(headlineOf(end))
-    this.#io.say(headlineOf(end))
+    if (end.state !== 'done' || !isRequested(end)) throw new Error(formatHeadline(end))
+    this.#io.say(formatHeadline(end))
     return end
   }
 
   async cancel(): Promise<Plan> {
     const before = await this.#plan()
-    if (!isUnderWay(before)) throw new Error(`nothing to cancel: ${headlineOf(before)}`)
+    if (!isInProgress(before)) throw new Error(`nothing to cancel: ${formatHeadline(before)}`)
     if (before.state === 'running')
       await this.#change('cancel', ({ state }) => state === 'cancelling' || state === 'cancelled')
     const end = await this.#watch(before, () => true)
-    if (end.state !== 'cancelled') throw new Error(`too late to cancel: ${headlineOf(end)}`)
-    this.#io.say(headlineOf(end))
+    if (end.state !== 'cancelled') throw new Error(`too late to cancel: ${formatHeadline(end)}`)
+    this.#io.say(formatHeadline(end))
     return end
   }
 
   async #plan(query = ''): Promise<Plan> {
-    const { status, body } = await this.#cluster.ask(`/v1/cluster/plan${query}`)
+    const { status, body } = await this.#cluster.request(`/v1/cluster/plan${query}`)
     if (status === 200 && isPlan(body)) return body
-    throw refusalOf(body) ?? new Error(`the response is not from a GoKeyDB node (HTTP ${status}); check the address`)
+    throw (
+      parseRejection(body) ?? new Error(`the response is not from a GoKeyDB node (HTTP ${status}); check the address`)
+    )
   }
 
   /**
@@ -171,33 +180,35 @@ class Scaling {
    * because the rejected request may be a retry: an earlier attempt may have succeeded, and only its response was lost
    */
   async #change(request: string, isDone: (plan: Plan) => boolean): Promise<void> {
-    const { status, body } = await this.#cluster.ask(`/v1/cluster/${request}`, 'POST')
+    const { status, body } = await this.#cluster.request(`/v1/cluster/${request}`, 'POST')
     if (status === 200 || isDone(await this.#plan())) return
-    throw refusalOf(body) ?? new Error(`the response is not from a GoKeyDB node (HTTP ${status}); check the address`)
+    throw (
+      parseRejection(body) ?? new Error(`the response is not from a GoKeyDB node (HTTP ${status}); check the address`)
+    )
   }
 
   /**
    * Shows the plan's progress until it ends, and returns its final state. A node that lags behind may still report the
    * old state (`before`), or a different plan (one for which `isMeant` returns false). Such reports are ignored for up
-   * to `PATIENCE_MS`.
+   * to `WAIT_TIMEOUT_MS`.
    */
   async #watch(before: Plan, isMeant: (plan: Plan) => boolean): Promise<Plan> {
     const { redraw, say, nowMs, wait } = this.#io
     const old = JSON.stringify(before)
-    let untilMs = nowMs() + PATIENCE_MS
+    let untilMs = nowMs() + WAIT_TIMEOUT_MS
     let shown = ''
     for (;;) {
       const plan = await this.#plan()
-      const isNews = isMeant(plan) && (isUnderWay(plan) || JSON.stringify(plan) !== old)
-      if (!isUnderWay(plan) && (isNews || nowMs() > untilMs)) return plan
+      const isNews = isMeant(plan) && (isInProgress(plan) || JSON.stringify(plan) !== old)
+      if (!isInProgress(plan) && (isNews || nowMs() > untilMs)) return plan
       if (isNews) {
-        untilMs = nowMs() + PATIENCE_MS
-        const text = `${progressOf(plan)}${plan.waitingFor}` // without the remaining time, which changes every second
+        untilMs = nowMs() + WAIT_TIMEOUT_MS
+        const text = `${formatProgress(plan)}${plan.waitingFor}` // without the remaining time, which changes every second
         if (redraw !== undefined) redraw(progressBar(plan))
-        else if (text !== shown) say([progressOf(plan), waitOf(plan)].filter(Boolean).join('; '))
+        else if (text !== shown) say([formatProgress(plan), formatWait(plan)].filter(Boolean).join('; '))
         shown = text
       } else if (nowMs() > untilMs) {
-        throw new Error(`another plan is running instead: ${headlineOf(plan)}`)
+        throw new Error(`another plan is running instead: ${formatHeadline(plan)}`)
       }
       await wait(redraw === undefined ? PRINT_EVERY_MS : REDRAW_EVERY_MS)
     }

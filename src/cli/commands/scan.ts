@@ -1,13 +1,13 @@
 import { setImmediate } from 'node:timers/promises'
-import { Handle } from '../../client/database/index.js'
+import { BackendHandle } from '../../client/database/index.js'
 import type { ScanRequest, StoredEntry } from '../../client/database/index.js'
 import { entryLine } from '../../client/transfer/index.js'
 import { defineDataCommand, ESCAPED_FLAG } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
 import type { Session } from '../data/session.js'
-import { escapedText } from '../output/escapes.js'
+import { escapeBytes } from '../output/escapes.js'
 import { Table } from '../output/table.js'
-import type { Arguments } from '../parsing/arguments.js'
+import type { ArgumentReader } from '../parsing/arguments.js'
 
 /** Larger pages save nothing more, and keep a node from its other clients for longer. */
 const PAGE_KEY_COUNT = 5000
@@ -35,19 +35,19 @@ them in full. A key whose value is lost is named on stderr instead, and the exit
   run: scan
 })
 
-function readScan(args: Arguments): ScanAction {
+function readScan(args: ArgumentReader): ScanAction {
   const [prefix = '', ...others] = [...args.words.slice(0, 1), ...args.texts('prefix')]
-  if (others.length > 0) args.refuse('--prefix', '"scan" takes one prefix')
+  if (others.length > 0) args.reject('--prefix', '"scan" takes one prefix')
   const [from] = args.allBytes('from')
   const [to] = args.allBytes('to')
   if (from !== undefined && to !== undefined && to.length > 0 && Buffer.compare(from, to) > 0) {
-    args.refuse(
+    args.reject(
       '--to',
-      `"${escapedText(to)}" is below --from "${escapedText(from)}"; --from is the lower end, also with --reverse`
+      `"${escapeBytes(to)}" is below --from "${escapeBytes(from)}"; --from is the lower end, also with --reverse`
     )
   }
   if (args.has('unordered') && args.has('reverse'))
-    args.refuse('--reverse', 'needs an order, so it does not work with --unordered')
+    args.reject('--reverse', 'needs an order, so it does not work with --unordered')
   return {
     prefix: prefix === '' ? undefined : args.bytes('PREFIX', prefix),
     lower: from === undefined ? undefined : { key: from, isIncluded: true },
@@ -55,7 +55,7 @@ function readScan(args: Arguments): ScanAction {
     reverse: args.has('reverse'),
     order: args.has('unordered') ? 'any' : 'bytes',
     withValues: !args.has('keys-only'),
-    limit: args.whole('limit', 1) ?? Infinity
+    limit: args.integer('limit', 1) ?? Infinity
   }
 }
 
@@ -63,10 +63,10 @@ async function scan(request: ScanAction, { backend, database, json, streams }: S
   const table = new Table(['KEY', 'REVISION', 'EXPIRES', 'VALUE'])
   const textOf = (page: readonly StoredEntry[]): string => {
     if (json) return page.map(entryLine).join('')
-    if (!request.withValues) return page.map(({ key }) => `${escapedText(Buffer.from(key))}\n`).join('')
+    if (!request.withValues) return page.map(({ key }) => `${escapeBytes(Buffer.from(key))}\n`).join('')
     return table.text(
       page.map(({ key, revision, expiresAtMs, value, type }) => [
-        escapedText(Buffer.from(key)),
+        escapeBytes(Buffer.from(key)),
         String(revision),
         timeCell(expiresAtMs),
         type === undefined ? Buffer.from(value ?? '') : `(${type})`
@@ -77,10 +77,10 @@ async function scan(request: ScanAction, { backend, database, json, streams }: S
   let lostCount = 0
   const onLost = ({ message }: Error): void => {
     lostCount++
-    streams.tell(message)
+    streams.printMessage(message)
   }
-  const handle = new Handle(backend)
-  for await (const page of oneAhead((signal) =>
+  const handle = new BackendHandle(backend)
+  for await (const page of prefetchPages((signal) =>
     handle.pages({ ...request, database }, { signal }, onLost, PAGE_KEY_COUNT)
   )) {
     if (page.length === 0) continue
@@ -88,12 +88,14 @@ async function scan(request: ScanAction, { backend, database, json, streams }: S
     if (!(await streams.print(textOf(page)))) break
   }
   if (isEmpty && request.prefix?.toString().includes('*') === true)
-    streams.tell('no key begins with this prefix; a prefix is no pattern, so * stands for itself')
+    streams.printMessage('no key begins with this prefix; a prefix is no pattern, so * stands for itself')
   return lostCount === 0 ? EXIT.done : EXIT.failed
 }
 
 /** Prefetches the next page while the caller prints the current one. */
-async function* oneAhead<Page>(begin: (signal: AbortSignal) => AsyncIterator<Page, void>): AsyncGenerator<Page, void> {
+async function* prefetchPages<Page>(
+  begin: (signal: AbortSignal) => AsyncIterator<Page, void>
+): AsyncGenerator<Page, void> {
   const ended = new AbortController()
   const pages = begin(ended.signal)
   try {

@@ -1,8 +1,8 @@
 import { isObject } from '../../client/http/index.js'
-import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { ClusterClient } from '../asking/ask-cluster.js'
 import type { CommandIo } from '../asking/ask-cluster.js'
-import { refusalOf } from '../asking/ask-node.js'
+import { parseRejection } from '../asking/ask-node.js'
 import { EXIT } from '../data/exit-codes.js'
 import { progressText, resultLines } from '../output/scrub.js'
 import type { Finding, MemberProgress, ScrubResult } from '../output/scrub.js'
@@ -11,7 +11,7 @@ import { countText, jsonText } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 
 /** How often the members are polled, and how often the progress gets a line if there is no terminal, in ms. */
-const ASK_EVERY_MS = 250
+const POLL_INTERVAL_MS = 250
 const LINE_EVERY_MS = 10_000
 /** A member times out after this many ms without a response, or without progress. */
 const SILENT_MS_MAX = 15_000
@@ -27,7 +27,7 @@ still give way to clients. It lists what was repaired, what differs, and the key
   flags: { ...ONE_NODE_FLAGS, json: { help: 'prints the result as JSON' } },
   notes: `Exit codes: ${EXIT.done} all replicas are intact, perhaps after repairs, ${EXIT.failed} something is still damaged, differs or is lost, or no node responds, 2 bad usage, ${EXIT.partly} no fault remains, but a member could not be scrubbed.`,
   parse: (args) => ({ urls: readNodes(args, args.words), json: args.has('json') }),
-  async run({ urls, json }, { stdio, present }) {
+  async run({ urls, json }, { stdio, getCredentials }) {
     const terminal = new Terminal(stdio.stderr)
     const interrupt = (): void => {
       terminal.end()
@@ -36,8 +36,8 @@ still give way to clients. It lists what was repaired, what differs, and the key
     }
     process.once('SIGINT', interrupt)
     try {
-      const io = Object.assign(terminal, await present())
-      const result = await scrubCluster(new ClusterClient(await firstAnswering(urls), 'scrub', [], io), io)
+      const io = Object.assign(terminal, await getCredentials())
+      const result = await scrubCluster(new ClusterClient(await findResponsiveNode(urls), 'scrub', [], io), io)
       terminal.redraw?.('')
       stdio.stdout.write(json ? jsonText(result) : `${resultLines(result).join('\n')}\n`)
       return EXIT_BY_OUTCOME[result.outcome]
@@ -50,41 +50,41 @@ still give way to clients. It lists what was repaired, what differs, and the key
   }
 })
 
-interface MemberAnswer {
+interface MemberResponse {
   readonly name: string
   readonly response: 'given' | 'silent' | 'absent'
   readonly progress?: MemberProgress
 }
 
 /** Tracks one member's progress during a scrub. */
-class Followed {
+class MemberScrubTracker {
   readonly name: string
   /** The progress that the member last reported. */
   progress: MemberProgress | undefined
   /** The bytes read in this scrub, summed across restarts. */
   readBytes = 0
-  #answer: MemberAnswer['response'] = 'silent'
-  #answeredMs: number
+  #response: MemberResponse['response'] = 'silent'
+  #respondedMs: number
   #advancedMs: number
 
   constructor(name: string, nowMs: number) {
     this.name = name
-    this.#answeredMs = this.#advancedMs = nowMs
+    this.#respondedMs = this.#advancedMs = nowMs
   }
 
-  take({ response, progress }: MemberAnswer, nowMs: number): void {
-    this.#answer = response
+  take({ response, progress }: MemberResponse, nowMs: number): void {
+    this.#response = response
     if (progress === undefined) return
     const before = this.progress ?? progress
     this.readBytes += progress.readBytes - (progress.readBytes < before.readBytes ? 0 : before.readBytes)
     if (progress.readBytes !== before.readBytes || progress.leftCount !== before.leftCount) this.#advancedMs = nowMs
-    this.#answeredMs = nowMs
+    this.#respondedMs = nowMs
     this.progress = progress
   }
 
   isAwaited(nowMs: number): boolean {
-    if (this.progress?.leftCount === 0 || this.#answer === 'absent') return false
-    return nowMs < this.#answeredMs + SILENT_MS_MAX && nowMs < this.#advancedMs + STALLED_MS_MAX
+    if (this.progress?.leftCount === 0 || this.#response === 'absent') return false
+    return nowMs < this.#respondedMs + SILENT_MS_MAX && nowMs < this.#advancedMs + STALLED_MS_MAX
   }
 
   /** Why the member was not scrubbed completely, or null. */
@@ -94,7 +94,7 @@ class Followed {
       return uncomparedCount === 0
         ? null
         : `was read, but too few other replicas responded to compare ${countText(uncomparedCount, 'bucket')}`
-    if (this.#answer !== 'given') return this.#answer === 'absent' ? 'is down' : 'does not respond'
+    if (this.#response !== 'given') return this.#response === 'absent' ? 'is down' : 'does not respond'
     return waitingCount > 0
       ? `waits for a new replica of ${countText(waitingCount, 'bucket')}`
       : `makes no progress, with ${countText(leftCount, 'bucket')} left`
@@ -106,25 +106,27 @@ class Followed {
  * @throws {Error} if the request is rejected, or no node responds
  */
 export async function scrubCluster(
-  cluster: Pick<ClusterClient, 'ask'>,
+  cluster: Pick<ClusterClient, 'request'>,
   io: CommandIo & Pick<Terminal, 'redraw'>
 ): Promise<ScrubResult> {
   const beganMs = io.nowMs()
   let shownMs = beganMs
-  let members: Followed[] = []
-  for (let query = ''; ; await io.wait(ASK_EVERY_MS)) {
-    const { status, body } = await cluster.ask(`/v1/cluster/scrub${query}`, 'POST')
+  let members: MemberScrubTracker[] = []
+  for (let query = ''; ; await io.wait(POLL_INTERVAL_MS)) {
+    const { status, body } = await cluster.request(`/v1/cluster/scrub${query}`, 'POST')
     if (status !== 200 || !isObject(body) || !Array.isArray(body['members']))
-      throw refusalOf(body) ?? new Error(`the response is not from a GoKeyDB node (HTTP ${status}); check the address`)
+      throw (
+        parseRejection(body) ?? new Error(`the response is not from a GoKeyDB node (HTTP ${status}); check the address`)
+      )
     query = `?run=${Number(body['run'])}`
     const nowMs = io.nowMs()
     const known = new Map(members.map((member) => [member.name, member]))
-    members = (body['members'] as MemberAnswer[]).map((answer) => {
-      const member = known.get(answer.name) ?? new Followed(answer.name, nowMs)
-      member.take(answer, nowMs)
+    members = (body['members'] as MemberResponse[]).map((response) => {
+      const member = known.get(response.name) ?? new MemberScrubTracker(response.name, nowMs)
+      member.take(response, nowMs)
       return member
     })
-    const sum = (of: (member: Followed) => number | undefined): number =>
+    const sum = (of: (member: MemberScrubTracker) => number | undefined): number =>
       members.reduce((total, member) => total + (of(member) ?? 0), 0)
     const readBytes = sum((member) => member.readBytes)
     if (!members.some((member) => member.isAwaited(nowMs))) return resultOf(members, readBytes, nowMs - beganMs)
@@ -138,7 +140,7 @@ export async function scrubCluster(
   }
 }
 
-function resultOf(followed: readonly Followed[], readBytes: number, elapsedMs: number): ScrubResult {
+function resultOf(followed: readonly MemberScrubTracker[], readBytes: number, elapsedMs: number): ScrubResult {
   const members = followed.map(({ name, error, progress }) => ({
     name,
     error,

@@ -1,8 +1,8 @@
 import { VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import { bytesJson } from '../../client/http/index.js'
-import { defineDataCommand, keyOf } from '../data/data-command.js'
-import { done } from '../data/session.js'
-import { conditionsOf, PRESENCE_FLAGS, ttlOf, write, WRITE_FLAGS } from '../data/writes.js'
+import { defineDataCommand, readKey } from '../data/data-command.js'
+import { reportDone } from '../data/session.js'
+import { readConditions, PRESENCE_FLAGS, readTtl, write, WRITE_FLAGS } from '../data/writes.js'
 
 export const setCommand = defineDataCommand({
   usage: 'set KEY [VALUE]',
@@ -23,17 +23,17 @@ export const setCommand = defineDataCommand({
   wordCountMax: 2,
   parse(args) {
     const [word, text] = args.words
-    const key = keyOf(args, word)
+    const key = readKey(args, word)
     const [file = '-'] = args.texts('file')
-    if (text !== undefined && args.has('file')) args.refuse('--file', 'the value is given twice; keep one')
-    const ttl = args.texts('ttl')[0] === 'keep' ? ('keep' as const) : ttlOf(args)
+    if (text !== undefined && args.has('file')) args.reject('--file', 'the value is given twice; keep one')
+    const ttl = args.texts('ttl')[0] === 'keep' ? ('keep' as const) : readTtl(args)
     const value = text === undefined ? { file } : args.bytes('VALUE', text)
-    return { key, value, ttl, conditions: conditionsOf(args, key) }
+    return { key, value, ttl, conditions: readConditions(args, key) }
   },
   async run({ key, value: given, ttl, conditions }, session) {
     const value = 'file' in given ? await session.streams.read(given, 'the value', VALUE_SIZE_BYTES_MAX) : given
     return write(session, conditions, { op: 'set', key, value, expiry: ttl }, (revision, { expiresAtMs: expiresAt }) =>
-      done(session, `revision ${revision}`, { ...bytesJson('key', key), revision, expiresAt })
+      reportDone(session, `revision ${revision}`, { ...bytesJson('key', key), revision, expiresAt })
     )
   }
 })

@@ -24,7 +24,7 @@ separated by commas.`,
   flags: START_FLAGS,
   notes: `${otherVariables()}\n${START_EXIT_TEXT}`,
   parse(args) {
-    for (const word of args.words) args.refuse(word, '"start" takes options only')
+    for (const word of args.words) args.reject(word, '"start" takes options only')
     return { options: readOptions(args) }
   },
   run: ({ options }, { runNode }) => runNode(options)

@@ -4,7 +4,7 @@ import { bytesJson } from '../../client/http/index.js'
 import { defineDataCommand, ESCAPED_FLAG } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
 import type { Session } from '../data/session.js'
-import { escapedText, jsonLine } from '../output/escapes.js'
+import { escapeBytes, jsonLine } from '../output/escapes.js'
 import { Table } from '../output/table.js'
 
 export interface SubscribeAction {
@@ -32,27 +32,27 @@ another, and says so: messages in between are lost. Long messages are complete o
       patterns: args.allBytes('pattern')
     }
     if (args.words.length === 0 && !args.has('pattern'))
-      args.refuse(args.command, `needs a channel or --pattern; ${args.usage}`)
-    return { request, limit: args.whole('limit', 1) ?? Infinity }
+      args.reject(args.command, `needs a channel or --pattern; ${args.usage}`)
+    return { request, limit: args.integer('limit', 1) ?? Infinity }
   },
   run: subscribe
 })
 
 async function subscribe({ request, limit }: SubscribeAction, { backend, json, streams }: Session): Promise<number> {
   const table = new Table(['CHANNEL', 'MESSAGE'], [16])
-  const starred = request.channels.map((name) => escapedText(Buffer.from(name))).find((name) => name.includes('*'))
-  if (starred !== undefined) streams.tell(`"${starred}" is taken as one channel; --pattern matches many`)
+  const starred = request.channels.map((name) => escapeBytes(Buffer.from(name))).find((name) => name.includes('*'))
+  if (starred !== undefined) streams.printMessage(`"${starred}" is taken as one channel; --pattern matches many`)
   let left = limit
   let hasBegun = false
   for await (const event of followMessages(backend, request, new AbortController().signal)) {
     if (event.kind === 'interrupted') {
-      streams.tell(`${event.reason}; subscribing again as soon as a node responds`)
+      streams.printMessage(`${event.reason}; subscribing again as soon as a node responds`)
     } else if (event.kind === 'subscribed') {
-      streams.tell(hasBegun ? 'subscribed again; messages may have been missed' : 'subscribed')
+      streams.printMessage(hasBegun ? 'subscribed again; messages may have been missed' : 'subscribed')
       if (json && !(await streams.print(jsonLine({ kind: hasBegun ? 'gap' : 'subscribed' })))) break
       hasBegun = true
     } else if (event.kind === 'gap') {
-      streams.tell('messages may have been missed')
+      streams.printMessage('messages may have been missed')
       if (json && !(await streams.print(jsonLine(event)))) break
     } else {
       const { kind, channel, pattern, value } = event
@@ -63,7 +63,7 @@ async function subscribe({ request, limit }: SubscribeAction, { backend, json, s
             ...bytesJson('pattern', pattern),
             ...bytesJson('value', value)
           })
-        : table.text([[escapedText(Buffer.from(channel)), Buffer.from(value)]])
+        : table.text([[escapeBytes(Buffer.from(channel)), Buffer.from(value)]])
       if (!(await streams.print(text)) || --left === 0) break
     }
   }

@@ -5,8 +5,8 @@ import { join, resolve } from 'node:path'
 import { domainToASCII } from 'node:url'
 import { PRIVATE_FILE_MODE } from '../../base/index.js'
 import { SETTINGS } from '../../config/index.js'
-import { selfSigned } from '../../net/certificates/index.js'
-import { shellText } from '../output/text.js'
+import { createSelfSigned } from '../../net/certificates/index.js'
+import { quoteForShell } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 
 export interface SelfSignedRequest {
@@ -40,26 +40,26 @@ It prints the lines for config.yaml, and how clients trust the certificate. See 
   },
   parse(args): SelfSignedRequest {
     if (args.words.length !== 1 || args.words[0] !== 'self-signed')
-      args.refuse('tls', 'is written: gokeydb tls self-signed [--host NAME_OR_IP]… [--out DIR] [--days COUNT]')
+      args.reject('tls', 'is written: gokeydb tls self-signed [--host NAME_OR_IP]… [--out DIR] [--days COUNT]')
     const hosts = args
       .texts('host')
       .flatMap(
         (host) =>
-          certifiable(host) ??
-          args.refuse(
+          normalizeHost(host) ??
+          args.reject(
             '--host',
             `must be one host name or IP address, without a scheme or port, found "${host}"; repeat --host for more`
           ) ??
           []
       )
     const directory = args.texts('out')[0] ?? SELF_SIGNED.directory
-    return { hosts, directory, days: args.whole('days', 1, DAYS_MAX) ?? SELF_SIGNED.days }
+    return { hosts, directory, days: args.integer('days', 1, DAYS_MAX) ?? SELF_SIGNED.days }
   },
   run: writeSelfSigned
 })
 
 /** A host as a certificate lists it, or undefined if it is none. A name may begin with `*.`. */
-function certifiable(host: string): string | undefined {
+function normalizeHost(host: string): string | undefined {
   if (isIP(host) === 6) return host.includes('%') ? undefined : new URL(`http://[${host}]`).hostname.slice(1, -1)
   if (isIP(host) === 4) return host
   const name = /[/?#\\]/.test(host) ? '' : domainToASCII(host)
@@ -70,7 +70,7 @@ function hostsOfThisMachine(): string[] {
   const addresses = Object.values(networkInterfaces())
     .flatMap((list) => list ?? [])
     .filter(({ internal, scopeid = 0 }) => !internal && scopeid === 0)
-  return [...addresses.map(({ address }) => address), hostname()].flatMap((host) => certifiable(host) ?? [])
+  return [...addresses.map(({ address }) => address), hostname()].flatMap((host) => normalizeHost(host) ?? [])
 }
 
 /**
@@ -86,7 +86,7 @@ export async function writeSelfSigned({ hosts: given, directory, days }: SelfSig
       `${existing} exists, and is never overwritten; choose another directory, such as --out ${join(directory, 'next')}`
     )
   const hosts = [...new Set([...(given.length > 0 ? given : hostsOfThisMachine()), ...LOOPBACK_HOSTS])]
-  const { cert, key, lastDay } = await selfSigned(hosts, days)
+  const { cert, key, lastDay } = await createSelfSigned(hosts, days)
   // The directory is world-readable, but only its owner may write: replacing the certificate changes what clients
   // trust.
   mkdirSync(directory, { recursive: true, mode: 0o755 })
@@ -102,7 +102,7 @@ export async function writeSelfSigned({ hosts: given, directory, days }: SelfSig
 
 function instructions(certPath: string, keyPath: string, hosts: readonly string[], lastDay: string): string {
   const inYaml = (path: string): string => (/^[\w./-]+$/.test(path) ? path : JSON.stringify(path))
-  const cert = shellText(certPath)
+  const cert = quoteForShell(certPath)
   const host = hosts.find((each) => !each.startsWith('*')) ?? 'localhost'
   const port = SETTINGS['network.port'].default
   const url = `https://${host.includes(':') ? `[${host}]` : host}:${port}`

@@ -1,11 +1,11 @@
 /** `gokeydb token create | list | revoke` (`docs/reference/security.md`). */
 import { didYouMean } from '../../base/index.js'
 import { show } from '../../config/index.js'
-import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { NodeClient } from '../asking/ask-node.js'
-import type { WithToken } from '../asking/ask-node.js'
-import { jsonText, tableText } from '../output/text.js'
-import type { Arguments } from '../parsing/arguments.js'
+import type { ClientCredentials } from '../asking/ask-node.js'
+import { jsonText, formatTable } from '../output/text.js'
+import type { ArgumentReader } from '../parsing/arguments.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
@@ -69,26 +69,26 @@ See docs/reference/security.md.`,
     const urls = action === undefined ? [] : readNodes(args, words, tooMany)
     return { action: action ?? { kind: 'list' as const }, urls, json: args.has('json') }
   },
-  run: async ({ action, urls, json }, { present }) =>
-    tokenText(await firstAnswering(urls), action, { json, ...(await present()) })
+  run: async ({ action, urls, json }, { getCredentials }) =>
+    runToken(await findResponsiveNode(urls), action, { json, ...(await getCredentials()) })
 })
 
 /** Takes the action's words from the front of `words`. Undefined if `args` has recorded an error. */
-function readTokenAction(args: Arguments, words: string[]): TokenAction | undefined {
+function readTokenAction(args: ArgumentReader, words: string[]): TokenAction | undefined {
   const kind = words.shift()
   if (kind !== 'create' && kind !== 'list' && kind !== 'revoke')
-    return args.refuse(kind ?? 'token', `${args.usage}${didYouMean(kind ?? '', ACTIONS)}`)
+    return args.reject(kind ?? 'token', `${args.usage}${didYouMean(kind ?? '', ACTIONS)}`)
   if (kind !== 'create')
-    for (const flag of CREATE_FLAGS) if (args.has(flag)) args.refuse(`--${flag}`, 'belongs to "token create"')
+    for (const flag of CREATE_FLAGS) if (args.has(flag)) args.reject(`--${flag}`, 'belongs to "token create"')
   if (kind === 'list') return { kind }
   const name = words.shift()
-  if (name === undefined) return args.refuse(kind, `needs the name of the token: gokeydb token ${kind} NAME`)
+  if (name === undefined) return args.reject(kind, `needs the name of the token: gokeydb token ${kind} NAME`)
   if (kind === 'revoke') return { kind, name }
   if (!args.has('read') && !args.has('write') && !args.has('admin'))
-    args.refuse(kind, `needs --read, --write or --admin, as in: ${EXAMPLE}`)
+    args.reject(kind, `needs --read, --write or --admin, as in: ${EXAMPLE}`)
   const [databases] = args.texts('db')
   if (databases !== undefined && !/^\d+(,\d+)*$/.test(databases))
-    args.refuse('--db', `must be numbers with commas between them, not ${show(databases)}`)
+    args.reject('--db', `must be numbers with commas between them, not ${show(databases)}`)
   const ttlMs = args.ms('ttl', 1)
   return {
     kind,
@@ -108,12 +108,12 @@ function readTokenAction(args: Arguments, words: string[]): TokenAction | undefi
  * Returns what the command prints on stdout. For `create` that is the secret alone, so that a script can capture it.
  * @throws {Error} if the node rejects the request or does not respond; the message says what to do
  */
-async function tokenText(
+async function runToken(
   url: string,
   action: TokenAction,
-  { json, ...presented }: WithToken & { readonly json: boolean }
+  { json, ...credentials }: ClientCredentials & { readonly json: boolean }
 ): Promise<string> {
-  const node = new NodeClient(url, `token ${action.kind}${action.kind === 'list' ? '' : ' NAME'}`, [], presented)
+  const node = new NodeClient(url, `token ${action.kind}${action.kind === 'list' ? '' : ' NAME'}`, [], credentials)
   const body =
     action.kind === 'list'
       ? await node.call('/v1/tokens')
@@ -124,20 +124,20 @@ async function tokenText(
   if (action.kind === 'revoke') return `the token ${action.name} is revoked\n`
   const { token: secret, tokens } = body
   if (typeof secret === 'string') return `${secret}\n`
-  if (!Array.isArray(tokens)) throw node.unexpectedAnswer(200)
+  if (!Array.isArray(tokens)) throw node.unexpectedResponse(200)
   return tokens.length === 0
     ? `there are no tokens; to make one: ${EXAMPLE}\n`
-    : tableText([['NAME', 'PERMISSIONS', 'DATABASES', 'CREATED', 'EXPIRES'], ...(tokens as Listed[]).map(rowOf)])
+    : formatTable([['NAME', 'PERMISSIONS', 'DATABASES', 'CREATED', 'EXPIRES'], ...(tokens as Listed[]).map(rowOf)])
 }
 
 function rowOf({ name, admin, read, write, scripts, db = [], createdAt, expiresAt, expired }: Listed): string[] {
-  const rights = Object.entries({ write, read }).flatMap(([right, patterns]) =>
+  const permissions = Object.entries({ write, read }).flatMap(([right, patterns]) =>
     patterns.length === 0 ? [] : `${right} ${patterns.map((each) => JSON.stringify(each)).join(' ')}`
   )
   const expiry = expiresAt === null ? 'never' : `${expired ? 'expired ' : ''}${timeText(expiresAt)}`
   return [
     name,
-    admin ? 'admin' : [...rights, ...(scripts ? ['scripts'] : [])].join(', '),
+    admin ? 'admin' : [...permissions, ...(scripts ? ['scripts'] : [])].join(', '),
     db.length === 0 ? 'all' : db.join(','),
     timeText(createdAt),
     expiry

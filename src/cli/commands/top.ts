@@ -1,9 +1,9 @@
-import { firstAnswering, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
 import { finish } from '../output/closed-output.js'
 import { jsonText } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
-import { Follower } from '../top/follower.js'
-import { frameOf } from '../top/frame.js'
+import { ClusterMonitor } from '../top/follower.js'
+import { renderFrame } from '../top/frame.js'
 import { Screen } from '../top/screen.js'
 
 export const topCommand = defineCommand({
@@ -12,13 +12,13 @@ export const topCommand = defineCommand({
   details: 'q quits. If the node fails, another member is polled. If stdout is no terminal, one frame is printed.',
   flags: { ...ONE_NODE_FLAGS, json: { help: 'prints the figures of one frame as JSON, for programs' } },
   parse: (args) => ({ urls: readNodes(args), json: args.has('json') }),
-  async run({ urls, json }, { present, stdio, env }) {
-    const follower = new Follower(await firstAnswering(urls), await present())
-    await follower.look()
-    const { overview, activity, plan = null } = follower.picture
+  async run({ urls, json }, { getCredentials, stdio, env }) {
+    const follower = new ClusterMonitor(await findResponsiveNode(urls), await getCredentials())
+    await follower.fetchOnce()
+    const { overview, activity, plan = null } = follower.dashboard
     if (json) return jsonText({ overview, activity: typeof activity === 'string' ? null : activity, plan })
     if (stdio.stdout.isTTY !== true || env['TERM'] === 'dumb')
-      return frameOf(follower.picture, { columns: Infinity, rows: Infinity })
+      return renderFrame(follower.dashboard, { columns: Infinity, rows: Infinity })
         .map(({ text }) => `${text}\n`)
         .join('')
     await showLive(follower)
@@ -27,12 +27,12 @@ export const topCommand = defineCommand({
 })
 
 /** Redraws the dashboard on each change, until the user quits. */
-async function showLive(follower: Follower): Promise<void> {
+async function showLive(follower: ClusterMonitor): Promise<void> {
   let quit = (): void => {}
   const hasQuit = new Promise<void>((resolve) => {
     quit = resolve
   })
-  const screen = new Screen((size) => frameOf(follower.picture, size), quit)
+  const screen = new Screen((size) => renderFrame(follower.dashboard, size), quit)
   try {
     await Promise.race([hasQuit, follower.follow(screen.draw)])
   } finally {

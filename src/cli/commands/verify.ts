@@ -1,9 +1,9 @@
 import { timeText, verify } from '../../client/backup/index.js'
 import type { Backup } from '../../client/backup/index.js'
-import { BackupRun, readPaths, refuseTerminal } from '../data/backup-run.js'
+import { BackupCommandRunner, readPaths, rejectTerminal } from '../data/backup-run.js'
 import { lostFacts, lostLines } from '../data/lost-keys.js'
 import { jsonLine } from '../output/escapes.js'
-import { countText, sizeText } from '../output/text.js'
+import { countText, formatSize } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 
 export const verifyCommand = defineCommand({
@@ -14,8 +14,8 @@ export const verifyCommand = defineCommand({
   flags: { json: { help: 'prints a line of JSON for each intact backup' } },
   parse: (args) => ({ paths: readPaths(args, 'stdin'), json: args.has('json') }),
   run: ({ paths, json }, context) =>
-    new BackupRun(context).perform(async (run) => {
-      refuseTerminal(paths, context.stdio.stdin)
+    new BackupCommandRunner(context).perform(async (run) => {
+      rejectTerminal(paths, context.stdio.stdin)
       await verify(run.files, paths, run.progress, (backup) => {
         run.say(json ? jsonLine(factsOf(backup)).trimEnd() : describe(backup))
         if (!json) for (const line of lostLines(backup.lost, backup.header.base !== undefined)) run.say(line)
@@ -44,5 +44,5 @@ function describe({
   recordCount
 }: Backup): string {
   const kind = base === undefined ? 'full' : `${countText(recordCount, 'change')} since ${base.file}`
-  return `${name} is intact: ${countText(keyCount, 'key')} (${kind}), ${countText(sections.length, 'partition')}, ${sizeText(sizeBytes)}, cluster ${clusterId}, ${timeText(timeMs)}`
+  return `${name} is intact: ${countText(keyCount, 'key')} (${kind}), ${countText(sections.length, 'partition')}, ${formatSize(sizeBytes)}, cluster ${clusterId}, ${timeText(timeMs)}`
 }

@@ -2,10 +2,10 @@ import { followChanges } from '../../client/database/index.js'
 import type { FollowedEvent, StoredChange, WatchRequest } from '../../client/database/index.js'
 import { bytesJson } from '../../client/http/index.js'
 import type { JsonObject } from '../../client/http/index.js'
-import { defineDataCommand, ESCAPED_FLAG, keyOf } from '../data/data-command.js'
+import { defineDataCommand, ESCAPED_FLAG, readKey } from '../data/data-command.js'
 import { EXIT } from '../data/exit-codes.js'
 import type { Session } from '../data/session.js'
-import { escapedText, jsonLine } from '../output/escapes.js'
+import { escapeBytes, jsonLine } from '../output/escapes.js'
 import { Table } from '../output/table.js'
 import type { Cell } from '../output/table.js'
 
@@ -35,7 +35,7 @@ prints "reset" (forget what you know), the present state, and "current". With --
   },
   wordCountMax: Infinity,
   parse(args): WatchAction {
-    const keys = args.words.map((word) => keyOf(args, word))
+    const keys = args.words.map((word) => readKey(args, word))
     const prefixes = keys.length === 0 && !args.has('prefix') ? [''] : args.allBytes('prefix')
     const request = {
       keys,
@@ -44,7 +44,7 @@ prints "reset" (forget what you know), the present state, and "current". With --
       withPrevious: args.has('previous'),
       latestOnly: args.has('latest')
     }
-    return { request, limit: args.whole('limit', 1) ?? Infinity }
+    return { request, limit: args.integer('limit', 1) ?? Infinity }
   },
   run: watch
 })
@@ -57,17 +57,17 @@ async function watch({ request, limit }: WatchAction, { backend, database, json,
   const rowOf = ({ revision, kind, key, value, type, previous }: StoredChange): Cell[] => [
     String(revision),
     kind,
-    escapedText(Buffer.from(key)),
+    escapeBytes(Buffer.from(key)),
     type === undefined ? Buffer.from(value ?? '') : `(${type})`,
     ...(request.withPrevious ? [Buffer.from(previous ?? '')] : [])
   ]
-  const folder = request.keys.map((key) => escapedText(Buffer.from(key))).find((key) => /[/:*]$/.test(key))
+  const folder = request.keys.map((key) => escapeBytes(Buffer.from(key))).find((key) => /[/:*]$/.test(key))
   if (folder !== undefined)
-    streams.tell(`watching the one key "${folder}"; --prefix watches all keys that begin with a text`)
+    streams.printMessage(`watching the one key "${folder}"; --prefix watches all keys that begin with a text`)
   let left = limit
   for await (const event of followChanges(backend, { ...request, database }, new AbortController().signal)) {
     if (event.kind === 'interrupted') {
-      streams.tell(`${event.reason}; the watch continues from where it was as soon as a node responds`)
+      streams.printMessage(`${event.reason}; the watch continues from where it was as soon as a node responds`)
       continue
     }
     const changes = event.kind === 'changes' ? event.changes : []

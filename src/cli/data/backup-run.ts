@@ -1,18 +1,18 @@
 /** What `backup`, `restore`, `verify`, `import` and `export` share. Their work is done in `src/client`. */
 import { messageOf } from '../../base/index.js'
-import { BackupError, Files } from '../../client/backup/index.js'
-import type { Observer } from '../../client/backup/index.js'
+import { BackupError, BackupFileManager } from '../../client/backup/index.js'
+import type { ProgressObserver } from '../../client/backup/index.js'
 import { GoKeyDbError, TIMEOUT_MS_MAX } from '../../client/database/index.js'
-import { Nodes } from '../../client/http/index.js'
-import { ADDRESS_ADVICE, ANY_NODE_FLAGS, localUrls, urlsOf } from '../asking/addresses.js'
+import { NodePool } from '../../client/http/index.js'
+import { ADDRESS_ADVICE, ANY_NODE_FLAGS, localUrls, readUrls } from '../asking/addresses.js'
 import { TIMEOUT_MS_MIN } from './data-command.js'
 import { EXIT } from './exit-codes.js'
-import { harmlessText } from '../output/escapes.js'
-import { Streams } from '../output/streams.js'
+import { sanitizeText } from '../output/escapes.js'
+import { CommandStreams } from '../output/streams.js'
 import type { Stdio } from '../output/streams.js'
 import { Terminal } from '../output/terminal.js'
-import { barText, countText, durationText, sizeText } from '../output/text.js'
-import type { Arguments } from '../parsing/arguments.js'
+import { barText, countText, formatDuration, formatSize } from '../output/text.js'
+import type { ArgumentReader } from '../parsing/arguments.js'
 import type { Context } from '../parsing/command.js'
 import type { Flags } from '../parsing/flag.js'
 
@@ -36,18 +36,18 @@ interface ClusterAddress {
   readonly timeoutMs: number
 }
 
-export const readCluster = (args: Arguments): ClusterAddress => ({
-  urls: urlsOf(args),
+export const readCluster = (args: ArgumentReader): ClusterAddress => ({
+  urls: readUrls(args),
   timeoutMs: args.ms('timeout', TIMEOUT_MS_MIN, TIMEOUT_MS_MAX) ?? TIMEOUT_MS_DEFAULT
 })
 
 /** The files that the words name. @param dash what `-` stands for */
-export function readPaths(args: Arguments, dash: 'stdin' | 'stdout'): readonly string[] {
+export function readPaths(args: ArgumentReader, dash: 'stdin' | 'stdout'): readonly string[] {
   const { command, words, usage } = args
   if (words.length === 0 || words.includes(''))
-    args.refuse(command, `needs the name of a file, or - for ${dash}; ${usage}`)
+    args.reject(command, `needs the name of a file, or - for ${dash}; ${usage}`)
   if (dash === 'stdin' && words.filter((word) => word === '-').length > 1)
-    args.refuse('-', 'stdin can be read only once')
+    args.reject('-', 'stdin can be read only once')
   return words
 }
 
@@ -56,25 +56,25 @@ export function readPaths(args: Arguments, dash: 'stdin' | 'stdout'): readonly s
  * @param stream the stream that `-` stands for
  * @throws {BackupError}
  */
-export function refuseTerminal(paths: readonly string[], stream: { readonly isTTY?: boolean }): void {
+export function rejectTerminal(paths: readonly string[], stream: { readonly isTTY?: boolean }): void {
   if (paths.includes('-') && stream.isTTY === true)
     throw new BackupError('a backup is not text, and - is a terminal here; name a file, or use a pipe')
 }
 
 /** The files, connections and progress display of one backup, restore, verify, import or export. */
-export class BackupRun {
-  readonly streams: Streams
-  readonly files: Files
-  readonly progress: Progress
+export class BackupCommandRunner {
+  readonly streams: CommandStreams
+  readonly files: BackupFileManager
+  readonly progress: ProgressReporter
   readonly #context: Context
   readonly #startMs = performance.now()
-  #nodes: Nodes | undefined
+  #nodes: NodePool | undefined
 
   constructor(context: Context) {
     this.#context = context
-    this.streams = new Streams(context.stdio)
-    this.files = new Files(context.stdio.stdin)
-    this.progress = new Progress(context.stdio.stderr)
+    this.streams = new CommandStreams(context.stdio)
+    this.files = new BackupFileManager(context.stdio.stdin)
+    this.progress = new ProgressReporter(context.stdio.stderr)
   }
 
   /** The time since the start: `in 1.5 s`. */
@@ -82,19 +82,19 @@ export class BackupRun {
     return `in ${((performance.now() - this.#startMs) / 1000).toFixed(1)} s`
   }
 
-  async connect({ urls, timeoutMs }: ClusterAddress): Promise<Nodes> {
-    const { token, certificate } = await this.#context.present()
-    this.#nodes = new Nodes({ urls: urls.length > 0 ? urls : localUrls(), timeoutMs, token, certificate })
+  async connect({ urls, timeoutMs }: ClusterAddress): Promise<NodePool> {
+    const { token, certificate } = await this.#context.getCredentials()
+    this.#nodes = new NodePool({ urls: urls.length > 0 ? urls : localUrls(), timeoutMs, token, certificate })
     return this.#nodes
   }
 
   say(line: string, stream: 'stdout' | 'stderr' = 'stdout'): void {
     this.progress.clear()
-    this.#context.stdio[stream].write(`${harmlessText(line)}\n`)
+    this.#context.stdio[stream].write(`${sanitizeText(line)}\n`)
   }
 
   /** @returns the exit code: that of `work` or 0, 1 if nothing was changed, or 5 if a restore has stopped halfway */
-  async perform(work: (run: BackupRun) => Promise<number | void>): Promise<number> {
+  async perform(work: (run: BackupCommandRunner) => Promise<number | void>): Promise<number> {
     try {
       return (await work(this)) ?? EXIT.done
     } catch (error) {
@@ -109,7 +109,7 @@ export class BackupRun {
 }
 
 /** Shows the progress on stderr. */
-class Progress implements Observer {
+class ProgressReporter implements ProgressObserver {
   readonly #terminal: Terminal
   #shownAtMs: number
   /** The first report of the present step, from which its rate is measured. */
@@ -132,17 +132,17 @@ class Progress implements Observer {
     const parts = [
       isKnown && `${Math.floor(100 * share)} %`,
       step,
-      unit === 'bytes' ? sizeText(done) : countText(done, unit.slice(0, -1)),
-      perSecond > 0 && `${unit === 'bytes' ? sizeText(perSecond) : perSecond}/s`,
-      perSecond > 0 && isKnown && `${durationText((1000 * Math.max(0, total - done)) / perSecond)} left`
+      unit === 'bytes' ? formatSize(done) : countText(done, unit.slice(0, -1)),
+      perSecond > 0 && `${unit === 'bytes' ? formatSize(perSecond) : perSecond}/s`,
+      perSecond > 0 && isKnown && `${formatDuration((1000 * Math.max(0, total - done)) / perSecond)} left`
     ]
-    const text = harmlessText(parts.filter((part) => part !== false).join(', '))
+    const text = sanitizeText(parts.filter((part) => part !== false).join(', '))
     if (redraw === undefined) say(text)
     else redraw(isKnown ? `${barText(share)} ${text}` : text)
   }
 
   note(sentence: string): void {
-    this.#terminal.say(harmlessText(sentence))
+    this.#terminal.say(sanitizeText(sentence))
   }
 
   /** Removes the bar, so that the next output takes its line. */

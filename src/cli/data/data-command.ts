@@ -1,12 +1,12 @@
 import { messageOf } from '../../base/index.js'
-import { databaseOf, GoKeyDbError, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX } from '../../client/database/index.js'
+import { createDatabase, GoKeyDbError, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX } from '../../client/database/index.js'
 import { HttpBackend } from '../../client/http/index.js'
-import { ADDRESS_ADVICE, ANY_NODE_FLAGS, localUrls, looksLikeAddress, urlsOf } from '../asking/addresses.js'
+import { ADDRESS_ADVICE, ANY_NODE_FLAGS, localUrls, looksLikeAddress, readUrls } from '../asking/addresses.js'
 import { EXIT, EXIT_TEXT } from './exit-codes.js'
-import { refusal } from './session.js'
+import { reportFailure } from './session.js'
 import type { Session } from './session.js'
-import { Streams } from '../output/streams.js'
-import type { Arguments } from '../parsing/arguments.js'
+import { CommandStreams } from '../output/streams.js'
+import type { ArgumentReader } from '../parsing/arguments.js'
 import type { Command, CommandInfo, Context } from '../parsing/command.js'
 import type { Flag, Flags } from '../parsing/flag.js'
 
@@ -25,7 +25,7 @@ const TIMEOUT_FLAGS = {
   timeout: { value: 'TIME', help: `for how long a request is tried while nodes fail (${TIMEOUT_MS_DEFAULT / 1000}s)` }
 } as const satisfies Flags
 
-/** The flag that makes `Arguments.bytes` decode backslash escapes. */
+/** The flag that makes `ArgumentReader.bytes` decode backslash escapes. */
 export const ESCAPED_FLAG: Flag = {
   help: 'keys and values in arguments have escapes, as in tables: \\xNN for any byte, \\n, \\r, \\t and \\\\'
 }
@@ -47,7 +47,7 @@ interface DataCommand<Action, FlagName extends string> extends CommandInfo {
   /** False for a command without `--db`. */
   readonly hasDatabase?: false
   readonly wordCountMax: number
-  parse(args: Arguments<FlagName>): Action
+  parse(args: ArgumentReader<FlagName>): Action
   /** @returns the exit code */
   run(action: Action, session: Session): Promise<number>
 }
@@ -69,11 +69,11 @@ export function defineDataCommand<Action, FlagName extends string>(
     parse(args) {
       for (const word of args.words.slice(command.wordCountMax)) {
         const advice = looksLikeAddress(word) ? '; name the node to contact with --url' : ''
-        args.refuse(word, `is one argument too many${advice}; ${args.usage}`)
+        args.reject(word, `is one argument too many${advice}; ${args.usage}`)
       }
       const action = command.parse(args)
       const timeoutMs = args.ms('timeout', TIMEOUT_MS_MIN, TIMEOUT_MS_MAX)
-      return { urls: urlsOf(args), database: readDatabase(args), timeoutMs, json: args.has('json'), action }
+      return { urls: readUrls(args), database: readDatabase(args), timeoutMs, json: args.has('json'), action }
     },
     run: (line, context) => inSession(line, context, (session) => command.run(line.action, session))
   }
@@ -81,12 +81,12 @@ export function defineDataCommand<Action, FlagName extends string>(
 
 async function inSession(
   { urls: given, database, timeoutMs, json }: DataLine<unknown>,
-  { stdio, present }: Context,
+  { stdio, getCredentials }: Context,
   body: (session: Session) => Promise<number>
 ): Promise<number> {
   const urls = given.length > 0 ? given : localUrls()
-  const backend = new HttpBackend({ urls, timeoutMs, ...(await present()) })
-  const db = databaseOf(backend).database(database ?? 0)
+  const backend = new HttpBackend({ urls, timeoutMs, ...(await getCredentials()) })
+  const db = createDatabase(backend).database(database ?? 0)
   const session = {
     backend,
     db,
@@ -94,7 +94,7 @@ async function inSession(
     database: database ?? 0,
     isDatabaseGiven: database !== undefined,
     json,
-    streams: new Streams(stdio)
+    streams: new CommandStreams(stdio)
   }
   try {
     return await body(session)
@@ -102,7 +102,7 @@ async function inSession(
     const { code, outcome } = error instanceof GoKeyDbError ? error : { code: 'command_failed', outcome: 'unchanged' }
     const message = messageOf(error)
     const advice = code === 'unreachable' && outcome === 'unchanged' ? ADDRESS_ADVICE : ''
-    return await refusal(session, outcome === 'unknown' ? EXIT.unknown : EXIT.failed, `${message}${advice}`, {
+    return await reportFailure(session, outcome === 'unknown' ? EXIT.unknown : EXIT.failed, `${message}${advice}`, {
       error: { code, message, outcome }
     })
   } finally {
@@ -111,16 +111,16 @@ async function inSession(
 }
 
 /** A fenced write must be in the database of its lock. */
-function readDatabase(args: Arguments): number | undefined {
-  const given = args.whole('db', 0, DATABASE_MAX)
+function readDatabase(args: ArgumentReader): number | undefined {
+  const given = args.integer('db', 0, DATABASE_MAX)
   if (!args.has('fenced')) return given
   const ofLock = Number(args.variable(LOCK_VARIABLES.database) ?? 0)
   if (given !== undefined && given !== ofLock)
-    args.refuse('--fenced', `the lock is in database ${ofLock}, so it cannot protect a write in database ${given}`)
+    args.reject('--fenced', `the lock is in database ${ofLock}, so it cannot protect a write in database ${given}`)
   return ofLock
 }
 
-export function keyOf(args: Arguments, word: string | undefined): Buffer {
-  if (word === undefined || word === '') args.refuse(args.command, `needs a key; ${args.usage}`)
+export function readKey(args: ArgumentReader, word: string | undefined): Buffer {
+  if (word === undefined || word === '') args.reject(args.command, `needs a key; ${args.usage}`)
   return args.bytes('KEY', word ?? '')
 }

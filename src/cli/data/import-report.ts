@@ -3,16 +3,16 @@ import { messageOf } from '../../base/index.js'
 import { keyName } from '../../client/backup/index.js'
 import { bytesJson } from '../../client/http/index.js'
 import { REASONS } from '../../client/transfer/index.js'
-import type { ImportResult, Reason, Refusal } from '../../client/transfer/index.js'
+import type { ImportResult, Reason, RejectedRecord } from '../../client/transfer/index.js'
 import { jsonLine } from '../output/escapes.js'
 import { countText, listText } from '../output/text.js'
-import type { BackupRun } from './backup-run.js'
+import type { BackupCommandRunner } from './backup-run.js'
 import { EXIT } from './exit-codes.js'
 
 /** `--json` lists at most this many rejected keys. Stderr lists all. */
 const LISTED_MAX = 1000
 
-interface Asked {
+interface ReportOptions {
   readonly source: string
   readonly replace: boolean
   readonly dryRun: boolean
@@ -20,14 +20,14 @@ interface Asked {
 }
 
 export class ImportReport {
-  readonly #run: BackupRun
-  readonly #asked: Asked
-  readonly #listed: Refusal[] = []
+  readonly #run: BackupCommandRunner
+  readonly #options: ReportOptions
+  readonly #listed: RejectedRecord[] = []
   readonly #notes: string[] = []
 
-  constructor(run: BackupRun, asked: Asked) {
+  constructor(run: BackupCommandRunner, options: ReportOptions) {
     this.#run = run
-    this.#asked = asked
+    this.#options = options
   }
 
   readonly note = (sentence: string): void => {
@@ -35,16 +35,16 @@ export class ImportReport {
     this.#run.say(sentence, 'stderr')
   }
 
-  readonly onRefusal = (refusal: Refusal): void => {
-    const { line, database = 0, key, problem } = refusal
-    if (this.#listed.length < LISTED_MAX) this.#listed.push(refusal)
+  readonly onRejection = (rejection: RejectedRecord): void => {
+    const { line, database = 0, key, error } = rejection
+    if (this.#listed.length < LISTED_MAX) this.#listed.push(rejection)
     const place = [line === undefined ? [] : `line ${line}`, key === undefined ? [] : keyName({ database, key })].flat()
-    this.#run.say(`not taken: ${place.join(', ') || this.#asked.source}: ${problem}`, 'stderr')
+    this.#run.say(`not taken: ${place.join(', ') || this.#options.source}: ${error}`, 'stderr')
   }
 
   /** @returns the exit code */
   finish(result: ImportResult): number {
-    const { source, dryRun, json } = this.#asked
+    const { source, dryRun, json } = this.#options
     const { failure, ...counts } = result
     const rejectedCount = Object.values(result.rejectedCounts).reduce((sum, count) => sum + count, 0)
     const isUnchanged = dryRun || result.readCount === 0
@@ -57,12 +57,12 @@ export class ImportReport {
       this.#run.say(`${message}\n${outcome}`, 'stderr')
     }
     if (json) {
-      const rejected = this.#listed.map(({ line, database, key, reason, problem }) => ({
+      const rejected = this.#listed.map(({ line, database, key, reason, error }) => ({
         line,
         db: database,
         ...bytesJson('key', key),
         reason,
-        error: problem
+        error
       }))
       const error = message === undefined ? undefined : { message, outcome: isUnchanged ? 'unchanged' : 'unknown' }
       this.#run.say(
@@ -74,7 +74,7 @@ export class ImportReport {
   }
 
   #linesOf(result: ImportResult, rejectedCount: number): string[] {
-    const { source, replace, dryRun } = this.#asked
+    const { source, replace, dryRun } = this.#options
     const { readCount, writtenCount, keptCount, expiredCount, vanishedCount, rejectedCounts } = result
     const reasons = Object.entries(rejectedCounts).map(([reason, count]) => `${count} ${REASONS[reason as Reason]}`)
     const kept = replace ? 'that came twice' : 'that existed already; --replace overwrites such keys'

@@ -1,11 +1,11 @@
 /** How `backup`, `verify`, `restore` and `export` name the keys whose values were lost. */
 import { isUtf8 } from 'node:buffer'
 import { keyName } from '../../client/backup/index.js'
-import type { LostKeys } from '../../client/backup/index.js'
+import type { LostKeyList } from '../../client/backup/index.js'
 import { countText } from '../output/text.js'
 
 /** Empty if no value was lost. */
-export function lostLines({ count, named }: LostKeys, isIncremental: boolean, what = 'backup'): readonly string[] {
+export function lostLines({ count, named }: LostKeyList, isIncremental: boolean, what = 'backup'): readonly string[] {
   if (count === 0) return []
   const outcome = isIncremental
     ? 'A restore gives each the older value from the bases, or leaves it out if they have none'
@@ -18,7 +18,7 @@ export function lostLines({ count, named }: LostKeys, isIncremental: boolean, wh
 }
 
 /** The lost keys as fields for `--json`. */
-export const lostFacts = ({ count, named }: LostKeys): object => ({
+export const lostFacts = ({ count, named }: LostKeyList): object => ({
   lostCount: count,
   lost: named.map(({ database, key }) =>
     isUtf8(key)

@@ -8,12 +8,12 @@ export function isGroupRunning(groupId: number): boolean {
     if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false
   }
   // Signal 0 also finds zombies. In a container without an init process, orphaned zombies are never reaped.
-  const states = statesOf(groupId)
+  const states = readProcessStates(groupId)
   return states.length === 0 || states.some((state) => state !== 'Z')
 }
 
 /** The states of a group's processes (proc(5), `/proc/pid/stat`). Empty on a system that does not tell them. */
-function statesOf(groupId: number): string[] {
+function readProcessStates(groupId: number): string[] {
   const pids = orElse([], () => readdirSync('/proc')).filter((name) => /^\d+$/.test(name))
   return pids.flatMap((pid) => {
     const stat = orElse('', () => readFileSync(`/proc/${pid}/stat`, 'latin1')) // the process may have ended meanwhile

@@ -1,8 +1,8 @@
 import type { Database } from '../../client/database/index.js'
 import type { HttpBackend, JsonObject } from '../../client/http/index.js'
 import { EXIT } from './exit-codes.js'
-import { escapedText, jsonLine } from '../output/escapes.js'
-import type { Streams } from '../output/streams.js'
+import { escapeBytes, jsonLine } from '../output/escapes.js'
+import type { CommandStreams } from '../output/streams.js'
 
 /** The client and streams of a running data command. */
 export interface Session {
@@ -14,20 +14,20 @@ export interface Session {
   readonly database: number
   readonly isDatabaseGiven: boolean
   readonly json: boolean
-  readonly streams: Streams
+  readonly streams: CommandStreams
 }
 
 /**
  * Says on stderr why a command ends with `exitCode`, and with `--json` also on stdout, in the form of the nodes'
  * errors.
  */
-export async function refusal(
+export async function reportFailure(
   { json, streams }: Session,
   exitCode: number,
   sentence: string,
   body: JsonObject
 ): Promise<number> {
-  streams.tell(sentence)
+  streams.printMessage(sentence)
   if (json) await streams.print(jsonLine(body)).catch(() => false) // the exit code and stderr already report the error
   return exitCode
 }
@@ -35,16 +35,18 @@ export async function refusal(
 /** Prints the result of a write. If that fails, the exit code must still say that the write was made. */
 export async function printWritten({ streams }: Session, text: string): Promise<void> {
   await streams.print(text).catch((error: unknown) => {
-    streams.tell(`the request was executed, but ${(error as Error).message}`)
+    streams.printMessage(`the request was executed, but ${(error as Error).message}`)
   })
 }
 
-export async function done(session: Session, line: string, body: JsonObject): Promise<number> {
+export async function reportDone(session: Session, line: string, body: JsonObject): Promise<number> {
   await printWritten(session, session.json ? jsonLine(body) : `${line}\n`)
   return EXIT.done
 }
 
-export function missing(session: Session, key: Buffer): Promise<number> {
-  const message = `there is no key "${escapedText(key)}"${session.database === 0 ? '' : ` in database ${session.database}`}`
-  return refusal(session, EXIT.missing, message, { error: { code: 'key_missing', message, outcome: 'unchanged' } })
+export function reportMissing(session: Session, key: Buffer): Promise<number> {
+  const message = `there is no key "${escapeBytes(key)}"${session.database === 0 ? '' : ` in database ${session.database}`}`
+  return reportFailure(session, EXIT.missing, message, {
+    error: { code: 'key_missing', message, outcome: 'unchanged' }
+  })
 }

@@ -1,13 +1,13 @@
 /** What `set`, `del`, `incr` and `batch` share: their conditions, and the write that checks them. */
 import { randomUUID } from 'node:crypto'
 import type { Check, Expiry, Operation, OperationResult } from '../../client/database/index.js'
-import { parseObject, stepJson, transactionAnswerIn } from '../../client/http/index.js'
+import { parseObject, stepJson, parseTransactionResponse } from '../../client/http/index.js'
 import type { JsonObject } from '../../client/http/index.js'
 import { ESCAPED_FLAG, LOCK_VARIABLES } from './data-command.js'
 import { EXIT } from './exit-codes.js'
-import { refusal } from './session.js'
+import { reportFailure } from './session.js'
 import type { Session } from './session.js'
-import type { Arguments } from '../parsing/arguments.js'
+import type { ArgumentReader } from '../parsing/arguments.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 import type { Flag, Flags } from '../parsing/flag.js'
 
@@ -35,21 +35,21 @@ export const PRESENCE_FLAGS = {
   'if-present': { help: 'only if the key exists' }
 } as const satisfies Flags
 
-export function fenceOf(args: Arguments): Condition[] {
+export function readFence(args: ArgumentReader): Condition[] {
   if (!args.has('fenced')) return []
   const key = args.variable(LOCK_VARIABLES.key)
   const token = args.variable(LOCK_VARIABLES.token) ?? ''
   if (key !== undefined && /^\d+$/.test(token)) return [{ flag: '--fenced', check: { key, revision: Number(token) } }]
   return (
-    args.refuse(
+    args.reject(
       '--fenced',
       `works only in a command of "gokeydb lock", which sets ${LOCK_VARIABLES.key} and ${LOCK_VARIABLES.token}`
     ) ?? []
   )
 }
 
-export function conditionsOf(args: Arguments, key: Buffer): Condition[] {
-  const revision = args.whole('if-revision', 0)
+export function readConditions(args: ArgumentReader, key: Buffer): Condition[] {
+  const revision = args.integer('if-revision', 0)
   const own: Condition[] = [
     ...(args.has('if-absent') ? [{ flag: '--if-absent', check: { key, absent: true } } as const] : []),
     ...(args.has('if-present') ? [{ flag: '--if-present', check: { key, present: true } } as const] : []),
@@ -57,11 +57,11 @@ export function conditionsOf(args: Arguments, key: Buffer): Condition[] {
     ...args.allBytes('if-value').map((value) => ({ flag: '--if-value', check: { key, value } }))
   ]
   if (args.has('if-absent') && own.length > 1)
-    args.refuse('--if-absent', `can never hold together with ${own[1]?.flag}`)
-  return [...fenceOf(args), ...own]
+    args.reject('--if-absent', `can never hold together with ${own[1]?.flag}`)
+  return [...readFence(args), ...own]
 }
 
-export function ttlOf(args: Arguments): Expiry | undefined {
+export function readTtl(args: ArgumentReader): Expiry | undefined {
   const ms = args.ms('ttl', 1)
   return ms === undefined ? undefined : { kind: 'after', ms }
 }
@@ -74,16 +74,16 @@ export async function sendBatch(
   { backend }: Session,
   batch: JsonObject,
   kind: 'atomic' | 'read' | 'once'
-): Promise<{ readonly status: number; readonly answer: JsonObject }> {
-  const { status, body } = await backend.nodes.ask({
+): Promise<{ readonly status: number; readonly response: JsonObject }> {
+  const { status, body } = await backend.nodes.request({
     method: 'POST',
     path: '/v1/batch',
     headers: { 'content-type': 'application/json', ...(kind === 'atomic' && { 'idempotency-key': randomUUID() }) },
     body: JSON.stringify(batch),
     effect: kind === 'atomic' ? 'repeatable' : kind,
-    answerCodes: ['condition_failed']
+    allowedErrorCodes: ['condition_failed']
   })
-  return { status, answer: parseObject(body) ?? {} }
+  return { status, response: parseObject(body) ?? {} }
 }
 
 export async function write(
@@ -93,17 +93,17 @@ export async function write(
   committed: (revision: number, result: OperationResult) => Promise<number>
 ): Promise<number> {
   const checks = conditions.map(({ check }) => stepJson(check))
-  const { answer: json } = await sendBatch(
+  const { response: json } = await sendBatch(
     session,
     { db: session.database, checks, operations: [stepJson(operation)] },
     'atomic'
   )
-  const answer = transactionAnswerIn(json)
-  if (answer.kind === 'committed') return committed(answer.revision, answer.results?.[0] ?? {})
-  return refusal(
+  const response = parseTransactionResponse(json)
+  if (response.kind === 'committed') return committed(response.revision, response.results?.[0] ?? {})
+  return reportFailure(
     session,
     EXIT.conflict,
-    conflictText(conditions[answer.check]?.flag ?? 'a condition', answer.revision),
+    conflictText(conditions[response.check]?.flag ?? 'a condition', response.revision),
     json
   )
 }

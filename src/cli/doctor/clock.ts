@@ -1,59 +1,61 @@
 import { execFile } from 'node:child_process'
 import { get } from 'node:http'
 import type { Endpoint } from '../asking/addresses.js'
-import { diagnosesOf } from './diagnosis.js'
+import { createDiagnosisFactories } from './diagnosis.js'
 import type { Diagnosis } from './diagnosis.js'
 import type { Machine } from './machine.js'
-import { someOf } from './network.js'
+import { abbreviateList } from './network.js'
 
-const { ok, skipped, warning } = diagnosesOf('clock')
+const { ok, skipped, warning } = createDiagnosisFactories('clock')
 
-const ASK_MS_MAX = 2000
+const REQUEST_TIMEOUT_MS = 2000
 /** The clock skew from which nodes warn, in ms. */
-const FAR_MS = 2000
+const SKEW_WARNING_MS = 2000
 export const SET_THE_CLOCK = 'Set the clock, and keep it right with NTP: timedatectl set-ntp true'
 
-export const distanceText = (aheadMs: number): string =>
+export const formatSkew = (aheadMs: number): string =>
   `${(Math.abs(aheadMs) / 1000).toFixed(1)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`
 
 /** Whether clock skew certainly exceeds the threshold. @param errorMs the uncertainty of the measurement */
-export const isFar = (aheadMs: number, errorMs: number): boolean => Math.abs(aheadMs) - errorMs > FAR_MS
+export const isSkewed = (aheadMs: number, errorMs: number): boolean => Math.abs(aheadMs) - errorMs > SKEW_WARNING_MS
 
 /**
  * Compares this machine's clock with those of running nodes. If none runs, it checks with systemd whether NTP has set
  * the clock.
  */
-export async function clockDiagnosis(
+export async function diagnoseClock(
   others: ReadonlyArray<Endpoint & { readonly name: string }>,
   machine: Machine
 ): Promise<Diagnosis> {
   const readings = (
     await Promise.all(
-      others.map(async (other) => (await clockAt(other, machine)).map((reading) => ({ ...reading, name: other.name })))
+      others.map(async (other) =>
+        (await measureSkew(other, machine)).map((reading) => ({ ...reading, name: other.name }))
+      )
     )
   ).flat()
-  const far = readings.filter(({ aheadMs, errorMs }) => isFar(aheadMs, errorMs))
+  const far = readings.filter(({ aheadMs, errorMs }) => isSkewed(aheadMs, errorMs))
   if (far[0] !== undefined) {
     return warning(
       'clock_skew',
-      `This machine's clock is ${distanceText(far[0].aheadMs)} that of ${far[0].name}${far.length > 1 ? `, and far from ${far.length - 1} more` : ''}.`,
+      `This machine's clock is ${formatSkew(far[0].aheadMs)} that of ${far[0].name}${far.length > 1 ? `, and far from ${far.length - 1} more` : ''}.`,
       `Find out which one is wrong. ${SET_THE_CLOCK}`
     )
   }
   if (readings.length > 0)
-    return ok('clock', `This machine's clock agrees with ${someOf(readings.map(({ name }) => name))}.`)
-  const answer = await new Promise<string>((resolve) => {
+    return ok('clock', `This machine's clock agrees with ${abbreviateList(readings.map(({ name }) => name))}.`)
+  const response = await new Promise<string>((resolve) => {
     execFile(
       'timedatectl',
       ['show', '--property=NTPSynchronized', '--value'],
-      { timeout: ASK_MS_MAX },
+      { timeout: REQUEST_TIMEOUT_MS },
       (_error, out) => {
         resolve(out.trim())
       }
     )
   })
-  if (answer === 'yes') return ok('clock', 'The clock is synchronized by NTP.')
-  if (answer === 'no')
+  if (response === 'yes') return ok('clock', 'The clock is synchronized by NTP.')
+  if (response === 'no')
     return warning(
       'clock_unsynchronized',
       'The clock is not synchronized by NTP, so keys may expire early or late.',
@@ -69,19 +71,19 @@ export async function clockDiagnosis(
  * By how much this machine's clock is ahead of the `Date` header of a node, which has a resolution of one second. Empty
  * if there is no such response.
  */
-function clockAt(
+function measureSkew(
   { host, port }: Endpoint,
   machine: Machine
 ): Promise<Array<{ readonly aheadMs: number; readonly errorMs: number }>> {
-  const askedMs = machine.timeMs()
+  const sentMs = machine.timeMs()
   return new Promise((resolve) => {
-    get({ host, port, path: '/livez', agent: false, signal: AbortSignal.timeout(ASK_MS_MAX) }, (response) => {
+    get({ host, port, path: '/livez', agent: false, signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) }, (response) => {
       const [dateMs, nowMs] = [Date.parse(response.headers.date ?? ''), machine.timeMs()]
       response.destroy()
       resolve(
         Number.isNaN(dateMs)
           ? []
-          : [{ aheadMs: (askedMs + nowMs) / 2 - (dateMs + 500), errorMs: 500 + (nowMs - askedMs) / 2 }]
+          : [{ aheadMs: (sentMs + nowMs) / 2 - (dateMs + 500), errorMs: 500 + (nowMs - sentMs) / 2 }]
       )
     }).on('error', () => {
       resolve([])

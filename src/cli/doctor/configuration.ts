@@ -1,13 +1,13 @@
 import { isLoopbackMultiaddr, silentLogger } from '../../base/index.js'
 import { CredentialsWatcher } from '../../net/certificates/index.js'
-import { chooseMemory, formatProblem } from '../../config/index.js'
-import type { ConfigProblem } from '../../config/index.js'
+import { chooseMemory, formatConfigError } from '../../config/index.js'
+import type { ConfigError } from '../../config/index.js'
 import type { StartSettings } from '../start/resolve-start.js'
-import { shellText } from '../output/text.js'
-import { type Diagnosis, diagnosesOf } from './diagnosis.js'
+import { quoteForShell } from '../output/text.js'
+import { type Diagnosis, createDiagnosisFactories } from './diagnosis.js'
 import type { Machine } from './machine.js'
 
-const { ok, warning, critical } = diagnosesOf('configuration')
+const { ok, warning, critical } = createDiagnosisFactories('configuration')
 
 /**
  * With fewer descriptors, a node serves fewer than about 1,600 clients at once, and LevelDB keeps fewer tables open
@@ -15,23 +15,23 @@ const { ok, warning, critical } = diagnosesOf('configuration')
  */
 const DESCRIPTORS_MIN = 4096
 
-export const invalid = (problem: ConfigProblem): Diagnosis =>
-  critical('configuration_invalid', formatProblem(problem), 'Correct this: the node does not start with it.')
+export const invalid = (error: ConfigError): Diagnosis =>
+  critical('configuration_invalid', formatConfigError(error), 'Correct this: the node does not start with it.')
 
 /** Names each file with a secret in it that is not private. */
-export const secretFileDiagnoses = (paths: readonly string[], machine: Machine): Diagnosis[] =>
+export const diagnoseSecretFiles = (paths: readonly string[], machine: Machine): Diagnosis[] =>
   [...new Set(paths)]
     .filter((path) => machine.isExposed(path))
     .map((path) =>
       warning(
         'secret_exposed',
         `${path} holds a secret, but other users have permissions for it.`,
-        `Let the node's user own it, and run: chmod go= ${shellText(path)}`
+        `Let the node's user own it, and run: chmod go= ${quoteForShell(path)}`
       )
     )
 
 /** Finds settings that are valid but risky. */
-export function* configurationDiagnoses(
+export function* diagnoseConfiguration(
   settings: StartSettings,
   file: string | undefined,
   machine: Machine
@@ -42,7 +42,7 @@ export function* configurationDiagnoses(
     file === undefined ? 'The flags and environment variables are valid.' : `${file} is valid for ${name}.`
   )
   const memory = chooseMemory(memoryBytes, machine.containerBytes)
-  if (!memory.ok) yield invalid(memory.problem)
+  if (!memory.ok) yield invalid(memory.error)
   else if (memory.warning !== undefined)
     yield warning('memory_above_limit', 'The node may use more memory than its container allows.', memory.warning)
   if (isInsecure)

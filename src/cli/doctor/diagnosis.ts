@@ -2,7 +2,7 @@ import type { Severity } from '../../overview/index.js'
 import { PLUGIN_EXIT } from '../commands/check.js'
 import type { Outcome } from '../output/closed-output.js'
 import { oneLine } from '../output/escapes.js'
-import { COLUMNS_MAX, countText, jsonText, wrappedLines } from '../output/text.js'
+import { COLUMNS_MAX, countText, jsonText, wrapLines } from '../output/text.js'
 
 export const AREAS = ['configuration', 'ports', 'disk', 'clock', 'reachability', 'versions', 'cluster'] as const
 export type Area = (typeof AREAS)[number]
@@ -21,7 +21,7 @@ export interface Diagnosis {
 type Maker = (code: string, what: string, next?: string) => Diagnosis
 
 /** Returns a diagnosis factory for each severity, for one area. */
-export function diagnosesOf(area: Area): Readonly<Record<Diagnosis['severity'], Maker>> {
+export function createDiagnosisFactories(area: Area): Readonly<Record<Diagnosis['severity'], Maker>> {
   const maker =
     (severity: Diagnosis['severity']): Maker =>
     (code, what, next = '') => ({ area, code, severity, what, next })
@@ -29,7 +29,7 @@ export function diagnosesOf(area: Area): Readonly<Record<Diagnosis['severity'], 
 }
 
 /** The report by area, with the exit code of `gokeydb check`. */
-export function reportOf(found: readonly Diagnosis[], json: boolean): Outcome {
+export function renderReport(found: readonly Diagnosis[], json: boolean): Outcome {
   const checks = AREAS.flatMap((area) => found.filter((each) => each.area === area))
   const [critical = 0, warnings = 0] = ['critical', 'warning'].map(
     (wanted) => checks.filter(({ severity }) => severity === wanted).length
@@ -41,11 +41,11 @@ export function reportOf(found: readonly Diagnosis[], json: boolean): Outcome {
   ]
   const summary = status === 'ok' ? 'No errors or warnings were found.' : `Found ${counts.join(' and ')}.`
   const lines = checks.flatMap(({ area, severity, what, next }) => [
-    ...hanging(
+    ...wrapHanging(
       `${(severity === 'ok' || severity === 'skipped' ? severity : severity.toUpperCase()).padEnd(10)}${area.padEnd(15)}`,
       what
     ),
-    ...(next === '' ? [] : hanging(`${' '.repeat(25)}-> `, next))
+    ...(next === '' ? [] : wrapHanging(`${' '.repeat(25)}-> `, next))
   ])
   return {
     text: json ? jsonText({ status, summary, checks }) : `${lines.join('\n')}\n\n${summary}\n`,
@@ -54,7 +54,7 @@ export function reportOf(found: readonly Diagnosis[], json: boolean): Outcome {
 }
 
 /** Wraps a sentence with a hanging indent after `head`. */
-const hanging = (head: string, sentence: string): string[] =>
-  wrappedLines(oneLine(sentence), COLUMNS_MAX - head.length).map(
+const wrapHanging = (head: string, sentence: string): string[] =>
+  wrapLines(oneLine(sentence), COLUMNS_MAX - head.length).map(
     (line, at) => `${at === 0 ? head : ' '.repeat(head.length)}${line}`
   )

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { listText, shellText, sizeText } from '../output/text.js'
-import { type Diagnosis, diagnosesOf } from './diagnosis.js'
+import { listText, quoteForShell, formatSize } from '../output/text.js'
+import { type Diagnosis, createDiagnosisFactories } from './diagnosis.js'
 import type { DirectoryFacts, LogFacts, Machine } from './machine.js'
 
-const { ok, warning, critical } = diagnosesOf('disk')
+const { ok, warning, critical } = createDiagnosisFactories('disk')
 
 /** A disk that does not respond within this many ms counts as hung. */
 const EXAMINE_MS_MAX = 10_000
@@ -19,7 +19,7 @@ const ENTRIES_SHOWN_MAX = 10
 export const examineInTime = (directory: string, machine: Machine): Promise<DirectoryFacts | undefined> =>
   Promise.race([machine.examine(directory), sleep(EXAMINE_MS_MAX, undefined, { ref: false })])
 
-export function* diskDiagnoses(directory: string, facts: DirectoryFacts | undefined): Iterable<Diagnosis> {
+export function* diagnoseDisk(directory: string, facts: DirectoryFacts | undefined): Iterable<Diagnosis> {
   if (facts === undefined) {
     yield critical(
       'disk_hangs',
@@ -49,7 +49,7 @@ export function* diskDiagnoses(directory: string, facts: DirectoryFacts | undefi
       'directory',
       exists ? `${directory} can be written.` : `${directory} does not exist yet, and can be created.`
     )
-  if (facts.log !== undefined) yield* logDiagnoses(`${directory}/log`, facts.log)
+  if (facts.log !== undefined) yield* diagnoseLog(`${directory}/log`, facts.log)
   if (isKeyExposed)
     yield warning(
       'key_exposed',
@@ -69,7 +69,7 @@ export function* diskDiagnoses(directory: string, facts: DirectoryFacts | undefi
       `${directory} is on a network file system, whose locks and fsync may not be reliable.`,
       'Use a local disk or a block device.'
     )
-  const summary = `${sizeText(availableBytes)} of ${sizeText(capacityBytes)} are free, and a node keeps ${sizeText(reserveBytes)} in reserve.`
+  const summary = `${formatSize(availableBytes)} of ${formatSize(capacityBytes)} are free, and a node keeps ${formatSize(reserveBytes)} in reserve.`
   if (availableBytes < reserveBytes)
     yield critical('no_free_space', summary, 'Free disk space: a node takes no new values without its reserve.')
   else if (availableBytes < Math.max(2 * reserveBytes, Math.min(LOW_SHARE * capacityBytes, LOW_BYTES_MAX)))
@@ -89,12 +89,12 @@ function dataExposed(directory: string, exposed: readonly string[]): Diagnosis {
   return warning(
     'data_exposed',
     `In ${directory}, other users have permissions for ${all}.`,
-    `chmod -R go= ${shellText(directory)}`
+    `chmod -R go= ${quoteForShell(directory)}`
   )
 }
 
 /** Findings about log files are only warnings, because only the opened database knows whether a file is needed. */
-function* logDiagnoses(
+function* diagnoseLog(
   folder: string,
   { fileCount, damaged: [damaged, ...others], isElsewhere }: LogFacts
 ): Iterable<Diagnosis> {

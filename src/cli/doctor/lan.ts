@@ -1,32 +1,34 @@
 import { isLoopbackMultiaddr } from '../../base/index.js'
 import { isWildcard } from '../../config/index.js'
-import { endpointOf } from '../asking/addresses.js'
+import { parseEndpoint } from '../asking/addresses.js'
 import { listText } from '../output/text.js'
 import type { StartSettings } from '../start/resolve-start.js'
-import { diagnosesOf } from './diagnosis.js'
+import { createDiagnosisFactories } from './diagnosis.js'
 import type { Diagnosis } from './diagnosis.js'
 import type { Machine } from './machine.js'
 
-const reach = diagnosesOf('reachability')
+const reach = createDiagnosisFactories('reachability')
 
 /** The network interfaces that container engines and hypervisors make for their guests. */
-const GUEST_CARD = /^(docker|br-|veth|virbr|cni|podman|flannel|lxc|lxd|vmnet|vboxnet)/
+const VIRTUAL_INTERFACE = /^(docker|br-|veth|virbr|cni|podman|flannel|lxc|lxd|vmnet|vboxnet)/
 /** The private address ranges that `@libp2p/mdns` announces and LANs use. */
 const PRIVATE_IP =
   /^(10|127|169\.254|172\.(1[6-9]|2\d|3[01])|192\.168|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\.|^f[cd].*:/
 
 /** Finds conditions under which `--mdns` fails silently on this machine. */
-export async function lanDiagnoses(
+export async function diagnoseLan(
   { hasMdns, listen, announce }: StartSettings,
-  machine: Pick<Machine, 'lanRoute' | 'cards'>
+  machine: Pick<Machine, 'lanRoute' | 'interfaces'>
 ): Promise<Diagnosis[]> {
   if (!hasMdns) return []
   const route = await machine.lanRoute()
   if ('error' in route)
     return [reach.critical('mdns_unusable', `${route.error}.`, 'Fix that, or use --join in place of --mdns.')]
-  const cards = machine.cards()
+  const cards = machine.interfaces()
   const used = cards.find(({ address }) => address === route.from)?.name ?? 'loopback'
-  const others = [...new Set(cards.map(({ name }) => name))].filter((name) => name !== used && !GUEST_CARD.test(name))
+  const others = [...new Set(cards.map(({ name }) => name))].filter(
+    (name) => name !== used && !VIRTUAL_INTERFACE.test(name)
+  )
   const found = [
     others.length === 0
       ? reach.ok('mdns', `mDNS is sent through ${used}.`)
@@ -37,7 +39,9 @@ export async function lanDiagnoses(
         )
   ]
   const own = announce.length > 0 ? announce : listen
-  const hosts = own.map((multiaddr) => endpointOf(multiaddr).host).map((host) => (isWildcard(host) ? route.from : host))
+  const hosts = own
+    .map((multiaddr) => parseEndpoint(multiaddr).host)
+    .map((host) => (isWildcard(host) ? route.from : host))
   if (own.length > 0 && own.every(isLoopbackMultiaddr))
     found.push(
       reach.warning(

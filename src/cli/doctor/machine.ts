@@ -1,4 +1,4 @@
-import type { WithToken } from '../asking/ask-node.js'
+import type { ClientCredentials } from '../asking/ask-node.js'
 import type { ReadFile, StartSettings } from '../start/resolve-start.js'
 
 /** The result of `examineLog` in `src/disk/level`, which documents the fields. */
@@ -58,12 +58,12 @@ export interface Machine {
   /** The address from which mDNS is sent, or why it cannot be. */
   lanRoute(): Promise<{ readonly from: string } | { readonly error: string }>
   /** The IPv4 addresses of the network interfaces, without loopback. */
-  cards(): ReadonlyArray<{ readonly name: string; readonly address: string }>
+  interfaces(): ReadonlyArray<{ readonly name: string; readonly address: string }>
   /**
    * Reads the command's token and client certificate.
    * @param withKey whether `--data` names a key, rather than a node's future directory
    */
-  present(withKey: boolean): Promise<WithToken>
+  getCredentials(withKey: boolean): Promise<ClientCredentials>
   /** Makes proofs of the key in a data directory. Rejects if it has none. */
   keyProofs(directory: string): Promise<() => string>
 }

@@ -2,34 +2,34 @@ import { connect, createServer } from 'node:net'
 import type { Server } from 'node:net'
 import { isLoopbackMultiaddr } from '../../base/index.js'
 import { dialableIp } from '../../config/index.js'
-import { endpointOf, endpointText } from '../asking/addresses.js'
+import { parseEndpoint, endpointText } from '../asking/addresses.js'
 import type { Endpoint } from '../asking/addresses.js'
-import { diagnosesOf } from './diagnosis.js'
+import { createDiagnosisFactories } from './diagnosis.js'
 import type { Diagnosis } from './diagnosis.js'
 import type { Machine } from './machine.js'
 import { listText } from '../output/text.js'
 import type { StartSettings } from '../start/resolve-start.js'
 
-const ports = diagnosesOf('ports')
-const reach = diagnosesOf('reachability')
+const ports = createDiagnosisFactories('ports')
+const reach = createDiagnosisFactories('reachability')
 
 const DIAL_MS_MAX = 3000
 /** At most this many other nodes are dialled. */
 export const DIALS_MAX = 64
 const NAMED_MAX = 5
 
-export const someOf = (names: readonly string[]): string =>
+export const abbreviateList = (names: readonly string[]): string =>
   names.length > NAMED_MAX
     ? `${names.slice(0, NAMED_MAX).join(', ')} and ${names.length - NAMED_MAX} more`
     : listText(names)
 
 /** `refused`: the machine is there, and nothing listens. `unnamed`: the host name is not known. */
-export type Dialled = 'open' | 'refused' | 'unnamed' | 'silent'
+export type DialResult = 'open' | 'refused' | 'unnamed' | 'silent'
 
 /** Opens a TCP connection, and closes it again. */
-export function dial(endpoint: Endpoint): Promise<Dialled> {
+export function dial(endpoint: Endpoint): Promise<DialResult> {
   return new Promise((resolve) => {
-    const end = (result: Dialled): void => {
+    const end = (result: DialResult): void => {
       socket.destroy()
       resolve(result)
     }
@@ -60,13 +60,13 @@ function tryListening(endpoint: Endpoint): Promise<string | undefined> {
 }
 
 /** Whether a node that does not run yet could open its ports. */
-export async function portDiagnoses({ httpHost, httpPort, redisPort, listen }: StartSettings): Promise<Diagnosis[]> {
+export async function diagnosePorts({ httpHost, httpPort, redisPort, listen }: StartSettings): Promise<Diagnosis[]> {
   const wanted = [
     { purpose: 'clients', flag: '--port', host: httpHost, port: httpPort },
     ...(redisPort === undefined
       ? []
       : [{ purpose: 'Redis clients', flag: '--redis-port', host: httpHost, port: redisPort }]),
-    ...listen.map((multiaddr) => ({ purpose: 'other nodes', flag: '--listen', ...endpointOf(multiaddr) }))
+    ...listen.map((multiaddr) => ({ purpose: 'other nodes', flag: '--listen', ...parseEndpoint(multiaddr) }))
   ]
   const ifNode = `If that is the node to examine, run "gokeydb doctor ${endpointText({ host: dialableIp(httpHost), port: httpPort })}".`
   const found: Diagnosis[] = []
@@ -102,18 +102,18 @@ export async function portDiagnoses({ httpHost, httpPort, redisPort, listen }: S
  * Checks before a node starts: whether it reaches the others and has their secret, and whether its addresses are of any
  * use to them.
  */
-export async function reachDiagnoses(settings: StartSettings, machine: Machine): Promise<Diagnosis[]> {
+export async function diagnoseReachability(settings: StartSettings, machine: Machine): Promise<Diagnosis[]> {
   const { name, nodes, listen, announce } = settings
   const { multiaddrs: join, found } = await resolveSources(settings, machine)
   const others = [
     ...nodes.filter((node) => node.name !== name),
     ...join.map((multiaddr) => ({ name: undefined, multiaddr }))
-  ].filter(({ multiaddr }) => endpointOf(multiaddr).port > 0)
+  ].filter(({ multiaddr }) => parseEndpoint(multiaddr).port > 0)
   if (others.length === 0)
     return found.length > 0 ? found : [reach.ok('alone', 'No other node is named, so there is none to reach.')]
   const dialled = await Promise.all(
     others.slice(0, DIALS_MAX).map(async ({ name, multiaddr }) => {
-      const endpoint = endpointOf(multiaddr)
+      const endpoint = parseEndpoint(multiaddr)
       return {
         multiaddr,
         label: name === undefined ? endpointText(endpoint) : `${name} (${endpointText(endpoint)})`,
@@ -125,7 +125,7 @@ export async function reachDiagnoses(settings: StartSettings, machine: Machine):
     dialled.flatMap(({ label, result }) => (result === wanted ? label : []))
   )
   found.push(
-    ...(await handshakeDiagnoses(
+    ...(await diagnoseHandshakes(
       dialled.filter(({ result }) => result === 'open'),
       settings,
       machine
@@ -136,16 +136,17 @@ export async function reachDiagnoses(settings: StartSettings, machine: Machine):
     found.push(
       reach.warning(
         'peers_down',
-        `No node listens at ${someOf(refused)}.`,
+        `No node listens at ${abbreviateList(refused)}.`,
         'Start that node first, or correct --join: it needs the port for nodes, not the HTTP port.'
       )
     )
-  else if (refused.length > 0) found.push(reach.skipped('peers_not_started', `Not started yet: ${someOf(refused)}.`))
+  else if (refused.length > 0)
+    found.push(reach.skipped('peers_not_started', `Not started yet: ${abbreviateList(refused)}.`))
   if (unnamed.length > 0)
     found.push(
       reach.warning(
         'peers_unnamed',
-        `The host name is not known for ${someOf(unnamed)}.`,
+        `The host name is not known for ${abbreviateList(unnamed)}.`,
         'Correct the name, or add it to DNS.'
       )
     )
@@ -153,16 +154,16 @@ export async function reachDiagnoses(settings: StartSettings, machine: Machine):
     found.push(
       reach.warning(
         'peers_silent',
-        `No response from ${someOf(silent)}.`,
+        `No response from ${abbreviateList(silent)}.`,
         'Check that the machines are up, and that firewalls allow those ports.'
       )
     )
   const own = announce.length > 0 ? announce : listen
   const isSpread = others.some(
-    ({ multiaddr }) => !isLoopbackMultiaddr(multiaddr) && endpointOf(multiaddr).host !== 'localhost'
+    ({ multiaddr }) => !isLoopbackMultiaddr(multiaddr) && parseEndpoint(multiaddr).host !== 'localhost'
   )
   if (isSpread && !settings.hasNoReplicas && (listen.every(isLoopbackMultiaddr) || own.every(isLoopbackMultiaddr))) {
-    const at = endpointText(endpointOf((listen.every(isLoopbackMultiaddr) ? listen : own)[0] ?? ''))
+    const at = endpointText(parseEndpoint((listen.every(isLoopbackMultiaddr) ? listen : own)[0] ?? ''))
     found.push(
       reach.critical(
         'loopback_only',
@@ -189,24 +190,24 @@ async function resolveSources(
 ): Promise<{ readonly multiaddrs: readonly string[]; readonly found: Diagnosis[] }> {
   const names = settings.join.filter((multiaddr) => multiaddr.startsWith('/dns'))
   const listed = (multiaddrs: readonly string[]): string =>
-    someOf(multiaddrs.map((multiaddr) => endpointText(endpointOf(multiaddr))))
-  const answers = await Promise.all(names.map(async (name) => ({ name, ...(await machine.resolveName(name)) })))
-  const found = answers.map(({ name, multiaddrs, error }) => {
+    abbreviateList(multiaddrs.map((multiaddr) => endpointText(parseEndpoint(multiaddr))))
+  const responses = await Promise.all(names.map(async (name) => ({ name, ...(await machine.resolveName(name)) })))
+  const found = responses.map(({ name, multiaddrs, error }) => {
     if (error === undefined && multiaddrs.length > 0)
       return reach.ok('name', `${name} resolves to ${listed(multiaddrs)}.`)
     const what = error === undefined ? 'resolves to no address' : `cannot be resolved: ${error}`
     return reach.warning('peers_unnamed', `${name} ${what}.`, 'Correct the name, or add it to DNS.')
   })
-  // `lanDiagnoses` reports the LAN's error.
+  // `diagnoseLan` reports the LAN's error.
   const onLan = settings.hasMdns ? (await machine.searchLan(settings)).multiaddrs : []
   if (onLan.length > 0) found.push(reach.ok('mdns_found', `mDNS finds ${listed(onLan)}.`))
   else if (settings.hasMdns) found.push(reach.skipped('mdns_none', 'mDNS finds no running node with this secret.'))
   const direct = settings.join.filter((multiaddr) => !names.includes(multiaddr))
-  return { multiaddrs: [...direct, ...answers.flatMap(({ multiaddrs }) => multiaddrs), ...onLan], found }
+  return { multiaddrs: [...direct, ...responses.flatMap(({ multiaddrs }) => multiaddrs), ...onLan], found }
 }
 
 /** An open port may still belong to another program, or to a node with another secret. */
-async function handshakeDiagnoses(
+async function diagnoseHandshakes(
   open: ReadonlyArray<{ readonly multiaddr: string; readonly label: string }>,
   settings: StartSettings,
   machine: Machine
@@ -216,7 +217,7 @@ async function handshakeDiagnoses(
     open.map(({ multiaddr }) => multiaddr),
     settings
   )
-  const [accepting = [], refusing = [], others = []] = ['accepted', 'wrong_secret', 'unresponsive'].map((wanted) =>
+  const [accepting = [], rejecting = [], others = []] = ['accepted', 'wrong_secret', 'unresponsive'].map((wanted) =>
     open.flatMap(({ label }, at) => (outcomes[at] === wanted ? label : []))
   )
   const found: Diagnosis[] = []
@@ -224,14 +225,14 @@ async function handshakeDiagnoses(
     found.push(
       reach.ok(
         'peers',
-        `This machine can connect to ${someOf(accepting)}${settings.secret === undefined ? '' : ", with this node's secret"}.`
+        `This machine can connect to ${abbreviateList(accepting)}${settings.secret === undefined ? '' : ", with this node's secret"}.`
       )
     )
-  if (refusing.length > 0) {
+  if (rejecting.length > 0) {
     const what =
       settings.secret === undefined
-        ? `This node has no secret, but one is needed for ${someOf(refusing)}.`
-        : `This node's secret is rejected by ${someOf(refusing)}.`
+        ? `This node has no secret, but one is needed for ${abbreviateList(rejecting)}.`
+        : `This node's secret is rejected by ${abbreviateList(rejecting)}.`
     found.push(
       (accepting.length > 0 ? reach.warning : reach.critical)(
         'secret_rejected',
@@ -244,7 +245,7 @@ async function handshakeDiagnoses(
     found.push(
       reach.warning(
         'peers_no_handshake',
-        `The port is open, but no node responds at ${someOf(others)}.`,
+        `The port is open, but no node responds at ${abbreviateList(others)}.`,
         'It must be the port for nodes, not the HTTP port. If it is, that node may be frozen or overloaded.'
       )
     )

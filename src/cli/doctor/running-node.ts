@@ -1,18 +1,18 @@
 import { isObject } from '../../client/http/index.js'
 import { isLoopbackMultiaddr, messageOf } from '../../base/index.js'
 import type { Finding } from '../../overview/index.js'
-import { endpointOf, endpointText } from '../asking/addresses.js'
-import { isLoopback, refusalOf } from '../asking/ask-node.js'
+import { parseEndpoint, endpointText } from '../asking/addresses.js'
+import { isLoopback, parseRejection } from '../asking/ask-node.js'
 import type { NodeClient } from '../asking/ask-node.js'
-import { healthIn } from '../commands/check.js'
-import { distanceText, isFar, SET_THE_CLOCK } from './clock.js'
-import { diagnosesOf } from './diagnosis.js'
+import { parseHealth } from '../commands/check.js'
+import { formatSkew, isSkewed, SET_THE_CLOCK } from './clock.js'
+import { createDiagnosisFactories } from './diagnosis.js'
 import type { Area, Diagnosis } from './diagnosis.js'
 import type { Machine } from './machine.js'
-import { dial, DIALS_MAX, someOf } from './network.js'
-import { countText, sizeText } from '../output/text.js'
+import { dial, DIALS_MAX, abbreviateList } from './network.js'
+import { countText, formatSize } from '../output/text.js'
 
-const ASK_MS_MAX = 6000
+const REQUEST_TIMEOUT_MS = 6000
 
 /** The fields of `GET /status` that the doctor reads. */
 export interface Status {
@@ -72,42 +72,42 @@ const isStatus = (body: unknown): body is Status =>
 
 /** @throws {Error} if no node responds, or the request is rejected */
 export async function contact(node: NodeClient, machine: Machine): Promise<Contact> {
-  const askedMs = machine.timeMs()
-  const { status, body } = await node.ask('/status', 'GET', ASK_MS_MAX)
-  if (status !== 200 || !isStatus(body)) throw refusalOf(body) ?? node.unexpectedAnswer(status)
+  const sentMs = machine.timeMs()
+  const { status, body } = await node.request('/status', 'GET', REQUEST_TIMEOUT_MS)
+  if (status !== 200 || !isStatus(body)) throw parseRejection(body) ?? node.unexpectedResponse(status)
   const nowMs = machine.timeMs()
   return {
     node,
     status: body,
-    clock: body.time && { aheadMs: (askedMs + nowMs) / 2 - body.time.estimateMs, errorMs: (nowMs - askedMs) / 2 }
+    clock: body.time && { aheadMs: (sentMs + nowMs) / 2 - body.time.estimateMs, errorMs: (nowMs - sentMs) / 2 }
   }
 }
 
 /** Queries a running node about itself and its cluster. */
-export async function runningDiagnoses(reached: Contact, machine: Machine): Promise<Diagnosis[]> {
+export async function diagnoseRunningNode(reached: Contact, machine: Machine): Promise<Diagnosis[]> {
   const { node, status } = reached
   const failed = (error: unknown): Diagnosis[] => [
-    diagnosesOf('cluster').warning('no_response', messageOf(error), 'Run this again, or try another node.')
+    createDiagnosisFactories('cluster').warning('no_response', messageOf(error), 'Run this again, or try another node.')
   ]
   const parts = await Promise.all([
     node
-      .ask('/v1/health', 'GET', ASK_MS_MAX)
-      .then((answer) => {
-        const { findings, summary } = healthIn(answer, node)
+      .request('/v1/health', 'GET', REQUEST_TIMEOUT_MS)
+      .then((response) => {
+        const { findings, summary } = parseHealth(response, node)
         return findings.length === 0
-          ? [diagnosesOf('cluster').ok('cluster', summary)]
+          ? [createDiagnosisFactories('cluster').ok('cluster', summary)]
           : findings.map((finding: Finding) => ({ area: AREA_BY_CODE[finding.code] ?? 'cluster', ...finding }))
       })
       .catch(failed),
     node
       .members<Member>('?verbose')
       .then(async (members) => [
-        ...(await reachDiagnoses(reached, members)),
-        ...versionDiagnoses(status, members, machine)
+        ...(await diagnoseReachability(reached, members)),
+        ...diagnoseVersions(status, members, machine)
       ])
       .catch(failed),
     node
-      .ask('/readyz?verbose', 'GET', ASK_MS_MAX)
+      .request('/readyz?verbose', 'GET', REQUEST_TIMEOUT_MS)
       .then(({ body }) => notesIn(body))
       .catch(failed)
   ])
@@ -115,21 +115,26 @@ export async function runningDiagnoses(reached: Contact, machine: Machine): Prom
   const isFine = (area: Area): boolean => !found.some((each) => each.area === area)
   const { freeBytes, freeSpace } = status.storage ?? {}
   return [
-    diagnosesOf('ports').ok('running', `${status.name} is running, and responds at ${node.url}.`),
+    createDiagnosisFactories('ports').ok('running', `${status.name} is running, and responds at ${node.url}.`),
     ...(freeSpace === 'ample' && typeof freeBytes === 'number'
-      ? [diagnosesOf('disk').ok('node_free_space', `${status.name} has ${sizeText(freeBytes)} above its reserve.`)]
+      ? [
+          createDiagnosisFactories('disk').ok(
+            'node_free_space',
+            `${status.name} has ${formatSize(freeBytes)} above its reserve.`
+          )
+        ]
       : []),
-    ...clockDiagnoses(reached, isFine('clock')),
+    ...diagnoseClocks(reached, isFine('clock')),
     ...found
   ]
 }
 
-function clockDiagnoses({ clock }: Contact, doMembersAgree: boolean): Diagnosis[] {
-  const { ok, warning } = diagnosesOf('clock')
+function diagnoseClocks({ clock }: Contact, doMembersAgree: boolean): Diagnosis[] {
+  const { ok, warning } = createDiagnosisFactories('clock')
   if (clock === undefined) return []
-  if (isFar(clock.aheadMs, clock.errorMs))
+  if (isSkewed(clock.aheadMs, clock.errorMs))
     return [
-      warning('clock_skew', `This machine's clock is ${distanceText(clock.aheadMs)} the cluster's time.`, SET_THE_CLOCK)
+      warning('clock_skew', `This machine's clock is ${formatSkew(clock.aheadMs)} the cluster's time.`, SET_THE_CLOCK)
     ]
   return doMembersAgree ? [ok('clock', 'The clocks of this machine and of the connected members agree.')] : []
 }
@@ -142,22 +147,26 @@ function notesIn(body: unknown): Diagnosis[] {
   const checks: readonly unknown[] = isObject(body) && Array.isArray(body['checks']) ? body['checks'] : []
   return checks.filter(isObject).flatMap(({ name, detail }) => {
     if (name === 'configuration')
-      return diagnosesOf('configuration').warning(
+      return createDiagnosisFactories('configuration').warning(
         'file_not_followed',
         `${String(detail)}.`,
         '"gokeydb config" shows what the cluster follows, and why.'
       )
     return name === 'history'
-      ? diagnosesOf('cluster').warning('history_lost', 'This node has writes that the masters lack.', String(detail))
+      ? createDiagnosisFactories('cluster').warning(
+          'history_lost',
+          'This node has writes that the masters lack.',
+          String(detail)
+        )
       : []
   })
 }
 
-async function reachDiagnoses(
+async function diagnoseReachability(
   { node, status: { name, multiaddrs } }: Contact,
   members: readonly Member[]
 ): Promise<Diagnosis[]> {
-  const { ok, skipped, warning } = diagnosesOf('reachability')
+  const { ok, skipped, warning } = createDiagnosisFactories('reachability')
   if (members.some(({ self, hasNoReplicas }) => self && hasNoReplicas === true))
     return [skipped('not_joined', `${name} is a member without replicas, so no node needs to reach it.`)]
   if (members.some(({ self, memberId }) => self && memberId === null))
@@ -165,22 +174,22 @@ async function reachDiagnoses(
   const others = members.filter(({ self, memberId }) => !self && memberId !== null)
   if (others.length === 0) return [ok('alone', `${name} is the only member.`)]
   const blocked = others.filter(({ cannotReach }) => cannotReach?.includes(name) === true).map((member) => member.name)
-  const answering = others.filter((member) => member.response === 'given' && !blocked.includes(member.name))
+  const responding = others.filter((member) => member.response === 'given' && !blocked.includes(member.name))
   const found: Diagnosis[] = []
-  const addresses = someOf(multiaddrs.map((each) => endpointText(endpointOf(each))))
+  const addresses = abbreviateList(multiaddrs.map((each) => endpointText(parseEndpoint(each))))
   if (blocked.length > 0)
     found.push(
       warning(
         'not_reached',
-        `${someOf(blocked)} cannot connect to ${name}.`,
+        `${abbreviateList(blocked)} cannot connect to ${name}.`,
         `Allow connections to ${addresses} in the firewalls, or announce another address with --announce.`
       )
     )
-  if (answering.length > 0)
+  if (responding.length > 0)
     found.push(
       ok(
         'reached_by_others',
-        `${name} exchanges messages with ${answering.length} of ${countText(others.length, 'other member')}.`
+        `${name} exchanges messages with ${responding.length} of ${countText(others.length, 'other member')}.`
       )
     )
   // Nodes use a connection in both directions, so a port that is blocked one way only shows when it is dialled.
@@ -191,7 +200,7 @@ async function reachDiagnoses(
       .map(async (member) => {
         const endpoints = member.multiaddrs
           .filter((each) => isLoopback(node.url) || !isLoopbackMultiaddr(each))
-          .map(endpointOf)
+          .map(parseEndpoint)
         const results = await Promise.all(endpoints.map(dial))
         return endpoints[0] === undefined || results.includes('open')
           ? []
@@ -203,7 +212,7 @@ async function reachDiagnoses(
     found.push(
       warning(
         'announced_unreachable',
-        `This machine cannot connect to the address that is announced by ${someOf(closed)}.`,
+        `This machine cannot connect to the address that is announced by ${abbreviateList(closed)}.`,
         "That is fine on a client's machine. On a member's, check the firewalls and --announce."
       )
     )
@@ -211,8 +220,8 @@ async function reachDiagnoses(
   return found
 }
 
-function versionDiagnoses({ name, version }: Status, members: readonly Member[], machine: Machine): Diagnosis[] {
-  const { ok, warning } = diagnosesOf('versions')
+function diagnoseVersions({ name, version }: Status, members: readonly Member[], machine: Machine): Diagnosis[] {
+  const { ok, warning } = createDiagnosisFactories('versions')
   const told = members.flatMap((member) => member.version ?? [])
   return [
     ...(told.every((each) => each === version)

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { NODES_MAX, originOf, parseConfig, show, standaloneSettings } from '../../config/index.js'
-import type { ConfigProblem } from '../../config/index.js'
+import type { ConfigError } from '../../config/index.js'
 import type { Options } from '../start/options.js'
 import type { ReadFile } from '../start/resolve-start.js'
 
@@ -22,11 +22,11 @@ export interface LocalFile {
 
 type Result =
   | { readonly ok: true; readonly file: LocalFile }
-  | { readonly ok: false; readonly problems: readonly ConfigProblem[] }
+  | { readonly ok: false; readonly errors: readonly ConfigError[] }
 
-const refusal = (source: string, message: string): Result => ({
+const rejection = (source: string, message: string): Result => ({
   ok: false,
-  problems: [{ ...originOf(source), message }]
+  errors: [{ ...originOf(source), message }]
 })
 
 /**
@@ -35,7 +35,7 @@ const refusal = (source: string, message: string): Result => ({
  */
 export function localFile({ nodeCount: given, environment, flags }: Options, files: Files): Result {
   if (given !== undefined && !(/^[1-9]\d*$/.test(given.value) && Number(given.value) <= NODES_MAX))
-    return refusal(given.source, `must be an integer from 1 to ${NODES_MAX}, found ${show(given.value)}`)
+    return rejection(given.source, `must be an integer from 1 to ${NODES_MAX}, found ${show(given.value)}`)
   const overrides = [...environment, ...flags]
   const base = standaloneSettings(undefined, overrides)
   if (!base.ok) return base
@@ -47,13 +47,13 @@ export function localFile({ nodeCount: given, environment, flags }: Options, fil
   // Starting only some of a cluster's nodes could leave partitions without a majority.
   const countBefore = before?.config.nodes.length ?? 0
   if (files.exists(join(dataDirectory, `node${countBefore + 1}`)))
-    return refusal(
+    return rejection(
       dataDirectory,
       'holds nodes of a configuration file; name that file with --config, or another directory with --data'
     )
   const count = given === undefined ? countBefore || LOCAL_NODE_COUNT_DEFAULT : Number(given.value)
   if (count < countBefore)
-    return refusal(
+    return rejection(
       '--nodes',
       `is ${count}, but the cluster in ${dataDirectory} has ${countBefore} nodes; for a smaller one, delete that directory or name another with --data`
     )

@@ -1,5 +1,5 @@
-import { HttpClusterClient, Lab } from '../../client/lab/index.js'
-import type { Clock, Door, Layout } from '../../client/lab/index.js'
+import { HttpClusterClient, FaultLab } from '../../client/lab/index.js'
+import type { Clock, NodeEndpoint, Layout } from '../../client/lab/index.js'
 import type { LocalNode } from './resolve-local.js'
 import type { Supervisor } from './supervisor.js'
 
@@ -40,7 +40,7 @@ export function localLab(
   { nodes, layout, supervisor }: LocalCluster,
   io: Clock & { readonly say: (line: string) => void },
   keyProofs: KeyProofs
-): Lab {
+): FaultLab {
   const proofs = new Map<string, { readonly atMs: number; readonly token: Promise<string | undefined> }>()
   const tokenOf = ({ name, dataDirectory }: LocalNode): Promise<string | undefined> => {
     let proof = proofs.get(name)
@@ -56,7 +56,7 @@ export function localLab(
     }
     return proof.token
   }
-  const doorOf = async (name: string): Promise<Door | undefined> => {
+  const endpointOf = async (name: string): Promise<NodeEndpoint | undefined> => {
     const node = nodes.find((each) => each.name === name)
     const announced = supervisor.httpOf(name)
     const token = node === undefined || announced === undefined ? undefined : await tokenOf(node)
@@ -66,11 +66,11 @@ export function localLab(
     url.hostname = node.ip.includes(':') ? `[${node.ip}]` : node.ip
     return { url: url.origin, token }
   }
-  return new Lab({
+  return new FaultLab({
     ...io,
     layout,
     processes: supervisor,
     canFreeze: process.platform !== 'win32',
-    newClient: () => new HttpClusterClient(doorOf)
+    newClient: () => new HttpClusterClient(endpointOf)
   })
 }

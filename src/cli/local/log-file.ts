@@ -42,9 +42,9 @@ export class RotatingLogFile implements LogFile {
         descriptor = this.#open()
       }
       this.#sizeBytes += writeSync(descriptor, bytes)
-    } catch (problem) {
+    } catch (error) {
       this.close()
-      this.#onError(problem instanceof Error ? problem.message : String(problem))
+      this.#onError(error instanceof Error ? error.message : String(error))
     }
   }
 
@@ -72,7 +72,7 @@ function makeDirectory(path: string): void {
   if (dirname(path) !== path) makeDirectory(dirname(path))
   try {
     mkdirSync(path, PRIVATE_DIRECTORY_MODE)
-  } catch (problem) {
-    if (!existsSync(path)) throw problem // otherwise a node has just created it
+  } catch (error) {
+    if (!existsSync(path)) throw error // otherwise a node has just created it
   }
 }

@@ -1,6 +1,6 @@
 import type { Layout } from '../../client/lab/index.js'
-import { dialableIp, gatherProblems, originOf, parseConfig, shareMemory } from '../../config/index.js'
-import type { ConfigProblem } from '../../config/index.js'
+import { dialableIp, collectErrors, originOf, parseConfig, shareMemory } from '../../config/index.js'
+import type { ConfigError } from '../../config/index.js'
 import { localFile } from './local-file.js'
 import type { Files, LocalFile } from './local-file.js'
 import { variableOf } from '../start/options.js'
@@ -29,7 +29,7 @@ export type LocalResult =
       /** Without `--config`: the file to write before the nodes start. */
       readonly file?: LocalFile
     }
-  | { readonly ok: false; readonly problems: readonly ConfigProblem[] }
+  | { readonly ok: false; readonly errors: readonly ConfigError[] }
 
 /**
  * Validates the config file for every node that it lists, before any node is started.
@@ -46,7 +46,7 @@ export function resolveLocal(options: Options, files: Files, containerBytes = In
 }
 
 function resolveFile(given: Options, file: string, readFile: ReadFile, containerBytes: number): LocalResult {
-  const { report, problems } = gatherProblems()
+  const { report, errors } = collectErrors()
   // A port in a flag is used as given, whereas a port in a variable is a base port that the nodes count up from.
   const ports = given.flags.filter(({ key }) => SINGLE_NODE_KEYS.includes(key))
   const env = Object.fromEntries(ports.map(({ key, texts }) => [variableOf(key), texts.join(',')]))
@@ -57,24 +57,24 @@ function resolveFile(given: Options, file: string, readFile: ReadFile, container
     flags: given.flags.filter((flag) => !ports.includes(flag))
   }
   const text = readConfigFile(file, readFile, report)
-  if (text === undefined) return { ok: false, problems: problems() }
+  if (text === undefined) return { ok: false, errors: errors() }
   const parsed = parseConfig(text, file, [...options.environment, ...options.flags])
-  if (!parsed.ok) return { ok: false, problems: parsed.problems }
+  if (!parsed.ok) return { ok: false, errors: parsed.errors }
 
   const all: StartSettings[] = []
-  const found = new Map<string, ConfigProblem>()
+  const found = new Map<string, ConfigError>()
   for (const { name } of parsed.config.nodes) {
     const result = resolveStart({ ...options, node: { value: name, source: '-node' } }, readFile)
     if (result.ok) all.push(result.settings)
-    else for (const problem of result.problems) found.set(JSON.stringify(problem), problem)
+    else for (const error of result.errors) found.set(JSON.stringify(error), error)
   }
-  if (found.size > 0) return { ok: false, problems: [...found.values()] }
+  if (found.size > 0) return { ok: false, errors: [...found.values()] }
   if (options.leave !== undefined && all.some(({ leave }) => leave)) {
     report(
       originOf(options.leave.source),
       'applies to a single node, but "local" stops all of them together: no node would be left to take over their data'
     )
-    return { ok: false, problems: problems() }
+    return { ok: false, errors: errors() }
   }
   const clash =
     sharedPort(
@@ -90,7 +90,7 @@ function resolveFile(given: Options, file: string, readFile: ReadFile, container
       originOf(file),
       `network.hosts places the nodes on different machines, and gives ${clash} to several of them, but "local" runs all nodes on this machine, where they cannot share a port; start each node on its machine with -node, or leave network.hosts out`
     )
-    return { ok: false, problems: problems() }
+    return { ok: false, errors: errors() }
   }
   const forwardedOptions = options.flags.flatMap(({ source, texts }) => texts.map((each) => `${source}=${each}`))
   if (options.insecure !== undefined && all.some(({ isInsecure }) => isInsecure)) forwardedOptions.push('--insecure')

@@ -38,7 +38,7 @@ export interface SupervisorIo extends Clock {
  */
 export const STOP_LIMIT_MS = 5000
 /** How long the supervisor waits after the start before it warns about nodes that are not ready yet, in ms. */
-export const START_PATIENCE_MS = 15_000
+export const START_WARNING_MS = 15_000
 /** How often the supervisor checks whether another process runs a node that it does not run itself, in ms. */
 export const HOLDER_EVERY_MS = 500
 
@@ -101,7 +101,7 @@ export class Supervisor implements Processes {
    */
   start(): Promise<number> {
     this.#timers.push(
-      this.#io.after(START_PATIENCE_MS, () => {
+      this.#io.after(START_WARNING_MS, () => {
         this.#warnUnreadyNodes()
       })
     )

@@ -49,7 +49,11 @@ export const INVITE_ADVICE =
  * What an operator should know about a cluster, and which commands to type next: one sentence each.
  * @param address the address of the queried node, as it is written on the command line
  */
-export function adviceOf(members: readonly AdvisedMember[], status: AdvisedStatus, address: string): readonly string[] {
+export function buildAdvice(
+  members: readonly AdvisedMember[],
+  status: AdvisedStatus,
+  address: string
+): readonly string[] {
   const {
     name = 'this node',
     reasons = [],
@@ -70,7 +74,7 @@ export function adviceOf(members: readonly AdvisedMember[], status: AdvisedStatu
   const masterless = partitions?.masterless ?? 0
   // A new node hears from the coordinator that no replicas are missing, which can be later than its tolerance rises.
   // Until then, the careful advice wins.
-  const isAwaitingCopies =
+  const isAwaitingReplicas =
     (failureTolerance ?? 0) > 0 && reasons.some((reason) => reason.startsWith('redundancy: this node is new'))
   // With a wrong secret, the missing members are running and probably have a quorum. A recovery on this node would
   // split the cluster.
@@ -102,7 +106,7 @@ export function adviceOf(members: readonly AdvisedMember[], status: AdvisedStatu
     ...(failureTolerance === undefined || failureTolerance === null || masterless > 0 || partitions?.count === 0
       ? []
       : [
-          isAwaitingCopies
+          isAwaitingReplicas
             ? `wait until ${name} is ready before you stop or replace another node`
             : toleranceText(failureTolerance, missing.length > 0, admitted)
         ])

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer'
-import { harmlessJson } from '../../base/index.js'
+import { toTerminalSafeJson } from '../../base/index.js'
 
 /**
  * The backslash, control characters, line separators, and the invisible characters that change the direction of text.
@@ -14,23 +14,23 @@ const hexOf = (bytes: Buffer): string => bytes.toString('hex').replace(/../g, '\
 const escapeOf = (character: string): string => SHORT[character] ?? hexOf(Buffer.from(character))
 
 /**
- * Escapes bytes as one line without terminal control characters. `unescapedBytes` reverts this. If the bytes are not
+ * Escapes bytes as one line without terminal control characters. `unescapeBytes` reverts this. If the bytes are not
  * UTF-8, all but ASCII are written `\xNN`.
  */
-export function escapedText(bytes: Buffer): string {
+export function escapeBytes(bytes: Buffer): string {
   if (isUtf8(bytes)) return bytes.toString().replace(UNSAFE, escapeOf)
   return bytes.toString('latin1').replace(/[^ -~]|\\/g, (byte) => SHORT[byte] ?? hexOf(Buffer.from(byte, 'latin1')))
 }
 
 /** Escapes terminal control characters, but keeps line breaks, tabs and backslashes. */
-export const harmlessText = (text: string): string =>
+export const sanitizeText = (text: string): string =>
   text.replace(UNSAFE, (character) => ('\\\n\t'.includes(character) ? character : escapeOf(character)))
 
 /** One line of JSON, with terminal control characters escaped. */
-export const jsonLine = (value: unknown): string => `${harmlessJson(value)}\n`
+export const jsonLine = (value: unknown): string => `${toTerminalSafeJson(value)}\n`
 
 /** The bytes of a text with the escapes `\xNN`, `\n`, `\r`, `\t` and `\\`. Undefined if it has any other backslash. */
-export function unescapedBytes(text: string): Buffer | undefined {
+export function unescapeBytes(text: string): Buffer | undefined {
   const parts = text.split(/(\\x[\da-fA-F]{2}|\\[\\nrt])/) // every second part is an escape
   if (parts.some((part, index) => index % 2 === 0 && part.includes('\\'))) return undefined
   return Buffer.concat(
@@ -43,4 +43,4 @@ export function unescapedBytes(text: string): Buffer | undefined {
 }
 
 /** Formats untrusted text as one line, with terminal control characters escaped. */
-export const oneLine = (text: string): string => harmlessText(text).replace(/[\n\t]+/g, ' ')
+export const oneLine = (text: string): string => sanitizeText(text).replace(/[\n\t]+/g, ' ')

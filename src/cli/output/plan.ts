@@ -1,5 +1,5 @@
 import { isObject } from '../../client/http/index.js'
-import { barText, countText, durationText, sizeText, tableText } from './text.js'
+import { barText, countText, formatDuration, formatSize, formatTable } from './text.js'
 
 /**
  * One step in `GET /v1/cluster/plan`. A plan changes the number of partitions by splitting, moving and merging them.
@@ -44,29 +44,29 @@ export const isPlan = (body: unknown): body is Plan =>
   Array.isArray(body['left'])
 
 /** Whether the plan is still being executed or reverted. */
-export const isUnderWay = ({ state }: Plan): boolean => state === 'running' || state === 'cancelling'
+export const isInProgress = ({ state }: Plan): boolean => state === 'running' || state === 'cancelling'
 
 const KINDS = ['split', 'move', 'merge'] as const
 const VERB_BY_KIND = { split: 'splitting', move: 'moving', merge: 'merging' } as const
 const COLUMN_NAMES = ['STEP', 'PARTITION', 'HELD BY', 'THEN BY', 'TO TRANSFER'] as const
 
 /** Summary of what is left to do: `4 partitions become 8: 4 splits, 6 moves, 12.3 MiB to copy`. */
-export function summaryOf({ partitions, left, bytes }: Plan): string {
+export function formatSummary({ partitions, left, bytes }: Plan): string {
   const counts = KINDS.flatMap((kind) => {
     const count = left.filter((step) => step.kind === kind).length
     return count === 0 ? [] : [countText(count, kind)]
   })
-  return `${countText(partitions.from, 'partition')} become${partitions.from === 1 ? 's' : ''} ${partitions.to}: ${[...counts, `${sizeText(bytes.total - bytes.done)} to transfer`].join(', ')}`
+  return `${countText(partitions.from, 'partition')} become${partitions.from === 1 ? 's' : ''} ${partitions.to}: ${[...counts, `${formatSize(bytes.total - bytes.done)} to transfer`].join(', ')}`
 }
 
 /** Progress of a running plan: `42 %, moving, 5 of 12 steps, 1.0 MiB of 4.0 MiB`. */
-export function progressOf(plan: Plan): string {
+export function formatProgress(plan: Plan): string {
   const { steps, bytes, stages, state } = plan
   const stage = stages.find((each) => each.state === 'running')
   const betweenStages = steps.total > 0 && steps.done === steps.total ? 'finishing' : 'preparing'
   const doing = state === 'cancelling' ? 'reverting' : stage === undefined ? betweenStages : VERB_BY_KIND[stage.kind]
   const parts = [percentOf(plan), doing, `${steps.done} of ${countText(steps.total, 'step')}`]
-  if (bytes.total > 0) parts.push(`${sizeText(bytes.done)} of ${sizeText(bytes.total)}`)
+  if (bytes.total > 0) parts.push(`${formatSize(bytes.done)} of ${formatSize(bytes.total)}`)
   return parts.join(', ')
 }
 
@@ -74,10 +74,10 @@ export function progressOf(plan: Plan): string {
  * Says what a stalled plan is waiting for, and when it will be cancelled if it stays stalled. Returns an empty string
  * if the plan is not stalled.
  */
-export function waitOf({ waitingFor, stages }: Plan): string {
+export function formatWait({ waitingFor, stages }: Plan): string {
   if (waitingFor === '') return ''
   const deadlineMs = stages.find(({ state }) => state === 'running')?.deadlineMs
-  return `waiting: ${waitingFor}${typeof deadlineMs === 'number' ? `; cancelled in ${durationText(deadlineMs)} unless it can continue` : ''}`
+  return `waiting: ${waitingFor}${typeof deadlineMs === 'number' ? `; cancelled in ${formatDuration(deadlineMs)} unless it can continue` : ''}`
 }
 
 /**
@@ -85,8 +85,8 @@ export function waitOf({ waitingFor, stages }: Plan): string {
  * by its progress.
  */
 export function progressBar(plan: Plan): string {
-  const wait = waitOf(plan)
-  return `${barText(shareOf(plan))} ${wait === '' ? progressOf(plan) : `${percentOf(plan)}, ${wait}`}`
+  const wait = formatWait(plan)
+  return `${barText(shareOf(plan))} ${wait === '' ? formatProgress(plan) : `${percentOf(plan)}, ${wait}`}`
 }
 
 const percentOf = (plan: Plan): string => `${Math.floor(shareOf(plan) * 100)} %`
@@ -101,7 +101,7 @@ function shareOf({ steps, bytes }: Plan): number {
 }
 
 /** A plan in one sentence, in any state. */
-export function headlineOf(plan: Plan): string {
+export function formatHeadline(plan: Plan): string {
   const {
     state,
     partitions: { from, to, now },
@@ -112,11 +112,11 @@ export function headlineOf(plan: Plan): string {
     case 'none':
       return `${stateText(now)}, and no scaling plan has ever run`
     case 'proposed':
-      return summaryOf(plan)
+      return formatSummary(plan)
     case 'running':
-      return `${from === to ? 'moving replicas' : `scaling from ${from} to ${countText(to, 'partition')}`}: ${[progressOf(plan), waitOf(plan)].filter(Boolean).join('; ')}`
+      return `${from === to ? 'moving replicas' : `scaling from ${from} to ${countText(to, 'partition')}`}: ${[formatProgress(plan), formatWait(plan)].filter(Boolean).join('; ')}`
     case 'cancelling':
-      return `cancelling, back to ${countText(from, 'partition')}: ${progressOf(plan)}${because(reason)}`
+      return `cancelling, back to ${countText(from, 'partition')}: ${formatProgress(plan)}${because(reason)}`
     case 'done':
       return `${stateText(now)}: ${name} is done` // omits the bytes copied, since that figure is only an estimate
     case 'cancelled':
@@ -144,7 +144,7 @@ export function stepsTable({ left, stages }: Plan): string {
     String(partition),
     from.join(', '),
     to.join(', '),
-    bytes === 0 ? '-' : sizeText(bytes)
+    bytes === 0 ? '-' : formatSize(bytes)
   ])
-  return `${retries}${tableText([COLUMN_NAMES, ...rows])}`
+  return `${retries}${formatTable([COLUMN_NAMES, ...rows])}`
 }

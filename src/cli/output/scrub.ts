@@ -1,5 +1,5 @@
-import { escapedText, oneLine } from './escapes.js'
-import { barText, countText, durationText, listText, sizeText } from './text.js'
+import { escapeBytes, oneLine } from './escapes.js'
+import { barText, countText, formatDuration, listText, formatSize } from './text.js'
 
 /** The parts of a response to `POST /v1/cluster/scrub`. `src/server/http/routes/scrub.ts` explains each field. */
 export interface Finding {
@@ -58,13 +58,13 @@ export function progressText(
   hasBar: boolean
 ): string {
   const share = totalBytes === 0 ? 0 : Math.max(0, 1 - leftBytes / totalBytes)
-  const rate = sizeText(Math.round((1000 * readBytes) / Math.max(1, elapsedMs)))
-  const left = share > 0 && elapsedMs >= 1000 ? `, ${durationText((elapsedMs * (1 - share)) / share)} left` : ''
-  return `${hasBar ? `${barText(share)} ` : ''}${Math.floor(100 * share)} % of ${sizeText(totalBytes)}, ${rate}/s${left}`
+  const rate = formatSize(Math.round((1000 * readBytes) / Math.max(1, elapsedMs)))
+  const left = share > 0 && elapsedMs >= 1000 ? `, ${formatDuration((elapsedMs * (1 - share)) / share)} left` : ''
+  return `${hasBar ? `${barText(share)} ` : ''}${Math.floor(100 * share)} % of ${formatSize(totalBytes)}, ${rate}/s${left}`
 }
 
 function placeText({ partition, bucket, db, key, keyEncoding }: ScrubResult['lost'][number]): string {
-  if (key !== undefined) return `database ${db}, key ${escapedText(Buffer.from(key, keyEncoding ?? 'utf8'))}`
+  if (key !== undefined) return `database ${db}, key ${escapeBytes(Buffer.from(key, keyEncoding ?? 'utf8'))}`
   if (db !== undefined) return `database ${db}, a chunk of a collection in bucket ${bucket}`
   return bucket === undefined ? "a record of the node's own" : `partition ${partition}, bucket ${bucket}`
 }
@@ -107,6 +107,6 @@ export function resultLines(result: ScrubResult): string[] {
       `Damage remains on ${having('damagedBuckets')}. Its repair continues, and needs the other replicas to be running.`,
     having('differingBuckets') !== '' &&
       `Replicas differ on ${having('differingBuckets')}, and nothing was overwritten. Start any member that is down and scrub again, or replace the node that you distrust.`,
-    `Scrubbed ${of}, ${sizeText(result.readBytes)} in ${(result.elapsedMs / 1000).toFixed(1)} s: ${found.join(', ') || 'nothing found'}. ${verdict[outcome]}`
+    `Scrubbed ${of}, ${formatSize(result.readBytes)} in ${(result.elapsedMs / 1000).toFixed(1)} s: ${found.join(', ') || 'nothing found'}. ${verdict[outcome]}`
   ].filter((line) => line !== false)
 }

@@ -1,7 +1,7 @@
 import { createReadStream, writeFileSync } from 'node:fs'
 import { Socket } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
-import { harmlessText } from './escapes.js'
+import { sanitizeText } from './escapes.js'
 
 /** What the commands need of `process`. */
 export interface Stdio {
@@ -16,7 +16,7 @@ export interface Source {
 }
 
 /** The input and output of a command. */
-export class Streams {
+export class CommandStreams {
   readonly #stdio: Stdio
 
   constructor(stdio: Stdio) {
@@ -53,14 +53,14 @@ export class Streams {
   }
 
   /** Writes a message to stderr. The message may safely quote keys and values. */
-  tell(sentence: string): void {
-    this.#stdio.stderr.write(`${harmlessText(sentence)}\n`)
+  printMessage(sentence: string): void {
+    this.#stdio.stderr.write(`${sanitizeText(sentence)}\n`)
   }
 
   /** @throws {Error} if the source cannot be read, or has more than `sizeBytesMax` */
   async read({ file }: Source, what: string, sizeBytesMax: number): Promise<Buffer> {
     const { stdin } = this.#stdio
-    if (file === '-' && stdin.isTTY === true) this.tell(`reading ${what} from the terminal; Ctrl-D ends it`)
+    if (file === '-' && stdin.isTTY === true) this.printMessage(`reading ${what} from the terminal; Ctrl-D ends it`)
     const chunks: Buffer[] = []
     let sizeBytes = 0
     try {

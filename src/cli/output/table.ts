@@ -1,4 +1,4 @@
-import { escapedText } from './escapes.js'
+import { escapeBytes } from './escapes.js'
 import { COLUMNS_MAX, GAP } from './text.js'
 
 /** A longer cell does not widen its column, so that one long key does not push all values off the screen. */
@@ -60,7 +60,7 @@ export class Table {
 }
 
 function valueText(value: Buffer, width: number): string {
-  const text = escapedText(value)
+  const text = escapeBytes(value)
   const end = `… (${value.length} bytes)`
   return text.length > width ? `${text.slice(0, width - end.length).toWellFormed()}${end}` : text
 }

@@ -1,5 +1,5 @@
 /** A duration in its two largest units: `1h5m`. */
-export function durationText(ms: number): string {
+export function formatDuration(ms: number): string {
   const seconds = Math.floor(ms / 1000)
   if (seconds < 60) return `${seconds}s`
   if (seconds < 3600) return `${Math.floor(seconds / 60)}m${seconds % 60}s`
@@ -10,7 +10,7 @@ export function durationText(ms: number): string {
 const SIZE_UNITS = ['KiB', 'MiB', 'GiB', 'TiB'] as const
 
 /** A size with its unit, such as `1.5 MiB`. */
-export function sizeText(bytes: number): string {
+export function formatSize(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`
   const power = Math.min(SIZE_UNITS.length, Math.floor(Math.log2(bytes) / 10))
   return `${(bytes / 1024 ** power).toFixed(1)} ${SIZE_UNITS[power - 1]}`
@@ -44,7 +44,7 @@ function widthsOf(rows: ReadonlyArray<readonly string[]>): number[] {
 }
 
 /** Rows of cells as lines with aligned columns. */
-export function alignedText(rows: ReadonlyArray<readonly string[]>): string {
+export function alignColumns(rows: ReadonlyArray<readonly string[]>): string {
   const widths = widthsOf(rows)
   return rows
     .map(
@@ -58,7 +58,7 @@ export function alignedText(rows: ReadonlyArray<readonly string[]>): string {
 }
 
 /** A text in lines of at most `columns` characters, broken at spaces and after commas where that is possible. */
-export function wrappedLines(text: string, columns: number): string[] {
+export function wrapLines(text: string, columns: number): string[] {
   const width = Math.max(1, columns)
   const lines: string[] = []
   let rest = text
@@ -70,8 +70,8 @@ export function wrappedLines(text: string, columns: number): string[] {
   return [...lines, rest]
 }
 
-/** Like `alignedText`, within `COLUMNS_MAX`: the widest columns are narrowed, and their cells wrap. */
-export function tableText(rows: ReadonlyArray<readonly string[]>): string {
+/** Like `alignColumns`, within `COLUMNS_MAX`: the widest columns are narrowed, and their cells wrap. */
+export function formatTable(rows: ReadonlyArray<readonly string[]>): string {
   const widths = widthsOf(rows)
   for (
     let excess = widths.reduce((sum, width) => sum + width + GAP.length, -GAP.length) - COLUMNS_MAX;
@@ -81,9 +81,9 @@ export function tableText(rows: ReadonlyArray<readonly string[]>): string {
     const widest = Math.max(...widths)
     widths[widths.indexOf(widest)] = widest - 1
   }
-  return alignedText(
+  return alignColumns(
     rows.flatMap((row) => {
-      const cells = row.map((cell, column) => wrappedLines(cell, widths[column] ?? 0))
+      const cells = row.map((cell, column) => wrapLines(cell, widths[column] ?? 0))
       const length = Math.max(...cells.map((lines) => lines.length))
       return Array.from({ length }, (_, line) => cells.map((lines) => lines[line] ?? ''))
     })
@@ -97,5 +97,5 @@ export const UNKNOWN = 'unknown'
 export const jsonText = (value: unknown): string => `${JSON.stringify(value, undefined, 2)}\n`
 
 /** A path as it is typed in a shell. */
-export const shellText = (path: string): string =>
+export const quoteForShell = (path: string): string =>
   /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`

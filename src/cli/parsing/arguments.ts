@@ -1,6 +1,6 @@
 import { originOf, show } from '../../config/index.js'
-import type { ConfigProblem } from '../../config/index.js'
-import { unescapedBytes } from '../output/escapes.js'
+import type { ConfigError } from '../../config/index.js'
+import { unescapeBytes } from '../output/escapes.js'
 
 const MS_BY_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 
@@ -19,10 +19,10 @@ export interface SplitLine {
 
 /**
  * Typed access to a command's positional arguments, flags and environment variables. Each accessor records errors in
- * `problems` and returns a placeholder, so that all errors are reported together.
+ * `errors` and returns a placeholder, so that all errors are reported together.
  */
-export class Arguments<FlagName extends string = string> {
-  readonly problems: ConfigProblem[] = []
+export class ArgumentReader<FlagName extends string = string> {
+  readonly errors: ConfigError[] = []
   readonly command: string
   /** `usage: gokeydb …`, for the end of a message. */
   readonly usage: string
@@ -46,8 +46,8 @@ export class Arguments<FlagName extends string = string> {
     return [...this.#given.keys()]
   }
 
-  refuse(source: string, message: string): undefined {
-    this.problems.push({ ...originOf(source), message })
+  reject(source: string, message: string): undefined {
+    this.errors.push({ ...originOf(source), message })
   }
 
   has(name: FlagName): boolean {
@@ -62,11 +62,11 @@ export class Arguments<FlagName extends string = string> {
     return this.env[name] === '' ? undefined : this.env[name]
   }
 
-  whole(name: FlagName, min: number, max = Number.MAX_SAFE_INTEGER): number | undefined {
+  integer(name: FlagName, min: number, max = Number.MAX_SAFE_INTEGER): number | undefined {
     const [text] = this.texts(name)
     if (text === undefined) return undefined
     if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text)
-    return this.refuse(
+    return this.reject(
       `--${name}`,
       `must be an integer from ${min}${max === Number.MAX_SAFE_INTEGER ? '' : ` to ${max}`}, not ${show(text)}`
     )
@@ -80,8 +80,8 @@ export class Arguments<FlagName extends string = string> {
     const ms = Math.round(Number(count) * (MS_BY_UNIT[unit] ?? NaN))
     if (ms >= minMs && ms <= maxMs) return ms
     if (Number.isNaN(ms))
-      return this.refuse(`--${name}`, `must be a time such as 30 (seconds), 500ms, 1.5m, 2h or 7d, not ${show(text)}`)
-    return this.refuse(
+      return this.reject(`--${name}`, `must be a time such as 30 (seconds), 500ms, 1.5m, 2h or 7d, not ${show(text)}`)
+    return this.reject(
       `--${name}`,
       `must be ${ms < minMs ? `at least ${minMs / 1000}` : `at most ${maxMs / 1000}`} s, not ${show(text)}`
     )
@@ -92,9 +92,9 @@ export class Arguments<FlagName extends string = string> {
     // Node.js has already replaced the bytes of an argument that are not UTF-8. To store the replacement would damage
     // the data silently.
     if (text.includes('\ufffd'))
-      this.refuse(source, 'is not UTF-8; write its bytes as \\xNN with --escaped, or give a value with --file')
-    const bytes = this.#given.has('escaped') ? unescapedBytes(text) : Buffer.from(text)
-    if (bytes === undefined) this.refuse(source, 'with --escaped, a backslash must begin \\xNN, \\n, \\r, \\t or \\\\')
+      this.reject(source, 'is not UTF-8; write its bytes as \\xNN with --escaped, or give a value with --file')
+    const bytes = this.#given.has('escaped') ? unescapeBytes(text) : Buffer.from(text)
+    if (bytes === undefined) this.reject(source, 'with --escaped, a backslash must begin \\xNN, \\n, \\r, \\t or \\\\')
     return bytes ?? Buffer.alloc(0)
   }
 

@@ -1,13 +1,13 @@
 import { Command as Commander, Option } from 'commander'
 import { didYouMean } from '../../base/index.js'
-import { isHarmless, originOf, OVERRIDABLE_KEYS } from '../../config/index.js'
-import type { ConfigProblem } from '../../config/index.js'
+import { isSafeToQuote, originOf, OVERRIDABLE_KEYS } from '../../config/index.js'
+import type { ConfigError } from '../../config/index.js'
 import { readAccess } from '../asking/access.js'
 import type { Access } from '../asking/access.js'
 import { COMMAND_NAMES, COMMANDS, isCommandName } from '../commands/index.js'
 import type { CommandName } from '../commands/index.js'
 import { listText } from '../output/text.js'
-import { Arguments } from './arguments.js'
+import { ArgumentReader } from './arguments.js'
 import type { Environment, SplitLine } from './arguments.js'
 import { allFlags, COMMAND_DEFAULT } from './command.js'
 import type { Command } from './command.js'
@@ -23,7 +23,7 @@ export type Invocation = { [Name in CommandName]: Parsed<Name> }[CommandName] & 
 /** The command line is invalid: show the errors and exit. */
 export interface UsageError {
   readonly kind: 'usage-error'
-  readonly problems: readonly ConfigProblem[]
+  readonly errors: readonly ConfigError[]
   readonly exitCode: number
 }
 
@@ -40,22 +40,22 @@ export type CommandLine =
  */
 export function parseCommandLine(argv: readonly string[], env: Environment): CommandLine {
   const line = readCommand(argv, env)
-  return line.kind === 'usage-error' ? { ...line, problems: line.problems.map((each) => unquoted(each, argv)) } : line
+  return line.kind === 'usage-error' ? { ...line, errors: line.errors.map((each) => redactSource(each, argv)) } : line
 }
 
 /** An error names the offending argument. If the argument could be a secret, this substitutes its position. */
-function unquoted(found: ConfigProblem, argv: readonly string[]): ConfigProblem {
+function redactSource(found: ConfigError, argv: readonly string[]): ConfigError {
   const { source } = found
   const index = argv.findIndex((arg) => arg === source || arg.startsWith(`${source}=`))
   const isFlagName = /^--?[a-z_-]{1,24}\d{0,5}$/.test(source)
-  return index < 0 || isFlagName || isHarmless(source) ? found : { ...found, source: `argument ${index + 1}` }
+  return index < 0 || isFlagName || isSafeToQuote(source) ? found : { ...found, source: `argument ${index + 1}` }
 }
 
 function readCommand(argv: readonly string[], env: Environment): CommandLine {
   const [head = '', ...tail] = argv
   if (isCommandName(head) && COMMANDS[head].arguments === 'unparsed')
     return invoke(head, { given: new Map(), words: tail, afterDashes: [] }, env)
-  const { problems, spellings, ...split } = splitLine(argv)
+  const { errors, spellings, ...split } = splitLine(argv)
   const [name = COMMAND_DEFAULT, ...words] = split.words
   const line = { ...split, words }
   const mistaken = isCommandName(name) && COMMANDS[name].arguments === 'data' ? mistakenFlag(name, line) : undefined
@@ -64,19 +64,19 @@ function readCommand(argv: readonly string[], env: Environment): CommandLine {
   if (line.given.has('version')) return { kind: 'version' }
   // If a flag was unknown, `name` may really be that flag's value, as may any later word. So the words are only looked
   // at if the flags are right.
-  if (!isCommandName(name)) return usageError(problems.length > 0 ? problems : [unknownCommand(name)])
+  if (!isCommandName(name)) return usageError(errors.length > 0 ? errors : [unknownCommand(name)])
   if (COMMANDS[name].arguments === 'unparsed')
-    return usageError([...problems, problem(name, `comes first: gokeydb ${COMMANDS[name].usage}`)])
-  for (const [flag, values] of line.given) problems.push(...flagProblems(name, flag, values, spellings))
-  return problems.length > 0 ? usageError(problems, name) : invoke(name, line, env)
+    return usageError([...errors, createError(name, `comes first: gokeydb ${COMMANDS[name].usage}`)])
+  for (const [flag, values] of line.given) errors.push(...validateFlags(name, flag, values, spellings))
+  return errors.length > 0 ? usageError(errors, name) : invoke(name, line, env)
 }
 
 function invoke(kind: CommandName, line: SplitLine, env: Environment): Invocation | UsageError {
   const command: Command<object> = COMMANDS[kind]
-  const args = new Arguments(kind, command.usage, line, env)
+  const args = new ArgumentReader(kind, command.usage, line, env)
   const access = 'url' in command.flags ? readAccess(args) : undefined
   const invocation = { kind, ...command.parse(args), ...(access === undefined ? {} : { access }) } as Invocation
-  return args.problems.length > 0 ? usageError(args.problems, kind) : invocation
+  return args.errors.length > 0 ? usageError(args.errors, kind) : invocation
 }
 
 /** How each flag was typed last, by its name. */
@@ -88,15 +88,15 @@ type Spellings = ReadonlyMap<string, string>
  */
 function splitLine(
   argv: readonly string[]
-): SplitLine & { readonly spellings: Spellings; readonly problems: ConfigProblem[] } {
+): SplitLine & { readonly spellings: Spellings; readonly errors: ConfigError[] } {
   const end = argv.includes('--') ? argv.indexOf('--') : argv.length
   const [before, afterDashes] = [argv.slice(0, end), argv.slice(end + 1)]
   const spellings = new Map(before.filter(isFlag).map((arg) => [nameOf(arg), arg.replace(/=.*$/s, '')]))
   const flags = allFlags(COMMANDS)
   const given = new Map<string, string[]>()
-  const problems: ConfigProblem[] = []
-  const refuse = (name: string, message: string): void => {
-    problems.push(problem(spellings.get(name) ?? `--${name}`, message))
+  const errors: ConfigError[] = []
+  const reject = (name: string, message: string): void => {
+    errors.push(createError(spellings.get(name) ?? `--${name}`, message))
   }
   const parser = new Commander()
   for (const [name, { value }] of flags) {
@@ -108,9 +108,9 @@ function splitLine(
   }
   const { operands, unknown } = parser.parseOptions(before.map(withTwoDashes))
   for (const name of unknown.filter(isFlag).map(nameOf))
-    refuse(name, flags.has(name) ? 'takes no value' : `unknown option${didYouMean(name, flags.keys(), '--')}`)
+    reject(name, flags.has(name) ? 'takes no value' : `unknown option${didYouMean(name, flags.keys(), '--')}`)
   const words = [...operands, ...unknown.filter((arg) => !isFlag(arg)), ...afterDashes]
-  return { given, words, afterDashes, spellings, problems }
+  return { given, words, afterDashes, spellings, errors }
 }
 
 /** The sentinel for a flag without a value. No argument can contain NUL. */
@@ -128,41 +128,41 @@ const withTwoDashes = (arg: string): string => SHORT_FLAGS.get(arg) ?? arg.repla
 
 const nameOf = (flag: string): string => flag.replace(/^--?|=.*$/gs, '')
 
-function flagProblems(
+function validateFlags(
   command: CommandName,
   name: string,
   values: readonly string[],
   spellings: Spellings
-): ConfigProblem[] {
+): ConfigError[] {
   const flag = COMMANDS[command].flags[name]
   if (flag === undefined) return [foreignFlag(command, name)]
   const typed = spellings.get(name) ?? `--${name}`
   if (values.includes(MISSING) || (values.includes('') && flag.mayBeEmpty !== true))
-    return [problem(typed, `needs a value: --${name}=${flag.value}`)]
+    return [createError(typed, `needs a value: --${name}=${flag.value}`)]
   const isRepeatable = flag.key === undefined ? flag.repeatable === true : OVERRIDABLE_KEYS[flag.key] === 'list'
-  return values.length > 1 && !isRepeatable ? [problem(typed, 'is given twice; keep one')] : []
+  return values.length > 1 && !isRepeatable ? [createError(typed, 'is given twice; keep one')] : []
 }
 
 /** Names the commands that do have a flag. */
-function foreignFlag(command: CommandName, name: string): ConfigProblem {
+function foreignFlag(command: CommandName, name: string): ConfigError {
   const having = COMMAND_NAMES.filter((each) => name in COMMANDS[each].flags)
   // `doctor` only borrows the flags of `start`.
   const owners = having.filter((each) => each !== 'doctor' || !having.includes('start')).map((each) => `"${each}"`)
   const { flags, usage } = COMMANDS[command]
   const advice = name === 'port' && 'url' in flags ? 'name the node to contact with --url' : `usage: gokeydb ${usage}`
-  return problem(`--${name}`, `belongs to ${listText(owners)}, not to "${command}"; ${advice}`)
+  return createError(`--${name}`, `belongs to ${listText(owners)}, not to "${command}"; ${advice}`)
 }
 
 /**
  * In `set KEY -v` and `set KEY -h`, the flag may be meant as the value. A script would take exit code 0 for a write
  * that was done.
  */
-function mistakenFlag(command: CommandName, { given, words }: SplitLine): ConfigProblem | undefined {
+function mistakenFlag(command: CommandName, { given, words }: SplitLine): ConfigError | undefined {
   const hint = 'arguments that begin with a dash go after --'
   if (given.has('version'))
-    return problem('--version', `belongs to "gokeydb" alone, as does -v, not to "${command}"; ${hint}`)
+    return createError('--version', `belongs to "gokeydb" alone, as does -v, not to "${command}"; ${hint}`)
   return given.has('help') && words.length > 0
-    ? problem('--help', `(or -h) takes no arguments: gokeydb ${command} --help; ${hint}`)
+    ? createError('--help', `(or -h) takes no arguments: gokeydb ${command} --help; ${hint}`)
     : undefined
 }
 
@@ -184,17 +184,17 @@ const INSTEAD: ReadonlyMap<string, string> = new Map([
   ['health', '"gokeydb check"']
 ])
 
-function unknownCommand(word: string): ConfigProblem {
+function unknownCommand(word: string): ConfigError {
   const instead = INSTEAD.get(word.toLowerCase())
-  if (instead !== undefined) return problem(word, `unknown command; use ${instead}`)
+  if (instead !== undefined) return createError(word, `unknown command; use ${instead}`)
   const names = COMMAND_NAMES.map((name) => (name === COMMAND_DEFAULT ? `${name} (the default)` : name))
-  return problem(word, `unknown command; the commands are ${listText(names)}${didYouMean(word, COMMAND_NAMES)}`)
+  return createError(word, `unknown command; the commands are ${listText(names)}${didYouMean(word, COMMAND_NAMES)}`)
 }
 
-const problem = (source: string, message: string): ConfigProblem => ({ ...originOf(source), message })
+const createError = (source: string, message: string): ConfigError => ({ ...originOf(source), message })
 
-const usageError = (problems: readonly ConfigProblem[], command: CommandName = COMMAND_DEFAULT): UsageError => ({
+const usageError = (errors: readonly ConfigError[], command: CommandName = COMMAND_DEFAULT): UsageError => ({
   kind: 'usage-error',
-  problems,
+  errors,
   exitCode: COMMANDS[command].usageExitCode ?? BAD_USAGE
 })

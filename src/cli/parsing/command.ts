@@ -1,8 +1,8 @@
-import type { WithToken } from '../asking/ask-node.js'
+import type { ClientCredentials } from '../asking/ask-node.js'
 import type { Machine } from '../doctor/machine.js'
 import type { LocalHost } from '../local/local-lab.js'
 import type { Stdio } from '../output/streams.js'
-import type { Arguments, Environment } from './arguments.js'
+import type { ArgumentReader, Environment } from './arguments.js'
 import type { Flag, Flags } from './flag.js'
 import type { Options } from '../start/options.js'
 
@@ -38,7 +38,7 @@ export type CommandTable = Readonly<Record<string, CommandInfo>>
 export interface Command<Parsed, FlagName extends string = string> extends CommandInfo {
   readonly flags: Flags<FlagName>
   /** Has no side effects. The result is ignored if `args.refuse` was called. */
-  parse(args: Arguments<FlagName>): Parsed
+  parse(args: ArgumentReader<FlagName>): Parsed
   /**
    * @returns the text for stdout, which means exit code 0, or else the exit code
    * @throws {Error} whose message is printed; the exit code is 1
@@ -78,7 +78,7 @@ export interface Host extends LocalHost {
   readonly env: Environment
   /** Starts a node in this process, which then keeps running. @returns the exit code */
   readonly runNode: (options: Options) => Promise<number>
-  readonly machine: (present: Machine['present']) => Promise<Machine>
+  readonly machine: (getCredentials: Machine['getCredentials']) => Promise<Machine>
 }
 
 export interface Context extends Host {
@@ -87,5 +87,5 @@ export interface Context extends Host {
    * Reads the command's token and client certificate.
    * @param withKey false if `--data` does not name a member's key
    */
-  readonly present: (withKey?: boolean) => Promise<WithToken>
+  readonly getCredentials: (withKey?: boolean) => Promise<ClientCredentials>
 }

@@ -1,7 +1,7 @@
 import { Command as Commander, Option } from 'commander'
 import { COMMANDS } from '../commands/index.js'
 import type { CommandName } from '../commands/index.js'
-import { alignedText, COLUMNS_MAX } from '../output/text.js'
+import { alignColumns, COLUMNS_MAX } from '../output/text.js'
 import { COMMAND_DEFAULT, flagsOf } from './command.js'
 import type { CommandInfo } from './command.js'
 import { variableOf } from '../start/options.js'
@@ -11,7 +11,7 @@ export function helpText(command?: CommandName): string {
   if (command !== undefined) return commandHelp(COMMANDS[command])
   return [
     'gokeydb: a replicated key-value store whose nodes find each other\n',
-    alignedText(Object.entries(COMMANDS).map(([name, { summary }]) => [`  gokeydb ${name}`, summary])),
+    alignColumns(Object.entries(COMMANDS).map(([name, { summary }]) => [`  gokeydb ${name}`, summary])),
     '"gokeydb COMMAND --help" describes a command and its flags. Flags take one dash or two.\n',
     commandHelp(COMMANDS[COMMAND_DEFAULT])
   ].join('\n')

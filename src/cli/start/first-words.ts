@@ -14,7 +14,7 @@ export interface Started {
 }
 
 /** The sentences for a person who typed `gokeydb` alone, and who may have expected help instead of a running node. */
-export function firstWords({ dataDirectory, http, isNew, joins, expectedCount }: Started): readonly string[] {
+export function welcomeLines({ dataDirectory, http, isNew, joins, expectedCount }: Started): readonly string[] {
   const what = !isNew
     ? 'started its node again'
     : expectedCount !== undefined

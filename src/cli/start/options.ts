@@ -1,6 +1,6 @@
 import { OVERRIDABLE_KEYS, SETTINGS } from '../../config/index.js'
 import type { KeyOverride } from '../../config/index.js'
-import type { Arguments } from '../parsing/arguments.js'
+import type { ArgumentReader } from '../parsing/arguments.js'
 import type { Flags } from '../parsing/flag.js'
 
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
@@ -186,7 +186,7 @@ export const overridableKeys: ReadonlyArray<{
 }> = Object.entries(OVERRIDABLE_KEYS).map(([key, form]) => ({ key, variable: variableOf(key), list: form === 'list' }))
 
 /** The options in the flags of `START_FLAGS`, and in the environment. */
-export function readOptions(args: Arguments): Options {
+export function readOptions(args: ArgumentReader): Options {
   const table: Flags = START_FLAGS
   const one = (name: string): GivenValue | undefined => {
     const value = args.texts(name)[0]

@@ -4,7 +4,7 @@ import { didYouMean, isNodeName, toNodeName } from '../../base/index.js'
 import type { NodeName } from '../../base/index.js'
 import {
   checkOwnPorts,
-  gatherProblems,
+  collectErrors,
   INVITE_FILE,
   invitedDefaults,
   nodeSettings,
@@ -17,7 +17,7 @@ import {
   show,
   standaloneSettings
 } from '../../config/index.js'
-import type { ConfigProblem, Fallback, NodeNames, NodeSettings, Report, SettingKey } from '../../config/index.js'
+import type { ConfigError, Fallback, NodeNames, NodeSettings, Report, SettingKey } from '../../config/index.js'
 import type { Credentials } from '../../net/certificates/index.js'
 import { LOG_LEVELS } from './options.js'
 import type { GivenValue, Options } from './options.js'
@@ -43,7 +43,7 @@ export interface StartSettings extends Omit<NodeSettings, 'secret' | 'fallback' 
 export type StartResult =
   /** `secretFiles` are the paths from which a secret or the TLS key was read. */
   | { readonly ok: true; readonly settings: StartSettings; readonly secretFiles: readonly string[] }
-  | { readonly ok: false; readonly problems: readonly ConfigProblem[] }
+  | { readonly ok: false; readonly errors: readonly ConfigError[] }
 
 /** Reads a whole file as UTF-8; `path` is relative to the working directory. Throws if the file cannot be read. */
 export type ReadFile = (path: string) => string
@@ -70,18 +70,18 @@ export function resolveStart(options: Options, readFile: ReadFile): StartResult 
   const result = resolveWithInvite(options, readFile)
   if (!result.ok) return result
   const { settings } = result
-  const refuse = (key: SettingKey, message: string): StartResult => {
+  const reject = (key: SettingKey, message: string): StartResult => {
     const given = [...options.flags, ...options.environment].find((override) => override.key === key)
-    return { ok: false, problems: [{ ...originOf(given?.source ?? key), message }] }
+    return { ok: false, errors: [{ ...originOf(given?.source ?? key), message }] }
   }
   if (settings.hasMdns && settings.secret === undefined)
-    return refuse(
+    return reject(
       'network.mdns',
       'needs a secret, so that the clusters of neighbours stay apart: give all nodes the same cluster.secret, or --secret-file'
     )
   if (!settings.hasNoReplicas) return result
   if (settings.join.length === 0 && !settings.hasMdns)
-    return refuse(
+    return reject(
       'storage.hold_replicas',
       'needs a cluster to join, because a member without replicas never bootstraps one: add --join or --mdns'
     )
@@ -94,7 +94,7 @@ function resolveWithInvite(options: Options, readFile: ReadFile): StartResult {
   const given = options.invite ?? (plain.ok ? storedInvite(plain.settings.dataDirectory, readFile) : undefined)
   if (given === undefined || !plain.ok) return plain
   const invite = parseInvite(given.value)
-  if (typeof invite === 'string') return { ok: false, problems: [{ ...originOf(given.source), message: invite }] }
+  if (typeof invite === 'string') return { ok: false, errors: [{ ...originOf(given.source), message: invite }] }
   const taken = [...options.environment, ...options.flags]
     .map(({ key }) => key)
     .concat(options.invite === undefined ? 'storage.path' : [])
@@ -137,7 +137,7 @@ function storedInvite(directory: string, readFile: ReadFile): GivenValue | undef
 
 /** The settings as they are without an invite. */
 function resolveOwn(options: Options, readFile: ReadFile): StartResult {
-  const { report, problems } = gatherProblems()
+  const { report, errors } = collectErrors()
   const logLevel = readLogLevel(options.logLevel, report)
   const leave = readSwitch(options.leave, report)
   const isInsecure = readSwitch(options.insecure, report)
@@ -149,7 +149,7 @@ function resolveOwn(options: Options, readFile: ReadFile): StartResult {
   const secret = readSecret(settings?.secret, readFile, report)
   const fallback = settings?.fallback && { secret: readSecret(settings.fallback.secret, readFile, report) }
   const tls = readTls(settings?.tls, readFile, report)
-  if (problems().length > 0 || settings === undefined) return { ok: false, problems: problems() }
+  if (errors().length > 0 || settings === undefined) return { ok: false, errors: errors() }
   return {
     ok: true,
     settings: { ...settings, secret, fallback, tls, logLevel, leave, isInsecure },
@@ -198,7 +198,7 @@ function withoutFile({ node, name, environment, flags }: Options, report: Report
   const ownName = name !== undefined && isNodeName(name.value) ? toNodeName(name.value) : undefined
   const result = standaloneSettings(ownName, [...environment, ...flags])
   if (result.ok) return result.settings
-  reportAll(result.problems, report)
+  reportAll(result.errors, report)
   return undefined
 }
 
@@ -224,7 +224,7 @@ function withFile(
     ...environment,
     ...flags.filter(({ key }) => !SINGLE_NODE_KEYS.includes(key))
   ])
-  if (!parsed.ok) reportAll(parsed.problems, report)
+  if (!parsed.ok) reportAll(parsed.errors, report)
   const known = parsed.named === undefined ? undefined : findNode(node, parsed.named, file, report)
   if (node === undefined && parsed.named === undefined)
     report(originOf('-node'), `is missing: say which node of ${file} this is`)
@@ -241,13 +241,13 @@ function withFile(
 export function readConfigFile(file: string, readFile: ReadFile, report: Report): string | undefined {
   try {
     return readFile(file)
-  } catch (problem) {
+  } catch (error) {
     // The value is not quoted, because the file's content may include the secret.
     if (/\n|: /.test(file)) report(originOf('--config'), 'must be the path of the file, not its content')
     else
       report(
         originOf(file),
-        `cannot read the configuration file: ${problem instanceof Error ? problem.message : String(problem)}`
+        `cannot read the configuration file: ${error instanceof Error ? error.message : String(error)}`
       )
     return undefined
   }
@@ -276,6 +276,6 @@ function findNode(
   return known
 }
 
-function reportAll(problems: readonly ConfigProblem[], report: Report): void {
-  for (const { message, ...at } of problems) report(at, message)
+function reportAll(errors: readonly ConfigError[], report: Report): void {
+  for (const { message, ...at } of errors) report(at, message)
 }

@@ -24,19 +24,19 @@ const CHECK_EVERY_MS = 1000
 export const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const
 export type StopSignal = (typeof STOP_SIGNALS)[number]
 
-/** What `StopSignals` needs from the node. */
+/** What `ShutdownController` needs from the node. */
 export interface StoppableNode {
   /**
-   * Requests that this node leave the cluster; the request expires when this process ends. `decided` is called with the
+   * Requests that this node leave the cluster; the request expires when this process ends. `onDecided` is called with the
    * reason if the cluster rejects the request, and with undefined if it agrees. If the cluster agrees,
-   * `StopSignals.departed` must be called once the node no longer holds any data.
+   * `ShutdownController.onDeparted` must be called once the node no longer holds any data.
    */
-  leave(decided: (failure: KvErrorDetail | undefined) => void): void
+  leave(onDecided: (failure: KvErrorDetail | undefined) => void): void
   /**
-   * Checks whether the cluster still lets this node leave. If not, `problem` is a human-readable reason; otherwise it
+   * Checks whether the cluster still lets this node leave. If not, `error` is a human-readable reason; otherwise it
    * is undefined.
    */
-  checkLeaving(checked: (problem: string | undefined) => void): void
+  checkLeaving(onChecked: (error: string | undefined) => void): void
   /** From now on the node reports that it is not ready, but keeps serving. */
   drain(): void
   stop(): Promise<void>
@@ -74,7 +74,7 @@ export interface StopIo {
 }
 
 /** Shuts down a node's process, either on a signal or when the node has left its cluster. */
-export class StopSignals {
+export class ShutdownController {
   readonly #node: StoppableNode
   readonly #options: StopOptions
   readonly #io: StopIo
@@ -123,7 +123,7 @@ export class StopSignals {
    * To be called when the node has left its cluster and no longer holds any data, whether a signal or another request
    * made it leave. Stops the node after `departedMs` or `drainMs`, whichever is longer.
    */
-  departed(): void {
+  onDeparted(): void {
     this.#begin('this node has left its cluster')
     this.#drain(Math.max(this.#options.departedMs, this.#options.drainMs))
   }
@@ -203,9 +203,9 @@ export class StopSignals {
   #watchLeaving(): void {
     this.#io.after(CHECK_EVERY_MS, () => {
       if (this.#isDraining) return
-      this.#node.checkLeaving((problem) => {
-        if (problem === undefined) this.#watchLeaving()
-        else this.#stayMember(problem)
+      this.#node.checkLeaving((error) => {
+        if (error === undefined) this.#watchLeaving()
+        else this.#stayMember(error)
       })
     })
   }

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { messageOf } from '../../base/index.js'
-import { errorIn, isObject, parseObject, ServerEventParser } from '../../client/http/index.js'
+import { parseError, isObject, parseObject, ServerEventParser } from '../../client/http/index.js'
 import type { Activity, Json, Overview } from '../../overview/index.js'
 import { otherUrls } from '../asking/ask-cluster.js'
-import { answerOf, NodeClient, refusalOf } from '../asking/ask-node.js'
-import type { NodeAnswer, WithToken } from '../asking/ask-node.js'
+import { readResponse, NodeClient, parseRejection } from '../asking/ask-node.js'
+import type { NodeResponse, ClientCredentials } from '../asking/ask-node.js'
 import { isHealth } from '../commands/check.js'
-import { isPlan, isUnderWay } from '../output/plan.js'
-import type { Picture } from './frame.js'
+import { isPlan, isInProgress } from '../output/plan.js'
+import type { DashboardState } from './frame.js'
 
 /** A node sends data every second. After this many ms without any, it counts as frozen or isolated. */
 const SILENCE_MS_MAX = 4000
@@ -22,41 +22,41 @@ const isActivity = (body: unknown): body is Json<Activity> =>
   isObject(body['total']) &&
   ['nodes', 'hotKeys', 'slowKeys', 'hotPartitions', 'slowPartitions'].every((name) => Array.isArray(body[name]))
 
-const problemIn = ({ status, body }: NodeAnswer, node: NodeClient): Error =>
-  refusalOf(body) ?? node.unexpectedAnswer(status)
+const toError = ({ status, body }: NodeResponse, node: NodeClient): Error =>
+  parseRejection(body) ?? node.unexpectedResponse(status)
 
 /** Keeps the state of `gokeydb top` up to date, through any member that responds. */
-export class Follower {
-  picture: Picture
+export class ClusterMonitor {
+  dashboard: DashboardState
   readonly #firstUrl: string
-  readonly #presented: WithToken
+  readonly #credentials: ClientCredentials
   #node: NodeClient
-  #changed: () => void = () => {}
+  #onChange: () => void = () => {}
 
-  constructor(url: string, presented: WithToken) {
+  constructor(url: string, credentials: ClientCredentials) {
     this.#firstUrl = url
-    this.#presented = presented
-    this.#node = new NodeClient(url, 'top', [], presented)
-    this.picture = { url, overview: undefined, activity: 'not polled yet', plan: undefined, trouble: undefined }
+    this.#credentials = credentials
+    this.#node = new NodeClient(url, 'top', [], credentials)
+    this.dashboard = { url, overview: undefined, activity: 'not polled yet', plan: undefined, staleReason: undefined }
   }
 
   /** Fetches the state once. @throws {Error} if the node does not respond, or rejects the request */
-  async look(): Promise<void> {
-    const answer = await this.#node.ask('/v1/overview')
-    if (answer.status !== 200 || !isOverview(answer.body)) throw problemIn(answer, this.#node)
-    this.#update({ overview: answer.body })
-    await this.#readFigures()
+  async fetchOnce(): Promise<void> {
+    const response = await this.#node.request('/v1/overview')
+    if (response.status !== 200 || !isOverview(response.body)) throw toError(response, this.#node)
+    this.#update({ overview: response.body })
+    await this.#readActivity()
   }
 
   /** Follows the cluster until the process ends. */
   async follow(changed: () => void): Promise<never> {
-    this.#changed = changed
-    return await Promise.race([this.#followOverview(), this.#followFigures()])
+    this.#onChange = changed
+    return await Promise.race([this.#followOverview(), this.#pollActivity()])
   }
 
-  #update(change: Partial<Picture>): void {
-    this.picture = { ...this.picture, ...change }
-    this.#changed()
+  #update(change: Partial<DashboardState>): void {
+    this.dashboard = { ...this.dashboard, ...change }
+    this.#onChange()
   }
 
   async #followOverview(): Promise<never> {
@@ -64,9 +64,9 @@ export class Follower {
       const { url } = this.#node
       const reason = await this.#readEvents().catch(messageOf)
       if (reason === undefined) continue
-      this.#update({ trouble: `${url}: ${reason.replace(`${url}: `, '')}`, activity: 'no node responds' })
-      const urls = [...new Set([this.#firstUrl, ...otherUrls(this.picture.overview?.members ?? [], this.#firstUrl)])]
-      this.#node = new NodeClient(urls[(urls.indexOf(url) + 1) % urls.length] as string, 'top', [], this.#presented)
+      this.#update({ staleReason: `${url}: ${reason.replace(`${url}: `, '')}`, activity: 'no node responds' })
+      const urls = [...new Set([this.#firstUrl, ...otherUrls(this.dashboard.overview?.members ?? [], this.#firstUrl)])]
+      this.#node = new NodeClient(urls[(urls.indexOf(url) + 1) % urls.length] as string, 'top', [], this.#credentials)
       await sleep(RETRY_MS)
     }
   }
@@ -83,15 +83,15 @@ export class Follower {
     }, SILENCE_MS_MAX)
     try {
       const response = await node.open('/v1/overview', { accept: 'text/event-stream' }, abort.signal)
-      if (response.status !== 200) throw problemIn(await answerOf(response), node)
+      if (response.status !== 200) throw toError(await readResponse(response), node)
       const parser = new ServerEventParser()
       const decoder = new TextDecoder()
       for await (const chunk of response.body) {
         watchdog.refresh()
         const events = parser.push(decoder.decode(chunk, { stream: true }))
         const overview = parseObject(events.findLast(({ name }) => name === 'message')?.data ?? '')
-        if (isOverview(overview)) this.#update({ url: node.url, overview, trouble: undefined })
-        if (events.some(({ name, data }) => name === 'ended' && errorIn(parseObject(data))?.code === 'unauthorized'))
+        if (isOverview(overview)) this.#update({ url: node.url, overview, staleReason: undefined })
+        if (events.some(({ name, data }) => name === 'ended' && parseError(parseObject(data))?.code === 'unauthorized'))
           return undefined
       }
       return 'it has ended the stream'
@@ -103,27 +103,27 @@ export class Follower {
     }
   }
 
-  async #followFigures(): Promise<never> {
+  async #pollActivity(): Promise<never> {
     for (;;) {
       await sleep(FIGURES_EVERY_MS)
-      if (this.picture.trouble === undefined) await this.#readFigures()
+      if (this.dashboard.staleReason === undefined) await this.#readActivity()
     }
   }
 
-  async #readFigures(): Promise<void> {
+  async #readActivity(): Promise<void> {
     const node = this.#node
-    const state = this.picture.overview?.plan?.state
+    const state = this.dashboard.overview?.plan?.state
     const [activity, plan] = await Promise.all([
       node
-        .ask('/v1/activity', 'GET', SILENCE_MS_MAX)
-        .then((answer) => (isActivity(answer.body) ? answer.body : problemIn(answer, node).message), messageOf),
+        .request('/v1/activity', 'GET', SILENCE_MS_MAX)
+        .then((response) => (isActivity(response.body) ? response.body : toError(response, node).message), messageOf),
       state === 'running' || state === 'cancelling'
-        ? node.ask(`/v1/cluster/plan?timeout=${FIGURES_EVERY_MS}`, 'GET', SILENCE_MS_MAX).then(
+        ? node.request(`/v1/cluster/plan?timeout=${FIGURES_EVERY_MS}`, 'GET', SILENCE_MS_MAX).then(
             ({ body }) => body,
             () => undefined
           )
         : undefined
     ])
-    if (node === this.#node) this.#update({ activity, plan: isPlan(plan) && isUnderWay(plan) ? plan : undefined })
+    if (node === this.#node) this.#update({ activity, plan: isPlan(plan) && isInProgress(plan) ? plan : undefined })
   }
 }

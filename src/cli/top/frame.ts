@@ -1,18 +1,18 @@
 import type { ActiveKey, Activity, Json, Overview, Rates } from '../../overview/index.js'
-import { escapedText, oneLine } from '../output/escapes.js'
-import { progressOf, waitOf } from '../output/plan.js'
+import { escapeBytes, oneLine } from '../output/escapes.js'
+import { formatProgress, formatWait } from '../output/plan.js'
 import type { Plan } from '../output/plan.js'
-import { alignedText, barText, COLUMNS_MAX, countText, wrappedLines } from '../output/text.js'
+import { alignColumns, barText, COLUMNS_MAX, countText, wrapLines } from '../output/text.js'
 
 /** The state that `gokeydb top` displays. */
-export interface Picture {
+export interface DashboardState {
   readonly url: string
   readonly overview: Json<Overview> | undefined
   /** The activity metrics, or a message that says why there are none. */
   readonly activity: Json<Activity> | string
   readonly plan: Plan | undefined
   /** Why the state is stale. Undefined while the node responds. */
-  readonly trouble: string | undefined
+  readonly staleReason: string | undefined
 }
 
 export interface Line {
@@ -32,15 +32,15 @@ const HOT_ROWS_MAX = 10
 const BARS_MAX = 3
 
 /** The lines of one frame, at most `rows` of at most `columns` characters. No line has a control character. */
-export function frameOf(picture: Picture, { columns, rows }: Size): Line[] {
-  const { overview, activity } = picture
+export function renderFrame(dashboard: DashboardState, { columns, rows }: Size): Line[] {
+  const { overview, activity } = dashboard
   const figures = typeof activity === 'string' ? undefined : activity
   const sections = [
-    header(picture),
+    header(dashboard),
     ...(overview === undefined ? [] : [findings(overview, columns), nodes(overview, figures)]),
     ...(figures === undefined ? [] : [hotKeys(figures), slowKeys(figures), hotPartitions(figures, overview)])
   ]
-  return fitted(
+  return fitSections(
     sections.filter(({ length }) => length > 0),
     rows
   ).map((line) => ({ ...line, text: cut(oneLine(line.text), columns) }))
@@ -54,7 +54,7 @@ function cut(text: string, columns: number): string {
 /**
  * The header is never truncated. The other sections get a row each in turn, so that 50 nodes leave room for the keys.
  */
-function fitted([first = [], ...sections]: readonly Section[], rows: number): Line[] {
+function fitSections([first = [], ...sections]: readonly Section[], rows: number): Line[] {
   let left = rows - first.length
   // A section needs an empty line, and a heading with at least one row to be worth showing.
   const counts = sections.map(({ length }) => {
@@ -83,8 +83,8 @@ function fitted([first = [], ...sections]: readonly Section[], rows: number): Li
   return [...first, ...shown].slice(0, rows)
 }
 
-function header({ url, overview, activity, plan, trouble }: Picture): Section {
-  const lost: Line[] = trouble === undefined ? [] : [{ text: `NO CONTACT: ${trouble}`, style: 'critical' }]
+function header({ url, overview, activity, plan, staleReason }: DashboardState): Section {
+  const lost: Line[] = staleReason === undefined ? [] : [{ text: `NO CONTACT: ${staleReason}`, style: 'critical' }]
   if (overview === undefined) return [{ text: `Connecting to ${url}` }, ...lost]
   const { clusterName, node, version, members, partitions, health } = overview
   const rates = typeof activity === 'string' ? `No rates: ${activity}` : totalText(activity.total)
@@ -94,7 +94,7 @@ function header({ url, overview, activity, plan, trouble }: Picture): Section {
       text: `${clusterName}: ${countText(members.length, 'node')}, ${countText(partitions.length, 'partition')}${moving === 0 ? '' : ` (${moving} being copied)`}, as seen by ${node} (${version}) at ${url}`
     },
     ...lost,
-    trouble === undefined
+    staleReason === undefined
       ? { text: `${health.status.toUpperCase()}: ${health.summary}`, style: health.status }
       : { text: `Last known: ${health.summary}` },
     { text: rates },
@@ -111,7 +111,7 @@ function header({ url, overview, activity, plan, trouble }: Picture): Section {
       ? []
       : [
           {
-            text: `Plan: ${plan.partitions.from} to ${countText(plan.partitions.to, 'partition')}, ${waitOf(plan) || progressOf(plan)}`
+            text: `Plan: ${plan.partitions.from} to ${countText(plan.partitions.to, 'partition')}, ${formatWait(plan) || formatProgress(plan)}`
           }
         ])
   ]
@@ -119,8 +119,8 @@ function header({ url, overview, activity, plan, trouble }: Picture): Section {
 
 function findings({ health }: Json<Overview>, columns: number): Section {
   return health.findings.flatMap(({ severity, what, next }): Line[] => [
-    ...wrappedLines(what, columns).map((text) => ({ text, style: severity })),
-    ...wrappedLines(next, columns - 2).map((text) => ({ text: `  ${text}` }))
+    ...wrapLines(what, columns).map((text) => ({ text, style: severity })),
+    ...wrapLines(next, columns - 2).map((text) => ({ text: `  ${text}` }))
   ])
 }
 
@@ -143,7 +143,7 @@ function table(
   styleOf: (row: number) => Line['style'] = () => undefined
 ): Section {
   if (rows.length === 0) return []
-  return alignedText([heading, ...rows.map((row) => row.map(oneLine))])
+  return alignColumns([heading, ...rows.map((row) => row.map(oneLine))])
     .trimEnd()
     .split('\n')
     .map((line, at) => {
@@ -190,7 +190,7 @@ function nodes({ members }: Json<Overview>, activity: Json<Activity> | undefined
 }
 
 const keyText = ({ key, keyEncoding }: Json<ActiveKey>): string =>
-  escapedText(Buffer.from(key, keyEncoding === 'base64' ? 'base64' : 'utf8'))
+  escapeBytes(Buffer.from(key, keyEncoding === 'base64' ? 'base64' : 'utf8'))
 
 const hotKeys = ({ hotKeys: keys }: Json<Activity>): Section =>
   table(

@@ -26,7 +26,7 @@ export class Screen {
     for (const signal of END_SIGNALS) process.on(signal, quit)
     process.on('SIGTSTP', this.#suspend).on('SIGCONT', this.#enter)
     process.stdout.on('resize', this.#redraw).on('error', quit)
-    if (process.stdin.isTTY) process.stdin.on('data', this.#pressed).on('end', quit).on('error', quit)
+    if (process.stdin.isTTY) process.stdin.on('data', this.#onKeyPress).on('end', quit).on('error', quit)
     this.#enter()
   }
 
@@ -74,7 +74,7 @@ export class Screen {
     process.kill(process.pid, 'SIGSTOP')
   }
 
-  readonly #pressed = (bytes: Buffer): void => {
+  readonly #onKeyPress = (bytes: Buffer): void => {
     const text = bytes.toString('latin1')
     if (QUIT_KEYS.some((key) => text.includes(key)) && !text.startsWith('\u001b')) this.#quit()
     else if (text.includes(SUSPEND_KEY)) this.#suspend()

@@ -5,22 +5,22 @@ import { BUCKET_COUNT, messageOf } from '../../base/index.js'
 import { GoKeyDbError } from '../database/index.js'
 import { beginsKey, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey, SavedKeyCursor } from '../../../protocols/kv/index.js'
-import { checkFile, openChain, pagesOf } from './chain.js'
+import { checkFile, openChain, readChainPages } from './chain.js'
 import type { Chain } from './chain.js'
-import { isMark, RESTORE_MARK, survey, unfinishedRestoreOf } from './cluster.js'
+import { isMark, RESTORE_MARK, survey, readRestoreMark } from './cluster.js'
 import type { Cluster } from './cluster.js'
 import { BackupError } from './errors.js'
-import { isAt, publish, syncName, targetOf, withSpaceAdvice } from './files.js'
-import type { Files } from './files.js'
+import { isAt, publish, syncName, resolveTarget, withSpaceAdvice } from './files.js'
+import type { BackupFileManager } from './files.js'
 import { FORMAT_VERSION } from './format.js'
 import type { Header, SectionClose } from './format.js'
-import { changesBetween, Tally } from './key-streams.js'
-import { isLost, isSameKey, keyName, LostKeys } from './lost-keys.js'
+import { changesBetween, KeyDigest } from './key-streams.js'
+import { isLost, isSameKey, keyName, LostKeyList } from './lost-keys.js'
 import type { KeyName } from './lost-keys.js'
-import { countKeys, decoded } from './pages.js'
+import { countKeys, decodePages } from './pages.js'
 import type { Pages } from './pages.js'
 import { timeText } from './progress.js'
-import type { Observer } from './progress.js'
+import type { ProgressObserver } from './progress.js'
 import { BackupReader } from './reader.js'
 import type { Mark } from './reader.js'
 import { walk } from './walk.js'
@@ -44,12 +44,12 @@ export interface BackupResult {
   readonly recordCount: number
   readonly partitionCount: number
   readonly sizeBytes: number
-  readonly lost: LostKeys
+  readonly lost: LostKeyList
 }
 
 interface Job {
   readonly cluster: Cluster
-  readonly observer: Observer
+  readonly observer: ProgressObserver
   readonly chain: Chain
   readonly header: Header
   /** About how many keys the cluster has. */
@@ -61,12 +61,12 @@ interface Job {
 interface Written {
   readonly sections: readonly SectionClose[]
   readonly first: number
-  readonly lost?: LostKeys
+  readonly lost?: LostKeyList
 }
 
 const NOTHING: Written = { sections: [], first: 0 }
 
-export const valueLost = (saved: SavedKey): BackupError =>
+export const valueLostError = (saved: SavedKey): BackupError =>
   new BackupError(
     `no replica has a good copy of the key ${keyName(saved)}; set or delete it, or add --skip-lost to save all other keys and list all such ones`
   )
@@ -74,7 +74,7 @@ export const valueLost = (saved: SavedKey): BackupError =>
 const mayBeLostOrMark = ({ isDeleted, database }: SavedKeyCursor): boolean =>
   isDeleted || database === RESTORE_MARK.database
 
-export const halfRestored = (): BackupError =>
+export const incompleteRestoreError = (): BackupError =>
   new BackupError(
     `the cluster has only a part of its keys, because a restore is running or was interrupted; finish it, or accept the keys as they are: gokeydb del ${RESTORE_MARK.key} --db ${RESTORE_MARK.database}`
   )
@@ -85,13 +85,13 @@ export const halfRestored = (): BackupError =>
  */
 export async function backUp(
   cluster: Cluster,
-  files: Files,
+  files: BackupFileManager,
   { to, bases, resume, skipLost = false }: BackupRequest,
-  observer: Observer
+  observer: ProgressObserver
 ): Promise<BackupResult> {
   const chain = await openChain(files, bases, observer)
   const { clusterId, timeMs, keyCount, unfinishedRestore } = await survey(cluster)
-  if (unfinishedRestore !== undefined) throw halfRestored()
+  if (unfinishedRestore !== undefined) throw incompleteRestoreError()
   const base = chain.at(-1)
   if (base !== undefined && base.header.clusterId !== clusterId) {
     throw new BackupError(
@@ -113,15 +113,15 @@ export async function backUp(
   }
 }
 
-async function toFile(job: Job, files: Files, path: string, resume: boolean): Promise<BackupResult> {
-  const target = await targetOf(path)
+async function toFile(job: Job, files: BackupFileManager, path: string, resume: boolean): Promise<BackupResult> {
+  const target = await resolveTarget(path)
   for (const { file, name } of job.chain) {
     if ((await isAt(file, target.path)) || (await isAt(file, target.partialPath)))
       throw new BackupError(`the backup would replace its own base ${name}; give it another name`)
   }
   const old = resume ? await files.existing(target.partialPath) : undefined
   const kept = old && (await findKept(job, old, target.partialPath))
-  await refuseForeign(job, files, target.path)
+  await rejectForeign(job, files, target.path)
   const file = await files.partial(target)
   let result: BackupResult
   try {
@@ -145,7 +145,7 @@ async function toFile(job: Job, files: Files, path: string, resume: boolean): Pr
  * Guards against overwriting another cluster's backup. After the loss of a cluster, the nightly job or a mistyped
  * `restore` would replace its last backup with one of the new, empty cluster.
  */
-async function refuseForeign({ header }: Job, files: Files, path: string): Promise<void> {
+async function rejectForeign({ header }: Job, files: BackupFileManager, path: string): Promise<void> {
   const file = await files.existing(path)
   if (file === undefined) return
   const old = await new BackupReader({ name: path, file }).readHeader().catch((error: unknown) => {
@@ -193,7 +193,7 @@ async function write(
 ): Promise<BackupResult> {
   const sections = [...before.sections]
   const sum = (field: 'keys' | 'records'): number => sections.reduce((total, section) => total + section[field], 0)
-  const { lost = new LostKeys() } = before
+  const { lost = new LostKeyList() } = before
   let committedLostCount = lost.count
   /** Collections that turned out to be lost after their first parts were written. */
   const broken: KeyName[] = []
@@ -212,9 +212,9 @@ async function write(
         continue
       }
       const batch = decodeSavedKeys(page).flatMap(withoutBroken)
-      if (batch.some(isMark)) throw halfRestored()
+      if (batch.some(isMark)) throw incompleteRestoreError()
       const found = batch.filter(isLost)
-      if (found[0] !== undefined && !skipLost) throw valueLost(found[0])
+      if (found[0] !== undefined && !skipLost) throw valueLostError(found[0])
       for (const saved of found)
         if (!beginsKey(saved)) broken.push({ database: saved.database, key: Buffer.from(saved.key) })
       lost.add(found)
@@ -233,14 +233,14 @@ async function write(
     {
       clusterId: header.clusterId,
       first: before.first,
-      saved: () => pagesOf(chain),
+      saved: () => readChainPages(chain),
       held: async () => {
         // A restore that began after the survey may have changed this partition. Its section must not be written, or a
         // resume would keep it.
-        if ((await unfinishedRestoreOf(cluster)) !== undefined) throw halfRestored()
+        if ((await readRestoreMark(cluster)) !== undefined) throw incompleteRestoreError()
       },
       visit: async ({ partition, first, last, index, revision, timeMs }, { live, saved }) => {
-        const [tally, doneCount] = [new Tally(), sum('keys')]
+        const [tally, doneCount] = [new KeyDigest(), sum('keys')]
         const count = (page: Buffer): void => {
           tally.add(page, countKeys(page))
           observer.progress('saving', doneCount + tally.count, keyCount, 'keys')
@@ -255,7 +255,9 @@ async function write(
             records += countKeys(page, () => true)
           }
         } else {
-          const changes = changesBetween(decoded(saved), decoded(found), (batch) => count(encodeSavedKeys(batch)))
+          const changes = changesBetween(decodePages(saved), decodePages(found), (batch) =>
+            count(encodeSavedKeys(batch))
+          )
           for await (const batch of changes) {
             await writer.keys(batch)
             records += batch.length

@@ -7,12 +7,12 @@ import {
   encodeSentBlocks
 } from '../../../protocols/kv/index.js'
 import type { BlockCounts, BlockRejection, SavedKey, SentBlock } from '../../../protocols/kv/index.js'
-import { GoKeyDbError, isTemporary, nowMs, pauseMs, sleep } from '../database/index.js'
-import { errorIn, isObject, parseObject } from '../http/index.js'
+import { GoKeyDbError, isTemporary, nowMs, backoffMs, sleep } from '../database/index.js'
+import { parseError, isObject, parseObject } from '../http/index.js'
 import type { JsonObject } from '../http/index.js'
 import type { Cluster } from './cluster.js'
 import { BackupError } from './errors.js'
-import { shaped } from './format.js'
+import { matchShape } from './format.js'
 import { EMPTY_OUTCOME, retryRejected } from './rejected-blocks.js'
 import type { BlockOutcome } from './rejected-blocks.js'
 
@@ -26,7 +26,7 @@ const RECORD_BEYOND_DEADLINE_MS = BLOCK_DEADLINE_MS_MAX
 const ROUNDS_PER_BLOCK_MAX = 8
 
 /** Encoded keys that make a block. */
-export interface Unsent {
+export interface UnsentBlock {
   readonly bucket: number
   readonly keys: Buffer
   /** Set by `discardBlock`. */
@@ -37,7 +37,7 @@ export interface Unsent {
  * A block that deletes the parts of an unfinished collection: a last part that has expired. It is sent in the mode
  * `keep`, so the key itself stays as it is.
  */
-export function discardBlock({ bucket, database, key }: Pick<SavedKey, 'bucket' | 'database' | 'key'>): Unsent {
+export function discardBlock({ bucket, database, key }: Pick<SavedKey, 'bucket' | 'database' | 'key'>): UnsentBlock {
   const part = { type: 'list', number: 1, isLast: true } as const
   const keys = encodeSavedKeys([{ bucket, database, key, value: Buffer.alloc(0), expiresAtMs: 0, part }])
   return { bucket, keys, isDiscard: true }
@@ -45,17 +45,17 @@ export function discardBlock({ bucket, database, key }: Pick<SavedKey, 'bucket' 
 
 type Result = BlockCounts | BlockRejection
 
-interface Open extends Unsent, Omit<SentBlock, 'keys'> {
+interface PendingBlock extends UnsentBlock, Omit<SentBlock, 'keys'> {
   deadlineMs: number
   /** Whether an attempt with this deadline may have been applied. */
   isInDoubt: boolean
 }
 
-function resultsIn(body: Uint8Array, count: number): { timeMs: number; blocks: readonly JsonObject[] } {
-  const answer = shaped<{ timeMs: number; blocks: unknown }>(parseObject(body), ['timeMs'])
-  const blocks = Array.isArray(answer?.blocks) ? answer.blocks.filter(isObject) : undefined
-  if (answer === undefined || blocks?.length !== count) throw notOurs()
-  return { timeMs: answer.timeMs, blocks }
+function parseResults(body: Uint8Array, count: number): { timeMs: number; blocks: readonly JsonObject[] } {
+  const response = matchShape<{ timeMs: number; blocks: unknown }>(parseObject(body), ['timeMs'])
+  const blocks = Array.isArray(response?.blocks) ? response.blocks.filter(isObject) : undefined
+  if (response === undefined || blocks?.length !== count) throw notOurs()
+  return { timeMs: response.timeMs, blocks }
 }
 
 const notOurs = (): BackupError => new BackupError('the response is not from a GoKeyDB node; check the address')
@@ -94,12 +94,15 @@ export class BlockSender {
    * @returns false if some blocks had to be sent again, or an attempt had an unknown outcome
    * @throws {GoKeyDbError | BackupError}
    */
-  async send(blocks: readonly Unsent[], applied: (bucket: number, outcome: BlockOutcome) => void): Promise<boolean> {
-    const finish = ({ bucket, slot, isDiscard }: Open, outcome: BlockOutcome): void => {
+  async send(
+    blocks: readonly UnsentBlock[],
+    applied: (bucket: number, outcome: BlockOutcome) => void
+  ): Promise<boolean> {
+    const finish = ({ bucket, slot, isDiscard }: PendingBlock, outcome: BlockOutcome): void => {
       this.#busySlots.get(bucket)?.delete(slot)
       applied(bucket, isDiscard === true ? EMPTY_OUTCOME : outcome)
     }
-    const rejections = new Map<Open, BlockRejection>()
+    const rejections = new Map<PendingBlock, BlockRejection>()
     const open = blocks.map((block) => this.#open(block, this.#takeSlot(block.bucket)))
     const isSmooth = await this.#deliver(open, (block, result) => {
       if ('reason' in result) rejections.set(block, result)
@@ -109,8 +112,8 @@ export class BlockSender {
     return isSmooth
   }
 
-  #retry({ bucket, slot, keys }: Open, rejection: BlockRejection): Promise<BlockOutcome> {
-    const deliver = (block: Unsent): Promise<Result> =>
+  #retry({ bucket, slot, keys }: PendingBlock, rejection: BlockRejection): Promise<BlockOutcome> {
+    const deliver = (block: UnsentBlock): Promise<Result> =>
       new Promise((resolve, reject) => {
         this.#deliver([this.#open(block, slot)], (_block, result) => resolve(result)).catch(reject)
       })
@@ -121,7 +124,10 @@ export class BlockSender {
   }
 
   /** Retries blocks until each has a result. @returns as `send` does */
-  async #deliver(blocks: readonly Open[], onResult: (block: Open, result: Result) => void): Promise<boolean> {
+  async #deliver(
+    blocks: readonly PendingBlock[],
+    onResult: (block: PendingBlock, result: Result) => void
+  ): Promise<boolean> {
     let open = blocks
     // Each round gets a result or a new deadline for at least one block, or fails after the cluster's timeout.
     for (let round = 1; round <= ROUNDS_PER_BLOCK_MAX * blocks.length; round++) {
@@ -133,7 +139,7 @@ export class BlockSender {
         return result === undefined
       })
       if (open.length === 0) return isSmooth
-      await sleep(pauseMs(round), this.#signal)
+      await sleep(backoffMs(round), this.#signal)
     }
     throw new BackupError('blocks keep arriving after their deadlines; check the clocks of the nodes')
   }
@@ -147,14 +153,14 @@ export class BlockSender {
     return slot
   }
 
-  #open(block: Unsent, slot: number): Open {
+  #open(block: UnsentBlock, slot: number): PendingBlock {
     const mode = block.isDiscard === true ? 'keep' : this.#mode
     const deadlineMs = this.timeMs + DEADLINE_MS
     return { ...block, slot, sequence: ++this.#sequence, mode, deadlineMs, isInDoubt: false }
   }
 
-  async #post(blocks: readonly Open[]): Promise<readonly JsonObject[]> {
-    const answer = await this.#cluster.ask(
+  async #post(blocks: readonly PendingBlock[]): Promise<readonly JsonObject[]> {
+    const response = await this.#cluster.request(
       {
         method: 'POST',
         path: `/v1/blocks?session=${this.#session}`,
@@ -162,24 +168,24 @@ export class BlockSender {
         body: encodeSentBlocks(blocks),
         effect: blocks.length === 0 ? 'read' : 'repeatable',
         // An isolated node fails every block. Reporting that as an error causes a failover.
-        failureIn: ({ body }) => {
-          const errors = resultsIn(body, blocks.length).blocks.map(errorIn)
+        findFailure: ({ body }) => {
+          const errors = parseResults(body, blocks.length).blocks.map(parseError)
           if (errors.includes(undefined)) return undefined
           return errors.find((error) => error?.outcome === 'unknown') ?? errors[0]
         }
       },
       { signal: this.#signal }
     )
-    const { timeMs, blocks: results } = resultsIn(answer.body, blocks.length)
+    const { timeMs, blocks: results } = parseResults(response.body, blocks.length)
     this.#offsetMs = timeMs - nowMs()
-    if (answer.isInDoubt === true) for (const block of blocks) block.isInDoubt = true
+    if (response.isInDoubt === true) for (const block of blocks) block.isInDoubt = true
     return results
   }
 }
 
 /** Returns the block's result, or else prepares the block for a retry and returns undefined. */
-function readResult(block: Open, result: JsonObject): Result | undefined {
-  const error = errorIn(result)
+function readResult(block: PendingBlock, result: JsonObject): Result | undefined {
+  const error = parseError(result)
   if (error !== undefined) {
     block.isInDoubt ||= error.outcome === 'unknown'
     if (isTemporary(error)) return undefined
@@ -189,7 +195,7 @@ function readResult(block: Open, result: JsonObject): Result | undefined {
   if (typeof rejected === 'string' && typeof keyIndex === 'number')
     return { keyIndex, reason: rejected, isTooLarge: tooLarge === true }
   if (typeof lateAtMs !== 'number') {
-    const counts = shaped<BlockCounts>(result, ['written', 'kept', 'expired', 'deleted'])
+    const counts = matchShape<BlockCounts>(result, ['written', 'kept', 'expired', 'deleted'])
     if (counts === undefined) throw notOurs()
     return counts
   }

@@ -14,7 +14,7 @@ import {
 import type { Part, SavedKey } from '../../../protocols/kv/index.js'
 import { nowMs } from '../database/index.js'
 import { BlockSender, discardBlock } from './block-sender.js'
-import type { Unsent } from './block-sender.js'
+import type { UnsentBlock } from './block-sender.js'
 import type { Cluster } from './cluster.js'
 import { BackupError } from './errors.js'
 import { keyName } from './lost-keys.js'
@@ -26,7 +26,7 @@ import type { BlockOutcome } from './rejected-blocks.js'
  * Sending begins when `min` bytes of keys are buffered, and `add` waits at the maximum. More would make larger blocks,
  * of which each costs the cluster about as much as a transaction.
  */
-const GATHERED_BYTES = { min: 6 * MIB, max: 12 * MIB } as const
+const BUFFERED_BYTES = { min: 6 * MIB, max: 12 * MIB } as const
 /** The keys of a slow source are sent if no request has begun for this many ms. */
 const IDLE_MS_MAX = 2000
 /** A request ends with the block that reaches one of these limits. So it stays below `BLOCKS_BODY_BYTES_MAX`. */
@@ -48,7 +48,7 @@ const BLOCK_MAX = {
 const NO_BYTES = Buffer.alloc(0)
 
 /** Whether the key is a string, or a collection with a single part. */
-const isWhole = ({ part }: NewKey): boolean => part === undefined || (part.number === 0 && part.isLast)
+const isSinglePart = ({ part }: NewKey): boolean => part === undefined || (part.number === 0 && part.isLast)
 const hasCollections = (keys: Buffer): boolean => countKeys(keys, ({ part }) => part !== undefined) > 0
 
 /** A key to write. `value: undefined` deletes it, which only a writer that replaces may do. */
@@ -82,13 +82,13 @@ function throwRejected(name: KeyName, reason: string): never {
 }
 
 /** A bucket's keys that are in no block yet, encoded in the order of their arrival. */
-interface Gathered {
+interface BucketBuffer {
   bytes: Buffer
   sizeBytes: number
   /** The bucket's blocks that have no result yet. */
   openCount: number
   /** The collection whose last part has not been added yet. After a rejection, its parts are skipped. */
-  unfinished?: { readonly discard: Unsent; rejection?: string } | undefined
+  unfinished?: { readonly discard: UnsentBlock; rejection?: string } | undefined
 }
 
 /** The position of a key in its bucket's buffer, from `start` to `end`. */
@@ -105,12 +105,12 @@ export class BlockWriter {
   readonly #onRejected: NonNullable<BlockWriterOptions['onRejected']>
   readonly #sender: BlockSender
   readonly #aborted = new AbortController()
-  readonly #buckets = Array.from({ length: BUCKET_COUNT }, (): Gathered => ({
+  readonly #buckets = Array.from({ length: BUCKET_COUNT }, (): BucketBuffer => ({
     bytes: NO_BYTES,
     sizeBytes: 0,
     openCount: 0
   }))
-  #gatheredBytes = 0
+  #bufferedBytes = 0
   /**
    * Buckets are flushed round-robin, so that each buffers as much as possible, and a request goes to few partitions.
    */
@@ -118,7 +118,7 @@ export class BlockWriter {
   /** How many more buckets are flushed regardless of how little is buffered. */
   #dueCount = 0
   #idleTimer: NodeJS.Timeout | undefined
-  readonly #unsent: Array<Unsent & { readonly keyCount: number }> = []
+  readonly #unsent: Array<UnsentBlock & { readonly keyCount: number }> = []
   #runningCount = 0
   #load: number = LOAD.first
   readonly #totals = { writtenCount: 0, keptCount: 0, expiredCount: 0, deletedCount: 0 }
@@ -145,11 +145,11 @@ export class BlockWriter {
    */
   async add(keys: readonly NewKey[]): Promise<void> {
     await this.#begin()
-    const hasRoom = (): boolean => this.#gatheredBytes < GATHERED_BYTES.max
+    const hasRoom = (): boolean => this.#bufferedBytes < BUFFERED_BYTES.max
     for (const { database, key, value, expiresAtMs, part } of keys) {
       const saved = { bucket: bucketOf(key, database), database, key, value, expiresAtMs: value && expiresAtMs }
       if (part === undefined) this.#gather(saved)
-      else if (isWhole({ ...saved, part })) this.#gather({ ...saved, part })
+      else if (isSinglePart({ ...saved, part })) this.#gather({ ...saved, part })
       else await this.#addPart({ ...saved, part })
       if (!hasRoom()) await this.#until(hasRoom)
     }
@@ -169,9 +169,9 @@ export class BlockWriter {
     await this.#begin()
     await this.#until(() => this.#unsent.reduce((sum, block) => sum + block.keys.length, 0) < REQUEST.sizeBytes)
     const decoded = hasCollections(keys) ? decodeSavedKeys(keys) : undefined
-    this.#cut(decoded === undefined ? keys : encodeSavedKeys(decoded.filter(isWhole)))
+    this.#cut(decoded === undefined ? keys : encodeSavedKeys(decoded.filter(isSinglePart)))
     this.#pump()
-    for (const saved of decoded ?? []) if (!isWhole(saved)) await this.#addPart(saved)
+    for (const saved of decoded ?? []) if (!isSinglePart(saved)) await this.#addPart(saved)
   }
 
   /**
@@ -179,7 +179,7 @@ export class BlockWriter {
    * idempotency slot.
    */
   async #addPart(saved: SavedKey): Promise<void> {
-    const gathered = this.#buckets[saved.bucket] as Gathered
+    const gathered = this.#buckets[saved.bucket] as BucketBuffer
     const { number, isLast } = saved.part as Part
     if (number === 0) await this.#discardUnfinished(gathered)
     await this.#drain(gathered)
@@ -191,14 +191,14 @@ export class BlockWriter {
   }
 
   /** Waits until all keys of a bucket are applied. */
-  async #drain(gathered: Gathered): Promise<void> {
+  async #drain(gathered: BucketBuffer): Promise<void> {
     while (gathered.openCount > 0 || gathered.sizeBytes > 0) {
       if (gathered.openCount === 0) this.#release(gathered)
       await this.#until(() => gathered.openCount === 0)
     }
   }
 
-  async #discardUnfinished(gathered: Gathered): Promise<void> {
+  async #discardUnfinished(gathered: BucketBuffer): Promise<void> {
     if (gathered.unfinished === undefined) return
     await this.#drain(gathered)
     this.#unsent.push({ ...gathered.unfinished.discard, keyCount: 1 })
@@ -247,14 +247,14 @@ export class BlockWriter {
   }
 
   #gather(saved: SavedKey): void {
-    const gathered = this.#buckets[saved.bucket] as Gathered
+    const gathered = this.#buckets[saved.bucket] as BucketBuffer
     const [{ bytes, sizeBytes }, addedBytes] = [gathered, savedKeyBytes(saved)]
     if (sizeBytes + addedBytes > bytes.length) {
       gathered.bytes = Buffer.allocUnsafeSlow(Math.max(2048, 2 * sizeBytes + addedBytes))
       bytes.copy(gathered.bytes, 0, 0, sizeBytes)
     }
     gathered.sizeBytes = writeSavedKey(gathered.bytes, sizeBytes, saved)
-    this.#gatheredBytes += addedBytes
+    this.#bufferedBytes += addedBytes
   }
 
   /** Starts as many requests as the load limit allows. */
@@ -276,9 +276,9 @@ export class BlockWriter {
     return Math.max(LOAD.min, this.#load / RUNNING_COUNT_MAX)
   }
 
-  #nextRequest(): Unsent[] {
-    const request: Unsent[] = []
-    const hasEnough = this.#gatheredBytes >= GATHERED_BYTES.min
+  #nextRequest(): UnsentBlock[] {
+    const request: UnsentBlock[] = []
+    const hasEnough = this.#bufferedBytes >= BUFFERED_BYTES.min
     let [sizeBytes, keyCount, turnCount] = [0, 0, 0]
     const share = (): number =>
       Math.max(sizeBytes / REQUEST.sizeBytes, keyCount / REQUEST.keyCount, request.length / REQUEST.blockCount)
@@ -288,32 +288,32 @@ export class BlockWriter {
         request.push(block)
         sizeBytes += block.keys.length
         keyCount += block.keyCount
-      } else if (turnCount++ < BUCKET_COUNT && (hasEnough || this.#dueCount > 0)) this.#takeTurn()
+      } else if (turnCount++ < BUCKET_COUNT && (hasEnough || this.#dueCount > 0)) this.#flushNextBucket()
       else break
     }
     return request
   }
 
   /** A bucket waits until its earlier blocks are applied, since they may have the same keys. */
-  #takeTurn(): void {
-    const gathered = this.#buckets[this.#nextBucket] as Gathered
+  #flushNextBucket(): void {
+    const gathered = this.#buckets[this.#nextBucket] as BucketBuffer
     const { sizeBytes, openCount } = gathered
-    const isWorthIt = this.#dueCount > 0 || sizeBytes * BUCKET_COUNT >= this.#gatheredBytes
+    const isWorthIt = this.#dueCount > 0 || sizeBytes * BUCKET_COUNT >= this.#bufferedBytes
     this.#nextBucket = (this.#nextBucket + 1) % BUCKET_COUNT
     this.#dueCount = Math.max(0, this.#dueCount - 1)
     if (sizeBytes > 0 && openCount === 0 && isWorthIt) this.#release(gathered)
   }
 
-  #release(gathered: Gathered): void {
+  #release(gathered: BucketBuffer): void {
     const { bytes, sizeBytes } = gathered
     gathered.bytes = NO_BYTES
     gathered.sizeBytes = 0
-    this.#gatheredBytes -= sizeBytes
-    this.#cut(this.#sorted(bytes.subarray(0, sizeBytes)))
+    this.#bufferedBytes -= sizeBytes
+    this.#cut(this.#sortAndDeduplicate(bytes.subarray(0, sizeBytes)))
   }
 
   /** Sorts and deduplicates keys. Dropped duplicates are counted as the cluster would count them. */
-  #sorted(bytes: Buffer): Buffer {
+  #sortAndDeduplicate(bytes: Buffer): Buffer {
     const places: Place[] = []
     for (let at = new SavedKeyCursor(bytes), start = 0; at.next(); start = at.end) {
       const { database, keyAt, valueAt, end, isDeleted, expiresAtMs } = at
@@ -369,15 +369,15 @@ export class BlockWriter {
         at.end - start <= max.sizeBytes
       )
       this.#unsent.push({ bucket, keys: keys.subarray(start, end), keyCount })
-      ;(this.#buckets[bucket] as Gathered).openCount++
+      ;(this.#buckets[bucket] as BucketBuffer).openCount++
       start = end
     }
   }
 
-  async #send(request: readonly Unsent[]): Promise<void> {
+  async #send(request: readonly UnsentBlock[]): Promise<void> {
     const [beganMs, load] = [nowMs(), this.#load]
     try {
-      const wasSmooth = await this.#sender.send(request, (bucket, outcome) => this.#applied(bucket, outcome))
+      const wasSmooth = await this.#sender.send(request, (bucket, outcome) => this.#onApplied(bucket, outcome))
       // Concurrent slow requests halve the load only once.
       this.#load =
         wasSmooth && nowMs() < beganMs + SLOW_MS_MIN
@@ -391,8 +391,8 @@ export class BlockWriter {
     this.#wake()
   }
 
-  #applied(bucket: number, { written, kept, expired, deleted, rejected }: BlockOutcome): void {
-    const gathered = this.#buckets[bucket] as Gathered
+  #onApplied(bucket: number, { written, kept, expired, deleted, rejected }: BlockOutcome): void {
+    const gathered = this.#buckets[bucket] as BucketBuffer
     gathered.openCount--
     for (const { saved, reason } of rejected) {
       if (saved.part?.isLast === false && gathered.unfinished !== undefined) gathered.unfinished.rejection = reason

@@ -2,14 +2,14 @@
 import { basename, dirname, join } from 'node:path'
 import { BackupError } from './errors.js'
 import { isMissing } from './files.js'
-import type { Files, OpenFile } from './files.js'
+import type { BackupFileManager, OpenFile } from './files.js'
 import { sectionName } from './format.js'
 import type { Header, Section } from './format.js'
-import { Tally, withChanges } from './key-streams.js'
-import type { LostKeys } from './lost-keys.js'
-import { countKeys, decoded, encoded, noPages, PageCursor } from './pages.js'
+import { KeyDigest, withChanges } from './key-streams.js'
+import type { LostKeyList } from './lost-keys.js'
+import { countKeys, decodePages, encodePages, noPages, PageCursor } from './pages.js'
 import type { Pages } from './pages.js'
-import type { Observer } from './progress.js'
+import type { ProgressObserver } from './progress.js'
 import { BackupReader } from './reader.js'
 
 /** A file that was read to its end, and is intact. */
@@ -22,13 +22,13 @@ export interface Backup extends OpenFile {
   /** All keys of the cluster, and those in this file. They differ in an incremental backup. */
   readonly keyCount: number
   readonly recordCount: number
-  readonly lost: LostKeys
+  readonly lost: LostKeyList
 }
 
 export type Chain = readonly Backup[]
 
 /** Reads and verifies a file to its end. @throws {BackupError} */
-export async function checkFile(input: OpenFile, observer: Observer): Promise<Backup> {
+export async function checkFile(input: OpenFile, observer: ProgressObserver): Promise<Backup> {
   const reader = new BackupReader(input)
   const { size } = await input.file.stat()
   for await (const _ of reader.pages())
@@ -55,13 +55,17 @@ export async function checkFile(input: OpenFile, observer: Observer): Promise<Ba
  * Checks the files, and that each continues the one before it. The bases of the first are looked for beside it.
  * @throws {BackupError}
  */
-export async function openChain(files: Files, paths: readonly string[], observer: Observer): Promise<Chain> {
+export async function openChain(
+  files: BackupFileManager,
+  paths: readonly string[],
+  observer: ProgressObserver
+): Promise<Chain> {
   const given: Backup[] = []
   for (const path of paths) given.push(await checkFile(await files.input(path), observer))
   return await completeChain(files, given, observer)
 }
 
-async function completeChain(files: Files, given: Chain, observer: Observer): Promise<Chain> {
+async function completeChain(files: BackupFileManager, given: Chain, observer: ProgressObserver): Promise<Chain> {
   const chain = [...given]
   for (const [at, backup] of chain.entries()) if (at > 0) checkLink(chain[at - 1] as Backup, backup)
   for (let first = chain[0]; first?.header.base !== undefined; first = chain[0]) {
@@ -80,9 +84,9 @@ async function completeChain(files: Files, given: Chain, observer: Observer): Pr
  * restored
  */
 export async function verify(
-  files: Files,
+  files: BackupFileManager,
   paths: readonly string[],
-  observer: Observer,
+  observer: ProgressObserver,
   intact: (backup: Backup) => void
 ): Promise<void> {
   const byChecksum = new Map<string, Backup>()
@@ -103,7 +107,7 @@ export async function verify(
   }
 }
 
-async function openBase(files: Files, { name, path }: Backup, baseName: string): Promise<OpenFile> {
+async function openBase(files: BackupFileManager, { name, path }: Backup, baseName: string): Promise<OpenFile> {
   const missing = new BackupError(
     `${name} is intact, but it is incremental and needs its base, which was called ${baseName}; name the full backup first, then each incremental one`
   )
@@ -115,33 +119,33 @@ async function openBase(files: Files, { name, path }: Backup, baseName: string):
 
 function checkLink(before: Backup, { name, header: { base, clusterId } }: Backup): void {
   if (base?.checksum === before.checksum) return
-  const problem =
+  const error =
     base === undefined
       ? 'it is a full backup, which can only come first'
       : clusterId !== before.header.clusterId
         ? 'they are of different clusters'
         : `it was made on top of another backup, which was called ${base.file} then`
   throw new BackupError(
-    `${name} does not continue ${before.name}: ${problem}; name the full backup first, then each incremental one in its order`
+    `${name} does not continue ${before.name}: ${error}; name the full backup first, then each incremental one in its order`
   )
 }
 
 /** The keys that the cluster had at the time of the chain's last backup. */
-export function pagesOf(chain: Chain): Pages {
+export function readChainPages(chain: Chain): Pages {
   const [full = noPages(), ...changes] = chain.map((backup) => new BackupReader(backup, { wasChecked: true }).pages())
-  return changes.length === 0 ? full : encoded(withChanges(decoded(full), changes.map(decoded)))
+  return changes.length === 0 ? full : encodePages(withChanges(decodePages(full), changes.map(decodePages)))
 }
 
 /**
  * The last backup has the hashes of the complete partitions. So this proves that the files add up to what was read from
  * the cluster.
  */
-async function checkContents(chain: Chain, observer: Observer): Promise<void> {
+async function checkContents(chain: Chain, observer: ProgressObserver): Promise<void> {
   const { name, sections, keyCount } = chain.at(-1) as Backup
-  const cursor = new PageCursor(pagesOf(chain))
+  const cursor = new PageCursor(readChainPages(chain))
   let doneCount = 0
   for (const section of sections) {
-    const tally = new Tally()
+    const tally = new KeyDigest()
     for await (const page of cursor.upTo(section.last)) {
       const count = countKeys(page)
       tally.add(page, count)

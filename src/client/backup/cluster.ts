@@ -3,11 +3,11 @@ import { crc32 } from 'node:zlib'
 import { BUCKET_COUNT } from '../../base/index.js'
 import { GoKeyDbError } from '../database/index.js'
 import { parseObject } from '../http/index.js'
-import type { Nodes } from '../http/index.js'
+import type { NodePool } from '../http/index.js'
 import { decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { BackupError } from './errors.js'
-import { shaped } from './format.js'
+import { matchShape } from './format.js'
 import type { SectionBegin } from './format.js'
 
 /** The marker key that exists from a restore's first change until its end. */
@@ -23,7 +23,7 @@ const RELEASE_TIMEOUT_MS = 3000
 /** A partition that is ahead of the queried node by fewer ms than this shows only ordinary clock skew. */
 const AHEAD_MS_MIN = 5000
 
-export type Cluster = Pick<Nodes, 'ask'>
+export type Cluster = Pick<NodePool, 'request'>
 
 /**
  * An export that a replica holds: the response to `POST /v1/exports`, but with the time of the members' clocks as
@@ -47,13 +47,13 @@ export interface KeySelection {
 }
 
 /** The selected keys of an export in the buckets `first` to `last`, after those of the page that gave `cursor`. */
-export interface Stretch extends KeySelection {
+export interface ExportRange extends KeySelection {
   readonly first: number
   readonly last: number
   readonly cursor?: string | undefined
 }
 
-export async function hold(
+export async function openExport(
   cluster: Cluster,
   first: number,
   clusterId: string | undefined,
@@ -61,15 +61,15 @@ export async function hold(
   lane = 0
 ): Promise<HeldExport> {
   const { body } = await cluster
-    .ask({ method: 'POST', path: `/v1/exports?bucket=${first}`, effect: 'read', lane }, { signal })
+    .request({ method: 'POST', path: `/v1/exports?bucket=${first}`, effect: 'read', lane }, { signal })
     .catch((cause: unknown) => {
       if (!(cause instanceof GoKeyDbError) || (cause.code !== 'route_unknown' && cause.code !== 'read_timeout'))
         throw cause
       throw new BackupError(`${cause.message}; "gokeydb check" tells what is wrong with the cluster`, { cause })
     })
-  const answer = parseObject(body)
+  const response = parseObject(body)
   const numbers = ['partition', 'first', 'last', 'index', 'revision', 'timeMs', 'aheadMs', 'keys']
-  const exported = shaped<HeldExport>({ ...answer, ...shaped<object>(answer?.['buckets'], []) }, numbers, [
+  const exported = matchShape<HeldExport>({ ...response, ...matchShape<object>(response?.['buckets'], []) }, numbers, [
     'id',
     'clusterId'
   ])
@@ -87,7 +87,7 @@ export async function hold(
  * Converts the keys' expiries from the partition's logged time to wall-clock time. Logged time that is ahead runs at
  * half speed until the clocks catch up.
  */
-function byTheClocks(page: Buffer, { timeMs, aheadMs }: HeldExport): Buffer {
+function toWallClockExpiries(page: Buffer, { timeMs, aheadMs }: HeldExport): Buffer {
   if (aheadMs === 0) return page
   const keys = decodeSavedKeys(page).map((saved) => {
     const leftMs = (saved.expiresAtMs ?? Infinity) - (timeMs + aheadMs)
@@ -98,7 +98,7 @@ function byTheClocks(page: Buffer, { timeMs, aheadMs }: HeldExport): Buffer {
 
 export async function release(cluster: Cluster, { id }: HeldExport): Promise<void> {
   await cluster
-    .ask(
+    .request(
       { method: 'DELETE', path: `/v1/exports?id=${encodeURIComponent(id)}`, effect: 'read' },
       { timeoutMs: RELEASE_TIMEOUT_MS }
     )
@@ -111,14 +111,14 @@ export async function release(cluster: Cluster, { id }: HeldExport): Promise<voi
 export async function readPage(
   cluster: Cluster,
   exported: HeldExport,
-  { first, last, database, prefix, cursor }: Stretch,
+  { first, last, database, prefix, cursor }: ExportRange,
   signal: AbortSignal
 ): Promise<{ readonly keys: Buffer; readonly cursor: string }> {
   const escaped = prefix && Buffer.from(prefix).toString('hex').replaceAll(/../g, '%$&')
   const fields = { id: encodeURIComponent(exported.id), first, last, db: database, prefix: escaped, cursor }
   const query = Object.entries(fields).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`))
   const path = `/v1/exports?${query.join('&')}`
-  const { body, header } = await cluster.ask(
+  const { body, header } = await cluster.request(
     { method: 'GET', path, effect: 'read', lane: exported.lane },
     { timeoutMs: PAGE_TIMEOUT_MS, signal }
   )
@@ -129,7 +129,7 @@ export async function readPage(
       outcome: 'unchanged'
     })
   }
-  return { keys: byTheClocks(Buffer.from(body.buffer, body.byteOffset, body.length), exported), cursor: next }
+  return { keys: toWallClockExpiries(Buffer.from(body.buffer, body.byteOffset, body.length), exported), cursor: next }
 }
 
 /** A summary of a cluster's contents. Each partition is read at a different moment. */
@@ -146,24 +146,24 @@ export interface Survey {
 export async function survey(cluster: Cluster): Promise<Survey> {
   let [clusterId, timeMs, keyCount]: [string | undefined, number, number] = [undefined, Infinity, 0]
   for (let first = 0; first < BUCKET_COUNT;) {
-    const exported: HeldExport = await hold(cluster, first, clusterId)
+    const exported: HeldExport = await openExport(cluster, first, clusterId)
     await release(cluster, exported)
     clusterId = exported.clusterId
     timeMs = Math.min(timeMs, exported.timeMs)
     keyCount += exported.keys
     first = exported.last + 1
   }
-  return { clusterId: clusterId as string, timeMs, keyCount, unfinishedRestore: await unfinishedRestoreOf(cluster) }
+  return { clusterId: clusterId as string, timeMs, keyCount, unfinishedRestore: await readRestoreMark(cluster) }
 }
 
 /** The text of `RESTORE_MARK`. Undefined unless a restore is running or was interrupted. */
-export async function unfinishedRestoreOf(cluster: Cluster): Promise<string | undefined> {
+export async function readRestoreMark(cluster: Cluster): Promise<string | undefined> {
   const { database, key } = RESTORE_MARK
-  const mark = await cluster.ask({
+  const mark = await cluster.request({
     method: 'GET',
     path: `/v1/kv?db=${database}&key=${key}`,
     effect: 'read',
-    answerCodes: ['key_missing']
+    allowedErrorCodes: ['key_missing']
   })
   return mark.status === 404 ? undefined : Buffer.from(mark.body).toString()
 }

@@ -27,7 +27,7 @@ export interface OpenFile {
 }
 
 /** The files of one command, which are closed together. */
-export class Files {
+export class BackupFileManager {
   readonly #open: FileHandle[] = []
   readonly #stdin: AsyncIterable<Buffer> | undefined
 
@@ -38,7 +38,7 @@ export class Files {
   /** A file without a name, so that nothing is left behind however the process ends. */
   async temporary(): Promise<FileHandle> {
     const path = join(tmpdir(), `gokeydb-${randomUUID()}`)
-    const file = await this.#opened(path, 'wx+')
+    const file = await this.#openFile(path, 'wx+')
     await unlink(path)
     return file
   }
@@ -47,7 +47,7 @@ export class Files {
   async input(path: string): Promise<OpenFile> {
     const name = path === '-' ? 'stdin' : path
     try {
-      const file = path === '-' ? undefined : await this.#opened(path, 'r')
+      const file = path === '-' ? undefined : await this.#openFile(path, 'r')
       if (file !== undefined && (await file.stat()).isFile())
         return { name, file, path: await realpath(path).catch(unlessMissing) }
       const copy = await this.temporary()
@@ -65,7 +65,7 @@ export class Files {
    */
   async existing(path: string): Promise<FileHandle | undefined> {
     return (await stat(path).catch(unlessMissing))?.isFile() === true
-      ? await this.#opened(path, 'r').catch(unlessMissing)
+      ? await this.#openFile(path, 'r').catch(unlessMissing)
       : undefined
   }
 
@@ -75,7 +75,7 @@ export class Files {
    */
   async partial({ partialPath }: Target): Promise<FileHandle> {
     await unlink(partialPath).catch(unlessMissing)
-    return await this.#opened(partialPath, 'wx+').catch((cause: unknown) => {
+    return await this.#openFile(partialPath, 'wx+').catch((cause: unknown) => {
       throw new BackupError(
         `the file cannot be written in ${dirname(partialPath)}: ${isMissing(cause) ? 'there is no such directory' : messageOf(cause)}`,
         { cause }
@@ -83,7 +83,7 @@ export class Files {
     })
   }
 
-  async #opened(path: string, flags: string): Promise<FileHandle> {
+  async #openFile(path: string, flags: string): Promise<FileHandle> {
     const file = await open(path, flags, PRIVATE_FILE_MODE)
     this.#open.push(file)
     return file
@@ -107,12 +107,12 @@ export interface Target {
  * Where a backup named `given` is written. A symbolic link is followed.
  * @throws {BackupError} if something other than a file is there
  */
-export async function targetOf(given: string): Promise<Target> {
+export async function resolveTarget(given: string): Promise<Target> {
   if ((await stat(given).catch(unlessMissing))?.isFile() === false)
     throw new BackupError(`${given} is not a file; name a file, or write to stdout with "-"`)
   const real = await realpath(given).catch(unlessMissing)
   const dangling = real === undefined ? await readlink(given).catch(unlessMissing) : undefined
-  if (dangling !== undefined) return await targetOf(resolve(await realpath(dirname(given)), dangling))
+  if (dangling !== undefined) return await resolveTarget(resolve(await realpath(dirname(given)), dangling))
   const path = real ?? given
   return { path, partialPath: `${path}.partial` }
 }

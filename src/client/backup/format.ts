@@ -56,11 +56,11 @@ export interface SectionClose {
 export type Section = SectionBegin & SectionClose
 
 /** Covers the checksum before it, so a block is valid only at its place in its file. */
-export const checksumOf = (before: Uint8Array, head: Uint8Array, content: Uint8Array): Buffer =>
+export const computeChecksum = (before: Uint8Array, head: Uint8Array, content: Uint8Array): Buffer =>
   createHash('sha256').update(before).update(head).update(content).digest()
 
 /** The head has a CRC of its own, so that a damaged size is reported as such, and not as a file that ends too early. */
-export function headOf(type: number, sizeBytes: number): Buffer {
+export function encodeHead(type: number, sizeBytes: number): Buffer {
   const head = Buffer.alloc(BLOCK_HEAD_BYTES, type)
   head.writeUInt32BE(sizeBytes, 1)
   head.writeUInt32BE(crc32(head.subarray(0, 5)), 5)
@@ -71,7 +71,7 @@ export function headOf(type: number, sizeBytes: number): Buffer {
  * Undefined unless the value is an object with these integer and string fields. Other fields are allowed, for later
  * versions.
  */
-export function shaped<Shape>(
+export function matchShape<Shape>(
   value: unknown,
   numbers: readonly string[],
   texts: readonly string[] = []
@@ -84,12 +84,14 @@ export function shaped<Shape>(
 }
 
 export function parseHeader(content: Buffer): Header | undefined {
-  const header = shaped<Header>(parseObject(content.toString()), ['timeMs'], ['id', 'clusterId'])
-  return header?.base === undefined || shaped(header.base, [], ['checksum', 'file']) !== undefined ? header : undefined
+  const header = matchShape<Header>(parseObject(content.toString()), ['timeMs'], ['id', 'clusterId'])
+  return header?.base === undefined || matchShape(header.base, [], ['checksum', 'file']) !== undefined
+    ? header
+    : undefined
 }
 
 export function parseSectionBegin(content: Buffer): SectionBegin | undefined {
-  const begin = shaped<SectionBegin>(parseObject(content.toString()), [
+  const begin = matchShape<SectionBegin>(parseObject(content.toString()), [
     'partition',
     'first',
     'last',
@@ -101,7 +103,7 @@ export function parseSectionBegin(content: Buffer): SectionBegin | undefined {
 }
 
 export const parseSectionClose = (content: Buffer): SectionClose | undefined =>
-  shaped(parseObject(content.toString()), ['records', 'keys'], ['sha256'])
+  matchShape(parseObject(content.toString()), ['records', 'keys'], ['sha256'])
 
 export const sectionName = ({ partition, first, last }: Pick<SectionBegin, 'partition' | 'first' | 'last'>): string =>
   `partition ${partition} (buckets ${first} to ${last})`

@@ -43,7 +43,7 @@ async function nextBatch(source: AsyncIterator<readonly SavedKey[]>): Promise<re
 }
 
 /** Walks through two streams together, and calls `pick` once for each key that either has. */
-export async function* join(left: Keys, right: Keys, pick: Choice): Keys {
+export async function* mergeStreams(left: Keys, right: Keys, pick: Choice): Keys {
   const [one, other] = [left[Symbol.asyncIterator](), right[Symbol.asyncIterator]()]
   let [lefts, rights] = [await nextBatch(one), await nextBatch(other)]
   while (lefts.length > 0 || rights.length > 0) {
@@ -74,7 +74,7 @@ export async function* changesBetween(
 ): Keys {
   const changes: SavedKey[] = []
   let lost: SavedKey | undefined
-  const all = join(before, now, (old, present) => {
+  const all = mergeStreams(before, now, (old, present) => {
     if (present !== undefined && isLost(present)) lost = present
     if (lost !== undefined && isSameKey(lost, (present ?? old) as SavedKey)) return old // keeps all parts of the lost key
     if (present === undefined) return old && { ...old, value: undefined, expiresAtMs: undefined }
@@ -94,14 +94,14 @@ export async function* changesBetween(
 export function withChanges(full: Keys, changes: readonly Keys[]): Keys {
   if (changes.length === 0) return full
   // The changes are merged first, so that the keys of the full backup are compared only once.
-  const all = changes.reduce((older, newer) => join(older, newer, (old, next) => next ?? old))
-  return join(full, all, (old, change) =>
+  const all = changes.reduce((older, newer) => mergeStreams(older, newer, (old, next) => next ?? old))
+  return mergeStreams(full, all, (old, change) =>
     change === undefined ? old : change.value === undefined ? undefined : change
   )
 }
 
 /** Counts and hashes the keys that pass through it, for `SectionClose`. */
-export class Tally {
+export class KeyDigest {
   count = 0
   readonly #hash = createHash('sha256')
 
@@ -118,7 +118,7 @@ export class Tally {
 }
 
 /** Divides keys into groups of neighbours, each ending with the key that reaches `sizeBytesTarget`. */
-export function* inGroups(keys: readonly SavedKey[], sizeBytesTarget: number): Generator<readonly SavedKey[]> {
+export function* groupBySize(keys: readonly SavedKey[], sizeBytesTarget: number): Generator<readonly SavedKey[]> {
   let [start, sizeBytes] = [0, 0]
   for (const [at, saved] of keys.entries()) {
     sizeBytes += savedKeyBytes(saved)

@@ -17,7 +17,7 @@ export const isSameKey = (one: KeyName, other: KeyName): boolean =>
 export const isLost = ({ value }: SavedKey): boolean => value === undefined
 
 /** The keys whose values the cluster had lost when a backup was taken. */
-export class LostKeys {
+export class LostKeyList {
   count = 0
   /** The first `LOST_NAMED_MAX` of them. */
   readonly named: KeyName[] = []

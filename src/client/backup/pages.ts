@@ -20,15 +20,15 @@ const NO_KEYS = Buffer.alloc(0)
 
 export async function* noPages(): Pages {}
 
-export async function* decoded(pages: Pages): Keys {
+export async function* decodePages(pages: Pages): Keys {
   for await (const page of pages) yield decodeSavedKeys(page)
 }
 
-export async function* encoded(keys: Keys): Pages {
+export async function* encodePages(keys: Keys): Pages {
   for await (const batch of keys) yield encodeSavedKeys(batch)
 }
 
-export async function* tapped(pages: Pages, tap: (page: Buffer) => void): Pages {
+export async function* tapPages(pages: Pages, tap: (page: Buffer) => void): Pages {
   for await (const page of pages) {
     tap(page)
     yield page
@@ -81,7 +81,7 @@ function endOfBucket(page: Buffer, last: number): number {
 }
 
 /** Like `join`, but decodes only pages that differ. So `pick` may not be called for keys that are equal in both. */
-export async function* joinDiffering(left: Pages, right: Pages, pick: Choice): Keys {
+export async function* mergeDiffering(left: Pages, right: Pages, pick: Choice): Keys {
   const cursors = { left: new PageCursor(left), right: new PageCursor(right) }
   let [one, other] = [await cursors.left.next(), await cursors.right.next()]
   while (one.length > 0 || other.length > 0) {

@@ -1,5 +1,5 @@
 /** Receives the progress of a long-running task. */
-export interface Observer {
+export interface ProgressObserver {
   /** @param done and `total` count the unit. `total` may be an estimate, and is Infinity if it is unknown */
   progress(step: string, done: number, total: number, unit: 'keys' | 'elements' | 'bytes'): void
   /** Reports something unusual to the user. */

@@ -4,11 +4,11 @@ import { bucketOf } from '../../core/placement/index.js'
 import { beginsKey, compareSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { parseObject } from '../http/index.js'
-import { halfRestored } from './backup.js'
+import { incompleteRestoreError } from './backup.js'
 import { survey } from './cluster.js'
 import type { Cluster, KeySelection } from './cluster.js'
-import { decoded } from './pages.js'
-import type { Observer } from './progress.js'
+import { decodePages } from './pages.js'
+import type { ProgressObserver } from './progress.js'
 import { walk } from './walk.js'
 
 const ANY_PART = { type: 'list', isLast: true } as const
@@ -24,12 +24,12 @@ export async function readKeys(
   cluster: Cluster,
   selection: KeySelection,
   take: (keys: readonly SavedKey[]) => Promise<void>,
-  observer: Observer
+  observer: ProgressObserver
 ): Promise<void> {
   const { database, prefix = Buffer.alloc(0) } = selection
   const { clusterId, keyCount, unfinishedRestore } = await survey(cluster)
-  if (unfinishedRestore !== undefined) throw halfRestored()
-  const countMax = database === undefined ? keyCount : await keyCountOf(cluster, database)
+  if (unfinishedRestore !== undefined) throw incompleteRestoreError()
+  const countMax = database === undefined ? keyCount : await fetchKeyCount(cluster, database)
   const only = database === undefined || database === 0 ? undefined : bucketOf(prefix, database)
   let doneCount = 0
   let taken: SavedKey | undefined
@@ -46,7 +46,7 @@ export async function readKeys(
           ...taken,
           part: { ...ANY_PART, number: taken.part?.isLast === false ? -1 : Infinity }
         }
-        for await (const batch of decoded(live)) {
+        for await (const batch of decodePages(live)) {
           const keys = before === undefined ? batch : batch.filter((saved) => compareSavedKeys(before, saved) < 0)
           if (keys.length === 0) continue
           taken = keys.at(-1) as SavedKey
@@ -63,7 +63,7 @@ export async function readKeys(
   )
 }
 
-async function keyCountOf(cluster: Cluster, database: number): Promise<number> {
-  const { body } = await cluster.ask({ method: 'GET', path: `/v1/databases/${database}`, effect: 'read' })
+async function fetchKeyCount(cluster: Cluster, database: number): Promise<number> {
+  const { body } = await cluster.request({ method: 'GET', path: `/v1/databases/${database}`, effect: 'read' })
   return Number(parseObject(body)?.['keys'] ?? 0)
 }

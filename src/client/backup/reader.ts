@@ -10,9 +10,9 @@ import {
   BLOCK_HEAD_BYTES,
   BLOCK_TYPE,
   CHECKSUM_BYTES,
-  checksumOf,
+  computeChecksum,
   FORMAT_VERSION,
-  headOf,
+  encodeHead,
   MAGIC,
   parseHeader,
   parseSectionBegin,
@@ -21,7 +21,7 @@ import {
   sectionName
 } from './format.js'
 import type { Header, Section, SectionBegin } from './format.js'
-import { LostKeys } from './lost-keys.js'
+import { LostKeyList } from './lost-keys.js'
 
 /**
  * An open file, and what messages call it. It stays open, so that every pass reads the same file, even if another one
@@ -41,7 +41,7 @@ export interface Mark {
 export const START: Mark = { sizeBytes: PREAMBLE.length, checksum: PREAMBLE }
 
 /** Checks that the keys of a section are in order, and each in its bucket. */
-class KeyCheck {
+class KeyOrderValidator {
   /** `count` includes the later parts of collections; `keyCount` does not. */
   count = 0
   keyCount = 0
@@ -98,7 +98,7 @@ export class BackupReader {
   /** The sections that were read to their ends. */
   readonly sections: Section[] = []
   /** The lost keys that were read so far. `pages` does not return them. */
-  readonly lost = new LostKeys()
+  readonly lost = new LostKeyList()
   /** The number of lost keys in `sections`. */
   sectionsLostCount = 0
   lastSectionEnd = START
@@ -133,20 +133,20 @@ export class BackupReader {
     this.header = await this.readHeader()
     for (let first = 0; first < BUCKET_COUNT; first = (this.sections.at(-1)?.last ?? 0) + 1) {
       const begin = await this.#expect(BLOCK_TYPE.begin, 'the beginning of a partition', parseSectionBegin)
-      if (begin.first !== first) throw this.#damaged(`bucket ${first} is due, but ${sectionName(begin)} follows`)
+      if (begin.first !== first) throw this.#damageError(`bucket ${first} is due, but ${sectionName(begin)} follows`)
       yield* this.#section(begin, this.header.base !== undefined)
       this.lastSectionEnd = this.#mark
       this.sectionsLostCount = this.lost.count
     }
     await this.#expect(BLOCK_TYPE.end, 'the end', (content) => content)
     this.#blockAt = this.#mark.sizeBytes
-    if ((await this.#read(this.#blockAt, 1)).length > 0) throw this.#damaged('bytes follow the end of the backup')
+    if ((await this.#read(this.#blockAt, 1)).length > 0) throw this.#damageError('bytes follow the end of the backup')
   }
 
   async *#section(begin: SectionBegin, isIncremental: boolean): AsyncGenerator<Buffer, void> {
     this.#begun = begin
     const hash = createHash('sha256')
-    const check = new KeyCheck(begin, isIncremental)
+    const check = new KeyOrderValidator(begin, isIncremental)
     let block = await this.#block()
     for (; block.type === BLOCK_TYPE.keys || block.type === BLOCK_TYPE.lost; block = await this.#block()) {
       const { type, content } = block
@@ -154,20 +154,20 @@ export class BackupReader {
         if (type === BLOCK_TYPE.lost) this.lost.add(decodeSavedKeys(content))
         else if (!this.#wasChecked) check.add(content)
       } catch (error) {
-        throw error instanceof DecodeError ? this.#damaged(error.message) : error
+        throw error instanceof DecodeError ? this.#damageError(error.message) : error
       }
       if (type === BLOCK_TYPE.lost) continue
       if (!isIncremental && !this.#wasChecked) hash.update(content)
       yield content
     }
     const close = block.type === BLOCK_TYPE.close ? parseSectionClose(block.content) : undefined
-    if (close === undefined) throw this.#damaged('the block is not the end of a partition')
+    if (close === undefined) throw this.#damageError('the block is not the end of a partition')
     if (!this.#wasChecked) {
       const { count } = check
-      if (close.records !== count) throw this.#damaged(`${count} keys were read, but ${close.records} were written`)
-      if (!isIncremental && check.isInCollection) throw this.#damaged('a part of a collection is missing')
+      if (close.records !== count) throw this.#damageError(`${count} keys were read, but ${close.records} were written`)
+      if (!isIncremental && check.isInCollection) throw this.#damageError('a part of a collection is missing')
       if (!isIncremental && (close.keys !== check.keyCount || close.sha256 !== hash.digest('hex')))
-        throw this.#damaged('the checksum of the partition does not match its keys')
+        throw this.#damageError('the checksum of the partition does not match its keys')
     }
     this.sections.push({ ...begin, ...close })
     this.#begun = undefined
@@ -188,7 +188,7 @@ export class BackupReader {
       throw new BackupError(
         `${name} is not a GoKeyDB backup, or is damaged at byte ${wrongAt}; if it is compressed or encrypted, undo that first`
       )
-    if (bytes.length < PREAMBLE.length) throw this.#cutOff(bytes.length)
+    if (bytes.length < PREAMBLE.length) throw this.#truncationError(bytes.length)
     this.format = bytes.readUInt8(MAGIC.length)
     this.#mark = { ...START, checksum: bytes }
   }
@@ -196,24 +196,24 @@ export class BackupReader {
   async #expect<Parsed>(type: number, what: string, parse: (content: Buffer) => Parsed | undefined): Promise<Parsed> {
     const block = await this.#block()
     const parsed = block.type === type ? parse(block.content) : undefined
-    if (parsed === undefined) throw this.#damaged(`the block is not ${what}`)
+    if (parsed === undefined) throw this.#damageError(`the block is not ${what}`)
     return parsed
   }
 
   async #block(): Promise<{ readonly type: number; readonly content: Buffer }> {
     const at = (this.#blockAt = this.#mark.sizeBytes)
     const head = await this.#read(at, BLOCK_HEAD_BYTES)
-    if (head.length < BLOCK_HEAD_BYTES) throw this.#cutOff(at + head.length)
+    if (head.length < BLOCK_HEAD_BYTES) throw this.#truncationError(at + head.length)
     const [type, sizeBytes] = [head.readUInt8(), head.readUInt32BE(1)]
-    if (!head.equals(headOf(type, sizeBytes)) || sizeBytes > BLOCK_CONTENT_BYTES_MAX)
-      throw this.#damaged('the head of a block is wrong', at + BLOCK_HEAD_BYTES)
+    if (!head.equals(encodeHead(type, sizeBytes)) || sizeBytes > BLOCK_CONTENT_BYTES_MAX)
+      throw this.#damageError('the head of a block is wrong', at + BLOCK_HEAD_BYTES)
     const rest = await this.#read(at + BLOCK_HEAD_BYTES, sizeBytes + CHECKSUM_BYTES)
     const end = at + BLOCK_HEAD_BYTES + rest.length
-    if (rest.length < sizeBytes + CHECKSUM_BYTES) throw this.#cutOff(end)
+    if (rest.length < sizeBytes + CHECKSUM_BYTES) throw this.#truncationError(end)
     const content = rest.subarray(0, sizeBytes)
-    const checksum = checksumOf(this.#mark.checksum, head, content)
+    const checksum = computeChecksum(this.#mark.checksum, head, content)
     if (!checksum.equals(rest.subarray(sizeBytes)))
-      throw this.#damaged('the checksum does not match, so this block was changed or does not belong here', end)
+      throw this.#damageError('the checksum does not match, so this block was changed or does not belong here', end)
     this.#mark = { sizeBytes: end, checksum }
     return { type, content }
   }
@@ -247,12 +247,12 @@ export class BackupReader {
         : 'before the first partition'
   }
 
-  #damaged(what: string, end?: number): BackupError {
+  #damageError(what: string, end?: number): BackupError {
     const bytes = end === undefined ? `at byte ${this.#blockAt}` : `in bytes ${this.#blockAt} to ${end - 1}`
     return new BackupError(`${this.#input.name} is damaged ${bytes}, ${this.#place}: ${what}`)
   }
 
-  #cutOff(at: number): BackupError {
+  #truncationError(at: number): BackupError {
     return new BackupError(
       `${this.#input.name} is incomplete: it ends at byte ${at}, ${this.#place}; the backup was interrupted, or the file was truncated`
     )

@@ -4,17 +4,17 @@ import { beginsKey, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { BlockWriter } from './block-writer.js'
 import type { BlockTotals, BlockWriterOptions } from './block-writer.js'
-import { openChain, pagesOf } from './chain.js'
+import { openChain, readChainPages } from './chain.js'
 import type { Backup, Chain } from './chain.js'
 import { isMark, RESTORE_MARK, survey } from './cluster.js'
 import type { Cluster, Survey } from './cluster.js'
 import { BackupError } from './errors.js'
-import type { Files } from './files.js'
+import type { BackupFileManager } from './files.js'
 import { hasSameValue } from './key-streams.js'
 import { keyName } from './lost-keys.js'
-import { countKeys, joinDiffering, tapped } from './pages.js'
+import { countKeys, mergeDiffering, tapPages } from './pages.js'
 import { timeText } from './progress.js'
-import type { Observer } from './progress.js'
+import type { ProgressObserver } from './progress.js'
 import { walk } from './walk.js'
 
 /** The names of at most this many rejected keys are kept in memory, so that reading back can skip them. */
@@ -42,9 +42,9 @@ export interface RestoreResult {
  */
 export async function restore(
   cluster: Cluster,
-  files: Files,
+  files: BackupFileManager,
   { paths, replace }: RestoreRequest,
-  observer: Observer
+  observer: ProgressObserver
 ): Promise<RestoreResult> {
   const chain = await openChain(files, paths, observer)
   const found = await survey(cluster)
@@ -68,9 +68,9 @@ export async function restore(
     await changeMark(cluster, undefined)
     return { chain, ...loaded }
   } catch (cause) {
-    const refusal = cause instanceof BackupError ? cause.cause : undefined
-    if (!isMarked && refusal instanceof GoKeyDbError && refusal.outcome === 'unchanged')
-      throw new BackupError(`${refusal.message}\nNothing was changed.`, { cause })
+    const rejection = cause instanceof BackupError ? cause.cause : undefined
+    if (!isMarked && rejection instanceof GoKeyDbError && rejection.outcome === 'unchanged')
+      throw new BackupError(`${rejection.message}\nNothing was changed.`, { cause })
     throw new BackupError(
       `${messageOf(cause)}\nThe restore is not complete, and the cluster may have only a part of the backup's keys, beside older ones. Retry it with --replace.`,
       { cause, hasChangedCluster: true }
@@ -79,7 +79,7 @@ export async function restore(
 }
 
 /** Returns once all that `write` has added is applied. */
-async function written(
+async function writeBlocks(
   cluster: Cluster,
   write: (writer: BlockWriter) => Promise<void>,
   onRejected?: BlockWriterOptions['onRejected']
@@ -96,10 +96,10 @@ async function written(
 /** Sets or deletes `RESTORE_MARK`. Uses a block, so that a delayed duplicate cannot recreate the key. */
 async function changeMark(cluster: Cluster, text: string | undefined): Promise<void> {
   const [key, value] = [Buffer.from(RESTORE_MARK.key), text === undefined ? undefined : Buffer.from(text)]
-  await written(cluster, (writer) => writer.add([{ ...RESTORE_MARK, key, value, expiresAtMs: undefined }]))
+  await writeBlocks(cluster, (writer) => writer.add([{ ...RESTORE_MARK, key, value, expiresAtMs: undefined }]))
 }
 
-const hasEnded = ({ expiresAtMs = Infinity }: Pick<SavedKey, 'expiresAtMs'>, timeMs: number): boolean =>
+const hasExpired = ({ expiresAtMs = Infinity }: Pick<SavedKey, 'expiresAtMs'>, timeMs: number): boolean =>
   expiresAtMs <= timeMs
 
 /**
@@ -111,24 +111,24 @@ async function deleteOthers(
   cluster: Cluster,
   chain: Chain,
   { clusterId, timeMs, keyCount }: Survey,
-  observer: Observer
+  observer: ProgressObserver
 ): Promise<void> {
   let seenCount = 0
-  await written(cluster, (writer) =>
+  await writeBlocks(cluster, (writer) =>
     walk(
       cluster,
       {
         clusterId,
-        saved: () => pagesOf(chain),
+        saved: () => readChainPages(chain),
         visit: async (_export, { live, saved }) => {
-          const counted = tapped(live, (page) => {
+          const counted = tapPages(live, (page) => {
             observer.progress('deleting other keys', (seenCount += countKeys(page)), keyCount, 'keys')
           })
-          const others = joinDiffering(saved, counted, (wanted, found) =>
+          const others = mergeDiffering(saved, counted, (wanted, found) =>
             found === undefined ||
             !beginsKey(found) ||
             isMark(found) ||
-            (wanted !== undefined && !hasEnded(wanted, timeMs))
+            (wanted !== undefined && !hasExpired(wanted, timeMs))
               ? undefined
               : {
                   bucket: found.bucket,
@@ -154,18 +154,18 @@ async function load(
   cluster: Cluster,
   chain: Chain,
   found: Survey,
-  observer: Observer
+  observer: ProgressObserver
 ): Promise<Omit<RestoreResult, 'chain'>> {
   const { keyCount } = chain.at(-1) as Backup
   const { sizeBytes, keyCount: fullCount, recordCount } = chain[0] as Backup
   const hasParts = recordCount > fullCount
   let [endedCount, doneBytes] = [0, 0]
   const addPages = async (writer: BlockWriter): Promise<void> => {
-    for await (const page of pagesOf(chain)) {
-      const count = countKeys(page, (at) => hasEnded(at, found.timeMs))
-      if (count > 0) endedCount += countKeys(page, (at) => beginsKey(at) && hasEnded(at, found.timeMs))
+    for await (const page of readChainPages(chain)) {
+      const count = countKeys(page, (at) => hasExpired(at, found.timeMs))
+      if (count > 0) endedCount += countKeys(page, (at) => beginsKey(at) && hasExpired(at, found.timeMs))
       await writer.addSorted(
-        count === 0 ? page : encodeSavedKeys(decodeSavedKeys(page).filter((saved) => !hasEnded(saved, found.timeMs)))
+        count === 0 ? page : encodeSavedKeys(decodeSavedKeys(page).filter((saved) => !hasExpired(saved, found.timeMs)))
       )
       const { totals } = writer
       doneBytes += page.length
@@ -175,7 +175,7 @@ async function load(
     }
   }
   const rejected = new Set<string>()
-  const { writtenCount, expiredCount } = await written(cluster, addPages, (name, reason) => {
+  const { writtenCount, expiredCount } = await writeBlocks(cluster, addPages, (name, reason) => {
     if (rejected.size <= REJECTED_COUNT_MAX) rejected.add(keyName(name))
     observer.note(`not restored: ${keyName(name)}: ${reason}`)
   })
@@ -192,7 +192,7 @@ async function compare(
   chain: Chain,
   clusterId: string,
   rejected: ReadonlySet<string>,
-  observer: Observer
+  observer: ProgressObserver
 ): Promise<void> {
   let [doneCount, count] = [0, 0]
   let foreign: string | undefined
@@ -200,19 +200,19 @@ async function compare(
     cluster,
     {
       clusterId,
-      saved: () => pagesOf(chain),
+      saved: () => readChainPages(chain),
       visit: async ({ timeMs }, { live, saved }) => {
         count = doneCount
-        const counted = tapped(saved, (page) => {
+        const counted = tapPages(saved, (page) => {
           observer.progress('reading back', (count += countKeys(page)), (chain.at(-1) as Backup).keyCount, 'keys')
         })
         // A partition whose logged time is ahead of the clocks shifts expiries, so only their presence is compared.
         const isRestored = (wanted: SavedKey, found: SavedKey | undefined): boolean =>
-          hasEnded(wanted, timeMs) ||
+          hasExpired(wanted, timeMs) ||
           (found !== undefined &&
             hasSameValue(wanted, found) &&
             (wanted.expiresAtMs === undefined) === (found.expiresAtMs === undefined))
-        const wrongs = joinDiffering(counted, live, (wanted, found) => {
+        const wrongs = mergeDiffering(counted, live, (wanted, found) => {
           if (rejected.size > 0 && rejected.has(keyName((wanted ?? found) as SavedKey))) return undefined
           if (wanted === undefined && found !== undefined && !isMark(found)) foreign ??= keyName(found)
           return wanted === undefined || isRestored(wanted, found) ? undefined : wanted

@@ -1,22 +1,22 @@
 /** Reads a cluster's exports concurrently, and yields their pages in order (`DESIGN.md`, "Concurrent reads"). */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BUCKET_COUNT } from '../../base/index.js'
-import { GoKeyDbError, isTemporary, pauseMs } from '../database/index.js'
-import { hold, readPage, release } from './cluster.js'
-import type { Cluster, HeldExport, KeySelection, Stretch } from './cluster.js'
+import { GoKeyDbError, isTemporary, backoffMs } from '../database/index.js'
+import { openExport, readPage, release } from './cluster.js'
+import type { Cluster, HeldExport, KeySelection, ExportRange } from './cluster.js'
 import { BackupError } from './errors.js'
 import { sectionName } from './format.js'
 import { noPages, PageCursor } from './pages.js'
 import type { Pages } from './pages.js'
-import type { Observer } from './progress.js'
+import type { ProgressObserver } from './progress.js'
 
 /**
  * How many exports, bucket ranges of each, and pages of each range are read beyond the one in use. Together they limit
  * the requests to 9, of the 16 that a node takes, and the pages in memory to 30.
  */
-const AHEAD = { exports: 2, stretches: 2, pages: 3 } as const
+const AHEAD = { exports: 2, ranges: 2, pages: 3 } as const
 /** The number of keys per bucket range, if the buckets are even. That is about what its read-ahead holds. */
-const STRETCH_KEY_COUNT = 6000
+const RANGE_KEY_COUNT = 6000
 /** A node releases an export that is not read within its first 15 s, or for 60 s later on. */
 const RENEW_EVERY_MS = 5000
 /** Database 1 is not in bucket 0, so this page renews an export without reading the disk. */
@@ -63,12 +63,12 @@ function readAhead<Item>(source: AsyncIterator<Item>, count: number): AsyncItera
   return items()
 }
 
-async function* flattened(stretches: AsyncIterable<Pages>): Pages {
-  for await (const pages of stretches) yield* pages
+async function* flatten(ranges: AsyncIterable<Pages>): Pages {
+  for await (const pages of ranges) yield* pages
 }
 
 /** Opens the exports from a given bucket on, and renews them while their reader is busy with files or writes. */
-class OpenExports {
+class ExportPrefetcher {
   readonly #cluster: Cluster
   readonly #plan: Walk
   readonly #held = new Set<HeldExport>()
@@ -86,11 +86,11 @@ class OpenExports {
 
   async *from(first: number, last: number): AsyncGenerator<{ readonly exported: HeldExport; readonly live: Pages }> {
     for (let lane = 0; first <= last; lane++) {
-      const exported = await hold(this.#cluster, first, this.#plan.clusterId, this.#closed.signal, lane)
+      const exported = await openExport(this.#cluster, first, this.#plan.clusterId, this.#closed.signal, lane)
       this.#held.add(exported)
       await this.#plan.held?.()
-      const stretches = this.#stretches(exported, Math.min(last, exported.last))
-      yield { exported, live: flattened(readAhead(stretches, AHEAD.stretches)) }
+      const ranges = this.#readRanges(exported, Math.min(last, exported.last))
+      yield { exported, live: flatten(readAhead(ranges, AHEAD.ranges)) }
       first = exported.last + 1
     }
   }
@@ -106,18 +106,18 @@ class OpenExports {
   }
 
   /** Each page holds the cursor of the next, so only different bucket ranges can be read concurrently. */
-  async *#stretches(exported: HeldExport, last: number): AsyncGenerator<Pages> {
+  async *#readRanges(exported: HeldExport, last: number): AsyncGenerator<Pages> {
     const bucketCount = exported.last - exported.first + 1
-    const width = Math.ceil(bucketCount * Math.min(1, STRETCH_KEY_COUNT / exported.keys))
+    const width = Math.ceil(bucketCount * Math.min(1, RANGE_KEY_COUNT / exported.keys))
     for (let first = exported.first; first <= last; first += width) {
-      const stretch = { ...this.#plan.selection, first, last: Math.min(last, first + width - 1) }
-      yield readAhead(this.#pages(exported, stretch), AHEAD.pages)
+      const range = { ...this.#plan.selection, first, last: Math.min(last, first + width - 1) }
+      yield readAhead(this.#pages(exported, range), AHEAD.pages)
     }
   }
 
-  async *#pages(exported: HeldExport, stretch: Stretch): AsyncGenerator<Buffer> {
+  async *#pages(exported: HeldExport, range: ExportRange): AsyncGenerator<Buffer> {
     for (let cursor: string | undefined; cursor !== 'end';) {
-      const page = await readPage(this.#cluster, exported, { ...stretch, cursor }, this.#closed.signal)
+      const page = await readPage(this.#cluster, exported, { ...range, cursor }, this.#closed.signal)
       cursor = page.cursor
       yield page.keys
     }
@@ -131,14 +131,14 @@ class OpenExports {
 export async function walk(
   cluster: Cluster,
   plan: Walk,
-  observer: Observer,
+  observer: ProgressObserver,
   renewEveryMs = RENEW_EVERY_MS
 ): Promise<void> {
   let { first = 0 } = plan
   const { last = BUCKET_COUNT - 1 } = plan
   for (let attempt = 1; first <= last;) {
     const cursor = await new PageCursor(plan.saved?.() ?? noPages()).skipTo(first)
-    const exports = new OpenExports(cluster, plan, renewEveryMs)
+    const exports = new ExportPrefetcher(cluster, plan, renewEveryMs)
     try {
       for await (const { exported, live } of readAhead(exports.from(first, last), AHEAD.exports)) {
         const loss = await plan.visit(exported, { live, saved: cursor.upTo(exported.last) }).then(() => {}, asLoss)
@@ -158,7 +158,7 @@ export async function walk(
     } finally {
       await exports.close()
     }
-    if (first <= last) await sleep(pauseMs(attempt))
+    if (first <= last) await sleep(backoffMs(attempt))
   }
 }
 

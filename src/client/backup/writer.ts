@@ -1,9 +1,9 @@
 import type { FileHandle } from 'node:fs/promises'
 import { encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
-import { BLOCK_TYPE, checksumOf, headOf, PREAMBLE } from './format.js'
+import { BLOCK_TYPE, computeChecksum, encodeHead, PREAMBLE } from './format.js'
 import type { Header, SectionBegin, SectionClose } from './format.js'
-import { inGroups } from './key-streams.js'
+import { groupBySize } from './key-streams.js'
 import { START } from './reader.js'
 import type { Mark } from './reader.js'
 
@@ -17,7 +17,7 @@ const COPY_BYTES = 256 * 1024
 export type Sink = (bytes: Buffer) => Promise<void>
 
 /** Copies the first `sizeBytes` of a file to the sink. */
-async function pour(file: FileHandle, sizeBytes: number, sink: Sink): Promise<void> {
+async function copyToSink(file: FileHandle, sizeBytes: number, sink: Sink): Promise<void> {
   for (let at = 0; at < sizeBytes;) {
     const { buffer, bytesRead } = await file.read({
       buffer: Buffer.allocUnsafe(Math.min(COPY_BYTES, sizeBytes - at)),
@@ -58,7 +58,7 @@ export class BackupWriter {
 
   /** Instead of `header`: begins with a copy of another file, up to `end`. */
   async copy(from: FileHandle, end: Mark): Promise<void> {
-    await pour(from, end.sizeBytes, (bytes) => this.#write(bytes, end.checksum))
+    await copyToSink(from, end.sizeBytes, (bytes) => this.#write(bytes, end.checksum))
     await this.commit()
   }
 
@@ -68,7 +68,8 @@ export class BackupWriter {
 
   /** Keeps none of the keys for a later block, because they are views of much larger pages. */
   async keys(keys: readonly SavedKey[], type: 'keys' | 'lost' = 'keys'): Promise<void> {
-    for (const block of inGroups(keys, BLOCK_BYTES_TARGET)) await this.#block(BLOCK_TYPE[type], encodeSavedKeys(block))
+    for (const block of groupBySize(keys, BLOCK_BYTES_TARGET))
+      await this.#block(BLOCK_TYPE[type], encodeSavedKeys(block))
   }
 
   /** Writes a page of an export as one block. */
@@ -86,7 +87,8 @@ export class BackupWriter {
   }
 
   async commit(): Promise<void> {
-    if (this.#sink !== undefined) await pour(this.#file, this.#mark.sizeBytes - this.#committed.sizeBytes, this.#sink)
+    if (this.#sink !== undefined)
+      await copyToSink(this.#file, this.#mark.sizeBytes - this.#committed.sizeBytes, this.#sink)
     this.#committed = this.#mark
   }
 
@@ -104,8 +106,8 @@ export class BackupWriter {
   }
 
   async #block(type: number, content: Buffer): Promise<void> {
-    const head = headOf(type, content.length)
-    const checksum = checksumOf(this.#mark.checksum, head, content)
+    const head = encodeHead(type, content.length)
+    const checksum = computeChecksum(this.#mark.checksum, head, content)
     await this.#write(Buffer.concat([head, content, checksum]), checksum)
   }
 

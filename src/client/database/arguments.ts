@@ -10,23 +10,23 @@ import {
 import { didYouMean } from '../../base/closest.js'
 import { TIMEOUT_MS_MAX } from './backend.js'
 import type { Expiry, RequestOptions } from './backend.js'
-import { bytesOf, isLongerThan, quoted } from './bytes.js'
+import { bytesOf, isLongerThan, quoteKey } from './bytes.js'
 import type { Bytes } from './bytes.js'
-import { refusal } from './errors.js'
+import { unchangedError } from './errors.js'
 import type { GoKeyDbError } from './errors.js'
 
 /** Unlike `instanceof`, this also knows objects of another realm, such as those of a test runner's sandbox. */
 export const tagOf = (given: unknown): string => Object.prototype.toString.call(given).slice(8, -1)
 
 export function describe(given: unknown): string {
-  if (typeof given === 'string') return quoted(given)
+  if (typeof given === 'string') return quoteKey(given)
   if (typeof given === 'number' || typeof given === 'boolean' || typeof given === 'bigint') return String(given)
   if (given === undefined || given === null) return String(given)
   return `${/^[AEIO]/.test(tagOf(given)) ? 'an' : 'a'} ${tagOf(given)}`
 }
 
-export const invalidArgument = (name: string, problem: string, cause?: unknown): GoKeyDbError =>
-  refusal('invalid_argument', `${name} ${problem}`, cause)
+export const invalidArgument = (name: string, reason: string, cause?: unknown): GoKeyDbError =>
+  unchangedError('invalid_argument', `${name} ${reason}`, cause)
 
 export const mustBe = (name: string, expected: string, given: unknown, advice = ''): GoKeyDbError =>
   invalidArgument(name, `must be ${expected}, not ${describe(given)}${advice}`)
@@ -57,7 +57,7 @@ export function checkKey(name: string, given: unknown, sizeBytesMax = KEY_SIZE_B
   return key
 }
 
-export function checkWhole(name: string, given: unknown, min: number, max = Number.MAX_SAFE_INTEGER): number {
+export function checkInteger(name: string, given: unknown, min: number, max = Number.MAX_SAFE_INTEGER): number {
   if (typeof given === 'number' && Number.isInteger(given) && given >= min && given <= max) return given
   const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`
   throw mustBe(name, `an integer ${range}`, given)
@@ -69,7 +69,7 @@ export function checkMs(name: string, given: unknown, min: number, max: number):
   throw mustBe(name, `a number of milliseconds from ${min} to ${max}`, given)
 }
 
-export const checkDatabase = (given: unknown): number => checkWhole('database', given, 0, DATABASE_MAX)
+export const checkDatabase = (given: unknown): number => checkInteger('database', given, 0, DATABASE_MAX)
 
 export function checkAmount(given: unknown): bigint {
   if (typeof given === 'number' && Number.isSafeInteger(given)) return BigInt(given)
@@ -77,7 +77,7 @@ export function checkAmount(given: unknown): bigint {
   throw mustBe('by', 'an integer, or a bigint of 64 bits', given)
 }
 
-export function checkFlag(name: string, given: unknown = false): boolean {
+export function checkBoolean(name: string, given: unknown = false): boolean {
   if (typeof given !== 'boolean') throw mustBe(name, 'true or false', given)
   return given
 }
@@ -88,7 +88,7 @@ export function checkChoice<const Choice extends string>(
   choices: readonly Choice[]
 ): Choice | undefined {
   const choice = choices.find((each) => each === given)
-  if (choice === undefined && given !== undefined) throw mustBe(name, choices.map(quoted).join(' or '), given)
+  if (choice === undefined && given !== undefined) throw mustBe(name, choices.map(quoteKey).join(' or '), given)
   return choice
 }
 
@@ -149,7 +149,7 @@ export function checkSignal(given: unknown): AbortSignal | undefined {
 export const checkTimeout = (given: unknown): number | undefined =>
   given === undefined ? undefined : checkMs('options.timeout', given, 1, TIMEOUT_MS_MAX)
 
-export const requestOptionsOf = (given: {
+export const parseRequestOptions = (given: {
   readonly signal?: unknown
   readonly timeout?: unknown
   readonly consistency?: unknown
@@ -159,19 +159,19 @@ export const requestOptionsOf = (given: {
   consistency: checkChoice('options.consistency', given.consistency, ['linearizable', 'local'])
 })
 
-export const ttlOf = (name: string, given: unknown): Expiry => ({
+export const parseTtl = (name: string, given: unknown): Expiry => ({
   kind: 'after',
   ms: checkMs(name, given, 1, TIME_MS_MAX)
 })
 
-export function expiryOf({
+export function parseExpiry({
   ttl,
   expiresAt
 }: {
   readonly ttl?: unknown
   readonly expiresAt?: unknown
 }): Expiry | undefined {
-  if (expiresAt === undefined) return ttl === undefined ? undefined : ttlOf('options.ttl', ttl)
+  if (expiresAt === undefined) return ttl === undefined ? undefined : parseTtl('options.ttl', ttl)
   if (ttl !== undefined) throw invalidArgument('options.ttl', 'and options.expiresAt exclude each other')
   return { kind: 'at', ms: checkMs('options.expiresAt', expiresAt, 0, TIME_MS_MAX) }
 }

@@ -2,11 +2,11 @@ import {
   checkAmount,
   checkKey,
   checkOptions,
-  checkWhole,
-  expiryOf,
+  checkInteger,
+  parseExpiry,
   invalidArgument,
-  requestOptionsOf,
-  ttlOf
+  parseRequestOptions,
+  parseTtl
 } from './arguments.js'
 import { isWrite } from './backend.js'
 import type { Check, Operation, OperationResult } from './backend.js'
@@ -25,7 +25,7 @@ import type {
   ReadOptions,
   SetExpiryOptions
 } from './types.js'
-import { resultLost, entryOf, fenceChecks, fenceError, sumOf } from './view.js'
+import { resultLost, decodeEntry, fenceChecks, fenceError, decodeSum } from './view.js'
 import type { View } from './view.js'
 
 /**
@@ -39,7 +39,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
   readonly #checks: Array<MaybePromise<Check>> = []
   readonly #operations: Array<MaybePromise<Operation>> = []
   readonly #decoders: Array<(result: OperationResult) => unknown> = []
-  #mistake: { readonly error: unknown } | undefined
+  #buildError: { readonly error: unknown } | undefined
 
   /** @internal */
   constructor(view: View<Value, Key>) {
@@ -49,7 +49,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
   /** Adds conditions, which are evaluated before any operation is applied. */
   check(...conditions: ReadonlyArray<Condition<Input>>): this {
     return this.#build(() => {
-      for (const condition of conditions) this.#checks.push(this.#checkOf(condition))
+      for (const condition of conditions) this.#checks.push(this.#encodeCheck(condition))
     })
   }
 
@@ -58,14 +58,14 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     return this.#add(
       key,
       (checked) => ({ op: 'get', key: checked }),
-      ({ revision, ...found }, checked) => revision && entryOf(this.#view, { ...found, key: checked, revision })
+      ({ revision, ...found }, checked) => revision && decodeEntry(this.#view, { ...found, key: checked, revision })
     )
   }
 
   /** Sets a key. The result is undefined. */
   set(key: KeyInput, value: Input, options?: SetExpiryOptions): Atomic<Value, Input, Key, [...Results, undefined]> {
     return this.#add(key, (checked) => {
-      const expiry = setExpiryOf(checkOptions(options, ['ttl', 'expiresAt']))
+      const expiry = parseSetExpiry(checkOptions(options, ['ttl', 'expiresAt']))
       return andThen(this.#view.encoding.encode('value', value), (encoded): Operation => ({
         op: 'set',
         key: checked,
@@ -96,15 +96,15 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
         op: 'add',
         key: checked,
         by: checkAmount(by),
-        expiry: expiryOf(checkOptions(options, ['ttl', 'expiresAt']))
+        expiry: parseExpiry(checkOptions(options, ['ttl', 'expiresAt']))
       }),
-      (result) => sumOf(result, by)
+      (result) => decodeSum(result, by)
     )
   }
 
   /** Lets a key expire after `ttl` ms. The result is whether it exists. */
   expire(key: KeyInput, ttl: number): Atomic<Value, Input, Key, [...Results, boolean]> {
-    return this.#add(key, (checked) => ({ op: 'expire', key: checked, expiry: ttlOf('ttl', ttl) }), wasFound)
+    return this.#add(key, (checked) => ({ op: 'expire', key: checked, expiry: parseTtl('ttl', ttl) }), wasFound)
   }
 
   /** Removes a key's expiry. The result is whether it exists. */
@@ -121,7 +121,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
   commit(options?: FenceOptions & ReadOptions): Promise<CommitResult<Results>> {
     const { handle, database } = this.#view
     return handle.call(async () => {
-      if (this.#mistake !== undefined) throw this.#mistake.error
+      if (this.#buildError !== undefined) throw this.#buildError.error
       const given = checkOptions(options, ['signal', 'timeout', 'consistency', 'fence'])
       const fences = fenceChecks(database, given)
       const added = [...this.#operations]
@@ -131,15 +131,15 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
       const transaction = encoded instanceof Promise ? await encoded : encoded
       if (transaction.checks.length + transaction.operations.length === 0)
         return { ok: true, revision: 0, results: [] as unknown[] as Results }
-      const answer = await handle.transact(transaction, requestOptionsOf(given))
-      const { revision } = answer
-      if (answer.kind === 'conflict') {
-        const fence = fences[answer.check]
+      const response = await handle.transact(transaction, parseRequestOptions(given))
+      const { revision } = response
+      if (response.kind === 'conflict') {
+        const fence = fences[response.check]
         if (fence !== undefined) throw fenceError(fence.key)
-        return { ok: false, check: answer.check - fences.length, revision }
+        return { ok: false, check: response.check - fences.length, revision }
       }
       // A retried transaction may come back without results. A `set` needs none.
-      const stored = answer.results ?? transaction.operations.map(({ op }) => (op === 'set' ? {} : undefined))
+      const stored = response.results ?? transaction.operations.map(({ op }) => (op === 'set' ? {} : undefined))
       const results: unknown[] = []
       for (const [index, result] of stored.entries()) {
         if (result === undefined) throw resultLost()
@@ -155,7 +155,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     })
   }
 
-  #checkOf(condition: Condition<Input>): MaybePromise<Check> {
+  #encodeCheck(condition: Condition<Input>): MaybePromise<Check> {
     const name = `conditions[${this.#checks.length}]`
     const given: Partial<Record<string, unknown>> = checkOptions<Record<string, unknown>>(
       condition,
@@ -167,7 +167,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     const kinds = ['revision' in given || 'value' in given, given['absent'] === true, given['present'] === true]
     if (kinds.filter(Boolean).length > 1)
       throw invalidArgument(name, 'has several conditions; give each as an object of its own')
-    if ('revision' in given) return { key, revision: checkWhole(`${name}.revision`, given['revision'], 0) }
+    if ('revision' in given) return { key, revision: checkInteger(`${name}.revision`, given['revision'], 0) }
     if (given['absent'] === true) return { key, absent: true }
     if (given['present'] === true) return { key, present: true }
     if (given['value'] !== undefined)
@@ -191,7 +191,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
     try {
       step()
     } catch (error) {
-      this.#mistake ??= { error }
+      this.#buildError ??= { error }
     }
     return this
   }
@@ -199,5 +199,5 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
 
 export const wasFound = ({ revision }: OperationResult): boolean => revision !== undefined
 
-export const setExpiryOf = (given: SetExpiryOptions): ReturnType<typeof expiryOf> | 'keep' =>
-  given.ttl === 'keep' && given.expiresAt === undefined ? 'keep' : expiryOf(given)
+export const parseSetExpiry = (given: SetExpiryOptions): ReturnType<typeof parseExpiry> | 'keep' =>
+  given.ttl === 'keep' && given.expiresAt === undefined ? 'keep' : parseExpiry(given)

@@ -59,7 +59,7 @@ export interface OperationResult {
   readonly deleted?: boolean | undefined
 }
 
-export type TransactionAnswer =
+export type TransactionResponse =
   /** `results` is undefined if the transaction was retried, and the cluster has not kept its first result. */
   | { readonly kind: 'committed'; readonly revision: number; readonly results: readonly OperationResult[] | undefined }
   /** The check with this index failed. `revision` is that of its key, or 0 if the key is absent. */
@@ -183,7 +183,7 @@ export interface Backend {
   /** Undefined unless the node runs in this process. */
   readonly addresses?: Addresses | undefined
   /** Applied at most once. An impossible operation, such as adding to a text, is an error. */
-  transact(transaction: Transaction, options: RequestOptions): Promise<TransactionAnswer>
+  transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse>
   scan(request: ScanRequest, options: RequestOptions): Promise<Page>
   /** An empty prefix stands for the whole database. @returns how many keys were deleted */
   clear(database: number, prefix: Bytes, options: RequestOptions): Promise<number>

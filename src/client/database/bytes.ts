@@ -23,7 +23,7 @@ export const isLongerThan = (bytes: Bytes, sizeBytesMax: number): boolean =>
 export const identityOf = (key: Bytes): string => textOf(key) ?? `\ud800${bytesOf(key).join()}`
 
 /** Quotes a key for an error message. */
-export function quoted(key: Bytes): string {
+export function quoteKey(key: Bytes): string {
   const text = typeof key === 'string' ? key : new TextDecoder().decode(key)
   return JSON.stringify(text.length > 60 ? `${text.slice(0, 60)}…` : text)
 }

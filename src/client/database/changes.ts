@@ -23,20 +23,20 @@ export function followChanges(
   signal: AbortSignal,
   isContinued = false
 ): AsyncGenerator<FollowedEvent, void> {
-  const progress = new WatchProgress(request.since)
+  const progress = new WatchPositionTracker(request.since)
   const connect = (): AsyncIterable<StoreEvent> => backend.watch({ ...request, since: progress.resume() }, signal)
   return follow(connect, (received) => progress.take(received), signal, isContinued)
 }
 
 /** Tracks the position at which a watch resumes, and drops changes that are redelivered after it. */
-export class WatchProgress {
+export class WatchPositionTracker {
   #position: string | undefined
   /** Between `reset` and `current`. */
   #isInState = false
   /** The changes that this connection has brought since `#position`. */
   #recent: string[] = []
   /** How often each change will come again. A transaction may change a key twice. */
-  readonly #repeats = new Map<string, number>()
+  readonly #duplicates = new Map<string, number>()
 
   constructor(since: string | undefined) {
     this.#position = since
@@ -45,7 +45,8 @@ export class WatchProgress {
   /** Call this for each new connection. @returns its `since` */
   resume(): string | undefined {
     for (const name of this.#recent) {
-      if (this.#repeats.size < REMEMBERED_COUNT_MAX) this.#repeats.set(name, (this.#repeats.get(name) ?? 0) + 1)
+      if (this.#duplicates.size < REMEMBERED_COUNT_MAX)
+        this.#duplicates.set(name, (this.#duplicates.get(name) ?? 0) + 1)
     }
     this.#recent = []
     return this.#position
@@ -55,7 +56,7 @@ export class WatchProgress {
   take(event: StoreEvent): StoreEvent {
     if (event.kind === 'reset') {
       this.#reach('start') // a partial snapshot is useless, so it restarts after an interruption
-      this.#repeats.clear()
+      this.#duplicates.clear()
       this.#isInState = true
       return event
     }
@@ -77,12 +78,12 @@ export class WatchProgress {
   }
 
   #isNew({ revision, kind, key, buckets }: StoredChange, position: string | undefined): boolean {
-    if (this.#isInState || (position !== undefined && this.#repeats.size === 0)) return true
+    if (this.#isInState || (position !== undefined && this.#duplicates.size === 0)) return true
     const name = `${revision} ${kind} ${kind === 'cleared' ? JSON.stringify(buckets) : identityOf(key)}`
     if (this.#recent.length < REMEMBERED_COUNT_MAX) this.#recent.push(name)
-    const count = this.#repeats.get(name) ?? 0
-    if (count > 1) this.#repeats.set(name, count - 1)
-    else this.#repeats.delete(name)
+    const count = this.#duplicates.get(name) ?? 0
+    if (count > 1) this.#duplicates.set(name, count - 1)
+    else this.#duplicates.delete(name)
     return count === 0
   }
 }

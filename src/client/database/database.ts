@@ -1,37 +1,37 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import { doubling, jittered } from '../../base/backoff.js'
+import { exponentialDelays, withJitter } from '../../base/backoff.js'
 import {
   checkAmount,
   checkChoice,
   checkDatabase,
-  checkFlag,
+  checkBoolean,
   checkFunction,
   checkKey,
   checkList,
   checkNotUndefined,
   checkOptions,
   checkPrefix,
-  checkWhole,
-  expiryOf,
+  checkInteger,
+  parseExpiry,
   invalidArgument,
   mustBe,
-  requestOptionsOf,
-  ttlOf
+  parseRequestOptions,
+  parseTtl
 } from './arguments.js'
-import { Atomic, setExpiryOf, wasFound } from './atomic.js'
+import { Atomic, parseSetExpiry, wasFound } from './atomic.js'
 import { TIMEOUT_MS_DEFAULT } from './backend.js'
 import type { Backend, Bound, Member, Operation, OperationResult, RequestOptions, StoredEntry } from './backend.js'
-import { bytesOf, compareBytes, identityOf, quoted } from './bytes.js'
+import { bytesOf, compareBytes, identityOf, quoteKey } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import { BYTES, decodeTextKey, jsonEncoding, TEXT } from './encodings.js'
 import type { Schema } from './encodings.js'
-import { abortError, closedError, GoKeyDbError, isTemporary, messageOf, refusal } from './errors.js'
-import { Handle } from './handle.js'
+import { abortError, closedError, GoKeyDbError, isTemporary, messageOf, unchangedError } from './errors.js'
+import { BackendHandle } from './handle.js'
 import { acquire, lostError } from './lock.js'
 import type { Lock, LockOptions } from './lock.js'
 import { andThen, resolveAll } from './maybe-promise.js'
 import { Subscription } from './subscription.js'
-import { abortable, following, nowMs, sleep, within } from './time.js'
+import { abortable, linkSignals, nowMs, sleep, within } from './time.js'
 import type {
   CallOptions,
   CollectionEntry,
@@ -46,7 +46,7 @@ import type {
   WatchOptions,
   WriteOptions
 } from './types.js'
-import { resultLost, entryOf, fenceChecks, fenceError, sumOf, wrongType } from './view.js'
+import { resultLost, decodeEntry, fenceChecks, fenceError, decodeSum, wrongType } from './view.js'
 import type { View } from './view.js'
 import { Watch } from './watch.js'
 
@@ -58,9 +58,9 @@ const EXPIRING_WRITE = [...WRITE, ...EXPIRY] as const
 const LIST = [...READ, 'prefix', 'gt', 'gte', 'lt', 'lte', 'reverse', 'limit', 'order', 'onLost'] as const
 
 /** The maximum number of keys in flight for `getMany`, `setMany` and `deleteMany`. */
-const ROUND_KEY_COUNT = 1000
+const BATCH_KEY_COUNT = 1000
 /** The backoff of `update` after conflicts, in ms. It stays short, so that the oldest callers do not starve. */
-const conflictPauses = doubling(2, 64)
+const conflictBackoff = exponentialDelays(2, 64)
 /** How often `watchMembers` polls, in ms. Gossip is no faster. */
 const MEMBERS_POLL_MS = 500
 
@@ -149,7 +149,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * value. Both also apply to `getMany` and `update`
    */
   get(key: KeyInput, options?: ReadOptions): Promise<Value | undefined> {
-    return this.#call(async () => this.#valueOf(await this.#read(checkKey('key', key), readOptionsOf(options))))
+    return this.#call(async () => this.#decodeValue(await this.#read(checkKey('key', key), parseReadOptions(options))))
   }
 
   /**
@@ -158,8 +158,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    */
   getEntry(key: KeyInput, options?: ReadOptions): Promise<Entry<Value, Key> | CollectionEntry<Key> | undefined> {
     return this.#call(async () => {
-      const found = await this.#read(checkKey('key', key), readOptionsOf(options))
-      return found && entryOf(this.#view, found)
+      const found = await this.#read(checkKey('key', key), parseReadOptions(options))
+      return found && decodeEntry(this.#view, found)
     })
   }
 
@@ -169,8 +169,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    */
   getMany(keys: Iterable<KeyInput>, options?: ReadOptions): Promise<Array<Value | undefined>> {
     return this.#call(() => {
-      const checked = readOptionsOf(options)
-      return inRounds(keysOf(keys), false, async (key) => this.#valueOf(await this.#read(key, checked)))
+      const checked = parseReadOptions(options)
+      return runInBatches(checkKeys(keys), false, async (key) => this.#decodeValue(await this.#read(key, checked)))
     })
   }
 
@@ -179,7 +179,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     const { handle, database } = this.#view
     return this.#call(async () => {
       const checks = [{ key: checkKey('key', key), present: true }] as const
-      return (await handle.transact({ database, checks, operations: [] }, readOptionsOf(options))).kind === 'committed'
+      return (
+        (await handle.transact({ database, checks, operations: [] }, parseReadOptions(options))).kind === 'committed'
+      )
     })
   }
 
@@ -194,7 +196,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     return this.#call(async () => {
       const given = checkOptions(options, EXPIRING_WRITE)
       const checked = checkKey('key', key)
-      const expiry = setExpiryOf(given)
+      const expiry = parseSetExpiry(given)
       const encoded = encoding.encode('value', value)
       const operation = {
         op: 'set',
@@ -215,7 +217,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     const { encoding } = this.#view
     return this.#call(async () => {
       const given = checkOptions(options, [...CALL, ...EXPIRY])
-      const expiry = setExpiryOf(given)
+      const expiry = parseSetExpiry(given)
       const pairs = checkList('entries', entries).map((pair, index) => {
         const name = `entries[${index}]`
         if (!Array.isArray(pair)) throw mustBe(name, 'a pair of key and value', pair)
@@ -223,7 +225,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
         return andThen(encoding.encode(`${name}[1]`, pair[1]), (value) => ({ key, value }))
       })
       const lastOfEach = new Map((await resolveAll(pairs)).map((pair) => [identityOf(pair.key), pair]))
-      await inRounds([...lastOfEach.values()], true, ({ key, value }) =>
+      await runInBatches([...lastOfEach.values()], true, ({ key, value }) =>
         this.#write({ op: 'set', key, value, expiry }, given)
       )
     })
@@ -232,7 +234,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   /** Deletes a key. @returns whether it existed */
   delete(key: KeyInput, options?: WriteOptions): Promise<boolean> {
     return this.#call(async () => {
-      const result = await this.#resultOf({ op: 'delete', key: checkKey('key', key) }, checkOptions(options, WRITE))
+      const result = await this.#writeForResult(
+        { op: 'delete', key: checkKey('key', key) },
+        checkOptions(options, WRITE)
+      )
       return result.deleted === true
     })
   }
@@ -241,7 +246,9 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   deleteMany(keys: Iterable<KeyInput>, options?: CallOptions): Promise<number> {
     return this.#call(async () => {
       const given = checkOptions(options, CALL)
-      const results = await inRounds(keysOf(keys), true, (key) => this.#resultOf({ op: 'delete', key }, given))
+      const results = await runInBatches(checkKeys(keys), true, (key) =>
+        this.#writeForResult({ op: 'delete', key }, given)
+      )
       return results.filter(({ deleted }) => deleted).length
     })
   }
@@ -260,28 +267,33 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   ): Promise<Amount extends bigint ? bigint : number> {
     return this.#call(async () => {
       const given = checkOptions(options, EXPIRING_WRITE)
-      const operation = { op: 'add', key: checkKey('key', key), by: checkAmount(by), expiry: expiryOf(given) } as const
-      const result = await this.#resultOf(operation, given).catch((error: unknown) => {
+      const operation = {
+        op: 'add',
+        key: checkKey('key', key),
+        by: checkAmount(by),
+        expiry: parseExpiry(given)
+      } as const
+      const result = await this.#writeForResult(operation, given).catch((error: unknown) => {
         if (!(error instanceof GoKeyDbError) || error.code !== 'operation_invalid') throw error
         const reason = error.message.replace(/^operation \d+ is impossible: /, '')
-        throw refusal(error.code, `cannot add to ${quoted(operation.key)}: ${reason}`)
+        throw unchangedError(error.code, `cannot add to ${quoteKey(operation.key)}: ${reason}`)
       })
-      return sumOf(result, by) as Amount extends bigint ? bigint : number
+      return decodeSum(result, by) as Amount extends bigint ? bigint : number
     })
   }
 
   /** Lets a key expire after `ttl` ms. It keeps its revision. @returns whether it exists */
   expire(key: KeyInput, ttl: number, options?: WriteOptions): Promise<boolean> {
     return this.#call(async () => {
-      const operation = { op: 'expire', key: checkKey('key', key), expiry: ttlOf('ttl', ttl) } as const
-      return wasFound(await this.#resultOf(operation, checkOptions(options, WRITE)))
+      const operation = { op: 'expire', key: checkKey('key', key), expiry: parseTtl('ttl', ttl) } as const
+      return wasFound(await this.#writeForResult(operation, checkOptions(options, WRITE)))
     })
   }
 
   /** Removes a key's expiry. It keeps its revision. @returns whether it exists */
   persist(key: KeyInput, options?: WriteOptions): Promise<boolean> {
     return this.#call(async () =>
-      wasFound(await this.#resultOf({ op: 'persist', key: checkKey('key', key) }, checkOptions(options, WRITE)))
+      wasFound(await this.#writeForResult({ op: 'persist', key: checkKey('key', key) }, checkOptions(options, WRITE)))
     )
   }
 
@@ -304,7 +316,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       const checked = checkKey('key', key)
       checkFunction('change', change)
       const given = checkOptions(options, [...CALL, ...EXPIRY, 'fence'])
-      const { signal, timeoutMs = TIMEOUT_MS_DEFAULT } = requestOptionsOf(given)
+      const { signal, timeoutMs = TIMEOUT_MS_DEFAULT } = parseRequestOptions(given)
       // Local updates of one key are serialised, so that they do not conflict. Each blocks the next only until its
       // timeout, because `change` may hang, or wait for another update of this key.
       const name = `${database} ${identityOf(checked)}`
@@ -332,7 +344,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    */
   async *list(options?: ListOptions): AsyncGenerator<Entry<Value, Key> | CollectionEntry<Key>, void> {
     for await (const page of this.#pages(options, true))
-      for (const stored of page) yield await entryOf(this.#view, stored)
+      for (const stored of page) yield await decodeEntry(this.#view, stored)
   }
 
   /** Like `list`, but only the keys. */
@@ -344,7 +356,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   count(options?: CallOptions): Promise<number> {
     const { handle, database } = this.#view
     return this.#call(() => {
-      const checked = requestOptionsOf(checkOptions(options, CALL))
+      const checked = parseRequestOptions(checkOptions(options, CALL))
       return handle.request(checked, 'unchanged', () => handle.backend.count(database, checked))
     })
   }
@@ -361,7 +373,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       const given = checkOptions(options, [...CALL, 'prefix'])
       // A prefix that is undefined or empty by mistake must not delete everything.
       const prefix = 'prefix' in given ? checkKey('options.prefix', given.prefix) : ''
-      const checked = requestOptionsOf(given)
+      const checked = parseRequestOptions(given)
       return handle.request(checked, 'unknown', () => handle.backend.clear(database, prefix, checked))
     })
   }
@@ -380,7 +392,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   publish(channel: KeyInput, value: Input, options?: CallOptions): Promise<number> {
     const { encoding, handle } = this.#view
     return this.#call(() => {
-      const checked = requestOptionsOf(checkOptions(options, CALL))
+      const checked = parseRequestOptions(checkOptions(options, CALL))
       const name = checkKey('channel', channel)
       const message = andThen(encoding.encode('value', value), (encoded) => ({ channel: name, value: encoded }))
       return handle.publisher.publish(message, checked)
@@ -432,7 +444,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   members(options?: CallOptions): Promise<readonly Member[]> {
     const { handle } = this.#view
     return this.#call(async () => {
-      const checked = requestOptionsOf(checkOptions(options, CALL))
+      const checked = parseRequestOptions(checkOptions(options, CALL))
       const members = await handle.request(checked, 'unchanged', () => handle.backend.members(checked))
       return members.toSorted((one, other) => compareBytes(one.name, other.name))
     })
@@ -443,8 +455,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
    * signal aborts, or the database is closed.
    */
   async *watchMembers(options?: Pick<CallOptions, 'signal'>): AsyncGenerator<readonly Member[], void> {
-    const { signal } = requestOptionsOf(checkOptions(options, ['signal']))
-    const ended = following(signal, this.#view.handle.closing)
+    const { signal } = parseRequestOptions(checkOptions(options, ['signal']))
+    const ended = linkSignals(signal, this.#view.handle.closing)
     try {
       for (let known: string | undefined; !ended.signal.aborted; await sleep(MEMBERS_POLL_MS, ended.signal)) {
         const members = await this.members({ signal: ended.signal }).catch((error: unknown) => {
@@ -472,7 +484,10 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     const { backend, closing } = this.#view.handle
     if (closing.aborted) throw closedError()
     if (backend.leave === undefined)
-      throw refusal('invalid_argument', 'leave() needs a database from open(): a client is no member, so call close()')
+      throw unchangedError(
+        'invalid_argument',
+        'leave() needs a database from open(): a client is no member, so call close()'
+      )
     await backend.leave()
     await this.close()
   }
@@ -497,14 +512,14 @@ export class Database<Value = string, Input = Value, Key = string> implements As
 
   async #read(key: Bytes, options: RequestOptions): Promise<StoredEntry | undefined> {
     const { handle, database } = this.#view
-    const answer = await handle.transact({ database, checks: [], operations: [{ op: 'get', key }] }, options)
-    const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
-    if (result === undefined) throw refusal('unexpected_response', 'the response to a read has no result')
+    const response = await handle.transact({ database, checks: [], operations: [{ op: 'get', key }] }, options)
+    const result = response.kind === 'committed' ? response.results?.[0] : undefined
+    if (result === undefined) throw unchangedError('unexpected_response', 'the response to a read has no result')
     const { value, type, revision, expiresAtMs } = result
     return revision === undefined ? undefined : { key, value, type, revision, expiresAtMs }
   }
 
-  #valueOf(found: StoredEntry | undefined): Value | Promise<Value> | undefined {
+  #decodeValue(found: StoredEntry | undefined): Value | Promise<Value> | undefined {
     if (found?.type !== undefined) throw wrongType(found.key, found.type)
     return found && this.#view.encoding.decode(found.value ?? '', found.key)
   }
@@ -519,17 +534,20 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     const [fence] = checks
     checkNotUndefined(given, 'ifAbsent', 'give true or false')
     checkNotUndefined(given, 'ifRevision', 'give a revision, or 0 if the key must not exist: entry?.revision ?? 0')
-    if (checkFlag('options.ifAbsent', given.ifAbsent)) checks.push({ key, absent: true })
+    if (checkBoolean('options.ifAbsent', given.ifAbsent)) checks.push({ key, absent: true })
     if (given.ifRevision !== undefined)
-      checks.push({ key, revision: checkWhole('options.ifRevision', given.ifRevision, 0) })
-    const answer = await handle.transact({ database, checks, operations: [operation] }, requestOptionsOf(given))
-    if (answer.kind === 'committed') return answer
-    if (fence !== undefined && answer.check === 0) throw fenceError(fence.key)
-    const state = answer.revision === 0 ? 'does not exist' : `is at revision ${answer.revision}`
-    throw refusal('condition_failed', `the condition does not hold: ${quoted(key)} ${state}; nothing was changed`)
+      checks.push({ key, revision: checkInteger('options.ifRevision', given.ifRevision, 0) })
+    const response = await handle.transact({ database, checks, operations: [operation] }, parseRequestOptions(given))
+    if (response.kind === 'committed') return response
+    if (fence !== undefined && response.check === 0) throw fenceError(fence.key)
+    const state = response.revision === 0 ? 'does not exist' : `is at revision ${response.revision}`
+    throw unchangedError(
+      'condition_failed',
+      `the condition does not hold: ${quoteKey(key)} ${state}; nothing was changed`
+    )
   }
 
-  async #resultOf(operation: Operation, given: WriteOptions): Promise<OperationResult> {
+  async #writeForResult(operation: Operation, given: WriteOptions): Promise<OperationResult> {
     const result = (await this.#write(operation, given)).results?.[0]
     if (result === undefined) throw resultLost()
     return result
@@ -542,14 +560,14 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   ): Promise<Value | undefined> {
     const { encoding, handle } = this.#view
     const { signal, timeout } = given
-    const options = requestOptionsOf(given)
-    const expiry = setExpiryOf(given) ?? 'keep'
+    const options = parseRequestOptions(given)
+    const expiry = parseSetExpiry(given) ?? 'keep'
     const { timeoutMs = TIMEOUT_MS_DEFAULT } = options
     const endMs = nowMs() + timeoutMs
     for (let conflicts = 1; ; conflicts++) {
       const found = await this.#read(key, options)
       // `close` waits for this call, and `change` may be waiting for `close`.
-      const next = await within(change(await this.#valueOf(found)), timeoutMs, closedError, handle.closing)
+      const next = await within(change(await this.#decodeValue(found)), timeoutMs, closedError, handle.closing)
       if (next === undefined)
         throw invalidArgument('change', 'returned undefined; return the new value, or DELETE to delete the key')
       const value = next === DELETE ? undefined : await encoding.encode('the result of change', next, found?.value)
@@ -565,22 +583,22 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       } catch (error) {
         if (!(error instanceof GoKeyDbError) || error.code !== 'condition_failed') throw error
         if (nowMs() > endMs)
-          throw refusal(
+          throw unchangedError(
             'contended',
-            `others wrote ${quoted(key)} during each of ${conflicts} attempts; nothing was changed. Use incr or a lock for a key that is this busy`,
+            `others wrote ${quoteKey(key)} during each of ${conflicts} attempts; nothing was changed. Use incr or a lock for a key that is this busy`,
             error
           )
       }
-      await sleep(jittered(conflictPauses(conflicts), Math.random()), options.signal)
+      await sleep(withJitter(conflictBackoff(conflicts), Math.random()), options.signal)
     }
   }
 
   #pages(options: ListOptions | undefined, withValues: boolean): AsyncGenerator<readonly StoredEntry[], void> {
     const { handle, database } = this.#view
     const given = checkOptions(options, LIST)
-    const [lower, upper] = [boundOf(given, 'gte', 'gt'), boundOf(given, 'lte', 'lt')]
+    const [lower, upper] = [parseBound(given, 'gte', 'gt'), parseBound(given, 'lte', 'lt')]
     const limit =
-      given.limit === undefined || given.limit === Infinity ? Infinity : checkWhole('options.limit', given.limit, 0)
+      given.limit === undefined || given.limit === Infinity ? Infinity : checkInteger('options.limit', given.limit, 0)
     if (given.onLost !== undefined) checkFunction('options.onLost', given.onLost)
     return handle.pages(
       {
@@ -588,30 +606,30 @@ export class Database<Value = string, Input = Value, Key = string> implements As
         prefix: given.prefix === undefined ? undefined : checkPrefix('options.prefix', given.prefix),
         lower,
         upper,
-        reverse: checkFlag('options.reverse', given.reverse),
+        reverse: checkBoolean('options.reverse', given.reverse),
         order: checkChoice('options.order', given.order, ['bytes', 'any']) ?? 'bytes',
         withValues,
         // A node rejects a range whose ends are swapped, and over HTTP an empty end means none.
         limit:
           upper !== undefined && (upper.key.length === 0 || compareBytes(lower?.key ?? '', upper.key) > 0) ? 0 : limit
       },
-      requestOptionsOf(given),
+      parseRequestOptions(given),
       given.onLost
     )
   }
 }
 
 /** Database 0 of a store, with text for keys and values. */
-export const databaseOf = (backend: Backend): Database =>
-  new Database({ handle: new Handle(backend), database: 0, encoding: TEXT, decodeKey: decodeTextKey })
+export const createDatabase = (backend: Backend): Database =>
+  new Database({ handle: new BackendHandle(backend), database: 0, encoding: TEXT, decodeKey: decodeTextKey })
 
-const readOptionsOf = (options: ReadOptions | undefined): RequestOptions =>
-  requestOptionsOf(checkOptions(options, READ))
+const parseReadOptions = (options: ReadOptions | undefined): RequestOptions =>
+  parseRequestOptions(checkOptions(options, READ))
 
-const keysOf = (keys: Iterable<KeyInput>): Bytes[] =>
+const checkKeys = (keys: Iterable<KeyInput>): Bytes[] =>
   checkList('keys', keys).map((key, index) => checkKey(`keys[${index}]`, key))
 
-function boundOf(given: ListOptions, included: 'gte' | 'lte', excluded: 'gt' | 'lt'): Bound | undefined {
+function parseBound(given: ListOptions, included: 'gte' | 'lte', excluded: 'gt' | 'lt'): Bound | undefined {
   if (given[included] !== undefined && given[excluded] !== undefined)
     throw invalidArgument(`options.${included}`, `and options.${excluded} exclude each other`)
   const name = given[included] === undefined ? excluded : included
@@ -624,15 +642,15 @@ function boundOf(given: ListOptions, included: 'gte' | 'lte', excluded: 'gt' | '
  * Calls `call` for each item, in batches. Rejects only after all started calls have settled, so that the error's
  * outcome is accurate.
  */
-async function inRounds<Item, Result>(
+async function runInBatches<Item, Result>(
   items: readonly Item[],
   isWriting: boolean,
   call: (item: Item) => Promise<Result>
 ): Promise<Result[]> {
   const results: Result[] = []
-  for (let at = 0; at < items.length; at += ROUND_KEY_COUNT) {
+  for (let at = 0; at < items.length; at += BATCH_KEY_COUNT) {
     const errors: unknown[] = []
-    for (const settled of await Promise.allSettled(items.slice(at, at + ROUND_KEY_COUNT).map(call))) {
+    for (const settled of await Promise.allSettled(items.slice(at, at + BATCH_KEY_COUNT).map(call))) {
       if (settled.status === 'fulfilled') results.push(settled.value)
       else errors.push(settled.reason)
     }

@@ -1,8 +1,8 @@
 /** How a view turns its values into bytes and back. */
 import { checkValue, describe, invalidArgument, isBytes, mustBe } from './arguments.js'
-import { bytesOf, quoted, textOf } from './bytes.js'
+import { bytesOf, quoteKey, textOf } from './bytes.js'
 import type { Bytes } from './bytes.js'
-import { messageOf, refusal } from './errors.js'
+import { messageOf, unchangedError } from './errors.js'
 import { findDifference, formatPath, keepUnknownFields } from './json-values.js'
 import type { Difference } from './json-values.js'
 import { andThen } from './maybe-promise.js'
@@ -36,8 +36,8 @@ export interface Encoding<Value> {
   decode(stored: Bytes, key: Bytes): MaybePromise<Value>
 }
 
-const invalidValue = (key: Bytes, problem: string, cause?: unknown): Error =>
-  refusal('invalid_value', `the value of ${quoted(key)} ${problem}`, cause)
+const invalidValue = (key: Bytes, reason: string, cause?: unknown): Error =>
+  unchangedError('invalid_value', `the value of ${quoteKey(key)} ${reason}`, cause)
 
 function decodeText(stored: Bytes, key: Bytes): string {
   const text = textOf(stored)
@@ -63,7 +63,7 @@ export const BYTES: Encoding<Uint8Array> = { encode: checkValue, decode: bytesOf
 export function decodeTextKey(stored: Bytes): string {
   const text = textOf(stored)
   if (text === undefined)
-    throw refusal('invalid_value', `the key ${quoted(stored)} is not UTF-8; read it through db.byteKeys()`)
+    throw unchangedError('invalid_value', `the key ${quoteKey(stored)} is not UTF-8; read it through db.byteKeys()`)
   return text
 }
 

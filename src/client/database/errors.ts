@@ -65,7 +65,7 @@ export const isTemporary = (error: unknown): error is GoKeyDbError =>
   error instanceof GoKeyDbError && TEMPORARY_CODES.has(error.code)
 
 /** An error of a call that has changed nothing. */
-export const refusal = (code: ErrorCode, message: string, cause?: unknown): GoKeyDbError =>
+export const unchangedError = (code: ErrorCode, message: string, cause?: unknown): GoKeyDbError =>
   new GoKeyDbError(message, { code, outcome: 'unchanged', cause })
 
 export const abortError = (signal: AbortSignal, outcome: Outcome): GoKeyDbError =>
@@ -75,6 +75,6 @@ export const abortError = (signal: AbortSignal, outcome: Outcome): GoKeyDbError 
     cause: signal.reason
   })
 
-export const closedError = (): GoKeyDbError => refusal('closed', 'the database is closed')
+export const closedError = (): GoKeyDbError => unchangedError('closed', 'the database is closed')
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : 'an unknown error')

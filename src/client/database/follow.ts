@@ -1,6 +1,6 @@
 /** The reconnect loop of watches and subscriptions. */
 import { GoKeyDbError, isTemporary } from './errors.js'
-import { pauseMs, sleep } from './time.js'
+import { backoffMs, sleep } from './time.js'
 
 /** Emitted each time a stream has to fail over to another node. */
 export interface Interruption {
@@ -39,7 +39,7 @@ export async function* follow<Received, Event>(
       reason = error.message
     }
     if (failures === 0 && !isOver()) yield { kind: 'interrupted', reason }
-    await sleep(pauseMs(failures + 1), signal)
+    await sleep(backoffMs(failures + 1), signal)
   }
 }
 
@@ -47,7 +47,7 @@ export async function* follow<Received, Event>(
  * Makes `return` abort the stream. A generator's own `return` waits for the next event, and runs no `finally` before
  * the first.
  */
-export function abortingOnReturn<Event>(
+export function abortOnReturn<Event>(
   events: AsyncGenerator<Event, void>,
   ended: AbortController
 ): AsyncGenerator<Event, void> {

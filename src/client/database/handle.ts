@@ -1,19 +1,19 @@
 import { isWrite } from './backend.js'
-import type { Backend, RequestOptions, ScanRequest, StoredEntry, Transaction, TransactionAnswer } from './backend.js'
-import { abortError, closedError, refusal } from './errors.js'
+import type { Backend, RequestOptions, ScanRequest, StoredEntry, Transaction, TransactionResponse } from './backend.js'
+import { abortError, closedError, unchangedError } from './errors.js'
 import type { GoKeyDbError, Outcome } from './errors.js'
-import { Publisher } from './publisher.js'
+import { MessagePublisher } from './publisher.js'
 import { abortable } from './time.js'
 
 /** The maximum number of keys in one page of a listing. */
 const PAGE_KEY_COUNT = 1000
 
 /** An open backend, which all views of a `Database` share. It tracks the calls that `close` has to wait for. */
-export class Handle {
+export class BackendHandle {
   readonly backend: Backend
   /** The newest `update` of each key, by database and key. */
   readonly updates = new Map<string, Promise<unknown>>()
-  readonly publisher: Publisher
+  readonly publisher: MessagePublisher
   readonly #closing = new AbortController()
   #pendingCount = 0
   #onIdle: (() => void) | undefined
@@ -21,7 +21,7 @@ export class Handle {
 
   constructor(backend: Backend) {
     this.backend = backend
-    this.publisher = new Publisher(backend)
+    this.publisher = new MessagePublisher(backend)
   }
 
   /** Aborts when `close` is called. */
@@ -50,7 +50,7 @@ export class Handle {
     return abortable(send(), signal, (aborted) => abortError(aborted, outcome))
   }
 
-  transact(transaction: Transaction, options: RequestOptions): Promise<TransactionAnswer> {
+  transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse> {
     const outcome = isWrite(transaction) ? 'unknown' : 'unchanged'
     return this.request(options, outcome, () => this.backend.transact(transaction, options))
   }
@@ -72,7 +72,7 @@ export class Handle {
       const next = { ...request, limit, cursor }
       const page = await this.call(() => this.request(options, 'unchanged', () => this.backend.scan(next, options)))
       if (page.lost !== undefined) {
-        const error = refusal('value_lost', page.lost)
+        const error = unchangedError('value_lost', page.lost)
         if (onLost === undefined) throw error
         onLost(error)
       }

@@ -1,7 +1,7 @@
 export * from './public.js'
 export {
   checkChoice,
-  checkFlag,
+  checkBoolean,
   checkFunction,
   checkList,
   checkMs,
@@ -9,7 +9,7 @@ export {
   checkOptions,
   checkSignal,
   checkTimeout,
-  checkWhole,
+  checkInteger,
   invalidArgument,
   mustBe
 } from './arguments.js'
@@ -17,9 +17,9 @@ export * from './backend.js'
 export * from './bytes.js'
 export { followChanges } from './changes.js'
 export type { FollowedEvent } from './changes.js'
-export { databaseOf } from './database.js'
-export { abortError, closedError, isTemporary, messageOf, refusal } from './errors.js'
-export { Handle } from './handle.js'
+export { createDatabase } from './database.js'
+export { abortError, closedError, isTemporary, messageOf, unchangedError } from './errors.js'
+export { BackendHandle } from './handle.js'
 export { STOP_SHARE } from './lease.js'
 export { LOCK_TTL_MS_DEFAULT, LOCK_TTL_MS_MAX, LOCK_TTL_MS_MIN } from './lock.js'
 export { randomId } from './lock-queue.js'

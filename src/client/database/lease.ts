@@ -1,9 +1,9 @@
 /** A key that a client holds by renewing its expiry: a lock, or a place in a lock's queue. */
 import { TIMEOUT_MS_DEFAULT } from './backend.js'
-import type { Backend, Check, Operation, RequestOptions, TransactionAnswer } from './backend.js'
+import type { Backend, Check, Operation, RequestOptions, TransactionResponse } from './backend.js'
 import type { Bytes } from './bytes.js'
 import { GoKeyDbError, messageOf } from './errors.js'
-import { after, nowMs, pauseMs, sleep } from './time.js'
+import { after, nowMs, backoffMs, sleep } from './time.js'
 
 export interface LeaseRequest {
   readonly backend: Pick<Backend, 'transact'>
@@ -27,9 +27,9 @@ const transact = (
   check: Check,
   operation: Operation,
   options: RequestOptions
-): Promise<TransactionAnswer> => backend.transact({ database, checks: [check], operations: [operation] }, options)
+): Promise<TransactionResponse> => backend.transact({ database, checks: [check], operations: [operation] }, options)
 
-function renew(request: LeaseRequest, revision: number, options: RequestOptions): Promise<TransactionAnswer> {
+function renew(request: LeaseRequest, revision: number, options: RequestOptions): Promise<TransactionResponse> {
   const { key, ttlMs } = request
   return transact(request, { key, revision }, { op: 'expire', key, expiry: { kind: 'after', ms: ttlMs } }, options)
 }
@@ -42,20 +42,20 @@ function renew(request: LeaseRequest, revision: number, options: RequestOptions)
 export async function takeLease(request: LeaseRequest): Promise<Lease | number> {
   const { key, value, ttlMs } = request
   let sentMs = nowMs()
-  let answer = await transact(
+  let response = await transact(
     request,
     { key, absent: true },
     { op: 'set', key, value, expiry: { kind: 'after', ms: ttlMs } },
     {}
   )
-  if (answer.kind === 'conflict') return answer.revision
-  const { revision } = answer
+  if (response.kind === 'conflict') return response.revision
+  const { revision } = response
   if (nowMs() - sentMs > ttlMs * RENEW_SHARE) {
     // The response is so late that the key may have expired.
     sentMs = nowMs()
-    answer = await renew(request, revision, {})
+    response = await renew(request, revision, {})
   }
-  return answer.kind === 'conflict' ? answer.revision : new Lease(request, revision, sentMs)
+  return response.kind === 'conflict' ? response.revision : new Lease(request, revision, sentMs)
 }
 
 /** A held key that renews itself until it is released, dropped or lost. */
@@ -93,7 +93,7 @@ export class Lease {
     const { key, ttlMs } = this.#request
     // A holder that has blocked the event loop gets here before the timer of its deadline.
     const isOverdue = nowMs() > this.#deadlineMs
-    const answer = await transact(
+    const response = await transact(
       this.#request,
       { key, revision: this.revision },
       { op: 'delete', key },
@@ -101,7 +101,7 @@ export class Lease {
     ).catch((error: unknown) => {
       if (!isOverdue) throw error
     })
-    return answer?.kind === 'committed'
+    return response?.kind === 'committed'
   }
 
   /** Stops renewing, and lets the key expire. */
@@ -142,7 +142,7 @@ export class Lease {
       } catch (error) {
         if (!(error instanceof GoKeyDbError)) throw error
         this.#lastFailure = error.message
-        await sleep(pauseMs(failures), signal)
+        await sleep(backoffMs(failures), signal)
       }
     }
     return NaN

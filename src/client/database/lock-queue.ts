@@ -3,13 +3,13 @@
  * the lock's own key.
  */
 import type { Backend, StoredEntry } from './backend.js'
-import { bytesOf, quoted } from './bytes.js'
+import { bytesOf, quoteKey } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import { followChanges } from './changes.js'
-import { refusal } from './errors.js'
+import { unchangedError } from './errors.js'
 import { Lease, RENEW_SHARE, takeLease } from './lease.js'
 import type { LeaseRequest } from './lease.js'
-import { after, following, sleep } from './time.js'
+import { after, linkSignals, sleep } from './time.js'
 
 /** The size of the suffix that a waiter's key adds to the lock's key: `:waiting{HASH}:` and an id. */
 export const WAITER_SUFFIX_BYTES = 40
@@ -28,23 +28,23 @@ export interface LockRequest extends LeaseRequest {
  * @returns undefined on timeout or abort
  * @throws {GoKeyDbError} if the cluster does not respond
  */
-export async function takeInTurn(request: LockRequest): Promise<Lease | undefined> {
+export async function acquireInOrder(request: LockRequest): Promise<Lease | undefined> {
   const prefix = queuePrefixOf(request.key)
-  if ((await waitersOf(request, prefix, 1)).length === 0 && !request.signal.aborted) {
+  if ((await listWaiters(request, prefix, 1)).length === 0 && !request.signal.aborted) {
     const taken = await takeLock(request)
     if (taken instanceof Lease) return taken
   }
   if (request.waitMs === 0) return undefined
-  const waiting = following(request.signal)
+  const waiting = linkSignals(request.signal)
   const cancel = after(request.waitMs, () => {
     waiting.abort()
   })
   try {
     // A waiter that was paused for longer than its ttl has lost its place, and takes the last one.
     for (let onWaiting = request.onWaiting; !waiting.signal.aborted; onWaiting = undefined) {
-      const place = await takeLease({ ...request, key: joined(prefix, randomId()) })
+      const place = await takeLease({ ...request, key: appendSuffix(prefix, randomId()) })
       if (!(place instanceof Lease)) continue
-      const turn = following(waiting.signal, place.lost)
+      const turn = linkSignals(waiting.signal, place.lost)
       let lease: Lease | undefined
       try {
         onWaiting?.()
@@ -71,9 +71,9 @@ async function takeLock(request: LockRequest): Promise<Lease | number> {
   const response = await backend.transact({ database, checks: [], operations: [{ op: 'get', key }] }, {})
   const found = response.kind === 'committed' ? response.results?.[0] : undefined
   if (found?.revision === undefined || (found.type === undefined && found.expiresAtMs !== undefined)) return taken
-  throw refusal(
+  throw unchangedError(
     'wrong_type',
-    `the key ${quoted(key)} holds a ${found.type ?? 'value without an expiry'}, not a lock; give the lock a key of its own`
+    `the key ${quoteKey(key)} holds a ${found.type ?? 'value without an expiry'}, not a lock; give the lock a key of its own`
   )
 }
 
@@ -82,7 +82,7 @@ async function awaitTurn(request: LockRequest, prefix: Bytes, ownRevision: numbe
   const isOver = (): boolean => request.signal.aborted
   while (!isOver()) {
     let before: StoredEntry | undefined
-    for (const waiter of await waitersOf(request, prefix, Infinity)) {
+    for (const waiter of await listWaiters(request, prefix, Infinity)) {
       if (waiter.revision < ownRevision && waiter.revision > (before?.revision ?? 0)) before = waiter
     }
     if (before === undefined) break
@@ -96,7 +96,7 @@ async function awaitTurn(request: LockRequest, prefix: Bytes, ownRevision: numbe
   return undefined
 }
 
-async function waitersOf({ backend, database }: LockRequest, prefix: Bytes, count: number): Promise<StoredEntry[]> {
+async function listWaiters({ backend, database }: LockRequest, prefix: Bytes, count: number): Promise<StoredEntry[]> {
   const waiters: StoredEntry[] = []
   const limit = Math.min(count, 10_000)
   let cursor: string | undefined
@@ -117,8 +117,8 @@ async function awaitChange(
   key: Bytes,
   revision: number
 ): Promise<void> {
-  const done = following(signal)
-  let news = following(done.signal)
+  const done = linkSignals(signal)
+  let news = linkSignals(done.signal)
   const listen = async (): Promise<void> => {
     let hasBegun = false
     const request = { database, keys: [key], prefixes: [], withPrevious: false, latestOnly: true }
@@ -135,9 +135,9 @@ async function awaitChange(
       await sleep(Math.min(ttlMs * RENEW_SHARE, READ_AGAIN_MS_MAX), news.signal)
       if (done.signal.aborted) return
       news.abort()
-      news = following(done.signal)
-      const answer = await backend.transact({ database, checks: [{ key, revision }], operations: [] }, {})
-      if (answer.kind === 'conflict') return
+      news = linkSignals(done.signal)
+      const response = await backend.transact({ database, checks: [{ key, revision }], operations: [] }, {})
+      if (response.kind === 'conflict') return
     }
   } finally {
     done.abort()
@@ -150,10 +150,10 @@ async function awaitChange(
  */
 function queuePrefixOf(key: Bytes): Bytes {
   const hash = bytesOf(key).reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193) >>> 0, 0x811c9dc5)
-  return joined(key, `:waiting{${hash.toString(16)}}:`)
+  return appendSuffix(key, `:waiting{${hash.toString(16)}}:`)
 }
 
-const joined = (start: Bytes, end: string): Bytes =>
+const appendSuffix = (start: Bytes, end: string): Bytes =>
   typeof start === 'string' ? start + end : new Uint8Array([...start, ...bytesOf(end)])
 
 /** 16 hex digits. Unlike `randomUUID`, this works in pages without TLS too. */

@@ -1,14 +1,14 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/limits.js'
 import { checkFunction, checkKey, checkMs, checkOptions, checkSignal } from './arguments.js'
-import { quoted } from './bytes.js'
+import { quoteKey } from './bytes.js'
 import { TEXT } from './encodings.js'
-import { abortError, closedError, GoKeyDbError, refusal } from './errors.js'
-import type { Handle } from './handle.js'
+import { abortError, closedError, GoKeyDbError, unchangedError } from './errors.js'
+import type { BackendHandle } from './handle.js'
 import { STOP_SHARE } from './lease.js'
 import type { Lease } from './lease.js'
-import { takeInTurn, WAITER_SUFFIX_BYTES } from './lock-queue.js'
-import { abortable, after, following, onAbort, TIMER_MS_MAX } from './time.js'
+import { acquireInOrder, WAITER_SUFFIX_BYTES } from './lock-queue.js'
+import { abortable, after, linkSignals, onAbort, TIMER_MS_MAX } from './time.js'
 import type { KeyInput } from './types.js'
 
 /** A lock must outlast an election of up to 2 s between two renewals. */
@@ -57,7 +57,7 @@ export class Lock implements AsyncDisposable {
 
   /** @internal */
   constructor(
-    handle: Handle,
+    handle: BackendHandle,
     lease: Lease,
     taken: Pick<Lock, 'key' | 'database'>,
     ttlMs: number,
@@ -113,11 +113,11 @@ export class Lock implements AsyncDisposable {
 }
 
 export const lostError = (key: KeyInput, why: string): GoKeyDbError =>
-  new GoKeyDbError(`the lock ${quoted(key)} is lost: ${why}`, { code: 'lock_lost', outcome: 'unknown' })
+  new GoKeyDbError(`the lock ${quoteKey(key)} is lost: ${why}`, { code: 'lock_lost', outcome: 'unknown' })
 
 /** See `Database.acquire`. */
 export async function acquire(
-  handle: Handle,
+  handle: BackendHandle,
   database: number,
   name: KeyInput,
   options: LockOptions | undefined
@@ -136,11 +136,11 @@ export async function acquire(
   if (onWaiting !== undefined) checkFunction('options.onWaiting', onWaiting)
   const given = checkSignal(rest.signal)
   const errorOf = (): GoKeyDbError => (given?.aborted === true ? abortError(given, 'unchanged') : closedError())
-  const waiting = following(given, handle.closing)
+  const waiting = linkSignals(given, handle.closing)
   const { signal } = waiting
   // The acquisition continues after an abort, so that it can release any key that it has taken.
   const taking = handle.call(async () => {
-    const lease = await takeInTurn({
+    const lease = await acquireInOrder({
       backend: handle.backend,
       database,
       key,
@@ -152,7 +152,7 @@ export async function acquire(
     })
     if (signal.aborted) await lease?.release()
     else if (lease !== undefined) return new Lock(handle, lease, { key, database }, ttlMs, given)
-    throw refusal('lock_busy', `another has the lock ${quoted(key)}, or has waited for it longer`)
+    throw unchangedError('lock_busy', `another has the lock ${quoteKey(key)}, or has waited for it longer`)
   })
   try {
     return await abortable(taking, signal, errorOf)

@@ -1,5 +1,5 @@
 import type { Backend, Message, PublishResult, RequestOptions } from './backend.js'
-import { abortError, GoKeyDbError, isTemporary, messageOf, refusal } from './errors.js'
+import { abortError, GoKeyDbError, isTemporary, messageOf, unchangedError } from './errors.js'
 import type { MaybePromise } from './maybe-promise.js'
 import { afterInput, onAbort } from './time.js'
 
@@ -22,10 +22,10 @@ type Encoded = Pending & { readonly message: Message }
 const isEncoded = (pending: Pending): pending is Encoded => !(pending.message instanceof Promise)
 
 /**
- * Queues and batches the published messages of one `Handle`. One batch is sent at a time, which keeps their order
+ * Queues and batches the published messages of one `BackendHandle`. One batch is sent at a time, which keeps their order
  * through retries, and lets a burst share requests.
  */
-export class Publisher {
+export class MessagePublisher {
   readonly #backend: Backend
   /** Unsent messages, in call order. */
   readonly #waiting = new Set<Pending>()
@@ -47,7 +47,9 @@ export class Publisher {
       let stopListening = (): void => {}
       const stopTimer = afterInput(timeoutMs ?? Infinity, () => {
         if (this.#waiting.has(pending))
-          settle(refusal('overloaded', 'the message waited behind earlier ones until its timeout, and was not sent'))
+          settle(
+            unchangedError('overloaded', 'the message waited behind earlier ones until its timeout, and was not sent')
+          )
       })
       const settle = (result: number | Error): void => {
         this.#waiting.delete(pending)
@@ -95,7 +97,10 @@ export class Publisher {
       } catch (error) {
         for (const { settle } of batch) settle(error as Error)
         if (!isTemporary(error) || ++failureCount < FAILURE_COUNT_MAX) continue
-        const unsent = refusal(error.code, `the message was not sent, because earlier ones failed: ${messageOf(error)}`)
+        const unsent = unchangedError(
+          error.code,
+          `the message was not sent, because earlier ones failed: ${messageOf(error)}`
+        )
         for (const { settle } of this.#waiting) settle(unsent)
       }
     }

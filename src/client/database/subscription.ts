@@ -2,9 +2,9 @@
 import { checkEach, checkKey, checkOptions, checkSignal, invalidArgument } from './arguments.js'
 import type { Backend, ChannelEvent, SubscribeRequest } from './backend.js'
 import { closedError } from './errors.js'
-import { abortingOnReturn, follow } from './follow.js'
+import { abortOnReturn, follow } from './follow.js'
 import type { Interruption } from './follow.js'
-import { following, onAbort } from './time.js'
+import { linkSignals, onAbort } from './time.js'
 import type { SubscribeOptions, SubscriptionEvent } from './types.js'
 import type { View } from './view.js'
 
@@ -46,7 +46,7 @@ export class Subscription<Value = string, Key = string>
     this.ready.catch(() => {
       this.#ended.abort()
     })
-    this.#events = abortingOnReturn(this.#read(begun), this.#ended)
+    this.#events = abortOnReturn(this.#read(begun), this.#ended)
   }
 
   /** The events. They can be read only once. */
@@ -68,7 +68,7 @@ export class Subscription<Value = string, Key = string>
     if (channels.length + patterns.length === 0)
       throw invalidArgument('options.channel', 'and options.pattern name nothing to subscribe to')
     if (handle.closing.aborted) throw closedError()
-    const { signal } = following(this.#ended.signal, checkSignal(given.signal), handle.closing)
+    const { signal } = linkSignals(this.#ended.signal, checkSignal(given.signal), handle.closing)
     const source = followMessages(handle.backend, { channels, patterns }, signal)
     onAbort(signal, () => {
       this.#ended.abort()

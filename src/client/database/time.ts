@@ -1,5 +1,5 @@
 /** Timers and signals, in every runtime. */
-import { doubling, jittered } from '../../base/backoff.js'
+import { exponentialDelays, withJitter } from '../../base/backoff.js'
 
 // Taken at the import, so that a test's fake timers, which come later, stop neither requests nor renewals.
 const { setTimeout, clearTimeout, performance, Date } = globalThis
@@ -69,7 +69,7 @@ export function onAbort(signal: AbortSignal | undefined, listener: () => void): 
 }
 
 /** A controller that also aborts when one of the signals does, with that one's reason. */
-export function following(...signals: ReadonlyArray<AbortSignal | undefined>): AbortController {
+export function linkSignals(...signals: ReadonlyArray<AbortSignal | undefined>): AbortController {
   const controller = new AbortController()
   for (const signal of signals) {
     const stop = onAbort(signal, () => {
@@ -137,7 +137,7 @@ export function within<Result>(
 }
 
 /** The retry backoff in ms, sized for an election, which takes 0.1 to 2 s. */
-const pauses = doubling(50, 1000)
+const backoff = exponentialDelays(50, 1000)
 
 /** The backoff after `failureCount` failures, in ms, with jitter so that clients do not retry in step. */
-export const pauseMs = (failureCount: number): number => jittered(pauses(failureCount), Math.random())
+export const backoffMs = (failureCount: number): number => withJitter(backoff(failureCount), Math.random())

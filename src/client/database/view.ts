@@ -1,21 +1,21 @@
-import { invalidArgument, checkKey, checkNotUndefined, checkWhole, mustBe } from './arguments.js'
+import { invalidArgument, checkKey, checkNotUndefined, checkInteger, mustBe } from './arguments.js'
 import type { Check, OperationResult, StoredEntry } from './backend.js'
-import { quoted } from './bytes.js'
+import { quoteKey } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import type { Encoding } from './encodings.js'
-import { GoKeyDbError, refusal } from './errors.js'
-import type { Handle } from './handle.js'
+import { GoKeyDbError, unchangedError } from './errors.js'
+import type { BackendHandle } from './handle.js'
 import type { CollectionEntry, CollectionType, Entry, FenceOptions } from './types.js'
 
 /** A database number with the encodings of its keys and values. */
 export interface View<Value, Key> {
-  readonly handle: Handle
+  readonly handle: BackendHandle
   readonly database: number
   readonly encoding: Encoding<Value>
   readonly decodeKey: (stored: Bytes) => Key
 }
 
-export const entryOf = async <Value, Key>(
+export const decodeEntry = async <Value, Key>(
   { encoding, decodeKey }: View<Value, Key>,
   { key, value = '', type, revision, expiresAtMs: expiresAt }: StoredEntry
 ): Promise<Entry<Value, Key> | CollectionEntry<Key>> =>
@@ -24,9 +24,9 @@ export const entryOf = async <Value, Key>(
     : { key: decodeKey(key), value: undefined, type, revision, expiresAt }
 
 export const wrongType = (key: Bytes, type: CollectionType): GoKeyDbError =>
-  refusal(
+  unchangedError(
     'wrong_type',
-    `the key ${quoted(key)} holds a ${type}, not a plain value; read it with a Redis client, or with POST /v1/commands`
+    `the key ${quoteKey(key)} holds a ${type}, not a plain value; read it with a Redis client, or with POST /v1/commands`
   )
 
 /** The check that makes a write depend on a lock, if it has one. It comes before all others. */
@@ -38,11 +38,11 @@ export function fenceChecks(database: number, given: FenceOptions): Check[] {
   const key = checkKey('options.fence.key', fence.key)
   if (fence.database !== database)
     throw invalidArgument('options.fence', `is a lock of another database; take it in database ${database}`)
-  return [{ key, revision: checkWhole('options.fence.token', fence.token, 1) }]
+  return [{ key, revision: checkInteger('options.fence.token', fence.token, 1) }]
 }
 
 export const fenceError = (key: Bytes): GoKeyDbError =>
-  refusal('lock_lost', `the lock ${quoted(key)} is no longer held; nothing was changed`)
+  unchangedError('lock_lost', `the lock ${quoteKey(key)} is no longer held; nothing was changed`)
 
 export const resultLost = (
   why = 'it had to be sent again, and the cluster has not kept its result',
@@ -51,7 +51,7 @@ export const resultLost = (
   new GoKeyDbError(`the write has taken effect once, but ${why}`, { code: 'result_lost', outcome: 'committed', cause })
 
 /** The result of an `add`, in the type of its amount. */
-export function sumOf({ value = '' }: OperationResult, by: unknown): number | bigint {
+export function decodeSum({ value = '' }: OperationResult, by: unknown): number | bigint {
   const sum = BigInt(typeof value === 'string' ? value : String.fromCharCode(...value))
   if (typeof by === 'bigint') return sum
   if (!Number.isSafeInteger(Number(sum))) throw resultLost(`a number cannot hold the sum ${sum}; add a bigint instead`)

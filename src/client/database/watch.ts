@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import {
   checkEach,
-  checkFlag,
+  checkBoolean,
   checkKey,
   checkOptions,
   checkPrefix,
@@ -13,10 +13,10 @@ import type { StoredChange, WatchRequest } from './backend.js'
 import { followChanges } from './changes.js'
 import type { FollowedEvent } from './changes.js'
 import { closedError } from './errors.js'
-import { abortingOnReturn } from './follow.js'
-import { following, onAbort } from './time.js'
+import { abortOnReturn } from './follow.js'
+import { linkSignals, onAbort } from './time.js'
 import type { WatchEvent, WatchOptions } from './types.js'
-import { entryOf } from './view.js'
+import { decodeEntry } from './view.js'
 import type { View } from './view.js'
 
 /**
@@ -41,7 +41,7 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
     this.ready.catch(() => {
       this.#ended.abort()
     })
-    this.#events = abortingOnReturn(this.#read(begun), this.#ended)
+    this.#events = abortOnReturn(this.#read(begun), this.#ended)
   }
 
   /** The position to pass as `since` to a later watch, so that it misses no event that the loop has not finished. */
@@ -63,9 +63,9 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
   async #begin(options: WatchOptions | undefined): Promise<Begun> {
     const { handle, database } = this.#view
     const given = checkOptions(options, ['key', 'prefix', 'since', 'previous', 'latest', 'signal'])
-    const request = requestOf(database, given)
+    const request = buildRequest(database, given)
     if (handle.closing.aborted) throw closedError()
-    const { signal } = following(this.#ended.signal, checkSignal(given.signal), handle.closing)
+    const { signal } = linkSignals(this.#ended.signal, checkSignal(given.signal), handle.closing)
     onAbort(signal, () => {
       this.#ended.abort()
     })
@@ -96,7 +96,7 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
         const position = event.kind === 'reset' ? 'start' : event.position
         const changes = event.kind === 'changes' ? event.changes : []
         for (const [index, change] of changes.entries()) {
-          const decoded = await this.#eventOf(change, index === changes.length - 1 ? position : undefined)
+          const decoded = await this.#decodeEvent(change, index === changes.length - 1 ? position : undefined)
           if (signal.aborted) return
           yield decoded
         }
@@ -110,12 +110,12 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
     }
   }
 
-  async #eventOf(change: StoredChange, position: string | undefined): Promise<WatchEvent<Value, Key>> {
+  async #decodeEvent(change: StoredChange, position: string | undefined): Promise<WatchEvent<Value, Key>> {
     const { encoding, decodeKey } = this.#view
     const { kind, key, revision } = change
     const previous = change.previous === undefined ? undefined : await encoding.decode(change.previous, key)
     if (kind === 'set') {
-      const entry = await entryOf(this.#view, change)
+      const entry = await decodeEntry(this.#view, change)
       return entry.type === undefined
         ? { ...entry, type: kind, previous, position }
         : { ...entry, type: 'collection', collectionType: entry.type, previous, position }
@@ -130,7 +130,7 @@ interface Begun {
   readonly first: IteratorResult<FollowedEvent, void> | undefined
 }
 
-function requestOf(database: number, { key, prefix, since, previous, latest }: WatchOptions): WatchRequest {
+function buildRequest(database: number, { key, prefix, since, previous, latest }: WatchOptions): WatchRequest {
   const keys = checkEach('options.key', key, checkKey)
   const prefixes = checkEach('options.prefix', key === undefined ? (prefix ?? '') : prefix, checkPrefix)
   if (keys.length + prefixes.length === 0)
@@ -142,7 +142,7 @@ function requestOf(database: number, { key, prefix, since, previous, latest }: W
     keys,
     prefixes,
     since,
-    withPrevious: checkFlag('options.previous', previous),
-    latestOnly: checkFlag('options.latest', latest)
+    withPrevious: checkBoolean('options.previous', previous),
+    latestOnly: checkBoolean('options.latest', latest)
   }
 }

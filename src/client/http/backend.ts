@@ -1,4 +1,4 @@
-import { GoKeyDbError, isTemporary, onAbort, refusal } from '../database/index.js'
+import { GoKeyDbError, isTemporary, onAbort, unchangedError } from '../database/index.js'
 import type {
   Backend,
   Bytes,
@@ -12,16 +12,25 @@ import type {
   StoreEvent,
   SubscribeRequest,
   Transaction,
-  TransactionAnswer,
+  TransactionResponse,
   WatchRequest
 } from '../database/index.js'
-import type { Answer } from './exchange.js'
-import { Nodes } from './nodes.js'
-import type { NodesOptions, Request } from './nodes.js'
-import { errorIn, isObject, unexpectedAnswer } from './failures.js'
+import type { BufferedResponse } from './exchange.js'
+import { NodePool } from './nodes.js'
+import type { NodePoolOptions, Request } from './nodes.js'
+import { parseError, isObject, unexpectedResponse } from './failures.js'
 import type { JsonObject } from './failures.js'
-import { Joiner } from './joiner.js'
-import { bytesIn, bytesJson, changeIn, entryIn, numberIn, objectsIn, parseObject, queryOf } from './json.js'
+import { RequestBatcher } from './joiner.js'
+import {
+  readBytes,
+  bytesJson,
+  parseChange,
+  parseEntry,
+  readNumber,
+  readObjects,
+  parseObject,
+  encodeQuery
+} from './json.js'
 import type { QueryField } from './json.js'
 import { ServerEventParser } from './server-events.js'
 import type { ServerEvent } from './server-events.js'
@@ -54,22 +63,22 @@ const browserStreams = new Set<Request>()
  */
 export class HttpBackend implements Backend {
   /** Exposed for requests that the `Backend` interface does not cover. */
-  readonly nodes: Nodes
-  readonly #joiner: Joiner
+  readonly nodes: NodePool
+  readonly #batcher: RequestBatcher
 
   /** @throws {GoKeyDbError} if an option is wrong */
-  constructor(options: NodesOptions) {
-    this.nodes = new Nodes(options)
-    this.#joiner = new Joiner(this.nodes)
+  constructor(options: NodePoolOptions) {
+    this.nodes = new NodePool(options)
+    this.#batcher = new RequestBatcher(this.nodes)
   }
 
-  transact(transaction: Transaction, options: RequestOptions = {}): Promise<TransactionAnswer> {
-    return this.#joiner.transact(transaction, options)
+  transact(transaction: Transaction, options: RequestOptions = {}): Promise<TransactionResponse> {
+    return this.#batcher.transact(transaction, options)
   }
 
   async scan(request: ScanRequest, options: RequestOptions = {}): Promise<Page> {
     const { lower, upper } = request
-    const query = queryOf([
+    const query = encodeQuery([
       ['db', request.database],
       ['prefix', request.prefix],
       [lower?.isIncluded === false ? 'after' : 'from', lower?.key],
@@ -83,7 +92,7 @@ export class HttpBackend implements Backend {
     ])
     let page: JsonObject | undefined
     try {
-      page = await this.#ask({ method: 'GET', path: `/v1/kv?${query}`, effect: 'read' }, options)
+      page = await this.#request({ method: 'GET', path: `/v1/kv?${query}`, effect: 'read' }, options)
     } catch (error) {
       if (!(error instanceof GoKeyDbError) || error.code !== 'value_lost') throw error
       const behind = isObject(error.cause) ? error.cause['cursor'] : undefined
@@ -91,18 +100,21 @@ export class HttpBackend implements Backend {
       return { entries: [], cursor: behind, lost: error.message }
     }
     const cursor = page?.['cursor']
-    return { entries: objectsIn(page, 'keys').map(entryIn), cursor: typeof cursor === 'string' ? cursor : undefined }
+    return {
+      entries: readObjects(page, 'keys').map(parseEntry),
+      cursor: typeof cursor === 'string' ? cursor : undefined
+    }
   }
 
   async clear(database: number, prefix: Bytes, options: RequestOptions = {}): Promise<number> {
-    const path = `/v1/kv?${queryOf([['db', database], prefix.length === 0 ? ['all', 1] : ['prefix', prefix]])}`
+    const path = `/v1/kv?${encodeQuery([['db', database], prefix.length === 0 ? ['all', 1] : ['prefix', prefix]])}`
     const deadlineMs = Math.min(options.timeoutMs ?? Infinity, CLEAR_DEADLINE_MS)
-    return numberIn(await this.#ask({ method: 'DELETE', path, effect: 'once', deadlineMs }, options), 'deleted')
+    return readNumber(await this.#request({ method: 'DELETE', path, effect: 'once', deadlineMs }, options), 'deleted')
   }
 
   async count(database: number, options: RequestOptions = {}): Promise<number> {
-    return numberIn(
-      await this.#ask({ method: 'GET', path: `/v1/databases/${database}`, effect: 'read' }, options),
+    return readNumber(
+      await this.#request({ method: 'GET', path: `/v1/databases/${database}`, effect: 'read' }, options),
       'keys'
     )
   }
@@ -111,16 +123,16 @@ export class HttpBackend implements Backend {
     let position = request.since
     /** The error with which the node ended the watch. The response ends after it. */
     let ending: Error | undefined
-    for await (const events of this.#events(watchRequestOf(request), MARK_MS_MAX, signal)) {
+    for await (const events of this.#events(buildWatchRequest(request), MARK_MS_MAX, signal)) {
       for (const { name, id, data } of events) {
         const body = parseObject(data)
         if (name === 'reset') yield { kind: 'reset' }
         else if (name === 'message')
-          yield { kind: 'changes', changes: objectsIn(body, 'changes').map(changeIn), position: id }
+          yield { kind: 'changes', changes: readObjects(body, 'changes').map(parseChange), position: id }
         else if (id !== undefined && (name !== 'ended' || id !== position))
           yield { kind: name === 'current' ? 'current' : 'mark', position: id }
         position = id ?? position
-        ending ??= errorIn(body)
+        ending ??= parseError(body)
       }
     }
     if (ending !== undefined) throw ending
@@ -134,24 +146,25 @@ export class HttpBackend implements Backend {
       }))
     })
     let results: ReadonlyArray<number | GoKeyDbError> = []
-    const failureIn = (answer: Answer): GoKeyDbError | undefined => {
-      results = objectsIn(parseObject(answer.body), 'results').map(
-        (each) => errorIn(each) ?? numberIn(each, 'receivers')
+    const findFailure = (response: BufferedResponse): GoKeyDbError | undefined => {
+      results = readObjects(parseObject(response.body), 'results').map(
+        (each) => parseError(each) ?? readNumber(each, 'receivers')
       )
-      if (results.length !== messages.length) return unexpectedAnswer('its results do not match the request', 'unknown')
-      const refusals = results.filter(isTemporary).filter(({ outcome }) => outcome === 'unchanged')
-      return refusals.length === results.length ? refusals[0] : undefined
+      if (results.length !== messages.length)
+        return unexpectedResponse('its results do not match the request', 'unknown')
+      const rejections = results.filter(isTemporary).filter(({ outcome }) => outcome === 'unchanged')
+      return rejections.length === results.length ? rejections[0] : undefined
     }
     const headers = { 'content-type': 'application/json' }
-    await this.nodes.ask(
-      { method: 'POST', path: '/v1/publish/batch', headers, body, effect: 'once', failureIn },
+    await this.nodes.request(
+      { method: 'POST', path: '/v1/publish/batch', headers, body, effect: 'once', findFailure },
       options
     )
     return results
   }
 
   async *subscribe({ channels, patterns }: SubscribeRequest, signal: AbortSignal): AsyncGenerator<ChannelEvent, void> {
-    const request = streamRequestOf('/v1/subscribe', CONFIRM_MS_MAX, [
+    const request = buildStreamRequest('/v1/subscribe', CONFIRM_MS_MAX, [
       ...channels.map((channel): QueryField => ['channel', channel]),
       ...patterns.map((pattern): QueryField => ['pattern', pattern])
     ])
@@ -159,10 +172,14 @@ export class HttpBackend implements Backend {
     for await (const events of this.#events(request, KEEP_ALIVE_MS_MAX, signal)) {
       for (const { name, data } of events) {
         const body = parseObject(data) ?? {}
-        const [channel, pattern, value] = [bytesIn(body, 'channel'), bytesIn(body, 'pattern'), bytesIn(body, 'value')]
+        const [channel, pattern, value] = [
+          readBytes(body, 'channel'),
+          readBytes(body, 'pattern'),
+          readBytes(body, 'value')
+        ]
         if (name === 'subscribed' || name === 'gap') yield { kind: name }
         else if (channel !== undefined && value !== undefined) yield { kind: 'message', channel, pattern, value }
-        ending ??= errorIn(body)
+        ending ??= parseError(body)
       }
     }
     if (ending !== undefined) throw ending
@@ -172,7 +189,7 @@ export class HttpBackend implements Backend {
   async *#events(request: Request, intervalMs: number, signal: AbortSignal): AsyncGenerator<ServerEvent[], void> {
     const isCounted = IS_BROWSER && this.nodes.current.url.startsWith('http:')
     if (isCounted && browserStreams.size >= BROWSER_STREAM_COUNT_MAX)
-      throw refusal(
+      throw unchangedError(
         'client_limited',
         `a browser has connections for only ${BROWSER_STREAM_COUNT_MAX} watches and subscriptions; give one of them several keys, prefixes or channels`
       )
@@ -211,14 +228,14 @@ export class HttpBackend implements Backend {
     return Promise.resolve()
   }
 
-  async #ask(request: Request, options: RequestOptions): Promise<JsonObject | undefined> {
-    return parseObject((await this.nodes.ask(request, options)).body)
+  async #request(request: Request, options: RequestOptions): Promise<JsonObject | undefined> {
+    return parseObject((await this.nodes.request(request, options)).body)
   }
 }
 
-function watchRequestOf({ database, keys, prefixes, since, withPrevious, latestOnly }: WatchRequest): Request {
+function buildWatchRequest({ database, keys, prefixes, since, withPrevious, latestOnly }: WatchRequest): Request {
   // The response begins only with its first event, which comes at once unless the watch continues an earlier one.
-  return streamRequestOf('/v1/watch', since === undefined ? 0 : MARK_MS_MAX, [
+  return buildStreamRequest('/v1/watch', since === undefined ? 0 : MARK_MS_MAX, [
     ['db', database],
     ...keys.map((key): QueryField => ['key', key]),
     ...prefixes.map((prefix): QueryField => ['prefix', prefix]),
@@ -228,8 +245,8 @@ function watchRequestOf({ database, keys, prefixes, since, withPrevious, latestO
   ])
 }
 
-function streamRequestOf(path: string, waitMs: number, fields: readonly QueryField[]): Request {
-  const form = queryOf(fields)
+function buildStreamRequest(path: string, waitMs: number, fields: readonly QueryField[]): Request {
+  const form = encodeQuery(fields)
   return {
     ...(form.length > QUERY_BYTES_MAX
       ? { method: 'POST', path, body: form }

@@ -1,16 +1,16 @@
 import {
   abortError,
-  checkFlag,
+  checkBoolean,
   checkFunction,
   checkList,
   checkOptions,
   checkSignal,
   checkTimeout,
-  databaseOf,
+  createDatabase,
   GoKeyDbError,
   invalidArgument,
   mustBe,
-  refusal
+  unchangedError
 } from '../database/index.js'
 import type { Database } from '../database/index.js'
 import { HttpBackend } from './backend.js'
@@ -69,13 +69,13 @@ export async function connect(
     throw invalidArgument('options.certificate', 'must be an object with cert and key, as strings or bytes')
   if (ca !== undefined && !isPem(ca)) throw invalidArgument('options.ca', 'must be a string or bytes')
   const backend = new HttpBackend({
-    urls: textsOf(urls),
+    urls: checkUrls(urls),
     token,
     fetch,
     certificate,
     ca,
     timeoutMs: checkTimeout(given.timeout),
-    discover: checkFlag('options.discover', given.discover ?? true)
+    discover: checkBoolean('options.discover', given.discover ?? true)
   })
   try {
     await backend.members({ signal })
@@ -83,21 +83,21 @@ export async function connect(
     await backend.close()
     throw signal?.aborted === true ? abortError(signal, 'unchanged') : withAdvice(error)
   }
-  return databaseOf(backend)
+  return createDatabase(backend)
 }
 
 /** At the start, a failure to connect is most likely a mistake in the arguments. */
 function withAdvice(error: unknown): unknown {
   if (!(error instanceof GoKeyDbError) || error.code !== 'unreachable') return error
   const advice = 'check that a node runs there, and that this is its port for clients, not the one for other nodes'
-  return refusal(error.code, `${error.message}; ${advice}`, error.cause)
+  return unchangedError(error.code, `${error.message}; ${advice}`, error.cause)
 }
 
 const isPem = (given: unknown): boolean => typeof given === 'string' || ArrayBuffer.isView(given)
 
 const textOfUrl = (given: unknown): unknown => (isObject(given) ? (given['href'] ?? given) : given)
 
-function textsOf(urls: unknown): string[] {
+function checkUrls(urls: unknown): string[] {
   const one = textOfUrl(urls)
   if (typeof one === 'string') return [one]
   if (!Array.isArray(urls)) throw mustBe('urls', 'an address, or an array of addresses', urls)

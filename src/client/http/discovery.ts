@@ -6,7 +6,7 @@ const isLocal = (url: string): boolean =>
   /^(127\.[\d.]+|0\.0\.0\.0|\[::1?]|\[::ffff:7f\w\w:\w+]|(.*\.)?localhost\.?)$/.test(new URL(url).hostname)
 
 /** `http://HOST:PORT` or `https://HOST:PORT`. Undefined if the text is anything else, or has more. */
-export function originOf(text: unknown): string | undefined {
+export function parseOrigin(text: unknown): string | undefined {
   const url = typeof text === 'string' && URL.canParse(text) ? new URL(text) : undefined
   return url !== undefined && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/` ? url.origin : undefined
 }
@@ -22,6 +22,6 @@ export function learnedUrls(members: readonly JsonObject[], reporterUrl: string,
   const needsTls = [reporterUrl, ...given].some((url) => url.startsWith('https:'))
   return members
     .filter((member) => isAdmitted(member) && member['health'] !== 'left')
-    .flatMap(({ http }) => originOf(http) ?? [])
+    .flatMap(({ http }) => parseOrigin(http) ?? [])
     .filter((url) => (!needsTls || url.startsWith('https:')) && (isLocal(reporterUrl) || !isLocal(url)))
 }

@@ -1,21 +1,21 @@
 import { afterInput, nowMs, onAbort } from '../database/index.js'
-import { errorIn, retryAfterMs, unexpectedAnswer, unreachable } from './failures.js'
+import { parseError, retryAfterMs, unexpectedResponse, unreachable } from './failures.js'
 import { parseObject } from './json.js'
 import type { Incoming, Outgoing, Sender } from './send.js'
 
 /** The largest response is a page of a few MiB, which JSON's escapes can make six times as long. */
-export const ANSWER_BYTES_MAX = 64 * 1024 * 1024
+export const RESPONSE_BYTES_MAX = 64 * 1024 * 1024
 /** The statuses with which a proxy reports that it cannot reach a node. */
 const PROXY_STATUSES: readonly number[] = [502, 503, 504]
 
-export interface Answer extends Omit<Incoming, 'body'> {
+export interface BufferedResponse extends Omit<Incoming, 'body'> {
   readonly body: Uint8Array
-  /** From `Nodes.ask`: whether an earlier attempt at this write may have taken effect. */
+  /** From `NodePool.requestLeave`: whether an earlier attempt at this write may have taken effect. */
   readonly isInDoubt?: boolean
 }
 
 /** One request to one node. It fails if the node is silent for too long while it is waited for. */
-export class Exchange {
+export class HttpExchange {
   readonly url: string
   /** The idle timeout, in ms. */
   silenceMsMax: number
@@ -72,34 +72,35 @@ export class Exchange {
 
   /**
    * Reads the complete response.
-   * @param answerCodes the codes of errors that are returned, not thrown
+   * @param allowedErrorCodes the codes of errors that are returned, not thrown
    */
-  async read(answerCodes: readonly string[] = []): Promise<Answer> {
+  async read(allowedErrorCodes: readonly string[] = []): Promise<BufferedResponse> {
     const chunks: Uint8Array[] = []
     let sizeBytes = 0
     for await (const chunk of this.chunks()) {
       sizeBytes += chunk.length
-      if (sizeBytes > ANSWER_BYTES_MAX)
-        throw unexpectedAnswer(`more than ${ANSWER_BYTES_MAX} bytes from ${this.url}`, 'unknown')
+      if (sizeBytes > RESPONSE_BYTES_MAX)
+        throw unexpectedResponse(`more than ${RESPONSE_BYTES_MAX} bytes from ${this.url}`, 'unknown')
       chunks.push(chunk)
     }
     const body = new Uint8Array(sizeBytes)
     for (const chunk of chunks.reverse()) body.set(chunk, (sizeBytes -= chunk.length))
-    const answer = { ...(this.#incoming as Incoming), body }
-    const { status } = answer
-    if (status >= 200 && status < 300) return answer
-    const error = errorIn(parseObject(body))
-    if (error !== undefined && answerCodes.includes(error.code)) return answer
+    const response = { ...(this.#incoming as Incoming), body }
+    const { status } = response
+    if (status >= 200 && status < 300) return response
+    const error = parseError(parseObject(body))
+    if (error !== undefined && allowedErrorCodes.includes(error.code)) return response
     // With statuses other than 429, `Retry-After` is a guess, and a full second is longer than most elections.
-    if (error !== undefined && status === 429) retryAfterMs.set(error, 1000 * Number(answer.header('retry-after')) || 0)
+    if (error !== undefined && status === 429)
+      retryAfterMs.set(error, 1000 * Number(response.header('retry-after')) || 0)
     if (error !== undefined) throw error
     if (PROXY_STATUSES.includes(status)) throw unreachable(this.url, new Error(`HTTP ${status}`), true)
-    throw unexpectedAnswer(`HTTP ${status} from ${this.url}`, status < 500 ? 'unchanged' : 'unknown')
+    throw unexpectedResponse(`HTTP ${status} from ${this.url}`, status < 500 ? 'unchanged' : 'unknown')
   }
 
   /** Throws the error of a response whose status should have been 200. */
-  async refuse(): Promise<never> {
-    throw unexpectedAnswer(`HTTP ${(await this.read()).status} from ${this.url}`, 'unknown')
+  async throwError(): Promise<never> {
+    throw unexpectedResponse(`HTTP ${(await this.read()).status} from ${this.url}`, 'unknown')
   }
 
   #checkSilence(): void {

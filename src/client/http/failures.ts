@@ -1,5 +1,5 @@
 /** Request errors, and the retry policy. */
-import { GoKeyDbError, isTemporary, nowMs, pauseMs, TIMEOUT_MS_MAX } from '../database/index.js'
+import { GoKeyDbError, isTemporary, nowMs, backoffMs, TIMEOUT_MS_MAX } from '../database/index.js'
 import type { ErrorCode, Outcome } from '../database/index.js'
 
 /** An attempt gets a third of the timeout, and at most this, so that a frozen node leaves time for others. */
@@ -15,7 +15,7 @@ export type Effect = 'read' | 'repeatable' | 'once'
 export const retryAfterMs = new WeakMap<GoKeyDbError, number>()
 
 /** Tracks the attempts of one call, and decides whether and when to retry. */
-export class Attempts {
+export class RetryTracker {
   readonly timeoutMs: number
   /** The deadline that a node is given for one attempt, in ms. */
   readonly attemptMs: number
@@ -51,14 +51,17 @@ export class Attempts {
    * wrong.
    * @returns the pause before the next attempt in ms, which is 0 within a round, or undefined if there is no next one
    */
-  failed(error: GoKeyDbError, nodes: { readonly count: number; readonly hasAnswered: boolean }): number | undefined {
+  recordFailure(
+    error: GoKeyDbError,
+    nodes: { readonly count: number; readonly hasResponded: boolean }
+  ): number | undefined {
     this.note(error)
     const rounds = ++this.#failureCount / nodes.count
     const isRoundOver = Number.isInteger(rounds)
     const leftMs = this.endMs - nowMs()
-    const isHopeless = this.#isInDoubt ? this.#effect === 'once' : isRoundOver && !nodes.hasAnswered
+    const isHopeless = this.#isInDoubt ? this.#effect === 'once' : isRoundOver && !nodes.hasResponded
     if (!isTemporary(error) || isHopeless || leftMs <= 0) return undefined
-    return isRoundOver ? Math.min(leftMs, (retryAfterMs.get(error) ?? 0) + pauseMs(rounds)) : 0
+    return isRoundOver ? Math.min(leftMs, (retryAfterMs.get(error) ?? 0) + backoffMs(rounds)) : 0
   }
 
   /** The final error of the call, over all attempts. */
@@ -84,7 +87,7 @@ export const isObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** The error that a node has put under `error` in a response, or undefined if there is none. */
-export function errorIn(body: JsonObject | undefined): GoKeyDbError | undefined {
+export function parseError(body: JsonObject | undefined): GoKeyDbError | undefined {
   const { code, message, outcome } = isObject(body?.['error']) ? body['error'] : {}
   if (typeof code !== 'string' || typeof message !== 'string') return undefined
   return new GoKeyDbError(message, {
@@ -94,7 +97,7 @@ export function errorIn(body: JsonObject | undefined): GoKeyDbError | undefined 
   })
 }
 
-export const unexpectedAnswer = (what: string, outcome: Outcome): GoKeyDbError =>
+export const unexpectedResponse = (what: string, outcome: Outcome): GoKeyDbError =>
   new GoKeyDbError(`the response is not from a GoKeyDB node (${what}); check the address`, {
     code: 'unexpected_response',
     outcome
@@ -104,8 +107,8 @@ export const unexpectedAnswer = (what: string, outcome: Outcome): GoKeyDbError =
 export function unreachable(url: string, cause: unknown, mayHaveArrived: boolean): GoKeyDbError {
   const { code, message = 'an unknown error' } = (isObject(cause) ? cause : {}) as { code?: unknown; message?: string }
   const name = typeof code === 'string' ? code : undefined
-  const tlsProblem = mayHaveArrived ? undefined : tlsProblemOf(url, name ?? '', message)
-  if (tlsProblem !== undefined) return new GoKeyDbError(tlsProblem, { code: 'tls_failed', outcome: 'unchanged', cause })
+  const tlsError = mayHaveArrived ? undefined : explainTlsError(url, name ?? '', message)
+  if (tlsError !== undefined) return new GoKeyDbError(tlsError, { code: 'tls_failed', outcome: 'unchanged', cause })
   return new GoKeyDbError(`no response from ${url} (${name ?? message})`, {
     code: 'unreachable',
     outcome: mayHaveArrived ? 'unknown' : 'unchanged',
@@ -114,14 +117,14 @@ export function unreachable(url: string, cause: unknown, mayHaveArrived: boolean
 }
 
 /** Why no TLS connection to `url` came about, and what to do. Undefined if the error of Node.js has another reason. */
-export function tlsProblemOf(url: string, code: string, message: string): string | undefined {
-  const refused = `the certificate of ${url} is not trusted (${message.split(';')[0]?.trim() ?? ''})`
+export function explainTlsError(url: string, code: string, message: string): string | undefined {
+  const rejected = `the certificate of ${url} is not trusted (${message.split(';')[0]?.trim() ?? ''})`
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
-    return `${refused}; use a name or address that it lists, or give the node a certificate for this one`
+    return `${rejected}; use a name or address that it lists, or give the node a certificate for this one`
   if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID')
-    return `${refused}; give the node a new one, or check this machine's clock`
+    return `${rejected}; give the node a new one, or check this machine's clock`
   if (/^(CERT_|UNABLE_TO_|INVALID_(CA|PURPOSE)$)|SELF_SIGNED/.test(code)) {
-    return `${refused}; set NODE_EXTRA_CA_CERTS to the PEM file with that certificate, or with that of its authority; a program can give it as the option ca`
+    return `${rejected}; set NODE_EXTRA_CA_CERTS to the PEM file with that certificate, or with that of its authority; a program can give it as the option ca`
   }
   return /wrong version number|packet length too long/.test(message)
     ? `${url} does not speak TLS; use http://, or set network.tls on that node`

@@ -17,11 +17,11 @@ import {
   TIMEOUT_MS_MAX,
   wallMs
 } from '../database/index.js'
-import type { RequestOptions, Transaction, TransactionAnswer } from '../database/index.js'
-import type { Nodes } from './nodes.js'
-import { ANSWER_BYTES_MAX } from './exchange.js'
-import { Attempts, unexpectedAnswer, unreachable } from './failures.js'
-import { numberIn, parseObject, stepJson, transactionAnswerIn } from './json.js'
+import type { RequestOptions, Transaction, TransactionResponse } from '../database/index.js'
+import type { NodePool } from './nodes.js'
+import { RESPONSE_BYTES_MAX } from './exchange.js'
+import { RetryTracker, unexpectedResponse, unreachable } from './failures.js'
+import { readNumber, parseObject, stepJson, parseTransactionResponse } from './json.js'
 
 /** A node takes 1,000 transactions in a request. With fewer, it works on one request while the next is written. */
 const REQUEST_CALL_COUNT_MAX = 500
@@ -32,7 +32,7 @@ const REQUEST_LENGTH_MAX = 256 * 1024
  */
 const REQUEST_COUNT_MAX = 64
 /** The maximum number of calls in flight. By default, a node accepts 10,000 from all its clients together. */
-const BEGUN_COUNT_MAX = 2000
+const IN_FLIGHT_COUNT_MAX = 2000
 const BEGUN_LENGTH_MAX = 8 * 1024 * 1024
 /** The minimum interval between two sweeps for timed-out calls, in ms. */
 const SWEEP_MS_MIN = 20
@@ -43,13 +43,13 @@ interface Call {
   json: string
   readonly length: number
   /** The idempotency slots of the write's bucket. Undefined for a read. */
-  readonly slots: Slots | undefined
-  readonly attempts: Attempts
+  readonly slots: SlotPool | undefined
+  readonly attempts: RetryTracker
   /** Calls of one lane can share a request. Lower ones are sent first. Odd ones are local reads. */
   readonly lane: number
   /** Whether the call has the default timeout, which does not run while the queue advances. */
-  readonly isPatient: boolean
-  readonly resolve: (answer: TransactionAnswer) => void
+  readonly hasDefaultTimeout: boolean
+  readonly resolve: (response: TransactionResponse) => void
   readonly reject: (error: GoKeyDbError) => void
   stopListening: (() => void) | undefined
   hasBegun: boolean
@@ -57,16 +57,16 @@ interface Call {
   wallEndMs: number
   slot: number
   /** The request in flight that carries this call. */
-  flight: Flight | undefined
+  flight: InFlightRequest | undefined
 }
 
 /** The idempotency slots of one bucket. They are reused last in, first out, so that the cluster keeps few records. */
-interface Slots {
+interface SlotPool {
   readonly free: number[]
   count: number
 }
 
-interface Flight {
+interface InFlightRequest {
   readonly url: string
   /** The number of calls that still wait for this request. */
   openCount: number
@@ -86,16 +86,16 @@ interface Lane {
  * Batches the transactions of one session into requests. Each call has its own result, deadline and signal, and is
  * retried individually.
  */
-export class Joiner {
-  readonly #nodes: Nodes
+export class RequestBatcher {
+  readonly #nodes: NodePool
   readonly #session = randomId()
   readonly #pending = new Set<Call>()
   readonly #lanes = new Map<number, Lane>()
-  readonly #slotsByBucket: Slots[] = []
+  readonly #slotsByBucket: SlotPool[] = []
   #sequence = 0
   #requestCount = 0
-  #begunCount = 0
-  #begunLength = 0
+  #inFlightCount = 0
+  #inFlightLength = 0
   /** When the queue last moved. Infinity until the tick of its first call is over, however long that takes. */
   #movedAtMs = Infinity
   #isFlushDue = false
@@ -104,22 +104,22 @@ export class Joiner {
   /** Functions that cancel the backoff timers. */
   readonly #pauses = new Set<() => void>()
 
-  constructor(nodes: Nodes) {
+  constructor(nodes: NodePool) {
     this.#nodes = nodes
   }
 
-  transact(transaction: Transaction, { timeoutMs, signal, consistency }: RequestOptions): Promise<TransactionAnswer> {
+  transact(transaction: Transaction, { timeoutMs, signal, consistency }: RequestOptions): Promise<TransactionResponse> {
     return new Promise((resolve, reject) => {
       const writes = isWrite(transaction)
-      const attempts = new Attempts(writes ? 'repeatable' : 'read', timeoutMs ?? this.#nodes.timeoutMs)
-      const json = jsonOf(transaction)
+      const attempts = new RetryTracker(writes ? 'repeatable' : 'read', timeoutMs ?? this.#nodes.timeoutMs)
+      const json = encodeTransaction(transaction)
       const call: Call = {
         json,
         length: json.length,
         slots: writes ? this.#slotsOf(transaction) : undefined,
         attempts,
         lane: 2 * (32 - Math.clz32(attempts.attemptMs)) + Number(!writes && consistency === 'local'),
-        isPatient: timeoutMs === undefined,
+        hasDefaultTimeout: timeoutMs === undefined,
         resolve,
         reject,
         stopListening: undefined,
@@ -135,12 +135,12 @@ export class Joiner {
       this.#flushSoon()
       if (signal !== undefined)
         call.stopListening = onAbort(signal, () => {
-          this.#giveUp(call, abortError(signal, writes && call.hasBegun ? 'unknown' : 'unchanged'))
+          this.#abandon(call, abortError(signal, writes && call.hasBegun ? 'unknown' : 'unchanged'))
         })
     })
   }
 
-  #slotsOf({ database, operations: [first] }: Transaction): Slots {
+  #slotsOf({ database, operations: [first] }: Transaction): SlotPool {
     const bucket = database === 0 ? bucketOf(bytesOf(first?.key ?? '')) : databaseBucket(database)
     return (this.#slotsByBucket[bucket] ??= { free: [], count: 0 })
   }
@@ -191,9 +191,9 @@ export class Joiner {
 
   /** @returns false if too many calls have begun */
   #begin(call: Call, wallNow: number): boolean {
-    if (this.#begunCount >= BEGUN_COUNT_MAX || this.#begunLength >= BEGUN_LENGTH_MAX) return false
-    this.#begunCount++
-    this.#begunLength += call.length
+    if (this.#inFlightCount >= IN_FLIGHT_COUNT_MAX || this.#inFlightLength >= BEGUN_LENGTH_MAX) return false
+    this.#inFlightCount++
+    this.#inFlightLength += call.length
     call.hasBegun = true
     if (call.slots !== undefined) {
       call.wallEndMs = wallNow + TIMEOUT_MS_MAX
@@ -206,7 +206,7 @@ export class Joiner {
   async #send(calls: readonly Call[]): Promise<void> {
     const nodes = this.#nodes
     const node = nodes.current
-    const flight: Flight = { url: node.url, openCount: calls.length, abandoned: new AbortController() }
+    const flight: InFlightRequest = { url: node.url, openCount: calls.length, abandoned: new AbortController() }
     const { signal } = flight.abandoned
     let attemptMs = Infinity
     for (const call of calls) {
@@ -222,7 +222,7 @@ export class Joiner {
     } as const
     const fail = (failures: ReadonlyArray<readonly [Call, GoKeyDbError]>): void => {
       const temporary = failures.find(([, error]) => isTemporary(error))
-      if (temporary !== undefined) nodes.failed(node, temporary[1])
+      if (temporary !== undefined) nodes.recordFailure(node, temporary[1])
       this.#retry(failures)
     }
     const sentMs = nowMs()
@@ -235,21 +235,21 @@ export class Joiner {
         const lines = decoder.decode(chunk, { stream: true }).split('\n')
         lines[0] = rest + (lines[0] as string)
         rest = lines.pop() as string
-        if (rest.length > ANSWER_BYTES_MAX) throw unexpectedAnswer('a line without an end', 'unknown')
+        if (rest.length > RESPONSE_BYTES_MAX) throw unexpectedResponse('a line without an end', 'unknown')
         const openCount = flight.openCount
-        const failures = this.#answer(lines, calls, flight)
+        const failures = this.#resolveCalls(lines, calls, flight)
         if (openCount - flight.openCount > failures.length) {
           this.#movedAtMs = nowMs()
-          nodes.succeeded(node)
+          nodes.recordSuccess(node)
         }
         fail(failures)
       }
-      if (rest !== '' && !rest.startsWith('{')) throw unexpectedAnswer('it is not JSON', 'unknown')
+      if (rest !== '' && !rest.startsWith('{')) throw unexpectedResponse('it is not JSON', 'unknown')
       if (flight.openCount > 0) throw unreachable(node.url, new Error('its response is not complete'), true)
     } catch (cause) {
-      if (signal.aborted) nodes.abandoned(node, sentMs)
+      if (signal.aborted) nodes.recordAbandoned(node, sentMs)
       const error = errorOf(cause)
-      fail(calls.filter((call) => call.flight === flight).map((call) => [land(call), error]))
+      fail(calls.filter((call) => call.flight === flight).map((call) => [detachCall(call), error]))
     } finally {
       this.#requestCount--
       this.#flushSoon()
@@ -257,17 +257,21 @@ export class Joiner {
   }
 
   /** Resolves calls from these response lines. @returns the failed calls */
-  #answer(lines: readonly string[], calls: readonly Call[], flight: Flight): Array<[Call, GoKeyDbError]> {
+  #resolveCalls(
+    lines: readonly string[],
+    calls: readonly Call[],
+    flight: InFlightRequest
+  ): Array<[Call, GoKeyDbError]> {
     const failures: Array<[Call, GoKeyDbError]> = []
-    const answers = lines.filter((line) => line !== '').map((line) => parseObject(line) ?? {})
+    const responses = lines.filter((line) => line !== '').map((line) => parseObject(line) ?? {})
     // A malformed response must throw before any call is detached from the request.
-    const answered = answers.map((json) => calls[numberIn(json, 'index')])
-    for (const [index, json] of answers.entries()) {
-      const call = answered[index]
+    const responded = responses.map((json) => calls[readNumber(json, 'index')])
+    for (const [index, json] of responses.entries()) {
+      const call = responded[index]
       if (call?.flight !== flight) continue
-      land(call)
+      detachCall(call)
       try {
-        call.resolve(transactionAnswerIn(json))
+        call.resolve(parseTransactionResponse(json))
         this.#settle(call)
       } catch (error) {
         failures.push([call, errorOf(error)])
@@ -281,8 +285,8 @@ export class Joiner {
     const paused: Call[] = []
     let shortestMs = Infinity
     for (const [call, error] of failures) {
-      const pauseMs = call.attempts.failed(error, this.#nodes)
-      if (pauseMs === undefined) this.#giveUp(call, call.attempts.error(this.#nodes.count))
+      const pauseMs = call.attempts.recordFailure(error, this.#nodes)
+      if (pauseMs === undefined) this.#abandon(call, call.attempts.error(this.#nodes.count))
       else if (pauseMs === 0) this.#laneOf(call).again.push(call)
       else {
         paused.push(call)
@@ -303,11 +307,11 @@ export class Joiner {
   #isLive(call: Call, now: number): boolean {
     if (!this.#pending.has(call)) return false
     const { attempts, flight } = call
-    if (call.isPatient && !call.hasBegun)
+    if (call.hasDefaultTimeout && !call.hasBegun)
       attempts.endMs = Math.max(attempts.endMs, Math.min(this.#movedAtMs, now) + attempts.timeoutMs)
     if (now < attempts.endMs) return true
     if (flight !== undefined) attempts.note(unreachable(flight.url, new Error('the time is over'), true))
-    this.#giveUp(call, attempts.error(this.#nodes.count))
+    this.#abandon(call, attempts.error(this.#nodes.count))
     return false
   }
 
@@ -324,9 +328,9 @@ export class Joiner {
     })
   }
 
-  #giveUp(call: Call, error: GoKeyDbError): void {
+  #abandon(call: Call, error: GoKeyDbError): void {
     const { flight } = call
-    land(call)
+    detachCall(call)
     if (flight?.openCount === 0) flight.abandoned.abort()
     call.reject(error)
     this.#settle(call)
@@ -340,8 +344,8 @@ export class Joiner {
     if (!this.#pending.delete(call)) return
     call.stopListening?.()
     if (call.hasBegun) {
-      this.#begunCount--
-      this.#begunLength -= call.length
+      this.#inFlightCount--
+      this.#inFlightLength -= call.length
       call.slots?.free.push(call.slot)
       this.#flushSoon()
     }
@@ -355,22 +359,22 @@ export class Joiner {
 }
 
 /** Detaches a call from its request. */
-function land(call: Call): Call {
+function detachCall(call: Call): Call {
   if (call.flight !== undefined) call.flight.openCount--
   call.flight = undefined
   return call
 }
 
 const errorOf = (error: unknown): GoKeyDbError =>
-  error instanceof GoKeyDbError ? error : unexpectedAnswer(messageOf(error), 'unknown')
+  error instanceof GoKeyDbError ? error : unexpectedResponse(messageOf(error), 'unknown')
 
 /** Escapes can make text six times as long, which no request has space for. Base64 always fits. */
-function jsonOf(transaction: Transaction, mayBeText = true): string {
+function encodeTransaction(transaction: Transaction, mayBeText = true): string {
   const { database, checks, operations } = transaction
   const json = JSON.stringify({
     db: database === 0 ? undefined : database,
     checks: checks.length === 0 ? undefined : checks.map((check) => stepJson(check, mayBeText)),
     operations: operations.map((operation) => stepJson(operation, mayBeText))
   })
-  return mayBeText && json.length > TRANSACTION_SIZE_BYTES_MAX ? jsonOf(transaction, false) : json
+  return mayBeText && json.length > TRANSACTION_SIZE_BYTES_MAX ? encodeTransaction(transaction, false) : json
 }

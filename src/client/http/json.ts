@@ -1,7 +1,7 @@
 /** The forms of keys, values and transactions in JSON and in URLs (`/openapi.json`). */
 import { bytesOf, textOf } from '../database/index.js'
-import type { Bytes, Check, Operation, StoredChange, StoredEntry, TransactionAnswer } from '../database/index.js'
-import { errorIn, isObject, unexpectedAnswer } from './failures.js'
+import type { Bytes, Check, Operation, StoredChange, StoredEntry, TransactionResponse } from '../database/index.js'
+import { parseError, isObject, unexpectedResponse } from './failures.js'
 import type { JsonObject } from './failures.js'
 
 /** Undefined unless the text is a JSON object. */
@@ -15,13 +15,13 @@ export function parseObject(given: Bytes): JsonObject | undefined {
 }
 
 /** Bytes are converted in chunks, because a function call takes a limited number of arguments. */
-const PIECE_BYTES = 8192
+const CHUNK_BYTES = 8192
 
 /** One character for each byte. */
 function latin1Of(bytes: Uint8Array): string {
   let text = ''
-  for (let at = 0; at < bytes.length; at += PIECE_BYTES)
-    text += String.fromCharCode.apply(undefined, bytes.subarray(at, at + PIECE_BYTES) as unknown as number[])
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
+    text += String.fromCharCode.apply(undefined, bytes.subarray(at, at + CHUNK_BYTES) as unknown as number[])
   return text
 }
 
@@ -34,7 +34,7 @@ function fromBase64(base64: string): Uint8Array {
   const bytes = new Uint8Array(Math.floor((3 * digitCount) / 4))
   for (let at = 0, size = 0, bits = 0, bitCount = 0; at < digitCount; at++) {
     const digit = DIGIT_VALUES[base64.charCodeAt(at)] ?? -1
-    if (digit < 0) throw unexpectedAnswer('bytes that are not in base64', 'unknown')
+    if (digit < 0) throw unexpectedResponse('bytes that are not in base64', 'unknown')
     bits = ((bits << 6) | digit) & 0xffff
     bitCount += 6
     if (bitCount >= 8) bytes[size++] = bits >> (bitCount -= 8)
@@ -62,7 +62,7 @@ function putBytes(json: Record<string, unknown>, field: BytesField, bytes: Bytes
 export const bytesJson = (field: BytesField, bytes: Bytes | undefined): JsonObject =>
   bytes === undefined ? {} : putBytes({}, field, bytes)
 
-export function bytesIn(object: JsonObject, field: BytesField): Bytes | undefined {
+export function readBytes(object: JsonObject, field: BytesField): Bytes | undefined {
   const text = object[field]
   if (typeof text !== 'string') return undefined
   return object[ENCODING_FIELDS[field]] === 'base64' ? fromBase64(text) : text
@@ -81,21 +81,21 @@ export function stepJson(step: Check | Operation, mayBeText = true): JsonObject 
   return json
 }
 
-const typeIn = ({ type }: JsonObject): Pick<StoredEntry, 'type'> | undefined =>
+const readType = ({ type }: JsonObject): Pick<StoredEntry, 'type'> | undefined =>
   type === undefined ? undefined : { type: type as StoredEntry['type'] }
 
-export const entryIn = (json: JsonObject): StoredEntry => ({
-  key: bytesIn(json, 'key') ?? '',
-  revision: numberIn(json, 'revision'),
-  value: bytesIn(json, 'value'),
-  ...typeIn(json),
+export const parseEntry = (json: JsonObject): StoredEntry => ({
+  key: readBytes(json, 'key') ?? '',
+  revision: readNumber(json, 'revision'),
+  value: readBytes(json, 'value'),
+  ...readType(json),
   expiresAtMs: json['expiresAt'] as number | undefined
 })
 
-export const changeIn = (json: JsonObject): StoredChange => ({
-  ...entryIn(json),
+export const parseChange = (json: JsonObject): StoredChange => ({
+  ...parseEntry(json),
   kind: json['kind'] as StoredChange['kind'],
-  previous: bytesIn(json, 'previous'),
+  previous: readBytes(json, 'previous'),
   isPreviousOmitted: json['previousOmitted'] === true || undefined,
   buckets: json['buckets'] as StoredChange['buckets']
 })
@@ -104,47 +104,47 @@ export const changeIn = (json: JsonObject): StoredChange => ({
  * Parses the response of `/v1/batch`, or a line of `/v1/transactions`.
  * @throws {GoKeyDbError} its error, unless a check failed
  */
-export function transactionAnswerIn(json: JsonObject): TransactionAnswer {
+export function parseTransactionResponse(json: JsonObject): TransactionResponse {
   const { error } = json
   if (isObject(error) && error['code'] === 'condition_failed')
-    return { kind: 'conflict', check: numberIn(json, 'check'), revision: numberIn(json, 'revision') }
-  if (error !== undefined) throw errorIn(json) ?? unexpectedAnswer('its error has no code', 'unknown')
+    return { kind: 'conflict', check: readNumber(json, 'check'), revision: readNumber(json, 'revision') }
+  if (error !== undefined) throw parseError(json) ?? unexpectedResponse('its error has no code', 'unknown')
   const results =
     json['results'] === undefined
       ? undefined
-      : objectsIn(json, 'results').map((result) => ({
-          value: bytesIn(result, 'value'),
-          ...typeIn(result),
+      : readObjects(json, 'results').map((result) => ({
+          value: readBytes(result, 'value'),
+          ...readType(result),
           revision: result['revision'] as number | undefined,
           expiresAtMs: result['expiresAt'] as number | undefined,
           deleted: result['deleted'] as boolean | undefined
         }))
-  return { kind: 'committed', revision: numberIn(json, 'revision'), results }
+  return { kind: 'committed', revision: readNumber(json, 'revision'), results }
 }
 
 /** @throws {GoKeyDbError} if the field is no number */
-export function numberIn(object: JsonObject | undefined, field: string): number {
+export function readNumber(object: JsonObject | undefined, field: string): number {
   const value = object?.[field]
-  if (typeof value !== 'number') throw unexpectedAnswer(`it has no "${field}"`, 'unknown')
+  if (typeof value !== 'number') throw unexpectedResponse(`it has no "${field}"`, 'unknown')
   return value
 }
 
 /** @throws {GoKeyDbError} if the field is no list of objects */
-export function objectsIn(object: JsonObject | undefined, field: string): readonly JsonObject[] {
+export function readObjects(object: JsonObject | undefined, field: string): readonly JsonObject[] {
   const value = object?.[field]
-  if (!Array.isArray(value) || !value.every(isObject)) throw unexpectedAnswer(`it has no "${field}"`, 'unknown')
+  if (!Array.isArray(value) || !value.every(isObject)) throw unexpectedResponse(`it has no "${field}"`, 'unknown')
   return value
 }
 
 export type QueryField = readonly [name: string, value: Bytes | number | undefined]
 
 /** A query or a form. Fields without a value are left out. */
-export const queryOf = (fields: readonly QueryField[]): string =>
+export const encodeQuery = (fields: readonly QueryField[]): string =>
   fields
     .flatMap(([name, value]) =>
-      value === undefined ? [] : [`${name}=${typeof value === 'number' ? value : percentEncoded(value)}`]
+      value === undefined ? [] : [`${name}=${typeof value === 'number' ? value : percentEncode(value)}`]
     )
     .join('&')
 
-const percentEncoded = (bytes: Bytes): string =>
+const percentEncode = (bytes: Bytes): string =>
   latin1Of(bytesOf(bytes)).replace(/[^\w.~-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`)

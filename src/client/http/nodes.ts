@@ -1,4 +1,4 @@
-import { Backoff, doubling } from '../../base/backoff.js'
+import { Backoff, exponentialDelays } from '../../base/backoff.js'
 import {
   GoKeyDbError,
   invalidArgument,
@@ -10,13 +10,13 @@ import {
   within
 } from '../database/index.js'
 import type { RequestOptions } from '../database/index.js'
-import { isAdmitted, learnedUrls, originOf } from './discovery.js'
-import { Exchange } from './exchange.js'
-import type { Answer } from './exchange.js'
-import { Attempts, unreachable } from './failures.js'
+import { isAdmitted, learnedUrls, parseOrigin } from './discovery.js'
+import { HttpExchange } from './exchange.js'
+import type { BufferedResponse } from './exchange.js'
+import { RetryTracker, unreachable } from './failures.js'
 import type { Effect, JsonObject } from './failures.js'
-import { objectsIn, parseObject } from './json.js'
-import { senderOf } from './send.js'
+import { readObjects, parseObject } from './json.js'
+import { createSender } from './send.js'
 import type { Incoming, Outgoing, Sender, SenderOptions } from './send.js'
 
 /** A node responds by its deadline. The client times out after this multiple of the deadline. */
@@ -26,7 +26,7 @@ const FROZEN_MS_MIN = 1000
 /** A request that its caller aborts after fewer ms says nothing about its node. */
 const SLOW_MS_MIN = 50
 /** How long an unresponsive node is skipped, in ms. */
-const avoidances = doubling(2000, 60_000)
+const avoidances = exponentialDelays(2000, 60_000)
 /**
  * The first request after this many ms refreshes the member list. The next constant applies after a node has failed.
  */
@@ -34,7 +34,7 @@ const LEARN_EVERY_MS = 30_000
 const LEARN_EVERY_MS_MIN = 1000
 const MEMBERS = { method: 'GET', path: '/v1/members', effect: 'read', deadlineMs: 'none' } as const
 
-export interface NodesOptions extends SenderOptions {
+export interface NodePoolOptions extends SenderOptions {
   /** At least one `http://HOST:PORT` or `https://HOST:PORT`, of nodes of one cluster. */
   readonly urls: readonly string[]
   /** The access token, or a function that is called before each request. */
@@ -48,9 +48,9 @@ export interface NodesOptions extends SenderOptions {
 export interface Request extends Outgoing {
   readonly effect: Effect
   /** The codes of errors that are returned as responses, not thrown. */
-  readonly answerCodes?: readonly string[]
+  readonly allowedErrorCodes?: readonly string[]
   /** Finds an error in a successful response, with which the attempt then fails. */
-  readonly failureIn?: (answer: Answer) => GoKeyDbError | undefined
+  readonly findFailure?: (response: BufferedResponse) => GoKeyDbError | undefined
   /** For how long the node may hold the request back on purpose, in ms. */
   readonly waitMs?: number
   /** The deadline that the node is given, in ms. Default: a third of the time. `none` is for a route without one. */
@@ -66,7 +66,7 @@ export interface Node {
   readonly url: string
   readonly avoidance: Backoff
   /** The node's watches and subscriptions, which are ended when another request finds it frozen. */
-  readonly streams: Set<Exchange>
+  readonly streams: Set<HttpExchange>
   /** When the node last listed the members, which for a learned address also shows that it leads to this cluster. */
   learnedAtMs: number
   learning: Promise<void> | undefined
@@ -83,10 +83,10 @@ const nodeAt = (url: string): Node => ({
 })
 
 /** The nodes of one cluster. Requests go to one of them until it fails, and then to the next that is not avoided. */
-export class Nodes {
+export class NodePool {
   readonly timeoutMs: number
   readonly #given: readonly string[]
-  readonly #token: NodesOptions['token']
+  readonly #token: NodePoolOptions['token']
   readonly #discovers: boolean
   readonly #sender: Sender
   /** The configured nodes, then the discovered ones. */
@@ -97,15 +97,15 @@ export class Nodes {
   /** How many nodes have failed since the last success. */
   #failureCount = 0
   #succeededAtMs = -Infinity
-  #hasAnswered = false
+  #hasResponded = false
   #closing = new AbortController()
 
   /** @throws {GoKeyDbError} if an option is wrong */
-  constructor({ urls, token, timeoutMs = TIMEOUT_MS_DEFAULT, discover = false, ...options }: NodesOptions) {
+  constructor({ urls, token, timeoutMs = TIMEOUT_MS_DEFAULT, discover = false, ...options }: NodePoolOptions) {
     if (urls.length === 0) throw invalidArgument('urls', 'must have the address of at least one node')
     const origins = urls.map((url, index) => {
       // The address is not quoted, because it may have a password.
-      const origin = originOf(url)
+      const origin = parseOrigin(url)
       if (origin !== undefined) return origin
       throw invalidArgument(`urls[${index}]`, 'must be http://HOST:PORT or https://HOST:PORT, without a path or a user')
     })
@@ -115,15 +115,15 @@ export class Nodes {
     this.#token = token === undefined || typeof token === 'function' ? token : checkToken(token)
     this.timeoutMs = timeoutMs
     this.#discovers = discover
-    this.#sender = senderOf(options)
+    this.#sender = createSender(options)
   }
 
   get count(): number {
     return this.#nodes.length
   }
 
-  get hasAnswered(): boolean {
-    return this.#hasAnswered
+  get hasResponded(): boolean {
+    return this.#hasResponded
   }
 
   /** The node for the next request. */
@@ -135,12 +135,12 @@ export class Nodes {
    * Sends a request, with retries and failover.
    * @throws {GoKeyDbError} if the request is rejected, on timeout, or at once if no node has ever been reached
    */
-  ask(request: Request, options: RequestOptions = {}): Promise<Answer> {
+  request(request: Request, options: RequestOptions = {}): Promise<BufferedResponse> {
     return this.#failOver(request, options, async (node, { attemptMs, isInDoubt }) => {
-      const answer = await (await this.open(node, request, attemptMs, options.signal)).read(request.answerCodes)
-      const failure = request.failureIn?.(answer)
+      const response = await (await this.open(node, request, attemptMs, options.signal)).read(request.allowedErrorCodes)
+      const failure = request.findFailure?.(response)
       if (failure !== undefined) throw failure
-      return { ...answer, isInDoubt }
+      return { ...response, isInDoubt }
     })
   }
 
@@ -150,7 +150,7 @@ export class Nodes {
   }
 
   /**
-   * Like `ask`, for a streaming response. It fails if the node is silent for `silenceMs`. If the node ends it, the next
+   * Like `request`, for a streaming response. It fails if the node is silent for `silenceMs`. If the node ends it, the next
    * request goes to another.
    */
   async *stream(request: Request, silenceMs: number, signal: AbortSignal): AsyncGenerator<Uint8Array, void> {
@@ -163,7 +163,7 @@ export class Nodes {
       yield* exchange.chunks()
       this.#moveOn(node)
     } catch (error) {
-      if (!signal.aborted && isTemporary(error)) this.failed(node, error)
+      if (!signal.aborted && isTemporary(error)) this.recordFailure(node, error)
       throw error
     } finally {
       node.streams.delete(exchange)
@@ -178,13 +178,13 @@ export class Nodes {
   async sendOnce(request: Outgoing, signal: AbortSignal): Promise<Incoming> {
     return this.#sender.send(
       this.#current.url,
-      { ...request, headers: await this.#headersOf(request, this.#current) },
+      { ...request, headers: await this.#buildHeaders(request, this.#current) },
       signal
     )
   }
 
   /**
-   * Makes one attempt, up to the response headers. Report its end with `succeeded` or `failed`.
+   * Makes one attempt, up to the response headers. Report its end with `recordSuccess` or `recordFailure`.
    * @param status the expected status; with any other, the response's error is thrown
    */
   async open(
@@ -193,7 +193,7 @@ export class Nodes {
     attemptMs: number,
     signal?: AbortSignal,
     status?: number
-  ): Promise<Exchange> {
+  ): Promise<HttpExchange> {
     if (this.#discovers && nowMs() > node.learnedAtMs + LEARN_EVERY_MS) {
       node.learning ??= this.#learn(node, attemptMs)
       if (this.#given.includes(node.url)) node.learning.catch(() => false)
@@ -202,27 +202,27 @@ export class Nodes {
     return this.#send(node, request, attemptMs, signal, status)
   }
 
-  succeeded(node: Node): void {
+  recordSuccess(node: Node): void {
     this.#failureCount = 0
     this.#succeededAtMs = nowMs()
     node.avoidance.reset()
   }
 
   /** Records a failed attempt. @param error must be temporary */
-  failed(node: Node, error: GoKeyDbError): void {
+  recordFailure(node: Node, error: GoKeyDbError): void {
     const now = nowMs()
     node.hasFailed = true
-    const isMute = error.code === 'unreachable' || error.code === 'tls_failed'
+    const isUnresponsive = error.code === 'unreachable' || error.code === 'tls_failed'
     // Requests that fail together count once.
-    if (isMute && now >= node.avoidance.untilMs) node.avoidance.failed(now)
-    if (isMute && !this.#given.includes(node.url)) node.learnedAtMs = -Infinity // another node may reuse the address
+    if (isUnresponsive && now >= node.avoidance.untilMs) node.avoidance.recordFailure(now)
+    if (isUnresponsive && !this.#given.includes(node.url)) node.learnedAtMs = -Infinity // another node may reuse the address
     this.#moveOn(node)
   }
 
   /**
    * Records an aborted request, so that callers who always abort before the timeout also fail over from a frozen node.
    */
-  abandoned(node: Node, sentMs: number): void {
+  recordAbandoned(node: Node, sentMs: number): void {
     if (this.#succeededAtMs < sentMs && nowMs() - sentMs >= SLOW_MS_MIN) this.#moveOn(node)
   }
 
@@ -233,8 +233,8 @@ export class Nodes {
     const at = this.#nodes.indexOf(node)
     const others = [...this.#nodes.slice(at + 1), ...this.#nodes.slice(0, Math.max(0, at))]
     // Once all others have failed too, an avoided node is tried again.
-    const isChoosy = ++this.#failureCount <= this.#nodes.length
-    const next = others.find(({ avoidance }) => !isChoosy || now >= avoidance.untilMs) ?? others[0] ?? node
+    const skipsAvoided = ++this.#failureCount <= this.#nodes.length
+    const next = others.find(({ avoidance }) => !skipsAvoided || now >= avoidance.untilMs) ?? others[0] ?? node
     if (now > next.learnedAtMs + LEARN_EVERY_MS_MIN) next.learnedAtMs = -Infinity
     this.#current = next
   }
@@ -249,9 +249,9 @@ export class Nodes {
   async #failOver<Result>(
     { effect, waitMs = 0, lane }: Request,
     { signal, timeoutMs = this.timeoutMs }: RequestOptions,
-    attempt: (node: Node, attempts: Attempts) => Promise<Result>
+    attempt: (node: Node, attempts: RetryTracker) => Promise<Result>
   ): Promise<Result> {
-    const attempts = new Attempts(effect, timeoutMs)
+    const attempts = new RetryTracker(effect, timeoutMs)
     attempts.endMs += waitMs
     for (;;) {
       signal?.throwIfAborted()
@@ -260,14 +260,14 @@ export class Nodes {
       const sentMs = nowMs()
       try {
         const result = await attempt(node, attempts)
-        this.succeeded(node)
+        this.recordSuccess(node)
         return result
       } catch (error) {
-        if (signal?.aborted === true) this.abandoned(node, sentMs)
+        if (signal?.aborted === true) this.recordAbandoned(node, sentMs)
         signal?.throwIfAborted()
         if (!(error instanceof GoKeyDbError)) throw error
-        if (isTemporary(error)) this.failed(node, error)
-        const pauseMs = attempts.failed(error, this)
+        if (isTemporary(error)) this.recordFailure(node, error)
+        const pauseMs = attempts.recordFailure(error, this)
         if (pauseMs === undefined) throw attempts.error(this.count)
         if (pauseMs > 0) await sleep(pauseMs, signal)
       }
@@ -280,25 +280,25 @@ export class Nodes {
     attemptMs: number,
     signal?: AbortSignal,
     status?: number
-  ): Promise<Exchange> {
+  ): Promise<HttpExchange> {
     const { method, body, waitMs = 0, deadlineMs = attemptMs } = request
     const query = deadlineMs === 'none' ? '' : `${request.path.includes('?') ? '&' : '?'}timeout=${deadlineMs}`
-    const headers = await this.#headersOf(request, node)
+    const headers = await this.#buildHeaders(request, node)
     signal?.throwIfAborted()
     const silenceMs = waitMs + (deadlineMs === 'none' ? attemptMs : deadlineMs) * SILENCE_FACTOR
-    const exchange = new Exchange(node.url, silenceMs, () => {
+    const exchange = new HttpExchange(node.url, silenceMs, () => {
       if (silenceMs >= FROZEN_MS_MIN) for (const stream of node.streams) stream.abort('it is silent')
     })
     const found = await exchange.send(this.#sender, { method, path: request.path + query, headers, body }, signal)
-    this.#hasAnswered = true
-    return status === undefined || found === status ? exchange : exchange.refuse()
+    this.#hasResponded = true
+    return status === undefined || found === status ? exchange : exchange.throwError()
   }
 
-  async #headersOf({ headers }: Outgoing, { url }: Node): Promise<Outgoing['headers']> {
+  async #buildHeaders({ headers }: Outgoing, { url }: Node): Promise<Outgoing['headers']> {
     const given = this.#token
     if (given === undefined) return headers
     const isLate = (): Error => unreachable(url, new Error('options.token has not returned in time'), false)
-    const token = typeof given === 'function' ? await within(askToken(given), this.timeoutMs, isLate) : given
+    const token = typeof given === 'function' ? await within(resolveToken(given), this.timeoutMs, isLate) : given
     return { ...headers, authorization: `Bearer ${checkToken(token)}` }
   }
 
@@ -316,7 +316,7 @@ export class Nodes {
     const isGiven = this.#given.includes(node.url)
     try {
       const { body } = await (await this.#send(node, MEMBERS, attemptMs, signal)).read()
-      const members = objectsIn(parseObject(body), 'members')
+      const members = readObjects(parseObject(body), 'members')
       const self = members.find((member) => member['self'] === true && isAdmitted(member))
       if (!isGiven && (self === undefined || !this.#peers.has(self['peer'])))
         throw new Error('another node has this address, which is no member of this cluster')
@@ -330,15 +330,15 @@ export class Nodes {
       return members
     } catch (error) {
       if (isGiven) throw error
-      const isMute = error instanceof GoKeyDbError && error.code === 'unreachable'
-      throw unreachable(node.url, isMute ? error.cause : new Error(messageOf(error), { cause: error }), false)
+      const isUnresponsive = error instanceof GoKeyDbError && error.code === 'unreachable'
+      throw unreachable(node.url, isUnresponsive ? error.cause : new Error(messageOf(error), { cause: error }), false)
     }
   }
 }
 
-async function askToken(ask: () => string | Promise<string>): Promise<string> {
+async function resolveToken(request: () => string | Promise<string>): Promise<string> {
   try {
-    return await ask()
+    return await request()
   } catch (error) {
     throw invalidArgument('options.token', `has thrown an error: ${messageOf(error)}`, error)
   }

@@ -1,7 +1,7 @@
 /** The two ways to send one request: `fetch`, and the HTTP modules of Node.js. Neither follows a redirect. */
 import type { Agent } from 'node:http'
 import { abortable, invalidArgument, onAbort } from '../database/index.js'
-import { isObject, tlsProblemOf, unreachable } from './failures.js'
+import { isObject, explainTlsError, unreachable } from './failures.js'
 
 /** What a client presents instead of a token, to nodes with `network.tls.ca`. Both are PEM, not paths. */
 export interface ClientCertificate {
@@ -58,7 +58,7 @@ const { process: host } = globalThis as { readonly process?: Partial<NodeJS.Proc
 const pemOf = (pem: string | Uint8Array): string => (typeof pem === 'string' ? pem : new TextDecoder().decode(pem))
 
 /** @throws {GoKeyDbError} if the options cannot be used here */
-export function senderOf({ fetch: given, certificate, ca }: SenderOptions): Sender {
+export function createSender({ fetch: given, certificate, ca }: SenderOptions): Sender {
   const hasModules = given === undefined && host?.getBuiltinModule !== undefined
   if (certificate === undefined && ca === undefined) {
     // Deno and Bun only imitate the modules of Node.js.
@@ -70,8 +70,8 @@ export function senderOf({ fetch: given, certificate, ca }: SenderOptions): Send
       `options.${certificate === undefined ? 'ca' : 'certificate'}`,
       given === undefined ? 'needs Node.js 20.16 or later' : 'and options.fetch exclude each other'
     )
-  const problem = certificate && certificateProblemOf(certificate)
-  if (problem !== undefined) throw invalidArgument('options.certificate', `cannot be used: ${problem}`)
+  const error = certificate && validateCertificate(certificate)
+  if (error !== undefined) throw invalidArgument('options.certificate', `cannot be used: ${error}`)
   if (ca !== undefined && !pemOf(ca).includes('-----BEGIN '))
     throw invalidArgument('options.ca', 'is not PEM; give the contents of the file, not its path')
   return moduleSender({
@@ -81,19 +81,19 @@ export function senderOf({ fetch: given, certificate, ca }: SenderOptions): Send
 }
 
 /** Why a certificate cannot be presented, or undefined if it can. The text never quotes the key. Needs Node.js. */
-export function certificateProblemOf({ cert, key }: ClientCertificate): string | undefined {
+export function validateCertificate({ cert, key }: ClientCertificate): string | undefined {
   const { createPrivateKey, X509Certificate } = process.getBuiltinModule('node:crypto')
-  let problem = 'the client certificate is not PEM; it needs a line "-----BEGIN CERTIFICATE-----"'
+  let error = 'the client certificate is not PEM; it needs a line "-----BEGIN CERTIFICATE-----"'
   try {
     // Passes a string, because from bytes `X509Certificate` would also accept DER, which node:tls does not.
     const certificate = new X509Certificate(pemOf(cert))
-    problem =
+    error =
       'the key of the client certificate is not PEM, or needs a passphrase; "openssl pkey -in FILE" prints it without one'
     return certificate.checkPrivateKey(createPrivateKey(pemOf(key)))
       ? undefined
       : 'the key does not match the client certificate; give the key that it was made for'
   } catch {
-    return problem
+    return error
   }
 }
 
@@ -142,13 +142,13 @@ function fetchSender(send: Fetch): Sender {
         return {
           status: response.status,
           header: (name) => response.headers.get(name) ?? undefined,
-          body: chunksOf(response, signal)
+          body: readChunks(response, signal)
         }
       } catch (error) {
         const cause = isObject(error) && isObject(error['cause']) ? error['cause'] : error
         const { code, message } = isObject(cause) ? cause : {}
         const isUnconnected =
-          UNCONNECTED_CODES.includes(String(code)) || tlsProblemOf(url, String(code), String(message)) !== undefined
+          UNCONNECTED_CODES.includes(String(code)) || explainTlsError(url, String(code), String(message)) !== undefined
         throw unreachable(url, cause, !isUnconnected)
       }
     },
@@ -157,7 +157,7 @@ function fetchSender(send: Fetch): Sender {
 }
 
 /** Safari cannot iterate a stream. */
-async function* chunksOf({ body }: Response, signal: AbortSignal): AsyncGenerator<Uint8Array, void> {
+async function* readChunks({ body }: Response, signal: AbortSignal): AsyncGenerator<Uint8Array, void> {
   if (body === null) return
   const reader = (body as ReadableStream<Uint8Array>).getReader()
   const cancel = (): void => void reader.cancel().catch(() => false)

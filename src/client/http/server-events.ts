@@ -1,6 +1,6 @@
 import { createParser } from 'eventsource-parser'
-import { unexpectedAnswer } from './failures.js'
-import { ANSWER_BYTES_MAX } from './exchange.js'
+import { unexpectedResponse } from './failures.js'
+import { RESPONSE_BYTES_MAX } from './exchange.js'
 
 /**
  * One event of `text/event-stream` (HTML Living Standard, section 9.2). `id` is undefined unless the event itself has
@@ -16,10 +16,10 @@ export interface ServerEvent {
 export class ServerEventParser {
   readonly #events: ServerEvent[] = []
   readonly #parser = createParser({
-    maxBufferSize: ANSWER_BYTES_MAX,
+    maxBufferSize: RESPONSE_BYTES_MAX,
     onEvent: ({ event = 'message', id, data }) => this.#events.push({ name: event, id: id || undefined, data }),
     onError: ({ type }) => {
-      if (type === 'max-buffer-size-exceeded') throw unexpectedAnswer('an event without an end', 'unchanged')
+      if (type === 'max-buffer-size-exceeded') throw unexpectedResponse('an event without an end', 'unchanged')
     }
   })
 

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from './clock.js'
 import type { ClusterClient } from './cluster-client.js'
-import { Ledger } from './ledger.js'
+import { HistoryVerifier } from './ledger.js'
 import type { Write } from './ledger.js'
 import type { CheckReport, LabNodeState } from './report.js'
 
@@ -9,7 +9,7 @@ const TICK_MS = 25
 /** A key that the check could not delete expires after this time. */
 export const TTL_MS = 600_000
 /** A key that is this old is no longer verified, because it may expire before a read is served. */
-const JUDGED_MS_MAX = TTL_MS - 60_000
+const VERIFIABLE_MS_MAX = TTL_MS - 60_000
 /**
  * A write is read again when it is this old, and its node has had no fault for as long: a rejected write might appear
  * when the node is back.
@@ -28,7 +28,7 @@ export interface CheckWorld extends Clock {
   readonly client: ClusterClient
   readonly nodes: () => ReadonlyArray<{ readonly name: string; readonly state: LabNodeState }>
   /** A write that began at `sinceMs` has been acknowledged now, or is still being tried. */
-  readonly waited: (sinceMs: number) => void
+  readonly onWaited: (sinceMs: number) => void
 }
 
 interface Entry extends Write {
@@ -38,17 +38,17 @@ interface Entry extends Write {
 }
 
 /**
- * A workload through all nodes, also the frozen and the isolated ones, whose responses `Ledger` verifies (`DESIGN.md`,
+ * A workload through all nodes, also the frozen and the isolated ones, whose responses `HistoryVerifier` verifies (`DESIGN.md`,
  * "The check").
  */
-export class Check {
+export class CheckWorkload {
   readonly #world: CheckWorld
   readonly #prefix: string
-  readonly #ledger = new Ledger()
-  /** The writes that have not been read again. `JUDGED_MS_MAX` bounds them to about 50,000. */
+  readonly #verifier = new HistoryVerifier()
+  /** The writes that have not been read again. `VERIFIABLE_MS_MAX` bounds them to about 50,000. */
   readonly #unaudited = new Set<Entry>()
   /** By node: when it was last seen in another state than `running`. */
-  readonly #troubledAtMs = new Map<string, number>()
+  readonly #faultyAtMs = new Map<string, number>()
   #latest: Entry | undefined
   #state: CheckReport['state'] = 'running'
   #timer: Timer | undefined
@@ -67,7 +67,7 @@ export class Check {
   }
 
   report(): CheckReport {
-    return { state: this.#state, prefix: this.#prefix, ...this.#ledger.counts() }
+    return { state: this.#state, prefix: this.#prefix, ...this.#verifier.counts() }
   }
 
   /** Stops writing, reads the last writes again, and deletes them. */
@@ -82,7 +82,7 @@ export class Check {
   abort(): void {
     this.#state = 'stopped'
     this.#timer?.cancel()
-    for (const entry of this.#unaudited) this.#ledger.gaveUp(entry)
+    for (const entry of this.#unaudited) this.#verifier.recordUnverified(entry)
     this.#unaudited.clear()
     this.#world.client.close()
   }
@@ -93,7 +93,7 @@ export class Check {
     })
     const count = ++this.#tickCount
     const nodes = this.#world.nodes()
-    for (const { name, state } of nodes) if (state !== 'running') this.#troubledAtMs.set(name, this.#world.nowMs())
+    for (const { name, state } of nodes) if (state !== 'running') this.#faultyAtMs.set(name, this.#world.nowMs())
     const listening = nodes.filter(({ state }) => state === 'running' || state === 'frozen' || state === 'cut')
     const targets = listening.length > 0 ? listening : nodes
     // The reader's distance from the writer changes each round, so that every node reads the writes of every node.
@@ -109,17 +109,17 @@ export class Check {
    */
   async #writeUntilAcknowledged(node: string, tagged: string): Promise<void> {
     const sinceMs = this.#world.nowMs()
-    const wasSound = this.#soundNodes().includes(node)
+    const wasSound = this.#healthyNodes().includes(node)
     let isDone = await this.#write(node, tagged)
-    if (!wasSound || !this.#soundNodes().includes(node)) return
-    this.#world.waited(sinceMs)
+    if (!wasSound || !this.#healthyNodes().includes(node)) return
+    this.#world.onWaited(sinceMs)
     if (this.#retryingCount >= RETRYING_MAX) return
     this.#retryingCount++
     for (let attempt = 2; !isDone; attempt++) {
       await this.#sleep(RETRY_AFTER_MS)
       if (this.#state !== 'running') break
-      isDone = await this.#write(this.#nextSoundNode(), `${tagged}.${attempt}`)
-      this.#world.waited(sinceMs)
+      isDone = await this.#write(this.#nextHealthyNode(), `${tagged}.${attempt}`)
+      this.#world.onWaited(sinceMs)
     }
     this.#retryingCount--
   }
@@ -133,7 +133,7 @@ export class Check {
     this.#writingCount--
     if (this.#state === 'stopped') return false
     const entry = { key, value, node, outcome, sentAtMs, isRetired: false }
-    this.#ledger.wrote(entry)
+    this.#verifier.recordWrite(entry)
     this.#unaudited.add(entry)
     if (outcome === 'acknowledged') this.#latest = entry
     return outcome === 'acknowledged'
@@ -144,21 +144,21 @@ export class Check {
     if (entry === undefined || entry.isRetired) return
     const found = await this.#world.client.get(node, entry.key)
     if (found !== undefined && !entry.isRetired && !this.#mayHaveExpired(entry))
-      this.#ledger.read(entry, node, found.value)
+      this.#verifier.read(entry, node, found.value)
   }
 
   async #audit(): Promise<void> {
     while (this.#state !== 'stopped') {
       const due = this.#takeDue()
-      const judgedCount = due.length === 0 ? 0 : await this.#readAgain(due)
+      const verifiedCount = due.length === 0 ? 0 : await this.#readAgain(due)
       const isDrained = this.#writingCount === 0 && this.#unaudited.size === 0
       if (this.#state === 'finishing' && (isDrained || this.#world.nowMs() >= this.#finishByMs)) {
         // Faults leave keys behind: a deletion has failed, or a write with an unknown outcome came after its key was
         // read.
-        await this.#world.client.deletePrefix(this.#nextSoundNode(), this.#prefix)
+        await this.#world.client.deletePrefix(this.#nextHealthyNode(), this.#prefix)
         return this.abort()
       }
-      if (judgedCount < AUDIT_KEYS_MAX / 2)
+      if (verifiedCount < AUDIT_KEYS_MAX / 2)
         await this.#sleep(this.#state === 'running' ? AUDIT_EVERY_MS : RETRY_AFTER_MS)
     }
   }
@@ -171,10 +171,10 @@ export class Check {
     const nowMs = this.#world.nowMs()
     const due: Entry[] = []
     for (const entry of this.#unaudited) {
-      const isSettled = nowMs - Math.max(entry.sentAtMs, this.#troubledAtMs.get(entry.node) ?? -Infinity) >= SETTLE_MS
+      const isSettled = nowMs - Math.max(entry.sentAtMs, this.#faultyAtMs.get(entry.node) ?? -Infinity) >= SETTLE_MS
       if (this.#mayHaveExpired(entry)) {
         this.#unaudited.delete(entry)
-        this.#ledger.gaveUp(entry)
+        this.#verifier.recordUnverified(entry)
       } else if (
         due.length < AUDIT_KEYS_MAX &&
         (isSettled || this.#state === 'finishing' || nowMs - entry.sentAtMs > TTL_MS / 2)
@@ -191,44 +191,44 @@ export class Check {
 
   /** Verifies and deletes the keys that can be read. @returns their number */
   async #readAgain(entries: readonly Entry[]): Promise<number> {
-    const node = this.#nextSoundNode()
-    const answers = await this.#world.client.getMany(
+    const node = this.#nextHealthyNode()
+    const responses = await this.#world.client.getMany(
       node,
       entries.map(({ key }) => key)
     )
     const present: string[] = []
-    let judgedCount = 0
+    let verifiedCount = 0
     for (const [index, entry] of entries.entries()) {
-      const found = answers[index]
+      const found = responses[index]
       if (found === undefined || this.#mayHaveExpired(entry) || !this.#unaudited.delete(entry)) continue
-      judgedCount++
+      verifiedCount++
       entry.isRetired = true
-      this.#ledger.audited(entry, found.value)
+      this.#verifier.recordAudit(entry, found.value)
       if (found.value !== undefined) present.push(entry.key)
     }
     if (present.length > 0) await this.#world.client.deleteMany(node, present)
-    return judgedCount
+    return verifiedCount
   }
 
   #mayHaveExpired({ sentAtMs }: Entry): boolean {
-    return this.#world.nowMs() - sentAtMs > JUDGED_MS_MAX
+    return this.#world.nowMs() - sentAtMs > VERIFIABLE_MS_MAX
   }
 
   /**
    * The nodes that have had no fault for a while, or else the best that there are. One that is just back may need
    * seconds to find the others.
    */
-  #soundNodes(): string[] {
+  #healthyNodes(): string[] {
     const nodes = this.#world.nodes()
     const running = nodes.filter(({ state }) => state === 'running')
     const settled = running.filter(
-      ({ name }) => this.#world.nowMs() - (this.#troubledAtMs.get(name) ?? -Infinity) >= SETTLE_MS
+      ({ name }) => this.#world.nowMs() - (this.#faultyAtMs.get(name) ?? -Infinity) >= SETTLE_MS
     )
     return ([settled, running].find(({ length }) => length > 0) ?? nodes).map(({ name }) => name)
   }
 
-  #nextSoundNode(): string {
-    const names = this.#soundNodes()
+  #nextHealthyNode(): string {
+    const names = this.#healthyNodes()
     return names[this.#turn++ % names.length] ?? ''
   }
 

@@ -1,7 +1,7 @@
 import { Agent, request } from 'node:http'
 import { Agent as TlsAgent, request as tlsRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { errorIn, isObject, parseObject } from '../http/index.js'
+import { parseError, isObject, parseObject } from '../http/index.js'
 import type { WriteOutcome } from './ledger.js'
 
 /** The deadline that a node is given. It is short, so that a node without a quorum is seen to reject requests. */
@@ -29,7 +29,7 @@ export interface ClusterClient {
 }
 
 /** How to reach a node of this machine. */
-export interface Door {
+export interface NodeEndpoint {
   readonly url: string
   readonly token: string
 }
@@ -38,29 +38,29 @@ type Reply = { readonly status: number; readonly body: string } | 'unsent' | 'un
 
 /** A minimal HTTP client. The library's retries and failover would hide the responses that have to be verified. */
 export class HttpClusterClient implements ClusterClient {
-  readonly #doorOf: (node: string) => Promise<Door | undefined>
+  readonly #endpointOf: (node: string) => Promise<NodeEndpoint | undefined>
   readonly #agent = new Agent({ keepAlive: true })
   /** The address is one of this machine, at which our own child listens. Its certificate need not name that address. */
   readonly #tlsAgent = new TlsAgent({ keepAlive: true, rejectUnauthorized: false })
   #isClosed = false
 
-  /** @param doorOf resolves to undefined if the node is unavailable; must not reject */
-  constructor(doorOf: (node: string) => Promise<Door | undefined>) {
-    this.#doorOf = doorOf
+  /** @param endpointOf resolves to undefined if the node is unavailable; must not reject */
+  constructor(endpointOf: (node: string) => Promise<NodeEndpoint | undefined>) {
+    this.#endpointOf = endpointOf
   }
 
   async set(node: string, { key, value, ttlMs }: Parameters<ClusterClient['set']>[1]): Promise<WriteOutcome> {
-    const reply = await this.#ask(node, 'POST', `/set?ttl=${ttlMs / 1000}&`, { key, value })
+    const reply = await this.#request(node, 'POST', `/set?ttl=${ttlMs / 1000}&`, { key, value })
     if (typeof reply === 'string') return reply === 'unsent' ? 'rejected' : 'unknown'
     if (reply.status === 200) return 'acknowledged'
-    return errorIn(parseObject(reply.body))?.outcome === 'unchanged' ? 'rejected' : 'unknown'
+    return parseError(parseObject(reply.body))?.outcome === 'unchanged' ? 'rejected' : 'unknown'
   }
 
   async get(node: string, key: string): Promise<Found> {
-    const reply = await this.#ask(node, 'GET', `/v1/kv?key=${encodeURIComponent(key)}&`)
+    const reply = await this.#request(node, 'GET', `/v1/kv?key=${encodeURIComponent(key)}&`)
     if (typeof reply === 'string') return undefined
     if (reply.status === 200) return { value: reply.body }
-    return errorIn(parseObject(reply.body))?.code === 'key_missing' ? { value: undefined } : undefined
+    return parseError(parseObject(reply.body))?.code === 'key_missing' ? { value: undefined } : undefined
   }
 
   async getMany(node: string, keys: readonly string[]): Promise<readonly Found[]> {
@@ -82,7 +82,7 @@ export class HttpClusterClient implements ClusterClient {
   }
 
   async deletePrefix(node: string, prefix: string): Promise<void> {
-    await this.#ask(node, 'DELETE', `/v1/kv?prefix=${encodeURIComponent(prefix)}&`)
+    await this.#request(node, 'DELETE', `/v1/kv?prefix=${encodeURIComponent(prefix)}&`)
   }
 
   close(): void {
@@ -92,22 +92,22 @@ export class HttpClusterClient implements ClusterClient {
   }
 
   #batch(node: string, op: 'get' | 'delete', keys: readonly string[]): Promise<Reply> {
-    return this.#ask(node, 'POST', '/v1/batch?', { atomic: false, operations: keys.map((key) => ({ op, key })) })
+    return this.#request(node, 'POST', '/v1/batch?', { atomic: false, operations: keys.map((key) => ({ op, key })) })
   }
 
   /** @param path ends with `?` or `&` */
-  async #ask(node: string, method: 'GET' | 'POST' | 'DELETE', path: string, json?: object): Promise<Reply> {
-    const door = await this.#doorOf(node)
-    if (door === undefined || this.#isClosed) return 'unsent'
-    const isTls = door.url.startsWith('https:')
+  async #request(node: string, method: 'GET' | 'POST' | 'DELETE', path: string, json?: object): Promise<Reply> {
+    const endpoint = await this.#endpointOf(node)
+    if (endpoint === undefined || this.#isClosed) return 'unsent'
+    const isTls = endpoint.url.startsWith('https:')
     return await new Promise((resolve) => {
       let isConnected = false
       const sent = (isTls ? tlsRequest : request)(
-        `${door.url}${path}timeout=${DEADLINE_MS}`,
+        `${endpoint.url}${path}timeout=${DEADLINE_MS}`,
         {
           method,
           headers: {
-            authorization: `Bearer ${door.token}`,
+            authorization: `Bearer ${endpoint.token}`,
             ...(json === undefined ? {} : { 'content-type': 'application/json' })
           },
           agent: isTls ? this.#tlsAgent : this.#agent,

@@ -10,7 +10,7 @@ const GUARD = 'process.stdin.on("close", () => { process.kill(Number(process.arg
  * Freezes and thaws one child process. A frozen node cannot notice that its supervisor was killed, and would hold its
  * ports for ever. So for as long as it is frozen, a small process stands by to thaw it.
  */
-export class Freezer {
+export class ProcessFreezer {
   readonly #child: ChildProcess
   #guard: ChildProcess | undefined
 

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto'
 import { unreachable } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
-import { Check, SETTLE_MS } from './check.js'
+import { CheckWorkload, SETTLE_MS } from './check.js'
 import type { Clock, Timer } from './clock.js'
 import type { ClusterClient } from './cluster-client.js'
 import { isLabMessage } from './messages.js'
-import type { LabAnswer, LabCall, ToNode, ToSupervisor } from './messages.js'
+import type { LabResponse, LabCall, ToNode, ToSupervisor } from './messages.js'
 import type { Fault, FaultKind, LabNodeState, LabReport } from './report.js'
 import { scenarioError, scenarioYaml } from './scenario.js'
 import type { Layout } from './scenario.js'
@@ -55,25 +55,25 @@ export interface LabWorld extends Clock {
 
 type Entry = { -readonly [Field in keyof Fault]: Fault[Field] }
 
-interface Lasting {
+interface ActiveFault {
   readonly fault: Entry
   timer: Timer | undefined
   /** Until the fault is injected: the id of the call whose response the node must deliver first. */
   awaitedId: number | undefined
 }
 
-const refused = (reason: string): KvErrorDetail => ({ code: 'change_rejected', reason })
+const rejected = (reason: string): KvErrorDetail => ({ code: 'change_rejected', reason })
 
 /**
  * The supervisor's side of the fault lab: it serves the calls that nodes relay, and remembers what was done
  * (`DESIGN.md`).
  */
-export class Lab {
+export class FaultLab {
   readonly #world: LabWorld
   readonly #startMs: number
-  readonly #lasting = new Map<string, Lasting>()
+  readonly #activeFaults = new Map<string, ActiveFault>()
   #faults: Entry[] = []
-  #check: Check | undefined
+  #check: CheckWorkload | undefined
   #unwatched: Timer | undefined
   #isStopping = false
 
@@ -89,20 +89,20 @@ export class Lab {
       this.#world.processes.send(from, {
         lab: 'response',
         id: message.id,
-        answer: this.#answer(from, message.id, message.call)
+        response: this.#respond(from, message.id, message.call)
       })
     } else {
-      const lasting = this.#lasting.get(from)
-      if (lasting?.awaitedId === message.id) this.#strike(lasting)
+      const active = this.#activeFaults.get(from)
+      if (active?.awaitedId === message.id) this.#inject(active)
     }
   }
 
   /** To be called after a node's process has ended, for whatever reason. */
-  exited(name: string): void {
+  onExit(name: string): void {
     if (this.#isStopping || this.#world.processes.stateOf(name) !== 'stopped') return
-    const lasting = this.#lasting.get(name)
-    if (lasting !== undefined && lasting.fault.kind !== 'kill') this.#forget(lasting)
-    const isRepairDue = [...this.#lasting.values()].some(({ fault }) => fault.dueAtMs !== null)
+    const active = this.#activeFaults.get(name)
+    if (active !== undefined && active.fault.kind !== 'kill') this.#forget(active)
+    const isRepairDue = [...this.#activeFaults.values()].some(({ fault }) => fault.dueAtMs !== null)
     if (!isRepairDue && !this.#world.layout.names.some((each) => this.#canRelay(each))) this.#repairAll()
   }
 
@@ -111,26 +111,26 @@ export class Lab {
     this.#isStopping = true
     this.#unwatched?.cancel()
     this.#check?.abort()
-    for (const lasting of this.#lasting.values()) {
-      if (lasting.fault.kind === 'kill') this.#forget(lasting)
-      else this.#repair(lasting)
+    for (const active of this.#activeFaults.values()) {
+      if (active.fault.kind === 'kill') this.#forget(active)
+      else this.#repair(active)
     }
   }
 
-  #answer(from: string, id: number, call: LabCall): LabAnswer {
+  #respond(from: string, id: number, call: LabCall): LabResponse {
     if (this.#isStopping) return { kind: 'failed', detail: { code: 'stopping' } }
     this.#unwatched?.cancel()
     this.#unwatched = this.#world.after(UNWATCHED_MS_MAX, () => {
       this.#check?.finish()
     })
-    for (const [name, lasting] of this.#lasting)
-      if (this.#world.processes.stateOf(name) === 'by_hand') this.#forget(lasting)
+    for (const [name, active] of this.#activeFaults)
+      if (this.#world.processes.stateOf(name) === 'by_hand') this.#forget(active)
     if (call.do === 'scenario') return this.#scenario(call.partitions)
-    const detail = this.#carryOut(from, id, call)
+    const detail = this.#execute(from, id, call)
     return detail === undefined ? { kind: 'report', report: this.#report(from) } : { kind: 'failed', detail }
   }
 
-  #carryOut(from: string, id: number, call: Exclude<LabCall, { readonly do: 'scenario' }>): KvErrorDetail | undefined {
+  #execute(from: string, id: number, call: Exclude<LabCall, { readonly do: 'scenario' }>): KvErrorDetail | undefined {
     const { names } = this.#world.layout
     if ('node' in call && call.node !== undefined && !names.includes(call.node)) {
       return {
@@ -140,7 +140,7 @@ export class Lab {
       }
     }
     if ('node' in call && call.node !== undefined && this.#stateOf(call.node) === 'by_hand')
-      return refused(this.#world.processes.noteOf(call.node) ?? '')
+      return rejected(this.#world.processes.noteOf(call.node) ?? '')
     switch (call.do) {
       case 'fault':
         return this.#cause(call, call.node === from ? id : undefined)
@@ -169,11 +169,11 @@ export class Lab {
     { kind, node, forMs }: Extract<LabCall, { readonly do: 'fault' }>,
     ownId: number | undefined
   ): KvErrorDetail | undefined {
-    const problem = this.#problemWith(kind, node)
-    if (problem !== undefined) return refused(problem)
-    const isLastDoor =
+    const error = this.#validateFault(kind, node)
+    if (error !== undefined) return rejected(error)
+    const isLastRelay =
       ownId !== undefined || !this.#world.layout.names.some((name) => name !== node && this.#canRelay(name))
-    const lastsMs = forMs ?? (kind !== 'cut' && isLastDoor ? OWN_FAULT_MS : undefined)
+    const lastsMs = forMs ?? (kind !== 'cut' && isLastRelay ? OWN_FAULT_MS : undefined)
     const atMs = this.#nowMs()
     const fault = {
       kind,
@@ -183,20 +183,20 @@ export class Lab {
       dueAtMs: lastsMs === undefined ? null : atMs + lastsMs,
       pauseMs: null
     }
-    const lasting: Lasting = { fault, timer: undefined, awaitedId: kind === 'cut' ? undefined : ownId }
-    this.#lasting.set(node, lasting)
+    const active: ActiveFault = { fault, timer: undefined, awaitedId: kind === 'cut' ? undefined : ownId }
+    this.#activeFaults.set(node, active)
     this.#faults.push(fault)
     const oldest = this.#faults.findIndex(({ endedAtMs }) => endedAtMs !== null)
     if (this.#faults.length > FAULTS_MAX && oldest !== -1) this.#faults.splice(oldest, 1)
-    if (lasting.awaitedId === undefined) this.#strike(lasting)
+    if (active.awaitedId === undefined) this.#inject(active)
     else
-      lasting.timer = this.#world.after(DELIVERY_MS_MAX, () => {
-        this.#strike(lasting)
+      active.timer = this.#world.after(DELIVERY_MS_MAX, () => {
+        this.#inject(active)
       })
     return undefined
   }
 
-  #problemWith(kind: FaultKind, node: string): string | undefined {
+  #validateFault(kind: FaultKind, node: string): string | undefined {
     const state = this.#stateOf(node)
     if (kind === 'freeze' && !this.#world.canFreeze) return 'this operating system cannot freeze a process'
     if (state === 'running' || (state === 'starting' && kind === 'kill')) return undefined
@@ -205,65 +205,65 @@ export class Lab {
       : `${node} is ${state === 'cut' ? 'isolated' : state}; repair it first`
   }
 
-  #strike(lasting: Lasting): void {
+  #inject(active: ActiveFault): void {
     const { processes, say, after } = this.#world
-    const { kind, node, atMs, dueAtMs } = lasting.fault
-    lasting.timer?.cancel()
-    lasting.awaitedId = undefined
+    const { kind, node, atMs, dueAtMs } = active.fault
+    active.timer?.cancel()
+    active.awaitedId = undefined
     say(`lab: ${node} ${BEGUN[kind]}${dueAtMs === null ? '' : ` for ${(dueAtMs - atMs) / 1000} s`}`)
     if (kind === 'kill') processes.kill(node)
     else if (kind === 'freeze') processes.freeze(node, true)
     else processes.send(node, { lab: 'cut', isCut: true })
-    lasting.timer =
+    active.timer =
       dueAtMs === null
         ? undefined
         : after(Math.max(0, dueAtMs - this.#nowMs()), () => {
-            this.#repair(lasting)
+            this.#repair(active)
           })
   }
 
   #repairAll(): void {
-    for (const lasting of this.#lasting.values()) this.#repair(lasting)
+    for (const active of this.#activeFaults.values()) this.#repair(active)
   }
 
   #repairNode(node: string): void {
-    const lasting = this.#lasting.get(node)
-    if (lasting !== undefined) this.#repair(lasting)
+    const active = this.#activeFaults.get(node)
+    if (active !== undefined) this.#repair(active)
     else if (this.#stateOf(node) === 'stopped') this.#world.processes.restart(node)
   }
 
-  #repair(lasting: Lasting): void {
+  #repair(active: ActiveFault): void {
     const { processes, say } = this.#world
-    const { kind, node } = lasting.fault
-    this.#forget(lasting)
-    if (lasting.awaitedId !== undefined || processes.stateOf(node) === 'by_hand') return
+    const { kind, node } = active.fault
+    this.#forget(active)
+    if (active.awaitedId !== undefined || processes.stateOf(node) === 'by_hand') return
     say(`lab: ${node} ${ENDED[kind]}`)
     if (kind === 'kill') processes.restart(node)
     else if (kind === 'freeze') processes.freeze(node, false)
     else processes.send(node, { lab: 'cut', isCut: false })
   }
 
-  #forget({ fault, timer }: Lasting): void {
+  #forget({ fault, timer }: ActiveFault): void {
     timer?.cancel()
     fault.endedAtMs = this.#nowMs()
-    this.#lasting.delete(fault.node)
+    this.#activeFaults.delete(fault.node)
   }
 
   #startCheck(): KvErrorDetail | undefined {
     const { nowMs, after, newClient } = this.#world
     const state = this.#check?.report().state
-    if (state === 'finishing') return refused('the last check is still deleting its keys; try again in a few seconds')
+    if (state === 'finishing') return rejected('the last check is still deleting its keys; try again in a few seconds')
     if (state === 'running') return undefined
     const world = {
       nowMs,
       after,
       client: newClient(),
       nodes: () => this.#nodes(),
-      waited: (sinceMs: number) => {
+      onWaited: (sinceMs: number) => {
         this.#notePause(sinceMs)
       }
     }
-    this.#check = new Check(world, `gokeydb-lab:${randomBytes(4).toString('hex')}:`)
+    this.#check = new CheckWorkload(world, `gokeydb-lab:${randomBytes(4).toString('hex')}:`)
     return undefined
   }
 
@@ -288,12 +288,12 @@ export class Lab {
     if (cause !== undefined) cause.pauseMs = Math.max(cause.pauseMs ?? 0, Math.round(this.#world.nowMs() - sinceMs))
   }
 
-  #scenario(partitions: number | undefined): LabAnswer {
+  #scenario(partitions: number | undefined): LabResponse {
     const layout = { ...this.#world.layout, partitions: partitions ?? this.#world.layout.partitions }
-    const problem = scenarioError(layout, this.#faults)
-    return problem === undefined
+    const error = scenarioError(layout, this.#faults)
+    return error === undefined
       ? { kind: 'scenario', yaml: scenarioYaml(layout, this.#faults, this.#nowMs()) }
-      : { kind: 'failed', detail: refused(problem) }
+      : { kind: 'failed', detail: rejected(error) }
   }
 
   #report(node: string): LabReport {
@@ -315,7 +315,7 @@ export class Lab {
   }
 
   #stateOf(name: string): LabNodeState {
-    const kind = this.#lasting.get(name)?.fault.kind
+    const kind = this.#activeFaults.get(name)?.fault.kind
     return kind === undefined ? this.#world.processes.stateOf(name) : STATE_BY_KIND[kind]
   }
 

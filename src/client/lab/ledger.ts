@@ -18,7 +18,7 @@ export interface Write {
  * order of writes has to be searched. A read must begin after its write has ended, and end before the key is deleted.
  * `found` is the value that it got, or undefined for "no such key".
  */
-export class Ledger {
+export class HistoryVerifier {
   readonly #counts = {
     acknowledged: 0,
     rejected: 0,
@@ -31,7 +31,7 @@ export class Ledger {
   readonly #violations = { lost: 0, stale: 0, phantom: 0 }
   readonly #examples: string[] = []
 
-  wrote({ outcome }: Write): void {
+  recordWrite({ outcome }: Write): void {
     this.#counts[outcome]++
   }
 
@@ -49,7 +49,7 @@ export class Ledger {
    * The last read of a key, when the faults around its write are over. A write with an unknown outcome may or may not
    * be there.
    */
-  audited({ key, value, node, outcome }: Write, found: string | undefined): void {
+  recordAudit({ key, value, node, outcome }: Write, found: string | undefined): void {
     if (outcome === 'acknowledged') {
       if (found === value) this.#counts.foundAgain++
       else this.#violate('lost', `${key} ${stateOf(found)}, although ${node} acknowledged its write`)
@@ -60,7 +60,7 @@ export class Ledger {
   }
 
   /** The key will not be read again. */
-  gaveUp({ outcome }: Write): void {
+  recordUnverified({ outcome }: Write): void {
     if (outcome !== 'unknown') this.#counts.unverified++
   }
 

@@ -11,7 +11,7 @@ export type LabCall =
   /** `partitions` is the current partition count, if the node knows it. */
   | { readonly do: 'scenario'; readonly partitions: number | undefined }
 
-export type LabAnswer =
+export type LabResponse =
   | { readonly kind: 'report'; readonly report: LabReport }
   | { readonly kind: 'scenario'; readonly yaml: string }
   | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
@@ -19,7 +19,7 @@ export type LabAnswer =
 /** Messages over the ipc channel of a node. The field `lab` tells them from those of other process managers. */
 export type ToNode =
   | { readonly lab: 'hello' }
-  | { readonly lab: 'response'; readonly id: number; readonly answer: LabAnswer }
+  | { readonly lab: 'response'; readonly id: number; readonly response: LabResponse }
   | { readonly lab: 'cut'; readonly isCut: boolean }
 
 export type ToSupervisor =

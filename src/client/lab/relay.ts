@@ -1,15 +1,15 @@
 import { isLabMessage } from './messages.js'
-import type { LabAnswer, LabCall, ToNode, ToSupervisor } from './messages.js'
+import type { LabResponse, LabCall, ToNode, ToSupervisor } from './messages.js'
 
 /** The maximum number of pending calls to the supervisor, which responds at once unless it is suspended (Ctrl-Z). */
 const CALLS_MAX = 64
-const ANSWER_MS_MAX = 5000
+const RESPONSE_MS_MAX = 5000
 
-const SILENT: LabAnswer = {
+const SILENT: LabResponse = {
   kind: 'failed',
   detail: { code: 'change_unknown', reason: '"gokeydb local" does not respond; it may be suspended' }
 }
-const OVERLOADED: LabAnswer = {
+const OVERLOADED: LabResponse = {
   kind: 'failed',
   detail: { code: 'overloaded', reason: 'too many requests wait for "gokeydb local"', retryAfterSeconds: 1 }
 }
@@ -28,7 +28,7 @@ export class LabRelay {
   /** Called when the lab isolates this node, and when it reconnects it. */
   onCut: (isCut: boolean) => void = () => {}
   readonly #channel: Channel
-  readonly #waiting = new Map<number, (answer: LabAnswer) => void>()
+  readonly #waiting = new Map<number, (response: LabResponse) => void>()
   #lastId = 0
   #isAvailable = false
 
@@ -44,17 +44,17 @@ export class LabRelay {
     return this.#isAvailable
   }
 
-  /** Relays a call to the supervisor. Requires `isAvailable`. `give` is called once. */
-  call(call: LabCall, give: (answer: LabAnswer) => void): void {
-    if (this.#waiting.size >= CALLS_MAX) return give(OVERLOADED)
+  /** Relays a call to the supervisor. Requires `isAvailable`. `callback` is called once. */
+  call(call: LabCall, callback: (response: LabResponse) => void): void {
+    if (this.#waiting.size >= CALLS_MAX) return callback(OVERLOADED)
     const id = ++this.#lastId
     const timer = setTimeout(() => {
       this.#waiting.get(id)?.(SILENT)
-    }, ANSWER_MS_MAX).unref()
-    this.#waiting.set(id, (answer) => {
+    }, RESPONSE_MS_MAX).unref()
+    this.#waiting.set(id, (response) => {
       clearTimeout(timer)
       this.#waiting.delete(id)
-      give(answer)
+      callback(response)
       // The response is in the socket by the next turn of the event loop.
       if (call.do === 'fault')
         setImmediate(() => {
@@ -66,7 +66,7 @@ export class LabRelay {
 
   #receive(message: ToNode): void {
     if (message.lab === 'hello') this.#isAvailable = true
-    else if (message.lab === 'response') this.#waiting.get(message.id)?.(message.answer)
+    else if (message.lab === 'response') this.#waiting.get(message.id)?.(message.response)
     else if (message.lab === 'cut' && this.#isAvailable) this.onCut(message.isCut)
   }
 }

@@ -41,7 +41,7 @@ export function scenarioYaml(layout: Layout, faults: readonly Fault[], nowMs: nu
   const { names, partitions, groups, replicas } = layout
   const simulated = (name: string): string => `node${names.indexOf(name) + 1}`
   const renamed = names.filter((name) => name !== simulated(name)).map((name) => `${name} is ${simulated(name)}`)
-  const events = eventsOf(faults, nowMs)
+  const events = buildEvents(faults, nowMs)
   const cutOff = new Set<string>()
   const actionsOf = ({ fault, isEnd, atMs }: Event): string[] => {
     const node = simulated(fault.node)
@@ -76,7 +76,7 @@ export function scenarioYaml(layout: Layout, faults: readonly Fault[], nowMs: nu
 }
 
 /** The beginnings and ends in order, at their times in the scenario. */
-function eventsOf(faults: readonly Fault[], nowMs: number): Event[] {
+function buildEvents(faults: readonly Fault[], nowMs: number): Event[] {
   const lastMs = Math.max(...faults.map(({ atMs, endedAtMs }) => endedAtMs ?? atMs))
   const overMs = Math.max(nowMs, lastMs + IDLE_MS_MAX)
   const events = faults
@@ -87,12 +87,12 @@ function eventsOf(faults: readonly Fault[], nowMs: number): Event[] {
     .sort((one, other) => one.atMs - other.atMs)
   let realMs = events[0]?.atMs ?? 0
   let shortenedMs = FIRST_STEP_MS
-  let lastingCount = 0
+  let activeCount = 0
   for (const event of events) {
-    shortenedMs += Math.min(event.atMs - realMs, lastingCount > 0 ? FAULTY_MS_MAX : IDLE_MS_MAX)
+    shortenedMs += Math.min(event.atMs - realMs, activeCount > 0 ? FAULTY_MS_MAX : IDLE_MS_MAX)
     realMs = event.atMs
     event.atMs = shortenedMs
-    lastingCount += event.isEnd ? -1 : 1
+    activeCount += event.isEnd ? -1 : 1
   }
   return events
 }

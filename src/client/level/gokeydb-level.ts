@@ -5,7 +5,7 @@ import type { Operation, OperationResult } from '../database/index.js'
 import { HttpBackend } from '../http/index.js'
 import type { ConnectOptions } from '../http/index.js'
 import { bufferOf, storedKeyOf } from './keys.js'
-import { pagesOf, RangeIterator, scanOf } from './range-iterator.js'
+import { readPages, RangeIterator, buildScan } from './range-iterator.js'
 import type { RangeOptions } from './range-iterator.js'
 
 /** Which database of which cluster to use, besides the options of abstract-level. */
@@ -119,7 +119,7 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
 
   _batch(batch: readonly BatchOperation[]): Promise<void> {
     const stored = batch.map((each) => ({ ...each, key: storedKeyOf(each.key) }))
-    return this.#track(this.#write(this.#splits ? partsOf(stored) : [stored]))
+    return this.#track(this.#write(this.#splits ? splitBatch(stored) : [stored]))
   }
 
   _iterator(options: RangeOptions): RangeIterator<this> {
@@ -158,12 +158,12 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
   /** Reads keys in one transaction, or in halves if their values are too large for one response. */
   async #read(keys: readonly Buffer[]): Promise<readonly OperationResult[]> {
     try {
-      const answer = await this.#backend.transact({
+      const response = await this.#backend.transact({
         database: this.database,
         checks: [],
         operations: keys.map((key) => ({ op: 'get', key: storedKeyOf(key) }))
       })
-      if (answer.kind === 'committed' && answer.results?.length === keys.length) return answer.results
+      if (response.kind === 'committed' && response.results?.length === keys.length) return response.results
       throw new GoKeyDbError('the response to a read has no results', {
         code: 'unexpected_response',
         outcome: 'unchanged'
@@ -176,13 +176,13 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
   }
 
   async #deleteRange(options: RangeOptions): Promise<void> {
-    const scan = scanOf(this.database, options)
+    const scan = buildScan(this.database, options)
     if (scan.lower === undefined && scan.upper === undefined && scan.limit === Infinity) {
       await this.#backend.clear(this.database, '')
       return
     }
-    for await (const page of pagesOf(this.#backend, { ...scan, withValues: false }))
-      await this.#write(partsOf(page.map(({ key }) => ({ type: 'del', key: Buffer.from(key) }))))
+    for await (const page of readPages(this.#backend, { ...scan, withValues: false }))
+      await this.#write(splitBatch(page.map(({ key }) => ({ type: 'del', key: Buffer.from(key) }))))
   }
 
   async #track<Result>(request: Promise<Result>): Promise<Result> {
@@ -196,7 +196,7 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
 }
 
 /** Cuts a batch into as few transactions as possible. */
-function partsOf(batch: readonly BatchOperation[]): BatchOperation[][] {
+function splitBatch(batch: readonly BatchOperation[]): BatchOperation[][] {
   const parts: BatchOperation[][] = []
   let partBytes = 0
   for (const operation of batch) {

@@ -1,5 +1,5 @@
 import { AbstractIterator } from 'abstract-level'
-import { Handle, wrongType } from '../database/index.js'
+import { BackendHandle, wrongType } from '../database/index.js'
 import type { Backend, Bound, ScanRequest, StoredEntry } from '../database/index.js'
 import { bufferOf, levelKeyOf, storedKeyOf } from './keys.js'
 
@@ -18,7 +18,7 @@ export interface RangeOptions {
 type Pair = readonly [Buffer | undefined, Buffer | undefined]
 
 /** The scan of a range. As in LevelDB's adapters, `gte` wins over `gt`, and `lte` over `lt`. */
-export function scanOf(
+export function buildScan(
   database: number,
   { gt, gte, lt, lte, reverse, limit, values = false }: RangeOptions
 ): ScanRequest {
@@ -44,8 +44,8 @@ export function scanOf(
 }
 
 /** The pages of a scan, of which none is empty. */
-export async function* pagesOf(backend: Backend, scan: ScanRequest): AsyncGenerator<readonly StoredEntry[], void> {
-  for await (const page of new Handle(backend).pages(scan, {})) if (page.length > 0) yield page
+export async function* readPages(backend: Backend, scan: ScanRequest): AsyncGenerator<readonly StoredEntry[], void> {
+  for await (const page of new BackendHandle(backend).pages(scan, {})) if (page.length > 0) yield page
 }
 
 /** Reads a range page by page. It has no snapshot: each page shows the database as it is then. */
@@ -63,9 +63,9 @@ export class RangeIterator<Database> extends AbstractIterator<Database, Buffer, 
   constructor(db: Database, options: RangeOptions, backend: Backend, database: number) {
     super(db, options)
     this.#backend = backend
-    this.#scan = scanOf(database, options)
+    this.#scan = buildScan(database, options)
     this.#withKeys = options.keys !== false
-    this.#pages = pagesOf(backend, this.#scan)
+    this.#pages = readPages(backend, this.#scan)
   }
 
   async _next(): Promise<Pair | undefined> {
@@ -73,7 +73,7 @@ export class RangeIterator<Database> extends AbstractIterator<Database, Buffer, 
   }
 
   async _nextv(count: number): Promise<Pair[]> {
-    if (this.#index === this.#page.length || this.#failure !== undefined) await this.#turnPage()
+    if (this.#index === this.#page.length || this.#failure !== undefined) await this.#loadNextPage()
     const entries = this.#page.slice(this.#index, this.#index + count)
     this.#index += entries.length
     return entries.map(({ key, value, type }) => {
@@ -92,13 +92,13 @@ export class RangeIterator<Database> extends AbstractIterator<Database, Buffer, 
     const isOutside = isBeyond(lower, -1) || isBeyond(upper, 1)
     this.#pages = isOutside
       ? undefined
-      : pagesOf(this.#backend, { ...this.#scan, [reverse ? 'upper' : 'lower']: { key, isIncluded: true } })
+      : readPages(this.#backend, { ...this.#scan, [reverse ? 'upper' : 'lower']: { key, isIncluded: true } })
     this.#page = []
     this.#index = 0
     this.#failure = undefined
   }
 
-  async #turnPage(): Promise<void> {
+  async #loadNextPage(): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure.error
     try {
       this.#page = (await this.#pages?.next())?.value ?? []

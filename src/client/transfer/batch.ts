@@ -26,16 +26,16 @@ export const REASONS = {
 export type Reason = keyof typeof REASONS
 
 /** The location of a record in its source. A malformed line has no key. */
-export interface Place {
+export interface SourceLocation {
   readonly line?: number | undefined
   readonly database?: number
   readonly key?: Uint8Array
 }
 
-export interface Refusal extends Place {
+export interface RejectedRecord extends SourceLocation {
   readonly reason: Reason
   /** A part of a sentence: `the key is empty`. */
-  readonly problem: string
+  readonly error: string
 }
 
 export interface Entry {
@@ -75,9 +75,9 @@ export function prefixEnd(prefix: Buffer): Buffer | undefined {
 }
 
 /** The entries that a source has read in one step. The limits of the store are checked here, for all sources. */
-export class Batch {
+export class ImportBatch {
   readonly entries: Entry[] = []
-  readonly refusals: Refusal[] = []
+  readonly rejections: RejectedRecord[] = []
   /** Keys that the source had listed, but that were deleted or had expired before they were read. */
   vanishedCount = 0
   /** How much of the source has been read so far, from 0 to 1. Undefined if its size is unknown. */
@@ -104,7 +104,7 @@ export class Batch {
     const { key, type, history, isFirst, isLast } = given
     if (!this.admits(given, 0, line)) return false
     if (given.elements.some((element) => STORED_BYTES[type](element) > TREE_RECORD_SIZE_BYTES_MAX)) {
-      this.refuse({ line, database: given.database, key }, 'value_too_large', 'an element has more than 1 MiB')
+      this.reject({ line, database: given.database, key }, 'value_too_large', 'an element has more than 1 MiB')
       return false
     }
     const encoded = given.elements.map(encodeElement)
@@ -124,15 +124,15 @@ export class Batch {
   /** Whether `add` would take the key with a value of this size. If a limit is the reason why not, it is rejected. */
   admits({ database, key }: Pick<Entry, 'database' | 'key'>, valueBytes: number, line?: number): boolean {
     if (!hasPrefix(key, this.#selection.prefix)) return false
-    const fault = faultOf(this.#selection.database ?? database, key.length, valueBytes)
-    if (fault !== undefined) this.refuse({ line, database, key }, ...fault)
+    const fault = checkLimits(this.#selection.database ?? database, key.length, valueBytes)
+    if (fault !== undefined) this.reject({ line, database, key }, ...fault)
     return fault === undefined
   }
 
-  refuse(place: Place, reason: Reason, problem: string): void {
+  reject(place: SourceLocation, reason: Reason, error: string): void {
     // Copied, because the key may be a view of a much larger buffer.
     const key = place.key && { key: Buffer.from(place.key.subarray(0, KEY_SIZE_BYTES_MAX)) }
-    this.refusals.push({ ...place, ...key, reason, problem })
+    this.rejections.push({ ...place, ...key, reason, error })
   }
 }
 
@@ -147,7 +147,7 @@ const STORED_BYTES: Readonly<Record<CollectionType, (element: Element) => number
   stream: ([, ...words]) => words.reduce((sum, word) => sum + sizedBytes(word), 0)
 }
 
-function faultOf(database: number, keyBytes: number, valueBytes: number): readonly [Reason, string] | undefined {
+function checkLimits(database: number, keyBytes: number, valueBytes: number): readonly [Reason, string] | undefined {
   if (keyBytes === 0) return ['key_empty', 'the key is empty']
   if (keyBytes > KEY_SIZE_BYTES_MAX) return ['key_too_large', `the key has more than ${KEY_SIZE_BYTES_MAX} bytes`]
   if (valueBytes > VALUE_SIZE_BYTES_MAX)

@@ -1,20 +1,20 @@
 import { unlink } from 'node:fs/promises'
 import {
   BackupError,
-  halfRestored,
+  incompleteRestoreError,
   isAt,
   isLost,
   isMark,
-  LostKeys,
+  LostKeyList,
   publish,
   readKeys,
   syncName,
-  targetOf,
-  valueLost
+  resolveTarget,
+  valueLostError
 } from '../backup/index.js'
-import type { Cluster, Files, KeySelection, Observer } from '../backup/index.js'
+import type { Cluster, BackupFileManager, KeySelection, ProgressObserver } from '../backup/index.js'
 import type { Entry } from './batch.js'
-import { lineOf } from './ndjson.js'
+import { formatLine } from './ndjson.js'
 
 type Sink = (bytes: Buffer) => Promise<void>
 
@@ -28,7 +28,7 @@ export interface ExportRequest extends KeySelection {
 export interface ExportResult {
   readonly keyCount: number
   readonly sizeBytes: number
-  readonly lost: LostKeys
+  readonly lost: LostKeyList
 }
 
 /**
@@ -36,13 +36,13 @@ export interface ExportResult {
  */
 export async function exportKeys(
   cluster: Cluster,
-  files: Files,
+  files: BackupFileManager,
   request: ExportRequest,
-  observer: Observer
+  observer: ProgressObserver
 ): Promise<ExportResult> {
   const { to } = request
   if (typeof to !== 'string') return await write(cluster, request, to, observer)
-  const target = await targetOf(to)
+  const target = await resolveTarget(to)
   const file = await files.partial(target)
   let result: ExportResult
   try {
@@ -58,20 +58,25 @@ export async function exportKeys(
   return result
 }
 
-async function write(cluster: Cluster, request: ExportRequest, sink: Sink, observer: Observer): Promise<ExportResult> {
-  const result = { keyCount: 0, sizeBytes: 0, lost: new LostKeys() }
+async function write(
+  cluster: Cluster,
+  request: ExportRequest,
+  sink: Sink,
+  observer: ProgressObserver
+): Promise<ExportResult> {
+  const result = { keyCount: 0, sizeBytes: 0, lost: new LostKeyList() }
   await readKeys(
     cluster,
     request,
     async (keys) => {
       let text = ''
       for (const saved of keys) {
-        if (isMark(saved)) throw halfRestored()
+        if (isMark(saved)) throw incompleteRestoreError()
         if (!isLost(saved)) {
-          text += lineOf(saved as Entry)
+          text += formatLine(saved as Entry)
           if (saved.part?.isLast !== false) result.keyCount++
         } else if (request.skipLost) result.lost.add([saved])
-        else throw valueLost(saved)
+        else throw valueLostError(saved)
       }
       const bytes = Buffer.from(text)
       result.sizeBytes += bytes.length

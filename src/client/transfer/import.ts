@@ -1,6 +1,6 @@
 import { BlockWriter } from '../backup/index.js'
-import type { Cluster, KeyName, Observer } from '../backup/index.js'
-import type { Reason, Refusal } from './batch.js'
+import type { Cluster, KeyName, ProgressObserver } from '../backup/index.js'
+import type { Reason, RejectedRecord } from './batch.js'
 import type { Batches } from './sources/source.js'
 
 export interface ImportRequest {
@@ -8,7 +8,7 @@ export interface ImportRequest {
   readonly cluster: Cluster | undefined
   /** Whether keys that the cluster has are overwritten. */
   readonly replace: boolean
-  readonly onRefusal: (refusal: Refusal) => void
+  readonly onRejection: (rejection: RejectedRecord) => void
 }
 
 export interface ImportResult {
@@ -26,19 +26,19 @@ export interface ImportResult {
 /** Reads a source into a cluster. A failure is part of the result, because the counts matter then too. */
 export async function importKeys(
   batches: Batches,
-  { cluster, replace, onRefusal }: ImportRequest,
-  observer: Observer
+  { cluster, replace, onRejection }: ImportRequest,
+  observer: ProgressObserver
 ): Promise<ImportResult> {
   const rejectedCounts: Partial<Record<Reason, number>> = {}
   let [readCount, vanishedCount, seenCount] = [0, 0, 0]
-  const report = (refusal: Refusal): void => {
-    rejectedCounts[refusal.reason] = (rejectedCounts[refusal.reason] ?? 0) + 1
-    onRefusal(refusal)
+  const report = (rejection: RejectedRecord): void => {
+    rejectedCounts[rejection.reason] = (rejectedCounts[rejection.reason] ?? 0) + 1
+    onRejection(rejection)
   }
-  const onRejected = ({ database, key }: KeyName, problem: string): void => {
+  const onRejected = ({ database, key }: KeyName, error: string): void => {
     readCount--
     // Copied, because the key is a view of its block.
-    report({ database, key: Buffer.from(key), reason: 'rejected', problem })
+    report({ database, key: Buffer.from(key), reason: 'rejected', error })
   }
   const writer = cluster && new BlockWriter(cluster, { replace, onRejected })
   let side: 'source' | 'cluster' = 'source'
@@ -47,12 +47,12 @@ export async function importKeys(
     return { readCount, writtenCount, keptCount, expiredCount, vanishedCount, rejectedCounts }
   }
   try {
-    for await (const { entries, refusals, share, inside, vanishedCount: count } of batches) {
-      for (const refusal of refusals) report(refusal)
+    for await (const { entries, rejections, share, inside, vanishedCount: count } of batches) {
+      for (const rejection of rejections) report(rejection)
       const keyCount = entries.filter(({ part }) => part?.isLast !== false).length
       readCount += keyCount
       vanishedCount += count
-      seenCount += keyCount + refusals.length + count
+      seenCount += keyCount + rejections.length + count
       side = 'cluster'
       await writer?.add(entries)
       side = 'source'

@@ -3,7 +3,7 @@
  * fields, but must run in browsers, and takes several times as long without `Buffer`.
  */
 import { isUtf8 } from 'node:buffer'
-import { harmlessJson } from '../../base/index.js'
+import { toTerminalSafeJson } from '../../base/index.js'
 import type { Bytes, StoredEntry } from '../database/index.js'
 import {
   decodeElements,
@@ -49,9 +49,11 @@ const NOT_LATIN1 = /[\u0100-\uffff]/
 
 /** A JSON string. Bytes that are not UTF-8 are written in base64, and followed by the field that says so. */
 function fieldText(given: Bytes, encodingField: string): string {
-  if (typeof given === 'string') return harmlessJson(given)
+  if (typeof given === 'string') return toTerminalSafeJson(given)
   const bytes = Buffer.isBuffer(given) ? given : Buffer.from(given.buffer, given.byteOffset, given.length)
-  return isUtf8(bytes) ? harmlessJson(bytes.toString()) : `"${bytes.toString('base64')}","${encodingField}":"base64"`
+  return isUtf8(bytes)
+    ? toTerminalSafeJson(bytes.toString())
+    : `"${bytes.toString('base64')}","${encodingField}":"base64"`
 }
 
 /** The line of `scan --json` and `get --json`. */
@@ -62,7 +64,7 @@ export function entryLine({ key, revision, value, type, expiresAtMs }: StoredEnt
   return `{"key":${fieldText(key, 'keyEncoding')},"revision":${revision}${valueField}${expiryField}}\n`
 }
 
-export const lineOf = ({ database, key, value, expiresAtMs, part }: Entry): string =>
+export const formatLine = ({ database, key, value, expiresAtMs, part }: Entry): string =>
   `{"key":${fieldText(key, 'keyEncoding')},${part === undefined ? `"value":${fieldText(value, 'encoding')}` : partFields(value, part)},"db":${database}${
     expiresAtMs === undefined ? '' : `,"expiresAt":${expiresAtMs}`
   }}\n`
@@ -79,7 +81,7 @@ function partFields(value: Uint8Array, { type, number, isLast }: Part): string {
   )
   const wordText = (word: string, at: number): string => {
     if (isPlain(type, at)) return type === 'zset' && !word.endsWith('inf') ? word : `"${word}"`
-    return harmlessJson(Buffer.from(word, 'latin1').toString(isText ? 'utf8' : 'base64'))
+    return toTerminalSafeJson(Buffer.from(word, 'latin1').toString(isText ? 'utf8' : 'base64'))
   }
   const texts = elements.map((words) =>
     words.length === 1 ? wordText(words[0] as string, 0) : `[${words.map(wordText).join(',')}]`
@@ -97,20 +99,20 @@ function partFields(value: Uint8Array, { type, number, isLast }: Part): string {
 }
 
 /** @returns the bytes, or what is wrong */
-function bytesIn(text: unknown, encoding: unknown, field: string, encodingField: string): Buffer | string {
+function parseBytes(text: unknown, encoding: unknown, field: string, encodingField: string): Buffer | string {
   if (typeof text !== 'string') return `"${field}" ${text === undefined ? 'is missing' : 'must be a string'}`
   if (encoding == null)
     return text.isWellFormed() ? Buffer.from(text) : `"${field}" has half of a surrogate pair, which is not UTF-8`
   if (encoding !== 'base64') return `"${encodingField}" must be "base64", or be left out`
   const bytes = Buffer.from(text, 'base64')
   // The decoder skips other invalid characters, which makes the result too short.
-  const isWhole = text.length % 4 === 0 && bytes.length === Buffer.byteLength(text, 'base64')
-  return isWhole && !NOT_LATIN1.test(text) ? bytes : `"${field}" is not base64 with padding`
+  const isComplete = text.length % 4 === 0 && bytes.length === Buffer.byteLength(text, 'base64')
+  return isComplete && !NOT_LATIN1.test(text) ? bytes : `"${field}" is not base64 with padding`
 }
 
-const isWhole = (value: unknown): value is number => Number.isInteger(value) && (value as number) >= 0
+const isComplete = (value: unknown): value is number => Number.isInteger(value) && (value as number) >= 0
 
-function elementIn(json: unknown, type: CollectionType, encoding: unknown): Element | string {
+function parseElement(json: unknown, type: CollectionType, encoding: unknown): Element | string {
   const given = type === 'list' || type === 'set' ? [json] : Array.isArray(json) ? (json as unknown[]) : []
   const wrong = `an element of a ${type} must be ${SHAPES[type]}`
   const { length } = given
@@ -124,7 +126,7 @@ function elementIn(json: unknown, type: CollectionType, encoding: unknown): Elem
       words.push(String(word))
       continue
     }
-    const bytes = typeof word === 'string' ? bytesIn(word, encoding, 'elements', 'encoding') : wrong
+    const bytes = typeof word === 'string' ? parseBytes(word, encoding, 'elements', 'encoding') : wrong
     if (typeof bytes === 'string') return bytes
     words.push(bytes.toString('latin1'))
   }
@@ -139,23 +141,23 @@ export interface CollectionLine extends Elements {
   readonly number: number
 }
 
-function collectionIn(json: JsonObject, place: Omit<Entry, 'value'>): CollectionLine | string {
+function parseCollection(json: JsonObject, place: Omit<Entry, 'value'>): CollectionLine | string {
   const type = VALUE_TYPES.find((each) => each === json['type'])
   if (type === undefined || type === 'string') return `"type" must be one of ${VALUE_TYPES.slice(1).join(', ')}`
   const { elements: given, part: number = 0, more = false, lastId, maxDeletedId = '0-0', addedCount } = json
   if (!Array.isArray(given)) return '"elements" must be a list'
-  if (!isWhole(number) || typeof more !== 'boolean') return '"part" must be an integer, and "more" true or false'
+  if (!isComplete(number) || typeof more !== 'boolean') return '"part" must be an integer, and "more" true or false'
   const hasHistory = type === 'stream' && !more
   if (given.length === 0 && !hasHistory) return '"elements" must not be empty'
   if (
     hasHistory
-      ? !(isStreamId(lastId) && isStreamId(maxDeletedId) && isWhole(addedCount))
+      ? !(isStreamId(lastId) && isStreamId(maxDeletedId) && isComplete(addedCount))
       : HISTORY_FIELDS.some((field) => field in json)
   )
     return 'the last line of a stream, and no other, has "lastId" and "addedCount", and may have "maxDeletedId"'
   const elements: Element[] = []
   for (const each of given) {
-    const element = elementIn(each, type, json['encoding'])
+    const element = parseElement(each, type, json['encoding'])
     if (typeof element === 'string') return element
     elements.push(element)
   }
@@ -166,7 +168,7 @@ function collectionIn(json: JsonObject, place: Omit<Entry, 'value'>): Collection
 export const NOT_JSON = 'it is not JSON'
 
 /** @returns the entry, or what is wrong with the line. The message quotes no value */
-export function entryIn(line: string): Entry | CollectionLine | string {
+export function parseEntry(line: string): Entry | CollectionLine | string {
   let json: unknown
   try {
     json = JSON.parse(line)
@@ -182,13 +184,13 @@ export function entryIn(line: string): Entry | CollectionLine | string {
   for (const field in json)
     if (!fields.has(field))
       return `the field ${JSON.stringify(field.slice(0, 40))} is unknown; a line has ${[...fields].join(', ')}`
-  const key = bytesIn(json['key'], json['keyEncoding'], 'key', 'keyEncoding')
+  const key = parseBytes(json['key'], json['keyEncoding'], 'key', 'keyEncoding')
   if (typeof key === 'string') return key
   const database = json['db'] ?? 0
-  if (!isWhole(database)) return '"db" must be an integer'
+  if (!isComplete(database)) return '"db" must be an integer'
   const expiresAtMs = json['expiresAt'] ?? undefined
-  if (expiresAtMs !== undefined && !isWhole(expiresAtMs)) return '"expiresAt" must be an integer (Unix time in ms)'
-  if (isCollection) return collectionIn(json, { database, key, expiresAtMs })
-  const value = bytesIn(json['value'], json['encoding'], 'value', 'encoding')
+  if (expiresAtMs !== undefined && !isComplete(expiresAtMs)) return '"expiresAt" must be an integer (Unix time in ms)'
+  if (isCollection) return parseCollection(json, { database, key, expiresAtMs })
+  const value = parseBytes(json['value'], json['encoding'], 'value', 'encoding')
   return typeof value === 'string' ? value : { database, key, value, expiresAtMs }
 }

@@ -5,7 +5,7 @@ import { INVITE_COUNT_MAX, REVOKED_COUNT_MAX } from '../../../protocols/cluster/
 import type { AdmissionCommand, ClusterMap, MapAdmission, MapInvite } from '../../../protocols/cluster/index.js'
 import { isClosed, isRevoked, memberByPeer } from './lookup.js'
 import { applyLose } from './lost-members.js'
-import { changed, refuse, unchanged } from './map-step.js'
+import { changed, reject, unchanged } from './map-step.js'
 import type { MapStep } from './map-step.js'
 
 type Command<Kind> = Extract<AdmissionCommand, { readonly kind: Kind }>
@@ -37,7 +37,7 @@ function addInvite(
   if (admission.invites.some((invite) => invite.key === key)) return unchanged(map)
   const kept = admission.invites.filter((invite) => invite.expiresAtMs > createdAtMs)
   if (kept.length >= INVITE_COUNT_MAX)
-    return refuse(
+    return reject(
       map,
       'cluster_full',
       `${INVITE_COUNT_MAX} invites have not expired yet, which is the most; wait for some to expire`
@@ -61,7 +61,7 @@ function cancelInvites(
 ): MapStep {
   const { closedEpoch, invites } = admission
   if (closedEpoch === undefined || (!reopens && invites.every(({ state }) => state !== 'unused'))) return unchanged(map)
-  if (epoch < closedEpoch) return refuse(map, 'outdated', 'a node was invited or revoked at the same time; try again')
+  if (epoch < closedEpoch) return reject(map, 'outdated', 'a node was invited or revoked at the same time; try again')
   return changed(map, {
     admission: { ...admission, closedEpoch: reopens ? undefined : closedEpoch, invites: cancelled(invites) }
   })
@@ -97,7 +97,7 @@ function revokeNode(
  * unused. The map has no clock, so the caller checks the expiry.
  * @param key undefined if the node has no invite
  */
-export function inviteProblem(map: ClusterMap, key: PeerId | undefined): string | undefined {
+export function validateInvite(map: ClusterMap, key: PeerId | undefined): string | undefined {
   if (key === undefined) return NO_INVITE_TEXT
   const state = map.admission?.invites.find((invite) => invite.key === key)?.state
   if (state === 'unused') return undefined
@@ -120,10 +120,10 @@ export function withInviteUsed(
   { peer, invite }: { readonly peer: PeerId; readonly invite?: PeerId }
 ): MapStep {
   if (step.outcome !== 'changed' || map.admission === undefined) return step
-  if (isRevoked(map, peer)) return refuse(map, 'revoked', REVOKED_TEXT)
+  if (isRevoked(map, peer)) return reject(map, 'revoked', REVOKED_TEXT)
   if (!isClosed(map)) return step
-  const problem = inviteProblem(map, invite)
-  if (problem !== undefined) return refuse(map, 'not_invited', problem)
+  const error = validateInvite(map, invite)
+  if (error !== undefined) return reject(map, 'not_invited', error)
   const invites = map.admission.invites.map((each): MapInvite =>
     each.key === invite ? { ...each, state: 'used' } : each
   )

@@ -12,37 +12,38 @@ import {
   type BootstrapPromise
 } from '../../../protocols/cluster/index.js'
 import type {
-  Fellow,
-  FoundingEffect,
-  FoundingRecord,
-  FoundingSetup,
-  FoundingStep,
-  Gathering,
-  GatheringInput,
+  BootstrapPeer,
+  BootstrapEffect,
+  BootstrapRecord,
+  BootstrapSetup,
+  BootstrapStep,
+  ExpectingPhase,
+  ExpectingInput,
   OwnStatus
 } from './founding-types.js'
 import { memberById } from './lookup.js'
-import { foundMap } from './map.js'
+import { createInitialMap } from './map.js'
 
 /** The initial phase, before peer discovery. No proposal is resumed, because a restart withdraws it. */
-export const NOT_GATHERED: Gathering = {
+export const INITIAL_EXPECTING_PHASE: ExpectingPhase = {
   kind: 'gathering',
-  fellows: new Map(),
+  bootstrapPeers: new Map(),
   blocker: 'this node is starting',
   proposal: undefined
 }
 
 /** Handles an input on a node that was started with `expect`, and has no cluster yet. */
-export function stepGathering(
-  setup: FoundingSetup,
-  before: FoundingRecord,
-  earlier: Gathering,
-  input: GatheringInput
-): FoundingStep {
+export function stepExpecting(
+  setup: BootstrapSetup,
+  before: BootstrapRecord,
+  earlier: ExpectingPhase,
+  input: ExpectingInput
+): BootstrapStep {
   let phase = withInput(earlier, input)
   let record = withoutWithdrawn(before, phase)
-  const { favourite, partners, isStranded } = assess(setup, record, phase)
-  const isChosen = favourite === setup.ownPeer && partners.every(({ status }) => status.favourite === setup.ownPeer)
+  const { preferredProposer, partners, isStranded } = assess(setup, record, phase)
+  const isChosen =
+    preferredProposer === setup.ownPeer && partners.every(({ status }) => status.favourite === setup.ownPeer)
   if (!isChosen || (phase.proposal !== undefined && !isStillPossible(setup, phase.proposal, partners, isStranded)))
     phase = { ...phase, proposal: undefined }
   if (isChosen && phase.proposal === undefined && (record.promised === undefined || isStranded)) {
@@ -50,9 +51,10 @@ export function stepGathering(
     phase = { ...phase, proposal: record.promised?.map ?? firstMap(setup, round, partners) }
     record = { ...record, round }
   }
-  if (favourite !== undefined && phase.proposal === undefined) record = withPromise(setup, record, phase, favourite)
+  if (preferredProposer !== undefined && phase.proposal === undefined)
+    record = withPromise(setup, record, phase, preferredProposer)
 
-  const effects: FoundingEffect[] = record === before ? [] : [{ kind: 'persist', record }]
+  const effects: BootstrapEffect[] = record === before ? [] : [{ kind: 'persist', record }]
   const { proposal: map } = phase
   const isToThis = ({ proposer, round }: BootstrapPromise): boolean =>
     proposer === setup.ownPeer && round === record.round
@@ -62,26 +64,26 @@ export function stepGathering(
       effects: [
         ...effects,
         { kind: 'bootstrap', map },
-        ...partners.map(({ peer }): FoundingEffect => ({ kind: 'offer-map', peer }))
+        ...partners.map(({ peer }): BootstrapEffect => ({ kind: 'offer-map', peer }))
       ]
     }
   }
-  if (record !== before || gistOf(setup, record, phase) !== gistOf(setup, before, earlier))
+  if (record !== before || summarizeStatus(setup, record, phase) !== summarizeStatus(setup, before, earlier))
     effects.push({ kind: 'announce' })
   return { state: { record, phase }, effects }
 }
 
-function withInput(phase: Gathering, input: GatheringInput): Gathering {
+function withInput(phase: ExpectingPhase, input: ExpectingInput): ExpectingPhase {
   if (input.kind === 'blocker') return { ...phase, blocker: input.blocker }
-  const fellows = new Map(phase.fellows)
-  if (input.kind === 'status') fellows.set(input.fellow.peer, input.fellow)
-  else fellows.delete(input.peer)
-  return { ...phase, fellows }
+  const bootstrapPeers = new Map(phase.bootstrapPeers)
+  if (input.kind === 'status') bootstrapPeers.set(input.bootstrapPeer.peer, input.bootstrapPeer)
+  else bootstrapPeers.delete(input.peer)
+  return { ...phase, bootstrapPeers }
 }
 
 /** The status that this node announces to its bootstrap peers. It may be sent only when the record is durable. */
-export function ownStatus(setup: FoundingSetup, record: FoundingRecord, phase: Gathering): OwnStatus {
-  const { blocker, isStranded, isCandidate, favourite } = assess(setup, record, phase)
+export function ownStatus(setup: BootstrapSetup, record: BootstrapRecord, phase: ExpectingPhase): OwnStatus {
+  const { blocker, isStranded, isCandidate, preferredProposer } = assess(setup, record, phase)
   return {
     configuration: setup.configuration,
     blocker,
@@ -91,17 +93,17 @@ export function ownStatus(setup: FoundingSetup, record: FoundingRecord, phase: G
     promises: record.promised?.promises ?? [],
     isStranded,
     isCandidate,
-    favourite
+    favourite: preferredProposer
   }
 }
 
 /** The part of a status that others act on, apart from the record. A change of it is announced at once. */
-function gistOf(setup: FoundingSetup, record: FoundingRecord, phase: Gathering): string {
-  const { blocker, isStranded, isCandidate, favourite } = assess(setup, record, phase)
-  return [blocker === '', isStranded, isCandidate, favourite, phase.proposal === undefined].join()
+function summarizeStatus(setup: BootstrapSetup, record: BootstrapRecord, phase: ExpectingPhase): string {
+  const { blocker, isStranded, isCandidate, preferredProposer } = assess(setup, record, phase)
+  return [blocker === '', isStranded, isCandidate, preferredProposer, phase.proposal === undefined].join()
 }
 
-export interface Assessment {
+export interface BootstrapAssessment {
   /** Why this node can neither propose nor promise, based on local knowledge. Empty if nothing blocks it. */
   readonly blocker: string
   /**
@@ -111,50 +113,57 @@ export interface Assessment {
   /**
    * The bootstrap peers that can accept this node's proposal, sorted by peer id. A proposal needs a promise from each.
    */
-  readonly partners: readonly Fellow[]
+  readonly partners: readonly BootstrapPeer[]
   /** Whether this node has all that it needs to propose. */
   readonly isCandidate: boolean
   /** The candidate that should propose, among this node and its bootstrap peers. */
-  readonly favourite: PeerId | undefined
+  readonly preferredProposer: PeerId | undefined
 }
 
-export function assess(setup: FoundingSetup, { promised }: FoundingRecord, phase: Gathering): Assessment {
-  const fellows = [...phase.fellows.values()].sort(byPeer)
-  const unlike = fellows.find(({ status }) => status.configuration !== setup.configuration)
+export function assess(
+  setup: BootstrapSetup,
+  { promised }: BootstrapRecord,
+  phase: ExpectingPhase
+): BootstrapAssessment {
+  const bootstrapPeers = [...phase.bootstrapPeers.values()].sort(byPeer)
+  const unlike = bootstrapPeers.find(({ status }) => status.configuration !== setup.configuration)
   const blocker =
     unlike === undefined
       ? phase.blocker
       : `${unlike.name} was started with ${unlike.status.configuration}, but ${setup.ownName} with ${setup.configuration}: give all nodes the same`
-  const isStranded = promised?.promises.some(({ proposer }) => !phase.fellows.has(proposer)) === true
+  const isStranded = promised?.promises.some(({ proposer }) => !phase.bootstrapPeers.has(proposer)) === true
   const resumed = isStranded ? promised?.map : undefined
-  const partners = fellows.filter(
+  const partners = bootstrapPeers.filter(
     ({ status }) => !status.isStranded || (resumed !== undefined && status.promised === resumed.clusterId)
   )
   const isCandidate =
     blocker === '' &&
-    fellows.every(({ status }) => status.blocker === '') &&
-    (resumed === undefined ? withOwnNames(setup, partners) : partners).length + 1 >= expectedOf(setup) &&
+    bootstrapPeers.every(({ status }) => status.blocker === '') &&
+    (resumed === undefined ? withUniqueNames(setup, partners) : partners).length + 1 >= expectedOf(setup) &&
     (resumed === undefined || hasQuorums(resumed, peersOf(setup, partners)))
   const candidates = [
     ...(isCandidate ? [{ peer: setup.ownPeer, status: { isStranded } }] : []),
-    ...fellows.filter(({ status }) => status.isCandidate)
+    ...bootstrapPeers.filter(({ status }) => status.isCandidate)
   ].sort(byPeer)
   // A cluster that may exist already takes precedence over a new one.
-  const favourite = (candidates.find(({ status }) => status.isStranded) ?? candidates[0])?.peer
-  return { blocker, isStranded, partners, isCandidate, favourite }
+  const preferredProposer = (candidates.find(({ status }) => status.isStranded) ?? candidates[0])?.peer
+  return { blocker, isStranded, partners, isCandidate, preferredProposer }
 }
 
-export const expectedOf = (setup: FoundingSetup): number => setup.expected?.count ?? Infinity
+export const expectedOf = (setup: BootstrapSetup): number => setup.expected?.count ?? Infinity
 
 const byPeer = (a: { readonly peer: PeerId }, b: { readonly peer: PeerId }): number => (a.peer < b.peer ? -1 : 1)
 
-const peersOf = (setup: FoundingSetup, partners: readonly Fellow[]): ReadonlySet<PeerId | undefined> =>
+const peersOf = (setup: BootstrapSetup, partners: readonly BootstrapPeer[]): ReadonlySet<PeerId | undefined> =>
   new Set([setup.ownPeer, ...partners.map(({ peer }) => peer)])
 
 /** Drops each bootstrap peer whose name duplicates that of this node or an earlier peer. */
-export function withOwnNames({ ownName }: FoundingSetup, fellows: readonly Fellow[]): Fellow[] {
+export function withUniqueNames(
+  { ownName }: BootstrapSetup,
+  bootstrapPeers: readonly BootstrapPeer[]
+): BootstrapPeer[] {
   const taken = new Set([ownName])
-  return fellows.filter(({ name }) => !taken.has(name) && taken.add(name))
+  return bootstrapPeers.filter(({ name }) => !taken.has(name) && taken.add(name))
 }
 
 /** Whether every Raft group of a first map has a majority among these peers. */
@@ -166,9 +175,9 @@ export function hasQuorums(map: ClusterMap, peers: ReadonlySet<PeerId | undefine
 
 /** A new cluster begins with all its members present, so a proposal is withdrawn when one of its members is gone. */
 function isStillPossible(
-  setup: FoundingSetup,
+  setup: BootstrapSetup,
   { members }: ClusterMap,
-  partners: readonly Fellow[],
+  partners: readonly BootstrapPeer[],
   isStranded: boolean
 ): boolean {
   const present = peersOf(setup, partners)
@@ -176,11 +185,11 @@ function isStillPossible(
 }
 
 /** Drops the promises whose proposers have said that they will never bootstrap the cluster in that round. */
-function withoutWithdrawn(record: FoundingRecord, { fellows }: Gathering): FoundingRecord {
+function withoutWithdrawn(record: BootstrapRecord, { bootstrapPeers }: ExpectingPhase): BootstrapRecord {
   const { promised, ...rest } = record
   if (promised === undefined) return record
   const promises = promised.promises.filter(({ proposer, round }) => {
-    const status = fellows.get(proposer)?.status
+    const status = bootstrapPeers.get(proposer)?.status
     return status === undefined || status.round < round || (status.round === round && status.proposal !== undefined)
   })
   if (promises.length === promised.promises.length) return record
@@ -188,8 +197,13 @@ function withoutWithdrawn(record: FoundingRecord, { fellows }: Gathering): Found
 }
 
 /** Records a promise for the proposal of `proposer`, unless this node is bound to another cluster or has a blocker. */
-function withPromise(setup: FoundingSetup, record: FoundingRecord, phase: Gathering, proposer: PeerId): FoundingRecord {
-  const status = phase.fellows.get(proposer)?.status
+function withPromise(
+  setup: BootstrapSetup,
+  record: BootstrapRecord,
+  phase: ExpectingPhase,
+  proposer: PeerId
+): BootstrapRecord {
+  const status = phase.bootstrapPeers.get(proposer)?.status
   const map = status?.proposal
   const promises = record.promised?.promises ?? []
   if (status === undefined || map === undefined || assess(setup, record, phase).blocker !== '') return record
@@ -204,15 +218,15 @@ function withPromise(setup: FoundingSetup, record: FoundingRecord, phase: Gather
   }
 }
 
-function firstMap(setup: FoundingSetup, round: number, partners: readonly Fellow[]): ClusterMap {
+function firstMap(setup: BootstrapSetup, round: number, partners: readonly BootstrapPeer[]): ClusterMap {
   const own = {
     name: setup.ownName,
     peer: setup.ownPeer,
     zones: setup.ownZones,
     clusterVersion: setup.clusterVersion ?? 1
   }
-  const members = [own, ...withOwnNames(setup, partners)].slice(0, EXPECTED_NODE_COUNT_MAX)
-  const map = foundMap({
+  const members = [own, ...withUniqueNames(setup, partners)].slice(0, EXPECTED_NODE_COUNT_MAX)
+  const map = createInitialMap({
     ...setup,
     clusterId: clusterIdOfRound(setup.freshClusterId, round),
     names: members.map(({ name }) => name),

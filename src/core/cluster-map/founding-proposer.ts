@@ -1,28 +1,28 @@
 import { assert, type ClusterId, type NodeName, type PeerId } from '../../base/index.js'
 import { requestMap, send } from './founding-effects.js'
-import { foundMap } from './map.js'
+import { createInitialMap } from './map.js'
 import {
-  FOUNDING_GRACE_MS,
+  BOOTSTRAP_GRACE_MS,
   PROPOSAL_RETRY_MS,
-  type FoundingEffect,
-  type FoundingInput,
-  type FoundingPhase,
-  type FoundingRecord,
-  type FoundingSetup,
-  type FoundingState,
-  type FoundingStep,
-  type GatheringInput
+  type BootstrapEffect,
+  type BootstrapInput,
+  type BootstrapPhase,
+  type BootstrapRecord,
+  type BootstrapSetup,
+  type BootstrapState,
+  type BootstrapStep,
+  type ExpectingInput
 } from './founding-types.js'
 
-type Proposing = Extract<FoundingPhase, { readonly kind: 'proposing' }>
-type Settled = Extract<FoundingPhase, { readonly kind: 'promised' | 'joining' | 'gathering' | 'member' }>
+type Proposing = Extract<BootstrapPhase, { readonly kind: 'proposing' }>
+type Settled = Extract<BootstrapPhase, { readonly kind: 'promised' | 'joining' | 'gathering' | 'member' }>
 
 /** Whether this node will no longer propose or bootstrap a cluster as the first-listed node. */
-function isSettled(phase: FoundingPhase): phase is Settled {
+function isSettled(phase: BootstrapPhase): phase is Settled {
   return phase.kind !== 'waiting' && phase.kind !== 'proposing'
 }
 
-export function beginProposing(record: FoundingRecord, clusterId: ClusterId, nowMs: number): FoundingState {
+export function beginProposing(record: BootstrapRecord, clusterId: ClusterId, nowMs: number): BootstrapState {
   return {
     record,
     phase: {
@@ -32,7 +32,7 @@ export function beginProposing(record: FoundingRecord, clusterId: ClusterId, now
       acceptances: new Map(),
       promised: new Map(),
       majorityAtMs: undefined,
-      askAgainAtMs: nowMs + PROPOSAL_RETRY_MS
+      resendAtMs: nowMs + PROPOSAL_RETRY_MS
     }
   }
 }
@@ -43,7 +43,7 @@ export function beginProposing(record: FoundingRecord, clusterId: ClusterId, now
  * with some of them. A node that accepts the new cluster does not belong to the rival, and never will. So once all have
  * accepted, there is no second cluster.
  */
-export function acceptancesNeeded(setup: FoundingSetup, { accepted, contender }: FoundingRecord): number {
+export function acceptancesNeeded(setup: BootstrapSetup, { accepted, contender }: BootstrapRecord): number {
   const others = setup.names.length - 1
   return accepted === undefined && contender === undefined ? Math.floor(others / 2) + 1 : others
 }
@@ -55,14 +55,14 @@ export function acceptancesNeeded(setup: FoundingSetup, { accepted, contender }:
  * @returns the next step, or undefined if the input has to be handled as on any other node
  */
 export function stepProposing(
-  setup: FoundingSetup,
-  state: FoundingState,
-  input: Exclude<FoundingInput, GatheringInput>,
+  setup: BootstrapSetup,
+  state: BootstrapState,
+  input: Exclude<BootstrapInput, ExpectingInput>,
   nowMs: number
-): FoundingStep | undefined {
+): BootstrapStep | undefined {
   const { phase } = state
   if (setup.role !== 'first-listed' || isSettled(phase)) return undefined
-  if (input.kind === 'tick') return phase.kind === 'proposing' ? askAgain(setup, state, phase, nowMs) : undefined
+  if (input.kind === 'tick') return phase.kind === 'proposing' ? resendProposals(setup, state, phase, nowMs) : undefined
   if (input.name === setup.ownName || !setup.names.includes(input.name)) return undefined
   switch (input.kind) {
     case 'hello':
@@ -91,22 +91,22 @@ const PROVING_CODES: ReadonlySet<string> = new Set(['bootstrap_rejected', 'forei
  * cluster's id is durable before it is first sent.
  */
 function onHello(
-  setup: FoundingSetup,
-  state: FoundingState,
+  setup: BootstrapSetup,
+  state: BootstrapState,
   { peer, name }: { readonly peer: PeerId; readonly name: NodeName },
   nowMs: number
-): FoundingStep {
+): BootstrapStep {
   const clusterId = state.phase.kind === 'proposing' ? state.phase.clusterId : setup.freshClusterId
   const record = { ...state.record, proposed: clusterId }
   const { phase } = state.phase.kind === 'proposing' ? { phase: state.phase } : beginProposing(record, clusterId, nowMs)
   assert(phase.kind === 'proposing', 'a peer is only sent a proposal while this node proposes')
   return {
     state: { record, phase: { ...phase, introduced: withName(phase.introduced, name, peer) } },
-    effects: [{ kind: 'persist', record }, propose(setup, phase, peer), { kind: 'wake', atMs: phase.askAgainAtMs }]
+    effects: [{ kind: 'persist', record }, propose(setup, phase, peer), { kind: 'wake', atMs: phase.resendAtMs }]
   }
 }
 
-function propose(setup: FoundingSetup, { clusterId, promised }: Proposing, peer: PeerId): FoundingEffect {
+function propose(setup: BootstrapSetup, { clusterId, promised }: Proposing, peer: PeerId): BootstrapEffect {
   return send(peer, {
     kind: 'bootstrap-propose',
     clusterId,
@@ -116,16 +116,16 @@ function propose(setup: FoundingSetup, { clusterId, promised }: Proposing, peer:
 }
 
 function accept(
-  setup: FoundingSetup,
-  state: FoundingState,
+  setup: BootstrapSetup,
+  state: BootstrapState,
   phase: Proposing,
-  { peer, name, zones }: FoundingInput & { readonly kind: 'acceptance' },
+  { peer, name, zones }: BootstrapInput & { readonly kind: 'acceptance' },
   nowMs: number
-): FoundingStep {
+): BootstrapStep {
   const acceptances = withName(phase.acceptances, name, peer)
   const isMajority = acceptances.size >= acceptancesNeeded(setup, state.record)
   const majorityAtMs = isMajority ? (phase.majorityAtMs ?? nowMs) : undefined
-  return foundOrWait(
+  return bootstrapOrWait(
     setup,
     state,
     { ...phase, acceptances, majorityAtMs, ...(zones && { zones: new Map(phase.zones).set(name, zones) }) },
@@ -133,30 +133,30 @@ function accept(
   )
 }
 
-function askAgain(setup: FoundingSetup, state: FoundingState, phase: Proposing, nowMs: number): FoundingStep {
-  if (nowMs < phase.askAgainAtMs) return foundOrWait(setup, state, phase, nowMs)
-  const unanswered = [...phase.introduced].filter(([name, peer]) => phase.acceptances.get(name) !== peer)
-  const next = foundOrWait(setup, state, { ...phase, askAgainAtMs: nowMs + PROPOSAL_RETRY_MS }, nowMs)
+function resendProposals(setup: BootstrapSetup, state: BootstrapState, phase: Proposing, nowMs: number): BootstrapStep {
+  if (nowMs < phase.resendAtMs) return bootstrapOrWait(setup, state, phase, nowMs)
+  const unacknowledged = [...phase.introduced].filter(([name, peer]) => phase.acceptances.get(name) !== peer)
+  const next = bootstrapOrWait(setup, state, { ...phase, resendAtMs: nowMs + PROPOSAL_RETRY_MS }, nowMs)
   if (isSettled(next.state.phase)) return next
-  if (unanswered.length === 0) return next
-  const questions = unanswered.map(([, peer]) => propose(setup, phase, peer))
-  return { state: next.state, effects: [{ kind: 'persist', record: state.record }, ...questions, ...next.effects] }
+  if (unacknowledged.length === 0) return next
+  const proposals = unacknowledged.map(([, peer]) => propose(setup, phase, peer))
+  return { state: next.state, effects: [{ kind: 'persist', record: state.record }, ...proposals, ...next.effects] }
 }
 
 /**
  * Bootstraps the cluster once all other nodes have accepted, or once enough have accepted and the grace period is over.
  * The nodes that have accepted are members in the first cluster map.
  */
-function foundOrWait(setup: FoundingSetup, state: FoundingState, phase: Proposing, nowMs: number): FoundingStep {
+function bootstrapOrWait(setup: BootstrapSetup, state: BootstrapState, phase: Proposing, nowMs: number): BootstrapStep {
   const { clusterId, acceptances, majorityAtMs } = phase
-  const graceEndMs = majorityAtMs === undefined ? Infinity : majorityAtMs + FOUNDING_GRACE_MS
+  const graceEndMs = majorityAtMs === undefined ? Infinity : majorityAtMs + BOOTSTRAP_GRACE_MS
   if (acceptances.size < setup.names.length - 1 && nowMs < graceEndMs) {
     return {
       state: { record: state.record, phase },
-      effects: [{ kind: 'wake', atMs: Math.min(graceEndMs, phase.askAgainAtMs) }]
+      effects: [{ kind: 'wake', atMs: Math.min(graceEndMs, phase.resendAtMs) }]
     }
   }
-  const map = foundMap({
+  const map = createInitialMap({
     ...setup,
     clusterId,
     bound: new Map([[setup.ownName, setup.ownPeer], ...acceptances]),
@@ -166,7 +166,7 @@ function foundOrWait(setup: FoundingSetup, state: FoundingState, phase: Proposin
     state: { record: state.record, phase: { kind: 'member', clusterId } },
     effects: [
       { kind: 'bootstrap', map },
-      ...[...acceptances.values()].map((peer): FoundingEffect => ({ kind: 'offer-map', peer }))
+      ...[...acceptances.values()].map((peer): BootstrapEffect => ({ kind: 'offer-map', peer }))
     ]
   }
 }
@@ -176,7 +176,7 @@ function foundOrWait(setup: FoundingSetup, state: FoundingState, phase: Proposin
  * starting too late. It joins the rival if it receives the rival's cluster map. Otherwise it bootstraps its own
  * cluster, but not before all other nodes have accepted its proposal.
  */
-function contend(state: FoundingState, peer: PeerId, contender: ClusterId): FoundingStep {
+function contend(state: BootstrapState, peer: PeerId, contender: ClusterId): BootstrapStep {
   const { phase } = state
   const record = { ...state.record, contender }
   return {
@@ -189,7 +189,7 @@ function contend(state: FoundingState, peer: PeerId, contender: ClusterId): Foun
  * Handles a peer that has accepted a rival cluster, or belongs to one, by proposing this node's cluster in place of the
  * rival. The peer rejects this only if it already belongs to the rival.
  */
-function supersede(setup: FoundingSetup, state: FoundingState, peer: PeerId, accepted: ClusterId): FoundingStep {
+function supersede(setup: BootstrapSetup, state: BootstrapState, peer: PeerId, accepted: ClusterId): BootstrapStep {
   const {
     state: { record, phase },
     effects

@@ -1,10 +1,10 @@
 import { unreachable } from '../../base/index.js'
-import { assess, expectedOf, hasQuorums, withOwnNames } from './founding-expected.js'
+import { assess, expectedOf, hasQuorums, withUniqueNames } from './founding-expected.js'
 import { acceptancesNeeded } from './founding-proposer.js'
-import type { FoundingRecord, FoundingSetup, FoundingState, Gathering } from './founding-types.js'
+import type { BootstrapRecord, BootstrapSetup, BootstrapState, ExpectingPhase } from './founding-types.js'
 
 /** Says in words how many other nodes have to accept a proposal to bootstrap the cluster: "2 of the 3 other nodes". */
-function describeElectorate(setup: FoundingSetup, record: FoundingRecord): string {
+function describeRequiredAcceptances(setup: BootstrapSetup, record: BootstrapRecord): string {
   const others = setup.names.length - 1
   const needed = acceptancesNeeded(setup, record)
   if (needed < others) return `${needed} of the ${others} other nodes`
@@ -12,12 +12,12 @@ function describeElectorate(setup: FoundingSetup, record: FoundingRecord): strin
 }
 
 /** Tells operators what a node that has no cluster map yet is waiting for. Empty if the node has a map. */
-export function describeFounding(setup: FoundingSetup, { phase, record }: FoundingState): string {
+export function describeBootstrap(setup: BootstrapSetup, { phase, record }: BootstrapState): string {
   const [first] = setup.names
   switch (phase.kind) {
     case 'waiting':
       return setup.role === 'first-listed'
-        ? `no other node of the configuration has connected yet; bootstrapping the cluster needs ${describeElectorate(setup, record)}`
+        ? `no other node of the configuration has connected yet; bootstrapping the cluster needs ${describeRequiredAcceptances(setup, record)}`
         : `waiting for ${first}, the first-listed node, to bootstrap the cluster`
     case 'proposing': {
       const missing = setup.names.filter((name) => name !== setup.ownName && !phase.acceptances.has(name))
@@ -25,14 +25,14 @@ export function describeFounding(setup: FoundingSetup, { phase, record }: Foundi
         record.contender === undefined
           ? ''
           : `, since another cluster, ${record.contender}, was proposed earlier and may have been bootstrapped`
-      return `bootstrapping cluster ${phase.clusterId} needs ${describeElectorate(setup, record)}${why}; accepted so far: ${phase.acceptances.size}, missing: ${missing.join(', ')}`
+      return `bootstrapping cluster ${phase.clusterId} needs ${describeRequiredAcceptances(setup, record)}${why}; accepted so far: ${phase.acceptances.size}, missing: ${missing.join(', ')}`
     }
     case 'promised': {
-      const founder = first === undefined || first === setup.ownName ? 'the node that bootstraps it' : first
-      return `accepted cluster ${phase.clusterId}; waiting for its map. If this takes long, start ${founder}, or empty this node's data directory if that cluster was never used`
+      const bootstrapMember = first === undefined || first === setup.ownName ? 'the node that bootstraps it' : first
+      return `accepted cluster ${phase.clusterId}; waiting for its map. If this takes long, start ${bootstrapMember}, or empty this node's data directory if that cluster was never used`
     }
     case 'gathering':
-      return describeGathering(setup, record, phase)
+      return describeExpecting(setup, record, phase)
     case 'joining':
       return 'waiting for the map of the cluster to join'
     case 'member':
@@ -48,20 +48,20 @@ const NAMES_SHOWN_MAX = 10
 /**
  * Describes which peers an `expecting` node has discovered, how many are missing, and what else blocks the bootstrap.
  */
-function describeGathering(setup: FoundingSetup, record: FoundingRecord, phase: Gathering): string {
-  const fellows = [...phase.fellows.values()]
-  const counted = withOwnNames(setup, fellows)
+function describeExpecting(setup: BootstrapSetup, record: BootstrapRecord, phase: ExpectingPhase): string {
+  const bootstrapPeers = [...phase.bootstrapPeers.values()]
+  const counted = withUniqueNames(setup, bootstrapPeers)
   const names = [`${setup.ownName} (this node)`, ...counted.map(({ name }) => name).sort()]
   const expected = expectedOf(setup)
   const missing = expected - names.length
   const shown = names.slice(0, NAMES_SHOWN_MAX).join(', ') + (names.length > NAMES_SHOWN_MAX ? ', …' : '')
   const { blocker, isStranded } = assess(setup, record, phase)
-  const twin = fellows.find((fellow) => !counted.includes(fellow))
-  const hindered = fellows.find(({ status }) => status.blocker !== '')
-  const stranded = fellows.filter(({ status }) => status.isStranded).map(({ name }) => name)
+  const duplicate = bootstrapPeers.find((bootstrapPeer) => !counted.includes(bootstrapPeer))
+  const hindered = bootstrapPeers.find(({ status }) => status.blocker !== '')
+  const stranded = bootstrapPeers.filter(({ status }) => status.isStranded).map(({ name }) => name)
   return [
     `waiting to bootstrap a cluster of ${expected}: found ${shown}; ${missing > 0 ? missing : 'none'} missing`,
-    twin === undefined ? '' : `two nodes are named ${twin.name}, and count as one: give each its own --name`,
+    duplicate === undefined ? '' : `two nodes are named ${duplicate.name}, and count as one: give each its own --name`,
     blocker === '' && hindered !== undefined ? `${hindered.name} says: ${hindered.status.blocker}` : blocker,
     isStranded ? describeStranded(setup, record, phase) : '',
     isStranded || stranded.length === 0
@@ -72,15 +72,19 @@ function describeGathering(setup: FoundingSetup, record: FoundingRecord, phase: 
     .join('; ')
 }
 
-function describeStranded({ ownPeer }: FoundingSetup, { promised }: FoundingRecord, { fellows }: Gathering): string {
+function describeStranded(
+  { ownPeer }: BootstrapSetup,
+  { promised }: BootstrapRecord,
+  { bootstrapPeers }: ExpectingPhase
+): string {
   if (promised === undefined) return ''
   const { map, promises } = promised
   const gone = promises
-    .filter(({ proposer }) => !fellows.has(proposer))
+    .filter(({ proposer }) => !bootstrapPeers.has(proposer))
     .map(({ proposer }) => map.members.find(({ peer }) => peer === proposer)?.name ?? proposer)
     .join(', ')
   const what = `this node has agreed to bootstrap cluster ${map.clusterId} with ${gone}, which is gone and may have bootstrapped it`
-  return hasQuorums(map, new Set([ownPeer, ...fellows.keys()]))
+  return hasQuorums(map, new Set([ownPeer, ...bootstrapPeers.keys()]))
     ? `${what}: start ${gone} again, or a new node in its place`
     : `${what}: start the nodes of that cluster again (${map.members.map(({ name }) => name).join(', ')}). If their disks are permanently lost, stop this node, empty its data directory, which holds no keys yet, and start it again`
 }

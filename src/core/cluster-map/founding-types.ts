@@ -16,10 +16,10 @@ import type { GivenZones } from './member-steps.js'
  * - A `joiner` was started with `join`, and never bootstraps a cluster.
  * - An `expecting` node was started with `expect`, and bootstraps a cluster together with others like it.
  */
-export type FoundingRole = 'first-listed' | 'named' | 'lone' | 'joiner' | 'expecting'
+export type BootstrapRole = 'first-listed' | 'named' | 'lone' | 'joiner' | 'expecting'
 
 /** A node that could be a member in a first map, as its handshake describes it. */
-export interface FoundingNode {
+export interface BootstrapNode {
   readonly zones?: GivenZones | undefined
   readonly peer: PeerId
   readonly name: NodeName
@@ -31,13 +31,13 @@ export interface FoundingNode {
 export type OwnStatus = Omit<BootstrapStatus, 'kind' | 'neighbours'>
 
 /** A connected node that was started with `expect` and has no cluster either, with its last status. */
-export interface Fellow extends FoundingNode {
+export interface BootstrapPeer extends BootstrapNode {
   readonly status: OwnStatus
 }
 
 /** The settings that a process takes from its configuration; constant while the process runs. */
-export interface FoundingSetup {
-  readonly role: FoundingRole
+export interface BootstrapSetup {
+  readonly role: BootstrapRole
   readonly ownName: NodeName
   readonly ownPeer: PeerId
   readonly ownZones?: GivenZones
@@ -72,7 +72,7 @@ export interface FoundingSetup {
     /** How many nodes must agree, including this one. */
     readonly count: number
     /** For each partition, the positions in `members` of its first replicas, the preferred master first. */
-    readonly place: (members: readonly FoundingNode[]) => ReadonlyArray<readonly number[]>
+    readonly place: (members: readonly BootstrapNode[]) => ReadonlyArray<readonly number[]>
   }
 }
 
@@ -80,7 +80,7 @@ export interface FoundingSetup {
  * A node's promises to the others while a cluster is bootstrapped. They are durable before a message that relies on
  * them is sent.
  */
-export interface FoundingRecord {
+export interface BootstrapRecord {
   /** The only cluster id that this node ever proposes. Only set on the first-listed node. */
   readonly proposed: ClusterId | undefined
   /**
@@ -104,32 +104,32 @@ export interface FoundingRecord {
 }
 
 /** The records on disk at the start. */
-export interface FoundingStored {
-  readonly record: FoundingRecord
+export interface StoredBootstrapState {
+  readonly record: BootstrapRecord
   /** The bootstrapped cluster whose map this node holds. */
   readonly clusterId: ClusterId | undefined
 }
 
 /** The phase of an `expecting` node until it has a cluster. */
-export interface Gathering {
+export interface ExpectingPhase {
   readonly kind: 'gathering'
-  readonly fellows: ReadonlyMap<PeerId, Fellow>
+  readonly bootstrapPeers: ReadonlyMap<PeerId, BootstrapPeer>
   /**
    * Why a cluster may exist already, as text for operators. Empty if peer discovery has finished without finding one.
    */
   readonly blocker: string
-  /** The first map that this node proposes in `FoundingRecord.round`. Undefined once that round is withdrawn. */
+  /** The first map that this node proposes in `BootstrapRecord.round`. Undefined once that round is withdrawn. */
   readonly proposal: ClusterMap | undefined
 }
 
-export type GatheringInput =
-  | { readonly kind: 'status'; readonly fellow: Fellow }
+export type ExpectingInput =
+  | { readonly kind: 'status'; readonly bootstrapPeer: BootstrapPeer }
   /** A bootstrap peer has disconnected, become unresponsive, or joined a cluster. */
   | { readonly kind: 'absence'; readonly peer: PeerId }
   | { readonly kind: 'blocker'; readonly blocker: string }
 
-export type FoundingPhase =
-  | Gathering
+export type BootstrapPhase =
+  | ExpectingPhase
   /**
    * This node has promised nothing. The first-listed node waits for others to connect. The other nodes wait for a
    * proposal or a cluster map.
@@ -150,7 +150,7 @@ export type FoundingPhase =
       readonly promised: ReadonlyMap<PeerId, ClusterId>
       /** The time when enough nodes had accepted, or undefined if that has not happened yet. */
       readonly majorityAtMs: number | undefined
-      readonly askAgainAtMs: number
+      readonly resendAtMs: number
     }
   /**
    * This node has accepted the proposal of cluster `clusterId`. It rejects other clusters, unless a proposal names
@@ -162,14 +162,14 @@ export type FoundingPhase =
   /** This node holds the map of a bootstrapped cluster. */
   | { readonly kind: 'member'; readonly clusterId: ClusterId }
 
-export interface FoundingState {
-  readonly record: FoundingRecord
-  readonly phase: FoundingPhase
+export interface BootstrapState {
+  readonly record: BootstrapRecord
+  readonly phase: BootstrapPhase
 }
 
 /** An event. `name` is the name that the peer sent in its handshake. */
-export type FoundingInput =
-  | GatheringInput
+export type BootstrapInput =
+  | ExpectingInput
   | {
       readonly kind: 'hello'
       readonly peer: PeerId
@@ -193,7 +193,7 @@ export type FoundingInput =
       readonly zones?: GivenZones
     }
   /**
-   * `isFounded` is true if the peer is a member of cluster `clusterId`, as opposed to having only accepted its
+   * `isBootstrapped` is true if the peer is a member of cluster `clusterId`, as opposed to having only accepted its
    * proposal.
    */
   | {
@@ -202,7 +202,7 @@ export type FoundingInput =
       readonly name: NodeName
       readonly code: RejectionCode
       readonly clusterId: ClusterId | undefined
-      readonly isFounded?: boolean
+      readonly isBootstrapped?: boolean
     }
   | { readonly kind: 'map'; readonly peer: PeerId; readonly name: NodeName; readonly map: ClusterMap }
   | { readonly kind: 'tick' }
@@ -212,8 +212,8 @@ export type FoundingInput =
  * be sent only when every `persist`, `bootstrap` and `adopt` before it is durable. If a message contains a promise, the
  * `persist` of that promise is in the same step.
  */
-export type FoundingEffect =
-  | { readonly kind: 'persist'; readonly record: FoundingRecord }
+export type BootstrapEffect =
+  | { readonly kind: 'persist'; readonly record: BootstrapRecord }
   | { readonly kind: 'send'; readonly peer: PeerId; readonly message: ClusterMessage }
   /** Send `ownStatus` of the new state to all connected `expecting` nodes. */
   | { readonly kind: 'announce' }
@@ -223,12 +223,12 @@ export type FoundingEffect =
   | { readonly kind: 'bootstrap'; readonly map: ClusterMap }
   /** Adopt the map and the id of its cluster, in one batch. */
   | { readonly kind: 'adopt'; readonly map: ClusterMap }
-  /** Call `stepFounding` with a `tick` at this time. An earlier call does no harm. */
+  /** Call `stepBootstrap` with a `tick` at this time. An earlier call does no harm. */
   | { readonly kind: 'wake'; readonly atMs: number }
 
-export interface FoundingStep {
-  readonly state: FoundingState
-  readonly effects: readonly FoundingEffect[]
+export interface BootstrapStep {
+  readonly state: BootstrapState
+  readonly effects: readonly BootstrapEffect[]
 }
 
 /**
@@ -236,7 +236,7 @@ export interface FoundingStep {
  * as possible are in the first map. With a higher value, a cluster with a missing node starts later. With a lower
  * value, nodes that are a little late have to be added one by one afterwards.
  */
-export const FOUNDING_GRACE_MS = 1500
+export const BOOTSTRAP_GRACE_MS = 1500
 /**
  * How long the first-listed node waits before it resends unacknowledged proposals, in ms. A full queue might have
  * dropped them.

@@ -1,22 +1,22 @@
 import { assert, unreachable, type ClusterId, type PeerId } from '../../base/index.js'
 import { validateClusterMap, type RejectionCode } from '../../../protocols/cluster/index.js'
-import { refuse, requestMap, send } from './founding-effects.js'
-import { NOT_GATHERED, stepGathering } from './founding-expected.js'
+import { reject, requestMap, send } from './founding-effects.js'
+import { INITIAL_EXPECTING_PHASE, stepExpecting } from './founding-expected.js'
 import { describeDifference } from './founding-report.js'
 import type {
-  FoundingEffect,
-  FoundingInput,
-  FoundingRecord,
-  FoundingSetup,
-  FoundingState,
-  FoundingStep,
-  FoundingStored
+  BootstrapEffect,
+  BootstrapInput,
+  BootstrapRecord,
+  BootstrapSetup,
+  BootstrapState,
+  BootstrapStep,
+  StoredBootstrapState
 } from './founding-types.js'
 import { beginProposing, stepProposing } from './founding-proposer.js'
 import { memberByName } from './lookup.js'
-import { foundMap } from './map.js'
+import { createInitialMap } from './map.js'
 
-type Input<Kind extends FoundingInput['kind']> = Extract<FoundingInput, { readonly kind: Kind }>
+type Input<Kind extends BootstrapInput['kind']> = Extract<BootstrapInput, { readonly kind: Kind }>
 
 /**
  * Bootstrapping is how the nodes listed in a configuration file agree on a cluster id and the first cluster map: the
@@ -24,7 +24,7 @@ type Input<Kind extends FoundingInput['kind']> = Extract<FoundingInput, { readon
  * Returns the state in which this node starts: the node waits for a cluster to be bootstrapped, bootstraps one, joins
  * one, or already belongs to one.
  */
-export function startFounding(setup: FoundingSetup, stored: FoundingStored, nowMs: number): FoundingStep {
+export function startBootstrap(setup: BootstrapSetup, stored: StoredBootstrapState, nowMs: number): BootstrapStep {
   const { record } = stored
   const promise = record.accepted ?? record.contender
   const { role, names, ownName, ownPeer } = setup
@@ -33,7 +33,7 @@ export function startFounding(setup: FoundingSetup, stored: FoundingStored, nowM
     role !== 'first-listed' || names[0] === ownName,
     'a node with the role first-listed must come first in the configuration file'
   )
-  const at = (phase: FoundingState['phase']): FoundingStep => ({ state: { record, phase }, effects: [] })
+  const at = (phase: BootstrapState['phase']): BootstrapStep => ({ state: { record, phase }, effects: [] })
   if (stored.clusterId !== undefined) return at({ kind: 'member', clusterId: stored.clusterId })
   if (role === 'joiner') return at({ kind: 'joining' })
   const isAlone = role === 'lone' || (role === 'first-listed' && names.length === 1)
@@ -43,15 +43,15 @@ export function startFounding(setup: FoundingSetup, stored: FoundingStored, nowM
       // A promise that was made during an earlier start with a configuration file remains binding.
       return at(
         promise === undefined || promise === record.promised?.map.clusterId
-          ? NOT_GATHERED
+          ? INITIAL_EXPECTING_PHASE
           : { kind: 'promised', clusterId: promise }
       )
     case 'named':
       return at({ kind: 'waiting' })
     case 'lone':
-      return foundAlone(setup, record)
+      return bootstrapAlone(setup, record)
     case 'first-listed':
-      if (isAlone) return foundAlone(setup, record)
+      if (isAlone) return bootstrapAlone(setup, record)
       return record.proposed === undefined
         ? at({ kind: 'waiting' })
         : { state: beginProposing(record, record.proposed, nowMs), effects: [] }
@@ -59,9 +59,9 @@ export function startFounding(setup: FoundingSetup, stored: FoundingStored, nowM
       return unreachable(role)
   }
 
-  function foundAlone(plan: FoundingSetup, promises: FoundingRecord): FoundingStep {
+  function bootstrapAlone(plan: BootstrapSetup, promises: BootstrapRecord): BootstrapStep {
     const clusterId = promises.proposed ?? plan.freshClusterId
-    const map = foundMap({
+    const map = createInitialMap({
       ...plan,
       clusterId,
       bound: new Map([[ownName, ownPeer]]),
@@ -75,29 +75,29 @@ export function startFounding(setup: FoundingSetup, stored: FoundingStored, nowM
  * Handles one input. Inputs must be passed in the order of their arrival. Messages may be lost, duplicated or late;
  * none of them causes an exception.
  */
-export function stepFounding(
-  setup: FoundingSetup,
-  state: FoundingState,
-  input: FoundingInput,
+export function stepBootstrap(
+  setup: BootstrapSetup,
+  state: BootstrapState,
+  input: BootstrapInput,
   nowMs: number
-): FoundingStep {
+): BootstrapStep {
   if (input.kind === 'status' || input.kind === 'absence' || input.kind === 'blocker')
     return state.phase.kind === 'gathering'
-      ? stepGathering(setup, state.record, state.phase, input)
+      ? stepExpecting(setup, state.record, state.phase, input)
       : { state, effects: [] }
   const proposed = stepProposing(setup, state, input, nowMs)
   if (proposed !== undefined) return proposed
   switch (input.kind) {
     case 'hello':
-      return { state, effects: answerHello(setup, state, input) }
+      return { state, effects: handleHello(setup, state, input) }
     case 'proposal':
-      return answerProposal(setup, state, input)
+      return handleProposal(setup, state, input)
     case 'acceptance':
-      return { state, effects: answerLateAcceptance(state, input) }
+      return { state, effects: handleLateAcceptance(state, input) }
     case 'map':
-      return considerMap(setup, state, input)
+      return handleMap(setup, state, input)
     case 'rejection':
-      return considerRefusal(setup, state, input, nowMs)
+      return handleRejection(setup, state, input, nowMs)
     case 'tick':
       return { state, effects: [] }
     default:
@@ -105,8 +105,8 @@ export function stepFounding(
   }
 }
 
-function refuseForeign(peer: PeerId, own: ClusterId, other: ClusterId): FoundingEffect {
-  return refuse(
+function rejectForeign(peer: PeerId, own: ClusterId, other: ClusterId): BootstrapEffect {
+  return reject(
     peer,
     'foreign_cluster',
     `the two nodes belong to different clusters, ${own} and ${other}: if one of them was started on an empty disk by mistake, stop it, move its data directory away, and start it with --join`,
@@ -118,19 +118,19 @@ function refuseForeign(peer: PeerId, own: ClusterId, other: ClusterId): Founding
  * The cluster that this node belongs to or whose proposal it has accepted, if any. This node rejects the map of any
  * other cluster.
  */
-function settledClusterId({ phase }: FoundingState): ClusterId | undefined {
+function settledClusterId({ phase }: BootstrapState): ClusterId | undefined {
   return phase.kind === 'member' || phase.kind === 'promised' ? phase.clusterId : undefined
 }
 
-function answerHello(
-  setup: FoundingSetup,
-  state: FoundingState,
+function handleHello(
+  setup: BootstrapSetup,
+  state: BootstrapState,
   { peer, clusterName, clusterId }: Input<'hello'>
-): FoundingEffect[] {
+): BootstrapEffect[] {
   const own = settledClusterId(state)
   if (clusterName !== setup.clusterName) {
     return [
-      refuse(
+      reject(
         peer,
         'foreign_cluster',
         `this node is configured for cluster "${setup.clusterName}", not "${clusterName}"`,
@@ -139,39 +139,42 @@ function answerHello(
     ]
   }
   if (clusterId === undefined) return []
-  if (own !== undefined && clusterId !== own) return [refuseForeign(peer, own, clusterId)]
+  if (own !== undefined && clusterId !== own) return [rejectForeign(peer, own, clusterId)]
   if (state.phase.kind === 'member') return []
   return [requestMap(peer)]
 }
 
-function answerProposal(
-  setup: FoundingSetup,
-  state: FoundingState,
+function handleProposal(
+  setup: BootstrapSetup,
+  state: BootstrapState,
   { peer, name, clusterId, configuration, supersedes }: Input<'proposal'>
-): FoundingStep {
-  const refused = (code: RejectionCode, reason: string, own?: ClusterId): FoundingStep => ({
+): BootstrapStep {
+  const rejected = (code: RejectionCode, reason: string, own?: ClusterId): BootstrapStep => ({
     state,
-    effects: [refuse(peer, code, reason, own)]
+    effects: [reject(peer, code, reason, own)]
   })
   const own = settledClusterId(state)
-  if (state.phase.kind === 'member') return refused('bootstrap_rejected', `this node belongs to cluster ${own}`, own)
+  if (state.phase.kind === 'member') return rejected('bootstrap_rejected', `this node belongs to cluster ${own}`, own)
   if (setup.role === 'joiner' || setup.role === 'lone')
-    return refused('bootstrap_rejected', 'this node was told to join a cluster, not to bootstrap one')
+    return rejected('bootstrap_rejected', 'this node was told to join a cluster, not to bootstrap one')
   if (setup.role === 'expecting')
-    return refused('bootstrap_rejected', 'this node was started with --expect, not with the configuration file')
+    return rejected('bootstrap_rejected', 'this node was started with --expect, not with the configuration file')
   if (configuration !== setup.configuration) {
-    return refused(
+    return rejected(
       'configuration_differs',
       `the cluster sections differ: ${describeDifference(setup.configuration, configuration)}`
     )
   }
   if (setup.role === 'first-listed')
-    return refused('name_taken', `this node is ${setup.ownName}, the first-listed, itself`)
+    return rejected('name_taken', `this node is ${setup.ownName}, the first-listed, itself`)
   if (name !== setup.names[0])
-    return refused('bootstrap_rejected', `only ${setup.names[0]}, the first-listed, may found the cluster, not ${name}`)
+    return rejected(
+      'bootstrap_rejected',
+      `only ${setup.names[0]}, the first-listed, may found the cluster, not ${name}`
+    )
   const isOther = own !== undefined && own !== clusterId
   if (isOther && own !== supersedes)
-    return refused('bootstrap_rejected', `this node accepted cluster ${own} before`, own)
+    return rejected('bootstrap_rejected', `this node accepted cluster ${own} before`, own)
   const record = { ...state.record, accepted: clusterId, contender: isOther ? own : state.record.contender }
   return {
     state: { record, phase: { kind: 'promised', clusterId } },
@@ -183,7 +186,7 @@ function answerProposal(
  * Handles an acceptance that came too late for the peer to be in the first map. The peer gets the map, and will then
  * request membership.
  */
-function answerLateAcceptance(state: FoundingState, { peer, clusterId }: Input<'acceptance'>): FoundingEffect[] {
+function handleLateAcceptance(state: BootstrapState, { peer, clusterId }: Input<'acceptance'>): BootstrapEffect[] {
   const { phase } = state
   return phase.kind === 'member' && phase.clusterId === clusterId
     ? [{ kind: 'offer-map', peer }]
@@ -194,7 +197,7 @@ function answerLateAcceptance(state: FoundingState, { peer, clusterId }: Input<'
  * Tells a peer that `clusterId`, which the peer has accepted, will never be bootstrapped. This node can be sure of that
  * in two cases: it proposed `clusterId` but belongs to another cluster, or it has bootstrapped another cluster itself.
  */
-function withdraw({ record, phase }: FoundingState, peer: PeerId, clusterId: ClusterId): FoundingEffect[] {
+function withdraw({ record, phase }: BootstrapState, peer: PeerId, clusterId: ClusterId): BootstrapEffect[] {
   if (
     phase.kind !== 'member' ||
     phase.clusterId === clusterId ||
@@ -202,7 +205,7 @@ function withdraw({ record, phase }: FoundingState, peer: PeerId, clusterId: Clu
   )
     return []
   return [
-    refuse(
+    reject(
       peer,
       'bootstrap_withdrawn',
       `cluster ${clusterId} will not be bootstrapped: this node belongs to cluster ${phase.clusterId}`,
@@ -215,15 +218,15 @@ function withdraw({ record, phase }: FoundingState, peer: PeerId, clusterId: Clu
  * Handles a rejection. If it says that the proposer has withdrawn the cluster id that this node accepted, this node
  * clears its acceptance.
  */
-function considerRefusal(
-  setup: FoundingSetup,
-  state: FoundingState,
-  { peer, name, code, clusterId, isFounded }: Input<'rejection'>,
+function handleRejection(
+  setup: BootstrapSetup,
+  state: BootstrapState,
+  { peer, name, code, clusterId, isBootstrapped }: Input<'rejection'>,
   nowMs: number
-): FoundingStep {
+): BootstrapStep {
   if (clusterId === undefined) return { state, effects: [] }
   if (code !== 'bootstrap_withdrawn')
-    return { state, effects: isFounded === true ? [] : withdraw(state, peer, clusterId) }
+    return { state, effects: isBootstrapped === true ? [] : withdraw(state, peer, clusterId) }
   const isPromise = state.phase.kind === 'promised' && state.phase.clusterId === clusterId && name === setup.names[0]
   if (!isPromise || setup.role !== 'named') return { state, effects: [] }
   const { accepted, contender } = state.record
@@ -233,18 +236,18 @@ function considerRefusal(
     contender: contender === clusterId ? undefined : contender
   }
   return {
-    state: startFounding(setup, { record, clusterId: undefined }, nowMs).state,
+    state: startBootstrap(setup, { record, clusterId: undefined }, nowMs).state,
     effects: [{ kind: 'persist', record }, requestMap(peer)]
   }
 }
 
-function considerMap(setup: FoundingSetup, state: FoundingState, { peer, map }: Input<'map'>): FoundingStep {
-  const refused = (effect: FoundingEffect): FoundingStep => ({ state, effects: [effect] })
+function handleMap(setup: BootstrapSetup, state: BootstrapState, { peer, map }: Input<'map'>): BootstrapStep {
+  const rejected = (effect: BootstrapEffect): BootstrapStep => ({ state, effects: [effect] })
   const own = settledClusterId(state)
-  if (own !== undefined && map.clusterId !== own) return refused(refuseForeign(peer, own, map.clusterId))
+  if (own !== undefined && map.clusterId !== own) return rejected(rejectForeign(peer, own, map.clusterId))
   if (state.phase.kind === 'member') return { state, effects: [] }
-  const problem = validateClusterMap(map)
-  if (problem !== undefined) return refused(refuse(peer, 'configuration_differs', `the map is wrong: ${problem}`, own))
+  const error = validateClusterMap(map)
+  if (error !== undefined) return rejected(reject(peer, 'configuration_differs', `the map is wrong: ${error}`, own))
   // The map may lack this node's name, if this node replaces a member that was removed. The node then recognises its
   // cluster by the other names in the configuration file. The first-listed node does not need these names: it learns
   // the cluster's id from the handshakes of the other nodes, and stores that id in `record.contender`.
@@ -256,8 +259,8 @@ function considerMap(setup: FoundingSetup, state: FoundingState, { peer, map }: 
     map.clusterId === state.record.contender ||
     known.some((name) => memberByName(map, name) !== undefined)
   if (!isExpected)
-    return refused(
-      refuse(
+    return rejected(
+      reject(
         peer,
         'configuration_differs',
         `the map of cluster ${map.clusterId} does not name ${known.join(', ')}`,

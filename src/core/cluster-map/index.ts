@@ -3,27 +3,27 @@
  * partition, replicates it.
  */
 export {
-  FOUNDING_GRACE_MS,
+  BOOTSTRAP_GRACE_MS,
   PROPOSAL_RETRY_MS,
-  type Fellow,
-  type FoundingEffect,
-  type FoundingInput,
-  type FoundingNode,
-  type FoundingPhase,
-  type FoundingRecord,
-  type FoundingRole,
-  type FoundingSetup,
-  type FoundingState,
-  type FoundingStep,
-  type FoundingStored,
-  type GatheringInput,
+  type BootstrapPeer,
+  type BootstrapEffect,
+  type BootstrapInput,
+  type BootstrapNode,
+  type BootstrapPhase,
+  type BootstrapRecord,
+  type BootstrapRole,
+  type BootstrapSetup,
+  type BootstrapState,
+  type BootstrapStep,
+  type StoredBootstrapState,
+  type ExpectingInput,
   type OwnStatus
 } from './founding-types.js'
 export { ownStatus } from './founding-expected.js'
-export { describeFounding } from './founding-report.js'
-export { startFounding, stepFounding } from './founding.js'
+export { describeBootstrap } from './founding-report.js'
+export { startBootstrap, stepBootstrap } from './founding.js'
 export { recoveryCountOf, remainingMembers } from './lost-members.js'
-export { inviteProblem, NEW_INVITE_ADVICE, NO_INVITE_TEXT, REVOKED_TEXT } from './admission-commands.js'
+export { validateInvite, NEW_INVITE_ADVICE, NO_INVITE_TEXT, REVOKED_TEXT } from './admission-commands.js'
 export {
   isClosed,
   isMergedAway,
@@ -32,13 +32,13 @@ export {
   memberById,
   memberByName,
   memberByPeer,
-  membersBeside,
+  membersSharingGroups,
   partitionAt,
   partitionById,
   type PlacedPartition
 } from './lookup.js'
-export { validateClusterMap as findMapProblem } from '../../../protocols/cluster/index.js'
-export { foundMap, type FoundingPlan } from './map.js'
+export { validateClusterMap as findMapError } from '../../../protocols/cluster/index.js'
+export { createInitialMap, type BootstrapPlan } from './map.js'
 export { applyMapCommand, isSystemVoter, placedByFileText } from './map-commands.js'
 export type { MapOutcome, MapStep } from './map-step.js'
 export { stayingMembers, zonesOf, type GivenZones } from './member-steps.js'

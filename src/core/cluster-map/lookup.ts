@@ -89,7 +89,7 @@ export const isMergedAway = (map: ClusterMap, id: PartitionId): boolean =>
  * All members that share a Raft group with `member` according to the map. This includes `member` itself, unless it is
  * in no group.
  */
-export function membersBeside(map: ClusterMap, member: MemberId): readonly MemberId[] {
+export function membersSharingGroups(map: ClusterMap, member: MemberId): readonly MemberId[] {
   const groups = [map.systemVoters, ...map.partitions.map(({ replicas }) => replicas)]
   return [...new Set(groups.filter((replicas) => replicas.includes(member)).flat())]
 }

@@ -13,7 +13,7 @@ import {
 } from '../../../protocols/cluster/index.js'
 import { hasSameReplicas } from './group-roles.js'
 import { memberById, partitionById } from './lookup.js'
-import { changed, refuse, unchanged, type MapStep } from './map-step.js'
+import { changed, reject, unchanged, type MapStep } from './map-step.js'
 import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember } from './member-steps.js'
 import { desiredShapeOf, goalOf, runningPlan } from './plan-commands.js'
 
@@ -24,7 +24,7 @@ import { desiredShapeOf, goalOf, runningPlan } from './plan-commands.js'
  * is newer than theirs, and no longer lists them.
  *
  * A recovery also skips Raft terms. `EPOCHS_AHEAD` must be at least the number of terms skipped, because
- * `RemainingCopies.nextSystemTerm` uses the epoch as a stand-in for the terms of earlier recoveries.
+ * `RecoveryPlanner.nextSystemTerm` uses the epoch as a stand-in for the terms of earlier recoveries.
  */
 const EPOCHS_AHEAD = 2 ** 20
 
@@ -43,15 +43,15 @@ export function applyLose(map: ClusterMap, id: MemberId): MapStep {
   const member = memberById(map, id)
   if (member === undefined) return unchanged(map)
   if (stayingMembers(map).every((each) => each === member))
-    return refuse(map, 'placement_impossible', `${member.name} is the last member: without it there is no cluster`)
+    return reject(map, 'placement_impossible', `${member.name} is the last member: without it there is no cluster`)
   if (!isPlacedByFile(map, id)) {
     return member.leaving && member.leavingProcess === undefined
       ? unchanged(map)
       : withMember(map, leavingMember(member, undefined))
   }
   if (member.peer === undefined) return unchanged(map)
-  const { members, successors, memberIdMax } = succeed(map, [id])
-  if (memberIdMax > MEMBER_ID_MAX) return refuse(map, 'cluster_full', 'the cluster has given every member id there is')
+  const { members, successors, memberIdMax } = assignSuccessors(map, [id])
+  if (memberIdMax > MEMBER_ID_MAX) return reject(map, 'cluster_full', 'the cluster has given every member id there is')
   const replaced = replacer(successors)
   return changed(map, {
     members,
@@ -77,7 +77,7 @@ const replacer =
  * The members without the lost ones. If the configuration file places replicas on a lost member, a new member (its
  * successor) is created with the same name, so that a replacement node can join as that member.
  */
-function succeed(
+function assignSuccessors(
   map: ClusterMap,
   lost: readonly MemberId[]
 ): Pick<ClusterMap, 'members' | 'memberIdMax'> & { readonly successors: ReadonlyMap<MemberId, MemberId | undefined> } {
@@ -125,17 +125,18 @@ export function remainingMembers(map: ClusterMap, lost: readonly MemberId[]): re
  * partition is divided between those members, and a plan (a change of the number of partitions) later merges the parts.
  */
 export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapStep {
-  const { members, successors, memberIdMax } = succeed(map, lost)
+  const { members, successors, memberIdMax } = assignSuccessors(map, lost)
   // If no member is lost, the recovery is for groups that disk damage on running members has stopped.
-  const isNews = ({ partition, recovery }: Recover['groups'][number]): boolean =>
+  const isNewRecovery = ({ partition, recovery }: Recover['groups'][number]): boolean =>
     recovery.term > (partitionById(map, partition)?.recovery?.term ?? 0)
-  if (lost.length > 0 ? successors.size === 0 : groups.length === 0 || !groups.every(isNews)) return unchanged(map)
-  if (memberIdMax > MEMBER_ID_MAX) return refuse(map, 'cluster_full', 'the cluster has given every member id there is')
+  if (lost.length > 0 ? successors.size === 0 : groups.length === 0 || !groups.every(isNewRecovery))
+    return unchanged(map)
+  if (memberIdMax > MEMBER_ID_MAX) return reject(map, 'cluster_full', 'the cluster has given every member id there is')
   const replaced = replacer(successors)
   const remaining = remainingMembers(map, lost)
   const [first] = remaining
   if (first === undefined)
-    return refuse(map, 'placement_impossible', 'no member would be left: without members there is no cluster')
+    return reject(map, 'placement_impossible', 'no member would be left: without members there is no cluster')
   const recoveries = new Map(
     groups
       .filter(({ recovery }) => members.some(({ id }) => id === recovery.member))
@@ -173,7 +174,7 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
       members: cancelsLeaves ? members.map((member) => (member.leaving ? stayingMember(member) : member)) : members,
       memberIdMax,
       systemVoters: systemVoters.length === 0 ? [first.id] : systemVoters,
-      partitions: mendMerges(partitions),
+      partitions: repairMerges(partitions),
       partitionIdMax: divided.reduce((idMax, { id }) => (id > idMax ? id : idMax), map.partitionIdMax),
       plan: replacedPlan(
         divided.length === map.partitions.length ? map.plan : (runningPlan(map) ?? mergingPlan(map)),
@@ -181,8 +182,8 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
       )
     }
   )
-  const problem = validateClusterMap(recovered)
-  return problem === undefined ? { map: recovered, outcome } : refuse(map, 'placement_impossible', problem)
+  const error = validateClusterMap(recovered)
+  return error === undefined ? { map: recovered, outcome } : reject(map, 'placement_impossible', error)
 }
 
 /**
@@ -237,7 +238,7 @@ function mergingPlan(map: ClusterMap): ScalePlan {
  * a merge that is not decided yet is dropped. If it is decided, the right partition moves to the members of the left
  * one.
  */
-function mendMerges(partitions: readonly MapPartition[]): MapPartition[] {
+function repairMerges(partitions: readonly MapPartition[]): MapPartition[] {
   return partitions.map((partition, position) => {
     const left = partitions[position - 1]
     if (partition.merge === undefined || left === undefined || hasSameReplicas(left.replicas, partition.replicas))

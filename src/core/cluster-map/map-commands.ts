@@ -20,7 +20,7 @@ import { applyAdmissionCommand, withInviteUsed } from './admission-commands.js'
 import { isSameList } from './group-roles.js'
 import { findPartition, isRevoked, clusterVersionOf, memberById, memberByName, memberByPeer } from './lookup.js'
 import { applyLose, applyRecover, replacedPlan } from './lost-members.js'
-import { changed, refuse, unchanged, type MapStep } from './map-step.js'
+import { changed, reject, unchanged, type MapStep } from './map-step.js'
 import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember, zonesOf } from './member-steps.js'
 import { applyCancel, applyFinish, applyScale } from './plan-commands.js'
 import { applyDecision, applyMerged, applySeal, applySplit, isMerging } from './slice-commands.js'
@@ -40,7 +40,7 @@ const EPOCH_MAX = 2 ** 52
  * member could send one.
  */
 export function applyMapCommand(map: ClusterMap, command: MapCommand): MapStep {
-  if (map.epoch >= EPOCH_MAX) return refuse(map, 'outdated', 'no change of the map is possible after its last epoch')
+  if (map.epoch >= EPOCH_MAX) return reject(map, 'outdated', 'no change of the map is possible after its last epoch')
   switch (command.kind) {
     case 'bind':
       return withInviteUsed(map, applyBind(map, command), command)
@@ -95,7 +95,7 @@ function applyRaise(map: ClusterMap, clusterVersion: number, epoch: Epoch): MapS
   if (clusterVersion <= clusterVersionOf(map)) return unchanged(map)
   return epoch === map.epoch
     ? changed(map, { clusterVersion })
-    : refuse(map, 'outdated', 'the map has changed since its members agreed to the cluster version')
+    : reject(map, 'outdated', 'the map has changed since its members agreed to the cluster version')
 }
 
 type Binding = MapCommand & { readonly kind: 'bind' | 'admit' }
@@ -103,11 +103,11 @@ type Binding = MapCommand & { readonly kind: 'bind' | 'admit' }
 function applyBind(map: ClusterMap, binding: Binding): MapStep {
   const { name, peer } = binding
   const member = memberByName(map, name)
-  if (member === undefined) return refuse(map, 'configuration_differs', `the cluster has no member named ${name}`)
+  if (member === undefined) return reject(map, 'configuration_differs', `the cluster has no member named ${name}`)
   if (member.peer === peer) return { map, outcome: 'unchanged' }
-  if (member.peer !== undefined) return refuse(map, 'name_taken', `${name} is the name of peer ${member.peer}`)
+  if (member.peer !== undefined) return reject(map, 'name_taken', `${name} is the name of peer ${member.peer}`)
   const other = memberByPeer(map, peer)
-  if (other !== undefined) return refuse(map, 'name_taken', `peer ${peer} is member ${other.name} already`)
+  if (other !== undefined) return reject(map, 'name_taken', `peer ${peer} is member ${other.name} already`)
   // A node has now joined under this name, so the member stays, even if it was marked as leaving before.
   return withMember(map, { ...stayingMember(member), peer, ...zonesOf(binding) })
 }
@@ -118,11 +118,11 @@ function applyAdmit(map: ClusterMap, binding: Binding): MapStep {
   if (former !== undefined && (!former.leaving || former.peer === undefined || former.peer === peer))
     return applyBind(map, binding)
   const other = memberByPeer(map, peer)
-  if (other !== undefined) return refuse(map, 'name_taken', `peer ${peer} is member ${other.name} already`)
+  if (other !== undefined) return reject(map, 'name_taken', `peer ${peer} is member ${other.name} already`)
   if (map.members.length >= MAP_MEMBER_COUNT_MAX)
-    return refuse(map, 'cluster_full', `the cluster has ${MAP_MEMBER_COUNT_MAX} members, the most it can have`)
+    return reject(map, 'cluster_full', `the cluster has ${MAP_MEMBER_COUNT_MAX} members, the most it can have`)
   const id = map.memberIdMax + 1
-  if (id > MEMBER_ID_MAX) return refuse(map, 'cluster_full', 'the cluster has given every member id there is')
+  if (id > MEMBER_ID_MAX) return reject(map, 'cluster_full', 'the cluster has given every member id there is')
   // If a leaving member (`former`) still has this name, the new member takes the name over at once. `former` is
   // renamed, and keeps its replicas until its Raft groups have removed it. The new member also replaces `former` in
   // `map.plan`, which describes the latest change to the number of partitions. That matters because the plan stores the
@@ -159,24 +159,24 @@ function applyPlace(
       : position === undefined
         ? undefined
         : map.partitions[position]?.replicas
-  if (present === undefined) return refuse(map, 'outdated', `there is no partition ${partition}`)
+  if (present === undefined) return reject(map, 'outdated', `there is no partition ${partition}`)
   if (isSameList(present, to)) return { map, outcome: 'unchanged' }
   if (!isSameList(present, from))
-    return refuse(map, 'outdated', `the desired replicas of partition ${partition} have changed`)
+    return reject(map, 'outdated', `the desired replicas of partition ${partition} have changed`)
   if (position !== undefined && isMerging(map, position))
-    return refuse(map, 'outdated', `partition ${partition} is being merged`)
+    return reject(map, 'outdated', `partition ${partition} is being merged`)
   const absent = to.find(
     (id) => !present.includes(id) && (memberById(map, id)?.peer === undefined || memberById(map, id)?.leaving === true)
   )
-  if (absent !== undefined) return refuse(map, 'placement_impossible', `member ${absent} has not joined or is leaving`)
+  if (absent !== undefined) return reject(map, 'placement_impossible', `member ${absent} has not joined or is leaving`)
   const step =
     position === undefined
       ? changed(map, { systemVoters: [...to] })
       : changed(map, {
           partitions: map.partitions.map((each, at) => (at === position ? { ...each, replicas: [...to] } : each))
         })
-  const problem = validateClusterMap(step.map)
-  return problem === undefined ? step : refuse(map, 'placement_impossible', problem)
+  const error = validateClusterMap(step.map)
+  return error === undefined ? step : reject(map, 'placement_impossible', error)
 }
 
 /**
@@ -195,7 +195,7 @@ export const placedByFileText = (name: string): string =>
 
 function applyLeave(map: ClusterMap, id: MemberId, leavingProcess: Generation | undefined): MapStep {
   const member = memberById(map, id)
-  if (member === undefined) return refuse(map, 'unknown_member', `the cluster has no member ${id}`)
+  if (member === undefined) return reject(map, 'unknown_member', `the cluster has no member ${id}`)
   if (member.leaving) {
     // A leave request from an operator (`leavingProcess` is undefined) takes precedence over one from the member's own
     // process.
@@ -205,16 +205,16 @@ function applyLeave(map: ClusterMap, id: MemberId, leavingProcess: Generation | 
   }
   const staying = stayingMembers(map).filter((each) => each !== member)
   if (staying.length === 0)
-    return refuse(
+    return reject(
       map,
       'placement_impossible',
       `${member.name} is the last member: to shut the cluster down, stop its process`
     )
   if (map.replicaCount === PLACED_BY_FILE && map.partitions.some(({ replicas }) => replicas.includes(id))) {
-    return refuse(map, 'placement_impossible', placedByFileText(member.name))
+    return reject(map, 'placement_impossible', placedByFileText(member.name))
   }
   if (staying.length < map.replicaCount && staying.length + 1 >= map.replicaCount) {
-    return refuse(
+    return reject(
       map,
       'placement_impossible',
       `every partition should have ${map.replicaCount} replicas, each on another member, and without ${member.name} there would be only ${staying.length}: let another node join first, or ${justFailedText(member.name)}`
@@ -225,7 +225,7 @@ function applyLeave(map: ClusterMap, id: MemberId, leavingProcess: Generation | 
 
 function applyReplace(map: ClusterMap, { member: id, by }: MapCommand & { readonly kind: 'replace' }): MapStep {
   const member = memberById(map, id)
-  if (member === undefined) return refuse(map, 'unknown_member', `the cluster has no member ${id}`)
+  if (member === undefined) return reject(map, 'unknown_member', `the cluster has no member ${id}`)
   const { replacedBy, ...unmarked } = member
   if (replacedBy === by) return unchanged(map)
   return withMember(map, by === undefined ? unmarked : { ...unmarked, replacedBy: by })
@@ -233,19 +233,19 @@ function applyReplace(map: ClusterMap, { member: id, by }: MapCommand & { readon
 
 function applyStay(map: ClusterMap, id: MemberId): MapStep {
   const member = memberById(map, id)
-  if (member === undefined) return refuse(map, 'unknown_member', `the cluster has no member ${id}`)
+  if (member === undefined) return reject(map, 'unknown_member', `the cluster has no member ${id}`)
   if (!member.leaving) return { map, outcome: 'unchanged' }
   if (member.peer !== undefined && isRevoked(map, member.peer))
-    return refuse(map, 'revoked', `${member.name} was revoked, which cannot be undone`)
+    return reject(map, 'revoked', `${member.name} was revoked, which cannot be undone`)
   return withMember(map, stayingMember(member))
 }
 
 function applyRemove(map: ClusterMap, id: MemberId): MapStep {
   const member = memberById(map, id)
   if (member === undefined) return { map, outcome: 'unchanged' }
-  if (!member.leaving) return refuse(map, 'outdated', `${member.name} is not leaving`)
+  if (!member.leaving) return reject(map, 'outdated', `${member.name} is not leaving`)
   if (isSystemVoter(map, id) || map.partitions.some(({ replicas }) => replicas.includes(id))) {
-    return refuse(map, 'outdated', `the map still places replicas on ${member.name}`)
+    return reject(map, 'outdated', `the map still places replicas on ${member.name}`)
   }
   return changed(map, { members: map.members.filter((each) => each !== member) })
 }

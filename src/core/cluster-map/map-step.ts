@@ -6,7 +6,7 @@ export type MapOutcome =
   | 'changed'
   /** The map is already as the command requests, for instance because the command was retried. */
   | 'unchanged'
-  | { readonly refused: RejectionCode; readonly reason: string }
+  | { readonly rejected: RejectionCode; readonly reason: string }
 
 export interface MapStep {
   /** The map of the next epoch (version); if nothing has changed, the same object as before. */
@@ -20,6 +20,6 @@ export function changed(map: ClusterMap, change: Partial<ClusterMap>): MapStep {
 
 export const unchanged = (map: ClusterMap): MapStep => ({ map, outcome: 'unchanged' })
 
-export function refuse(map: ClusterMap, refused: RejectionCode, reason: string): MapStep {
-  return { map, outcome: { refused, reason } }
+export function reject(map: ClusterMap, rejected: RejectionCode, reason: string): MapStep {
+  return { map, outcome: { rejected, reason } }
 }

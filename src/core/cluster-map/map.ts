@@ -22,7 +22,7 @@ import {
 } from '../../../protocols/cluster/index.js'
 
 /** Input for a new cluster's first map. */
-export interface FoundingPlan {
+export interface BootstrapPlan {
   readonly clusterId: ClusterId
   readonly clusterName: string
   /**
@@ -52,7 +52,7 @@ export interface FoundingPlan {
  * Creates a cluster's first map, with epoch (version) 1. Members are numbered from 1 in the order of the configuration
  * file. That file has already been validated, so an input that exceeds the limits of protocols/cluster is a bug.
  */
-export function foundMap(plan: FoundingPlan): ClusterMap {
+export function createInitialMap(plan: BootstrapPlan): ClusterMap {
   const { names, bound, replicaSets, replicaCount, partitionCount, clusterVersion = 1 } = plan
   assert(
     [...bound.keys()].every((name) => names.includes(name)),
@@ -100,8 +100,8 @@ export function foundMap(plan: FoundingPlan): ClusterMap {
     plan: undefined,
     ...(clusterVersion > 1 ? { clusterVersion } : {})
   }
-  const problem = validateClusterMap(map)
-  assert(problem === undefined, `the first map would be rejected by every other node: ${problem}`)
+  const error = validateClusterMap(map)
+  assert(error === undefined, `the first map would be rejected by every other node: ${error}`)
   return map
 }
 

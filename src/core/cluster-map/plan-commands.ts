@@ -11,7 +11,7 @@ import type {
 } from '../../../protocols/cluster/index.js'
 import { isSameList } from './group-roles.js'
 import { memberByName } from './lookup.js'
-import { changed, refuse, unchanged } from './map-step.js'
+import { changed, reject, unchanged } from './map-step.js'
 import type { MapStep } from './map-step.js'
 
 /** The plan (a change of the number of partitions) that is in progress, if any. */
@@ -54,7 +54,7 @@ export function applyScale(map: ClusterMap, command: MapCommand & { readonly kin
     placement === undefined ? { ...from, partitionCount } : configuredShape(members, partitionCount, placement)
   if (running !== undefined) {
     if (running.state === 'running' && isSameShape(running.to, shape)) return unchanged(map)
-    return refuse(
+    return reject(
       map,
       'outdated',
       `the cluster is already scaling to ${goalOf(running).partitionCount} partitions; let that end, or cancel it first`
@@ -62,13 +62,13 @@ export function applyScale(map: ClusterMap, command: MapCommand & { readonly kin
   }
   if (isSameShape(from, shape))
     return members.length === map.members.length ? unchanged(map) : changed(map, { members, memberIdMax })
-  const copies = shape.replicaCount
+  const replicaCount = shape.replicaCount
   const holders = members.filter(({ leaving }) => !leaving).length
-  if (copies > holders && copies !== map.replicaCount)
-    return refuse(
+  if (replicaCount > holders && replicaCount !== map.replicaCount)
+    return reject(
       map,
       'placement_impossible',
-      `${copies} replicas of every partition need ${copies} members, and the cluster has ${holders}`
+      `${replicaCount} replicas of every partition need ${replicaCount} members, and the cluster has ${holders}`
     )
   const plan: ScalePlan = {
     epoch: toEpoch(map.epoch + 1),
@@ -79,9 +79,9 @@ export function applyScale(map: ClusterMap, command: MapCommand & { readonly kin
     sizeBytes: command.sizeBytes,
     reason: ''
   }
-  const step = changed(map, { members, memberIdMax, replicaCount: copies, plan })
-  const problem = validateClusterMap(step.map)
-  return problem === undefined ? step : refuse(map, 'placement_impossible', problem)
+  const step = changed(map, { members, memberIdMax, replicaCount, plan })
+  const error = validateClusterMap(step.map)
+  return error === undefined ? step : reject(map, 'placement_impossible', error)
 }
 
 /**
@@ -125,7 +125,7 @@ export function applyCancel(
 ): MapStep {
   const plan = runningPlan(map)
   if (plan === undefined || (epoch !== undefined && epoch !== plan.epoch)) {
-    return map.plan?.state === 'cancelled' ? unchanged(map) : refuse(map, 'outdated', 'no such plan runs')
+    return map.plan?.state === 'cancelled' ? unchanged(map) : reject(map, 'outdated', 'no such plan runs')
   }
   if (plan.state === 'cancelling') return unchanged(map)
   return changed(map, {
@@ -137,9 +137,9 @@ export function applyCancel(
 export function applyFinish(map: ClusterMap, epoch: Epoch): MapStep {
   const plan = runningPlan(map)
   if (plan?.epoch !== epoch)
-    return map.plan?.epoch === epoch ? unchanged(map) : refuse(map, 'outdated', 'no such plan runs')
+    return map.plan?.epoch === epoch ? unchanged(map) : reject(map, 'outdated', 'no such plan runs')
   const { partitionCount } = goalOf(plan)
   if (map.partitions.length !== partitionCount || map.partitions.some(({ merge }) => merge !== undefined))
-    return refuse(map, 'outdated', `the cluster does not have ${partitionCount} partitions yet`)
+    return reject(map, 'outdated', `the cluster does not have ${partitionCount} partitions yet`)
   return changed(map, { plan: { ...plan, state: plan.state === 'running' ? 'done' : 'cancelled' } })
 }

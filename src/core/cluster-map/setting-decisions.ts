@@ -38,18 +38,18 @@ export interface FileDecision {
   /** The command that begins a plan (the steps that take the cluster to the new settings), if any. */
   readonly command: Scale | undefined
   /** Why the edits have to wait; empty if they do not. */
-  readonly refusal: string
+  readonly rejection: string
 }
 
 /**
  * Records the file's new edits, and applies each of its edits that is still the newest request for that setting.
- * @param objection a reason not to begin a plan now even if the map allows it, or undefined
+ * @param blocker a reason not to begin a plan now even if the map allows it, or undefined
  */
 export function decideOnFile(
   map: ClusterMap,
   node: NodeName,
   file: FileSettings,
-  objection: string | undefined
+  blocker: string | undefined
 ): FileDecision {
   const known = requestsOf(map)
   const values = valuesOf(fileShapeOf(file.partitionCount, file.placement))
@@ -62,7 +62,7 @@ export function decideOnFile(
   for (const edit of file.edits) {
     const { setting } = edit
     const value = values[setting]
-    const outsiders = outsidersOf(map, setting === 'placement' ? file.placement.names : [])
+    const outsiders = findNonMembers(map, setting === 'placement' ? file.placement.names : [])
     if (isNew(requests, edit, value))
       requests = withRequest(requests, {
         setting,
@@ -75,18 +75,18 @@ export function decideOnFile(
       })
     const request = newestRequest(requests, setting)
     if (request?.state !== 'waiting' || request.value !== value) continue
-    const leftSince = newOutsiders(request, outsiders)
+    const leftSince = newNonMembers(request, outsiders)
     if (value === present[setting]) update(request, { state: 'accepted', epoch: map.epoch })
     else if (leftSince.length > 0) update(request, { state: 'overruled', leaving: leftSince })
     else due.set(setting, request)
   }
-  const decision = (command: Scale | undefined, refusal: string): FileDecision => ({
+  const decision = (command: Scale | undefined, rejection: string): FileDecision => ({
     requests: requests === known ? undefined : requests,
     command,
-    refusal
+    rejection
   })
   if (due.size === 0) return decision(undefined, '')
-  const isCompleted = !due.has('placement') && completesFoundingGroups(map, requests, file)
+  const isCompleted = !due.has('placement') && completesInitialGroups(map, requests, file)
   const command: Scale = {
     kind: 'scale',
     partitionCount: due.has('partitions') ? file.partitionCount : namedShapeOf(map).partitionCount,
@@ -95,11 +95,11 @@ export function decideOnFile(
     sizeBytes: 0
   }
   const { map: after, outcome } = applyMapCommand(map, command)
-  const refusal = typeof outcome === 'object' ? outcome.reason : objection
-  if (refusal !== undefined) return decision(undefined, refusal)
+  const rejection = typeof outcome === 'object' ? outcome.reason : blocker
+  if (rejection !== undefined) return decision(undefined, rejection)
   for (const request of due.values()) update(request, { state: 'accepted', epoch: after.epoch })
-  const founding = isCompleted ? followedRequest(requests, 'placement') : undefined
-  if (founding !== undefined) update(founding, { value: values.placement })
+  const initialRequest = isCompleted ? followedRequest(requests, 'placement') : undefined
+  if (initialRequest !== undefined) update(initialRequest, { value: values.placement })
   return decision(command, '')
 }
 
@@ -116,10 +116,10 @@ function isNew(requests: Requests, { setting, before }: SettingEdit, value: stri
   return before.some((earlier) => positionOf(earlier) >= positionOf(value))
 }
 
-type Outsiders = Pick<SettingRequest, 'leaving' | 'missing'>
+type NonMembers = Pick<SettingRequest, 'leaving' | 'missing'>
 
 /** Returns the names that belong to leaving members, and the names that belong to no member. */
-function outsidersOf(map: ClusterMap, names: readonly NodeName[]): Outsiders {
+function findNonMembers(map: ClusterMap, names: readonly NodeName[]): NonMembers {
   return {
     leaving: names.filter((name) => memberByName(map, name)?.leaving === true).slice(0, SETTING_NAME_COUNT_MAX),
     missing: names.filter((name) => memberByName(map, name) === undefined).slice(0, SETTING_NAME_COUNT_MAX)
@@ -130,7 +130,7 @@ function outsidersOf(map: ClusterMap, names: readonly NodeName[]): Outsiders {
  * The members that have begun to leave, or have left, since a request was recorded. Empty if the request's lists may
  * have been truncated.
  */
-function newOutsiders(then: Outsiders, now: Outsiders): readonly NodeName[] {
+function newNonMembers(then: NonMembers, now: NonMembers): readonly NodeName[] {
   if (Math.max(then.leaving.length, then.missing.length) >= SETTING_NAME_COUNT_MAX) return []
   return [...now.leaving, ...now.missing]
     .filter((name) => !then.leaving.includes(name) && !then.missing.includes(name))
@@ -143,14 +143,14 @@ function newOutsiders(then: Outsiders, now: Outsiders): readonly NodeName[] {
  * this file lists the initial groups followed by such extra groups. Returns false if another placement was requested
  * since the bootstrap, or if a node in the file's groups is leaving or has left.
  */
-function completesFoundingGroups(
+function completesInitialGroups(
   map: ClusterMap,
   requests: Requests,
   { partitionCount, placement }: FileSettings
 ): boolean {
   const { groups } = fileShapeOf(partitionCount, placement)
   const used = [...new Set(groups.slice(0, map.initialPartitionCount).map((group) => group.join()))]
-  const { leaving, missing } = outsidersOf(map, placement.names)
+  const { leaving, missing } = findNonMembers(map, placement.names)
   return (
     newestRequest(requests, 'placement')?.source === 'bootstrap' &&
     used.length < groups.length &&
@@ -165,19 +165,19 @@ function completesFoundingGroups(
 /**
  * Adds an accepted `scale` command to the record of requests. Returns the new record, or undefined if the command is
  * already recorded.
- * @param asked the command as the node sent it
+ * @param requested the command as the node sent it
  * @param complete the command as it is applied
  */
 export function recordScale(
   map: ClusterMap,
   node: NodeName | undefined,
-  asked: Scale,
+  requested: Scale,
   complete: MapCommand
 ): Requests | undefined {
   const known = requestsOf(map)
   const after = applyMapCommand(map, complete).map
   const values = valuesOf(namedShapeOf(after))
-  const { placement } = asked
+  const { placement } = requested
   const source = placement === undefined ? 'command' : 'file'
   let requests = known
   for (const setting of SETTING_NAMES) {

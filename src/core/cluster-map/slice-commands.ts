@@ -3,7 +3,7 @@ import type { Epoch, PartitionId } from '../../base/index.js'
 import type { ClusterMap, MapPartition, SealPosition } from '../../../protocols/cluster/index.js'
 import { findPartition } from './lookup.js'
 import type { PlacedPartition } from './lookup.js'
-import { changed, refuse, unchanged } from './map-step.js'
+import { changed, reject, unchanged } from './map-step.js'
 import type { MapStep } from './map-step.js'
 import { hasSameReplicas, rolesOf } from './group-roles.js'
 
@@ -43,9 +43,9 @@ export const isMerging = (map: ClusterMap, position: number): boolean =>
  * by an entry in the log of the old partition.
  */
 export function applySplit(map: ClusterMap, partitionCount: number): MapStep {
-  if (!isRunning(map)) return refuse(map, 'outdated', 'partitions are only split while a plan runs')
+  if (!isRunning(map)) return reject(map, 'outdated', 'partitions are only split while a plan runs')
   if (map.partitions.some(({ merge }) => merge !== undefined))
-    return refuse(map, 'outdated', 'partitions are being merged')
+    return reject(map, 'outdated', 'partitions are being merged')
   const sizeMax = BUCKET_COUNT / partitionCount
   let idMax = map.partitionIdMax
   const partitions = map.partitions.flatMap((partition): MapPartition[] => {
@@ -65,20 +65,20 @@ export function applySplit(map: ClusterMap, partitionCount: number): MapStep {
       }
     ]
   })
-  if (idMax > PARTITION_ID_MAX) return refuse(map, 'cluster_full', 'the cluster has given every partition id there is')
+  if (idMax > PARTITION_ID_MAX) return reject(map, 'cluster_full', 'the cluster has given every partition id there is')
   return idMax === map.partitionIdMax ? unchanged(map) : changed(map, { partitions, partitionIdMax: idMax })
 }
 
 export function applySeal(map: ClusterMap, id: PartitionId): MapStep {
   const partition = findPartition(map, id)
-  if (partition === undefined) return refuse(map, 'outdated', `there is no partition ${id}`)
+  if (partition === undefined) return reject(map, 'outdated', `there is no partition ${id}`)
   if (partition.merge !== undefined) return unchanged(map)
-  if (!isRunning(map)) return refuse(map, 'outdated', 'partitions are only merged while a plan runs')
+  if (!isRunning(map)) return reject(map, 'outdated', 'partitions are only merged while a plan runs')
   const left = mergeTarget(map, partition)
   if (left === undefined || isMerging(map, partition.position - 1) || isMerging(map, partition.position))
-    return refuse(map, 'outdated', `partition ${id} has no neighbour to be merged into now`)
+    return reject(map, 'outdated', `partition ${id} has no neighbour to be merged into now`)
   if (!hasSameReplicas(left.replicas, partition.replicas))
-    return refuse(map, 'outdated', `partitions ${left.id} and ${id} have their replicas on different members`)
+    return reject(map, 'outdated', `partitions ${left.id} and ${id} have their replicas on different members`)
   return changePartition(map, partition.position, { merge: { epoch: toEpoch(map.epoch + 1), sealedAt: undefined } })
 }
 
@@ -96,10 +96,10 @@ export function applyDecision(
   const partition = findPartition(map, id)
   const merge = partition?.merge
   if (partition === undefined || merge?.epoch !== epoch)
-    return refuse(map, 'outdated', `partition ${id} is not being merged by this attempt any more`)
+    return reject(map, 'outdated', `partition ${id} is not being merged by this attempt any more`)
   if (merge.sealedAt !== undefined)
     return sealedAt === undefined
-      ? refuse(map, 'outdated', `the merge of partition ${id} is decided and cannot be revoked`)
+      ? reject(map, 'outdated', `the merge of partition ${id} is decided and cannot be revoked`)
       : unchanged(map)
   return changePartition(map, partition.position, { merge: sealedAt === undefined ? undefined : { epoch, sealedAt } })
 }
@@ -108,7 +108,7 @@ export function applyMerged(map: ClusterMap, id: PartitionId, epoch: Epoch): Map
   const partition = findPartition(map, id)
   if (partition === undefined) return unchanged(map)
   if (partition.merge?.epoch !== epoch || partition.merge.sealedAt === undefined)
-    return refuse(map, 'outdated', `the merge of partition ${id} was not decided by this attempt`)
+    return reject(map, 'outdated', `the merge of partition ${id} was not decided by this attempt`)
   const left = map.partitions[partition.position - 1]
   assert(left !== undefined, 'a merged partition has a left neighbour')
   const partitions = map.partitions.filter((_, position) => position !== partition.position)

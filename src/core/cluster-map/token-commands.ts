@@ -2,22 +2,22 @@
 import { toEpoch } from '../../base/index.js'
 import { TOKEN_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
-import { changed, refuse, unchanged } from './map-step.js'
+import { changed, reject, unchanged } from './map-step.js'
 import type { MapStep } from './map-step.js'
 
 export function applyAddToken(map: ClusterMap, { token, epoch }: MapCommand & { readonly kind: 'add-token' }): MapStep {
   const { tokens = [], revokedEpoch = 0 } = map
   if (tokens.some(({ hash }) => hash === token.hash)) return unchanged(map)
   if (tokens.some(({ name }) => name === token.name))
-    return refuse(
+    return reject(
       map,
       'name_taken',
       `there is a token named ${token.name} already; choose another name, or revoke it first`
     )
   // Requests are retried, so this may be a late duplicate of the request that added the revoked token.
-  if (epoch < revokedEpoch) return refuse(map, 'outdated', 'a token or a node was revoked at the same time; try again')
+  if (epoch < revokedEpoch) return reject(map, 'outdated', 'a token or a node was revoked at the same time; try again')
   if (tokens.length >= TOKEN_COUNT_MAX)
-    return refuse(
+    return reject(
       map,
       'cluster_full',
       `the cluster has ${TOKEN_COUNT_MAX} tokens, the most it can have; revoke those that have expired`

@@ -1,7 +1,7 @@
 import type { MemberId, PeerId } from '../../base/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { memberById, memberByPeer } from './lookup.js'
-import { refuse, unchanged, type MapStep } from './map-step.js'
+import { reject, unchanged, type MapStep } from './map-step.js'
 import { stayingMembers, withMember, zonesOf, type GivenZones } from './member-steps.js'
 
 export const hasSameZones = (a: GivenZones, b: GivenZones): boolean =>
@@ -9,7 +9,7 @@ export const hasSameZones = (a: GivenZones, b: GivenZones): boolean =>
 
 export function applyZone(map: ClusterMap, command: GivenZones & { readonly peer: PeerId }): MapStep {
   const member = memberByPeer(map, command.peer)
-  if (member === undefined) return refuse(map, 'unknown_member', `peer ${command.peer} is no member`)
+  if (member === undefined) return reject(map, 'unknown_member', `peer ${command.peer} is no member`)
   const { zone, preferredZone, ...rest } = member
   return hasSameZones(member, command) ? unchanged(map) : withMember(map, { ...rest, ...zonesOf(command) })
 }

@@ -34,7 +34,8 @@ export function fillInChecksum(key: Uint8Array, record: Buffer): Buffer {
 }
 
 /** The checksum that a record with this payload should have. */
-export const checksumOf = (key: Uint8Array, record: Uint8Array): number => crc32(record, keyCrc(key), CHECKSUM_BYTES)
+export const computeChecksum = (key: Uint8Array, record: Uint8Array): number =>
+  crc32(record, keyCrc(key), CHECKSUM_BYTES)
 
 /** Makes the checksum of a record cover further parts of its payload, which must never change. @returns all parts */
 export function extendChecksum(record: Buffer, more: readonly Uint8Array[]): Uint8Array[] {

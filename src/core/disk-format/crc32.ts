@@ -1,7 +1,7 @@
 import { crc32 as nativeCrc32 } from 'node:zlib'
 
 /** From this size on, the CRC of a part is cached. */
-const REMEMBERED_SIZE_MIN = 16 * 1024
+const CACHED_SIZE_MIN = 16 * 1024
 
 /** Polynomials over GF(2) have the coefficient of x^0 in their highest bit. */
 const POLYNOMIAL = 0xedb88320
@@ -25,7 +25,7 @@ const partCrcs = new WeakMap<Uint8Array, number>()
  * segment have a checksum: CRCs were a tenth of the cost of a set of 64 KiB.
  */
 export function crc32OfPart(part: Uint8Array, before = 0): number {
-  if (part.length < REMEMBERED_SIZE_MIN) return crc32(part, before)
+  if (part.length < CACHED_SIZE_MIN) return crc32(part, before)
   const own = partCrcs.get(part) ?? crc32(part)
   partCrcs.set(part, own)
   // CRCs are linear: crc(a ‖ b) = crc(a) · x^(bits of b) + crc(b).

@@ -14,7 +14,7 @@ export {
   dataKeyOn,
   dataRange,
   draftKey,
-  foundingKey,
+  bootstrapKey,
   hardStateKey,
   installingKey,
   isDataKey,
@@ -54,16 +54,16 @@ export {
   CONFIGURATION_BYTES_MAX,
   KNOWN_ADDRESS_COUNT_MAX,
   decodeBatchNumber,
-  decodeFoundingRecord,
+  decodeBootstrapRecord,
   decodeKnownPeer,
   decodeClusterVersion,
   decodeNodeRecord,
   encodeBatchNumber,
-  encodeFoundingRecord,
+  encodeBootstrapRecord,
   encodeKnownPeer,
   encodeClusterVersion,
   encodeNodeRecord,
-  type FoundingRecord,
+  type BootstrapRecord,
   type KnownPeerRecord,
   type NodeRecord
 } from './node-records.js'
@@ -84,16 +84,16 @@ export {
 } from './replica-records.js'
 export { decodeScrubMarks, encodeScrubMarks, SCRUB_MARK_COUNT } from './scrub-record.js'
 export { decodeDraft, decodeSides, encodeDraft, encodeSides, sideRuns, type DraftRecord } from './side-records.js'
-export { checksumOf, verifiedPayload, withChecksum } from './checksum.js'
+export { computeChecksum, verifiedPayload, withChecksum } from './checksum.js'
 export { LARGE_VALUE_BYTES, decodeWithChecksum, encodeInParts, encodeWithChecksum } from './record-codec.js'
 export {
-  decodeRecordHead,
-  decodeValueHead,
+  decodeRecordHeader,
+  decodeValueHeader,
   decodeValueRecord,
-  dividedValueRecord,
+  splitValueRecord,
   encodeHole,
   encodeValueRecord,
   isHole,
   valueRecordParts,
-  type RecordHead
+  type RecordHeader
 } from './value-record.js'

@@ -12,7 +12,7 @@ import {
 
 /**
  * Each hash bucket has two storage areas in the database, called its front and back side. One side holds the bucket's
- * data. The other is empty, except while a snapshot replaces the data (`BucketSides`). This array says for each bucket
+ * data. The other is empty, except while a snapshot replaces the data (`BucketDoubleBuffer`). This array says for each bucket
  * whether its data is on the back side (`KEY_PREFIX.backData`).
  */
 export type Sides = readonly boolean[]
@@ -33,7 +33,7 @@ export const KEY_PREFIX = {
   /** The number of the newest batch (atomic, synced write). Every batch contains this record. */
   batch: 0x02,
   /** The cluster ids that this node has proposed or accepted while a cluster was being bootstrapped. */
-  founding: 0x03,
+  bootstrap: 0x03,
   /** This node's copy of the cluster map. */
   map: 0x04,
   /**
@@ -109,7 +109,7 @@ export interface KeyRange {
 const single = (prefix: number): Buffer => Buffer.of(prefix)
 const NODE_KEY = single(KEY_PREFIX.node)
 const BATCH_KEY = single(KEY_PREFIX.batch)
-const FOUNDING_KEY = single(KEY_PREFIX.founding)
+const BOOTSTRAP_KEY = single(KEY_PREFIX.bootstrap)
 const MAP_KEY = single(KEY_PREFIX.map)
 const SYSTEM_MAP_KEY = single(KEY_PREFIX.systemMap)
 const SIDES_KEY = single(KEY_PREFIX.sides)
@@ -124,7 +124,7 @@ const bucketPrefix = (bucket: number, isBack: boolean): Buffer =>
   Buffer.of(dataPrefix(isBack), bucket >>> 8, bucket & 0xff)
 
 /** A prefix and a partition id. `partition` may be 2^32, which gives a key after all others with this prefix. */
-function numbered(prefix: number, partition: number): Buffer {
+function partitionKey(prefix: number, partition: number): Buffer {
   if (partition > PARTITION_ID_MAX) return Buffer.of(prefix + 1)
   return Buffer.of(prefix, partition >>> 24, (partition >>> 16) & 0xff, (partition >>> 8) & 0xff, partition & 0xff)
 }
@@ -135,20 +135,20 @@ function withText(prefix: Buffer, text: string): Buffer {
 
 export const nodeKey = (): Buffer => NODE_KEY
 export const batchKey = (): Buffer => BATCH_KEY
-export const foundingKey = (): Buffer => FOUNDING_KEY
+export const bootstrapKey = (): Buffer => BOOTSTRAP_KEY
 export const mapKey = (): Buffer => MAP_KEY
 export const systemMapKey = (): Buffer => SYSTEM_MAP_KEY
 export const sidesKey = (): Buffer => SIDES_KEY
 export const clusterVersionKey = (): Buffer => single(KEY_PREFIX.clusterVersion)
 export const peerKey = (peer: PeerId): Buffer => withText(single(KEY_PREFIX.peer), peer)
-export const hardStateKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.hardState, partition)
-export const logStartKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.logStart, partition)
-export const replicaStateKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.replicaState, partition)
-export const installingKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.installing, partition)
-export const retiredKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.retired, partition)
-export const draftKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.draft, partition)
+export const hardStateKey = (partition: PartitionId): Buffer => partitionKey(KEY_PREFIX.hardState, partition)
+export const logStartKey = (partition: PartitionId): Buffer => partitionKey(KEY_PREFIX.logStart, partition)
+export const replicaStateKey = (partition: PartitionId): Buffer => partitionKey(KEY_PREFIX.replicaState, partition)
+export const installingKey = (partition: PartitionId): Buffer => partitionKey(KEY_PREFIX.installing, partition)
+export const retiredKey = (partition: PartitionId): Buffer => partitionKey(KEY_PREFIX.retired, partition)
+export const draftKey = (partition: PartitionId): Buffer => partitionKey(KEY_PREFIX.draft, partition)
 export const sessionKey = (partition: PartitionId, peer: PeerId): Buffer =>
-  withText(numbered(KEY_PREFIX.session, partition), peer)
+  withText(partitionKey(KEY_PREFIX.session, partition), peer)
 
 /** The key of the log record whose first entry has `firstIndex`. */
 export function logKey(partition: PartitionId, firstIndex: LogIndex): Buffer {
@@ -160,7 +160,7 @@ export function logKey(partition: PartitionId, firstIndex: LogIndex): Buffer {
   return key
 }
 
-function sequenced(prefix: number, sequence: number): Buffer {
+function sequenceKey(prefix: number, sequence: number): Buffer {
   const key = Buffer.alloc(9, prefix)
   key.writeBigUInt64BE(BigInt(sequence), 1)
   return key
@@ -168,8 +168,8 @@ function sequenced(prefix: number, sequence: number): Buffer {
 
 export const scrubKey = (): Buffer => single(KEY_PREFIX.scrub)
 export const watchedKey = (): Buffer => single(KEY_PREFIX.watched)
-export const historyLabelKey = (sequence: number): Buffer => sequenced(KEY_PREFIX.historyLabel, sequence)
-export const historyChangesKey = (sequence: number): Buffer => sequenced(KEY_PREFIX.historyChanges, sequence)
+export const historyLabelKey = (sequence: number): Buffer => sequenceKey(KEY_PREFIX.historyLabel, sequence)
+export const historyChangesKey = (sequence: number): Buffer => sequenceKey(KEY_PREFIX.historyChanges, sequence)
 export const historyChangesRange = (): KeyRange => ({
   from: single(KEY_PREFIX.historyChanges),
   to: single(KEY_PREFIX.historyChanges + 1)
@@ -220,14 +220,14 @@ export const allLogsRange = (): KeyRange => ({ from: single(KEY_PREFIX.log), to:
  */
 export function logRange(partition: PartitionId, from?: LogIndex): KeyRange {
   return {
-    from: from === undefined ? numbered(KEY_PREFIX.log, partition) : logKey(partition, from),
-    to: numbered(KEY_PREFIX.log, partition + 1)
+    from: from === undefined ? partitionKey(KEY_PREFIX.log, partition) : logKey(partition, from),
+    to: partitionKey(KEY_PREFIX.log, partition + 1)
   }
 }
 
 export const sessionRange = (partition: PartitionId): KeyRange => ({
-  from: numbered(KEY_PREFIX.session, partition),
-  to: numbered(KEY_PREFIX.session, partition + 1)
+  from: partitionKey(KEY_PREFIX.session, partition),
+  to: partitionKey(KEY_PREFIX.session, partition + 1)
 })
 
 /** One side of the buckets `first` to `last`, both included. */

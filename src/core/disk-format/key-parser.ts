@@ -44,7 +44,7 @@ export interface DataKey {
 const SINGLE_KINDS = new Map<number, SingleKind>([
   [KEY_PREFIX.node, 'node'],
   [KEY_PREFIX.batch, 'batch'],
-  [KEY_PREFIX.founding, 'bootstrap'],
+  [KEY_PREFIX.bootstrap, 'bootstrap'],
   [KEY_PREFIX.map, 'map'],
   [KEY_PREFIX.systemMap, 'system-map'],
   [KEY_PREFIX.sides, 'sides'],

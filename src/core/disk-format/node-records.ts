@@ -24,7 +24,7 @@ import {
   writeSettingEdits
 } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, BootstrapPromise, SettingEdit } from '../../../protocols/cluster/index.js'
-import { batchKey, foundingKey, clusterVersionKey, nodeKey, peerKey } from './key-layout.js'
+import { batchKey, bootstrapKey, clusterVersionKey, nodeKey, peerKey } from './key-layout.js'
 import {
   decodeWithChecksum,
   encodeWithChecksum,
@@ -206,7 +206,7 @@ export const decodeClusterVersion = (record: Uint8Array): number =>
 /**
  * The promises that this node has made to other nodes while a cluster was being bootstrapped (src/core/cluster-map).
  */
-export interface FoundingRecord {
+export interface BootstrapRecord {
   /** The cluster id that this node has proposed. */
   readonly proposed: ClusterId | undefined
   /** The cluster id that this node has accepted. */
@@ -219,8 +219,8 @@ export interface FoundingRecord {
   readonly promised?: { readonly map: ClusterMap; readonly promises: readonly BootstrapPromise[] }
 }
 
-export function encodeFoundingRecord(record: FoundingRecord): Buffer {
-  return encodeWithChecksum(foundingKey(), (writer) => {
+export function encodeBootstrapRecord(record: BootstrapRecord): Buffer {
+  return encodeWithChecksum(bootstrapKey(), (writer) => {
     if (record.proposed !== undefined) writer.string(1, record.proposed)
     if (record.accepted !== undefined) writer.string(2, record.accepted)
     if (record.contender !== undefined) writer.string(3, record.contender)
@@ -234,8 +234,8 @@ export function encodeFoundingRecord(record: FoundingRecord): Buffer {
 }
 
 /** @throws {DecodeError} */
-export function decodeFoundingRecord(record: Uint8Array): FoundingRecord {
-  return decodeWithChecksum(foundingKey(), record, (reader) => {
+export function decodeBootstrapRecord(record: Uint8Array): BootstrapRecord {
+  return decodeWithChecksum(bootstrapKey(), record, (reader) => {
     let proposed: ClusterId | undefined
     let accepted: ClusterId | undefined
     let contender: ClusterId | undefined

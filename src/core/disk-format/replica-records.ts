@@ -206,7 +206,7 @@ export interface ReplicaStateRecord {
     | { readonly lastIndex: LogIndex; readonly configuration: NonNullable<LogStartRecord['configuration']> }
     | undefined
   /** The buckets in which an unfinished recovery has skipped a write. Absent if there are none. */
-  readonly leftOutBuckets?: readonly Bucket[] | undefined
+  readonly skippedBuckets?: readonly Bucket[] | undefined
 }
 
 export function encodeReplicaState(partition: PartitionId, state: ReplicaStateRecord): Buffer {
@@ -218,7 +218,7 @@ export function encodeReplicaState(partition: PartitionId, state: ReplicaStateRe
       for (const member of log.configuration.voters) writer.uint(14, member)
       for (const member of log.configuration.learners) writer.uint(15, member)
     }
-    for (const bucket of state.leftOutBuckets ?? []) writer.uint(16, bucket)
+    for (const bucket of state.skippedBuckets ?? []) writer.uint(16, bucket)
     if (slice === undefined) return
     writer
       .uint(5, slice.range.first)
@@ -247,13 +247,13 @@ export function decodeReplicaState(partition: PartitionId, record: Uint8Array): 
     const numbers: Array<number | undefined> = []
     let keyCounts: number[] | undefined
     let catalog: Catalog | undefined
-    let leftOutBuckets: Bucket[] | undefined
+    let skippedBuckets: Bucket[] | undefined
     const members = { voters: [] as MemberId[], learners: [] as MemberId[] }
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       if (field <= 8 || field === 10 || field === 12 || field === 13) numbers[field] = reader.uint()
       else if (field === 14) members.voters.push(readMemberId(reader))
       else if (field === 15) members.learners.push(readMemberId(reader))
-      else if (field === 16) (leftOutBuckets ??= []).push(bucketFrom(reader.uint()))
+      else if (field === 16) (skippedBuckets ??= []).push(bucketFrom(reader.uint()))
       else if (field === 9) keyCounts = readKeyCounts(reader.message())
       else if (field === 11) catalog = readCatalog(reader.message())
       else reader.skip()
@@ -263,7 +263,7 @@ export function decodeReplicaState(partition: PartitionId, record: Uint8Array): 
       appliedTerm: toTerm(required(numbers[2], 'applied term')),
       revision: toRevision(required(numbers[3], 'revision')),
       keyCount: required(numbers[4], 'key count'),
-      ...(leftOutBuckets && { leftOutBuckets }),
+      ...(skippedBuckets && { skippedBuckets }),
       ...(numbers[12] !== undefined && {
         log: {
           lastIndex: toLogIndex(numbers[12]),

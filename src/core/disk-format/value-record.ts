@@ -17,7 +17,7 @@ const EXPIRY_BYTES = 6
 const HOLE_BYTES = 8
 
 /** A value record's metadata: everything except the value's bytes. */
-export interface RecordHead extends Omit<StoredValue, 'value'> {
+export interface RecordHeader extends Omit<StoredValue, 'value'> {
   /** The checksum of the whole record, with the value. */
   readonly checksum: number
   /** The size of the value. */
@@ -56,8 +56,8 @@ export function valueRecordParts(key: Uint8Array, stored: StoredValue): Uint8Arr
 }
 
 /** Divides an encoded record as `valueRecordParts` does, if its value has at least `bytesMin`. @throws {DecodeError} */
-export function dividedValueRecord(key: Uint8Array, record: Uint8Array, bytesMin: number): Uint8Array[] {
-  const { value } = decodeValueHead(key, record)
+export function splitValueRecord(key: Uint8Array, record: Uint8Array, bytesMin: number): Uint8Array[] {
+  const { value } = decodeValueHeader(key, record)
   return value.length < bytesMin ? [record] : [record.subarray(0, record.length - value.length), value]
 }
 
@@ -67,7 +67,7 @@ export function dividedValueRecord(key: Uint8Array, record: Uint8Array, bytesMin
  */
 export function decodeValueRecord(key: Uint8Array, record: Uint8Array): StoredValue {
   verifyChecksum(key, record)
-  return decodeValueHead(key, record)
+  return decodeValueHeader(key, record)
 }
 
 /**
@@ -75,7 +75,7 @@ export function decodeValueRecord(key: Uint8Array, record: Uint8Array): StoredVa
  * is empty.
  * @throws {DecodeError}
  */
-export function decodeValueHead(key: Uint8Array, record: Uint8Array): StoredValue {
+export function decodeValueHeader(key: Uint8Array, record: Uint8Array): StoredValue {
   if (isHole(record)) throw new DecodeError(`${describeKey(key)}: this replica has no bytes of the value`)
   return decodeFields(key, record)
 }
@@ -86,7 +86,7 @@ export function decodeValueHead(key: Uint8Array, record: Uint8Array): StoredValu
  */
 export function encodeHole(
   key: Uint8Array,
-  { revision, expiresAtMs, typeTag, sizeBytes, checksum }: RecordHead
+  { revision, expiresAtMs, typeTag, sizeBytes, checksum }: RecordHeader
 ): Buffer {
   const rest = Buffer.allocUnsafe(HOLE_BYTES)
   rest.writeUInt32BE(sizeBytes, 0)
@@ -105,7 +105,7 @@ export const isHole = (record: Uint8Array): boolean =>
  * @param restBytes only if `record` is the first of `valueRecordParts`, checked by the disk: the size of the second
  * @throws {DecodeError}
  */
-export function decodeRecordHead(key: Uint8Array, record: Uint8Array, restBytes?: number): RecordHead {
+export function decodeRecordHeader(key: Uint8Array, record: Uint8Array, restBytes?: number): RecordHeader {
   if (restBytes === undefined) verifyChecksum(key, record)
   const { value, ...fields } = decodeFields(key, record)
   if (!isHole(record)) return { ...fields, checksum: uint32At(record, 0), sizeBytes: restBytes ?? value.length }

@@ -1,10 +1,10 @@
 import type { Bucket, Revision } from '../../base/index.js'
 import { compareBytes, SavedKeyCursor, storedValue, TIME_MS_MAX } from '../../../protocols/kv/index.js'
-import { expiryRecordKey, orderValue, parseRecordKey, recordText, valueRecordKey } from './record-keys.js'
+import { expiryRecordKey, expiryIndexValue, parseRecordKey, recordText, valueRecordKey } from './record-keys.js'
 import type { KvWrite, StoredValue } from './types.js'
 
 /** The partition's state when a block is applied. */
-interface Moment {
+interface ApplyContext {
   readonly bucket: Bucket
   /** The revision of all of the block's changes. */
   readonly revision: Revision
@@ -23,22 +23,22 @@ export class AppliedBlock {
   readonly wasEmpty: boolean
   /** The earliest expiry among the written keys, or Infinity. */
   earliestExpiryMs = Infinity
-  readonly #moment: Moment
+  readonly #context: ApplyContext
   readonly #cursor: SavedKeyCursor
   /** The offsets of the changed keys within the block, ascending. */
-  readonly #places: number[] = []
+  readonly #offsets: number[] = []
   /** Maps each database to the generation in which its keys were written. */
   readonly #generations = new Map<number, number>()
 
-  constructor(keys: Uint8Array, moment: Moment) {
-    this.bucket = moment.bucket
-    this.wasEmpty = moment.wasEmpty
-    this.#moment = moment
+  constructor(keys: Uint8Array, context: ApplyContext) {
+    this.bucket = context.bucket
+    this.wasEmpty = context.wasEmpty
+    this.#context = context
     this.#cursor = new SavedKeyCursor(keys)
   }
 
   get keyCount(): number {
-    return this.#places.length
+    return this.#offsets.length
   }
 
   /** The bytes of memory that this object retains. */
@@ -48,7 +48,7 @@ export class AppliedBlock {
 
   /** The new value of the key at the cursor. Undefined for a deletion, and if the key has expired. */
   valueOf(at: SavedKeyCursor): StoredValue | undefined {
-    const { revision, timeMs, aheadMs } = this.#moment
+    const { revision, timeMs, aheadMs } = this.#context
     const expiresAtMs = at.expiresAtMs === undefined ? undefined : Math.min(TIME_MS_MAX, at.expiresAtMs + aheadMs)
     return at.isDeleted || (expiresAtMs ?? Infinity) <= timeMs
       ? undefined
@@ -57,7 +57,7 @@ export class AppliedBlock {
 
   /** Records that this key is changed. Only while the block is being applied. */
   add({ start, database }: SavedKeyCursor, generation: number, expiresAtMs = Infinity): void {
-    this.#places.push(start)
+    this.#offsets.push(start)
     this.#generations.set(database, generation)
     if (expiresAtMs < this.earliestExpiryMs) this.earliestExpiryMs = expiresAtMs
   }
@@ -70,9 +70,9 @@ export class AppliedBlock {
     if (parsed.kind !== 'value' || this.#generations.get(parsed.database) !== parsed.generation) return undefined
     const { database, key } = parsed
     const at = this.#cursor
-    for (let low = 0, high = this.#places.length; low < high;) {
+    for (let low = 0, high = this.#offsets.length; low < high;) {
       const middle = (low + high) >>> 1
-      at.seek(this.#places[middle] as number)
+      at.seek(this.#offsets[middle] as number)
       const order = at.database - database || compareBytes(at.bytes, at.keyAt, at.valueAt, key, 0, key.length)
       if (order === 0) return { value: this.valueOf(at) }
       if (order < 0) low = middle + 1
@@ -84,12 +84,12 @@ export class AppliedBlock {
   /** Visits each changed record once, also those in the expiry index. An undefined `value` is a deletion. */
   forEachRecord(visit: (record: Uint8Array, value: StoredValue | undefined) => void): void {
     const at = new SavedKeyCursor(this.#cursor.bytes)
-    for (const place of this.#places) {
+    for (const place of this.#offsets) {
       at.seek(place)
       const record = valueRecordKey(at.database, this.#generations.get(at.database) as number, at.key)
       const value = this.valueOf(at)
       visit(record, value)
-      if (value?.expiresAtMs !== undefined) visit(expiryRecordKey(value.expiresAtMs, record), orderValue(value))
+      if (value?.expiresAtMs !== undefined) visit(expiryRecordKey(value.expiresAtMs, record), expiryIndexValue(value))
     }
   }
 

@@ -1,6 +1,6 @@
 import { assert, BUCKET_COUNT, DecodeError, toBucket } from '../../base/index.js'
 import type { Bucket, BucketCounts, BucketRange, Catalog, DatabaseCounts, Slice, TreeCounts } from '../../base/index.js'
-import { ExpiredKeys } from './expired-keys.js'
+import { ExpiredKeyCounter } from './expired-keys.js'
 import type { Amount } from './types.js'
 
 type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
@@ -8,21 +8,21 @@ type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
 /** Database 0 has an entry for each bucket, and every other database has one. */
 const idOf = (bucket: Bucket, database: number): number => (database === 0 ? bucket : BUCKET_COUNT + database)
 
-/** The fields of a `Slice` that `Counts` loads and maintains. */
+/** The fields of a `Slice` that `PartitionCounters` loads and maintains. */
 export type CountedSlice = Pick<Slice, 'range' | 'keyCounts' | 'sizeBytes' | 'catalog'>
 
 /**
  * A partition's in-memory metadata: its buckets, how many keys and bytes each database has in them, the databases'
  * generations, and the logged time. All of it but `expired` is replicated state.
  */
-export class Counts {
+export class PartitionCounters {
   /** The logged time, as Unix time in ms. It never decreases. */
   timeMs: number
   /** Commands that began up to this time are rejected, because their sessions may be forgotten. It never decreases. */
   forgottenMs: number
   readonly first: Bucket
   /** Counts expired keys. Must be notified of every client key that enters or leaves the expiry index. */
-  readonly expired: ExpiredKeys = new ExpiredKeys(this)
+  readonly expired: ExpiredKeyCounter = new ExpiredKeyCounter(this)
   /** Number of keys in each bucket, from the first bucket on. */
   readonly #keyCounts: number[]
   #keyCount: number
@@ -296,7 +296,7 @@ export class Counts {
       entry.keyCount = entry.sizeBytes = 0
       entry.generation++
     }
-    for (const database of cleared.keys()) this.expired.cleared(database)
+    for (const database of cleared.keys()) this.expired.onCleared(database)
     if (cleared.has(0) && (first > this.first || last < this.last)) this.expired.reset()
     return cleared
   }
@@ -332,14 +332,14 @@ export class Counts {
     this.#sizeBytes = Math.max(0, this.#sizeBytes - sizeBytes)
     this.expired.reset()
     const catalog = { timeMs: this.timeMs, forgottenMs: this.forgottenMs, databases, buckets, trees }
-    return new Counts({ range, keyCounts, sizeBytes, catalog }).slice
+    return new PartitionCounters({ range, keyCounts, sizeBytes, catalog }).slice
   }
 
   /**
    * Takes over the buckets that follow this partition's. The greater logged time is kept, so that no expired key
    * reappears.
    */
-  absorb(right: Counts): void {
+  absorb(right: PartitionCounters): void {
     assert(right.first === this.last + 1, 'a partition absorbs its right neighbour')
     this.#keyCounts.push(...right.#keyCounts)
     this.#keyCount += right.#keyCount

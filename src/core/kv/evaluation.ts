@@ -10,14 +10,14 @@ import type {
   Transaction,
   TransactionResult
 } from '../../../protocols/kv/index.js'
-import type { Counts } from './counts.js'
-import { hasEnded, placeOf, UnloadedValue, valueBytesOf } from './records.js'
-import type { Place } from './records.js'
+import type { PartitionCounters } from './counts.js'
+import { hasExpired, locateKey, UnloadedValue, valueBytesOf } from './records.js'
+import type { KeyLocation } from './records.js'
 import type { StoredValue, ValueReader } from './types.js'
 
 /** The state against which a transaction is evaluated. */
-export interface Situation {
-  readonly counts: Counts
+export interface EvaluationContext {
+  readonly counts: PartitionCounters
   readonly bucket: Bucket
   readonly read: ValueReader
   /** The partition's newest revision. If the transaction changes a key, it uses the next one. */
@@ -37,17 +37,17 @@ interface Totals {
 
 /** A key that a transaction has read or written. */
 class TouchedKey implements KeyEditor {
-  readonly place: Place
+  readonly place: KeyLocation
   /** The key's record before the transaction, even if it has expired. */
   readonly stored: StoredValue | undefined
   /** The key's value after the operations so far. It is expired if one of them set an expiry in the past. */
   now: StoredValue | undefined
   /** `value`: the key got a value, or was deleted. `expiry`: nothing but its expiry was changed. */
   written: 'value' | 'expiry' | undefined
-  readonly #situation: Situation
+  readonly #situation: EvaluationContext
   readonly #totals: Totals
 
-  constructor(place: Place, stored: StoredValue | undefined, situation: Situation, totals: Totals) {
+  constructor(place: KeyLocation, stored: StoredValue | undefined, situation: EvaluationContext, totals: Totals) {
     this.place = place
     this.stored = this.now = stored
     this.#situation = situation
@@ -56,7 +56,7 @@ class TouchedKey implements KeyEditor {
 
   /** The key as a check or an operation finds it. */
   get visible(): StoredValue | undefined {
-    return this.now === undefined || hasEnded(this.now, this.#situation.timeMs) ? undefined : this.now
+    return this.now === undefined || hasExpired(this.now, this.#situation.timeMs) ? undefined : this.now
   }
 
   /**
@@ -71,7 +71,7 @@ class TouchedKey implements KeyEditor {
    * Clamps an expiry in the past to the current time, so that nothing is inserted into the expiry index before the
    * logged time.
    */
-  endOf(expiry: Expiry | undefined): number | undefined {
+  resolveExpiry(expiry: Expiry | undefined): number | undefined {
     if (expiry === undefined) return undefined
     const { timeMs, aheadMs } = this.#situation
     return Math.min(TIME_MS_MAX, Math.max(timeMs, expiry.ms + (expiry.kind === 'after' ? timeMs : aheadMs)))
@@ -100,18 +100,18 @@ class TouchedKey implements KeyEditor {
   }
 }
 
-const nextRevision = ({ revision }: Situation): Revision => (revision + 1) as Revision
+const nextRevision = ({ revision }: EvaluationContext): Revision => (revision + 1) as Revision
 
 /** Evaluates one transaction without changing anything. The caller writes `keys` if the transaction is committed. */
-export class Evaluation {
+export class TransactionEvaluation {
   readonly result: TransactionResult
-  readonly #situation: Situation
+  readonly #situation: EvaluationContext
   readonly #database: number
   readonly #keys = new Map<string, TouchedKey>()
   readonly #totals: Totals = { touchedBytes: 0, returnedBytes: 0, rewrittenBytes: 0 }
 
   /** @throws what `situation.read` throws */
-  constructor(transaction: Transaction, situation: Situation) {
+  constructor(transaction: Transaction, situation: EvaluationContext) {
     this.#situation = situation
     this.#database = transaction.database
     this.result = this.#evaluate(transaction)
@@ -141,7 +141,7 @@ export class Evaluation {
 
   #touch(key: Uint8Array): TouchedKey {
     const { counts, bucket, read } = this.#situation
-    const place = placeOf(counts, bucket, this.#database, key)
+    const place = locateKey(counts, bucket, this.#database, key)
     let touched = this.#keys.get(place.text)
     if (touched === undefined) {
       let stored = read(bucket, place.record, place.text)

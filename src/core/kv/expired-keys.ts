@@ -1,6 +1,6 @@
 import { DecodeError } from '../../base/index.js'
 import type { Bucket, BucketRange, Catalog } from '../../base/index.js'
-import { expiryRecordKey, orderedValueBytes, parseRecordKey } from './record-keys.js'
+import { expiryRecordKey, indexedValueBytes, parseRecordKey } from './record-keys.js'
 import type { Amount, StoredValue } from './types.js'
 
 /** The number of one-second counters that a partition may keep per bucket, across all databases. */
@@ -11,7 +11,7 @@ const AHEAD_MS = 60_000
 const NOTHING: Amount = { keyCount: 0, sizeBytes: 0 }
 const NO_RECORD = new Uint8Array(0)
 
-/** What is known about the partition. `Counts` implements this interface. */
+/** What is known about the partition. `PartitionCounters` implements this interface. */
 interface Partition extends BucketRange {
   /** The logged time. */
   readonly timeMs: number
@@ -20,13 +20,13 @@ interface Partition extends BucketRange {
 }
 
 /** A position in a bucket's expiry index. */
-interface Place {
+interface IndexPosition {
   readonly expiresAtMs: number
   readonly record: Uint8Array
 }
 
 /** A record that has got an expiry (`keyCount` 1), or has lost it (-1). */
-interface Change extends Place {
+interface Change extends IndexPosition {
   readonly bucket: Bucket
   readonly keyCount: number
   readonly valueBytes: number
@@ -46,7 +46,7 @@ interface Database {
 }
 
 /** A page of one bucket's expiry index. `rest` is undefined if the index was read to its end. */
-export interface OrderPart {
+export interface ExpiryIndexPage {
   readonly bucket: Bucket
   readonly records: ReadonlyArray<{ readonly key: Uint8Array; readonly stored: StoredValue }>
   readonly rest: Uint8Array | undefined
@@ -60,18 +60,18 @@ export interface OrderPart {
  * update the counts. The cursor advances when the owner reads the index, and moves back when there are too many
  * counters. So this class may undercount expired keys, but never overcounts.
  */
-export class ExpiredKeys {
+export class ExpiredKeyCounter {
   readonly #counts: Partition
   readonly #databases = new Map<number, Database>()
   /** Each bucket's cursor in the expiry index. A bucket without a cursor is fully counted. */
-  readonly #places = new Map<Bucket, Place>()
+  readonly #cursors = new Map<Bucket, IndexPosition>()
   #secondCount = 0
   /** The number of one-second counters that remained after the last `#shorten`. */
   #keptCount = 0
   /** The time up to which a read of the expiry index was last requested. */
   #wantedMs = 0
   /** The uncounted changes since the current read of the expiry index began. Undefined while no read is in progress. */
-  #meanwhile: Change[] | undefined
+  #changesDuringRead: Change[] | undefined
 
   constructor(counts: Partition) {
     this.#counts = counts
@@ -80,18 +80,18 @@ export class ExpiredKeys {
   /** Discards all counts. To be called when the buckets, or the keys in them, change in another way than by `count`. */
   reset(): void {
     this.#databases.clear()
-    this.#places.clear()
+    this.#cursors.clear()
     this.#secondCount = this.#keptCount = 0
-    this.#meanwhile = undefined
+    this.#changesDuringRead = undefined
     for (const { bucket } of this.#counts.entries.buckets)
-      this.#places.set(bucket, { expiresAtMs: 0, record: NO_RECORD })
+      this.#cursors.set(bucket, { expiresAtMs: 0, record: NO_RECORD })
   }
 
   /**
    * Call this when a clear has started a new generation of the database in all of the partition's buckets that had its
    * keys.
    */
-  cleared(database: number): void {
+  onCleared(database: number): void {
     this.#secondCount -= this.#databases.get(database)?.seconds.size ?? 0
     this.#databases.delete(database)
   }
@@ -126,9 +126,9 @@ export class ExpiredKeys {
   }
 
   #count(change: Change): void {
-    const place = this.#places.get(change.bucket)
+    const place = this.#cursors.get(change.bucket)
     if (place === undefined || isBefore(change, place)) this.#add(change)
-    else this.#meanwhile?.push(change)
+    else this.#changesDuringRead?.push(change)
   }
 
   #add({ bucket, record, expiresAtMs, keyCount, valueBytes }: Change): void {
@@ -169,11 +169,11 @@ export class ExpiredKeys {
     for (const [number, database] of this.#databases)
       for (const second of database.seconds.keys()) if (second > lastSecond) this.#drop(number, database, second)
     this.#keptCount = this.#secondCount
-    this.#meanwhile = undefined
+    this.#changesDuringRead = undefined
     const end = { expiresAtMs: 1000 * lastSecond + 1, record: NO_RECORD }
     for (let bucket = first; bucket <= last; bucket++) {
-      const place = this.#places.get(bucket)
-      if (place === undefined || isBefore(end, place)) this.#places.set(bucket, end)
+      const place = this.#cursors.get(bucket)
+      if (place === undefined || isBefore(end, place)) this.#cursors.set(bucket, end)
     }
   }
 
@@ -183,7 +183,7 @@ export class ExpiredKeys {
    */
   unread(timeMs: number): Array<{ readonly bucket: Bucket; readonly from: Uint8Array }> {
     this.#wantedMs = timeMs + AHEAD_MS
-    return [...this.#places]
+    return [...this.#cursors]
       .filter(([, { expiresAtMs }]) => expiresAtMs <= this.#wantedMs)
       .sort(([, left], [, right]) => left.expiresAtMs - right.expiresAtMs)
       .map(([bucket, { expiresAtMs, record }]) => ({ bucket, from: expiryRecordKey(expiresAtMs, record) }))
@@ -193,24 +193,24 @@ export class ExpiredKeys {
    * Call this at the instant whose state is read from the positions that `unread` returns.
    * @returns a callback for the pages read, which must be called even if there are none. It throws {DecodeError}
    */
-  beginReading(): (parts: readonly OrderPart[]) => void {
-    const meanwhile: Change[] = (this.#meanwhile = [])
+  beginReading(): (parts: readonly ExpiryIndexPage[]) => void {
+    const meanwhile: Change[] = (this.#changesDuringRead = [])
     return (parts) => {
-      if (this.#meanwhile !== meanwhile) return
-      this.#meanwhile = undefined
+      if (this.#changesDuringRead !== meanwhile) return
+      this.#changesDuringRead = undefined
       // All is parsed first, so that a damaged key changes nothing.
       const parsed = parts.map(({ bucket, records, rest }) => ({
         bucket,
         found: records.map(({ key, stored }): Change => {
-          const { expiresAtMs, record } = placeOf(key)
-          return { bucket, expiresAtMs, record, keyCount: 1, valueBytes: orderedValueBytes(stored.value) }
+          const { expiresAtMs, record } = parsePosition(key)
+          return { bucket, expiresAtMs, record, keyCount: 1, valueBytes: indexedValueBytes(stored.value) }
         }),
-        place: rest === undefined ? undefined : placeOf(Uint8Array.from(rest))
+        place: rest === undefined ? undefined : parsePosition(Uint8Array.from(rest))
       }))
       for (const { bucket, found, place } of parsed) {
         for (const change of found) this.#add(change)
-        if (place === undefined) this.#places.delete(bucket)
-        else this.#places.set(bucket, place)
+        if (place === undefined) this.#cursors.delete(bucket)
+        else this.#cursors.set(bucket, place)
       }
       for (const change of meanwhile) this.#count(change)
       this.#shorten()
@@ -223,10 +223,10 @@ function add(sum: Sum, keyCount: number, sizeBytes: number): void {
   sum.sizeBytes += sizeBytes
 }
 
-const isBefore = (left: Place, right: Place): boolean =>
+const isBefore = (left: IndexPosition, right: IndexPosition): boolean =>
   (left.expiresAtMs - right.expiresAtMs || Buffer.compare(left.record, right.record)) < 0
 
-function placeOf(key: Uint8Array): Place {
+function parsePosition(key: Uint8Array): IndexPosition {
   const parsed = parseRecordKey(key)
   if (parsed.kind !== 'expiry') throw new DecodeError('the order by expiry has a record of another kind')
   return parsed

@@ -15,7 +15,7 @@ import {
 } from '../../../protocols/kv/index.js'
 import type { Block, StoredValue, StoreResult, Transaction } from '../../../protocols/kv/index.js'
 import { idempotencyRecordKey } from './record-keys.js'
-import { hasEnded } from './records.js'
+import { hasExpired } from './records.js'
 
 /** How long a result is kept, in ms of logged time. */
 export const IDEMPOTENCY_MS = 10 * 60_000
@@ -40,20 +40,21 @@ const HEAD_BYTES = SEQUENCE_BYTES + 4
  * A fingerprint distinguishes a retry from a reused idempotency key. It need not resist an attack: only clients with
  * the same permissions share keys (`src/server/access`).
  */
-const fingerprintOf = (write: Repeatable): number =>
+const computeFingerprint = (write: RetryableWrite): number =>
   'keys' in write ? crc32(write.keys, write.mode === 'keep' ? 0 : 1) : crc32(encodeTransaction(write))
 
 /** A write that a client may retry. */
-export type Repeatable = Transaction | Block
+export type RetryableWrite = Transaction | Block
 
-const sequenceOf = (write: Repeatable): number => ('keys' in write ? write.sequence : (write.idempotencySequence ?? 0))
+const sequenceOf = (write: RetryableWrite): number =>
+  'keys' in write ? write.sequence : (write.idempotencySequence ?? 0)
 
 /** The result without the results of its operations, which is all that can make it large. */
 export const withoutResults = (result: StoreResult): StoreResult =>
   result.kind === 'committed' ? { ...result, results: undefined } : result
 
 /** The key of the record in the write's bucket. Undefined if it has no idempotency key. */
-export function recordKeyOf(write: Repeatable): Buffer | undefined {
+export function recordKeyOf(write: RetryableWrite): Buffer | undefined {
   if ('keys' in write) return hasSlot(write) ? idempotencyRecordKey(0, write.slot, true) : undefined
   const { database, idempotencyKey, idempotencySequence } = write
   return idempotencyKey === undefined
@@ -71,13 +72,13 @@ export function recordExpiryMs(timeMs: number, isSlot: boolean, beforeMs = 0): n
 }
 
 /** @param sizeBytesMax a larger record is made without the results of the operations */
-export function encodeFirstResult(write: Repeatable, result: StoreResult, sizeBytesMax: number): Buffer {
+export function encodeFirstResult(write: RetryableWrite, result: StoreResult, sizeBytesMax: number): Buffer {
   let encoded = encodeStoreResult(resultValueBytes(result) > KEPT_VALUE_BYTES_MAX ? withoutResults(result) : result)
   if (encoded.length > Math.max(SMALL_RESULT_BYTES, sizeBytesMax - HEAD_BYTES))
     encoded = encodeStoreResult(withoutResults(result))
   const value = Buffer.allocUnsafe(HEAD_BYTES + encoded.length)
   value.writeDoubleBE(sequenceOf(write), 0)
-  value.writeUInt32BE(fingerprintOf(write), SEQUENCE_BYTES)
+  value.writeUInt32BE(computeFingerprint(write), SEQUENCE_BYTES)
   value.set(encoded, HEAD_BYTES)
   return value
 }
@@ -87,14 +88,14 @@ export function encodeFirstResult(write: Repeatable, result: StoreResult, sizeBy
  * idempotency slot.
  * @throws {DecodeError}
  */
-export function repeatedResult(write: Repeatable, value: Uint8Array): StoreResult | undefined {
+export function resultForRetry(write: RetryableWrite, value: Uint8Array): StoreResult | undefined {
   if (value.length < HEAD_BYTES) throw new DecodeError('the record of an idempotency key is truncated')
   const head = viewOf(value.buffer, value.byteOffset, HEAD_BYTES)
   const newest = head.readDoubleBE(0)
   const sequence = sequenceOf(write)
   if (sequence > newest) return undefined
   if (sequence < newest) return { kind: 'rejected', reason: 'superseded' }
-  if (head.readUInt32BE(SEQUENCE_BYTES) !== fingerprintOf(write))
+  if (head.readUInt32BE(SEQUENCE_BYTES) !== computeFingerprint(write))
     return { kind: 'rejected', reason: 'idempotency_key_reused' }
   return decodeStoreResult(value.subarray(HEAD_BYTES))
 }
@@ -104,13 +105,13 @@ export function repeatedResult(write: Repeatable, value: Uint8Array): StoreResul
  * deadline that is accepted here, so a duplicate of an applied block finds either that record or its deadline passed.
  * @throws {DecodeError}
  */
-export function blockObstacle(
+export function checkBlockPreconditions(
   block: Block,
   slot: StoredValue | undefined,
   { timeMs, idempotencyBytes }: { readonly timeMs: number; readonly idempotencyBytes: number },
   idempotencyBytesMax: number
 ): StoreResult | undefined {
-  const first = slot === undefined || hasEnded(slot, timeMs) ? undefined : repeatedResult(block, slot.value)
+  const first = slot === undefined || hasExpired(slot, timeMs) ? undefined : resultForRetry(block, slot.value)
   if (first !== undefined) return first
   if (timeMs > block.deadlineMs) return { kind: 'untimely', timeMs }
   if (block.deadlineMs > timeMs + BLOCK_DEADLINE_MS_MAX) return { kind: 'untimely', timeMs }

@@ -1,31 +1,31 @@
 /**
  * The state machine of one partition. It applies each write at most once, and tracks revisions and key counts. Values
- * that are applied but not in the database yet are kept in memory, in the `ValueOverlay`.
+ * that are applied but not in the database yet are kept in memory, in the `WriteBuffer`.
  */
 export type { AppliedBlock } from './applied-block.js'
-export { Counts } from './counts.js'
-export type { Evaluation } from './evaluation.js'
-export type { OrderPart } from './expired-keys.js'
+export { PartitionCounters } from './counts.js'
+export type { TransactionEvaluation } from './evaluation.js'
+export type { ExpiryIndexPage } from './expired-keys.js'
 export {
-  blockObstacle,
+  checkBlockPreconditions,
   encodeFirstResult,
   IDEMPOTENCY_MS,
   KEPT_VALUE_BYTES_MAX,
   recordKeyOf,
-  repeatedResult,
-  type Repeatable
+  resultForRetry,
+  type RetryableWrite
 } from './idempotency.js'
-export { ValueOverlay, type OverlayObserver } from './overlay.js'
+export { WriteBuffer, type WriteBufferObserver } from './overlay.js'
 export type { UnflushedWrite } from './unflushed-write.js'
 export {
-  EXPIRY_ORDER_END,
+  EXPIRY_INDEX_END,
   expiryRecordKey,
   databaseOfText,
   generationRange,
   idempotencyRecordKey,
   isExpiryRecord,
   isValueRecord,
-  orderedValueBytes,
+  indexedValueBytes,
   parseRecordKey,
   recordText,
   treeRecordKey,
@@ -36,7 +36,7 @@ export {
   type ParsedRecordKey,
   type RecordRange
 } from './record-keys.js'
-export { hasEnded, placeOf, RECORD_OVERHEAD_BYTES, UnloadedValue, valueBytesOf } from './records.js'
+export { hasExpired, locateKey, RECORD_OVERHEAD_BYTES, UnloadedValue, valueBytesOf } from './records.js'
 export { decodeSession, encodeSession } from './session-codec.js'
 export { SEQUENCE_MAX, type Session } from './session.js'
 export { IDEMPOTENCY_BYTES_MAX, KvState, type AppliedCommands, type KvBoot } from './state.js'
@@ -52,4 +52,4 @@ export {
   type ValueReader
 } from './types.js'
 export { transactionBucket, writeBucket } from './write-bucket.js'
-export { KeyFilter } from './key-filter.js'
+export { KeyBloomFilter } from './key-filter.js'

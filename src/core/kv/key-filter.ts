@@ -6,7 +6,7 @@ import type { Bucket } from '../../base/index.js'
  * share a word, so a lookup is one access to memory. With ten bits for each key it is wrong about 3 % of the absent
  * ones, which are then read. A full filter only stops helping.
  */
-export class KeyFilter {
+export class KeyBloomFilter {
   readonly #words: Int32Array
   readonly #isCovered = new Uint8Array(BUCKET_COUNT)
 

@@ -16,12 +16,12 @@ const OUTPUT_BYTES_MAX = 3.5 * 1024 * 1024
 
 /**
  * The effect of a command: 0 if it set the key, 1 if it deleted the key, 2 if it found no key to delete. Other commands
- * have an `Answer`.
+ * have an `EncodedResult`.
  */
 export type OutcomeKind = 0 | 1 | 2
 
 /** The encoded result of a command other than a plain set or delete. */
-export interface Answer {
+export interface EncodedResult {
   readonly bytes: Uint8Array
   /**
    * The droppable part of the result: the results of a committed transaction's operations, or a program's output. All
@@ -30,7 +30,7 @@ export interface Answer {
   readonly holds: 'results' | 'output' | undefined
 }
 
-export const answerOf = (bytes: Uint8Array, result = decodeStoreResult(bytes)): Answer => ({
+export const toEncodedResult = (bytes: Uint8Array, result = decodeStoreResult(bytes)): EncodedResult => ({
   bytes: new Uint8Array(bytes), // a copy of exactly this size, which keeps no larger buffer alive
   holds:
     result.kind === 'committed' && result.results !== undefined
@@ -49,21 +49,21 @@ export type KeptResult = Exclude<CommandResult, { readonly kind: 'expired' }>
  * disk. So they are stored as three arrays instead of objects. Commands mostly arrive in order, so a new result is
  * usually added at the end.
  */
-export class Outcomes {
+export class SessionResultTable {
   readonly #sequences: number[] = []
   readonly #revisions: number[] = []
   readonly #kinds: OutcomeKind[] = []
   /** The encoded results by sequence number. In the arrays, these commands have kind 0 and revision 0. */
-  readonly #answers = new Map<number, Answer>()
+  readonly #encodedResults = new Map<number, EncodedResult>()
   /** The bytes of encoded results, split into transaction results and program outputs. */
   readonly #heldBytes = { results: 0, output: 0 }
 
-  clone(): Outcomes {
-    const copy = new Outcomes()
+  clone(): SessionResultTable {
+    const copy = new SessionResultTable()
     copy.#sequences.push(...this.#sequences)
     copy.#revisions.push(...this.#revisions)
     copy.#kinds.push(...this.#kinds)
-    for (const [sequence, answer] of this.#answers) copy.setAnswer(sequence, answer)
+    for (const [sequence, encodedResult] of this.#encodedResults) copy.setEncodedResult(sequence, encodedResult)
     return copy
   }
 
@@ -91,32 +91,32 @@ export class Outcomes {
     if (this.#isNewest(sequence)) return undefined
     const position = this.#positionOf(sequence)
     if (this.#sequences[position] !== sequence) return undefined
-    const answer = this.answer(sequence)
-    if (answer !== undefined) return decodeStoreResult(answer.bytes)
+    const encodedResult = this.encodedResultOf(sequence)
+    if (encodedResult !== undefined) return decodeStoreResult(encodedResult.bytes)
     const revision = this.#revisions[position] as Revision
     const kind = this.#kinds[position]
     return kind === 0 ? { kind: 'set', revision } : { kind: 'delete', deleted: kind === 1, revision }
   }
 
-  answer(sequence: number): Answer | undefined {
-    return this.#answers.size === 0 ? undefined : this.#answers.get(sequence)
+  encodedResultOf(sequence: number): EncodedResult | undefined {
+    return this.#encodedResults.size === 0 ? undefined : this.#encodedResults.get(sequence)
   }
 
-  get answerCount(): number {
-    return this.#answers.size
+  get encodedResultCount(): number {
+    return this.#encodedResults.size
   }
 
   /** Sets or removes the encoded result of a command that was added. */
-  setAnswer(sequence: number, answer: Answer | undefined): void {
-    const before = this.answer(sequence)
+  setEncodedResult(sequence: number, encodedResult: EncodedResult | undefined): void {
+    const before = this.encodedResultOf(sequence)
     if (before?.holds !== undefined) this.#heldBytes[before.holds] -= before.bytes.length
-    if (answer?.holds !== undefined) this.#heldBytes[answer.holds] += answer.bytes.length
-    if (answer === undefined) this.#answers.delete(sequence)
-    else this.#answers.set(sequence, answer)
+    if (encodedResult?.holds !== undefined) this.#heldBytes[encodedResult.holds] += encodedResult.bytes.length
+    if (encodedResult === undefined) this.#encodedResults.delete(sequence)
+    else this.#encodedResults.set(sequence, encodedResult)
   }
 
   /** Drops the oldest results and outputs until the others fit into their limits. */
-  trimAnswers(): void {
+  trimEncodedResults(): void {
     const held = this.#heldBytes
     for (let position = 0; held.results > RESULT_BYTES_MAX; position++)
       this.#empty(this.sequenceAt(position), 'results')
@@ -128,20 +128,20 @@ export class Outcomes {
     this.#empty(sequence, 'output')
   }
 
-  #empty(sequence: number, holds: NonNullable<Answer['holds']>): void {
-    const answer = this.answer(sequence)
-    if (answer?.holds !== holds) return
-    const result = decodeStoreResult(answer.bytes)
+  #empty(sequence: number, holds: NonNullable<EncodedResult['holds']>): void {
+    const encodedResult = this.encodedResultOf(sequence)
+    if (encodedResult?.holds !== holds) return
+    const result = decodeStoreResult(encodedResult.bytes)
     const rest = result.kind === 'program' ? { ...result, output: undefined } : withoutResults(result)
-    this.setAnswer(sequence, answerOf(encodeStoreResult(rest), rest))
+    this.setEncodedResult(sequence, toEncodedResult(encodeStoreResult(rest), rest))
   }
 
   /** Whether the outputs from this sequence number upwards have more than so many bytes. */
   keepsMoreOutputThan(bytes: number, floor: number): boolean {
     let keptBytes = this.#heldBytes.output
     for (let at = 0; keptBytes > bytes && this.sequenceAt(at) < floor; at++) {
-      const answer = this.answer(this.sequenceAt(at))
-      if (answer?.holds === 'output') keptBytes -= answer.bytes.length
+      const encodedResult = this.encodedResultOf(this.sequenceAt(at))
+      if (encodedResult?.holds === 'output') keptBytes -= encodedResult.bytes.length
     }
     return keptBytes > bytes
   }
@@ -155,7 +155,7 @@ export class Outcomes {
     const kept =
       result.kind === 'committed' && resultValueBytes(result) > RESULT_BYTES_MAX ? withoutResults(result) : result
     this.add(sequence, 0, 0)
-    this.setAnswer(sequence, answerOf(encodeStoreResult(kept), kept))
+    this.setEncodedResult(sequence, toEncodedResult(encodeStoreResult(kept), kept))
   }
 
   /** @param sequence must not have a result yet */
@@ -181,8 +181,8 @@ export class Outcomes {
   /** Removes the `count` lowest sequence numbers. */
   dropLowest(count: number): void {
     if (count === 0) return
-    for (let position = 0; position < count && this.#answers.size > 0; position++)
-      this.setAnswer(this.sequenceAt(position), undefined)
+    for (let position = 0; position < count && this.#encodedResults.size > 0; position++)
+      this.setEncodedResult(this.sequenceAt(position), undefined)
     this.#sequences.splice(0, count)
     this.#revisions.splice(0, count)
     this.#kinds.splice(0, count)

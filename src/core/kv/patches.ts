@@ -18,7 +18,7 @@ export function patchedSize(beforeBytes: number, { keptStart, keptEnd, bytes }: 
  * A record's bytes after a patch. Changes neither argument, but may return the bytes of one.
  * @throws {DecodeError} if the patch cannot have been made for this record
  */
-export function patched(before: StoredValue | undefined, patch: Patch): Uint8Array {
+export function applyPatch(before: StoredValue | undefined, patch: Patch): Uint8Array {
   const { keptStart, keptEnd, bytes, overwrites } = patch
   if (keptStart + keptEnd === 0) return bytes
   const old = before?.value ?? new Uint8Array(0)

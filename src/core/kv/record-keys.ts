@@ -75,22 +75,22 @@ export function expiryRecordKey(expiresAtMs: number, record: Uint8Array = NO_KEY
 }
 
 /** The length of a record's `expiryRecordKey`. */
-export const expiryOrderBytes = (record: Uint8Array): number => EXPIRY_HEAD_BYTES + record.length
+export const expiryIndexKeyBytes = (record: Uint8Array): number => EXPIRY_HEAD_BYTES + record.length
 
 /** The value of the expiry index entry for this record: the size of the record's value. */
-export function orderValue({ value }: StoredValue): StoredValue {
+export function expiryIndexValue({ value }: StoredValue): StoredValue {
   const size = Buffer.allocUnsafe(4)
   size.writeUInt32BE(value.length)
   return { value: size, revision: toRevision(0) }
 }
 /** Decodes the value size, in bytes, from an entry of the expiry index. */
-export const orderedValueBytes = (value: Uint8Array): number => numberAt(value, 0, value.length)
+export const indexedValueBytes = (value: Uint8Array): number => numberAt(value, 0, value.length)
 
 /** The first record key after all that hold clients' keys. */
 export const VALUE_RECORDS_END: Uint8Array = Uint8Array.of(ESCAPE, KIND.expiry)
 
 /** The first record key after the expiry index. */
-export const EXPIRY_ORDER_END: Uint8Array = Uint8Array.of(ESCAPE, KIND.idempotency)
+export const EXPIRY_INDEX_END: Uint8Array = Uint8Array.of(ESCAPE, KIND.idempotency)
 
 export function idempotencyRecordKey(database: number, idempotencyKey: Uint8Array, isSlot = false): Buffer {
   const record = withHead(isSlot ? KIND.slot : KIND.idempotency, 4, idempotencyKey)

@@ -1,5 +1,5 @@
 import { DecodeError, Reader, Writer, toGeneration, type Generation, type PeerId } from '../../base/index.js'
-import { answerOf, Outcomes, type OutcomeKind } from './outcomes.js'
+import { toEncodedResult, SessionResultTable, type OutcomeKind } from './outcomes.js'
 import { SEQUENCE_MAX, STAMP_MAX, Session } from './session.js'
 
 const FIELD = {
@@ -9,7 +9,7 @@ const FIELD = {
   runs: 4,
   sequences: 5,
   revisions: 6,
-  answers: 7,
+  encodedResults: 7,
   newestMs: 8
 } as const
 
@@ -41,24 +41,24 @@ export function encodeSession(session: Session): Buffer {
     .message(FIELD.revisions, (revisions) => {
       writeRevisions(revisions, outcomes)
     })
-  if (outcomes.answerCount > 0)
-    writer.message(FIELD.answers, (answers) => {
-      writeAnswers(answers, outcomes)
+  if (outcomes.encodedResultCount > 0)
+    writer.message(FIELD.encodedResults, (encodedResults) => {
+      writeEncodedResults(encodedResults, outcomes)
     })
   return writer.finish()
 }
 
-function writeAnswers(writer: Writer, outcomes: Outcomes): void {
+function writeEncodedResults(writer: Writer, outcomes: SessionResultTable): void {
   for (let at = 0; at < outcomes.count; at++) {
-    const answer = outcomes.answer(outcomes.sequenceAt(at))
-    if (answer !== undefined) writer.bytes(at + 1, answer.bytes)
+    const encodedResult = outcomes.encodedResultOf(outcomes.sequenceAt(at))
+    if (encodedResult !== undefined) writer.bytes(at + 1, encodedResult.bytes)
   }
 }
 
-function readAnswers(reader: Reader, outcomes: Outcomes): void {
+function readEncodedResults(reader: Reader, outcomes: SessionResultTable): void {
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field > outcomes.count) throw new DecodeError('a result for a command that the session does not have')
-    outcomes.setAnswer(outcomes.sequenceAt(field - 1), answerOf(reader.bytes()))
+    outcomes.setEncodedResult(outcomes.sequenceAt(field - 1), toEncodedResult(reader.bytes()))
   }
 }
 
@@ -68,7 +68,7 @@ function readAnswers(reader: Reader, outcomes: Outcomes): void {
  */
 const SYMBOL_COUNT = 6
 
-function writeRuns(writer: Writer, outcomes: Outcomes): void {
+function writeRuns(writer: Writer, outcomes: SessionResultTable): void {
   let symbol = outcomes.kindAt(0) as number
   let length = 1
   for (let at = 1; at < outcomes.count; at++) {
@@ -83,7 +83,7 @@ function writeRuns(writer: Writer, outcomes: Outcomes): void {
   writer.varint(length * SYMBOL_COUNT + symbol)
 }
 
-function writeSequences(writer: Writer, outcomes: Outcomes, floor: number): void {
+function writeSequences(writer: Writer, outcomes: SessionResultTable, floor: number): void {
   let lowest = floor
   for (let at = 0; at < outcomes.count; at++) {
     const sequence = outcomes.sequenceAt(at)
@@ -92,7 +92,7 @@ function writeSequences(writer: Writer, outcomes: Outcomes, floor: number): void
   }
 }
 
-function writeRevisions(writer: Writer, outcomes: Outcomes): void {
+function writeRevisions(writer: Writer, outcomes: SessionResultTable): void {
   let before = 0
   for (let at = 0; at < outcomes.count; at++) {
     const revision = outcomes.revisionAt(at)
@@ -111,7 +111,7 @@ export function decodeSession(peer: PeerId, payload: Uint8Array): Session {
   let runs = EMPTY
   let sequences = EMPTY
   let revisions = EMPTY
-  let answers = EMPTY
+  let encodedResults = EMPTY
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case FIELD.generation:
@@ -135,8 +135,8 @@ export function decodeSession(peer: PeerId, payload: Uint8Array): Session {
       case FIELD.revisions:
         revisions = reader.message()
         break
-      case FIELD.answers:
-        answers = reader.message()
+      case FIELD.encodedResults:
+        encodedResults = reader.message()
         break
       default:
         reader.skip()
@@ -146,14 +146,14 @@ export function decodeSession(peer: PeerId, payload: Uint8Array): Session {
     throw new DecodeError('a session lacks generation, floor or stamp')
   if (stamp > STAMP_MAX) throw new DecodeError('a stamp beyond 2^52')
   const outcomes = readOutcomes(floor, runs, sequences, revisions)
-  readAnswers(answers, outcomes)
+  readEncodedResults(encodedResults, outcomes)
   return new Session({ peer, generation, floor, stamp, newestMs, outcomes })
 }
 
 const EMPTY = new Reader(new Uint8Array(0))
 
-function readOutcomes(floor: number, runs: Reader, sequences: Reader, revisions: Reader): Outcomes {
-  const outcomes = new Outcomes()
+function readOutcomes(floor: number, runs: Reader, sequences: Reader, revisions: Reader): SessionResultTable {
+  const outcomes = new SessionResultTable()
   let lowest = floor
   let revision = 0
   let symbol = 0

@@ -110,7 +110,7 @@ export class SessionTable {
       const own = this.#sessions.get(session.peer)
       if (own !== undefined && own.generation > session.generation) continue
       if (own === undefined || own.generation < session.generation) this.#sessions.set(session.peer, session)
-      else own.unite(session)
+      else own.merge(session)
       this.#sessions.get(session.peer)?.keepHighest(this.#limits.resultsPerSessionMax)
       changedSessions.add(session.peer)
     }

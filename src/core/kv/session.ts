@@ -1,5 +1,5 @@
 import { assert, type Generation, type PeerId } from '../../base/index.js'
-import { Outcomes, type KeptResult } from './outcomes.js'
+import { SessionResultTable, type KeptResult } from './outcomes.js'
 
 /**
  * The highest sequence number. The next number has to be a safe integer too, because it may become the session's floor
@@ -23,7 +23,7 @@ export class Session {
   readonly peer: PeerId
   #generation: Generation
   #floor: number
-  #outcomes: Outcomes
+  #outcomes: SessionResultTable
   /**
    * The logical time of this session's last change, from a counter in the session table. Results of sessions with low
    * stamps are evicted first.
@@ -38,12 +38,12 @@ export class Session {
     readonly floor: number
     readonly stamp: number
     readonly newestMs?: number
-    readonly outcomes?: Outcomes
+    readonly outcomes?: SessionResultTable
   }) {
     this.peer = init.peer
     this.#generation = init.generation
     this.#floor = init.floor
-    this.#outcomes = init.outcomes ?? new Outcomes()
+    this.#outcomes = init.outcomes ?? new SessionResultTable()
     this.stamp = init.stamp
     this.newestMs = init.newestMs ?? 0
   }
@@ -62,7 +62,7 @@ export class Session {
   }
 
   /** The results of all applied commands at or above the floor. */
-  get outcomes(): Outcomes {
+  get outcomes(): SessionResultTable {
     return this.#outcomes
   }
 
@@ -96,7 +96,7 @@ export class Session {
    * applies a command only if both sessions would have applied it. If both have a result for a command, it is the same
    * result, from before the partitions were split.
    */
-  unite(other: Session): void {
+  merge(other: Session): void {
     assert(
       other.peer === this.peer && other.#generation === this.#generation,
       'only sessions of one process can be merged'
@@ -107,7 +107,7 @@ export class Session {
       const sequence = outcomes.sequenceAt(at)
       if (sequence < this.#floor || this.#outcomes.get(sequence) !== undefined) continue
       this.#outcomes.add(sequence, outcomes.kindAt(at), outcomes.revisionAt(at))
-      this.#outcomes.setAnswer(sequence, outcomes.answer(sequence))
+      this.#outcomes.setEncodedResult(sequence, outcomes.encodedResultOf(sequence))
     }
     if (other.stamp > this.stamp) this.stamp = other.stamp
     if (other.newestMs > this.newestMs) this.newestMs = other.newestMs
@@ -121,7 +121,7 @@ export class Session {
     assert(generation > this.#generation, `generation ${generation} does not follow ${this.#generation}`)
     this.#generation = generation
     this.#floor = floor
-    this.#outcomes = new Outcomes()
+    this.#outcomes = new SessionResultTable()
   }
 
   raiseFloor(floor: number): void {
@@ -143,7 +143,7 @@ export class Session {
    * their bytes.
    */
   keepHighest(count: number): void {
-    this.#outcomes.trimAnswers()
+    this.#outcomes.trimEncodedResults()
     const excess = this.#outcomes.count - count
     if (excess <= 0) return
     this.#floor = this.#outcomes.sequenceAt(excess - 1) + 1

@@ -34,7 +34,7 @@ export interface KvWrite {
   readonly value: StoredValue | undefined
 }
 
-/** A change of a dirty record of a tree, which `ValueOverlay.patch` makes in place. The patch fits the record. */
+/** A change of a dirty record of a tree, which `WriteBuffer.patch` makes in place. The patch fits the record. */
 export interface KvPatch {
   /** `recordText` of the record. */
   readonly text: string

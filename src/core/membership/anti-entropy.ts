@@ -31,7 +31,7 @@ const versionOf = ({ peer, generation, incarnation, health }: MemberRecord): Mem
  * request the records of former members. They are named so that other nodes do not keep sending this node the records
  * of members that died long ago. If the address book is too large for a digest, only its newest records are named.
  */
-export function digestOf(view: LocalView): Digest {
+export function buildDigest(view: LocalView): Digest {
   const listed = [versionOf(view.own.record)]
   for (const { record } of view.list.values()) listed.push(versionOf(record))
   return { reply: true, listed, remembered: view.addressBook.records().slice(-DIGEST_VERSION_COUNT_MAX).map(versionOf) }

@@ -17,7 +17,7 @@ const PROBES_BESIDE_HINT_MAX = 3
  * Maximum number of times that the ping of one probe is sent again because the connection closed. Further closures
  * during that probe are ignored.
  */
-const REPEATS_MAX = 3
+const RESENDS_MAX = 3
 
 /** One probe of a member, from the first ping to the end of its interval. */
 interface Probe {
@@ -31,7 +31,7 @@ interface Probe {
   /** The time at which the ping was last sent. */
   sentMs: number
   /** The number of times that the ping may still be sent again. */
-  repeats: number
+  resendsLeft: number
   readonly deadlineMs: number
   /** When to request indirect probes from helpers; Infinity once they were requested. */
   indirectAtMs: number
@@ -39,7 +39,7 @@ interface Probe {
   readonly nacks: Set<PeerId>
 }
 
-export interface DetectorParts {
+export interface FailureDetectorParts {
   readonly view: LocalView
   readonly sender: MessageSender
   readonly effects: MembershipEffectCollector
@@ -53,7 +53,7 @@ export interface DetectorParts {
  * SWIM's failure detector (section 3.1) with Lifeguard's local health: one probe per interval, and additional probes
  * after hints such as a closed connection.
  */
-export class Detector {
+export class FailureDetector {
   readonly #view: LocalView
   readonly #sender: MessageSender
   readonly #effects: MembershipEffectCollector
@@ -68,7 +68,7 @@ export class Detector {
   readonly #waitingHints = new Set<PeerId>()
   #nextProbeMs: number
 
-  constructor(parts: DetectorParts) {
+  constructor(parts: FailureDetectorParts) {
     this.#view = parts.view
     this.#sender = parts.sender
     this.#effects = parts.effects
@@ -123,8 +123,8 @@ export class Detector {
     if (!this.#view.list.isPresent(peer)) return true
     for (const probe of this.#probes.values()) {
       if (probe.target !== peer) continue
-      if (probe.repeats > 0 && probe.sentMs < nowMs) {
-        probe.repeats--
+      if (probe.resendsLeft > 0 && probe.sentMs < nowMs) {
+        probe.resendsLeft--
         probe.sentMs = nowMs
         this.#sender.ping(peer, probe.sequence)
       }
@@ -161,7 +161,7 @@ export class Detector {
     const { list } = this.#view
     const isDirect = from === probe.target && list.get(from)?.record.generation === probe.generation
     // If the ping was sent again, it is not known which of the pings this ack belongs to (Karn's algorithm).
-    if (isDirect && probe.repeats === REPEATS_MAX) list.measured(from, nowMs - probe.sentMs)
+    if (isDirect && probe.resendsLeft === RESENDS_MAX) list.recordRtt(from, nowMs - probe.sentMs)
   }
 
   /**
@@ -200,7 +200,7 @@ export class Detector {
       target,
       generation,
       sentMs: nowMs,
-      repeats: REPEATS_MAX,
+      resendsLeft: RESENDS_MAX,
       indirectAtMs: nowMs + this.#health.scale(this.#options.probeTimeoutMs),
       deadlineMs: nowMs + this.#health.scale(this.#options.probeIntervalMs),
       helpers: [],

@@ -20,7 +20,7 @@ const REPLACED_MAX = 64
  * sent least often are sent first. Among updates that were sent equally often, the newest is first. Each update is
  * dropped once it was sent `limit` times.
  */
-export class Dissemination {
+export class BroadcastQueue {
   /**
    * Tier n contains the updates that were sent n times, oldest first. It may also contain replaced updates, which are
    * skipped.

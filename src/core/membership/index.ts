@@ -3,6 +3,6 @@ export type { IdentityConflict, MembershipEffects, MembershipEvent, MembershipEv
 export type { MemberView } from './member-view.js'
 export { Membership } from './membership.js'
 export { NEIGHBOURS_MAX } from './rings.js'
-export { defaultMembershipOptions, membershipOptionProblems } from './options.js'
+export { defaultMembershipOptions, validateMembershipOptions } from './options.js'
 export type { MembershipOptions } from './options.js'
 export type { MembershipSelf } from './own-record.js'

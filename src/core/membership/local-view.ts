@@ -2,7 +2,7 @@ import { unreachable } from '../../base/index.js'
 import type { PeerId, Prng, Signatures } from '../../base/index.js'
 import type { MemberRecord } from '../../../protocols/membership/index.js'
 import { AddressBook } from './address-book.js'
-import { Dissemination } from './dissemination.js'
+import { BroadcastQueue } from './dissemination.js'
 import { eventsOfChange } from './effects.js'
 import type { MembershipEffectCollector } from './effects.js'
 import { STALE_PEERS_MAX, UNSIGNED_PER_MESSAGE_MAX, isPlausible } from './limits.js'
@@ -46,8 +46,8 @@ export class LocalView {
   readonly list: MemberList
   readonly addressBook: AddressBook
   /** The updates that this node still has to spread. */
-  readonly broadcasts = new Dissemination()
-  /** Connected peers that follow the list without being in it (`Membership.listenerConnected`). */
+  readonly broadcasts = new BroadcastQueue()
+  /** Connected peers that follow the list without being in it (`Membership.onListenerConnected`). */
   readonly listeners = new Set<PeerId>()
   readonly #options: MembershipOptions
   readonly #effects: MembershipEffectCollector

@@ -1,7 +1,7 @@
 import { assert } from '../../base/index.js'
 import type { PeerId, Prng } from '../../base/index.js'
 import type { MemberRecord } from '../../../protocols/membership/index.js'
-import { Overlay } from './overlay.js'
+import { GossipOverlay } from './overlay.js'
 import { isPresent } from './precedence.js'
 import { ProbeRing } from './probe-ring.js'
 import type { Suspicion } from './suspicion.js'
@@ -37,7 +37,7 @@ export class MemberList {
   /** All present members. */
   readonly ring: ProbeRing
   /** When there are too many members to watch them all, selects the subset that this node watches: its neighbours. */
-  readonly overlay: Overlay
+  readonly overlay: GossipOverlay
 
   /**
    * @param own this node, which is not in the list
@@ -45,7 +45,7 @@ export class MemberList {
    */
   constructor(own: PeerId, random: Prng, meshMembersMax: number) {
     this.ring = new ProbeRing(random)
-    this.overlay = new Overlay({ own, random, meshMembersMax, members: this.ring })
+    this.overlay = new GossipOverlay({ own, random, meshMembersMax, members: this.ring })
   }
 
   get size(): number {
@@ -94,7 +94,7 @@ export class MemberList {
   }
 
   /** Records a round-trip time: the member acked a direct ping from this node after `rttMs`. */
-  measured(peer: PeerId, rttMs: number): void {
+  recordRtt(peer: PeerId, rttMs: number): void {
     const member = this.#members.get(peer)
     if (member === undefined) return
     const before = member.rttMs ?? rttMs
@@ -123,11 +123,11 @@ export class MemberList {
 
   #insert(peer: PeerId): void {
     this.ring.insert(peer)
-    this.overlay.inserted(peer)
+    this.overlay.onInserted(peer)
   }
 
   #remove(peer: PeerId): void {
     this.ring.remove(peer)
-    this.overlay.removed(peer)
+    this.overlay.onRemoved(peer)
   }
 }

@@ -2,18 +2,18 @@ import { assert, unreachable } from '../../base/index.js'
 import type { BatchNumber, Epoch, Generation, Multiaddr, PeerId, Prng, Signatures } from '../../base/index.js'
 import type { MemberRecord, MembershipMessage } from '../../../protocols/membership/index.js'
 import { LocalView } from './local-view.js'
-import { Detector } from './detector.js'
+import { FailureDetector } from './detector.js'
 import { MembershipEffectCollector } from './effects.js'
 import type { MembershipEffects } from './effects.js'
 import { CORRECTIONS_PER_GOSSIP_MAX, MEMBERS_MAX, UPDATES_PER_MESSAGE_MAX, isPlausible } from './limits.js'
 import { LocalHealth } from './local-health.js'
 import { ownView, viewOf } from './member-view.js'
 import type { MemberView } from './member-view.js'
-import { membershipOptionProblems, retransmitLimit } from './options.js'
+import { validateMembershipOptions, retransmitLimit } from './options.js'
 import type { MembershipOptions } from './options.js'
 import { OwnMemberRecord } from './own-record.js'
 import type { MembershipSelf } from './own-record.js'
-import { Relays } from './relays.js'
+import { IndirectProbeRelay } from './relays.js'
 import { ViewExchange } from './view-exchange.js'
 import { GOSSIP_SEQUENCE, MessageSender } from './message-sender.js'
 
@@ -30,8 +30,8 @@ export class Membership {
   readonly #health: LocalHealth
   readonly #view: LocalView
   readonly #sender: MessageSender
-  readonly #detector: Detector
-  readonly #relays: Relays
+  readonly #detector: FailureDetector
+  readonly #relays: IndirectProbeRelay
   readonly #exchange: ViewExchange
   #ownSinceMs: number
   #lastGossipMs: number
@@ -40,13 +40,13 @@ export class Membership {
 
   /**
    * @param self this node, with a generation (number of process starts) that is already durable
-   * @param options settings in which `membershipOptionProblems` finds no error
+   * @param options settings in which `validateMembershipOptions` finds no error
    * @param nowMs the time of a monotonic clock, here and in all methods
    * @param signatures signs with the key of `self.peer`
    */
   constructor(self: MembershipSelf, options: MembershipOptions, random: Prng, nowMs: number, signatures: Signatures) {
-    const problems = membershipOptionProblems(options)
-    assert(problems.length === 0, `membership options: ${problems.join('; ')}`)
+    const errors = validateMembershipOptions(options)
+    assert(errors.length === 0, `membership options: ${errors.join('; ')}`)
     const effects = this.#effects
     const own = new OwnMemberRecord(self, signatures)
     const health = new LocalHealth(options.localHealthMax)
@@ -57,8 +57,8 @@ export class Membership {
     this.#health = health
     this.#view = view
     this.#sender = sender
-    this.#detector = new Detector({ view, sender, effects, health, options, random, nowMs })
-    this.#relays = new Relays(sender, options)
+    this.#detector = new FailureDetector({ view, sender, effects, health, options, random, nowMs })
+    this.#relays = new IndirectProbeRelay(sender, options)
     this.#exchange = new ViewExchange({ view, sender, options, random, nowMs })
     this.#ownSinceMs = nowMs
     this.#lastGossipMs = nowMs
@@ -78,16 +78,16 @@ export class Membership {
   }
 
   /** To be called when a connection to a peer of this cluster has opened, and its handshake was accepted. */
-  connectionOpened(peer: PeerId, nowMs: number): void {
+  onConnectionOpened(peer: PeerId, nowMs: number): void {
     this.#advanceTime(nowMs)
-    this.#peerSeen(peer, nowMs)
+    this.#onPeerSeen(peer, nowMs)
   }
 
   /**
-   * Like `connectionOpened`, for a listener: a peer that probes members and requests their records, but is never
+   * Like `onConnectionOpened`, for a listener: a peer that probes members and requests their records, but is never
    * listed. What it says about others is ignored, and nothing is left of it once its connection has closed.
    */
-  listenerConnected(peer: PeerId): void {
+  onListenerConnected(peer: PeerId): void {
     this.#view.listeners.add(peer)
   }
 
@@ -95,7 +95,7 @@ export class Membership {
   step(from: PeerId, message: MembershipMessage, nowMs: number): void {
     this.#advanceTime(nowMs)
     if (from === this.#own.record.peer) return
-    if (this.#view.listeners.has(from)) return this.#answerListener(from, message, nowMs)
+    if (this.#view.listeners.has(from)) return this.#handleListenerMessage(from, message, nowMs)
     if (message.kind === 'sync') {
       this.#view.receive(message.records.slice(0, MEMBERS_MAX + 1), from, 'sync', nowMs)
       return
@@ -109,12 +109,12 @@ export class Membership {
     switch (message.kind) {
       case 'ping':
         this.#sender.ack(from, message.sequence)
-        this.#peerSeen(from, nowMs)
+        this.#onPeerSeen(from, nowMs)
         break
       case 'ping-request':
         if (message.target === this.#own.record.peer) this.#sender.ack(from, message.sequence)
         else this.#relays.request(from, message.target, message.sequence, nowMs)
-        this.#peerSeen(from, nowMs)
+        this.#onPeerSeen(from, nowMs)
         break
       case 'ack':
         if (message.sequence === GOSSIP_SEQUENCE) break
@@ -130,8 +130,8 @@ export class Membership {
     }
   }
 
-  #answerListener(from: PeerId, message: MembershipMessage, nowMs: number): void {
-    if (message.kind === 'digest' && message.reply) this.#sender.answerDigest(from, message, false)
+  #handleListenerMessage(from: PeerId, message: MembershipMessage, nowMs: number): void {
+    if (message.kind === 'digest' && message.reply) this.#sender.respondToDigest(from, message, false)
     if (message.kind === 'digest' || message.kind === 'sync') return
     // Without a refutation, the listener would consider this node dead from then on.
     const accusation = message.updates.find(({ peer }) => peer === this.#own.record.peer)
@@ -174,7 +174,7 @@ export class Membership {
    * To be called when the last connection to a peer closed. If this node monitors the peer (`isNeighbour`), it probes
    * the peer now. A closed connection alone never makes a member dead.
    */
-  connectionClosed(peer: PeerId, nowMs: number): void {
+  onConnectionClosed(peer: PeerId, nowMs: number): void {
     this.#advanceTime(nowMs)
     if (this.#view.listeners.delete(peer)) this.#view.clearStale(peer)
     this.#exchange.endExchange(peer)
@@ -199,7 +199,7 @@ export class Membership {
    * To be called when a peer's host refused a connection. The peer's process must have exited or moved, so the peer is
    * suspected immediately.
    */
-  connectionRefused(peer: PeerId, nowMs: number): void {
+  onConnectionRefused(peer: PeerId, nowMs: number): void {
     this.#advanceTime(nowMs)
     this.#exchange.endExchange(peer)
     if (!this.#own.leaving) this.#view.suspect(peer, nowMs)
@@ -372,8 +372,8 @@ export class Membership {
    * To be called when a peer shows that it is alive. If this node does not list it as alive or suspect, the two
    * exchange their member lists.
    */
-  #peerSeen(peer: PeerId, nowMs: number): void {
-    if (peer !== this.#own.record.peer && !this.#own.leaving) this.#exchange.peerSeen(peer, nowMs)
+  #onPeerSeen(peer: PeerId, nowMs: number): void {
+    if (peer !== this.#own.record.peer && !this.#own.leaving) this.#exchange.onPeerSeen(peer, nowMs)
   }
 
   get #gossipDueMs(): number {

@@ -1,7 +1,7 @@
 import { toBatchNumber, toEpoch } from '../../base/index.js'
 import type { BatchNumber, Epoch, PeerId } from '../../base/index.js'
 import type { MemberRecord, ProbeHeader } from '../../../protocols/membership/index.js'
-import { digestOf, requestForNewer, recordsNewerThan } from './anti-entropy.js'
+import { buildDigest, requestForNewer, recordsNewerThan } from './anti-entropy.js'
 import type { Digest } from './anti-entropy.js'
 import type { LocalView } from './local-view.js'
 import type { MembershipEffectCollector } from './effects.js'
@@ -68,19 +68,19 @@ export class MessageSender {
 
   /** Sends a digest (the versions of all records that this node has), and requests newer ones from `to`. */
   digest(to: PeerId): void {
-    this.#effects.send(to, { kind: 'digest', ...digestOf(this.#view) })
+    this.#effects.send(to, { kind: 'digest', ...buildDigest(this.#view) })
   }
 
   /**
-   * Responds to a digest: sends the records that the peer lacks and, if `asks` is true, requests the records that this
+   * Responds to a digest: sends the records that the peer lacks and, if `requestsNewer` is true, requests the records that this
    * node lacks.
    */
-  answerDigest(to: PeerId, digest: Digest, asks: boolean): void {
+  respondToDigest(to: PeerId, digest: Digest, requestsNewer: boolean): void {
     this.sync(to, recordsNewerThan(digest, this.#view))
     if (digest.reply)
       this.#effects.send(to, {
         kind: 'digest',
-        ...(asks ? requestForNewer(digest, this.#view) : { reply: false, listed: [], remembered: [] })
+        ...(requestsNewer ? requestForNewer(digest, this.#view) : { reply: false, listed: [], remembered: [] })
       })
   }
 

@@ -158,14 +158,14 @@ const maximumByName: Partial<Record<keyof MembershipOptions, number>> = {
 const zeroAllowed: ReadonlySet<string> = new Set(['localHealthMax', 'networkDelayMsMax', 'probeDelayMsMax'])
 
 /** Validates each setting and their combination. Returns the error messages, if any. */
-export function membershipOptionProblems(options: MembershipOptions): readonly string[] {
-  const problems: string[] = []
+export function validateMembershipOptions(options: MembershipOptions): readonly string[] {
+  const errors: string[] = []
   for (const name of Object.keys(defaultMembershipOptions) as Array<keyof MembershipOptions>) {
     const value = options[name]
     const minimum = zeroAllowed.has(name) ? 0 : 1
     const maximum = maximumByName[name] ?? Number.MAX_SAFE_INTEGER
     if (!Number.isSafeInteger(value) || value < minimum || value > maximum) {
-      problems.push(`${name} must be an integer from ${minimum} to ${maximum}, got ${value}`)
+      errors.push(`${name} must be an integer from ${minimum} to ${maximum}, got ${value}`)
     }
   }
   // A helper sends a nack to report that the target has not acked its ping.
@@ -173,25 +173,25 @@ export function membershipOptionProblems(options: MembershipOptions): readonly s
   // and consider itself slow.
   const nackArrivesMs = options.probeTimeoutMs + nackDelayMs(options) + 3 * options.networkDelayMsMax
   if (nackArrivesMs >= options.probeIntervalMs) {
-    problems.push(
+    errors.push(
       `probeIntervalMs must exceed ${nackArrivesMs} (probeTimeoutMs + a helper's wait of 80 % of probeTimeoutMs + 3 * networkDelayMsMax), got ${options.probeIntervalMs}`
     )
   }
   if (options.probeDelayMsMax >= options.probeIntervalMs)
-    problems.push('probeDelayMsMax must be less than probeIntervalMs')
+    errors.push('probeDelayMsMax must be less than probeIntervalMs')
   if (options.gossipIntervalMs > options.probeIntervalMs)
-    problems.push('gossipIntervalMs must not exceed probeIntervalMs: a suspicion must spread within a probe')
-  if (options.syncIntervalMs < options.probeIntervalMs) problems.push('syncIntervalMs must be at least probeIntervalMs')
+    errors.push('gossipIntervalMs must not exceed probeIntervalMs: a suspicion must spread within a probe')
+  if (options.syncIntervalMs < options.probeIntervalMs) errors.push('syncIntervalMs must be at least probeIntervalMs')
   if (options.reconnectIntervalMs < options.probeIntervalMs)
-    problems.push('reconnectIntervalMs must be at least probeIntervalMs')
+    errors.push('reconnectIntervalMs must be at least probeIntervalMs')
   // If a member were removed from the list before syncs have told everyone of its death, the death would be spread as
   // news again and again (foca's issue #19).
   const rememberedMsMin = 10 * options.syncIntervalMs
   if (options.deadRememberedMs < rememberedMsMin)
-    problems.push(`deadRememberedMs must be at least ten syncIntervalMs (${rememberedMsMin})`)
+    errors.push(`deadRememberedMs must be at least ten syncIntervalMs (${rememberedMsMin})`)
   if (options.leftRememberedMs < rememberedMsMin)
-    problems.push(`leftRememberedMs must be at least ten syncIntervalMs (${rememberedMsMin})`)
-  return problems
+    errors.push(`leftRememberedMs must be at least ten syncIntervalMs (${rememberedMsMin})`)
+  return errors
 }
 
 /**

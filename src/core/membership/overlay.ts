@@ -1,6 +1,6 @@
 import type { PeerId, Prng } from '../../base/index.js'
 import { ProbeRing } from './probe-ring.js'
-import { Rings } from './rings.js'
+import { NeighbourRings } from './rings.js'
 
 /**
  * The overlay is switched off only when the number of members falls below this percentage of `meshMembersMax`. Without
@@ -8,13 +8,13 @@ import { Rings } from './rings.js'
  */
 const MESH_BELOW_PERCENT = 90
 
-export interface OverlayParts {
+export interface GossipOverlayParts {
   readonly own: PeerId
   readonly random: Prng
   readonly meshMembersMax: number
   /**
-   * All present (alive or suspect) members except this node. The caller updates this list, and calls `inserted` or
-   * `removed` for each change.
+   * All present (alive or suspect) members except this node. The caller updates this list, and calls `onInserted` or
+   * `onRemoved` for each change.
    */
   readonly members: ProbeRing
 }
@@ -25,19 +25,19 @@ export interface OverlayParts {
  * pseudo-randomly ordered rings of all members (the overlay), which limits its number of connections (SCALE.md,
  * "Overlay").
  */
-export class Overlay {
+export class GossipOverlay {
   readonly #members: ProbeRing
   readonly #meshMembersMax: number
-  readonly #rings: Rings
+  readonly #rings: NeighbourRings
   /** The neighbours, in the order in which they are probed. Empty while the overlay is off. */
   readonly #watched: ProbeRing
   #neighbours: ReadonlySet<PeerId> = new Set()
   #isOn = false
 
-  constructor(parts: OverlayParts) {
+  constructor(parts: GossipOverlayParts) {
     this.#members = parts.members
     this.#meshMembersMax = parts.meshMembersMax
-    this.#rings = new Rings(parts.own)
+    this.#rings = new NeighbourRings(parts.own)
     this.#watched = new ProbeRing(parts.random)
   }
 
@@ -67,7 +67,7 @@ export class Overlay {
   }
 
   /** To be called when a member has become present. */
-  inserted(peer: PeerId): void {
+  onInserted(peer: PeerId): void {
     if (this.#isOn) {
       if (this.#rings.insert(peer)) this.#apply()
     } else if (this.#count > this.#meshMembersMax) {
@@ -77,7 +77,7 @@ export class Overlay {
   }
 
   /** To be called when a member is no longer present. */
-  removed(peer: PeerId): void {
+  onRemoved(peer: PeerId): void {
     if (!this.#isOn) return
     if (this.#count * 100 < this.#meshMembersMax * MESH_BELOW_PERCENT) {
       this.#isOn = false

@@ -3,7 +3,7 @@ import type { Generation, Multiaddr, NodeName, PeerId, Signatures } from '../../
 import type { MemberHealth, MemberRecord } from '../../../protocols/membership/index.js'
 import { INCARNATION_LEAP_MAX, announceable, isPlausible } from './limits.js'
 import { compareStatements, isSameAnnouncement, isSameContent } from './precedence.js'
-import { signed } from './signatures.js'
+import { signRecord } from './signatures.js'
 
 /** The data about this node when its process starts. */
 export interface MembershipSelf {
@@ -39,7 +39,7 @@ export class OwnMemberRecord {
 
   constructor(self: MembershipSelf, signatures: Signatures) {
     this.#signatures = signatures
-    this.#record = signed(
+    this.#record = signRecord(
       {
         peer: self.peer,
         name: self.name,
@@ -109,17 +109,17 @@ export class OwnMemberRecord {
    */
   supersede(generation: Generation): void {
     assert(generation > this.#record.generation, 'generations only rise')
-    this.#record = signed({ ...this.#record, generation, incarnation: toIncarnation(0) }, this.#signatures)
+    this.#record = signRecord({ ...this.#record, generation, incarnation: toIncarnation(0) }, this.#signatures)
   }
 
   /** Announces that this node is leaving. The announcement applies only to the current generation. */
   leave(): void {
-    this.#record = signed({ ...this.#record, health: 'left' }, this.#signatures)
+    this.#record = signRecord({ ...this.#record, health: 'left' }, this.#signatures)
   }
 
   #raise(accused: number, change: { multiaddrs?: readonly Multiaddr[]; http?: string; health?: MemberHealth }): void {
     const own = this.#record
-    this.#record = signed(
+    this.#record = signRecord(
       { ...own, ...change, incarnation: toIncarnation(Math.max(own.incarnation, accused) + 1) },
       this.#signatures
     )

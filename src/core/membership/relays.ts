@@ -19,7 +19,7 @@ interface Relay {
  * SWIM's indirect probes: when another member gets no ack from a target, this node pings the target for it and relays
  * the ack.
  */
-export class Relays {
+export class IndirectProbeRelay {
   readonly #sender: MessageSender
   readonly #options: MembershipOptions
   readonly #relays = new Map<number, Relay>()

@@ -27,7 +27,7 @@ const positionsOf = (peer: PeerId): Prng => new Prng(peer)
  * most `NEIGHBOURS_MAX` others, and is only stored if it is nearer than one of them. When a neighbour is gone, the
  * caller must clear the rings and insert all remaining members again.
  */
-export class Rings {
+export class NeighbourRings {
   readonly #own: PeerId
   readonly #positions: Uint32Array
   /** The next member on ring k is at 2k, the previous one at 2k + 1. */

@@ -3,7 +3,7 @@ import { SIGNATURE_SIZE_BYTES, encodeSelfStatement } from '../../../protocols/me
 import type { MemberRecord } from '../../../protocols/membership/index.js'
 
 /** Adds this node's signature to its own record. */
-export const signed = (record: Omit<MemberRecord, 'signature'>, signatures: Signatures): MemberRecord => ({
+export const signRecord = (record: Omit<MemberRecord, 'signature'>, signatures: Signatures): MemberRecord => ({
   ...record,
   signature: signatures.sign(encodeSelfStatement(record))
 })

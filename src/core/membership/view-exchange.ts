@@ -68,7 +68,7 @@ export class ViewExchange {
    * once, and so joins the cluster. Other nodes wait for one probe interval, in which gossip may introduce the peer.
    * Without this wait, every member would exchange views with every new member.
    */
-  peerSeen(peer: PeerId, nowMs: number): void {
+  onPeerSeen(peer: PeerId, nowMs: number): void {
     if (this.#view.list.isPresent(peer) || this.#pending.has(peer)) return
     if (this.#pending.size >= PENDING_EXCHANGES_MAX) {
       const [oldest] = this.#pending.keys()
@@ -89,7 +89,7 @@ export class ViewExchange {
    * requests records that it lacks.
    */
   digest(from: PeerId, digest: Digest, nowMs: number): void {
-    this.#sender.answerDigest(from, digest, this.#shouldAsk(from, nowMs))
+    this.#sender.respondToDigest(from, digest, this.#shouldRequest(from, nowMs))
     if (!digest.reply) this.endExchange(from)
   }
 
@@ -98,7 +98,7 @@ export class ViewExchange {
    * is in flight to the peer, because the peer's response will contain the same records. If this node's digest is lost,
    * it is sent again after a probe interval.
    */
-  #shouldAsk(peer: PeerId, nowMs: number): boolean {
+  #shouldRequest(peer: PeerId, nowMs: number): boolean {
     const pending = this.#pending.get(peer)
     return pending === undefined || pending.attempts === 0 || pending.dueMs <= nowMs
   }

@@ -1,7 +1,7 @@
 import { assert } from '../../base/index.js'
 import { assign } from './min-cost-flow.js'
 import { repair } from './repair.js'
-import { NO_ZONES, Spread } from './zones.js'
+import { NO_ZONES, ZoneSpreadConstraint } from './zones.js'
 import type { ZoneOf } from './zones.js'
 
 /** Where replicas are currently assigned, and which members are allowed to hold replicas. */
@@ -70,7 +70,7 @@ export function balance<Member>({
   )
   const firsts = partitions.map(([first]) => (first === undefined ? NONE : (numbers.get(first) ?? NONE)))
   const memberCount = members.length
-  const copies = Math.min(replicaCount, memberCount)
+  const replicasPerSet = Math.min(replicaCount, memberCount)
   const toMembers = (set: readonly number[]): Member[] => set.map((number) => members[number] as Member)
   const zones = members.map(zoneOf)
   if (repairsOnly || receivers.length < memberCount) {
@@ -79,7 +79,7 @@ export function balance<Member>({
       present,
       receivers: able,
       memberCount,
-      copies,
+      replicasPerSet,
       spreads,
       zoneOf: (number) => zones[number],
       avoids: (set, number) => avoids(set, members[number] as Member)
@@ -89,7 +89,7 @@ export function balance<Member>({
     const preferred = preferredZone === undefined ? [] : set.filter((number) => zones[number] === preferredZone)
     return preferred.length > 0 ? preferred : set
   }
-  const sets = chooseSets(present, firsts, { zones, copies, leaders: mayLead([...zones.keys()]) })
+  const sets = chooseSets(present, firsts, { zones, replicasPerSet, leaders: mayLead([...zones.keys()]) })
   const masters = chooseMasters(
     sets.map(mayLead),
     firsts,
@@ -106,7 +106,7 @@ const NONE = -1
 interface SetOptions {
   /** For each member, its zone. */
   readonly zones: ReadonlyArray<string | undefined>
-  readonly copies: number
+  readonly replicasPerSet: number
   /** The members that should be masters. */
   readonly leaders: readonly number[]
 }
@@ -115,7 +115,7 @@ interface SetOptions {
 function chooseSets(
   present: readonly number[][],
   firsts: readonly number[],
-  { zones, copies, leaders }: SetOptions
+  { zones, replicasPerSet, leaders }: SetOptions
 ): number[][] {
   const isLeader = new Set(leaders)
   const kept = keepFirsts(
@@ -141,13 +141,13 @@ function chooseSets(
   const hasPreferred = (partition: number): boolean =>
     present[partition]?.includes(preferred[partition] as number) === true
   const order = [...numbers.filter(hasPreferred), ...numbers.filter((partition) => !hasPreferred(partition))]
-  const spread = new Spread(zones, copies)
+  const spread = new ZoneSpreadConstraint(zones, replicasPerSet)
   const allMembers = [...zones.keys()]
   const allowed = present.map(() => allMembers)
   const { given: sets, overloaded } = assign({
     ...spread.pools(present.length),
     spread,
-    perPartition: copies,
+    perPartition: replicasPerSet,
     allowed,
     present,
     preferred,

@@ -1,4 +1,4 @@
-import type { Pools, Spread } from './zones.js'
+import type { Pools, ZoneSpreadConstraint } from './zones.js'
 
 /**
  * Which members (cluster nodes) may hold each partition's replicas, and how many each partition needs. Partitions and
@@ -6,7 +6,7 @@ import type { Pools, Spread } from './zones.js'
  */
 export interface AssignmentInput extends Pools {
   /** If given, each partition's members are spread evenly over the zones. */
-  readonly spread?: Spread
+  readonly spread?: ZoneSpreadConstraint
   /** Number of members that each partition gets. */
   readonly perPartition: number
   /** For each partition, the members that it may get: at least `perPartition`. */
@@ -28,7 +28,7 @@ export interface AssignmentInput extends Pools {
   readonly order: readonly number[]
 }
 
-export interface Assigned {
+export interface AssignmentResult {
   /** For each partition, its members. */
   readonly given: number[][]
   /** If the shares left some partitions incomplete, the members that would need larger ones. Otherwise it is empty. */
@@ -40,8 +40,8 @@ export interface Assigned {
  * rounded down or up. This is a minimum-cost flow from partitions to members, by successive shortest paths (Ahuja,
  * Magnanti, Orlin, Network Flows, 9.7). The proof, the costs and the alternatives are in `DESIGN.md`, "balance".
  */
-export function assign(input: AssignmentInput): Assigned {
-  const assignment = new Assignment(input)
+export function assign(input: AssignmentInput): AssignmentResult {
+  const assignment = new AssignmentSolver(input)
   assignment.givePreferred(input.present)
   assignment.keepPresent(true)
   assignment.keepPresent(false)
@@ -63,11 +63,11 @@ interface Pool {
  * partition, then the members. Without zones, a partition is one node. With zones, what it may get depends on what it
  * gives up, so it has a further node for each of its members.
  */
-class Assignment {
+class AssignmentSolver {
   /** For each partition, the members assigned to it so far. */
   readonly given: number[][]
   readonly #input: AssignmentInput
-  readonly #spread: Spread | undefined
+  readonly #spread: ZoneSpreadConstraint | undefined
   readonly #stride: number
   /** The node of member 0. */
   readonly #firstMember: number
@@ -143,7 +143,7 @@ class Assignment {
   /**
    * Gives each partition its missing members, always picking the allowed member with the most capacity. If all allowed
    * members are full, the cheapest chain of exchanges makes room.
-   * @returns `Assigned.overloaded`
+   * @returns `AssignmentResult.overloaded`
    */
   complete(): Set<number> {
     const dead = new Uint8Array(this.#costs.length)

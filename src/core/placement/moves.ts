@@ -45,20 +45,20 @@ export interface Move<Member> {
 export function nextMoves<Member>(input: MovesInput<Member>): Array<Move<Member>> {
   const { partitions, busy } = input
   const members = new Set(input.members)
-  const budget = budgetOf(input)
+  const budget = createBudget(input)
   const target = balance(input)
   const changes = partitions.map(
     (from, partition) =>
-      new Change(members, { partition, from, to: target[partition] ?? from }, input.zoneOf ?? NO_ZONES)
+      new MoveCandidate(members, { partition, from, to: target[partition] ?? from }, input.zoneOf ?? NO_ZONES)
   )
   const relocations = changes.filter(({ movesReplicas }) => movesReplicas)
   if (relocations.length === 0)
     return changes.filter(({ move, isChange }) => isChange && !busy.has(move.partition)).map(({ move }) => move)
   const candidates = relocations
     .filter(
-      ({ move, hasRemovedMember, newcomers }) =>
+      ({ move, hasRemovedMember, addedMembers }) =>
         (hasRemovedMember || !busy.has(move.partition)) &&
-        !newcomers.some((member) => input.avoids?.(move.partition, member) === true)
+        !addedMembers.some((member) => input.avoids?.(move.partition, member) === true)
     )
     .sort(
       (a, b) =>
@@ -68,24 +68,24 @@ export function nextMoves<Member>(input: MovesInput<Member>): Array<Move<Member>
         a.move.partition - b.move.partition
     )
   const moves: Array<Move<Member>> = []
-  for (const { move, newcomers } of candidates) {
+  for (const { move, addedMembers } of candidates) {
     const sizeBytes = input.sizesBytes?.[move.partition] ?? 0
     // If no other member can take over a replica, the move only shrinks the replica set. Such a move does not count
     // towards the limits, because the caller may choose to ignore it.
     const isFree =
-      (newcomers.length === 0 && move.to.length < Math.min(input.replicaCount, members.size)) ||
+      (addedMembers.length === 0 && move.to.length < Math.min(input.replicaCount, members.size)) ||
       (busy.has(move.partition) && input.stalled?.has(move.partition) !== true)
     if (!isFree && !budget.mayBegin(sizeBytes)) continue
-    if (newcomers.some((member) => !budget.mayArrive(sizeBytes, member))) continue
+    if (addedMembers.some((member) => !budget.mayArrive(sizeBytes, member))) continue
     if (!isFree) budget.begin(sizeBytes)
-    for (const member of newcomers) budget.arrive(sizeBytes, member)
+    for (const member of addedMembers) budget.arrive(sizeBytes, member)
     moves.push(move)
   }
   return moves
 }
 
 /** The limits, with the moves in progress already counted. */
-function budgetOf<Member>(input: MovesInput<Member>): MoveBudget<Member> {
+function createBudget<Member>(input: MovesInput<Member>): MoveBudget<Member> {
   const { partitions, busy, stalled, arriving, sizesBytes } = input
   const budget = new MoveBudget<Member>(input)
   for (const partition of busy) {
@@ -99,17 +99,17 @@ function budgetOf<Member>(input: MovesInput<Member>): MoveBudget<Member> {
 }
 
 /** A move, with the properties that decide its priority. */
-class Change<Member> {
+class MoveCandidate<Member> {
   readonly move: Move<Member>
-  readonly newcomers: readonly Member[]
+  readonly addedMembers: readonly Member[]
   readonly remainingCount: number
   readonly spreads: boolean
 
   constructor(members: ReadonlySet<Member>, move: Move<Member>, zoneOf: ZoneOf<Member>) {
     this.move = move
-    this.newcomers = move.to.filter((member) => !move.from.includes(member))
+    this.addedMembers = move.to.filter((member) => !move.from.includes(member))
     this.remainingCount = move.from.filter((member) => members.has(member)).length
-    this.spreads = this.newcomers.length > 0 && pairsInZones(move.to, zoneOf) < pairsInZones(move.from, zoneOf)
+    this.spreads = this.addedMembers.length > 0 && pairsInZones(move.to, zoneOf) < pairsInZones(move.from, zoneOf)
   }
 
   get hasRemovedMember(): boolean {
@@ -121,7 +121,7 @@ class Change<Member> {
   }
 
   get movesReplicas(): boolean {
-    return this.newcomers.length > 0 || this.move.from.length !== this.move.to.length
+    return this.addedMembers.length > 0 || this.move.from.length !== this.move.to.length
   }
 
   get isChange(): boolean {

@@ -9,7 +9,7 @@ export interface RepairInput {
   readonly present: ReadonlyArray<readonly number[]>
   readonly receivers: readonly number[]
   readonly memberCount: number
-  readonly copies: number
+  readonly replicasPerSet: number
   readonly zoneOf: ZoneOf<number>
   /** Whether a replica also moves if that spreads its set over the zones more evenly. */
   readonly spreads: boolean
@@ -18,11 +18,19 @@ export interface RepairInput {
 }
 
 /**
- * Brings each set to `copies` replicas. A missing replica goes to the zone in which the set has the fewest, and there
+ * Brings each set to `replicasPerSet` replicas. A missing replica goes to the zone in which the set has the fewest, and there
  * to the receiver with the fewest replicas. Surplus replicas are removed from the fullest zone, but never the first of
  * a set. A set remains incomplete if it has too few possible receivers.
  */
-export function repair({ present, receivers, memberCount, copies, zoneOf, spreads, avoids }: RepairInput): number[][] {
+export function repair({
+  present,
+  receivers,
+  memberCount,
+  replicasPerSet,
+  zoneOf,
+  spreads,
+  avoids
+}: RepairInput): number[][] {
   const counts = new Array<number>(memberCount).fill(0)
   const count = (number: number): number => counts[number] as number
   const sets = present.map((set) => [...set])
@@ -47,8 +55,8 @@ export function repair({ present, receivers, memberCount, copies, zoneOf, spread
       set.splice(set.indexOf(number), 1)
       counts[number] = count(number) - 1
     }
-    while (set.length > copies) remove(fullest(set.slice(1)))
-    while (set.length < copies) {
+    while (set.length > replicasPerSet) remove(fullest(set.slice(1)))
+    while (set.length < replicasPerSet) {
       const least = emptiest()
       if (least === undefined) break
       add(least)

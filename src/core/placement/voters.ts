@@ -4,7 +4,7 @@ import type { ZoneOf } from './zones.js'
 /** The input for choosing the voters of a Raft group in which every member of the cluster may vote. */
 export interface VotersInput<Member> {
   /** The current voters, according to the group's Raft configuration. */
-  readonly seated: readonly Member[]
+  readonly currentVoters: readonly Member[]
   /** The result of the previous choice of voters. Some of them may not have joined the group yet. */
   readonly desired: readonly Member[]
   /** The members that may vote, in a fixed order: equal inputs give equal results. */
@@ -21,7 +21,7 @@ export interface VotersInput<Member> {
   /** Whether the member can be reached now or is expected to come back. */
   isAwaited(member: Member): boolean
   /** Whether the member is running, but the group's master cannot reach it. */
-  isCutOff(member: Member): boolean
+  isIsolated(member: Member): boolean
 }
 
 /** The smallest number of voters that tolerates the loss of one. */
@@ -39,7 +39,7 @@ const SAFE_COUNT = 3
  *   for that.
  */
 export function chooseVoters<Member>({
-  seated,
+  currentVoters,
   desired,
   members,
   countMax,
@@ -48,19 +48,19 @@ export function chooseVoters<Member>({
   mayBeThree = false,
   isPresent,
   isAwaited,
-  isCutOff
+  isIsolated
 }: VotersInput<Member>): Member[] {
   const desiredFirst = (found: readonly Member[]): Member[] => [
     ...desired.filter((member) => found.includes(member)),
     ...found.filter((member) => !desired.includes(member))
   ]
-  const staying = members.filter((member) => seated.includes(member))
+  const staying = members.filter((member) => currentVoters.includes(member))
   const reachable = desiredFirst(staying.filter(isPresent))
   const away = desiredFirst(staying.filter((member) => !isPresent(member) && isAwaited(member)))
-  const newcomers = desiredFirst(members.filter((member) => !seated.includes(member) && isPresent(member)))
-  const able = [...reachable, ...away, ...newcomers]
+  const addedMembers = desiredFirst(members.filter((member) => !currentVoters.includes(member) && isPresent(member)))
+  const able = [...reachable, ...away, ...addedMembers]
   if (able.length % 2 === 0 && able.length < countMax)
-    able.push(...desiredFirst(staying.filter((member) => !able.includes(member) && isCutOff(member))).slice(0, 1))
+    able.push(...desiredFirst(staying.filter((member) => !able.includes(member) && isIsolated(member))).slice(0, 1))
   const count = Math.min(countMax, able.length)
   const preferredFirst = (found: readonly Member[]): readonly Member[] => {
     const first =
@@ -70,7 +70,7 @@ export function chooseVoters<Member>({
     return first === undefined ? found : [first, ...found.filter((member) => member !== first)]
   }
   if (count >= SAFE_COUNT) {
-    const keeping = able.every(isPresent) ? [] : able.filter((member) => seated.includes(member))
+    const keeping = able.every(isPresent) ? [] : able.filter((member) => currentVoters.includes(member))
     const choose = (size: number): Member[] =>
       spreadOver(preferredFirst(able), size, zoneOf, (member) => keeping.includes(member))
     const survivesZone = (voters: readonly Member[]): boolean =>
@@ -79,7 +79,7 @@ export function chooseVoters<Member>({
     return mayBeThree && keeping.length <= SAFE_COUNT && !survivesZone(most) && survivesZone(three) ? three : most
   }
   const missed = staying.filter((member) => !isPresent(member) && !isAwaited(member))
-  const kept = [...reachable, ...newcomers, ...away, ...missed]
+  const kept = [...reachable, ...addedMembers, ...away, ...missed]
   const staysSafe = staying.length >= SAFE_COUNT && countMax >= SAFE_COUNT && able.length > 1
   return preferredFirst(kept).slice(0, staysSafe ? SAFE_COUNT : 1)
 }

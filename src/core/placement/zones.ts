@@ -47,10 +47,10 @@ export interface Pools {
  * The constraints of an even spread over zones on replica sets, and the resulting shares of the members (`DESIGN.md`,
  * "Zones"). Members are numbered from 0.
  */
-export class Spread {
+export class ZoneSpreadConstraint {
   /** False if every set is spread evenly: there is only one zone, or no two members share one. */
   readonly restricts: boolean
-  readonly #copies: number
+  readonly #replicasPerSet: number
   /** For each member, the number of its zone; and for each zone, the number of its members. */
   readonly #zones: readonly number[]
   readonly #sizes: readonly number[]
@@ -60,8 +60,8 @@ export class Spread {
   readonly #level: number
   readonly #fullestCount: number
 
-  /** @param zones for each member, its zone. There are at least `copies` members. */
-  constructor(zones: ReadonlyArray<string | undefined>, copies: number) {
+  /** @param zones for each member, its zone. There are at least `replicasPerSet` members. */
+  constructor(zones: ReadonlyArray<string | undefined>, replicasPerSet: number) {
     const numbers = new Map<string | number, number>()
     const sizes: number[] = []
     this.#zones = zones.map((zone, member) => {
@@ -72,12 +72,12 @@ export class Spread {
     })
     const room = (level: number): number => sum(sizes.map((size) => Math.min(size, level)))
     let level = 1
-    while (room(level) < copies) level++
+    while (room(level) < replicasPerSet) level++
     this.restricts = sizes.length > 1 && sizes.length < zones.length
-    this.#copies = copies
+    this.#replicasPerSet = replicasPerSet
     this.#sizes = sizes
     this.#level = level
-    this.#fullestCount = copies - room(level - 1)
+    this.#fullestCount = replicasPerSet - room(level - 1)
   }
 
   /** Whether an incomplete set can still be spread evenly if it gets `member`, and gives up `without`. */
@@ -99,7 +99,7 @@ export class Spread {
    * cannot hold as much, is a pool of its own. All other zones form pool 0.
    */
   pools(partitionCount: number): Pools {
-    const total = partitionCount * this.#copies
+    const total = partitionCount * this.#replicasPerSet
     const least = (size: number): number => partitionCount * Math.min(size, this.#level - 1)
     const most = (size: number): number => partitionCount * Math.min(size, this.#level)
     const held = (size: number, share: number): number => Math.max(least(size), Math.min(most(size), size * share))

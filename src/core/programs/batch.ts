@@ -2,7 +2,7 @@
 import { SKIPPED_CALL, wordsBytes } from '../../../protocols/kv/index.js'
 import type { ByteString, Program, ProgramOutput } from '../../../protocols/kv/index.js'
 import type { Host } from './commands/command.js'
-import { PROGRAM_SHARE, runProgram } from './run.js'
+import { PROGRAM_BUDGET, runProgram } from './run.js'
 import type { Conditions } from './run.js'
 import { ChangeMerger } from './storage/changes.js'
 import type { Changes, Keyspace } from './storage/keyspace.js'
@@ -33,7 +33,7 @@ export function runBatch(
   const { bucket, database, protocol, scripts, callLengths = [] } = batch
   const merger = new ChangeMerger()
   const replies: ByteString[] = []
-  const workMax = keys.work.spent + PROGRAM_SHARE.work
+  const workMax = keys.work.spent + PROGRAM_BUDGET.work
   let { revision } = conditions
   let [end, replyBytes, diskFullStepCount] = [0, 0, 0]
   const revisions = callLengths.map((length) => {
@@ -42,7 +42,7 @@ export function runBatch(
     keys.beginProgram(revision)
     const result = runCall({ bucket, database, protocol, steps, scripts }, keys, host, conditions)
     if (result === 'disk-full') diskFullStepCount += length
-    if (typeof result === 'string' || replyBytes + wordsBytes(result) > PROGRAM_SHARE.bytes) {
+    if (typeof result === 'string' || replyBytes + wordsBytes(result) > PROGRAM_BUDGET.bytes) {
       keys.undoProgram()
       return undefined
     }

@@ -42,7 +42,7 @@ export class RollbackError extends Error {
 export const needsRollback = (text: string): boolean => /^(?:LIMIT|UNSUPPORTED|CROSSSLOT) /.test(text)
 
 /** The step is undone, and the program ends before it. A script cannot catch it. */
-export class Interruption extends Error {
+export class StepInterruption extends Error {
   override readonly name = 'Interruption'
   readonly stop: ProgramStop
 

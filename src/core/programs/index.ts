@@ -1,6 +1,6 @@
 /** Runs Redis commands, transactions and scripts on the keys of one bucket, and says what they have changed. */
 export { runBatch } from './batch.js'
-export { ProgramCounts, type Blocking, type Command, type Host, type Journal } from './commands/command.js'
+export { ProgramCounters, type Blocking, type Command, type Host, type Journal } from './commands/command.js'
 export { fitsArity } from './commands/command.js'
 export { double, formatDouble } from './commands/double.js'
 export { isListing, isSameCommand } from './commands/origin-commands.js'
@@ -12,5 +12,5 @@ export { hasWrites, keysOfCommand, LOGGED_READ_BYTES_MAX, runProgram, type Condi
 export type { ScriptCall, ScriptEngine } from './scripts.js'
 export { bytesOf } from './storage/byte-strings.js'
 export { Keyspace, type Changes } from './storage/keyspace.js'
-export type { Moment, Source, SourceRecord, TreeRecord } from './storage/source.js'
-export { STEP_WORK_MAX, Work } from './work.js'
+export type { ProgramClock, Source, SourceRecord, TreeRecord } from './storage/source.js'
+export { STEP_WORK_MAX, WorkMeter } from './work.js'

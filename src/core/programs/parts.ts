@@ -18,19 +18,19 @@ import type {
   Element,
   SavedKey
 } from '../../../protocols/kv/index.js'
-import { floatOf, integer } from './commands/arguments.js'
-import { idOf, idText } from './commands/stream-ids.js'
+import { parseDouble, integer } from './commands/arguments.js'
+import { parseStreamId, idText } from './commands/stream-ids.js'
 import { CommandError, LimitError } from './errors.js'
 import { bytesOf } from './storage/byte-strings.js'
 import { Collection } from './storage/collection.js'
 import { ANY_TAG } from './storage/keyspace.js'
 import type { Keyspace } from './storage/keyspace.js'
 import { decodeRoot } from './storage/root.js'
-import { TreeRecords } from './storage/tree-records.js'
+import { TreeRecordStore } from './storage/tree-records.js'
 import { HashTable } from './types/hash-table.js'
 import { SortedSet } from './types/sorted-set.js'
 import { Stream } from './types/stream.js'
-import { COST, Work } from './work.js'
+import { COST, WorkMeter } from './work.js'
 
 /** A collection that gets no further part for this many ms is discarded. */
 const UNFINISHED_MS = 10 * 60_000
@@ -80,7 +80,7 @@ const FORMS: Readonly<Record<CollectionType, Form>> = {
     add(collection, elements) {
       const stream = new Stream(collection)
       for (const [text, ...fields] of elements) {
-        const id = idOf(text)
+        const id = parseStreamId(text)
         if (id <= stream.history.lastId) throw new CommandError(`the id ${idText(id)} is not above the one before it`)
         stream.append(id, fields)
       }
@@ -89,7 +89,7 @@ const FORMS: Readonly<Record<CollectionType, Form>> = {
 }
 
 function scoreOf(text: ByteString): number {
-  const score = floatOf(text)
+  const score = parseDouble(text)
   if (score === undefined) throw new CommandError('a score is not a number')
   return score
 }
@@ -101,7 +101,7 @@ function historyOf(collection: Collection): Element {
 
 function setHistory(collection: Collection, [last, deleted, added]: Element): void {
   const stream = new Stream(collection)
-  const history = { lastId: idOf(last), maxDeletedId: idOf(deleted), addedCount: integer(added) }
+  const history = { lastId: parseStreamId(last), maxDeletedId: parseStreamId(deleted), addedCount: integer(added) }
   if (history.lastId < stream.history.lastId || history.addedCount < stream.entries.size)
     throw new CommandError('its last id, or its number of added entries, is below that of its entries')
   // `XADD` stops counting at 2^53. A count of 2^56 or more would wrap around when stored, and a restore would reject
@@ -120,7 +120,7 @@ export function readPart(
   treeRecord: (id: Uint8Array) => Uint8Array | undefined,
   rank: number
 ): { readonly value: Uint8Array; readonly nextRank: number | undefined } {
-  const records = new TreeRecords(
+  const records = new TreeRecordStore(
     {
       treeBytes: 0,
       garbageCount: 0,
@@ -129,7 +129,7 @@ export function readPart(
         return bytes && { sizeBytes: bytes.length, isLost: false, read: () => keyText(bytes) }
       }
     },
-    new Work()
+    new WorkMeter()
   )
   const collection = new Collection('', type, decodeRoot(keyText(root)), records, () => {})
   const { size } = collection.elements
@@ -184,9 +184,9 @@ function writePart(
   const { type, number, isLast } = saved.part
   const key = keyText(saved.key)
   const name = number === 0 && isLast ? key : unfinishedName(saved.key)
-  const endMs = saved.expiresAtMs === undefined ? undefined : keys.endOf({ kind: 'at', ms: saved.expiresAtMs })
+  const endMs = saved.expiresAtMs === undefined ? undefined : keys.resolveExpiry({ kind: 'at', ms: saved.expiresAtMs })
   if (isLast) {
-    const hasExpired = endMs !== undefined && keys.moment.hasPassed(endMs)
+    const hasExpired = endMs !== undefined && keys.clock.hasPassed(endMs)
     if (mode === 'replace') keys.delete(key)
     if (hasExpired || keys.find(key) !== undefined) {
       if (name !== key) keys.delete(name)
@@ -202,7 +202,7 @@ function writePart(
   const collection = keys.openOrCreate(name, type)
   FORMS[type].add(collection, elements)
   if (history !== undefined) setHistory(collection, history)
-  keys.setExpiry(name, isLast ? endMs : keys.moment.timeMs() + UNFINISHED_MS)
+  keys.setExpiry(name, isLast ? endMs : keys.clock.timeMs() + UNFINISHED_MS)
   if (!isLast) return undefined
   if (name !== key) keys.rename(name, key)
   return 'written'

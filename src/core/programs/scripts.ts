@@ -1,7 +1,7 @@
 /** What programs need of an interpreter. `src/lua` implements it. */
 import type { ByteString, Words } from '../../../protocols/kv/index.js'
 import type { Protocol, Reply } from './reply.js'
-import type { Work } from './work.js'
+import type { WorkMeter } from './work.js'
 
 /** One run of a script. */
 export interface ScriptCall {
@@ -15,7 +15,7 @@ export interface ScriptCall {
    * The step's work budget. The engine charges the script's time in µs, and aborts the script when the budget is
    * exhausted.
    */
-  readonly work: Work
+  readonly work: WorkMeter
   /**
    * Runs a command, whose name may be in any case. A command's error is a reply. Whatever this throws ends the script,
    * which cannot catch it, and is thrown by `run`.

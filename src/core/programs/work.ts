@@ -10,7 +10,7 @@ export const STEP_WORK_MAX = 300_000
 export const COST = { command: 2, error: 8, read: 12, write: 4, byte: 1 / 128, item: 0.06 } as const
 
 /** Meters the work units that programs spend, and enforces the limit per step. */
-export class Work {
+export class WorkMeter {
   spent = 0
   #limit = Infinity
 

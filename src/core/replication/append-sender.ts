@@ -5,7 +5,7 @@ import { entryBytes } from './log.js'
 import type { LogPosition } from './log.js'
 import type { Progress } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
-import type { Rounds } from './rounds.js'
+import type { RoundCounter } from './rounds.js'
 import type { SendWindow } from './send-windows.js'
 
 const noEntries: readonly LogEntry[] = []
@@ -30,7 +30,7 @@ const READ_PAUSE_MS = 1
 /** Sends a leader's log to its followers, as far as each follower's flow control allows. */
 export class AppendSender {
   readonly #state: ReplicaState
-  readonly #rounds: Rounds
+  readonly #rounds: RoundCounter
   /**
    * Whether appends offer quiescence (no more heartbeats in this group) to the followers, because no work is pending.
    */
@@ -51,7 +51,7 @@ export class AppendSender {
    */
   retryAtMs = Infinity
 
-  constructor(state: ReplicaState, rounds: Rounds) {
+  constructor(state: ReplicaState, rounds: RoundCounter) {
     this.#state = state
     this.#rounds = rounds
   }
@@ -65,7 +65,7 @@ export class AppendSender {
     const window = windows.of(progress.member, options.inflightBytesMax, nowMs)
     // Whether the follower's node replies in other groups, but not in this one. If so, the bytes sent to it no longer
     // count as in flight, and sending more would be useless.
-    const isIgnored = window.heardMs - progress.answeredMs > options.electionTimeoutMsMin
+    const isIgnored = window.heardMs - progress.repliedMs > options.electionTimeoutMsMin
     window.report(partition, isIgnored ? 0 : progress.inflight.bytes, nowMs)
     this.retryAtMs = Infinity
     if (progress.mode !== 'snapshot' && progress.nextIndex <= log.startIndex) progress.awaitSnapshot()
@@ -76,7 +76,7 @@ export class AppendSender {
       const isReleased = progress.nextIndex <= log.releasedIndex
       const entries = isReleased ? noEntries : this.#batch(progress)
       const isLarge = isReleased || bytesOf(entries) > PROBE_BYTES_MAX
-      // If the entries are too large, the probe is sent empty. It then needs a new round number (see `Rounds`), or the
+      // If the entries are too large, the probe is sent empty. It then needs a new round number (see `RoundCounter`), or the
       // follower would not reply to it.
       if (isLarge) this.#rounds.begin()
       this.#append(progress, toLogIndex(progress.nextIndex - 1), isLarge ? noEntries : entries)
@@ -138,7 +138,7 @@ export class AppendSender {
   #sendNext(progress: Progress, window: SendWindow, entries: readonly LogEntry[], bytes: number): void {
     const { partition, nowMs } = this.#state
     const prevIndex = toLogIndex(progress.nextIndex - 1)
-    progress.sent(toLogIndex(prevIndex + entries.length), bytes)
+    progress.recordSent(toLogIndex(prevIndex + entries.length), bytes)
     window.report(partition, progress.inflight.bytes, nowMs)
     this.#append(progress, prevIndex, entries)
   }
@@ -158,8 +158,8 @@ export class AppendSender {
    */
   #overtakeIfLate(progress: Progress, window: SendWindow): void {
     const { effects, log, nowMs } = this.#state
-    progress.askedMs = Math.min(progress.askedMs, nowMs)
-    if (progress.isLate(nowMs - progress.askedMs)) window.heartbeatOverdue(progress.askedMs, nowMs)
+    progress.requestedMs = Math.min(progress.requestedMs, nowMs)
+    if (progress.isLate(nowMs - progress.requestedMs)) window.onHeartbeatOverdue(progress.requestedMs, nowMs)
     if (!window.isOvertaking(nowMs)) return
     const prevIndex = progress.inflight.count > 0 ? progress.matchIndex : this.#lastSent(progress)
     const prevTerm = log.termAt(prevIndex)

@@ -1,6 +1,6 @@
 import { DecodeError } from '../../base/index.js'
 import type { LogIndex, MemberId } from '../../base/index.js'
-import { decodeConfiguration, findConfigurationProblem } from '../../../protocols/replication/index.js'
+import { decodeConfiguration, validateConfiguration } from '../../../protocols/replication/index.js'
 import type { HardState, LogEntry, LoggedConfiguration } from '../../../protocols/replication/index.js'
 import type { LogPosition } from './log.js'
 import type { LogReader } from './released-entries.js'
@@ -52,13 +52,13 @@ export interface GroupBoot {
  * records must not run, because it would vote as if lost entries had never existed. If `configuration` is undefined,
  * only the other records are checked.
  */
-export function findBootProblem(
+export function validateBoot(
   boot: Omit<GroupBoot, 'configuration'> & { readonly configuration: LoggedConfiguration | undefined }
 ): string | undefined {
   const { hardState, logStart, configuration, entries, appliedIndex, installing } = boot
-  const configurationProblem = configuration === undefined ? undefined : findConfigurationProblem(configuration)
-  if (configurationProblem !== undefined)
-    return `the configuration at entry ${configuration?.index} ${configurationProblem}`
+  const configurationError = configuration === undefined ? undefined : validateConfiguration(configuration)
+  if (configurationError !== undefined)
+    return `the configuration at entry ${configuration?.index} ${configurationError}`
   if (configuration !== undefined && configuration.index > logStart.index)
     return `the log begins after ${logStart.index}, but with the configuration of entry ${configuration.index}`
   let lastIndex: number = logStart.index

@@ -1,18 +1,18 @@
-import { Backoff, doubling, toTerm } from '../../base/index.js'
+import { Backoff, exponentialDelays, toTerm } from '../../base/index.js'
 import type { MemberId, Term } from '../../base/index.js'
-import type { Verdict } from './quorum.js'
+import type { VoteResult } from './quorum.js'
 import type { ReplicaState } from './replica-state.js'
 
 /**
  * How long to wait before the first retry of a pending vote request, in heartbeat intervals. Busy voters can take that
  * long to reply. If all Raft groups retried sooner, these voters would only get busier.
  */
-const REPEAT_AFTER_BEATS = 3
+const RESEND_AFTER_BEATS = 3
 /**
  * Maximum number of heartbeat intervals between two vote requests. So after a network partition has healed, a voter
  * gets another request within this time, even if its connection was never closed.
  */
-const REPEAT_BEATS_MAX = 8
+const RESEND_BEATS_MAX = 8
 
 /**
  * The candidate role: requests votes or pre-votes. A pre-vote only finds out whether an election would succeed. It does
@@ -20,18 +20,18 @@ const REPEAT_BEATS_MAX = 8
  * (thesis section 9.6). Voters that have not replied get the request again, because the connections of a starting
  * cluster open one by one.
  */
-export class Candidacy {
+export class CandidateRole {
   readonly role: 'pre-candidate' | 'candidate'
   readonly leader = undefined
   /** The term of the election. A pre-candidate has not entered it yet. */
   readonly term: Term
   readonly #state: ReplicaState
   readonly #transfer: boolean
-  readonly #answers = new Map<MemberId, boolean>()
+  readonly #votes = new Map<MemberId, boolean>()
   readonly #backoff: number
   #electionMs: number
   /** When to resend the vote requests. The delay grows, so that slow voters are not flooded with requests. */
-  readonly #repeat: Backoff
+  readonly #resendBackoff: Backoff
 
   /**
    * @param transfer whether the leader told this replica to campaign
@@ -51,8 +51,10 @@ export class Candidacy {
     this.#electionMs = wait.electionMs
     this.#backoff = wait.backoff
     const { heartbeatMs } = state.options
-    this.#repeat = new Backoff(doubling(REPEAT_AFTER_BEATS * heartbeatMs, REPEAT_BEATS_MAX * heartbeatMs))
-    this.#repeat.failed(state.nowMs)
+    this.#resendBackoff = new Backoff(
+      exponentialDelays(RESEND_AFTER_BEATS * heartbeatMs, RESEND_BEATS_MAX * heartbeatMs)
+    )
+    this.#resendBackoff.recordFailure(state.nowMs)
   }
 
   /** The time at which this candidate times out and starts over. */
@@ -61,7 +63,7 @@ export class Candidacy {
   }
 
   get nextDeadlineMs(): number {
-    return Math.min(this.#electionMs, this.#repeat.untilMs)
+    return Math.min(this.#electionMs, this.#resendBackoff.untilMs)
   }
 
   /**
@@ -75,36 +77,36 @@ export class Candidacy {
     if (soonMs < this.#electionMs) this.#electionMs = soonMs
   }
 
-  get verdict(): Verdict {
+  get voteResult(): VoteResult {
     // This replica's own vote only counts once it is durable, like the votes of others.
-    if (this.role === 'pre-candidate' || this.#state.durability.isVoteDurable) this.#answers.set(this.#state.self, true)
-    return this.#state.voters.verdict(this.#answers)
+    if (this.role === 'pre-candidate' || this.#state.durability.isVoteDurable) this.#votes.set(this.#state.self, true)
+    return this.#state.voters.voteResult(this.#votes)
   }
 
-  answered(from: MemberId, granted: boolean): void {
-    if (!this.#answers.has(from)) this.#answers.set(from, granted)
+  recordReply(from: MemberId, granted: boolean): void {
+    if (!this.#votes.has(from)) this.#votes.set(from, granted)
   }
 
-  repeatIfDue(): void {
-    if (this.#state.nowMs < this.#repeat.untilMs) return
-    this.#repeat.failed(this.#state.nowMs)
-    this.ask()
+  resendIfDue(): void {
+    if (this.#state.nowMs < this.#resendBackoff.untilMs) return
+    this.#resendBackoff.recordFailure(this.#state.nowMs)
+    this.requestVotes()
   }
 
   /**
    * To be called when a connection to this member opened. Its vote is requested one heartbeat interval later, because
    * it may notice the connection a little later than this node.
    */
-  memberConnected(member: MemberId): void {
+  onMemberConnected(member: MemberId): void {
     const { nowMs, options, voters } = this.#state
-    if (!this.#answers.has(member) && voters.includes(member)) this.#repeat.endBy(nowMs + options.heartbeatMs)
+    if (!this.#votes.has(member) && voters.includes(member)) this.#resendBackoff.endBy(nowMs + options.heartbeatMs)
   }
 
   /** Sends a vote request to every voter that has not replied. */
-  ask(): void {
+  requestVotes(): void {
     const { partition, log, voters, effects } = this.#state
     for (const member of voters.others) {
-      if (this.#answers.has(member)) continue
+      if (this.#votes.has(member)) continue
       effects.sendAfter(member, {
         kind: 'vote-request',
         partition,

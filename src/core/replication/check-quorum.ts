@@ -5,7 +5,7 @@ import type { GroupTuning } from './options.js'
  * leader stays as long as a quorum keeps replying, however slowly. Time in which the leader's own node stalled does not
  * count. If it counted, busy nodes with a thousand groups would lose all their leaderships, and the elections would
  * make them even busier. But after a stall of a whole election timeout, the other members have probably elected another
- * leader. In that case, the old leader stays only if a quorum has replied recently, which `Leadership.hearsLeader`
+ * leader. In that case, the old leader stays only if a quorum has replied recently, which `LeaderRole.hearsLeader`
  * checks.
  */
 export class CheckQuorum {

@@ -12,7 +12,7 @@ export const hasSameVoters = (a: readonly MemberId[], b: readonly MemberId[]): b
  * The configurations (voters and learners) in a Raft group's log. The newest one is in force as soon as it is appended,
  * committed or not. If that entry is truncated, the configuration before it is in force again (thesis section 4.1).
  */
-export class Configurations {
+export class ConfigurationHistory {
   /** The configuration at the log's start, which is the position just before the first entry that is kept. */
   #base: LoggedConfiguration
   /** The configuration entries that the log still has, oldest first. Usually there are none. */
@@ -20,7 +20,7 @@ export class Configurations {
 
   constructor(base: LoggedConfiguration, entries: readonly LogEntry[]) {
     this.#base = base
-    for (const entry of entries) this.appended(entry)
+    for (const entry of entries) this.onAppended(entry)
   }
 
   /** The configuration at the log's start. */
@@ -44,7 +44,7 @@ export class Configurations {
   }
 
   /** To be called for every entry that is appended to the log. Returns whether the entry is a new configuration. */
-  appended({ kind, index, payload }: LogEntry): boolean {
+  onAppended({ kind, index, payload }: LogEntry): boolean {
     if (kind !== 'configuration') return false
     this.#changes.push({ index, ...decodeConfiguration(payload) })
     return true
@@ -54,14 +54,14 @@ export class Configurations {
    * To be called when the log has dropped entry `from` and all later ones. Returns whether a configuration was among
    * them.
    */
-  truncatedFrom(from: LogIndex): boolean {
+  onTruncated(from: LogIndex): boolean {
     const before = this.#changes.length
     while ((this.#changes.at(-1)?.index ?? -1) >= from) this.#changes.pop()
     return this.#changes.length < before
   }
 
   /** To be called when the log has dropped all entries up to and including `index`, which is its new start. */
-  compactedTo(index: LogIndex): void {
+  onCompacted(index: LogIndex): void {
     while (this.#changes[0] !== undefined && this.#changes[0].index <= index)
       this.#base = this.#changes.shift() as LoggedConfiguration
   }

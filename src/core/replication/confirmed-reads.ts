@@ -4,7 +4,7 @@ import type { LogIndex } from '../../base/index.js'
  * Reads whose read index is confirmed, but which must wait until this replica has applied that index. They remain valid
  * if the leader changes.
  */
-export class ConfirmedReads {
+export class ConfirmedReadQueue {
   #waiting: Array<{ readonly index: LogIndex; readonly ids: readonly number[] }> = []
 
   get count(): number {
@@ -26,10 +26,10 @@ export class ConfirmedReads {
   }
 
   /**
-   * Moves all waiting reads into `refused`, because this replica has lost its state and cannot serve reads for a while.
+   * Moves all waiting reads into `rejected`, because this replica has lost its state and cannot serve reads for a while.
    */
-  refuse(refused: number[]): void {
-    for (const { ids } of this.#waiting) refused.push(...ids)
+  reject(rejected: number[]): void {
+    for (const { ids } of this.#waiting) rejected.push(...ids)
     this.#waiting = []
   }
 }

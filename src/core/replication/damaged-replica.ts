@@ -56,7 +56,7 @@ export class DamagedReplica {
    * and partitions) assigns no replica of the partition to this node. Otherwise a member that lags behind could report
    * a removal, because it does not know yet that this replica was added.
    */
-  askIfRemoved(
+  queryRemoval(
     members: readonly MemberId[]
   ): ReadonlyArray<{ readonly to: MemberId; readonly message: ReplicationMessage }> {
     const message: ReplicationMessage = {

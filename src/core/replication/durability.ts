@@ -9,7 +9,7 @@ interface Pending {
   readonly token: number
   /**
    * When this persist is durable, so are all entries up to this index. A truncation lowers the index (see
-   * `Durability`).
+   * `DurabilityTracker`).
    */
   lastIndex: LogIndex
   lastTerm: Term
@@ -25,7 +25,7 @@ interface Pending {
  * it must not count as proof that the current entries are durable. So each truncation lowers the `lastIndex` of the
  * pending persists. An entry then counts as durable only when the persist that wrote it last has completed.
  */
-export class Durability {
+export class DurabilityTracker {
   #pending: Pending[] = []
   #newestToken = 0
   #durableToken = 0
@@ -63,11 +63,11 @@ export class Durability {
     return this.#pending.length === 0
   }
 
-  voteChanged(): void {
+  onVoteChanged(): void {
     this.#unsavedChange = 'vote'
   }
 
-  commitChanged(): void {
+  onCommitChanged(): void {
     if (this.#unsavedChange === 'nothing') this.#unsavedChange = 'commit'
   }
 
@@ -75,13 +75,13 @@ export class Durability {
    * To be called when the log's start has moved. Entries before the new start that were not handed to the disk yet are
    * never stored.
    */
-  compacted(log: RetainedLog): void {
+  onCompacted(log: RetainedLog): void {
     this.#logStartChanged = true
     if (this.#handedIndex < log.startIndex) this.#handedIndex = log.startIndex
   }
 
   /** To be called when the log has dropped entry `from` and all later ones. */
-  truncated(from: LogIndex, log: RetainedLog): void {
+  onTruncated(from: LogIndex, log: RetainedLog): void {
     if (from <= this.#handedIndex) {
       if (this.#truncateFrom === undefined || from < this.#truncateFrom) this.#truncateFrom = from
       this.#handedIndex = toLogIndex(from - 1)
@@ -90,7 +90,7 @@ export class Durability {
   }
 
   /** To be called when the whole log was replaced by an empty one with a new start. */
-  replaced(log: RetainedLog): void {
+  onReplaced(log: RetainedLog): void {
     const from = toLogIndex(log.startIndex + 1)
     if (this.#handedIndex >= from && (this.#truncateFrom === undefined || from < this.#truncateFrom))
       this.#truncateFrom = from
@@ -137,7 +137,7 @@ export class Durability {
   }
 
   /** The persist `token` and all before it are durable. */
-  persisted(token: number, log: RetainedLog): void {
+  onPersisted(token: number, log: RetainedLog): void {
     assert(token > this.#durableToken && token <= this.#newestToken, 'tokens become durable once, in order')
     this.#durableToken = token
     let proved: Pending | undefined

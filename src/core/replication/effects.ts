@@ -71,7 +71,7 @@ export interface GroupEffects {
    * Reads that were not confirmed: the leader is unknown or changed, or this replica is installing a snapshot. The
    * caller may retry.
    */
-  readonly readsRefused: readonly number[]
+  readonly readsRejected: readonly number[]
   /** Followers to which the caller must send a snapshot of the applied state, unless it is already sending them one. */
   readonly snapshotsWanted: readonly MemberId[]
   /**
@@ -92,7 +92,7 @@ export const noEffects: GroupEffects = Object.freeze({
   becameLeader: false,
   committed: emptyList,
   readsReady: emptyList,
-  readsRefused: emptyList,
+  readsRejected: emptyList,
   snapshotsWanted: emptyList,
   anomalies: emptyList
 })
@@ -108,7 +108,7 @@ export class GroupEffectCollector {
   now: AddressedMessage[] = []
   after: AddressedMessage[] = []
   readsReady: number[] = []
-  readsRefused: number[] = []
+  readsRejected: number[] = []
   snapshotsWanted: MemberId[] = []
   anomalies: string[] = []
   steppedDown = false

@@ -7,7 +7,7 @@ import type { ReplicaState } from './replica-state.js'
  * Tells a leader whether a quorum has capacity (free disk space, and a log below its size limit) for more entries,
  * according to the followers' newest replies (FLOW.md, "Full disks").
  */
-export class FollowersFreeSpace {
+export class QuorumSpaceTracker {
   readonly #state: ReplicaState
   readonly #progress: ReadonlyMap<MemberId, Progress>
 

@@ -3,15 +3,15 @@ import type { LogIndex, MemberId, Term } from '../../base/index.js'
 import type { ReplicationMessage } from '../../../protocols/replication/index.js'
 import { acceptAppend } from './accept-append.js'
 import type { AppendMessage } from './accept-append.js'
-import type { ForwardedReads } from './forwarded-reads.js'
+import type { ReadIndexForwarder } from './forwarded-reads.js'
 import type { ReplicaState } from './replica-state.js'
 
 type ReadReply = Extract<ReplicationMessage, { kind: 'read-reply' }>
 
 /** The follower role in one term. The leader of the term may not be known yet. */
-export class Following {
+export class FollowerRole {
   readonly role = 'follower'
-  readonly reads: ForwardedReads
+  readonly reads: ReadIndexForwarder
   readonly #state: ReplicaState
   #leader: MemberId | undefined
   /**
@@ -38,17 +38,17 @@ export class Following {
    */
   #round = 0
   /** The rejection to be sent to the leader, if any. */
-  #refusal: { readonly index: LogIndex; readonly hintTerm: Term } | undefined
+  #rejection: { readonly index: LogIndex; readonly hintTerm: Term } | undefined
   /** Whether to reply even if `#matchedIndex` and `#round` are the same as in the last reply. */
-  #mustAnswer = false
+  #mustReply = false
   /** The highest read index that the leader has returned for a read. The log is committed at least up to this index. */
   #confirmedIndex = toLogIndex(0)
   /** The index and the round in the last reply to the leader. */
-  #answeredIndex = toLogIndex(0)
-  #answeredRound = 0
+  #repliedIndex = toLogIndex(0)
+  #repliedRound = 0
 
   /** @param electionMs the time at which this replica campaigns, unless it hears from a leader first */
-  constructor(state: ReplicaState, reads: ForwardedReads, electionMs: number) {
+  constructor(state: ReplicaState, reads: ReadIndexForwarder, electionMs: number) {
     this.#state = state
     this.reads = reads
     this.#electionMs = electionMs
@@ -74,13 +74,13 @@ export class Following {
   }
 
   /**
-   * The latest time as of which the applied state is known to be up to date (`Freshness`). In a quiescent group, this
+   * The latest time as of which the applied state is known to be up to date (`FreshnessTracker`). In a quiescent group, this
    * time comes from node heartbeats instead of appends.
    */
   get asOfMs(): number {
     const { liveness, partition, freshness, appliedIndex } = this.#state
     if (this.#isQuiescent && this.#leader !== undefined)
-      freshness.reached(this.#quiescentAsOfMs(liveness.contactMs(this.#leader, partition)))
+      freshness.recordFreshAsOf(this.#quiescentAsOfMs(liveness.contactMs(this.#leader, partition)))
     return freshness.asOfMs(appliedIndex)
   }
 
@@ -95,7 +95,7 @@ export class Following {
   }
 
   get nextDeadlineMs(): number {
-    return Math.min(this.electionMs, this.reads.repeatMs)
+    return Math.min(this.electionMs, this.reads.resendMs)
   }
 
   /** Whether a leader was heard recently enough to reject elections. */
@@ -116,7 +116,7 @@ export class Following {
     const heardMs = this.contactMs
     const contactMs = this.#state.liveness.contactMs(this.#leader, this.#state.partition)
     this.#state.liveness.announceWake(this.#leader, this.#state.partition)
-    this.woken(heardMs, contactMs)
+    this.onWoken(heardMs, contactMs)
   }
 
   /**
@@ -124,13 +124,13 @@ export class Following {
    * @param heardMs the time at which the leader's node was last heard
    * @param contactMs the send time of this node's newest heartbeat that was echoed by the leader's node
    */
-  woken(heardMs: number, contactMs: number): void {
+  onWoken(heardMs: number, contactMs: number): void {
     if (!this.#isQuiescent) return
     const { options, random, freshness, liveness, partition, term } = this.#state
     // This replica may have been woken by a node heartbeat that is older than the leader's offer of quiescence. In that
     // case, the leader still counts this replica as quiescent, and must be told that the replica is awake.
     if (this.#leader !== undefined) liveness.checkAcceptance(this.#leader, partition, term)
-    freshness.reached(this.#quiescentAsOfMs(contactMs))
+    freshness.recordFreshAsOf(this.#quiescentAsOfMs(contactMs))
     this.#isQuiescent = false
     if (heardMs > this.#state.leaderContactMs) this.#state.leaderContactMs = heardMs
     this.#electionMs =
@@ -154,8 +154,8 @@ export class Following {
   }
 
   /** Resends read requests that may be lost. */
-  repeatIfDue(): void {
-    if (this.#leader !== undefined && this.#state.nowMs >= this.reads.repeatMs) this.reads.repeat(this.#leader)
+  resendIfDue(): void {
+    if (this.#leader !== undefined && this.#state.nowMs >= this.reads.resendMs) this.reads.resend(this.#leader)
   }
 
   /**
@@ -167,7 +167,7 @@ export class Following {
       this.#state.effects.anomaly(`members ${this.#leader} and ${leader} both lead term ${this.#state.term}`)
       return false
     }
-    if (this.#leader === undefined) this.#state.leaderKnown(leader)
+    if (this.#leader === undefined) this.#state.onLeaderKnown(leader)
     this.#leader = leader
     const { nowMs, promiseMs, promisedUntilMs } = this.#state
     this.#state.leaderContactMs = nowMs
@@ -181,7 +181,7 @@ export class Following {
    * To be called on a hint that the leader is lost. This replica campaigns early, and no longer rejects votes because
    * of that leader.
    */
-  leaderLost(): void {
+  onLeaderLost(): void {
     this.wake()
     const { promiseEndMs, random, options } = this.#state
     this.#isTrusted = false
@@ -196,7 +196,7 @@ export class Following {
       return
     }
     if (message.round > this.#round) this.#round = message.round
-    this.#state.freshness.heard(
+    this.#state.freshness.recordAppend(
       message.term,
       message.heardRound,
       message.commitIndex,
@@ -208,21 +208,21 @@ export class Following {
     if (message.quiesceSession === 0 && message.round === this.#round) this.wake()
     this.#offeredSession = 0
     if (outcome.kind === 'rejected') {
-      this.#refusal = outcome
+      this.#rejection = outcome
       return
     }
     // A follower that lacks entries must not quiesce. An offer from an outdated round is ignored too, because the
     // leader may have appended entries since.
     if (message.commitIndex <= outcome.index && message.round === this.#round)
       this.#offeredSession = message.quiesceSession
-    this.#matched(outcome.index)
+    this.#recordMatch(outcome.index)
     this.#commitConfirmed()
     // A duplicate append gets another reply, since the first reply may be lost. An empty append that only brings a new
     // commit index needs no reply.
-    if (message.entries.length > 0) this.#mustAnswer = true
-    if (this.#refusal !== undefined && this.#refusal.index <= outcome.index) {
-      this.#refusal = undefined
-      this.#mustAnswer = true
+    if (message.entries.length > 0) this.#mustReply = true
+    if (this.#rejection !== undefined && this.#rejection.index <= outcome.index) {
+      this.#rejection = undefined
+      this.#mustReply = true
     }
   }
 
@@ -230,12 +230,12 @@ export class Following {
    * To be called when the free space on this replica's disk has changed. The leader must know, so `collect` replies
    * even if nothing else is due.
    */
-  freeSpaceChanged(): void {
-    this.#mustAnswer = true
+  onFreeSpaceChanged(): void {
+    this.#mustReply = true
   }
 
   onReadReply(message: ReadReply): void {
-    this.reads.answered(message.id, message.accepted, message.index)
+    this.reads.recordReply(message.id, message.accepted, message.index)
     if (!message.accepted || message.index <= this.#confirmedIndex) return
     this.#confirmedIndex = message.index
     this.#commitConfirmed()
@@ -254,16 +254,16 @@ export class Following {
    * A snapshot of the state up to `index` was installed. All entries in it are committed, so every leader's log agrees
    * with it.
    */
-  installed(index: LogIndex): void {
-    this.#matched(index)
-    this.#mustAnswer = true
+  onSnapshotInstalled(index: LogIndex): void {
+    this.#recordMatch(index)
+    this.#mustReply = true
   }
 
   /**
    * Records that the log agrees with the leader's up to `index`. The matched index only decreases if a faulty leader
    * has made this replica truncate entries that the same leader sent earlier.
    */
-  #matched(index: LogIndex): void {
+  #recordMatch(index: LogIndex): void {
     if (index > this.#matchedIndex || this.#matchedIndex > this.#state.log.lastIndex) this.#matchedIndex = index
   }
 
@@ -274,32 +274,32 @@ export class Following {
    */
   collect(): void {
     if (this.#leader === undefined) return
-    this.reads.ask(this.#leader)
+    this.reads.requestReadIndex(this.#leader)
     const { durability, log } = this.#state
     assert(this.#matchedIndex <= log.lastIndex, 'entries that match the leader of this term are never truncated')
-    if (this.#refusal !== undefined) {
-      const { index, hintTerm } = this.#refusal
-      this.#answer(durability.isVoteDurable, false, index, hintTerm)
-      this.#refusal = undefined
-      this.#answeredRound = this.#round
+    if (this.#rejection !== undefined) {
+      const { index, hintTerm } = this.#rejection
+      this.#sendReply(durability.isVoteDurable, false, index, hintTerm)
+      this.#rejection = undefined
+      this.#repliedRound = this.#round
     }
-    const isNews = this.#matchedIndex > this.#answeredIndex || this.#round > this.#answeredRound || this.#mustAnswer
+    const isNews = this.#matchedIndex > this.#repliedIndex || this.#round > this.#repliedRound || this.#mustReply
     if (!isNews) return
     const durableIndex = durability.isVoteDurable ? durability.durableIndex : toLogIndex(0)
     if (this.#matchedIndex <= durableIndex) {
-      this.#answer(durability.isVoteDurable, true, this.#matchedIndex, toTerm(0))
+      this.#sendReply(durability.isVoteDurable, true, this.#matchedIndex, toTerm(0))
     } else {
-      const isEchoed = this.#round > this.#answeredRound && durability.isVoteDurable
-      if (isEchoed) this.#answer(true, true, durableIndex, toTerm(0))
-      if (!isEchoed || this.#matchedIndex > this.#answeredIndex || this.#mustAnswer)
-        this.#answer(false, true, this.#matchedIndex, toTerm(0))
+      const isEchoed = this.#round > this.#repliedRound && durability.isVoteDurable
+      if (isEchoed) this.#sendReply(true, true, durableIndex, toTerm(0))
+      if (!isEchoed || this.#matchedIndex > this.#repliedIndex || this.#mustReply)
+        this.#sendReply(false, true, this.#matchedIndex, toTerm(0))
     }
-    this.#answeredIndex = this.#matchedIndex
-    this.#answeredRound = this.#round
-    this.#mustAnswer = false
+    this.#repliedIndex = this.#matchedIndex
+    this.#repliedRound = this.#round
+    this.#mustReply = false
   }
 
-  #answer(isDurable: boolean, accepted: boolean, index: LogIndex, hintTerm: Term): void {
+  #sendReply(isDurable: boolean, accepted: boolean, index: LogIndex, hintTerm: Term): void {
     const {
       effects,
       partition,
@@ -314,7 +314,7 @@ export class Following {
       freshness
     } = this.#state
     if (this.#leader === undefined) return
-    freshness.answered(term, this.#round, nowMs)
+    freshness.recordReply(term, this.#round, nowMs)
     const quiesceSession = isDurable && accepted ? this.#quiesce(index) : 0
     const message = {
       kind: 'append-reply',

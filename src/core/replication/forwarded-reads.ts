@@ -6,17 +6,17 @@ const REQUESTS_MAX = 64
 
 /**
  * A follower's linearizable reads. The follower requests a read index from its leader, and serves the reads once that
- * index is applied (thesis section 6.4). All reads that arrive between two calls of `ask` share one request. Messages
+ * index is applied (thesis section 6.4). All reads that arrive between two calls of `requestReadIndex` share one request. Messages
  * can be lost, so a request is resent under the same number until its reply arrives. After a restart, the replica uses
  * different numbers. Otherwise it could accept a late reply to a request from before the restart, and get a read index
  * that is too low.
  */
-export class ForwardedReads {
+export class ReadIndexForwarder {
   readonly #state: ReplicaState
   #unsentReads: number[] = []
   #requests = new Map<number, readonly number[]>()
   #nextRequest: number
-  #repeatMs = Infinity
+  #resendMs = Infinity
 
   constructor(state: ReplicaState) {
     this.#state = state
@@ -26,8 +26,8 @@ export class ForwardedReads {
   }
 
   /** The time at which pending requests are resent; Infinity if there are none. */
-  get repeatMs(): number {
-    return this.#requests.size > 0 ? this.#repeatMs : Infinity
+  get resendMs(): number {
+    return this.#requests.size > 0 ? this.#resendMs : Infinity
   }
 
   /** The number of reads not sent yet, plus the number of pending requests. */
@@ -40,17 +40,17 @@ export class ForwardedReads {
   }
 
   /** Sends one request for the collected reads. */
-  ask(leader: MemberId): void {
+  requestReadIndex(leader: MemberId): void {
     if (this.#unsentReads.length === 0 || this.#requests.size >= REQUESTS_MAX) return
     const request = this.#nextRequest++
-    if (this.#requests.size === 0) this.#repeatMs = this.#state.nowMs + this.#state.options.heartbeatMs
+    if (this.#requests.size === 0) this.#resendMs = this.#state.nowMs + this.#state.options.heartbeatMs
     this.#requests.set(request, this.#unsentReads)
     this.#unsentReads = []
     this.#send(leader, request)
   }
 
-  repeat(leader: MemberId): void {
-    this.#repeatMs = this.#state.nowMs + this.#state.options.heartbeatMs
+  resend(leader: MemberId): void {
+    this.#resendMs = this.#state.nowMs + this.#state.options.heartbeatMs
     for (const request of this.#requests.keys()) this.#send(leader, request)
   }
 
@@ -61,19 +61,19 @@ export class ForwardedReads {
     else effects.sendAfter(leader, message)
   }
 
-  answered(request: number, accepted: boolean, index: LogIndex): void {
+  recordReply(request: number, accepted: boolean, index: LogIndex): void {
     const ids = this.#requests.get(request)
     if (ids === undefined) return
     this.#requests.delete(request)
     if (accepted) this.#state.reads.add(index, ids)
-    else this.#state.effects.readsRefused.push(...ids)
+    else this.#state.effects.readsRejected.push(...ids)
   }
 
   /** Rejects all reads, because the leader to which the requests were sent no longer leads. */
-  refuseAll(): void {
-    const { readsRefused } = this.#state.effects
-    for (const ids of this.#requests.values()) readsRefused.push(...ids)
-    readsRefused.push(...this.#unsentReads)
+  rejectAll(): void {
+    const { readsRejected } = this.#state.effects
+    for (const ids of this.#requests.values()) readsRejected.push(...ids)
+    readsRejected.push(...this.#unsentReads)
     this.#requests.clear()
     this.#unsentReads = []
   }

@@ -11,7 +11,7 @@ import type { LogIndex, Term } from '../../base/index.js'
  * Once the follower has applied everything up to that commit index, its state is up to date as of T, however long
  * applying took.
  */
-export class Freshness {
+export class FreshnessTracker {
   #asOfMs = -Infinity
   /** Once everything up to `index` is applied, the state contains everything that was committed at `asOfMs`. */
   #next: { readonly index: LogIndex; readonly asOfMs: number } | undefined
@@ -21,7 +21,7 @@ export class Freshness {
    * The newest round that this replica has acknowledged in this term. The number is kept while this replica requests
    * pre-votes, since it may follow the same leader again if the pre-vote fails.
    */
-  #answeredRound = 0
+  #repliedRound = 0
   /**
    * A round that this replica has acknowledged, and when. Kept until an append shows that the leader got the reply.
    * Only one is tracked at a time.
@@ -29,10 +29,10 @@ export class Freshness {
   #timed: { readonly round: number; readonly atMs: number } | undefined
 
   /** To be called when this replica acknowledges a round of the leader of `term`. */
-  answered(term: Term, round: number, nowMs: number): void {
+  recordReply(term: Term, round: number, nowMs: number): void {
     this.#enter(term)
-    if (round <= this.#answeredRound) return
-    this.#answeredRound = round
+    if (round <= this.#repliedRound) return
+    this.#repliedRound = round
     this.#timed ??= { round, atMs: nowMs }
   }
 
@@ -41,7 +41,7 @@ export class Freshness {
    * to `round` when it put the commit index `index` into the append.
    * @param quorumAgeMs the time, in ms, from the leader's last confirmation by a quorum to the arrival of that reply
    */
-  heard(term: Term, round: number, index: LogIndex, quorumAgeMs: number, appliedIndex: LogIndex): void {
+  recordAppend(term: Term, round: number, index: LogIndex, quorumAgeMs: number, appliedIndex: LogIndex): void {
     this.#enter(term)
     if (this.#timed !== undefined && round >= this.#timed.round) {
       this.#settle(appliedIndex)
@@ -52,18 +52,18 @@ export class Freshness {
     }
     // This replica may have acknowledged this round before a restart. If it acknowledges the round again, the time of
     // the second reply must not count, because the leader may have received only the first.
-    if (round > this.#answeredRound) this.#answeredRound = round
+    if (round > this.#repliedRound) this.#repliedRound = round
   }
 
   #enter(term: Term): void {
     if (term === this.#term) return
     this.#term = term
-    this.#answeredRound = 0
+    this.#repliedRound = 0
     this.#timed = undefined
   }
 
   /** Records that the applied state contains everything that was committed at this time. */
-  reached(asOfMs: number): void {
+  recordFreshAsOf(asOfMs: number): void {
     if (asOfMs > this.#asOfMs) this.#asOfMs = asOfMs
   }
 
@@ -75,7 +75,7 @@ export class Freshness {
 
   #settle(appliedIndex: LogIndex): void {
     if (this.#next === undefined || appliedIndex < this.#next.index) return
-    this.reached(this.#next.asOfMs)
+    this.recordFreshAsOf(this.#next.asOfMs)
     this.#next = undefined
   }
 }

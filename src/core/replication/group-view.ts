@@ -3,7 +3,7 @@ import type { LoggedConfiguration } from '../../../protocols/replication/index.j
 import { isMember } from './configurations.js'
 import { followerView, type FollowerView } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
-import type { Roles } from './roles.js'
+import type { RoleStateMachine } from './roles.js'
 import type { SnapshotPosition } from './snapshot-offer.js'
 
 /**
@@ -12,9 +12,9 @@ import type { SnapshotPosition } from './snapshot-offer.js'
  */
 export class GroupView {
   readonly #state: ReplicaState
-  readonly #roles: Roles
+  readonly #roles: RoleStateMachine
 
-  constructor(state: ReplicaState, roles: Roles) {
+  constructor(state: ReplicaState, roles: RoleStateMachine) {
     this.#state = state
     this.#roles = roles
   }
@@ -195,7 +195,7 @@ export class GroupView {
   }
 
   /** Whether a follower that has replied within an election timeout still needs entries up to `index`. */
-  isNeededByAnswering(index: LogIndex): boolean {
+  isNeededByResponsiveFollower(index: LogIndex): boolean {
     const {
       log: { startIndex },
       nowMs
@@ -243,8 +243,8 @@ export class GroupView {
   }
 
   /** Whether this replica leads and is transferring leadership. It then accepts no proposals. */
-  get isHandingOver(): boolean {
-    return this.#roles.current.role === 'leader' && this.#roles.current.handover.isUnderWay
+  get isTransferringLeadership(): boolean {
+    return this.#roles.current.role === 'leader' && this.#roles.current.leadershipTransfer.isInProgress
   }
 
   /**

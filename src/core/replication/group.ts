@@ -1,6 +1,6 @@
 import { toTerm } from '../../base/index.js'
 import type { LogIndex, MemberId, Prng, Term } from '../../base/index.js'
-import { encodeConfiguration, findConfigurationProblem } from '../../../protocols/replication/index.js'
+import { encodeConfiguration, validateConfiguration } from '../../../protocols/replication/index.js'
 import type { FreeSpace, EntryKind, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { GroupBoot } from './boot.js'
 import { nextConfiguration, type ConfigurationChange } from './configurations.js'
@@ -12,8 +12,8 @@ import type { NodeLiveness, WakeUp } from './node-liveness.js'
 import type { ConfigurationProposal, Proposal } from './proposal.js'
 import { receive } from './receive.js'
 import { ReplicaState } from './replica-state.js'
-import { Roles } from './roles.js'
-import type { SendWindows } from './send-windows.js'
+import { RoleStateMachine } from './roles.js'
+import type { SendWindowTable } from './send-windows.js'
 import { canInstall, type SnapshotPosition } from './snapshot-offer.js'
 
 /**
@@ -23,23 +23,23 @@ import { canInstall, type SnapshotPosition } from './snapshot-offer.js'
  */
 export class ReplicationGroup extends GroupView {
   readonly #state: ReplicaState
-  readonly #roles: Roles
+  readonly #roles: RoleStateMachine
   #hasEffects = true
   /** The highest index given to `learnCommitted`, whose callers cannot wait for the state. */
   #learnedIndex = 0
 
-  /** `boot` must be valid according to `findBootProblem`. All groups of the node share `liveness` and `windows`. */
+  /** `boot` must be valid according to `validateBoot`. All groups of the node share `liveness` and `windows`. */
   constructor(
     options: GroupOptions,
     boot: GroupBoot,
     random: Prng,
     nowMs: number,
     liveness: NodeLiveness,
-    windows: SendWindows
+    windows: SendWindowTable
   ) {
     assertGroupOptions(options)
     const state = new ReplicaState(options, boot, random, nowMs, liveness, windows)
-    const roles = new Roles(state, boot.initialLeader)
+    const roles = new RoleStateMachine(state, boot.initialLeader)
     super(state, roles)
     this.#state = state
     this.#roles = roles
@@ -87,7 +87,7 @@ export class ReplicationGroup extends GroupView {
   propose(kind: EntryKind, payload: Uint8Array, mayLag = false): Proposal {
     const role = this.#roles.current
     if (role.role !== 'leader') return { kind: 'rejected', reason: 'not_leader' }
-    if (role.handover.isUnderWay) return { kind: 'rejected', reason: 'transferring' }
+    if (role.leadershipTransfer.isInProgress) return { kind: 'rejected', reason: 'transferring' }
     const index = role.propose(kind, payload, mayLag)
     if (index === undefined) return { kind: 'rejected', reason: 'overloaded' }
     this.#hasEffects = true
@@ -107,8 +107,7 @@ export class ReplicationGroup extends GroupView {
     if (!role.isReady) return { kind: 'rejected', reason: 'not_ready' }
     if (configurations.current.index > commitIndex) return { kind: 'rejected', reason: 'pending' }
     const next = nextConfiguration(configurations.current, change)
-    if (next === undefined || findConfigurationProblem(next) !== undefined)
-      return { kind: 'rejected', reason: 'invalid' }
+    if (next === undefined || validateConfiguration(next) !== undefined) return { kind: 'rejected', reason: 'invalid' }
     // Promote a learner only after it has stored the configuration that added it. Until it has, a delayed notice of an
     // earlier removal of the same member could still make the learner delete its replica (see `retiredIndex`).
     if (change.kind === 'promote' && !role.hasConfirmed(change.member, configurations.current.index))
@@ -145,12 +144,12 @@ export class ReplicationGroup extends GroupView {
    * Only for quiescent (idle) groups, which send no heartbeats of their own. To be called when `member` has ended the
    * quiescence (woken the group), or when that member's node has fallen silent.
    */
-  woken({ member, heardMs, contactMs }: WakeUp, nowMs: number): void {
+  onWoken({ member, heardMs, contactMs }: WakeUp, nowMs: number): void {
     this.#touch(nowMs)
     const role = this.#roles.current
-    if (role.role === 'follower' && role.leader === member) role.woken(heardMs, contactMs)
+    if (role.role === 'follower' && role.leader === member) role.onWoken(heardMs, contactMs)
     if (role.role !== 'leader') return
-    role.followerWoken(member, heardMs, contactMs)
+    role.onFollowerWoken(member, heardMs, contactMs)
     // After a pause of the process, this leader may have lost its quorum. If so, it steps down at once instead of at
     // its next heartbeat.
     if (!role.hearsLeader) this.#roles.follow(this.#state.term)
@@ -168,7 +167,7 @@ export class ReplicationGroup extends GroupView {
    * Sends members a pre-vote request to learn whether the group has removed this replica. If so, they reply with a
    * removal notice.
    */
-  askIfRemoved(members: readonly MemberId[], nowMs: number): void {
+  queryRemoval(members: readonly MemberId[], nowMs: number): void {
     this.#touch(nowMs)
     const { effects, partition, term, log, self } = this.#state
     for (const member of members) {
@@ -187,22 +186,22 @@ export class ReplicationGroup extends GroupView {
 
   /**
    * Begins a linearizable read at this replica, leader or follower. `takeEffects` returns the id once, in `readsReady`
-   * or `readsRefused`. If the leader stays silent, the id might never be returned, so the caller needs a deadline of
+   * or `readsRejected`. If the leader stays silent, the id might never be returned, so the caller needs a deadline of
    * its own.
    */
   read(id: number, nowMs: number): void {
     this.#touch(nowMs)
     const role = this.#roles.current
-    if (this.#state.installing) this.#state.effects.readsRefused.push(id)
+    if (this.#state.installing) this.#state.effects.readsRejected.push(id)
     else if (role.role === 'leader') role.read(id)
     else if (role.leader !== undefined) this.#roles.forwarded.add(id)
-    else this.#state.effects.readsRefused.push(id)
+    else this.#state.effects.readsRejected.push(id)
   }
 
   /** To be called when the `persist` effect with this token, and all earlier ones, are durable. */
-  persisted(token: number): void {
+  onPersisted(token: number): void {
     this.#hasEffects = true
-    this.#state.durability.persisted(token, this.#state.log)
+    this.#state.durability.onPersisted(token, this.#state.log)
     const role = this.#roles.current
     if (role.role === 'leader') role.advanceCommit()
     else this.#roles.countVotes()
@@ -213,12 +212,12 @@ export class ReplicationGroup extends GroupView {
    * was the leader, this replica campaigns early. If this replica leads, it sends the member all unconfirmed entries
    * again.
    */
-  memberDisconnected(member: MemberId, nowMs: number): void {
+  onMemberDisconnected(member: MemberId, nowMs: number): void {
     const role = this.#roles.current
     // The candidate for which this replica voted may be the leader by now, even if this replica has not heard from it.
     const isLeader = role.leader === member || (role.leader === undefined && this.#state.vote === member)
-    if (role.role === 'follower' && isLeader) role.leaderLost()
-    else if (role.role === 'leader') role.memberDisconnected(member)
+    if (role.role === 'follower' && isLeader) role.onLeaderLost()
+    else if (role.role === 'leader') role.onMemberDisconnected(member)
     else return
     this.#touch(nowMs)
   }
@@ -227,11 +226,11 @@ export class ReplicationGroup extends GroupView {
    * To be called when a connection to `member` opened. A candidate soon requests that member's vote; a quiescent leader
    * contacts the member.
    */
-  memberConnected(member: MemberId, nowMs: number): void {
+  onMemberConnected(member: MemberId, nowMs: number): void {
     const role = this.#roles.current
     if (role.role === 'follower') return
     this.#touch(nowMs)
-    role.memberConnected(member)
+    role.onMemberConnected(member)
   }
 
   /**
@@ -243,7 +242,7 @@ export class ReplicationGroup extends GroupView {
     this.#touch(nowMs)
     if (to === undefined) this.#state.isStopping = true
     const role = this.#roles.current
-    return role.role === 'leader' && role.handOver(to)
+    return role.role === 'leader' && role.transferLeadership(to)
   }
 
   /**
@@ -258,7 +257,7 @@ export class ReplicationGroup extends GroupView {
     const beginsToDrain = state.fitness === 'fit' && fitness === 'recovering'
     state.fitness = fitness
     const role = this.#roles.current
-    if (role.role === 'leader' && fitness === 'unfit') role.handOverIfUnfit()
+    if (role.role === 'leader' && fitness === 'unfit') role.transferIfUnfit()
     // A quiescent leader would not learn that this replica can lead again. It may become the preferred voter later.
     if (role.role === 'follower' && fitness === 'fit') role.wake()
     // A quiescent leader would not learn that this node is draining either.
@@ -276,10 +275,10 @@ export class ReplicationGroup extends GroupView {
     this.#touch(nowMs)
     state.freeSpace = freeSpace
     const role = this.#roles.current
-    if (role.role === 'leader' && freeSpace !== 'ample') role.handOverIfUnfit()
+    if (role.role === 'leader' && freeSpace !== 'ample') role.transferIfUnfit()
     if (role.role !== 'follower' || !isNews) return
     if (freeSpace === 'ample') role.wake()
-    role.freeSpaceChanged()
+    role.onFreeSpaceChanged()
   }
 
   /**
@@ -307,7 +306,7 @@ export class ReplicationGroup extends GroupView {
   /**
    * Handles a leader's offer of a snapshot. Returns false if the offer is from an older term, or if the snapshot is
    * invalid or not needed (`canInstall`).
-   * @param keepsState if true, this replica keeps using its old state until the snapshot is complete and `giveUpState`
+   * @param keepsState if true, this replica keeps using its old state until the snapshot is complete and `discardStateForSnapshot`
    * is called. If false, it discards its state as soon as it accepts the offer.
    */
   offerSnapshot(from: MemberId, position: SnapshotPosition, nowMs: number, keepsState = false): boolean {
@@ -316,18 +315,18 @@ export class ReplicationGroup extends GroupView {
     if (position.term < state.term || position.term > ReplicaState.termMax) return false
     this.#touch(nowMs)
     if (position.term > state.term) this.#roles.follow(position.term)
-    const following = this.#roles.followCurrent()
-    if (following === undefined || !following.acceptLeader(from) || !canInstall(state, position)) return false
-    following.wake()
+    const followerRole = this.#roles.followCurrent()
+    if (followerRole === undefined || !followerRole.acceptLeader(from) || !canInstall(state, position)) return false
+    followerRole.wake()
     if (!keepsState) this.discardState(nowMs)
     return true
   }
 
   /**
-   * To be called before `snapshotInstalled` if this replica has kept its state until the snapshot was complete. Returns
+   * To be called before `onSnapshotInstalled` if this replica has kept its state until the snapshot was complete. Returns
    * false if the snapshot is no longer valid or no longer needed.
    */
-  giveUpState(position: SnapshotPosition, nowMs: number): boolean {
+  discardStateForSnapshot(position: SnapshotPosition, nowMs: number): boolean {
     this.#touch(nowMs)
     if (this.#roles.current.role === 'leader' || !canInstall(this.#state, position)) return false
     this.discardState(nowMs)
@@ -338,11 +337,14 @@ export class ReplicationGroup extends GroupView {
    * To be called when the snapshot is complete. Write the next `persist` effect in the same batch as the records that
    * finalize the snapshot.
    */
-  snapshotInstalled(position: Pick<SnapshotPosition, 'lastIndex' | 'lastTerm' | 'configuration'>, nowMs: number): void {
+  onSnapshotInstalled(
+    position: Pick<SnapshotPosition, 'lastIndex' | 'lastTerm' | 'configuration'>,
+    nowMs: number
+  ): void {
     this.#touch(nowMs)
     const role = this.#roles.current
     this.#state.install(position.lastIndex, position.lastTerm, position.configuration)
-    if (role.role === 'follower') role.installed(position.lastIndex)
+    if (role.role === 'follower') role.onSnapshotInstalled(position.lastIndex)
   }
 
   /**
@@ -380,26 +382,26 @@ export class ReplicationGroup extends GroupView {
     // The request for a snapshot goes in a heartbeat reply, and a quiescent group sends no heartbeats.
     this.#roles.wake()
     state.installing = true
-    this.#roles.forwarded.refuseAll()
-    state.reads.refuse(state.effects.readsRefused)
+    this.#roles.forwarded.rejectAll()
+    state.reads.reject(state.effects.readsRejected)
   }
 
   /** To be called when a snapshot stream to a follower ended. `ok` is true if the follower read it to the end. */
-  snapshotSent(to: MemberId, ok: boolean, nowMs: number): void {
+  onSnapshotSent(to: MemberId, ok: boolean, nowMs: number): void {
     const role = this.#roles.current
     if (role.role !== 'leader') return
     this.#touch(nowMs)
-    role.snapshotSent(to, ok)
+    role.onSnapshotSent(to, ok)
   }
 
   /**
    * To be called when the state has become much smaller. A snapshot that failed for lack of disk space may succeed now.
    */
-  stateShrank(nowMs: number): void {
+  onStateShrank(nowMs: number): void {
     const role = this.#roles.current
     if (role.role !== 'leader') return
     this.#touch(nowMs)
-    role.stateShrank()
+    role.onStateShrank()
   }
 
   /**

@@ -33,7 +33,7 @@ interface Transfer {
  * long enough. And a leader transfers leadership if its node is unfit (its disk or event loop is too slow). That
  * transfer does not wait for the leader's own disk writes to finish.
  */
-export class Handover {
+export class LeadershipTransfer {
   readonly #state: ReplicaState
   readonly #followers: ReadonlyMap<MemberId, Progress>
   #transfer: Transfer | undefined
@@ -41,13 +41,13 @@ export class Handover {
   #previousCommitIndex = 0
   /**
    * After a failed attempt, the earliest time of the next one. The return of leadership to the preferred voter has its
-   * own delay (`ReturnDelay`).
+   * own delay (`PreferredLeaderBackoff`).
    */
   #retryAtMs = -Infinity
   /** Number of failed leadership transfers with the reason `unfit`. */
-  #unfitHandoversFailed = 0
+  #unfitTransfersFailed = 0
   /**
-   * The last log index at the previous call of `handOverIfUnfit`, and the time of that call. If a voter has stored the
+   * The last log index at the previous call of `transferIfUnfit`, and the time of that call. If a voter has stored the
    * entry at this index by the next call, its disk works.
    */
   #seen = { index: toLogIndex(0), atMs: -Infinity }
@@ -58,7 +58,7 @@ export class Handover {
     this.#followers = followers
   }
 
-  get isUnderWay(): boolean {
+  get isInProgress(): boolean {
     return this.#transfer !== undefined
   }
 
@@ -120,7 +120,7 @@ export class Handover {
    * voter must have stored everything that was in the log at the previous call. If all disks hang, perhaps on shared
    * storage, leadership stays where it is.
    */
-  handOverIfUnfit(): boolean {
+  transferIfUnfit(): boolean {
     const { nowMs, log, voters, options, partition } = this.#state
     const { index, atMs } = this.#seen
     this.#seen = { index: log.lastIndex, atMs: nowMs }
@@ -133,7 +133,7 @@ export class Handover {
     // partitions.
     return (
       able.length >= voters.quorumCount &&
-      this.begin(able[(partition + this.#unfitHandoversFailed) % able.length], 'unfit')
+      this.begin(able[(partition + this.#unfitTransfersFailed) % able.length], 'unfit')
     )
   }
 
@@ -155,13 +155,13 @@ export class Handover {
    * Aborts a leadership transfer that has taken too long. No proposals were accepted during the attempt, so the next
    * attempt must not follow soon.
    */
-  giveUpIfDue(): void {
+  abortIfDue(): void {
     const { nowMs, options, self } = this.#state
     if (this.#transfer === undefined || nowMs < this.#transfer.deadlineMs) return
     if (this.#transfer.reason === 'return') {
-      this.#state.leaderKnown(self)
+      this.#state.onLeaderKnown(self)
     } else {
-      if (this.#transfer.reason === 'unfit') this.#unfitHandoversFailed++
+      if (this.#transfer.reason === 'unfit') this.#unfitTransfersFailed++
       this.#retryAtMs = nowMs + RETRY_TIMEOUTS * options.electionTimeoutMsMin
     }
     this.#transfer = undefined
@@ -179,24 +179,24 @@ export class Handover {
     this.#previousCommitIndex = commitIndex
     if (!isCaughtUp) this.#caughtUpSinceMs = Infinity
     else if (this.#caughtUpSinceMs === Infinity) this.#caughtUpSinceMs = nowMs
-    if (preferred.isUnreachable(nowMs)) returnDelay.unreachable(preferred.member, nowMs)
+    if (preferred.isUnreachable(nowMs)) returnDelay.recordUnreachable(preferred.member, nowMs)
     if (
       isStopping ||
       this.#transfer !== undefined ||
       nowMs < returnDelay.endMs(preferred.member) ||
-      this.#isFillingLearner
+      this.#isSendingLearnerSnapshot
     )
       return
     if (nowMs - this.#caughtUpSinceMs < options.transferBackAfterMs) return
     this.begin(preferred.member, 'return')
-    this.#state.leaderKnown(preferred.member)
+    this.#state.onLeaderKnown(preferred.member)
   }
 
   /**
    * Whether this leader is sending a learner its initial snapshot. Another leader would have to start again from the
    * beginning.
    */
-  get #isFillingLearner(): boolean {
+  get #isSendingLearnerSnapshot(): boolean {
     const { learners, nowMs } = this.#state
     return learners.some((member) => {
       const progress = this.#followers.get(member)

@@ -36,7 +36,7 @@ interface Batch {
  * arrived. The read is served once the noted index is applied. A new leader does not know the commit index of the group
  * until it has committed an entry of its own term, so reads also wait for that commit.
  */
-export class LeaderReads {
+export class ReadIndexQueue {
   readonly #state: ReplicaState
   #batches: Batch[] = []
   #requestCount = 0
@@ -76,7 +76,7 @@ export class LeaderReads {
     return this.#batches.at(-1)
   }
 
-  #join(isReady: boolean): Batch {
+  #openBatch(isReady: boolean): Batch {
     let batch = this.#newest
     if (batch === undefined || (batch.round !== Infinity && this.#batches.length < BATCHES_MAX)) {
       batch = { round: Infinity, index: undefined, ids: [], requests: [] }
@@ -90,13 +90,13 @@ export class LeaderReads {
   }
 
   add(id: number, isReady: boolean): void {
-    this.#join(isReady).ids.push(id)
+    this.#openBatch(isReady).ids.push(id)
   }
 
   addRequest(from: MemberId, id: number, isReady: boolean): void {
     if (this.#requestCount >= FOLLOWER_REQUESTS_MAX) return
     this.#requestCount++
-    this.#join(isReady).requests.push({ from, id })
+    this.#openBatch(isReady).requests.push({ from, id })
   }
 
   /** Responds to a follower's request with a confirmed read index. */
@@ -105,7 +105,7 @@ export class LeaderReads {
     effects.sendNow(to, { kind: 'read-reply', partition, term, id, index, accepted: true })
   }
 
-  roundBegan(round: number): void {
+  onRoundBegan(round: number): void {
     const batch = this.#newest
     if (batch?.round !== Infinity) return
     batch.round = round
@@ -141,8 +141,8 @@ export class LeaderReads {
    * To be called when the leadership ends. Rejects this replica's own reads. Followers need no reply, because they
    * notice the change of leader themselves.
    */
-  refuseAll(): void {
-    for (const { ids } of this.#batches) this.#state.effects.readsRefused.push(...ids)
+  rejectAll(): void {
+    for (const { ids } of this.#batches) this.#state.effects.readsRejected.push(...ids)
     this.#batches = []
     this.#requestCount = 0
   }

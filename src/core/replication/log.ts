@@ -1,7 +1,7 @@
 import { assert, toLogIndex, toTerm } from '../../base/index.js'
 import type { LogIndex, Term } from '../../base/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
-import { ReleasedEntries } from './released-entries.js'
+import { ReleasedEntryReader } from './released-entries.js'
 import type { LogReader, StoredRun } from './released-entries.js'
 
 /** A position in a log: index and term together identify an entry and everything before it (log matching). */
@@ -51,7 +51,7 @@ export const entryBytes = (entry: LogEntry): number => entry.payload.length + EN
  * the disk, and the others are in memory. Dropping the head takes amortized constant time per entry.
  */
 export class RetainedLog {
-  readonly #released: ReleasedEntries
+  readonly #released: ReleasedEntryReader
   #releasedIndex: LogIndex
   #slots: LogEntry[]
   #head = 0
@@ -60,7 +60,7 @@ export class RetainedLog {
   #bytes = 0
 
   constructor(start: LogPosition, entries: readonly LogEntry[], reader?: LogReader) {
-    this.#released = new ReleasedEntries(reader)
+    this.#released = new ReleasedEntryReader(reader)
     this.#releasedIndex = start.index
     this.#start = start
     this.#slots = [...entries]

@@ -1,7 +1,7 @@
 import type { MemberId, PartitionId, Prng, Term } from '../../base/index.js'
 import type { NodeHeartbeat } from '../../../protocols/replication/index.js'
 import type { GroupTuning } from './options.js'
-import { Rounds } from './rounds.js'
+import { RoundCounter } from './rounds.js'
 
 /**
  * A quiescent (idle) Raft group that must wake up on this node, because `member` has woken its own replica or has
@@ -21,7 +21,7 @@ export interface WakeUp {
 /** What `NodeLiveness` requests from its caller. */
 export interface LivenessEffects {
   readonly heartbeats: ReadonlyArray<{ readonly to: MemberId; readonly heartbeat: NodeHeartbeat }>
-  /** To be passed to `ReplicationGroup.woken` of each group. */
+  /** To be passed to `ReplicationGroup.onWoken` of each group. */
   readonly wakeUps: readonly WakeUp[]
 }
 
@@ -48,7 +48,7 @@ const LATE_BEAT = 0.9
 const GAP_MAX = 1.5
 
 /** The state of the heartbeats that this node exchanges with one other node while the two share a quiescent group. */
-class Link {
+class HeartbeatLink {
   /**
    * This node's session: a random number that identifies this link, so that heartbeats of an earlier process or link
    * are ignored.
@@ -66,7 +66,7 @@ class Link {
    * woken. Later heartbeats list the group too, until the peer echoes a heartbeat that lists it.
    */
   readonly woken = new Map<PartitionId, { readonly term: Term; readonly round: number }>()
-  readonly rounds: Rounds
+  readonly rounds: RoundCounter
   heardRound = 0
   /**
    * Whether the peer is waiting for an echo. It has woken groups, and keeps listing them until this node echoes one of
@@ -79,7 +79,7 @@ class Link {
   /** The time at which the next heartbeat is due. */
   dueMs: number
 
-  constructor(session: number, rounds: Rounds, nowMs: number, dueMs: number) {
+  constructor(session: number, rounds: RoundCounter, nowMs: number, dueMs: number) {
     this.session = session
     this.rounds = rounds
     this.heardMs = nowMs
@@ -90,7 +90,7 @@ class Link {
    * Whether this node replies to the peer's heartbeats instead of sending first. The node with the greater session
    * sends first.
    */
-  get isAnswering(): boolean {
+  get isResponder(): boolean {
     return this.session < this.peerSession
   }
 
@@ -114,7 +114,7 @@ export class NodeLiveness {
   readonly #intervalMs: number
   readonly #silenceMsMax: number
   readonly #random: Prng
-  readonly #links = new Map<MemberId, Link>()
+  readonly #links = new Map<MemberId, HeartbeatLink>()
   #heartbeats: Array<{ readonly to: MemberId; readonly heartbeat: NodeHeartbeat }> = []
   #wakeUps: WakeUp[] = []
 
@@ -128,12 +128,12 @@ export class NodeLiveness {
     this.#random = random
   }
 
-  #open(member: MemberId, nowMs: number): Link {
+  #open(member: MemberId, nowMs: number): HeartbeatLink {
     let link = this.#links.get(member)
     if (link === undefined) {
-      link = new Link(
+      link = new HeartbeatLink(
         1 + this.#random.uint32(),
-        new Rounds(this.#silenceMsMax + this.#intervalMs),
+        new RoundCounter(this.#silenceMsMax + this.#intervalMs),
         nowMs,
         this.#nextBeatMs(nowMs)
       )
@@ -168,7 +168,7 @@ export class NodeLiveness {
   }
 
   /** A follower accepted the offer. Returns whether the heartbeats of its node vouch for the group from now on. */
-  quiescenceAccepted(member: MemberId, peerSession: number, partition: PartitionId, nowMs: number): boolean {
+  onQuiescenceAccepted(member: MemberId, peerSession: number, partition: PartitionId, nowMs: number): boolean {
     const link = this.#links.get(member)
     if (link === undefined) return false
     this.#enterSession(member, link, peerSession, nowMs)
@@ -194,7 +194,7 @@ export class NodeLiveness {
    * If the peer's session is new, voids everything that was agreed in the previous one. `link.woken` is kept: the peer
    * may have accepted earlier offers of quiescence for those groups, and must still learn that they have woken.
    */
-  #enterSession(member: MemberId, link: Link, peerSession: number, nowMs: number): void {
+  #enterSession(member: MemberId, link: HeartbeatLink, peerSession: number, nowMs: number): void {
     if (link.peerSession === peerSession) return
     if (link.peerSession !== 0) this.#wakeAll(member, link)
     link.peerSession = peerSession
@@ -251,25 +251,25 @@ export class NodeLiveness {
     if (link.isNeeded && nowMs - link.sentMs >= this.#intervalMs / 2) this.#send(from, link, nowMs)
   }
 
-  #send(to: MemberId, link: Link, nowMs: number): void {
+  #send(to: MemberId, link: HeartbeatLink, nowMs: number): void {
     link.sentMs = nowMs
     const beatMs =
-      this.#nextBeatMs(nowMs + LATE_BEAT * this.#intervalMs) + (link.isAnswering ? this.#intervalMs / 2 : 0)
+      this.#nextBeatMs(nowMs + LATE_BEAT * this.#intervalMs) + (link.isResponder ? this.#intervalMs / 2 : 0)
     link.dueMs = Math.min(beatMs, nowMs + GAP_MAX * this.#intervalMs)
-    this.#heartbeats.push({ to, heartbeat: heartbeatOf(link, nowMs) })
+    this.#heartbeats.push({ to, heartbeat: buildHeartbeat(link, nowMs) })
   }
 
-  #wake(member: MemberId, link: Link, partition: PartitionId): void {
+  #wake(member: MemberId, link: HeartbeatLink, partition: PartitionId): void {
     link.quiescent.delete(partition)
     this.#wakeUps.push({ partition, member, heardMs: link.heardMs, contactMs: link.contactMs })
   }
 
-  #wakeAll(member: MemberId, link: Link): void {
+  #wakeAll(member: MemberId, link: HeartbeatLink): void {
     for (const partition of link.quiescent.keys()) this.#wake(member, link, partition)
   }
 
   /** The connection to a member closed. */
-  disconnected(member: MemberId): void {
+  onDisconnected(member: MemberId): void {
     const link = this.#links.get(member)
     if (link === undefined) return
     this.#wakeAll(member, link)
@@ -286,7 +286,7 @@ export class NodeLiveness {
   /** Sends the heartbeats that are due. If a peer is silent, wakes all groups that are shared with it. */
   tick(nowMs: number): void {
     for (const [member, link] of this.#links) {
-      if (nowMs >= link.heardMs + this.#silenceMsMax) this.disconnected(member)
+      if (nowMs >= link.heardMs + this.#silenceMsMax) this.onDisconnected(member)
       else if (nowMs < link.dueMs) continue
       else if (link.isNeeded) this.#send(member, link, nowMs)
       else this.#links.delete(member)
@@ -302,7 +302,7 @@ export class NodeLiveness {
   }
 }
 
-function heartbeatOf(link: Link, nowMs: number): NodeHeartbeat {
+function buildHeartbeat(link: HeartbeatLink, nowMs: number): NodeHeartbeat {
   const { session, peerSession, heardRound } = link
   link.mustEcho = false
   const woken = Array.from(link.woken, ([partition, { term }]) => ({ partition, term }))

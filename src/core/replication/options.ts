@@ -31,7 +31,7 @@ export interface GroupTuning {
    * How long the preferred leader (`preferred`) must have been responsive and caught up before leadership returns to
    * it, in ms (default 1000). A higher value causes fewer leadership transfers to and from a node that keeps failing; a
    * lower one restores the configured placement sooner. If that node soon loses leadership again, the delay increases
-   * (backoff, see `ReturnDelay`).
+   * (backoff, see `PreferredLeaderBackoff`).
    */
   readonly transferBackAfterMs: number
   /**

@@ -66,13 +66,13 @@ export class Progress {
    * The time of the follower's newest reply or, before the first reply, the time at which this leader began to wait for
    * one.
    */
-  answeredMs: number
+  repliedMs: number
   /** The time at which the first heartbeat after `echoedMs` was sent, or Infinity if none was sent yet. */
-  askedMs = Infinity
+  requestedMs = Infinity
   /** How much longer the follower may be silent, in ms, because its heartbeats are throttled. */
   throttledMs = 0
   /** Whether the follower has ever replied to this leader. */
-  hasAnswered = false
+  hasReplied = false
   /** Average time in ms that the follower takes to reply to a heartbeat. */
   replyMs = 0
   /** Estimated round-trip time in ms when no appends are queued in front of the message. */
@@ -123,7 +123,7 @@ export class Progress {
     this.#nextIndex = nextIndex
     this.contactMs = nowMs
     this.echoedMs = nowMs
-    this.answeredMs = nowMs
+    this.repliedMs = nowMs
   }
 
   get mode(): ProgressMode {
@@ -147,7 +147,7 @@ export class Progress {
    * Records what a reply says about the follower itself, unless a later round was acknowledged already. Replies can
    * overtake each other, and in a quiescent group no further one would correct an outdated report.
    */
-  takeCondition({
+  recordStatus({
     round,
     index,
     snapshotWanted,
@@ -171,7 +171,7 @@ export class Progress {
    * @returns whether the reply came in time. If it was late, the caller has to lower the limit on bytes in flight.
    * Otherwise heartbeats could be delayed so much that the follower considers its leader lost.
    */
-  repliedAfter(ms: number): boolean {
+  recordReplyTime(ms: number): boolean {
     this.#roundTripMs = Math.min(ms, this.#roundTripMs * ROUND_TRIP_GROWTH)
     this.replyMs += (ms - this.replyMs) / REPLIES_AVERAGED
     return !this.isLate(ms)
@@ -186,10 +186,10 @@ export class Progress {
    * Records what heartbeats of the follower's node show: it was alive at `heardMs`, and still followed this leader at
    * `contactMs`.
    */
-  heardByNodeHeartbeat(heardMs: number, contactMs: number): void {
-    if (heardMs > this.answeredMs) {
-      this.answeredMs = heardMs
-      this.hasAnswered = true
+  recordNodeHeartbeat(heardMs: number, contactMs: number): void {
+    if (heardMs > this.repliedMs) {
+      this.repliedMs = heardMs
+      this.hasReplied = true
     }
     if (contactMs > this.contactMs) this.contactMs = contactMs
   }
@@ -200,7 +200,7 @@ export class Progress {
    */
   isSilent(nowMs: number): boolean {
     return (
-      nowMs - this.answeredMs > (this.isQuiescent ? this.#unreachableAfterMs : this.#silentAfterMs + this.throttledMs)
+      nowMs - this.repliedMs > (this.isQuiescent ? this.#unreachableAfterMs : this.#silentAfterMs + this.throttledMs)
     )
   }
 
@@ -209,7 +209,7 @@ export class Progress {
    * it.
    */
   isUnreachable(nowMs: number): boolean {
-    return nowMs - this.answeredMs > this.#unreachableAfterMs
+    return nowMs - this.repliedMs > this.#unreachableAfterMs
   }
 
   /** Whether the follower is responsive, replicates and has the partition's state. */
@@ -226,7 +226,7 @@ export class Progress {
    * The follower has confirmed that its log is durable up to `index`, in a reply to `round`. Returns whether that is
    * more than before.
    */
-  accepted(index: LogIndex, round: number, startIndex: LogIndex): boolean {
+  onAccepted(index: LogIndex, round: number, startIndex: LogIndex): boolean {
     if (round > this.#acceptedRound) this.#acceptedRound = round
     const isNews = index > this.#matchIndex
     if (isNews) {
@@ -246,7 +246,7 @@ export class Progress {
    * An append was rejected; `agreedIndex` is the next position worth trying. Duplicate and late rejections change
    * nothing.
    */
-  refused(agreedIndex: LogIndex): void {
+  onRejected(agreedIndex: LogIndex): void {
     if (this.#mode === 'snapshot' || agreedIndex < this.#matchIndex) return
     const nextIndex = toLogIndex(agreedIndex + 1)
     // A rejection names an earlier position than the append that it rejects, so each probe starts earlier than the one
@@ -304,7 +304,7 @@ export class Progress {
     this.#enter('snapshot')
   }
 
-  sent(lastIndex: LogIndex, bytes: number): void {
+  recordSent(lastIndex: LogIndex, bytes: number): void {
     assert(
       this.#mode === 'replicate' && lastIndex >= this.#nextIndex,
       'sent() requires replicate mode and an append with new entries'
@@ -332,7 +332,7 @@ export interface FollowerView {
    * The time of the follower's newest reply, or -Infinity if the follower has never replied to this leader (its node
    * may be gone).
    */
-  readonly answeredMs: number
+  readonly repliedMs: number
   /** The time of the follower's newest reply or, if there is none, the time at which this leader began to wait. */
   readonly silentSinceMs: number
   readonly isLearner: boolean
@@ -344,9 +344,9 @@ export interface FollowerView {
    * Whether the follower has an outdated copy of the state, which it would have to discard for a snapshot. False if the
    * follower is up to date, has no copy, or has not replied.
    */
-  readonly hasOldCopy: boolean
+  readonly hasOldState: boolean
   /** Whether the follower is being sent the partition's state. */
-  readonly isBeingFilled: boolean
+  readonly isReceivingSnapshot: boolean
   /** Whether the follower's log or votes are damaged, as last reported. */
   readonly hasLostLog: boolean
   /** Whether the follower's node cannot do a leader's work at the moment, as last reported. */
@@ -354,31 +354,20 @@ export interface FollowerView {
 }
 
 export const followerView = (
-  {
-    member,
-    matchIndex,
-    mode,
-    hasAnswered,
-    answeredMs,
-    wantsSnapshot,
-    hasLog,
-    hasLostLog,
-    isUnfit,
-    snapshots
-  }: Progress,
+  { member, matchIndex, mode, hasReplied, repliedMs, wantsSnapshot, hasLog, hasLostLog, isUnfit, snapshots }: Progress,
   isLearner: boolean,
   isCaughtUp: boolean
 ): FollowerView => ({
   member,
   matchIndex,
   mode,
-  answeredMs: hasAnswered ? answeredMs : -Infinity,
-  silentSinceMs: answeredMs,
+  repliedMs: hasReplied ? repliedMs : -Infinity,
+  silentSinceMs: repliedMs,
   isLearner,
   isCaughtUp,
   hasState: !wantsSnapshot,
-  hasOldCopy: hasLog && !wantsSnapshot && !isCaughtUp,
-  isBeingFilled: snapshots.isUnderWay,
+  hasOldState: hasLog && !wantsSnapshot && !isCaughtUp,
+  isReceivingSnapshot: snapshots.isInProgress,
   hasLostLog,
   isUnfit
 })

@@ -4,7 +4,7 @@ import type { MemberId } from '../../base/index.js'
  * The result of an election. `won`: a quorum has granted its votes; `lost`: no quorum can grant them any more; `open`:
  * neither yet.
  */
-export type Verdict = 'won' | 'lost' | 'open'
+export type VoteResult = 'won' | 'lost' | 'open'
 
 /** The number of voters that form a quorum. */
 export const quorumOf = (voterCount: number): number => Math.floor(voterCount / 2) + 1
@@ -54,16 +54,16 @@ export class VoterSet {
     return sorted[this.quorumCount - 1] as number
   }
 
-  /** The result of an election so far. `answers`: the voters that have replied, and whether each granted its vote. */
-  verdict(answers: ReadonlyMap<MemberId, boolean>): Verdict {
+  /** The result of an election so far. `votes`: the voters that have replied, and whether each granted its vote. */
+  voteResult(votes: ReadonlyMap<MemberId, boolean>): VoteResult {
     let granted = 0
-    let refused = 0
+    let rejected = 0
     for (const member of this.members) {
-      const answer = answers.get(member)
-      if (answer === true) granted++
-      else if (answer === false) refused++
+      const reply = votes.get(member)
+      if (reply === true) granted++
+      else if (reply === false) rejected++
     }
     if (granted >= this.quorumCount) return 'won'
-    return this.members.length - refused < this.quorumCount ? 'lost' : 'open'
+    return this.members.length - rejected < this.quorumCount ? 'lost' : 'open'
   }
 }

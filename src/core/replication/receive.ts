@@ -3,14 +3,19 @@ import type { MemberId } from '../../base/index.js'
 import type { ReplicationMessage } from '../../../protocols/replication/index.js'
 import { isMember } from './configurations.js'
 import { ReplicaState } from './replica-state.js'
-import type { Roles } from './roles.js'
+import type { RoleStateMachine } from './roles.js'
 
 /**
  * Handles a message from another member: first its term, then its kind, according to this replica's role. Messages from
  * members that are not in this replica's configuration are handled too, since those members may have a newer
  * configuration (thesis section 4.2.2). Such members are not counted for quorums.
  */
-export function receive(state: ReplicaState, roles: Roles, from: MemberId, message: ReplicationMessage): void {
+export function receive(
+  state: ReplicaState,
+  roles: RoleStateMachine,
+  from: MemberId,
+  message: ReplicationMessage
+): void {
   if (message.term > ReplicaState.termMax) {
     state.effects.anomaly(`member ${from} names term ${message.term}`)
     return
@@ -26,7 +31,7 @@ export function receive(state: ReplicaState, roles: Roles, from: MemberId, messa
     state.learnRemoval(message.index)
     return
   }
-  if (message.kind === 'vote-request') roles.wokenBy(from)
+  if (message.kind === 'vote-request') roles.onWokenBy(from)
   if (message.kind === 'vote-request' && !state.installing && !state.isCommittedMember(from)) {
     const { effects, log } = state
     effects.sendAfter(from, state.removalNoticeTo(message.lastIndex))
@@ -39,17 +44,17 @@ export function receive(state: ReplicaState, roles: Roles, from: MemberId, messa
   if (message.term < state.term) {
     // A leader or candidate of an older term learns of the newer term from this reply. It would not learn of it from
     // pre-vote requests of this replica, because these do not raise a receiver's term.
-    if (message.kind === 'append') roles.refuseAppend(from)
-    else if (message.kind === 'vote-request') roles.refuseVote(from, message)
+    if (message.kind === 'append') roles.rejectAppend(from)
+    else if (message.kind === 'vote-request') roles.rejectVote(from, message)
     return
   }
   const { effects, partition, term, commitIndex } = state
   const role = roles.current
   switch (message.kind) {
     case 'append': {
-      const following = roles.followCurrent()
-      if (following === undefined) effects.anomaly(`member ${from} also leads term ${term}`)
-      else if (following.acceptLeader(from)) following.onAppend(message)
+      const followerRole = roles.followCurrent()
+      if (followerRole === undefined) effects.anomaly(`member ${from} also leads term ${term}`)
+      else if (followerRole.acceptLeader(from)) followerRole.onAppend(message)
       break
     }
     case 'append-reply':
@@ -91,7 +96,7 @@ export function receive(state: ReplicaState, roles: Roles, from: MemberId, messa
  * Enters the newer term of a message, except for pre-vote requests and granted pre-votes. Returns false if the message
  * is to be ignored.
  */
-function enterNewerTerm(roles: Roles, message: ReplicationMessage): boolean {
+function enterNewerTerm(roles: RoleStateMachine, message: ReplicationMessage): boolean {
   // A replica that hears from a leader ignores candidates and their terms. Otherwise a member that returns, or that is
   // only partly connected, could end a working leadership (thesis section 4.2.3).
   if (message.kind === 'vote-request' && !message.transfer && roles.hearsLeader) return false

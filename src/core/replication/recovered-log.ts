@@ -17,16 +17,16 @@ const TERMS_AHEAD = 2 ** 20
 
 /**
  * The term in which a group continues after its quorum was permanently lost.
- * @param copies the replicas that are left
+ * @param replicas the replicas that are left
  * @param earlier the term of the group's last recovery, or 0 if there was none
  */
 export function recoveryTerm(
-  copies: ReadonlyArray<{ readonly term: Term; readonly lastIndex: LogIndex }>,
+  replicas: ReadonlyArray<{ readonly term: Term; readonly lastIndex: LogIndex }>,
   earlier: Term
 ): Term {
   const reached = [
     earlier,
-    ...copies.map(({ term, lastIndex }) => Math.max(term, Math.ceil(lastIndex / INDEXES_PER_TERM)))
+    ...replicas.map(({ term, lastIndex }) => Math.max(term, Math.ceil(lastIndex / INDEXES_PER_TERM)))
   ]
   // Only a faulty member reports a higher term.
   return toTerm(Math.max(0, ...reached.filter((term) => term <= ReplicaState.termMax)) + TERMS_AHEAD)

@@ -16,7 +16,7 @@ export type LogReader = (from: LogIndex) => StoredRun
  * The oldest entries of a log, which have left memory and are only on the disk. Their terms stay known, so only sending
  * them needs a read.
  */
-export class ReleasedEntries {
+export class ReleasedEntryReader {
   readonly #reader: LogReader | undefined
   /** The first released entry of each term, in ascending order. */
   #terms: Array<{ readonly index: LogIndex; readonly term: Term }> = []

@@ -7,12 +7,12 @@ import type {
   LoggedConfiguration,
   ReplicationMessage
 } from '../../../protocols/replication/index.js'
-import { findBootProblem } from './boot.js'
+import { validateBoot } from './boot.js'
 import type { GroupBoot } from './boot.js'
-import { Configurations, isMember, isVoter } from './configurations.js'
-import { ConfirmedReads } from './confirmed-reads.js'
-import { Freshness } from './freshness.js'
-import { Durability } from './durability.js'
+import { ConfigurationHistory, isMember, isVoter } from './configurations.js'
+import { ConfirmedReadQueue } from './confirmed-reads.js'
+import { FreshnessTracker } from './freshness.js'
+import { DurabilityTracker } from './durability.js'
 import { GroupEffectCollector } from './effects.js'
 import type { GroupEffects } from './effects.js'
 import type { Fitness } from './fitness.js'
@@ -22,8 +22,8 @@ import type { LogPosition } from './log.js'
 import type { GroupOptions } from './options.js'
 import type { NodeLiveness } from './node-liveness.js'
 import { VoterSet } from './quorum.js'
-import { ReturnDelay } from './return-delay.js'
-import type { SendWindows } from './send-windows.js'
+import { PreferredLeaderBackoff } from './return-delay.js'
+import type { SendWindowTable } from './send-windows.js'
 
 /**
  * The state that a replica has in every role: term, vote, log, commit index and applied index, and how much of this is
@@ -37,15 +37,15 @@ export class ReplicaState {
   readonly self: MemberId
   readonly random: Prng
   readonly liveness: NodeLiveness
-  readonly windows: SendWindows
+  readonly windows: SendWindowTable
   readonly log: RetainedLog
-  readonly configurations: Configurations
+  readonly configurations: ConfigurationHistory
   /** This replica neither votes nor campaigns before its log reaches this index (`GroupBoot.voteFloor`). */
   readonly voteFloor: LogIndex
-  readonly durability: Durability
-  readonly reads = new ConfirmedReads()
-  readonly freshness = new Freshness()
-  readonly returnDelay: ReturnDelay
+  readonly durability: DurabilityTracker
+  readonly reads = new ConfirmedReadQueue()
+  readonly freshness = new FreshnessTracker()
+  readonly returnDelay: PreferredLeaderBackoff
   effects = new GroupEffectCollector()
   /** The current time, as given by the latest input. */
   nowMs: number
@@ -101,10 +101,10 @@ export class ReplicaState {
     random: Prng,
     nowMs: number,
     liveness: NodeLiveness,
-    windows: SendWindows
+    windows: SendWindowTable
   ) {
-    const problem = findBootProblem(boot)
-    assert(problem === undefined, `partition ${options.partition} cannot start: ${problem}`)
+    const error = validateBoot(boot)
+    assert(error === undefined, `partition ${options.partition} cannot start: ${error}`)
     this.options = options
     this.partition = options.partition
     this.self = options.self
@@ -115,12 +115,12 @@ export class ReplicaState {
     this.promiseMs = promiseMsOf(options)
     this.promisedUntilMs = boot.promisedMs === undefined ? -Infinity : nowMs + boot.promisedMs
     this.preferred = options.preferred
-    this.returnDelay = new ReturnDelay(options)
+    this.returnDelay = new PreferredLeaderBackoff(options)
     this.log = new RetainedLog(boot.logStart, boot.entries, boot.reader)
     this.log.release(boot.releasedIndex ?? boot.logStart.index)
-    this.configurations = new Configurations(boot.configuration, boot.entries)
+    this.configurations = new ConfigurationHistory(boot.configuration, boot.entries)
     this.voteFloor = boot.voteFloor
-    this.durability = new Durability(this.log.lastIndex)
+    this.durability = new DurabilityTracker(this.log.lastIndex)
     this.installing = boot.installing
     this.#term = boot.hardState.term
     this.#vote = boot.hardState.vote
@@ -242,35 +242,35 @@ export class ReplicaState {
     return Math.max(this.nowMs, this.promisedUntilMs)
   }
 
-  /** To be called when the leader of a new term is known (`ReturnDelay`). */
-  leaderKnown(leader: MemberId): void {
-    this.returnDelay.ledBy(leader, this.preferred, this.nowMs)
+  /** To be called when the leader of a new term is known (`PreferredLeaderBackoff`). */
+  onLeaderKnown(leader: MemberId): void {
+    this.returnDelay.recordLeader(leader, this.preferred, this.nowMs)
   }
 
   enterTerm(term: Term): void {
     assert(term > this.#term, 'terms only grow')
     this.#term = term
     this.#vote = undefined
-    this.durability.voteChanged()
+    this.durability.onVoteChanged()
   }
 
   voteFor(member: MemberId): void {
     if (this.#vote === member) return
     assert(this.#vote === undefined, 'one vote in a term')
     this.#vote = member
-    this.durability.voteChanged()
+    this.durability.onVoteChanged()
   }
 
   append(entry: LogEntry): void {
     this.log.append(entry)
-    if (this.configurations.appended(entry)) this.#voters = undefined
+    if (this.configurations.onAppended(entry)) this.#voters = undefined
   }
 
   truncateFrom(from: LogIndex): void {
     assert(from > this.#commitIndex, 'committed entries are never truncated')
     this.log.truncateFrom(from)
-    if (this.configurations.truncatedFrom(from)) this.#voters = undefined
-    this.durability.truncated(from, this.log)
+    if (this.configurations.onTruncated(from)) this.#voters = undefined
+    this.durability.onTruncated(from, this.log)
   }
 
   /** Raises the commit index; a lower one changes nothing. */
@@ -278,7 +278,7 @@ export class ReplicaState {
     if (index <= this.#commitIndex) return
     assert(index <= this.log.lastIndex, 'only entries in the log can be committed')
     this.#commitIndex = index
-    this.durability.commitChanged()
+    this.durability.onCommitChanged()
   }
 
   /**
@@ -289,8 +289,8 @@ export class ReplicaState {
     assert(to <= this.#appliedIndex, 'only applied entries are compacted')
     if (this.installing || to <= this.log.startIndex) return
     this.log.compact(to)
-    this.configurations.compactedTo(to)
-    this.durability.compacted(this.log)
+    this.configurations.onCompacted(to)
+    this.durability.onCompacted(this.log)
   }
 
   /**
@@ -313,14 +313,14 @@ export class ReplicaState {
     )
     if (this.log.has(lastIndex, lastTerm)) {
       this.log.compact(lastIndex)
-      this.configurations.compactedTo(lastIndex)
-      this.durability.compacted(this.log)
+      this.configurations.onCompacted(lastIndex)
+      this.durability.onCompacted(this.log)
     } else {
       assert(lastIndex > this.#commitIndex, 'a snapshot agrees with what is committed here')
       this.log.reset({ index: lastIndex, term: lastTerm })
       this.configurations.reset(configuration)
       this.#voters = undefined
-      this.durability.replaced(this.log)
+      this.durability.onReplaced(this.log)
     }
     this.installing = false
     this.#appliedIndex = lastIndex
@@ -338,7 +338,7 @@ export class ReplicaState {
     this.log.reset(start)
     this.configurations.reset(configuration)
     this.#voters = undefined
-    this.durability.replaced(this.log)
+    this.durability.onReplaced(this.log)
     this.#appliedIndex = start.index
     this.commitTo(start.index)
   }
@@ -381,7 +381,7 @@ export class ReplicaState {
       becameLeader: effects.becameLeader,
       committed,
       readsReady: effects.readsReady,
-      readsRefused: effects.readsRefused,
+      readsRejected: effects.readsRejected,
       snapshotsWanted: effects.snapshotsWanted,
       anomalies: effects.anomalies
     }

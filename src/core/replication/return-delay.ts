@@ -1,4 +1,4 @@
-import { Backoff, doubling } from '../../base/index.js'
+import { Backoff, exponentialDelays } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 import type { GroupTuning } from './options.js'
 
@@ -21,7 +21,7 @@ const DELAY_MS_MAX = 5 * 60_000
  * further return that fails or does not last. Every replica observes the changes of leader for itself, because any of
  * them may have to decide on the next return.
  */
-export class ReturnDelay {
+export class PreferredLeaderBackoff {
   readonly #backoff: Backoff
   /** The most recent known leader, or undefined if none has been known since this replica started. */
   #leader: MemberId | undefined
@@ -41,7 +41,7 @@ export class ReturnDelay {
 
   constructor({ transferBackAfterMs, electionTimeoutMsMin }: GroupTuning) {
     const firstMs = RETRY_FACTOR * Math.max(transferBackAfterMs, electionTimeoutMsMin)
-    this.#backoff = new Backoff(doubling(firstMs, DELAY_MS_MAX))
+    this.#backoff = new Backoff(exponentialDelays(firstMs, DELAY_MS_MAX))
   }
 
   /**
@@ -49,7 +49,7 @@ export class ReturnDelay {
    * return begins, and with this replica as `leader` if the return fails. A failed return thus looks as if the
    * preferred voter had led briefly.
    */
-  ledBy(leader: MemberId, preferred: MemberId | undefined, nowMs: number): void {
+  recordLeader(leader: MemberId, preferred: MemberId | undefined, nowMs: number): void {
     if (leader === this.#leader) return
     if (preferred !== undefined && preferred === this.#leader) this.#lost(preferred, nowMs)
     this.#interruptedMs = nowMs
@@ -60,12 +60,12 @@ export class ReturnDelay {
   #lost(preferred: MemberId, nowMs: number): void {
     const hasLasted = nowMs - this.#ledSinceMs >= DELAY_MS_MAX
     if (hasLasted || preferred !== this.#delayed) this.#backoff.reset()
-    if (!hasLasted) this.#backoff.failed(nowMs)
+    if (!hasLasted) this.#backoff.recordFailure(nowMs)
     this.#delayed = preferred
   }
 
   /** To be called at a leader's heartbeats while the preferred voter is unreachable. */
-  unreachable(preferred: MemberId, nowMs: number): void {
+  recordUnreachable(preferred: MemberId, nowMs: number): void {
     if (preferred === this.#delayed) this.#interruptedMs = nowMs
   }
 

@@ -1,10 +1,10 @@
-import { assert, doubling, toLogIndex, toTerm } from '../../base/index.js'
+import { assert, exponentialDelays, toLogIndex, toTerm } from '../../base/index.js'
 import type { MemberId, Term } from '../../base/index.js'
 import type { ReplicationMessage } from '../../../protocols/replication/index.js'
-import { Candidacy } from './candidacy.js'
-import { Following } from './following.js'
-import { ForwardedReads } from './forwarded-reads.js'
-import { Leadership } from './leadership.js'
+import { CandidateRole } from './candidacy.js'
+import { FollowerRole } from './following.js'
+import { ReadIndexForwarder } from './forwarded-reads.js'
+import { LeaderRole } from './leadership.js'
 import { recoveredStart } from './recovered-log.js'
 import type { ReplicaState } from './replica-state.js'
 
@@ -18,11 +18,11 @@ type VoteReply = Extract<ReplicationMessage, { kind: 'vote-reply' }>
  */
 const BACKOFF_MAX = 4
 
-export type Role = Following | Candidacy | Leadership
+export type Role = FollowerRole | CandidateRole | LeaderRole
 
 /** A replica's role and the transitions between roles (DESIGN.md's state diagram), elections included. */
-export class Roles {
-  readonly forwarded: ForwardedReads
+export class RoleStateMachine {
+  readonly forwarded: ReadIndexForwarder
   readonly #state: ReplicaState
   #current: Role
   /**
@@ -45,22 +45,22 @@ export class Roles {
   constructor(state: ReplicaState, initialLeader?: MemberId) {
     const { options, random, voters } = state
     this.#state = state
-    this.forwarded = new ForwardedReads(state)
-    const following = new Following(state, this.forwarded, 0)
-    following.resetElectionTimer()
+    this.forwarded = new ReadIndexForwarder(state)
+    const followerRole = new FollowerRole(state, this.forwarded, 0)
+    followerRole.resetElectionTimer()
     // No leader is known yet, so the preferred leader among the voters campaigns soon, before the others. If there is a
     // leader, the pre-vote fails.
     if (state.preferred === options.self && state.isVoter && state.mayVote)
-      following.campaignBy(state.promiseEndMs + random.between(0, options.leaderLostDelayMsMax))
-    this.#current = following
+      followerRole.campaignBy(state.promiseEndMs + random.between(0, options.leaderLostDelayMsMax))
+    this.#current = followerRole
     if (initialLeader !== undefined) {
       if (initialLeader === options.self) this.#lead()
-      else if (following.acceptLeader(initialLeader)) following.installed(state.log.lastIndex) // tells the leader that this replica exists
+      else if (followerRole.acceptLeader(initialLeader)) followerRole.onSnapshotInstalled(state.log.lastIndex) // tells the leader that this replica exists
       return
     }
     // A single voter leads as soon as its own vote is durable.
     if (voters.size !== 1 || !state.isVoter || !this.#mayCampaign) return
-    if (state.isBoundByPromise) following.campaignBy(state.promisedUntilMs)
+    if (state.isBoundByPromise) followerRole.campaignBy(state.promisedUntilMs)
     else this.campaign('election')
   }
 
@@ -91,39 +91,39 @@ export class Roles {
    * To be called when another member campaigns. This wakes a quiescent replica that has not noticed the loss of its
    * leader yet.
    */
-  wokenBy(candidate: MemberId): void {
+  onWokenBy(candidate: MemberId): void {
     if (this.#current.role === 'follower') this.#current.wake()
-    else if (this.#current.role === 'leader') this.#current.followerWoken(candidate)
+    else if (this.#current.role === 'leader') this.#current.onFollowerWoken(candidate)
   }
 
   /** Becomes a follower that knows no leader yet, in this term or a newer one. */
-  follow(term: Term): Following {
+  follow(term: Term): FollowerRole {
     this.wake()
     const before = this.#current
     const { effects } = this.#state
     if (before.role === 'leader') {
-      before.reads.refuseAll()
+      before.reads.rejectAll()
       if (before.includesEarlierTerms(this.#state.appliedIndex))
-        this.#state.freshness.reached(Math.min(before.quorumContactMs, this.#state.nowMs))
+        this.#state.freshness.recordFreshAsOf(Math.min(before.quorumContactMs, this.#state.nowMs))
       this.#state.leaderContactMs = Math.min(before.quorumContactMs, this.#state.nowMs)
       effects.steppedDown = true
       effects.becameLeader = false
     }
-    this.forwarded.refuseAll()
+    this.forwarded.rejectAll()
     if (term > this.#state.term) this.#state.enterTerm(term)
-    const following = new Following(this.#state, this.forwarded, before.role === 'leader' ? 0 : before.electionMs)
+    const followerRole = new FollowerRole(this.#state, this.forwarded, before.role === 'leader' ? 0 : before.electionMs)
     // A newer term alone does not reset a follower's election timer. If it did, a candidate that cannot win would delay
     // the campaigns of others.
-    if (before.role !== 'follower') following.resetElectionTimer()
-    this.#current = following
-    return following
+    if (before.role !== 'follower') followerRole.resetElectionTimer()
+    this.#current = followerRole
+    return followerRole
   }
 
   /**
    * Becomes or stays a follower, to handle an append or a snapshot of the current term. Returns undefined if this
    * replica leads that term.
    */
-  followCurrent(): Following | undefined {
+  followCurrent(): FollowerRole | undefined {
     this.#hasYielded = false
     this.#hasDeferred = false
     this.#campaigns = 0
@@ -144,20 +144,22 @@ export class Roles {
     )
     assert(!state.isBoundByPromise, 'a lease promise forbids a campaign')
     this.wake()
-    this.forwarded.refuseAll()
+    this.forwarded.rejectAll()
     if (how !== 'pre-vote') {
       state.enterTerm(toTerm(state.term + 1))
       state.voteFor(state.self)
     }
     if (how === 'pre-vote') this.#campaigns++
-    const backoff = doubling(1, BACKOFF_MAX)(Math.max(1, this.#campaigns))
+    const backoff = exponentialDelays(1, BACKOFF_MAX)(Math.max(1, this.#campaigns))
     const electionMs = nowMs + backoff * random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax)
-    const candidacy = new Candidacy(state, how === 'pre-vote' ? 'pre-candidate' : 'candidate', how === 'transfer', {
-      electionMs,
-      backoff
-    })
-    this.#current = candidacy
-    candidacy.ask()
+    const candidateRole = new CandidateRole(
+      state,
+      how === 'pre-vote' ? 'pre-candidate' : 'candidate',
+      how === 'transfer',
+      { electionMs, backoff }
+    )
+    this.#current = candidateRole
+    candidateRole.requestVotes()
     this.countVotes() // a single voter has won the pre-vote already, and wins the election once its own vote is durable
   }
 
@@ -178,8 +180,8 @@ export class Roles {
     this.#campaigns = 0
     // This replica's log is now the leader's log, so the two cannot contradict each other.
     this.#state.isContradicted = false
-    this.#state.leaderKnown(this.#state.self)
-    this.#current = new Leadership(this.#state)
+    this.#state.onLeaderKnown(this.#state.self)
+    this.#current = new LeaderRole(this.#state)
     this.#state.effects.becameLeader = true
   }
 
@@ -187,7 +189,7 @@ export class Roles {
   countVotes(): void {
     const role = this.#current
     if (role.role === 'follower' || role.role === 'leader') return
-    switch (role.verdict) {
+    switch (role.voteResult) {
       case 'won':
         if (role.role === 'candidate') this.#lead()
         else this.campaign('election')
@@ -213,9 +215,9 @@ export class Roles {
       if (this.#mayCampaign && !isStopping) this.campaign('pre-vote')
       else this.follow(term).resetElectionTimer() // even if this replica cannot campaign, it no longer regards the silent member as its leader
     } else if (role.role !== 'follower') {
-      role.repeatIfDue()
+      role.resendIfDue()
     }
-    if (role.role === 'follower' && role === this.#current) role.repeatIfDue()
+    if (role.role === 'follower' && role === this.#current) role.resendIfDue()
   }
 
   /**
@@ -232,9 +234,9 @@ export class Roles {
    * campaign (thesis section 4.2.2). If this replica stays in the group as a learner, it does not count as removed,
    * because the group may need the entries that it has.
    */
-  retire(leadership: Leadership): void {
+  retire(leaderRole: LeaderRole): void {
     const { effects, partition, term, commitIndex, self } = this.#state
-    const successor = leadership.handover.mostCompleteVoter()
+    const successor = leaderRole.leadershipTransfer.mostCompleteVoter()
     if (successor !== undefined) effects.sendNow(successor.member, { kind: 'timeout-now', partition, term })
     this.follow(term)
     if (!this.#state.isCommittedMember(self)) this.#state.learnRemoval(commitIndex)
@@ -260,9 +262,9 @@ export class Roles {
     const isFree = vote === from || (vote === undefined && this.#current.leader === undefined)
     const granted = isUpToDate && isFree
     if (granted) {
-      const following = this.#current.role === 'follower' ? this.#current : this.follow(term)
+      const followerRole = this.#current.role === 'follower' ? this.#current : this.follow(term)
       this.#state.voteFor(from)
-      following.resetElectionTimer()
+      followerRole.resetElectionTimer()
     }
     effects.sendAfter(from, { kind: 'vote-reply', partition, term, preVote, granted })
   }
@@ -291,7 +293,7 @@ export class Roles {
   }
 
   /** Tells a candidate of an older term about this replica's newer term. */
-  refuseVote(from: MemberId, { preVote }: VoteRequest): void {
+  rejectVote(from: MemberId, { preVote }: VoteRequest): void {
     const { effects, partition, term } = this.#state
     effects.sendAfter(from, { kind: 'vote-reply', partition, term, preVote, granted: false })
   }
@@ -301,14 +303,14 @@ export class Roles {
     if (role.role === 'follower' || role.role === 'leader') return
     if (reply.preVote !== (role.role === 'pre-candidate')) return
     if ((reply.granted || !reply.preVote) && reply.term !== role.term) return
-    role.answered(from, reply.granted)
+    role.recordReply(from, reply.granted)
     this.countVotes()
   }
 
   /**
    * Tells the leader of an older term about this replica's newer term. The leader may not learn of it in any other way.
    */
-  refuseAppend(from: MemberId): void {
+  rejectAppend(from: MemberId): void {
     const { effects, partition, term, log, installing, isUnfit, freeSpace } = this.#state
     effects.sendAfter(from, {
       kind: 'append-reply',

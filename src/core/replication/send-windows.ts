@@ -14,7 +14,7 @@ const RETRY_MS = 10
 const RETRYING_COUNT = 8
 const RETRY_LATER_MS = 100
 /** A group that has not retried for this many ms loses its place in the queue. */
-const GIVEN_UP_MS = 300
+const WAITER_TIMEOUT_MS = 300
 /**
  * If a group has not called `report` for this many ms, its bytes no longer count as in flight. That happens when this
  * node stops leading it.
@@ -97,7 +97,7 @@ export class SendWindow {
    * To be called when the reply to a heartbeat is overdue. If the entries in flight can be the cause, the next
    * heartbeats overtake them.
    */
-  heartbeatOverdue(sentMs: number, nowMs: number): void {
+  onHeartbeatOverdue(sentMs: number, nowMs: number): void {
     if (this.mayDelay) this.#backedUpUntilMs = nowMs + BACKED_UP_MS
     if (!this.isBackedUp(nowMs)) return
     this.#lower(sentMs, nowMs)
@@ -121,9 +121,9 @@ export class SendWindow {
   }
 
   #isNext(partition: PartitionId, nowMs: number): boolean {
-    for (const [first, askedMs] of this.#waiting) {
+    for (const [first, requestedMs] of this.#waiting) {
       if (first === partition) return true
-      if (nowMs - askedMs < GIVEN_UP_MS) return false
+      if (nowMs - requestedMs < WAITER_TIMEOUT_MS) return false
       this.#waiting.delete(first)
     }
     return true
@@ -172,7 +172,7 @@ export class SendWindow {
 }
 
 /** The windows to all members that this node sends entries to. */
-export class SendWindows {
+export class SendWindowTable {
   readonly #windows = new Map<MemberId, SendWindow>()
 
   of(member: MemberId, bytesMax: number, nowMs: number): SendWindow {

@@ -1,4 +1,4 @@
-import { Backoff, doubling } from '../../base/index.js'
+import { Backoff, exponentialDelays } from '../../base/index.js'
 import type { LogIndex } from '../../base/index.js'
 import type { GroupTuning } from './options.js'
 
@@ -12,7 +12,7 @@ const CATCH_UP_MS = 10_000
 export class SnapshotSchedule {
   readonly #timeoutMs: number
   readonly #backoff: Backoff
-  #isUnderWay = false
+  #isInProgress = false
   #notBeforeMs = -Infinity
   /**
    * Whether `retry` was called during the attempt in progress. That attempt may still fail for the old cause, and must
@@ -34,12 +34,12 @@ export class SnapshotSchedule {
 
   constructor(options: Pick<GroupTuning, 'snapshotTimeoutMs' | 'electionTimeoutMsMin'>) {
     this.#timeoutMs = options.snapshotTimeoutMs
-    this.#backoff = new Backoff(doubling(options.electionTimeoutMsMin, options.snapshotTimeoutMs))
+    this.#backoff = new Backoff(exponentialDelays(options.electionTimeoutMsMin, options.snapshotTimeoutMs))
   }
 
   /** Whether a snapshot was requested whose outcome is not known yet. */
-  get isUnderWay(): boolean {
-    return this.#isUnderWay
+  get isInProgress(): boolean {
+    return this.#isInProgress
   }
 
   /**
@@ -68,8 +68,8 @@ export class SnapshotSchedule {
    * @param startIndex the start of the leader's log
    */
   begin(startIndex: LogIndex, nowMs: number): void {
-    if (!this.#isUnderWay) this.#fromIndex = startIndex
-    this.#isUnderWay = true
+    if (!this.#isInProgress) this.#fromIndex = startIndex
+    this.#isInProgress = true
     this.#notBeforeMs = nowMs + this.#timeoutMs
     this.#needsLogUntilMs = this.#notBeforeMs
   }
@@ -81,9 +81,9 @@ export class SnapshotSchedule {
    */
   end(outcome: 'read' | 'failed' | 'no-space', newestRound: number, nowMs: number): void {
     const isRead = outcome === 'read'
-    this.#isUnderWay = false
+    this.#isInProgress = false
     if (isRead) this.#backoff.reset()
-    else this.#backoff.failed(nowMs)
+    else this.#backoff.recordFailure(nowMs)
     const isRepeatedSoon = outcome === 'failed' || (outcome === 'no-space' && this.#isOutdated)
     this.#isOutdated = false
     this.#notBeforeMs = isRepeatedSoon ? this.#backoff.untilMs : nowMs + this.#timeoutMs
@@ -93,9 +93,9 @@ export class SnapshotSchedule {
 
   /** To be called when the cause of failed snapshots may be gone. The next attempt then does not have to wait. */
   retry(): void {
-    if (!this.#isUnderWay && this.#backoff.failureCount > 0) this.#notBeforeMs = -Infinity
+    if (!this.#isInProgress && this.#backoff.failureCount > 0) this.#notBeforeMs = -Infinity
     this.#backoff.reset()
-    this.#isOutdated = this.#isUnderWay
+    this.#isOutdated = this.#isInProgress
   }
 
   /**
@@ -103,7 +103,7 @@ export class SnapshotSchedule {
    * also reset if the follower has read the last snapshot to its end but still needs one, so that the next is sent
    * immediately.
    */
-  answered(isNeeded: boolean, round: number): void {
+  recordReply(isNeeded: boolean, round: number): void {
     if (isNeeded && round <= this.#readRound) return
     this.#notBeforeMs = -Infinity
     this.#readRound = Infinity

@@ -16,7 +16,7 @@ const OPERATION_BYTES = 64
  * before the previous one has been written to a table, or if too many tables wait for a compaction. An incoming Raft
  * snapshot, if not throttled, arrives fast enough to cause both, and would stall clients' writes too.
  */
-export class Backlog {
+export class CompactionBacklog {
   readonly #database: Database
   /** The memory of a full cache and a full write buffer. */
   readonly #fullBytes: number
@@ -35,7 +35,7 @@ export class Backlog {
   }
 
   /** To be called for each batch that is written. @param sizeBytes the size of its keys and values */
-  wrote(sizeBytes: number, operationCount: number): void {
+  recordWrite(sizeBytes: number, operationCount: number): void {
     this.#lastBatchBytes = sizeBytes + OPERATION_BYTES * operationCount
   }
 

@@ -6,7 +6,7 @@ import { PRIVATE_FILE_MODE } from '../../base/index.js'
 const CHUNK_BYTES = 1024 * 1024
 
 /**
- * To make room for opening the database, the ballast file (see `Ballast`) is shrunk to this size, or further if opening
+ * To make room for opening the database, the ballast file (see `BallastFile`) is shrunk to this size, or further if opening
  * needs more space. These bytes are kept because LevelDB starts to compact as soon as it is open. If that compaction
  * fills the disk, LevelDB accepts no more writes until the database is reopened. The kept bytes can then be freed to
  * make room for reopening it.
@@ -17,7 +17,7 @@ const KEPT_BYTES = 2 * CHUNK_BYTES
  * A filler file that reserves disk space, so that other programs cannot take the last of it. The file is deleted when
  * the space is needed, so that a node on a full disk can still start, delete data and compact its database.
  */
-export class Ballast {
+export class BallastFile {
   readonly #path: string
   /** The size to which the file is extended when free space gets short. */
   readonly fullSizeBytes: number
@@ -30,13 +30,13 @@ export class Ballast {
   }
 
   /** Measures the ballast file that an earlier process may have left. Does not create the file. */
-  static async find(directory: string, fullSizeBytes: number): Promise<Ballast> {
+  static async find(directory: string, fullSizeBytes: number): Promise<BallastFile> {
     const path = join(directory, 'ballast')
     const sizeBytes = await stat(path).then(
       ({ size }) => size,
       () => 0
     )
-    return new Ballast(path, fullSizeBytes, sizeBytes)
+    return new BallastFile(path, fullSizeBytes, sizeBytes)
   }
 
   /** The size of the file, which is the space that deleting it would free. */
@@ -81,7 +81,7 @@ export class Ballast {
    * @param availableBytes the free space now
    * @param neededBytes the space that LevelDB needs to open the database
    */
-  async giveUpSpace(availableBytes: number, neededBytes: number): Promise<void> {
+  async shrinkForOpen(availableBytes: number, neededBytes: number): Promise<void> {
     await this.release(
       Math.max(0, Math.min(KEPT_BYTES, this.#sizeBytes, availableBytes + this.#sizeBytes - neededBytes))
     )

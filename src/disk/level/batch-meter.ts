@@ -9,7 +9,7 @@ export class BatchMeter {
   readonly bytes = new Histogram([256, 1024, 4096, 16_384, 65_536, 262_144, 1_048_576, 4_194_304])
 
   /** To be called when a batch is handed to the disk. @returns a replacement for `done` */
-  measured(operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): typeof done {
+  measure(operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): typeof done {
     const beganMs = performance.now()
     let bytes = 0
     for (const operation of operations) bytes += operation.key.length + valueSizeOf(operation)

@@ -10,7 +10,7 @@ import { hasCode } from './disk-errors.js'
 /** An empty file that is never deleted. */
 const CLAIM_FILE = 'node.claim'
 /** A claimant polls this many times, this many ms apart, for competing claims to be withdrawn. */
-const LOOK_COUNT_MAX = 50
+const POLL_COUNT_MAX = 50
 const LOOK_EVERY_MS = 20
 /** If the system cannot list descriptors, as on Windows, this many numbers above the claimant's own are probed too. */
 const TRIED_DESCRIPTORS = 4096
@@ -35,8 +35,8 @@ export async function claimDirectory(directory: string): Promise<{ readonly rele
     closeSync(own)
   }
   try {
-    for (let count = 0; count < LOOK_COUNT_MAX; count++) {
-      const rivals = rivalsOf(own)
+    for (let count = 0; count < POLL_COUNT_MAX; count++) {
+      const rivals = findCompetingDescriptors(own)
       if (rivals.length === 0) return { release }
       if (rivals.some((rival) => rival < own)) break
       await delay(LOOK_EVERY_MS)
@@ -52,15 +52,15 @@ export async function claimDirectory(directory: string): Promise<{ readonly rele
 }
 
 /** This process's other descriptors of the same file. */
-function rivalsOf(own: number): number[] {
+function findCompetingDescriptors(own: number): number[] {
   const { dev, ino } = fstatSync(own, { bigint: true })
-  return descriptorsBeside(own).filter((descriptor) => {
-    const file = descriptor === own ? undefined : fileOf(descriptor)
+  return listDescriptors(own).filter((descriptor) => {
+    const file = descriptor === own ? undefined : statDescriptor(descriptor)
     return file?.ino === ino && file.dev === dev
   })
 }
 
-function descriptorsBeside(own: number): number[] {
+function listDescriptors(own: number): number[] {
   try {
     const listed = readdirSync(process.platform === 'linux' ? '/proc/self/fd' : '/dev/fd').map(Number)
     if (listed.includes(own)) return listed // FreeBSD lists only the first three
@@ -71,7 +71,7 @@ function descriptorsBeside(own: number): number[] {
 }
 
 /** Undefined if the descriptor is closed, or is of a kind that `fstat` does not take. */
-function fileOf(descriptor: number): BigIntStats | undefined {
+function statDescriptor(descriptor: number): BigIntStats | undefined {
   try {
     return fstatSync(descriptor, { bigint: true })
   } catch {
@@ -98,12 +98,12 @@ export async function removePid(directory: string): Promise<void> {
  * or no such process is alive.
  */
 export async function describeHolder(directory: string): Promise<string> {
-  const pid = await livingHolder(directory)
+  const pid = await findLiveHolder(directory)
   return pid === undefined ? 'another process' : `process ${pid}`
 }
 
 /** The id that another process has stored in the directory, if a process with that id is alive. */
-export async function livingHolder(directory: string): Promise<number | undefined> {
+export async function findLiveHolder(directory: string): Promise<number | undefined> {
   const text = await readFile(pidFile(directory), 'utf8').catch(() => '')
   const pid = Number(text.trim())
   return !Number.isSafeInteger(pid) || pid < 1 || pid === process.pid || !isAlive(pid) ? undefined : pid

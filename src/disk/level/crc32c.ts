@@ -2,11 +2,11 @@
 const POLYNOMIAL = 0x82f63b78
 const MASK_DELTA = 0xa282ead8
 
-const shifted = (crc: number): number => ((crc >>> 1) ^ (crc & 1 ? POLYNOMIAL : 0)) >>> 0
+const shiftBit = (crc: number): number => ((crc >>> 1) ^ (crc & 1 ? POLYNOMIAL : 0)) >>> 0
 
 const TABLE = Int32Array.from({ length: 256 }, (_none, byte) => {
   let crc = byte
-  for (let bit = 0; bit < 8; bit++) crc = shifted(crc)
+  for (let bit = 0; bit < 8; bit++) crc = shiftBit(crc)
   return crc
 })
 
@@ -17,7 +17,7 @@ export function crc32c(bytes: Uint8Array): number {
 }
 
 /** Masks a CRC as LevelDB does before storing it: a rotation plus a constant. */
-export const masked = (crc: number): number => (((crc >>> 15) | (crc << 17)) + MASK_DELTA) >>> 0
+export const maskCrc = (crc: number): number => (((crc >>> 15) | (crc << 17)) + MASK_DELTA) >>> 0
 
 /**
  * Finds the one bit that makes a checksum wrong. In less than 256 MiB, each bit changes the checksum in its own way,
@@ -25,14 +25,14 @@ export const masked = (crc: number): number => (((crc >>> 15) | (crc << 17)) + M
  * @param checked bytes that are followed by their masked checksum
  * @returns the bit's position, counted from the lowest bit of the first byte, or undefined if no single bit explains it
  */
-export function wrongBitOf(checked: Buffer): number | undefined {
+export function findFlippedBit(checked: Buffer): number | undefined {
   const sizeBytes = checked.length - 4
   const [actual, stored] = [crc32c(checked.subarray(0, sizeBytes)), checked.readUInt32LE(sizeBytes)]
-  const inChecksum = masked(actual) ^ stored
+  const inChecksum = maskCrc(actual) ^ stored
   if ((inChecksum & (inChecksum - 1)) === 0) return 8 * sizeBytes + 31 - Math.clz32(inChecksum)
   const rotated = (stored - MASK_DELTA) >>> 0
   const change = (actual ^ ((rotated >>> 17) | (rotated << 15))) >>> 0
-  for (let bit = 8 * sizeBytes - 1, effect = POLYNOMIAL; bit >= 0; bit--, effect = shifted(effect))
+  for (let bit = 8 * sizeBytes - 1, effect = POLYNOMIAL; bit >= 0; bit--, effect = shiftBit(effect))
     if (effect === change) return bit
   return undefined
 }

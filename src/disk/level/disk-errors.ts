@@ -43,7 +43,7 @@ export function toDiskError(thrown: unknown, otherwise: DiskErrorCode, action: s
 }
 
 /** The error for a damaged database. The node must not start with such a database. */
-export const damaged = (directory: string, thrown: unknown): DiskError =>
+export const corruptDatabaseError = (directory: string, thrown: unknown): DiskError =>
   new DiskError(
     'corrupt',
     `the database in ${directory} is damaged (${describeCause(thrown)}), and this node must not continue with only a part of it. ${START_AS_NEW_NODE}`,

@@ -2,7 +2,7 @@ import { constants } from 'node:fs'
 import { access, open, readdir, rm, stat, statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { isOpenToOthers, PRIVATE_FILE_MODE } from '../../base/index.js'
-import { livingHolder } from './claim.js'
+import { findLiveHolder } from './claim.js'
 import { describeCause, hasCode } from './disk-errors.js'
 import { measureSpace } from './free-space.js'
 import { examineLog } from './log-examination.js'
@@ -54,7 +54,7 @@ export type Examination =
  */
 export async function examineDirectory(directory: string, keyFile: string): Promise<Examination> {
   try {
-    const existing = await nearestExisting(directory)
+    const existing = await findExistingAncestor(directory)
     const exists = existing === directory
     await access(existing, constants.R_OK | constants.W_OK | constants.X_OK)
     const { marked, current, remains, isForeign } = await inspectDirectory(directory)
@@ -71,11 +71,11 @@ export async function examineDirectory(directory: string, keyFile: string): Prom
       ...space,
       exists,
       reserveBytes,
-      holder: await livingHolder(directory),
+      holder: await findLiveHolder(directory),
       isLost: !current && (marked || remains || key !== undefined || log.fileCount > 0),
       log: current && marked ? log : undefined,
       isKeyExposed: process.platform !== 'win32' && key !== undefined && (key.mode & 0o004) !== 0,
-      exposed: exists && process.platform !== 'win32' ? await exposedIn(directory) : [],
+      exposed: exists && process.platform !== 'win32' ? await findExposedEntries(directory) : [],
       fileSystem: process.platform === 'linux' ? FILE_SYSTEMS.get((await statfs(existing)).type >>> 0) : undefined,
       syncMs: space.availableBytes < reserveBytes ? [] : await timeSyncs(existing)
     }
@@ -88,18 +88,18 @@ export async function examineDirectory(directory: string, keyFile: string): Prom
  * Lists the entries that other users can access. Not recursive: LevelDB's files get their modes from the umask, and are
  * protected by their folder.
  */
-async function exposedIn(directory: string): Promise<string[]> {
+async function findExposedEntries(directory: string): Promise<string[]> {
   const names = ['.', ...(await readdir(directory)).sort()]
   // A running node may delete an entry concurrently.
   const areOpen = await Promise.all(names.map((name) => stat(join(directory, name)).then(isOpenToOthers, () => false)))
   return names.filter((_, index) => areOpen[index])
 }
 
-async function nearestExisting(path: string): Promise<string> {
+async function findExistingAncestor(path: string): Promise<string> {
   try {
     if ((await stat(path)).isDirectory()) return path
   } catch (error) {
-    if (hasCode(error, 'ENOENT') && dirname(path) !== path) return await nearestExisting(dirname(path))
+    if (hasCode(error, 'ENOENT') && dirname(path) !== path) return await findExistingAncestor(dirname(path))
     throw error
   }
   throw new Error(`${path} is not a directory`)

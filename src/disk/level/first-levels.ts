@@ -15,7 +15,7 @@ const SECOND_MEBIBYTES_MIN = 10
  * accepts no more writes. The size of the levels must be measured, because it depends not only on the options, but also
  * on the size of past batches and on how far compactions are behind.
  */
-export class FirstLevels {
+export class CompactionSpaceEstimator {
   readonly #database: Database
   readonly #startBytes: number
 

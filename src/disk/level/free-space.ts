@@ -1,7 +1,7 @@
 import { statfs } from 'node:fs/promises'
 import type { FreeSpace } from '../../ports/index.js'
-import type { Ballast } from './ballast.js'
-import type { FirstLevels } from './first-levels.js'
+import type { BallastFile } from './ballast.js'
+import type { CompactionSpaceEstimator } from './first-levels.js'
 
 /** A query for the free space starts a new measurement if the last one is at least this many ms old. */
 const REFRESH_INTERVAL_MS = 1000
@@ -59,8 +59,8 @@ export interface Reserve {
   /**
    * Measures how much space the next compaction may need. If a compaction needs more than planned, the reserve grows.
    */
-  readonly firstLevels: FirstLevels
-  readonly ballast: Ballast
+  readonly compactionSpace: CompactionSpaceEstimator
+  readonly ballast: BallastFile
 }
 
 /**
@@ -202,7 +202,7 @@ export class FreeSpaceMeter {
   async withShortBallast(neededBytes: number, open: () => Promise<void>): Promise<void> {
     await this.#inSequence(async () => {
       await this.#measure()
-      await this.#reserve.ballast.giveUpSpace(this.#space.availableBytes, neededBytes)
+      await this.#reserve.ballast.shrinkForOpen(this.#space.availableBytes, neededBytes)
     })
     try {
       await open()
@@ -239,7 +239,7 @@ export class FreeSpaceMeter {
   /** Measures the free space, then writes, shortens or deletes the ballast file accordingly. */
   async #adjustBallast(): Promise<void> {
     await this.#measure()
-    const { ballast, reserveBytes, startBytes, firstLevels } = this.#reserve
+    const { ballast, reserveBytes, startBytes, compactionSpace } = this.#reserve
     const freeBytes = this.#space.availableBytes
     const usableBytes = USABLE_SHARE * reserveBytes
     if (freeBytes > NO_BALLAST_ABOVE * reserveBytes && ballast.sizeBytes > 0) await ballast.release()
@@ -249,7 +249,7 @@ export class FreeSpaceMeter {
     else if (
       !ballast.isComplete &&
       freeBytes < BALLAST_BELOW * reserveBytes &&
-      freeBytes > ballast.missingBytes + firstLevels.measure().compactionBytes + usableBytes / 2
+      freeBytes > ballast.missingBytes + compactionSpace.measure().compactionBytes + usableBytes / 2
     )
       await ballast.growTo(ballast.fullSizeBytes)
     else return
@@ -259,10 +259,10 @@ export class FreeSpaceMeter {
   async #measure(): Promise<void> {
     const spentBytes = this.#spentBytes
     this.#space = await measureSpace(this.#path)
-    const { ballast, reserveBytes, firstLevels } = this.#reserve
+    const { ballast, reserveBytes, compactionSpace } = this.#reserve
     this.#reserveBytes = Math.max(
       reserveBytes,
-      ballast.fullSizeBytes + firstLevels.measure().compactionBytes + USABLE_SHARE * reserveBytes
+      ballast.fullSizeBytes + compactionSpace.measure().compactionBytes + USABLE_SHARE * reserveBytes
     )
     this.#ballastBytes = ballast.sizeBytes
     this.#measuredAtBytes = spentBytes

@@ -4,7 +4,7 @@ import type { DiskUse, KeyRange } from '../../ports/index.js'
  * A range of keys, with the size of its current data (`neededBytes`) and the space that it takes on disk
  * (`takenBytes`). The difference is garbage.
  */
-export interface Stretch extends DiskUse {
+export interface RangeUsage extends DiskUse {
   readonly takenBytes: number
 }
 
@@ -37,15 +37,15 @@ const byFirstKey = (one: DiskUse, other: DiskUse): number =>
   Buffer.compare(one.from, other.from) ||
   Number(one.neededBytes < other.neededBytes) - Number(one.neededBytes > other.neededBytes)
 
-const garbageBytesOf = ({ takenBytes, neededBytes }: Stretch): number => Math.max(0, takenBytes - neededBytes)
+const garbageBytesOf = ({ takenBytes, neededBytes }: RangeUsage): number => Math.max(0, takenBytes - neededBytes)
 
 /**
  * The ranges that are worth compacting, with adjacent ones merged. The result is empty if their total garbage is less
  * than `toleratedBytes`.
  */
-export function worthCompacting(stretches: readonly Stretch[], toleratedBytes: number): KeyRange[] {
-  const chosen = stretches.filter((stretch) => garbageBytesOf(stretch) > GARBAGE_SHARE_MIN * stretch.takenBytes)
-  if (chosen.reduce((sum, stretch) => sum + garbageBytesOf(stretch), 0) < toleratedBytes) return []
+export function selectRangesToCompact(usages: readonly RangeUsage[], toleratedBytes: number): KeyRange[] {
+  const chosen = usages.filter((usage) => garbageBytesOf(usage) > GARBAGE_SHARE_MIN * usage.takenBytes)
+  if (chosen.reduce((sum, usage) => sum + garbageBytesOf(usage), 0) < toleratedBytes) return []
   const ranges: KeyRange[] = []
   for (const { from, to } of chosen) {
     const before = ranges.at(-1)

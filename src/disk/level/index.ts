@@ -1,6 +1,6 @@
 export { BatchMeter } from './batch-meter.js'
-export { livingHolder } from './claim.js'
-export { damaged } from './disk-errors.js'
+export { findLiveHolder } from './claim.js'
+export { corruptDatabaseError } from './disk-errors.js'
 export { writeFileDurably } from './durable-file.js'
 export { examineDirectory } from './examination.js'
 export { openNodeDisk } from './node-disk.js'

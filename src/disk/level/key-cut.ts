@@ -9,7 +9,11 @@ const CUT_BYTES = 64
  * part can be larger if many keys share their first 64 bytes. Returns `to` if the whole range takes at most
  * `sizeBytesMax`.
  */
-export async function cutAfter(database: Database, { from, to }: KeyRange, sizeBytesMax: number): Promise<Uint8Array> {
+export async function findSplitKey(
+  database: Database,
+  { from, to }: KeyRange,
+  sizeBytesMax: number
+): Promise<Uint8Array> {
   if ((await database.approximateSize(from, to)) <= sizeBytesMax) return to
   let low = toNumber(from)
   let high = toNumber(to)

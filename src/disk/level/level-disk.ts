@@ -19,10 +19,10 @@ import { readChunks } from './level-entries.js'
 import type { Database } from './level-entries.js'
 import { readRanges } from './level-ranges.js'
 import { LevelReadView } from './level-read-view.js'
-import { LevelTarget } from './level-target.js'
+import { LevelWriteTarget } from './level-target.js'
 import type { OpenedDirectory } from './opened-directory.js'
-import { Reclaimer } from './reclaimer.js'
-import { Reopening } from './reopening.js'
+import { SpaceReclaimer } from './reclaimer.js'
+import { DatabaseReopener } from './reopening.js'
 import { WriteQueue } from './write-queue.js'
 
 const SCAN_CHUNK_BYTES = 256 * 1024
@@ -45,11 +45,11 @@ export class LevelDisk implements Disk {
   readonly batchBytesMax: number
   readonly #opened: OpenedDirectory
   readonly #database: Database
-  readonly #target: LevelTarget
+  readonly #target: LevelWriteTarget
   readonly #queue: WriteQueue
   /** Ranges whose deletion has been requested but not completed. */
   readonly #clearing = new Set<KeyRange>()
-  #reclaimer: Reclaimer | undefined
+  #reclaimer: SpaceReclaimer | undefined
   #tableCheck: Promise<void> | undefined
   #tablesFailed: ((error: DiskError) => void) | undefined
   #closed: Promise<void> | undefined
@@ -58,7 +58,7 @@ export class LevelDisk implements Disk {
     this.#opened = opened
     this.batchBytesMax = opened.batchBytesMax
     this.#database = opened.database
-    this.#target = new LevelTarget(opened)
+    this.#target = new LevelWriteTarget(opened)
     this.#queue = new WriteQueue(this.#target)
   }
 
@@ -66,7 +66,7 @@ export class LevelDisk implements Disk {
     try {
       return this.#database.getSync(key)
     } catch (thrown) {
-      throw this.#noted(toDiskError(thrown, 'read_failed', 'a key could not be read'))
+      throw this.#recordError(toDiskError(thrown, 'read_failed', 'a key could not be read'))
     }
   }
 
@@ -112,14 +112,14 @@ export class LevelDisk implements Disk {
       ...uses(),
       ...[...this.#clearing].map((range) => ({ ...range, neededBytes: Infinity }))
     ]
-    this.#reclaimer ??= new Reclaimer(this.#opened, all, () => this.writeSomething())
+    this.#reclaimer ??= new SpaceReclaimer(this.#opened, all, () => this.writeNoop())
   }
 
   /**
    * Makes a write that changes nothing, and never rejects. A compaction that ran out of space keeps what it has written
    * until the database is reopened, and only a write notices that this is needed.
    */
-  writeSomething(): Promise<void> {
+  writeNoop(): Promise<void> {
     return new Promise((resolve) => {
       this.write([{ kind: 'delete', key: LAST_KEY }], () => {
         resolve()
@@ -130,12 +130,12 @@ export class LevelDisk implements Disk {
   /**
    * From now on, writes do not fail if the disk is full. They wait until there is space, and the database is then
    * reopened. While they wait, the caller gets no result, as if the disk did not respond.
-   * @param away called with true before the database is closed, and with false once it is open again; nothing can be
+   * @param onUnavailable called with true before the database is closed, and with false once it is open again; nothing can be
    * read in between
    */
-  reopenWhenFull(away: (isAway: boolean) => void): void {
-    this.#target.reopening ??= new Reopening(this.#opened)
-    this.#target.reopening.reportTo(away)
+  reopenWhenFull(onUnavailable: (isUnavailable: boolean) => void): void {
+    this.#target.reopener ??= new DatabaseReopener(this.#opened)
+    this.#target.reopener.reportTo(onUnavailable)
   }
 
   readView(): ReadView {
@@ -151,11 +151,11 @@ export class LevelDisk implements Disk {
       readView === undefined ? readRanges(this.#database, reads) : (readView as LevelReadView).readRanges(reads)
     // Only `done` can throw, which would be a bug, and stops the process.
     void reading.then((outcome) => {
-      done(outcome instanceof DiskError ? this.#noted(outcome) : outcome)
+      done(outcome instanceof DiskError ? this.#recordError(outcome) : outcome)
     })
   }
 
-  #noted(error: DiskError): DiskError {
+  #recordError(error: DiskError): DiskError {
     if (error.code === 'corrupt') this.checkTables()
     return error
   }
@@ -170,7 +170,7 @@ export class LevelDisk implements Disk {
   }
 
   /** Flushes LevelDB's memtable to a table, which starts a new write-ahead log. Does nothing if space is short. */
-  async renewLog(): Promise<void> {
+  async rotateLog(): Promise<void> {
     const beyond = Buffer.concat([LAST_KEY, LAST_KEY]) // so that no table is compacted
     if (this.freeSpace() === 'ample') await this.#database.compactRange(beyond, beyond)
   }
@@ -182,7 +182,7 @@ export class LevelDisk implements Disk {
     this.#tableCheck ??= tables
       .run('background')
       .then(
-        () => (tables.hasCorrected ? this.writeSomething() : undefined), // the write reopens the database
+        () => (tables.hasCorrected ? this.writeNoop() : undefined), // the write reopens the database
         (thrown: unknown) => {
           // Other errors, such as too many open files, leave the rest to the next check.
           if (thrown instanceof DiskError) this.#tablesFailed?.(thrown)
@@ -205,7 +205,7 @@ export class LevelDisk implements Disk {
     return this.#opened.free
   }
 
-  /** Whether LevelDB's background work is so far behind that bulk writes should wait (`Backlog`). */
+  /** Whether LevelDB's background work is so far behind that bulk writes should wait (`CompactionBacklog`). */
   get isBehind(): boolean {
     return this.#opened.backlog.isLarge
   }
@@ -225,7 +225,7 @@ export class LevelDisk implements Disk {
 
   /** From now on, a write that finds no space fails instead of waiting for it. */
   stopWaitingForSpace(): void {
-    this.#target.reopening?.giveUp()
+    this.#target.reopener?.stopWaiting()
   }
 
   /**

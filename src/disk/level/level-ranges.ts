@@ -73,12 +73,12 @@ export async function readRanges(
     const short = reads.filter((read) => isShort(read) && read.reverse === reads[0]?.reverse)
     const shared = new Set(short.length >= SHORT_READS_MIN ? short : [])
     const lane = async (): Promise<void> => {
-      let moving: MovingIterator | undefined
+      let moving: ReusableIterator | undefined
       try {
         for (const [at, read] of waiting) {
           if (totalBytes >= RANGE_READS_BYTES_MAX) break
           const { entries, isExhausted, sizeBytes } = await (shared.has(read)
-            ? (moving ??= new MovingIterator(database, short, snapshot)).read(read)
+            ? (moving ??= new ReusableIterator(database, short, snapshot)).read(read)
             : readRange(database, read, snapshot))
           results[at] = { entries, isExhausted }
           totalBytes += sizeBytes
@@ -155,7 +155,7 @@ function assertOpen(snapshot: Snapshot): void {
  * One iterator for several reads in the same direction. It remembers every damaged block that it has skipped, so their
  * results only count after `runIntoEnd`.
  */
-class MovingIterator {
+class ReusableIterator {
   readonly #iterator: Iterator<Database, Uint8Array, Uint8Array>
   /** The last key that the iterator may reach. */
   readonly #end: Uint8Array

@@ -26,7 +26,7 @@ export interface LogExamination {
  */
 export async function examineLog(dataDirectory: string): Promise<LogExamination> {
   const directory = logDirectory(dataDirectory)
-  const names = ((await readdir(directory).catch(unlessMissing)) ?? [])
+  const names = ((await readdir(directory).catch(ignoreMissing)) ?? [])
     .filter((name) => /^\d{10}\.segment$/.test(name))
     .sort()
     .reverse()
@@ -34,7 +34,7 @@ export async function examineLog(dataDirectory: string): Promise<LogExamination>
   const untilMs = performance.now() + READ_MS_MAX
   for (const [age, name] of names.entries()) {
     if (performance.now() > untilMs) break
-    const header = await readHeader(join(directory, name)).catch(unlessMissing) // it may just have been recycled
+    const header = await readHeader(join(directory, name)).catch(ignoreMissing) // it may just have been recycled
     // The newest file is made before it is needed.
     if (age > 0 && header !== undefined && !beginsSegment(header, Number.parseInt(name, 10)))
       damaged.push(join(directory, name))
@@ -56,6 +56,6 @@ async function readHeader(path: string): Promise<Buffer> {
   }
 }
 
-function unlessMissing(error: unknown): undefined {
+function ignoreMissing(error: unknown): undefined {
   if (!hasCode(error, 'ENOENT')) throw error
 }

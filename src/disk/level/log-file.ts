@@ -3,7 +3,7 @@
  * (https://github.com/google/leveldb/blob/main/doc/log_format.md). A record is stored as one fragment of type `full`,
  * or as a `first`, any number of `middle` and a `last` one.
  */
-import { crc32c, masked } from './crc32c.js'
+import { crc32c, maskCrc } from './crc32c.js'
 
 const BLOCK_BYTES = 32 * 1024
 const HEADER_BYTES = 7
@@ -16,7 +16,7 @@ const LAST = 4
  * completed.
  * @returns undefined if a record begins after damage. Each is durable before the next one is written, so one is lost
  */
-export function recordsOf(file: Buffer): Buffer[] | undefined {
+export function parseLogRecords(file: Buffer): Buffer[] | undefined {
   const records: Buffer[] = []
   let fragments: Buffer[] = []
   let isDamaged = false
@@ -26,7 +26,7 @@ export function recordsOf(file: Buffer): Buffer[] | undefined {
       const next = at + HEADER_BYTES + file.readUInt16LE(at + 4)
       const type = file[at + 6] as number
       // Zeros count as damage too, although LevelDB skips them silently.
-      if (type > LAST || next > end || masked(crc32c(file.subarray(at + 6, next))) !== file.readUInt32LE(at)) {
+      if (type > LAST || next > end || maskCrc(crc32c(file.subarray(at + 6, next))) !== file.readUInt32LE(at)) {
         isDamaged = true
         break // the position of the next fragment in this block is unknown
       }

@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import { DecodeError } from '../../base/index.js'
 import { FormatReader } from './format-reader.js'
-import { recordsOf } from './log-file.js'
-import { readWholeFile } from './whole-file.js'
+import { parseLogRecords } from './log-file.js'
+import { readEntireFile } from './whole-file.js'
 
 /** Which files LevelDB needs. */
 export interface Manifest {
@@ -24,12 +24,12 @@ export const fileName = (number: number, extension: string): string => `${String
  * @throws {DecodeError} if it is damaged
  */
 export async function readManifest(database: string): Promise<Manifest | undefined> {
-  const current = await readWholeFile(join(database, 'CURRENT')).then(String, () => undefined)
+  const current = await readEntireFile(join(database, 'CURRENT')).then(String, () => undefined)
   if (current === undefined) return undefined
   if (!/^MANIFEST-\d+\n$/.test(current)) throw new DecodeError('CURRENT names no manifest')
-  const file = await readWholeFile(join(database, current.trim())).catch(() => undefined)
+  const file = await readEntireFile(join(database, current.trim())).catch(() => undefined)
   if (file === undefined) return undefined
-  const records = recordsOf(file)
+  const records = parseLogRecords(file)
   if (records === undefined) throw new DecodeError(`${current.trim()} lacks a record, although later ones are there`)
   const tables = new Map<number, number>()
   let logNumber = 0

@@ -13,13 +13,13 @@ import type {
 } from '../../ports/index.js'
 import { REFERRERS_RANGE, SegmentLog, segmentLogOptions } from '../log/index.js'
 import type { SegmentLogOptions } from '../log/index.js'
-import { Acknowledged } from './acknowledged.js'
+import { AcknowledgedPositionFile } from './acknowledged.js'
 import { BatchMeter } from './batch-meter.js'
-import { damaged, toDiskError } from './disk-errors.js'
+import { corruptDatabaseError, toDiskError } from './disk-errors.js'
 import type { LevelDisk } from './level-disk.js'
 import { openLevelDisk } from './open-level-disk.js'
 import { SegmentDirectory } from './segment-directory.js'
-import { StartChecks } from './start-checks.js'
+import { StartupFileChecker } from './start-checks.js'
 
 const TICK_MS = 1000
 const SCAN_CHUNK_BYTES = 256 * 1024
@@ -50,7 +50,7 @@ export async function openNodeDisk(
     await files?.close()
     await database.close()
     const error = toDiskError(thrown, 'read_failed', `the log in ${directory} cannot be opened`)
-    throw error.code === 'corrupt' ? damaged(directory, error) : error
+    throw error.code === 'corrupt' ? corruptDatabaseError(directory, error) : error
   }
 }
 
@@ -58,10 +58,10 @@ export async function openNodeDisk(
 export class NodeDisk extends SegmentLog {
   /** Only to be written to after `finish`. */
   readonly database: LevelDisk
-  readonly startChecks: StartChecks
+  readonly startupChecker: StartupFileChecker
   readonly #files: SegmentDirectory
-  readonly #overlayBytesMax: number
-  readonly #acknowledged: Acknowledged
+  readonly #memtableBytesMax: number
+  readonly #acknowledged: AcknowledgedPositionFile
   readonly #meter = new BatchMeter()
   readonly #timer: NodeJS.Timeout
   #closed: Promise<void> | undefined
@@ -74,35 +74,35 @@ export class NodeDisk extends SegmentLog {
     options: SegmentLogOptions
   ) {
     super({ database, files, log, freshSalt: randomInt(1, 2 ** 32) }, options)
-    this.#acknowledged = new Acknowledged(directory, this.progress)
+    this.#acknowledged = new AcknowledgedPositionFile(directory, this.progress)
     this.database = database
-    this.startChecks = new StartChecks(directory, this, log)
+    this.startupChecker = new StartupFileChecker(directory, this, log)
     this.#files = files
-    this.#overlayBytesMax = options.overlayBytesMax
+    this.#memtableBytesMax = options.memtableBytesMax
     this.#timer = setInterval(() => {
       this.tick(database.free.wasShort)
     }, TICK_MS).unref()
   }
 
   override write(operations: readonly DiskOperation[], done: DiskDone): void {
-    const measured = this.#meter.measured(operations, done)
+    const measured = this.#meter.measure(operations, done)
     super.write(operations, (error) => {
-      if (error === undefined) this.#acknowledged.note(this.progress)
+      if (error === undefined) this.#acknowledged.recordProgress(this.progress)
       measured(error)
     })
   }
 
   override clear(range: KeyRange, done: DiskDone, isAwaited?: () => boolean): void {
     const cleared: DiskDone = (error) => {
-      this.#acknowledged.cleared(this.progress)
+      this.#acknowledged.recordClear(this.progress)
       done(error)
     }
     super.clear(range, cleared, isAwaited)
   }
 
-  verifyFiles(done: (problem: string | undefined) => void): void {
+  verifyFiles(done: (error: string | undefined) => void): void {
     this.database.checkTables()
-    void this.startChecks.run().then(done)
+    void this.startupChecker.run().then(done)
   }
 
   /** All entries of a range in chunks of bounded size, for a node's start. See `loadOrReport`. @throws {DiskError} */
@@ -141,9 +141,9 @@ export class NodeDisk extends SegmentLog {
   }
 
   /** From now on, writes wait for space if the disk is full. See `LevelDisk.reopenWhenFull`. */
-  reopenWhenFull(away: (isAway: boolean) => void): void {
+  reopenWhenFull(onUnavailable: (isUnavailable: boolean) => void): void {
     this.#files.waitsForSpace = true
-    this.database.reopenWhenFull(away)
+    this.database.reopenWhenFull(onUnavailable)
   }
 
   /** From now on, a write that finds no space fails. */
@@ -154,7 +154,7 @@ export class NodeDisk extends SegmentLog {
 
   /** Whether the database is so far behind that bulk writes should wait. */
   get isBehind(): boolean {
-    return this.waitingBytes > this.#overlayBytesMax / 2 || this.database.isBehind
+    return this.waitingBytes > this.#memtableBytesMax / 2 || this.database.isBehind
   }
 
   measurement(): DiskMeasurement {
@@ -173,7 +173,7 @@ export class NodeDisk extends SegmentLog {
     await new Promise((resolve) => {
       this.finish(new DiskError('write_failed', 'the disk is closed'), resolve)
     }) // on failure, the log still has every batch
-    await this.startChecks.close()
+    await this.startupChecker.close()
     await this.#acknowledged.close()
     await this.#files.close()
     await this.database.close()

@@ -13,7 +13,7 @@ export interface OpenFile {
  * An LRU cache of open file descriptors. A descriptor is never closed while it is in use, because its number could then
  * mean another file.
  */
-export class OpenFiles {
+export class FileDescriptorCache {
   readonly #flags: number
   readonly #countMax: number
   /** By path, the least recently used first. This map is one of each file's users. */

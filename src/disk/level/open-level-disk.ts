@@ -3,19 +3,19 @@ import { assert, DecodeError, silentLogger } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
 import { START_AS_NEW_NODE, DiskError } from '../../ports/index.js'
 import type { MemoryBudgets } from '../../ports/index.js'
-import { Backlog } from './backlog.js'
-import { Ballast } from './ballast.js'
+import { CompactionBacklog } from './backlog.js'
+import { BallastFile } from './ballast.js'
 import { claimDirectory, describeHolder, writePid } from './claim.js'
 import { openWithLowPriorityCompactions } from './compaction-thread.js'
-import { damaged, describeCause, hasCode, toDiskError } from './disk-errors.js'
+import { corruptDatabaseError, describeCause, hasCode, toDiskError } from './disk-errors.js'
 import { makeDirectory, syncDirectory } from './durable-file.js'
-import { FirstLevels } from './first-levels.js'
+import { CompactionSpaceEstimator } from './first-levels.js'
 import { FreeSpaceMeter, measureSpace } from './free-space.js'
 import { LevelDisk } from './level-disk.js'
 import type { Database } from './level-entries.js'
 import { databaseDirectory, FOREIGN_FORMAT, inspectDirectory, writeFormat, writeMarker } from './marker.js'
 import { checkReplayedLogs, measureOpeningBytes } from './replayed-logs.js'
-import { TableChecks } from './table-checks.js'
+import { TableVerifier } from './table-checks.js'
 import { BALLAST_SHARE, startBytesOf, toLevelDiskOptions } from './options.js'
 import type { LevelDiskOptions } from './options.js'
 
@@ -51,7 +51,7 @@ const NOT_WRITABLE = ['EROFS', 'EACCES', 'EPERM', 'ENOENT']
 
 /** Creates the data directory if it is missing, and checks that this process may write in it. */
 async function makeWritableDirectory(directory: string): Promise<void> {
-  const refuse =
+  const reject =
     (what: string) =>
     (thrown: unknown): never => {
       if (!NOT_WRITABLE.some((code) => hasCode(thrown, code))) throw thrown
@@ -63,8 +63,8 @@ async function makeWritableDirectory(directory: string): Promise<void> {
         { cause: thrown }
       )
     }
-  await makeDirectory(directory).catch(refuse('created'))
-  await access(directory, constants.W_OK).catch(refuse('written to'))
+  await makeDirectory(directory).catch(reject('created'))
+  await access(directory, constants.W_OK).catch(reject('written to'))
 }
 
 async function openClaimed(
@@ -81,17 +81,17 @@ async function openClaimed(
       `the data directory ${directory} cannot be used: ${FOREIGN_FORMAT.unusable}. ${FOREIGN_FORMAT.advice}`
     )
   if (!hasFormat) await writeFormat(directory)
-  const ballast = await Ballast.find(directory, BALLAST_SHARE * options.reserveBytes)
+  const ballast = await BallastFile.find(directory, BALLAST_SHARE * options.reserveBytes)
   // LevelDB may start a compaction as soon as it is open. If the compaction fails for lack of space, LevelDB accepts no
   // more writes.
   const { availableBytes } = await measureSpace(directory)
   if (availableBytes < BALLAST_SHARE * options.reserveBytes)
-    await ballast.giveUpSpace(availableBytes, await measureOpeningBytes(directory))
+    await ballast.shrinkForOpen(availableBytes, await measureOpeningBytes(directory))
   await checkReplayedLogs(directory).catch((thrown: unknown) => {
-    throw thrown instanceof DecodeError ? damaged(directory, thrown) : thrown
+    throw thrown instanceof DecodeError ? corruptDatabaseError(directory, thrown) : thrown
   })
   // Tables are verified before LevelDB compacts them, which would give damaged bytes a correct checksum.
-  const tables = new TableChecks(directory, log)
+  const tables = new TableVerifier(directory, log)
   await tables.run('start')
   tables.hasCorrected = false
   // LevelDB takes no mode, so only this folder keeps its files private.
@@ -107,20 +107,20 @@ async function openClaimed(
     if (!marked && first !== undefined) await writeMarker(directory)
     await writePid(directory)
     const startBytes = startBytesOf(options)
-    const firstLevels = new FirstLevels(database, startBytes)
+    const compactionSpace = new CompactionSpaceEstimator(database, startBytes)
     const free = await FreeSpaceMeter.watch(directory, {
       reserveBytes: options.reserveBytes,
       startBytes,
       ballast,
-      firstLevels
+      compactionSpace
     })
     return new LevelDisk({
       directory,
       database,
       tables,
       free,
-      firstLevels,
-      backlog: new Backlog(database, options),
+      compactionSpace,
+      backlog: new CompactionBacklog(database, options),
       reclaimIntervalMs: options.reclaimIntervalMs,
       batchBytesMax: options.writeBufferBytes / 2,
       marked: first !== undefined,
@@ -128,7 +128,7 @@ async function openClaimed(
     })
   } catch (thrown) {
     await database.close()
-    throw hasCode(thrown, 'LEVEL_CORRUPTION') ? damaged(directory, thrown) : thrown
+    throw hasCode(thrown, 'LEVEL_CORRUPTION') ? corruptDatabaseError(directory, thrown) : thrown
   }
 }
 
@@ -164,7 +164,7 @@ async function toOpenError(directory: string, thrown: unknown): Promise<DiskErro
   // LevelDB opens only files that its CURRENT file refers to, directly or indirectly. So a missing file means that the
   // database is damaged.
   if (hasCode(thrown, 'LEVEL_CORRUPTION') || /no such file/i.test(describeCause(thrown))) {
-    return damaged(directory, thrown)
+    return corruptDatabaseError(directory, thrown)
   }
   return toDiskError(thrown, 'read_failed', `the database in ${directory} cannot be opened`)
 }

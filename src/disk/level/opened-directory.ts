@@ -1,17 +1,17 @@
-import type { Backlog } from './backlog.js'
-import type { FirstLevels } from './first-levels.js'
+import type { CompactionBacklog } from './backlog.js'
+import type { CompactionSpaceEstimator } from './first-levels.js'
 import type { FreeSpaceMeter } from './free-space.js'
 import type { Database } from './level-entries.js'
-import type { TableChecks } from './table-checks.js'
+import type { TableVerifier } from './table-checks.js'
 
 /** The results of `openLevelDisk` that other files need. */
 export interface OpenedDirectory {
   readonly directory: string
   readonly database: Database
-  readonly tables: TableChecks
+  readonly tables: TableVerifier
   readonly free: FreeSpaceMeter
-  readonly firstLevels: FirstLevels
-  readonly backlog: Backlog
+  readonly compactionSpace: CompactionSpaceEstimator
+  readonly backlog: CompactionBacklog
   readonly reclaimIntervalMs: number
   readonly batchBytesMax: number
   /**

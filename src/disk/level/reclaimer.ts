@@ -1,10 +1,10 @@
-import { doubling } from '../../base/index.js'
+import { exponentialDelays } from '../../base/index.js'
 import type { DiskUse, KeyRange } from '../../ports/index.js'
-import type { FirstLevels } from './first-levels.js'
+import type { CompactionSpaceEstimator } from './first-levels.js'
 import type { FreeSpaceMeter } from './free-space.js'
-import { GARBAGE_SHARE_MIN, withGaps, worthCompacting } from './garbage.js'
-import type { Stretch } from './garbage.js'
-import { cutAfter } from './key-cut.js'
+import { GARBAGE_SHARE_MIN, withGaps, selectRangesToCompact } from './garbage.js'
+import type { RangeUsage } from './garbage.js'
+import { findSplitKey } from './key-cut.js'
 import type { Database } from './level-entries.js'
 import type { OpenedDirectory } from './opened-directory.js'
 
@@ -51,9 +51,9 @@ const SLICE_BYTES = 32 * MEBIBYTE
  * After each slice, compacting pauses to leave the disk and the processor to clients' requests. The pause is the time
  * that the slice took, multiplied by this factor. The pause is shorter if space is short.
  */
-const REST_FACTOR = 4
+const PAUSE_FACTOR = 4
 const REST_FACTOR_SHORT = 0.5
-const REST_MS_MAX = 10_000
+const PAUSE_MS_MAX = 10_000
 
 /**
  * Frees the space of deleted and overwritten data. LevelDB compacts a range of keys when much is written to it.
@@ -61,15 +61,15 @@ const REST_MS_MAX = 10_000
  * deleted. Therefore this class regularly compares the space that each range takes with the size of the data that
  * should be in it. Ranges with a large difference are compacted in LevelDB's own thread, one slice at a time.
  */
-export class Reclaimer {
+export class SpaceReclaimer {
   readonly #database: Database
   readonly #free: FreeSpaceMeter
-  readonly #firstLevels: FirstLevels
+  readonly #compactionSpace: CompactionSpaceEstimator
   readonly #uses: () => readonly DiskUse[]
-  readonly #writeSomething: () => Promise<void>
+  readonly #writeNoop: () => Promise<void>
   #timer: NodeJS.Timeout | undefined
   #running: Promise<void> | undefined
-  #endRest: (() => void) | undefined
+  #endPause: (() => void) | undefined
   #isClosed = false
   /** `FreeSpaceMeter.spentBytes` at the last search. */
   #seenBytes = 0
@@ -80,21 +80,21 @@ export class Reclaimer {
 
   /**
    * @param uses returns the key ranges that should contain data; all other ranges should be empty
-   * @param writeSomething makes a dummy write, and resolves once it has completed. It is called before compacting while
+   * @param writeNoop makes a dummy write, and resolves once it has completed. It is called before compacting while
    * space is short. If an earlier compaction failed for lack of space, the error only shows when the next write fails.
    * The dummy write thus triggers the recovery of the database.
    */
   constructor(
-    { database, free, firstLevels, reclaimIntervalMs }: OpenedDirectory,
+    { database, free, compactionSpace, reclaimIntervalMs }: OpenedDirectory,
     uses: () => readonly DiskUse[],
-    writeSomething: () => Promise<void>
+    writeNoop: () => Promise<void>
   ) {
-    this.#writeSomething = writeSomething
+    this.#writeNoop = writeNoop
     this.#intervalMsMin = reclaimIntervalMs
     this.#intervalMs = reclaimIntervalMs
     this.#database = database
     this.#free = free
-    this.#firstLevels = firstLevels
+    this.#compactionSpace = compactionSpace
     this.#uses = uses
     this.#wait()
   }
@@ -110,7 +110,7 @@ export class Reclaimer {
   async close(): Promise<void> {
     this.#isClosed = true
     clearTimeout(this.#timer)
-    this.#endRest?.()
+    this.#endPause?.()
     await this.#running
   }
 
@@ -146,24 +146,24 @@ export class Reclaimer {
     this.#isIdle = writtenBytes <= IDLE_BYTES_MAX
     const toleratedBytes =
       writtenBytes <= QUIET_BYTES_MAX || this.#free.isShort ? TOLERATED_BYTES_QUIET : TOLERATED_BYTES_BUSY
-    const ranges = worthCompacting(await this.#measure(), toleratedBytes)
+    const ranges = selectRangesToCompact(await this.#measure(), toleratedBytes)
     if (ranges.length === 0) return
-    if (this.#free.isShort) await this.#writeSomething()
+    if (this.#free.isShort) await this.#writeNoop()
     const beforeBytes = await this.#sizeOf(ranges)
     for (const range of ranges) if (!(await this.#compact(range))) return
     const isWorthIt = (await this.#sizeOf(ranges)) < (1 - GARBAGE_SHARE_MIN / 2) * beforeBytes
     const msMax = this.#free.isShort ? SEARCH_INTERVAL_MS_MAX_SHORT : SEARCH_INTERVAL_MS_MAX
     // The limit varies, so the backoff doubles the last interval instead of counting failures.
-    this.#intervalMs = isWorthIt ? this.#intervalMsMin : doubling(this.#intervalMs, msMax)(2)
+    this.#intervalMs = isWorthIt ? this.#intervalMsMin : exponentialDelays(this.#intervalMs, msMax)(2)
   }
 
-  async #measure(): Promise<Stretch[]> {
-    const stretches: Stretch[] = []
+  async #measure(): Promise<RangeUsage[]> {
+    const usages: RangeUsage[] = []
     for (const use of withGaps(this.#uses())) {
       if (this.#isClosed) return []
-      stretches.push({ ...use, takenBytes: await this.#database.approximateSize(use.from, use.to) })
+      usages.push({ ...use, takenBytes: await this.#database.approximateSize(use.from, use.to) })
     }
-    return stretches
+    return usages
   }
 
   async #sizeOf(ranges: readonly KeyRange[]): Promise<number> {
@@ -179,22 +179,22 @@ export class Reclaimer {
    */
   async #compact({ from, to }: KeyRange): Promise<boolean> {
     for (let at = from; !this.#isClosed && Buffer.compare(at, to) < 0;) {
-      const end = await cutAfter(this.#database, { from: at, to }, SLICE_BYTES)
-      if (!(await this.#free.has(this.#firstLevels.measure().compactionBytes))) return false
+      const end = await findSplitKey(this.#database, { from: at, to }, SLICE_BYTES)
+      if (!(await this.#free.has(this.#compactionSpace.measure().compactionBytes))) return false
       const beganMs = performance.now()
       await this.#database.compactRange(at, end)
       const tookMs = performance.now() - beganMs
-      await this.#rest(Math.min(tookMs * (this.#free.isShort ? REST_FACTOR_SHORT : REST_FACTOR), REST_MS_MAX))
+      await this.#pause(Math.min(tookMs * (this.#free.isShort ? REST_FACTOR_SHORT : PAUSE_FACTOR), PAUSE_MS_MAX))
       at = end
     }
     return true
   }
 
-  async #rest(forMs: number): Promise<void> {
+  async #pause(forMs: number): Promise<void> {
     if (this.#isClosed) return
     await new Promise<void>((resolve) => {
       const timer = setTimeout(resolve, forMs)
-      this.#endRest = () => {
+      this.#endPause = () => {
         clearTimeout(timer)
         resolve()
       }

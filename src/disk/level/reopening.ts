@@ -28,15 +28,15 @@ const WAIT_MS_MAX = 5000
  * If a compaction needs more space than there is, the disk is soon full again. Recovering still helps: some writes
  * succeed after each recovery, and the deletions among them make the next compaction smaller.
  */
-export class Reopening {
+export class DatabaseReopener {
   readonly #directory: string
   readonly #database: Database
   readonly #free: FreeSpaceMeter
-  #away: ((isAway: boolean) => void) | undefined
-  #isAway = false
+  #onUnavailable: ((isUnavailable: boolean) => void) | undefined
+  #isUnavailable = false
   #waitMs = 0
   #openedMs = -Infinity
-  #isGivenUp = false
+  #hasStoppedWaiting = false
 
   constructor({ directory, database, free }: OpenedDirectory) {
     this.#directory = directory
@@ -46,41 +46,41 @@ export class Reopening {
 
   /**
    * Waits for space from now on, and replaces the listener, also in the middle of a recovery.
-   * @param away called with true before the database is closed and becomes unreadable, and with false once it can be
+   * @param onUnavailable called with true before the database is closed and becomes unreadable, and with false once it can be
    * read again
    */
-  reportTo(away: (isAway: boolean) => void): void {
-    this.#away = away
-    this.#isGivenUp = false
-    if (this.#isAway) away(true)
+  reportTo(onUnavailable: (isUnavailable: boolean) => void): void {
+    this.#onUnavailable = onUnavailable
+    this.#hasStoppedWaiting = false
+    if (this.#isUnavailable) onUnavailable(true)
   }
 
-  #report(isAway: boolean): void {
-    this.#isAway = isAway
-    this.#away?.(isAway)
+  #report(isUnavailable: boolean): void {
+    this.#isUnavailable = isUnavailable
+    this.#onUnavailable?.(isUnavailable)
   }
 
   /** Stops waiting for space. */
-  giveUp(): void {
-    this.#isGivenUp = true
+  stopWaiting(): void {
+    this.#hasStoppedWaiting = true
   }
 
   /**
    * Resolves once the database accepts writes again.
    * @param error the failure that made the recovery necessary
-   * @throws {DiskError} rethrows `error` if `giveUp` was called before there was enough space. Throws a new error if
+   * @throws {DiskError} rethrows `error` if `stopWaiting` was called before there was enough space. Throws a new error if
    * the database cannot be reopened.
    */
   async run(error: DiskError): Promise<void> {
     const isSoon = performance.now() - this.#openedMs < SOON_MS
-    if (isSoon && this.#isGivenUp) throw error
+    if (isSoon && this.#hasStoppedWaiting) throw error
     this.#waitMs = isSoon ? Math.min(this.#waitMs + WAIT_STEP_MS, WAIT_MS_MAX) : 0
     await this.#awaitSpace(error)
     this.#report(true)
     try {
       await this.#database.close()
       while (!(await this.#open())) {
-        if (this.#isGivenUp) throw error
+        if (this.#hasStoppedWaiting) throw error
         await this.#awaitSpace(error)
       }
     } finally {
@@ -98,7 +98,7 @@ export class Reopening {
       await new Promise((resolve) => {
         setTimeout(resolve, CHECK_INTERVAL_MS)
       })
-      if (this.#isGivenUp) throw error
+      if (this.#hasStoppedWaiting) throw error
     }
   }
 

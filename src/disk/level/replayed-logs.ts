@@ -2,10 +2,10 @@ import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { DecodeError } from '../../base/index.js'
 import { hasCode } from './disk-errors.js'
-import { recordsOf } from './log-file.js'
+import { parseLogRecords } from './log-file.js'
 import { fileName, readManifest } from './manifest.js'
 import { databaseDirectory } from './marker.js'
-import { readWholeFile } from './whole-file.js'
+import { readEntireFile } from './whole-file.js'
 
 /**
  * The space that LevelDB needs to open a database, in addition to the size of its logs: for a new manifest and log, and
@@ -45,11 +45,11 @@ export async function checkReplayedLogs(directory: string): Promise<void> {
   /** The sequence number of the first batch of the next log. A batch begins with that number and its size. */
   let next: bigint | undefined
   for (const name of replayed.map((number) => fileName(number, 'log'))) {
-    const file = await readWholeFile(join(database, name)).catch((error: unknown) => {
+    const file = await readEntireFile(join(database, name)).catch((error: unknown) => {
       if (!hasCode(error, 'ENOENT')) throw error
     })
     if (file === undefined) return
-    const batches = recordsOf(file)
+    const batches = parseLogRecords(file)
     const last = batches?.at(-1)
     const end = last && last.readBigUInt64LE(0) + BigInt(last.readUInt32LE(8))
     if (batches === undefined || (next !== undefined && next !== end))

@@ -8,7 +8,7 @@ import { writeFileDurably } from './durable-file.js'
 import { fileName, readManifest } from './manifest.js'
 import { databaseDirectory, inspectDirectory, writeFormat } from './marker.js'
 import { checkReplayedLogs } from './replayed-logs.js'
-import { readWholeFile } from './whole-file.js'
+import { readEntireFile } from './whole-file.js'
 
 /**
  * An error is reported only after this many failed attempts, with pauses: files change while they are read, and a
@@ -19,11 +19,11 @@ const PAUSE_MS = 200
 
 /** `NodeDisk` implements this interface. */
 interface CheckedDisk {
-  readonly database: { renewLog(): Promise<void> }
-  replayProblem(): string | undefined
+  readonly database: { rotateLog(): Promise<void> }
+  findReplayError(): string | undefined
 }
 
-const unlessMissing = (error: unknown): undefined => {
+const ignoreMissing = (error: unknown): undefined => {
   if (!hasCode(error, 'ENOENT')) throw error
 }
 
@@ -31,7 +31,7 @@ const unlessMissing = (error: unknown): undefined => {
  * Repeats the startup checks while the node runs, because a running node never reads these files again. Data that is
  * still in memory is rewritten (`DESIGN.md`, "When a file is damaged").
  */
-export class StartChecks {
+export class StartupFileChecker {
   readonly #directory: string
   readonly #disk: CheckedDisk
   readonly #log: Logger
@@ -50,7 +50,7 @@ export class StartChecks {
    * Remembers the file's current content, and restores it whenever a check finds it changed. @throws the system's error
    */
   async keep(path: string): Promise<void> {
-    this.#kept.set(path, await readWholeFile(path))
+    this.#kept.set(path, await readEntireFile(path))
   }
 
   /** Never rejects. @returns why the next start would fail, or undefined if no reason was found */
@@ -68,28 +68,28 @@ export class StartChecks {
   async #run(): Promise<string | undefined> {
     if (this.#isClosed) return undefined
     // LevelDB's log is always rotated, because a truncated log looks intact.
-    await this.#disk.database.renewLog()
-    let problem = await this.#problem()
-    for (let count = 1; problem !== undefined && count < TRY_COUNT; count++) {
+    await this.#disk.database.rotateLog()
+    let error = await this.#findError()
+    for (let count = 1; error !== undefined && count < TRY_COUNT; count++) {
       await pause(PAUSE_MS)
-      problem = await this.#problem()
+      error = await this.#findError()
     }
     // No file is restored after an error, which may mean that the directory now belongs to another node.
-    if (problem !== undefined || this.#isClosed) return problem
+    if (error !== undefined || this.#isClosed) return error
     const rewritten = (file: string): void => this.#log.warn('a damaged file is written again', { file })
     if (!(await inspectDirectory(this.#directory)).hasFormat) {
       await writeFormat(this.#directory)
       rewritten('format.json')
     }
     for (const [path, contents] of this.#kept) {
-      if ((await readWholeFile(path).catch(unlessMissing))?.equals(contents) === true) continue
+      if ((await readEntireFile(path).catch(ignoreMissing))?.equals(contents) === true) continue
       await writeFileDurably(path, contents)
       rewritten(path)
     }
     return undefined
   }
 
-  async #problem(): Promise<string | undefined> {
+  async #findError(): Promise<string | undefined> {
     const database = databaseDirectory(this.#directory)
     try {
       const manifest = await readManifest(database)
@@ -99,14 +99,14 @@ export class StartChecks {
       await checkReplayedLogs(this.#directory)
       for (const [number, sizeBytes] of manifest.tables) {
         const name = fileName(number, 'ldb')
-        if ((await stat(join(database, name)).catch(unlessMissing))?.size !== sizeBytes)
+        if ((await stat(join(database, name)).catch(ignoreMissing))?.size !== sizeBytes)
           throw new DecodeError(`${name} is missing or cut`)
       }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
       return `${database}: ${error.message}`
     }
-    return this.#isClosed ? undefined : this.#disk.replayProblem()
+    return this.#isClosed ? undefined : this.#disk.findReplayError()
   }
 
   async close(): Promise<void> {

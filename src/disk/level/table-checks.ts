@@ -5,11 +5,11 @@ import { setImmediate as nextPass, setTimeout as pause } from 'node:timers/promi
 import { DecodeError } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
 import { DiskError } from '../../ports/index.js'
-import { damaged, hasCode } from './disk-errors.js'
+import { corruptDatabaseError, hasCode } from './disk-errors.js'
 import { fileName, readManifest } from './manifest.js'
 import { databaseDirectory } from './marker.js'
 import { checkTable } from './table-file.js'
-import { readWholeFile } from './whole-file.js'
+import { readEntireFile } from './whole-file.js'
 
 /** At startup, only the newest tables are checked, up to this many bytes. That takes less than a second. */
 const START_BYTES_MAX = 256 * 1024 * 1024
@@ -23,7 +23,7 @@ const IGNORE_FILE = 'ignore-damaged-tables'
  * Verifies the checksums of LevelDB's tables, which LevelDB does not. The checksums of our records cannot replace that:
  * if a key, an index or a filter is damaged, a lookup finds no record, or an older one that is intact.
  */
-export class TableChecks {
+export class TableVerifier {
   /** Whether a table was corrected since LevelDB was opened, which may have the wrong bytes in memory. */
   hasCorrected = false
   readonly #directory: string
@@ -39,34 +39,34 @@ export class TableChecks {
 
   /**
    * Checks the tables that remain in this round, the newest first. Changes nothing but single wrong bits.
-   * @param pace `start` leaves the round unfinished if the database is large; `urgent` begins a new one
+   * @param mode `start` leaves the round unfinished if the database is large; `urgent` begins a new one
    * @throws {DiskError} `corrupt`, with the remedy
    */
-  async run(pace: 'start' | 'urgent' | 'background'): Promise<void> {
-    if (pace === 'urgent') this.#checked.clear()
+  async run(mode: 'start' | 'urgent' | 'background'): Promise<void> {
+    if (mode === 'urgent') this.#checked.clear()
     const manifest = await readManifest(databaseDirectory(this.#directory)).catch((thrown: unknown) => {
-      throw damaged(this.#directory, thrown)
+      throw corruptDatabaseError(this.#directory, thrown)
     })
-    let leftBytes = pace === 'start' ? START_BYTES_MAX : Infinity
+    let leftBytes = mode === 'start' ? START_BYTES_MAX : Infinity
     for (const [number, sizeBytes] of [...(manifest?.tables ?? [])].sort(([one], [other]) => other - one)) {
       if (this.#isClosed || (leftBytes -= sizeBytes) < 0) return
-      if (!this.#checked.has(number)) await this.#check(number, sizeBytes, pace === 'background')
+      if (!this.#checked.has(number)) await this.#check(number, sizeBytes, mode === 'background')
       this.#checked.add(number)
     }
-    if (pace !== 'start') this.#checked.clear()
+    if (mode !== 'start') this.#checked.clear()
   }
 
-  async #check(number: number, sizeBytes: number, isPaced: boolean): Promise<void> {
+  async #check(number: number, sizeBytes: number, isThrottled: boolean): Promise<void> {
     const path = join(databaseDirectory(this.#directory), fileName(number, 'ldb'))
     try {
-      const file = await readWholeFile(path)
+      const file = await readEntireFile(path)
       if (file.length !== sizeBytes) throw new DecodeError(`it has ${file.length} bytes instead of ${sizeBytes}`)
       const offsets: number[] = []
       let stepBytes = 0
       for (const blockBytes of checkTable(file, (offset) => offsets.push(offset))) {
         if ((stepBytes += blockBytes) < STEP_BYTES) continue
         stepBytes = 0
-        await (isPaced ? pause(PAUSE_MS) : nextPass())
+        await (isThrottled ? pause(PAUSE_MS) : nextPass())
         if (this.#isClosed) return
       }
       for (const offset of offsets) await this.#correct(path, file, offset)
@@ -79,7 +79,7 @@ export class TableChecks {
       if (!existsSync(ignoreFile))
         throw new DiskError(
           'corrupt',
-          `${damaged(this.#directory, new Error(reason)).message}. If it has the only replica, create the file ${ignoreFile}, start the node, and back up what can be read: keys may be missing or out of date`
+          `${corruptDatabaseError(this.#directory, new Error(reason)).message}. If it has the only replica, create the file ${ignoreFile}, start the node, and back up what can be read: keys may be missing or out of date`
         )
       this.#log.error('a table of the database is damaged, so keys may be missing or out of date', { reason })
     }

@@ -1,6 +1,6 @@
 /** The format of LevelDB's tables (https://github.com/google/leveldb/blob/main/doc/table_format.md). */
 import { DecodeError } from '../../base/index.js'
-import { crc32c, masked, wrongBitOf } from './crc32c.js'
+import { crc32c, maskCrc, findFlippedBit } from './crc32c.js'
 import { FormatReader } from './format-reader.js'
 
 const FOOTER_BYTES = 48
@@ -17,12 +17,12 @@ const SNAPPY = 1
  */
 export function* checkTable(file: Buffer, corrected: (offset: number) => void): Generator<number, void, undefined> {
   if (!file.subarray(-MAGIC.length).equals(MAGIC)) throw new DecodeError('its footer is damaged')
-  const checkedBlock = (handle: FormatReader): Buffer => {
+  const readVerifiedBlock = (handle: FormatReader): Buffer => {
     const [offset, sizeBytes] = [handle.varint(), handle.varint()]
     if (offset + sizeBytes + TRAILER_BYTES > file.length) throw new DecodeError('its footer is damaged')
     const block = file.subarray(offset, offset + sizeBytes + TRAILER_BYTES)
-    if (masked(crc32c(block.subarray(0, -4))) === block.readUInt32LE(block.length - 4)) return block
-    const bit = wrongBitOf(block)
+    if (maskCrc(crc32c(block.subarray(0, -4))) === block.readUInt32LE(block.length - 4)) return block
+    const bit = findFlippedBit(block)
     if (bit === undefined) throw new DecodeError(`the ${block.length} bytes from ${offset} on have a wrong checksum`)
     block[bit >>> 3] = (block[bit >>> 3] as number) ^ (1 << (bit & 7))
     corrected(offset + (bit >>> 3))
@@ -30,14 +30,14 @@ export function* checkTable(file: Buffer, corrected: (offset: number) => void): 
   }
   const footer = new FormatReader(file.subarray(-FOOTER_BYTES))
   // The metaindex block lists the filter block, and the index block lists the data blocks.
-  for (const index of [checkedBlock(footer), checkedBlock(footer)]) {
+  for (const index of [readVerifiedBlock(footer), readVerifiedBlock(footer)]) {
     const stored = index.subarray(0, -TRAILER_BYTES)
-    const entries = index[stored.length] === SNAPPY ? uncompressed(stored) : stored
+    const entries = index[stored.length] === SNAPPY ? decompressSnappy(stored) : stored
     const restartsBytes = 4 * (1 + entries.readUInt32LE(entries.length - 4))
     for (const reader = new FormatReader(entries.subarray(0, -restartsBytes)); reader.hasMore;) {
       const [, keyBytes, valueBytes] = [reader.varint(), reader.varint(), reader.varint()]
       reader.take(keyBytes)
-      yield checkedBlock(new FormatReader(reader.take(valueBytes))).length
+      yield readVerifiedBlock(new FormatReader(reader.take(valueBytes))).length
     }
   }
 }
@@ -46,7 +46,7 @@ export function* checkTable(file: Buffer, corrected: (offset: number) => void): 
  * Decompresses a Snappy block. Only for bytes whose checksum is correct
  * (https://github.com/google/snappy/blob/main/format_description.txt).
  */
-function uncompressed(compressed: Buffer): Buffer {
+function decompressSnappy(compressed: Buffer): Buffer {
   const reader = new FormatReader(compressed)
   const bytes = Buffer.alloc(reader.varint())
   for (let at = 0; reader.hasMore;) {

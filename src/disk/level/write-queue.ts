@@ -11,18 +11,18 @@ const JOBS_WAITING_MAX = 4096
 
 /**
  * A clear (a call of `WriteQueue.clear`) deletes a range of keys in chunks. It pauses after each chunk, unless
- * something waits for the clear to end. The pause lasts `REST_PER_CHUNK` times as long as the chunk took. Most clears
+ * something waits for the clear to end. The pause lasts `PAUSE_PER_CHUNK` times as long as the chunk took. Most clears
  * delete the data of a replica that has moved to another node. This is not urgent, and clients' requests need the disk
  * and the processor. With a higher value, the space is freed later. With a lower one, latencies rise while replicas
  * move.
  */
-const REST_PER_CHUNK = 8
+const PAUSE_PER_CHUNK = 8
 /**
  * The longest pause in ms. Without a limit, the pauses on a busy node would be long, because a chunk takes longer
  * there. Long pauses hurt, because the node cannot take on a new replica for a range of keys until it has finished
  * clearing that range.
  */
-const REST_MS_MAX = 50
+const PAUSE_MS_MAX = 50
 
 export interface WriteTarget {
   /** Resolves once the whole batch is durable. */
@@ -68,7 +68,7 @@ interface RunningClear {
  */
 export class WriteQueue {
   readonly #target: WriteTarget
-  readonly #restMsMax: number
+  readonly #pauseMsMax: number
   readonly #waiting: Array<WriteJob | ClearJob> = []
   readonly #whenIdle: Array<() => void> = []
   /**
@@ -78,17 +78,17 @@ export class WriteQueue {
   readonly #clears: RunningClear[] = []
   #busy = false
   /** While this timer runs, clears that have already begun are paused, unless something waits for one of them. */
-  #rest: NodeJS.Timeout | undefined
+  #pauseTimer: NodeJS.Timeout | undefined
   /** Whether the last step was a chunk of a clear. If so, a waiting write goes next. */
   #hasCleared = false
   /**
    * The error with which all later calls fail, once a write has failed or the queue was closed. Undefined until then.
    */
-  #refusal: DiskError | undefined
+  #rejection: DiskError | undefined
 
-  constructor(target: WriteTarget, restMsMax = REST_MS_MAX) {
+  constructor(target: WriteTarget, pauseMsMax = PAUSE_MS_MAX) {
     this.#target = target
-    this.#restMsMax = restMsMax
+    this.#pauseMsMax = pauseMsMax
   }
 
   write(operations: readonly DiskOperation[], done: DiskDone): void {
@@ -107,8 +107,8 @@ export class WriteQueue {
    * Rejects all later calls. Earlier writes are still completed, but clears are abandoned unless a write waits for
    * them. A clear may take minutes, and the node will continue it after a restart. Resolves once nothing is running.
    */
-  async close(refusal: DiskError): Promise<void> {
-    this.#refusal ??= refusal
+  async close(rejection: DiskError): Promise<void> {
+    this.#rejection ??= rejection
     if (!this.#busy && this.#clears.length === 0) return
     await new Promise<void>((resolve) => {
       this.#whenIdle.push(resolve)
@@ -117,10 +117,10 @@ export class WriteQueue {
   }
 
   #add(job: WriteJob | ClearJob): void {
-    const refusal = this.#refusal
-    if (refusal !== undefined) {
+    const rejection = this.#rejection
+    if (rejection !== undefined) {
       setImmediate(() => {
-        job.done(refusal)
+        job.done(rejection)
       })
       return
     }
@@ -141,13 +141,13 @@ export class WriteQueue {
     // cleared.
     const clear =
       blocking ??
-      (this.#refusal === undefined
+      (this.#rejection === undefined
         ? (this.#clears.find(({ hasBegun }) => !hasBegun) ??
           this.#clears.find(({ job }) => job.isAwaited()) ??
           this.#clears[0])
         : undefined)
     const isResting =
-      this.#rest !== undefined && clear?.hasBegun === true && blocking === undefined && !clear.job.isAwaited()
+      this.#pauseTimer !== undefined && clear?.hasBegun === true && blocking === undefined && !clear.job.isAwaited()
     if (head !== undefined && blocking === undefined && (clear === undefined || this.#hasCleared || isResting)) {
       this.#waiting.shift()
       this.#hasCleared = false
@@ -166,10 +166,10 @@ export class WriteQueue {
       this.#run(this.#clearChunk(clear), (over) => {
         if (over) this.#endClear(clear)
         else if (!clear.job.isAwaited())
-          this.#pause(Math.min(this.#restMsMax, REST_PER_CHUNK * (performance.now() - beganMs)))
+          this.#pause(Math.min(this.#pauseMsMax, PAUSE_PER_CHUNK * (performance.now() - beganMs)))
       })
     } else {
-      for (const { job } of this.#clears.splice(0)) job.done(this.#refusal) // only if the queue was closed
+      for (const { job } of this.#clears.splice(0)) job.done(this.#rejection) // only if the queue was closed
       for (const resolve of this.#whenIdle.splice(0)) resolve()
     }
   }
@@ -201,9 +201,9 @@ export class WriteQueue {
   }
 
   #pause(forMs: number): void {
-    clearTimeout(this.#rest)
-    this.#rest = setTimeout(() => {
-      this.#rest = undefined
+    clearTimeout(this.#pauseTimer)
+    this.#pauseTimer = setTimeout(() => {
+      this.#pauseTimer = undefined
       this.#next()
     }, forMs)
   }
@@ -214,7 +214,7 @@ export class WriteQueue {
   }
 
   #fail(error: DiskError, writing: WriteJob | undefined): void {
-    this.#refusal = error
+    this.#rejection = error
     const failed: Array<WriteJob | ClearJob> = [
       ...this.#clears.splice(0).map(({ job }) => job),
       ...(writing === undefined ? [] : [writing]),

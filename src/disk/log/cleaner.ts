@@ -5,12 +5,12 @@ import type { Damage, Disk, DiskDone, DiskEntry, RangeRead, SegmentFiles } from 
 import { decodeReferrers, referrersRange, segmentOfList } from './checkpoint-records.js'
 import type { Referrer } from './checkpoint-records.js'
 import { attempt } from './errors.js'
-import { Loader } from './loader.js'
+import { ValueLoader } from './loader.js'
 import type { SegmentLogOptions } from './options.js'
 import type { RecordBuilder } from './record-builder.js'
-import { isExtent, piecesOf, sizeOf } from './reference.js'
-import type { Extent, Piece } from './reference.js'
-import { storedValue } from './read-view.js'
+import { isExtent, decodeChunks, sizeOf } from './reference.js'
+import type { Extent, Chunk } from './reference.js'
+import { getStoredValue } from './read-view.js'
 import type { LogWriter } from './writer.js'
 
 /**
@@ -59,10 +59,10 @@ const MOVE_TICKS_MAX = 3
 const NO_LIMIT = 2 ** 30
 
 interface Reference extends DiskEntry {
-  readonly pieces: readonly Piece[]
+  readonly chunks: readonly Chunk[]
 }
 
-interface Emptying {
+interface CleaningJob {
   readonly segment: number
   readonly lists: readonly DiskEntry[]
   /** The keys that have not been looked up yet. One that was written several times is listed as often. */
@@ -82,13 +82,13 @@ const listsRead = (first: number, last: number, countMax: number): RangeRead => 
   countMax,
   bytesMax: NO_LIMIT
 })
-const isIn = (segment: number, piece: Piece): piece is Extent => isExtent(piece) && piece.segment === segment
+const isIn = (segment: number, chunk: Chunk): chunk is Extent => isExtent(chunk) && chunk.segment === segment
 
 /**
  * Garbage-collects the log. Visits the segments in rounds, estimates the live share of each, and empties mostly dead
  * ones by appending their live values to the log again.
  */
-export class Cleaner {
+export class SegmentCleaner {
   readonly #writer: LogWriter
   readonly #database: Disk
   /**
@@ -164,7 +164,7 @@ export class Cleaner {
     this.#allow(SURVEYS.tick[this.#mode])
   }
 
-  checkpointed(): void {
+  onCheckpoint(): void {
     const newCount = Math.floor(this.#writer.appendedBytes / this.#options.segmentBytes) - this.#filledCount
     if (newCount === 0) return
     this.#filledCount += newCount
@@ -202,7 +202,7 @@ export class Cleaner {
    * look dead without its lists.
    */
   #survey(segment: number, hasFile = true): void {
-    const { segments, overlay } = this.#writer
+    const { segments, memtable } = this.#writer
     const { checkpoint } = segments
     this.#isWorking = true
     const reads = [listsRead(segment, segment, segments.isSettled(segment, checkpoint) ? NO_LIMIT : 1)]
@@ -211,7 +211,7 @@ export class Cleaner {
       this.#continue(segment, () => {
         if (found instanceof DiskError) throw found
         const [lists = [], [orphan] = []] = found.map(({ entries }) => entries)
-        if (orphan !== undefined && overlay.get(orphan.key) === undefined) {
+        if (orphan !== undefined && memtable.get(orphan.key) === undefined) {
           this.#round.push(segment)
           this.#survey(segmentOfList(orphan.key), false)
           return true
@@ -316,27 +316,27 @@ export class Cleaner {
   /** Earlier values of a key are dead, even if its present one is in the same segment. @throws {DiskError} */
   #isLive(segment: number, { key, offset }: Referrer): boolean {
     return (
-      this.#referenceInto(segment, key)?.pieces.some((piece) => isIn(segment, piece) && piece.offset === offset) ===
+      this.#referenceInto(segment, key)?.chunks.some((chunk) => isIn(segment, chunk) && chunk.offset === offset) ===
       true
     )
   }
 
   /** A key's reference, if it has bytes in the segment. @throws {DiskError} */
   #referenceInto(segment: number, key: Uint8Array): Reference | undefined {
-    const value = storedValue(this.#writer.overlay, this.#lookups, key)
+    const value = getStoredValue(this.#writer.memtable, this.#lookups, key)
     if (value === undefined) return undefined
-    const pieces = piecesOf({ key, value })
-    return pieces.some((piece) => isIn(segment, piece)) ? { key, value, pieces } : undefined
+    const chunks = decodeChunks({ key, value })
+    return chunks.some((chunk) => isIn(segment, chunk)) ? { key, value, chunks } : undefined
   }
 
   /**
    * Reads and moves the next live values: as many bytes as other writes have appended since the last step.
    * @throws {DiskError}
    */
-  #step(emptying: Emptying): boolean {
+  #step(emptying: CleaningJob): boolean {
     const { segment, keys } = emptying
     const { appendedBytes } = this.#writer
-    const loader = new Loader(this.#files)
+    const loader = new ValueLoader(this.#files)
     const moves: Reference[] = []
     let leftBytes = Math.max(this.#options.moveBytes, appendedBytes - emptying.appendedBytes)
     const filledShare = (appendedBytes - emptying.appendedBytes) / this.#options.segmentBytes
@@ -351,9 +351,9 @@ export class Cleaner {
       moving.add(keyText(live.key))
       moves.push({
         ...live,
-        pieces: live.pieces.map((piece) => (isIn(segment, piece) ? loader.joined(live, [piece]) : piece))
+        chunks: live.chunks.map((chunk) => (isIn(segment, chunk) ? loader.concatenate(live, [chunk]) : chunk))
       })
-      leftBytes -= sizeOf(live.pieces)
+      leftBytes -= sizeOf(live.chunks)
     }
     if (moves.length > 0 && this.#move !== undefined) return false
     emptying.hasMoved ||= moves.length > 0
@@ -364,7 +364,7 @@ export class Cleaner {
         return isMoved === true && (keys.length > 0 ? this.#step(emptying) : this.#release(emptying))
       })
     }
-    loader.later((error) => {
+    loader.loadAsync((error) => {
       const damaged = error === undefined ? [...loader.damaged.values()] : []
       if (damaged.length > 0) this.#damaged(damaged)
       emptying.damage ??= damaged[0]?.reason
@@ -407,8 +407,8 @@ export class Cleaner {
    */
   #addMoves(record: RecordBuilder, segment: number, moves: readonly Reference[]): boolean {
     if (moves.some(({ key }) => this.#writer.isClearing(key))) return false
-    for (const { key, pieces } of moves)
-      if (this.#referenceInto(segment, key) !== undefined) record.addReference(key, pieces)
+    for (const { key, chunks } of moves)
+      if (this.#referenceInto(segment, key) !== undefined) record.addReference(key, chunks)
     return true
   }
 
@@ -416,10 +416,10 @@ export class Cleaner {
    * Releases an emptied segment. Writes nothing, so it also works on a full disk. The next checkpoint deletes the
    * referrer lists. @throws {DiskError}
    */
-  #release({ segment, lists, hasMoved, damage }: Emptying): true {
+  #release({ segment, lists, hasMoved, damage }: CleaningJob): true {
     if (damage !== undefined) throw new DiskError('corrupt', damage)
-    const { segments, overlay } = this.#writer
-    overlay.add(lists.map(({ key }) => ({ kind: 'delete', key })))
+    const { segments, memtable } = this.#writer
+    memtable.add(lists.map(({ key }) => ({ kind: 'delete', key })))
     segments.emptying = undefined
     segments.release(segment)
     this.#reported.delete(segment)

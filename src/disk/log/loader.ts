@@ -2,8 +2,8 @@ import { crc32, describeKey } from '../../core/disk-format/index.js'
 import { DamageError, DiskError } from '../../ports/index.js'
 import type { Damage, DiskDone, DiskEntry, RangeEntry, SegmentFiles, SegmentRead } from '../../ports/index.js'
 import { attempt } from './errors.js'
-import { damageOf, isExtent, isReference, piecesOf, sizeOf } from './reference.js'
-import type { Piece } from './reference.js'
+import { describeDamage, isExtent, isReference, decodeChunks, sizeOf } from './reference.js'
+import type { Chunk } from './reference.js'
 
 const EMPTY = new Uint8Array(0)
 
@@ -15,8 +15,8 @@ interface ExtentRead extends SegmentRead {
 
 const isLoaded = ({ into, crc }: ExtentRead): boolean => crc32(into) === crc
 
-/** Reads values from segments. The buffers that it hands out are valid after `now` or `later`, unless `damaged`. */
-export class Loader {
+/** Reads values from segments. The buffers that it hands out are valid after `loadSync` or `loadAsync`, unless `damaged`. */
+export class ValueLoader {
   /** The values that could not be loaded, keyed by the identity of their key buffers. */
   readonly damaged = new Map<Uint8Array, Damage>()
   readonly #files: SegmentFiles
@@ -33,27 +33,27 @@ export class Loader {
   /** The entry with its value in place of a reference. */
   entry(stored: RangeEntry): RangeEntry {
     if (stored.isHead === true || !isReference(stored.value)) return stored
-    const pieces = attempt(() => piecesOf(stored))
-    if (!(pieces instanceof DiskError)) return { key: stored.key, value: this.joined(stored, pieces) }
-    this.damaged.set(stored.key, damageOf(stored, pieces.message))
+    const chunks = attempt(() => decodeChunks(stored))
+    if (!(chunks instanceof DiskError)) return { key: stored.key, value: this.concatenate(stored, chunks) }
+    this.damaged.set(stored.key, describeDamage(stored, chunks.message))
     return stored
   }
 
-  /** Returns one buffer for the concatenated chunks. @param pieces a subset of the chunks of `stored` */
-  joined(stored: DiskEntry, pieces: readonly Piece[]): Uint8Array {
-    const value = Buffer.allocUnsafe(sizeOf(pieces))
+  /** Returns one buffer for the concatenated chunks. @param chunks a subset of the chunks of `stored` */
+  concatenate(stored: DiskEntry, chunks: readonly Chunk[]): Uint8Array {
+    const value = Buffer.allocUnsafe(sizeOf(chunks))
     let at = 0
-    for (const piece of pieces) {
-      if (isExtent(piece))
+    for (const chunk of chunks) {
+      if (isExtent(chunk))
         this.#reads.push({
           stored,
-          segment: piece.segment,
-          offset: piece.offset,
-          crc: piece.crc,
-          into: value.subarray(at, at + piece.length)
+          segment: chunk.segment,
+          offset: chunk.offset,
+          crc: chunk.crc,
+          into: value.subarray(at, at + chunk.length)
         })
-      else value.set(piece, at)
-      at += piece.length
+      else value.set(chunk, at)
+      at += chunk.length
     }
     return value
   }
@@ -62,7 +62,7 @@ export class Loader {
    * Executes the queued reads synchronously. @throws {DiskError} a `DamageError` if the files work, but a value cannot
    * be read
    */
-  now(): void {
+  loadSync(): void {
     for (const read of this.#reads) {
       const error = attempt(() => {
         this.#files.read(read)
@@ -74,7 +74,7 @@ export class Loader {
   }
 
   /** Executes the queued reads asynchronously. Damaged values are recorded in `damaged` and do not fail the call. */
-  later(done: DiskDone): void {
+  loadAsync(done: DiskDone): void {
     this.#files.readLater(this.#reads, (error) => {
       if (error?.code === 'corrupt') {
         this.#readEach(this.#reads.filter((read) => !isLoaded(read)).values(), done)
@@ -102,11 +102,11 @@ export class Loader {
     const reason =
       error?.message ??
       `${this.#files.nameOf(segment)} is damaged in the ${into.length} bytes from ${offset} on, which belong to ${describeKey(stored.key)}`
-    this.damaged.set(stored.key, damageOf(stored, reason))
+    this.damaged.set(stored.key, describeDamage(stored, reason))
   }
 
-  /** After `later`: the results of `entry`, with the damaged ones marked. @throws {DamageError} unless `givesDamage` */
-  checked(entries: readonly RangeEntry[], givesDamage = false): readonly RangeEntry[] {
+  /** After `loadAsync`: the results of `entry`, with the damaged ones marked. @throws {DamageError} unless `givesDamage` */
+  markDamaged(entries: readonly RangeEntry[], givesDamage = false): readonly RangeEntry[] {
     if (this.damaged.size === 0) return entries
     return entries.map((entry) => {
       const damage = this.damaged.get(entry.key)

@@ -4,8 +4,8 @@ import type { Damage, Disk, DiskEntry, KeyRange, SegmentFiles } from '../../port
 import { decodeReferrers, readLength, referrersRange, segmentOfList } from './checkpoint-records.js'
 import { attempt } from './errors.js'
 import { divideAfter } from './range-reads.js'
-import { damageOf, isExtent, piecesOf } from './reference.js'
-import { storedValue } from './read-view.js'
+import { describeDamage, isExtent, decodeChunks } from './reference.js'
+import { getStoredValue } from './read-view.js'
 import type { LogWriter } from './writer.js'
 
 /** Most gaps between the files' numbers have no lists, so this many are looked at together. */
@@ -23,7 +23,7 @@ interface Suspect extends KeyRange {
  * Finds the keys whose values are in files that are missing or too short. A gap in the files' numbers does not show
  * that there are any, and neither does a list without a file: a crash leaves those of segments that were just emptied.
  */
-export class LostValues {
+export class LostValueFinder {
   readonly #writer: LogWriter
   readonly #database: Disk
   readonly #files: SegmentFiles
@@ -93,15 +93,15 @@ export class LostValues {
     const file = this.#files.nameOf(segment)
     const reason = `${file} ${sizeBytes === undefined ? 'is missing' : 'has lost its end'}`
     const found = keys.splice(0, LOOKUPS).flatMap((key) => {
-      const value = storedValue(this.#writer.overlay, this.#database, key)
+      const value = getStoredValue(this.#writer.memtable, this.#database, key)
       if (value === undefined) return []
-      const pieces = attempt(() => piecesOf({ key, value }))
+      const chunks = attempt(() => decodeChunks({ key, value }))
       const isLost =
-        pieces instanceof DiskError ||
-        pieces.some(
+        chunks instanceof DiskError ||
+        chunks.some(
           (each) => isExtent(each) && each.segment === segment && each.offset + each.length > (sizeBytes ?? 0)
         )
-      return isLost ? [damageOf({ key, value }, reason)] : []
+      return isLost ? [describeDamage({ key, value }, reason)] : []
     })
     if (keys.length === 0) this.#list = undefined
     if (found.length > 0 && !this.#logged.has(segment)) {

@@ -28,7 +28,7 @@ export interface SegmentLogOptions {
    */
   readonly bulkCountMin: number
   /** Writes stall once the memtable holds this many bytes. A higher value absorbs longer stalls of the database. */
-  readonly overlayBytesMax: number
+  readonly memtableBytesMax: number
   /** Writes stall while a restart would have to replay this many segments. */
   readonly replayedSegmentsMax: number
   /** How many emptied segments are kept to be recycled. */
@@ -52,14 +52,14 @@ export interface SegmentLogOptions {
  * @param batchBytesMax the database's `Disk.batchBytesMax`
  */
 export function segmentLogOptions(capacityBytes: number, batchBytesMax: number): SegmentLogOptions {
-  const overlayBytesMax = Math.min(4 * MIB, batchBytesMax)
+  const memtableBytesMax = Math.min(4 * MIB, batchBytesMax)
   return {
     segmentBytes: Math.min(8 * MIB, Math.max(MIB / 2, Math.floor(capacityBytes / 512))),
     largeValueBytes: LARGE_VALUE_BYTES,
     extentBytesMin: 256,
-    checkpointBytes: Math.min(128 * KIB, overlayBytesMax / 2),
+    checkpointBytes: Math.min(128 * KIB, memtableBytesMax / 2),
     bulkCountMin: 512,
-    overlayBytesMax,
+    memtableBytesMax,
     replayedSegmentsMax: 16,
     spareCountMax: 4,
     youngCount: Math.min(32, Math.max(8, Math.floor(capacityBytes / (2 * GIB)))),

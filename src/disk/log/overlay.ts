@@ -1,4 +1,4 @@
-import { keyText, lastingBytes } from '../../base/index.js'
+import { keyText, toLongLivedBytes } from '../../base/index.js'
 import type { DiskEntry, DiskOperation, KeyRange } from '../../ports/index.js'
 import { isOwnKey } from './checkpoint-records.js'
 import { decodeOperations, encodeOperations } from './record.js'
@@ -16,7 +16,7 @@ type KeptRecord = Uint8Array | readonly DiskOperation[]
  * keep. The index holds only their positions, because every table that a `Map` has outgrown keeps its contents alive
  * (`docs/internals/measurements.md`, "Young-generation survivors").
  */
-class Layer {
+class MemtableLayer {
   /** The records that no reader has needed yet. */
   readonly #records: KeptRecord[] = []
   /**
@@ -105,10 +105,10 @@ const operationsOf = (record: KeptRecord): readonly DiskOperation[] =>
   record instanceof Uint8Array ? decodeOperations(record) : record
 
 /** The changes that are durable in the log, but may not be in the database yet: the newest one of each key. */
-export class Overlay {
-  #waiting = new Layer()
+export class Memtable {
+  #waiting = new MemtableLayer()
   /** The changes of the checkpoint that is being written. */
-  #taken = new Layer()
+  #taken = new MemtableLayer()
   #waitingBytes = 0
   readonly #bulkCountMin: number
 
@@ -122,7 +122,7 @@ export class Overlay {
   }
 
   add(operations: readonly DiskOperation[], encoded = encodeOperations(operations)): void {
-    this.#waiting.add(operations.length >= this.#bulkCountMin ? operations : lastingBytes(encoded))
+    this.#waiting.add(operations.length >= this.#bulkCountMin ? operations : toLongLivedBytes(encoded))
     for (const operation of operations) {
       this.#waitingBytes +=
         CHANGE_OVERHEAD_BYTES + operation.key.length + (operation.kind === 'put' ? operation.value.length : 0)
@@ -137,7 +137,7 @@ export class Overlay {
   /** The changes for a checkpoint. They can be read here until `release`. */
   take(): DiskOperation[] {
     const taken = (this.#taken = this.#waiting)
-    this.#waiting = new Layer()
+    this.#waiting = new MemtableLayer()
     this.#waitingBytes = 0
     return taken.changes
   }
@@ -147,15 +147,15 @@ export class Overlay {
   }
 
   /** @param range only these keys will be read; default: all */
-  freeze(range?: KeyRange): FrozenOverlay {
+  freeze(range?: KeyRange): FrozenMemtable {
     const changes = new Map<string, DiskOperation>()
     for (const layer of [this.#taken, this.#waiting]) layer.copyTo(changes, range)
-    return new FrozenOverlay(changes)
+    return new FrozenMemtable(changes)
   }
 }
 
 /** An immutable snapshot of the memtable. */
-export class FrozenOverlay {
+export class FrozenMemtable {
   readonly #changes: ReadonlyMap<string, DiskOperation>
   #order: string[] | undefined
 
@@ -180,7 +180,7 @@ export class FrozenOverlay {
    * Merges the memtable's changes into the stored entries of a range.
    * @param stored all that the database has in it, in ascending order, or with `reverse` descending
    */
-  layOver(stored: readonly DiskEntry[], range: KeyRange, reverse = false): DiskEntry[] {
+  mergeWith(stored: readonly DiskEntry[], range: KeyRange, reverse = false): DiskEntry[] {
     const changes = this.within(range)
     const merged: DiskEntry[] = []
     let at = 0

@@ -1,7 +1,7 @@
 import { DiskError, RANGE_READS_BYTES_MAX } from '../../ports/index.js'
 import type { KeyRange, RangeEntry, RangeRead, RangeResult } from '../../ports/index.js'
 import { attempt } from './errors.js'
-import type { FrozenOverlay } from './overlay.js'
+import type { FrozenMemtable } from './overlay.js'
 import { headOf, loadedSizeOf } from './reference.js'
 
 export type RangesDone = (outcome: readonly RangeResult[] | DiskError) => void
@@ -21,17 +21,17 @@ export function divideAfter({ from, to }: KeyRange, last: Uint8Array, reverse = 
 }
 
 /** One read in progress. It needs another round if the memtable has deleted what the database found. */
-class Progress {
+class MergedRangeRead {
   readonly entries: RangeEntry[] = []
   sizeBytes = 0
   state: 'new' | 'begun' | 'limited' | 'exhausted' = 'new'
   readonly #read: RangeRead
-  readonly #overlay: FrozenOverlay
+  readonly #memtable: FrozenMemtable
   #rest: KeyRange
 
-  constructor(read: RangeRead, overlay: FrozenOverlay) {
+  constructor(read: RangeRead, memtable: FrozenMemtable) {
     this.#read = this.#rest = read
-    this.#overlay = overlay
+    this.#memtable = memtable
   }
 
   get next(): RangeRead {
@@ -43,7 +43,7 @@ class Progress {
       to,
       reverse,
       bytesMax,
-      countMax: countMax - this.entries.length + this.#overlay.within(this.#rest).length
+      countMax: countMax - this.entries.length + this.#memtable.within(this.#rest).length
     }
   }
 
@@ -57,7 +57,7 @@ class Progress {
       ;[covered, this.#rest] = divideAfter(covered, last.key, reverse)
     }
     this.state = isExhausted ? 'exhausted' : 'begun'
-    for (const stored of this.#overlay.layOver(entries, covered, reverse)) {
+    for (const stored of this.#memtable.mergeWith(entries, covered, reverse)) {
       const head = this.#read.headsSuffice === true ? headOf(stored) : undefined
       const entry: RangeEntry =
         head === undefined ? stored : { key: stored.key, value: head.head, isHead: true, restBytes: head.restBytes }
@@ -76,15 +76,15 @@ class Progress {
  */
 export function readMerged(
   reads: readonly RangeRead[],
-  overlay: FrozenOverlay,
+  memtable: FrozenMemtable,
   readDatabase: (reads: readonly RangeRead[], done: RangesDone) => void,
   done: RangesDone
 ): void {
-  const all = reads.map((read) => new Progress(read, overlay))
+  const all = reads.map((read) => new MergedRangeRead(read, memtable))
   let totalBytes = 0
-  const isOpen = ({ state }: Progress): boolean =>
+  const isOpen = ({ state }: MergedRangeRead): boolean =>
     state === 'begun' || (state === 'new' && totalBytes < RANGE_READS_BYTES_MAX)
-  const take = (open: readonly Progress[], results: readonly RangeResult[]): Progress[] => {
+  const take = (open: readonly MergedRangeRead[], results: readonly RangeResult[]): MergedRangeRead[] => {
     for (const [at, progress] of open.entries()) {
       const beforeBytes = progress.sizeBytes
       if (isOpen(progress)) progress.take(results[at] as RangeResult)
@@ -92,7 +92,7 @@ export function readMerged(
     }
     return open.filter(isOpen)
   }
-  const round = (open: readonly Progress[]): void => {
+  const round = (open: readonly MergedRangeRead[]): void => {
     readDatabase(
       open.map(({ next }) => next),
       (results) => {

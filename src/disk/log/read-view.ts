@@ -10,33 +10,33 @@ import type {
   SegmentFiles
 } from '../../ports/index.js'
 import { attempt } from './errors.js'
-import { Loader } from './loader.js'
-import type { FrozenOverlay } from './overlay.js'
+import { ValueLoader } from './loader.js'
+import type { FrozenMemtable } from './overlay.js'
 import { divideAfter, readMerged } from './range-reads.js'
 import type { RangesDone } from './range-reads.js'
 import { isReference, loadedSizeOf } from './reference.js'
 
 /** Looks up a key's stored form: its value or a reference. @throws {DiskError} */
-export function storedValue(
-  overlay: Pick<FrozenOverlay, 'get'>,
+export function getStoredValue(
+  memtable: Pick<FrozenMemtable, 'get'>,
   database: Pick<Disk, 'get'>,
   key: Uint8Array
 ): Uint8Array | undefined {
-  const change = overlay.get(key)
+  const change = memtable.get(key)
   if (change === undefined) return database.get(key)
   return change.kind === 'put' ? change.value : undefined
 }
 
 /** Resolves a stored form to its value. Blocks while a reference is loaded. @throws {DiskError} */
-export function loadedValue(
+export function loadValue(
   files: SegmentFiles,
   key: Uint8Array,
   stored: Uint8Array | undefined
 ): Uint8Array | undefined {
   if (stored === undefined || !isReference(stored)) return stored
-  const loader = new Loader(files)
+  const loader = new ValueLoader(files)
   const { value } = loader.entry({ key, value: stored })
-  loader.now()
+  loader.loadSync()
   return value
 }
 
@@ -44,16 +44,16 @@ export function loadedValue(
 export class LogReadView implements ReadView {
   readonly #database: Disk
   readonly #files: SegmentFiles
-  readonly #overlay: FrozenOverlay
+  readonly #memtable: FrozenMemtable
   readonly #readView: ReadView
   /** Undefined once the read view is closed. */
   #releaseSegments: (() => void) | undefined
 
   /** @throws {DiskError} */
-  constructor(database: Disk, files: SegmentFiles, overlay: FrozenOverlay, segments: { hold(): () => void }) {
+  constructor(database: Disk, files: SegmentFiles, memtable: FrozenMemtable, segments: { hold(): () => void }) {
     this.#database = database
     this.#files = files
-    this.#overlay = overlay
+    this.#memtable = memtable
     this.#readView = database.readView()
     this.#releaseSegments = segments.hold()
   }
@@ -64,7 +64,7 @@ export class LogReadView implements ReadView {
 
   get(key: Uint8Array): Uint8Array | undefined {
     if (this.#closed !== undefined) throw this.#closed
-    return loadedValue(this.#files, key, storedValue(this.#overlay, this.#readView, key))
+    return loadValue(this.#files, key, getStoredValue(this.#memtable, this.#readView, key))
   }
 
   async *range(
@@ -74,7 +74,7 @@ export class LogReadView implements ReadView {
   ): AsyncGenerator<readonly RangeEntry[], void, undefined> {
     for await (const stored of this.storedRange(range, chunkBytes)) {
       for (let at = 0; at < stored.length;) {
-        const loader = new Loader(this.#files)
+        const loader = new ValueLoader(this.#files)
         const chunk: DiskEntry[] = []
         for (let sizeBytes = 0; at < stored.length && sizeBytes <= chunkBytes; at++) {
           sizeBytes += loadedSizeOf(stored[at] as DiskEntry)
@@ -84,7 +84,7 @@ export class LogReadView implements ReadView {
           this.#load(loader, resolve)
         })
         if (error !== undefined) throw error
-        yield loader.checked(chunk, givesDamage)
+        yield loader.markDamaged(chunk, givesDamage)
       }
     }
   }
@@ -96,29 +96,29 @@ export class LogReadView implements ReadView {
     for await (const entries of this.#readView.range(range, chunkBytes)) {
       const [covered, after] = divideAfter(rest, (entries.at(-1) as DiskEntry).key)
       rest = after
-      yield this.#overlay.layOver(entries, covered)
+      yield this.#memtable.mergeWith(entries, covered)
     }
-    yield this.#overlay.layOver([], rest)
+    yield this.#memtable.mergeWith([], rest)
   }
 
   /** For `Disk.readRanges`. */
   readRanges(reads: readonly RangeRead[], done: RangesDone): void {
     readMerged(
       reads,
-      this.#overlay,
-      (next, answer) => {
-        this.#database.readRanges(next, answer, this.#readView)
+      this.#memtable,
+      (next, callback) => {
+        this.#database.readRanges(next, callback, this.#readView)
       },
       (stored) => {
         if (stored instanceof DiskError) return done(stored)
-        const loader = new Loader(this.#files)
+        const loader = new ValueLoader(this.#files)
         const loaded = stored.map(({ entries }) => entries.map((entry) => loader.entry(entry)))
         this.#load(loader, (error) => {
           done(
             error ??
               attempt(() =>
                 stored.map(({ isExhausted }, at) => ({
-                  entries: loader.checked(loaded[at] as RangeEntry[], reads[at]?.givesDamage),
+                  entries: loader.markDamaged(loaded[at] as RangeEntry[], reads[at]?.givesDamage),
                   isExhausted
                 }))
               )
@@ -131,10 +131,10 @@ export class LogReadView implements ReadView {
   /**
    * Once the read view is closed, its segments may be recycled. What is read there then must not be taken for damage.
    */
-  #load(loader: Loader, done: DiskDone): void {
+  #load(loader: ValueLoader, done: DiskDone): void {
     if (loader.isEmpty) done(this.#closed)
     else
-      loader.later((error) => {
+      loader.loadAsync((error) => {
         done(this.#closed ?? error)
       })
   }

@@ -1,11 +1,11 @@
 import { crc32OfPart, isDataKey, KEY_PREFIX } from '../../core/disk-format/index.js'
-import { PutOfParts } from '../../ports/index.js'
+import { MultipartPut } from '../../ports/index.js'
 import type { DiskOperation } from '../../ports/index.js'
 import type { SegmentLogOptions } from './options.js'
 import { HEADER_BYTES } from './record.js'
 import { encodeReference, isExtent, isReference } from './reference.js'
-import type { Extent, Piece, Position } from './reference.js'
-import type { Segments } from './segments.js'
+import type { Extent, Chunk, Position } from './reference.js'
+import type { SegmentManager } from './segments.js'
 
 /**
  * A client's large value comes in parts, so that the database keeps its head. A slightly smaller one comes in one
@@ -15,7 +15,7 @@ import type { Segments } from './segments.js'
 const VALUE_HEAD_BYTES_MAX = 20
 
 /** Remembers where large parts of Raft log records were written, for as long as their memory lives. */
-export class WrittenMemory {
+export class WrittenBufferIndex {
   readonly #places = new WeakMap<ArrayBufferLike, Array<Position & { readonly start: number; readonly end: number }>>()
 
   add({ buffer, byteOffset, length }: Uint8Array, { segment, offset }: Position): void {
@@ -38,14 +38,14 @@ export class WrittenMemory {
 export class RecordBuilder {
   readonly extents: Uint8Array[] = []
   readonly operations: DiskOperation[] = []
-  readonly #segments: Segments
-  readonly #written: WrittenMemory
+  readonly #segments: SegmentManager
+  readonly #written: WrittenBufferIndex
   readonly #options: SegmentLogOptions
   /** The offset at which the next extent is written. */
   #offset: number
 
   /** Begins the record that will be written at `segments.end`. */
-  constructor(segments: Segments, written: WrittenMemory, options: SegmentLogOptions) {
+  constructor(segments: SegmentManager, written: WrittenBufferIndex, options: SegmentLogOptions) {
     this.#segments = segments
     this.#written = written
     this.#options = options
@@ -53,7 +53,7 @@ export class RecordBuilder {
   }
 
   add(operation: DiskOperation): void {
-    if (operation instanceof PutOfParts) this.addReference(operation.key, operation.parts)
+    if (operation instanceof MultipartPut) this.addReference(operation.key, operation.parts)
     else if (operation.kind === 'put' && this.#staysInSegment(operation.key, operation.value))
       this.addReference(operation.key, [operation.value])
     else this.operations.push(operation)
@@ -66,11 +66,11 @@ export class RecordBuilder {
     return value.length >= bytesMin || isReference(value)
   }
 
-  addReference(key: Uint8Array, pieces: readonly Piece[]): void {
-    const placed = pieces.map((piece) =>
-      isExtent(piece) || piece.length < this.#options.extentBytesMin ? piece : this.#place(key, piece)
+  addReference(key: Uint8Array, chunks: readonly Chunk[]): void {
+    const placed = chunks.map((chunk) =>
+      isExtent(chunk) || chunk.length < this.#options.extentBytesMin ? chunk : this.#place(key, chunk)
     )
-    for (const piece of placed) if (isExtent(piece)) this.#segments.referTo(piece.segment)
+    for (const chunk of placed) if (isExtent(chunk)) this.#segments.referTo(chunk.segment)
     this.operations.push({ kind: 'put', key, value: encodeReference(key, placed) })
   }
 

@@ -20,10 +20,10 @@ export interface Extent extends Position {
 }
 
 /** A part of a value: its bytes, or where they are. */
-export type Piece = Uint8Array | Extent
+export type Chunk = Uint8Array | Extent
 
-export const isExtent = (piece: Piece): piece is Extent => !(piece instanceof Uint8Array)
-export const sizeOf = (pieces: readonly Piece[]): number => pieces.reduce((sum, { length }) => sum + length, 0)
+export const isExtent = (chunk: Chunk): chunk is Extent => !(chunk instanceof Uint8Array)
+export const sizeOf = (chunks: readonly Chunk[]): number => chunks.reduce((sum, { length }) => sum + length, 0)
 
 /**
  * A reference is checksum(4), `MARK`, then the chunks. Other records have a format byte or a protobuf tag after their
@@ -35,57 +35,57 @@ const MARK_AT = 4
 
 export const isReference = (stored: Uint8Array): boolean => stored.length > MARK_AT && stored[MARK_AT] === MARK
 
-export const encodeReference = (key: Uint8Array, pieces: readonly Piece[]): Buffer =>
+export const encodeReference = (key: Uint8Array, chunks: readonly Chunk[]): Buffer =>
   encodeWithChecksum(key, (writer) => {
     writer.varint(MARK)
-    for (const piece of pieces) {
-      if (isExtent(piece)) writer.uint(2, piece.segment).varint(piece.offset).varint(piece.length).varint(piece.crc)
-      else writer.bytes(1, piece)
+    for (const chunk of chunks) {
+      if (isExtent(chunk)) writer.uint(2, chunk.segment).varint(chunk.offset).varint(chunk.length).varint(chunk.crc)
+      else writer.bytes(1, chunk)
     }
   })
 
 /** Decodes a stored value into chunks, whether it is a reference or not. @throws {DiskError} */
-export function piecesOf({ key, value }: DiskEntry): Piece[] {
+export function decodeChunks({ key, value }: DiskEntry): Chunk[] {
   if (!isReference(value)) return [value]
-  return decodeOrCorrupt(() => decodeWithChecksum(key, value, readPieces))
+  return decodeOrCorrupt(() => decodeWithChecksum(key, value, readChunks))
 }
 
 /** The extents of a reference that was just encoded, or is in a verified record. Skips its own checksum. */
 export const trustedExtentsOf = (reference: Uint8Array): Extent[] =>
-  readPieces(new Reader(reference.subarray(MARK_AT))).filter(isExtent)
+  readChunks(new Reader(reference.subarray(MARK_AT))).filter(isExtent)
 
-function readPieces(reader: Reader): Piece[] {
-  const pieces: Piece[] = []
+function readChunks(reader: Reader): Chunk[] {
+  const chunks: Chunk[] = []
   reader.varint()
   for (let field = reader.field(); field !== 0; field = reader.field()) {
-    pieces.push(
+    chunks.push(
       field === 1
         ? reader.bytes()
         : { segment: reader.uint(), offset: reader.varint(), length: reader.varint(), crc: reader.varint() }
     )
   }
-  return pieces
+  return chunks
 }
 
-/** Like `piecesOf`, but a damaged reference counts as plain bytes. `Loader` reports it. */
-function piecesOrBytes(stored: DiskEntry): Piece[] {
-  const pieces = attempt(() => piecesOf(stored))
-  return Array.isArray(pieces) ? pieces : [stored.value]
+/** Like `decodeChunks`, but a damaged reference counts as plain bytes. `ValueLoader` reports it. */
+function chunksOrBytes(stored: DiskEntry): Chunk[] {
+  const chunks = attempt(() => decodeChunks(stored))
+  return Array.isArray(chunks) ? chunks : [stored.value]
 }
 
 /** Undefined unless the database has the value's first part, and the rest is in a segment. */
 export function headOf(stored: DiskEntry): ValueHead | undefined {
   if (!isReference(stored.value)) return undefined
-  const [head, ...rest] = piecesOrBytes(stored)
+  const [head, ...rest] = chunksOrBytes(stored)
   return head === undefined || isExtent(head) || rest.length === 0 ? undefined : { head, restBytes: sizeOf(rest) }
 }
 
 /** Describes a reference whose value cannot be loaded. */
-export function damageOf(stored: DiskEntry, reason: string): Damage {
+export function describeDamage(stored: DiskEntry, reason: string): Damage {
   const head = headOf(stored)
   return { key: stored.key, reason, ...(head === undefined ? { bytes: stored.value } : { head }) }
 }
 
 /** The bytes of an entry's key and value, once the value is loaded. */
 export const loadedSizeOf = (entry: DiskEntry): number =>
-  entry.key.length + (isReference(entry.value) ? sizeOf(piecesOrBytes(entry)) : entry.value.length)
+  entry.key.length + (isReference(entry.value) ? sizeOf(chunksOrBytes(entry)) : entry.value.length)

@@ -5,7 +5,7 @@ import { decodeRecord, hasRecordAfter } from './record.js'
 import type { LogRecord } from './record.js'
 import type { Position } from './reference.js'
 
-function readWhole(files: SegmentFiles, segment: number): Buffer {
+function readSegment(files: SegmentFiles, segment: number): Buffer {
   const into = Buffer.allocUnsafe(files.sizeOf(segment))
   files.read({ segment, offset: 0, into })
   return into
@@ -19,7 +19,7 @@ function readWhole(files: SegmentFiles, segment: number): Buffer {
 export function* replay(files: SegmentFiles, checkpoint: Checkpoint): Generator<LogRecord, void, undefined> {
   const { salt } = checkpoint
   let end: Position = checkpoint
-  let file = readWhole(files, end.segment)
+  let file = readSegment(files, end.segment)
   if (file.length < end.offset)
     throw new DiskError(
       'corrupt',
@@ -29,13 +29,13 @@ export function* replay(files: SegmentFiles, checkpoint: Checkpoint): Generator<
     const later = files.list().filter((segment) => segment > end.segment)
     return (
       hasRecordAfter(salt, file, end) ||
-      later.some((segment) => segment > end.segment + 1 || hasRecordAfter(salt, readWhole(files, segment), end))
+      later.some((segment) => segment > end.segment + 1 || hasRecordAfter(salt, readSegment(files, segment), end))
     )
   }
   const next = (): LogRecord | undefined => decodeRecord(salt, file, end, hasLater)
   for (let record = next(); record !== undefined; record = next()) {
     yield record
-    if (record.next.segment !== end.segment) file = readWhole(files, record.next.segment)
+    if (record.next.segment !== end.segment) file = readSegment(files, record.next.segment)
     end = record.next
   }
   if (hasLater()) {

@@ -14,14 +14,14 @@ import type {
   SegmentFiles,
   ValueHead
 } from '../../ports/index.js'
-import { Cleaner } from './cleaner.js'
+import { SegmentCleaner } from './cleaner.js'
 import { attempt } from './errors.js'
-import { LostValues } from './lost-values.js'
+import { LostValueFinder } from './lost-values.js'
 import type { SegmentLogOptions } from './options.js'
 import type { RangesDone } from './range-reads.js'
-import { headOf, isExtent, piecesOf } from './reference.js'
+import { headOf, isExtent, decodeChunks } from './reference.js'
 import type { Extent, Position } from './reference.js'
-import { loadedValue, LogReadView, storedValue } from './read-view.js'
+import { loadValue, LogReadView, getStoredValue } from './read-view.js'
 import { LogWriter } from './writer.js'
 
 /** Changes go to the database after this many ticks at the latest. */
@@ -52,7 +52,7 @@ export class SegmentLog implements Disk {
   readonly batchBytesMax: number
   readonly #parts: SegmentLogParts
   readonly #writer: LogWriter
-  readonly #cleaner: Cleaner
+  readonly #cleaner: SegmentCleaner
   #listener: ((found: readonly Damage[]) => void) | undefined
   /** Calls the listener with what `findLostValues` has found, and continues the search. */
   #reportLost: (() => void) | undefined
@@ -68,9 +68,9 @@ export class SegmentLog implements Disk {
     this.#parts = parts
     this.batchBytesMax = database.batchBytesMax
     this.#writer = new LogWriter(database, files, options, freshSalt, () => {
-      this.#cleaner.checkpointed()
+      this.#cleaner.onCheckpoint()
     })
-    this.#cleaner = new Cleaner(this.#writer, database, files, options, log, (found) => {
+    this.#cleaner = new SegmentCleaner(this.#writer, database, files, options, log, (found) => {
       this.#listener?.(found)
     })
   }
@@ -89,12 +89,12 @@ export class SegmentLog implements Disk {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    return loadedValue(this.#parts.files, key, storedValue(this.#writer.overlay, this.#parts.database, key))
+    return loadValue(this.#parts.files, key, getStoredValue(this.#writer.memtable, this.#parts.database, key))
   }
 
   peek(key: Uint8Array): Uint8Array | ValueHead | undefined {
-    const value = storedValue(this.#writer.overlay, this.#parts.database, key)
-    return value && (headOf({ key, value }) ?? loadedValue(this.#parts.files, key, value))
+    const value = getStoredValue(this.#writer.memtable, this.#parts.database, key)
+    return value && (headOf({ key, value }) ?? loadValue(this.#parts.files, key, value))
   }
 
   write(operations: readonly DiskOperation[], done: DiskDone): void {
@@ -107,8 +107,8 @@ export class SegmentLog implements Disk {
 
   /** @param range only these keys will be read; default: all */
   readView(range?: KeyRange): LogReadView {
-    const { overlay, segments } = this.#writer
-    return new LogReadView(this.#parts.database, this.#parts.files, overlay.freeze(range), segments)
+    const { memtable, segments } = this.#writer
+    return new LogReadView(this.#parts.database, this.#parts.files, memtable.freeze(range), segments)
   }
 
   readRanges(reads: readonly RangeRead[], done: RangesDone, given?: ReadView): void {
@@ -132,11 +132,11 @@ export class SegmentLog implements Disk {
    * @throws {DiskError} for other failures than damage
    */
   loadOrReport({ key, value }: DiskEntry): RangeEntry {
-    const loaded = attempt(() => loadedValue(this.#parts.files, key, value) as Uint8Array)
+    const loaded = attempt(() => loadValue(this.#parts.files, key, value) as Uint8Array)
     if (!(loaded instanceof DiskError)) return { key, value: loaded }
     if (loaded.code !== 'corrupt') throw loaded
     this.#parts.log.error('a record in the log is damaged', { reason: loaded.message })
-    const bytes = this.remainsOf(key, value)
+    const bytes = this.readUnverified(key, value)
     return bytes === undefined
       ? { key, value }
       : { key, value: UNREADABLE, damage: { key, reason: loaded.message, bytes } }
@@ -146,7 +146,7 @@ export class SegmentLog implements Disk {
    * Returns the error with which replay would fail at the next start, if any. In that case it begins a checkpoint, so
    * that the damaged segments may no longer need replay.
    */
-  replayProblem(): string | undefined {
+  findReplayError(): string | undefined {
     const error = attempt(() => this.#writer.checkReplay())
     if (!(error instanceof DiskError) || error.code !== 'corrupt') return undefined
     this.#writer.checkpoint()
@@ -157,15 +157,18 @@ export class SegmentLog implements Disk {
    * Reads a value without verifying it, with zeros for unreadable bytes. Undefined if its reference is missing or
    * damaged.
    */
-  remainsOf(key: Uint8Array, value = storedValue(this.#writer.overlay, this.#parts.database, key)): Buffer | undefined {
-    const pieces = value && attempt(() => piecesOf({ key, value }))
-    if (!Array.isArray(pieces)) return undefined
+  readUnverified(
+    key: Uint8Array,
+    value = getStoredValue(this.#writer.memtable, this.#parts.database, key)
+  ): Buffer | undefined {
+    const chunks = value && attempt(() => decodeChunks({ key, value }))
+    if (!Array.isArray(chunks)) return undefined
     const read = (extent: Extent): Buffer => {
       const into = Buffer.alloc(extent.length)
       attempt(() => this.#parts.files.read({ ...extent, into }))
       return into
     }
-    return Buffer.concat(pieces.map((piece) => (isExtent(piece) ? read(piece) : piece)))
+    return Buffer.concat(chunks.map((chunk) => (isExtent(chunk) ? read(chunk) : chunk)))
   }
 
   /**
@@ -175,7 +178,7 @@ export class SegmentLog implements Disk {
    */
   findLostValues(known = (): void => {}): void {
     const { database, files, log } = this.#parts
-    const search = new LostValues(this.#writer, database, files, log)
+    const search = new LostValueFinder(this.#writer, database, files, log)
     const take = (found: readonly Damage[]): void => {
       const report = (): void => {
         this.#listener?.(found)
@@ -191,16 +194,16 @@ export class SegmentLog implements Disk {
   }
 
   freeBytes(pendingBytes = 0): number {
-    return this.#parts.database.freeBytes(pendingBytes + this.#writer.overlay.waitingBytes)
+    return this.#parts.database.freeBytes(pendingBytes + this.#writer.memtable.waitingBytes)
   }
 
   freeSpace(pendingBytes = 0): FreeSpace {
-    return this.#parts.database.freeSpace(pendingBytes + this.#writer.overlay.waitingBytes)
+    return this.#parts.database.freeSpace(pendingBytes + this.#writer.memtable.waitingBytes)
   }
 
   /** Bytes of the changes that wait for a checkpoint to begin. */
   get waitingBytes(): number {
-    return this.#writer.overlay.waitingBytes
+    return this.#writer.memtable.waitingBytes
   }
 
   /** To be called once a second. @param isShort whether free space is so short that more may be copied to gain some */
@@ -211,11 +214,11 @@ export class SegmentLog implements Disk {
   }
 
   /**
-   * Rejects further writes with `refusal`. Calls back, perhaps at once, when the database has all earlier ones, or that
+   * Rejects further writes with `rejection`. Calls back, perhaps at once, when the database has all earlier ones, or that
    * has failed.
    */
-  finish(refusal: DiskError, done: DiskDone): void {
-    this.#writer.close(refusal, done)
+  finish(rejection: DiskError, done: DiskDone): void {
+    this.#writer.close(rejection, done)
   }
 }
 

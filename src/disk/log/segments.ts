@@ -19,7 +19,7 @@ interface Reader {
  * Tracks the lifecycle of the segment files: prepared, written, in use, emptied, held for readers, spare, and then
  * recycled or removed.
  */
-export class Segments {
+export class SegmentManager {
   /** Where the next record goes. Everything before it is durable. */
   end: Position
   /** The database has everything before this position. */

@@ -3,14 +3,14 @@ import { DiskError, START_AS_NEW_NODE, touches } from '../../ports/index.js'
 import type { Disk, DiskDone, DiskOperation, KeyRange, SegmentFiles } from '../../ports/index.js'
 import { putCheckpoint, putLength, putReferrers, readCheckpoint } from './checkpoint-records.js'
 import type { SegmentLogOptions } from './options.js'
-import { Overlay } from './overlay.js'
+import { Memtable } from './overlay.js'
 import { encodeRecord } from './record.js'
 import type { LogRecord } from './record.js'
-import { RecordBuilder, WrittenMemory } from './record-builder.js'
+import { RecordBuilder, WrittenBufferIndex } from './record-builder.js'
 import { isBefore, sizeOf } from './reference.js'
 import type { Position } from './reference.js'
 import { replay } from './replay.js'
-import { Segments } from './segments.js'
+import { SegmentManager } from './segments.js'
 
 /** A node has one batch in progress, and clears for the replicas that it has lost. Thousands more would be a bug. */
 const JOBS_WAITING_MAX = 4096
@@ -33,16 +33,16 @@ export type Job =
  * checkpoint.
  */
 export class LogWriter {
-  readonly overlay: Overlay
-  readonly segments: Segments
+  readonly memtable: Memtable
+  readonly segments: SegmentManager
   /** Bytes that this process has appended, excluding the cleaner's moves. */
   appendedBytes = 0
   readonly #database: Disk
   readonly #files: SegmentFiles
   readonly #options: SegmentLogOptions
-  readonly #checkpointed: () => void
+  readonly #onCheckpoint: () => void
   readonly #salt: number
-  readonly #written = new WrittenMemory()
+  readonly #written = new WrittenBufferIndex()
   /** Pending jobs in FIFO order. A batch stays here until it is durable. */
   readonly #jobs: Job[] = []
   /**
@@ -62,12 +62,12 @@ export class LogWriter {
   #failure: DiskError | undefined
   #whenClosed: DiskDone | undefined
   /** Once set, all further jobs fail with this error. */
-  #refusal: DiskError | undefined
+  #rejection: DiskError | undefined
 
   /**
    * Reads the records that the database lacks.
    * @param freshSalt a random number of 32 bits, in case this disk has no log yet
-   * @param checkpointed called after each checkpoint
+   * @param onCheckpoint called after each checkpoint
    * @throws {DiskError}
    */
   constructor(
@@ -75,13 +75,13 @@ export class LogWriter {
     files: SegmentFiles,
     options: SegmentLogOptions,
     freshSalt: number,
-    checkpointed: () => void
+    onCheckpoint: () => void
   ) {
-    this.overlay = new Overlay(options.bulkCountMin)
+    this.memtable = new Memtable(options.bulkCountMin)
     this.#database = database
     this.#files = files
     this.#options = options
-    this.#checkpointed = checkpointed
+    this.#onCheckpoint = onCheckpoint
     const stored = readCheckpoint(database)
     const orphan = stored === undefined ? files.list().find((segment) => files.sizeOf(segment) > 0) : undefined
     if (orphan !== undefined)
@@ -92,7 +92,7 @@ export class LogWriter {
     const isNew = stored === undefined
     const checkpoint = isNew ? { salt: freshSalt, segment: (files.list().at(-1) ?? 0) + 1, offset: 0 } : stored
     this.#salt = checkpoint.salt
-    this.segments = new Segments(files, checkpoint, options, (error) => {
+    this.segments = new SegmentManager(files, checkpoint, options, (error) => {
       if (error !== undefined) this.#fail(error)
       if (this.#awaitsFile) this.#proceed()
     })
@@ -115,23 +115,23 @@ export class LogWriter {
 
   /** Whether work in the background may change the disk. */
   get isRunning(): boolean {
-    return this.#hasBegun && this.#refusal === undefined
+    return this.#hasBegun && this.#rejection === undefined
   }
 
   isClearing(key: Uint8Array): boolean {
-    return this.#meetsClear([{ key }])
+    return this.#overlapsClear([{ key }])
   }
 
-  #meetsClear(operations: ReadonlyArray<Pick<DiskOperation, 'key'>>): boolean {
+  #overlapsClear(operations: ReadonlyArray<Pick<DiskOperation, 'key'>>): boolean {
     for (const { range } of this.#clears.keys()) if (touches(operations, range)) return true
     return false
   }
 
   add(job: Job): void {
-    const refusal = this.#refusal
-    if (refusal !== undefined) {
+    const rejection = this.#rejection
+    if (rejection !== undefined) {
       this.#files.readLater([], () => {
-        job.done(refusal)
+        job.done(rejection)
       })
       return
     }
@@ -144,8 +144,8 @@ export class LogWriter {
    * Rejects further jobs, and calls back when the database has all earlier batches, or that has failed. Does not wait
    * for clears.
    */
-  close(refusal: DiskError, done: DiskDone): void {
-    this.#refusal ??= refusal
+  close(rejection: DiskError, done: DiskDone): void {
+    this.#rejection ??= rejection
     this.#whenClosed = done
     this.#proceed()
   }
@@ -166,14 +166,15 @@ export class LogWriter {
     if (this.#jobs.length === 0) return
     const preparation = this.#preparations.shift()
     if (preparation !== undefined) {
-      preparation(this.#appending(() => {}))
+      preparation(this.#beginAppend(() => {}))
       return
     }
     this.#hasBegun = true
     const { segments } = this
     while (this.#jobs[0]?.kind === 'clear') this.#clears.set(this.#jobs.shift() as Clear, segments.end)
     const job = this.#jobs[0]
-    if (job === undefined || this.#isTooFarAhead || (job.kind === 'write' && this.#meetsClear(job.operations))) return
+    if (job === undefined || this.#isTooFarAhead || (job.kind === 'write' && this.#overlapsClear(job.operations)))
+      return
     this.#awaitsFile = segments.isOverlong
     if (this.#awaitsFile) return segments.prepareNext()
     const builder = new RecordBuilder(segments, this.#written, this.#options)
@@ -185,7 +186,7 @@ export class LogWriter {
       record.at.segment,
       record.at.offset,
       record.parts,
-      this.#appending(() => {
+      this.#beginAppend(() => {
         this.#apply(record)
         segments.prepareNext()
         this.#jobs.shift()
@@ -195,7 +196,7 @@ export class LogWriter {
   }
 
   /** Starts no job until the returned function is called. */
-  #appending(succeeded: () => void): DiskDone {
+  #beginAppend(succeeded: () => void): DiskDone {
     this.#isAppending = true
     return (error) => {
       this.#isAppending = false
@@ -207,14 +208,14 @@ export class LogWriter {
 
   #apply({ at, parts, operations, encoded, next }: LogRecord): void {
     if (next.segment !== at.segment) this.#lengths.push(putLength({ ...at, offset: at.offset + sizeOf(parts) }))
-    this.overlay.add(operations, encoded)
+    this.memtable.add(operations, encoded)
     this.segments.advance(next)
   }
 
   get #isTooFarAhead(): boolean {
     const { end, checkpoint } = this.segments
     return (
-      this.overlay.waitingBytes >= this.#options.overlayBytesMax ||
+      this.memtable.waitingBytes >= this.#options.memtableBytesMax ||
       end.segment - checkpoint.segment >= this.#options.replayedSegmentsMax
     )
   }
@@ -243,7 +244,7 @@ export class LogWriter {
     const { end, checkpoint } = this.segments
     for (const after of this.#clears.values()) if (after !== undefined) return true
     return (
-      this.overlay.waitingBytes >= this.#options.checkpointBytes ||
+      this.memtable.waitingBytes >= this.#options.checkpointBytes ||
       end.segment > checkpoint.segment ||
       this.#whenClosed !== undefined
     )
@@ -264,10 +265,10 @@ export class LogWriter {
 
   /** Begins a checkpoint, unless one is in progress or the database has everything. */
   checkpoint(): void {
-    const hasNews = this.overlay.waitingBytes > 0 || isBefore(this.segments.checkpoint, this.segments.end)
+    const hasNews = this.memtable.waitingBytes > 0 || isBefore(this.segments.checkpoint, this.segments.end)
     if (!hasNews || !this.#hasBegun || this.#failure !== undefined || this.#isCheckpointing) return
     this.#writeCheckpoint((error) => {
-      if (error === undefined) this.#checkpointed()
+      if (error === undefined) this.#onCheckpoint()
       else this.#fail(error)
       this.#proceed()
     })
@@ -275,16 +276,16 @@ export class LogWriter {
   }
 
   #writeCheckpoint(done: DiskDone): void {
-    const { segments, overlay } = this
+    const { segments, memtable } = this
     const { end } = segments
-    const changes = overlay.take()
+    const changes = memtable.take()
     this.#isCheckpointing = true
     this.#database.write(
       changes.concat(this.#lengths.splice(0), putReferrers(changes, end), putCheckpoint({ ...end, salt: this.#salt })),
       (error) => {
         this.#isCheckpointing = false
         if (error === undefined) {
-          overlay.release()
+          memtable.release()
           segments.checkpoint = end
         }
         done(error)
@@ -295,7 +296,7 @@ export class LogWriter {
   /** After a failure it is unknown what the files contain, so nothing more is written. */
   #fail(error: DiskError): void {
     if (this.#failure !== undefined) return
-    this.#failure = this.#refusal = error
+    this.#failure = this.#rejection = error
     const failed = [...this.#clears.keys(), ...this.#jobs.splice(0)]
     this.#clears.clear()
     for (const { done } of failed) done(error)

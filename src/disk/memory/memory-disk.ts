@@ -65,7 +65,7 @@ export class MemoryDisk implements Disk {
   }
 
   write(operations: readonly DiskOperation[], done: DiskDone): void {
-    this.#queue.write(operations, this.#meter.measured(operations, done))
+    this.#queue.write(operations, this.#meter.measure(operations, done))
   }
 
   clear(range: KeyRange, done: DiskDone, isAwaited?: () => boolean): void {

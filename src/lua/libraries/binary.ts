@@ -4,13 +4,13 @@ import type { ByteString } from '../../../protocols/kv/index.js'
 const scratch = Buffer.alloc(8)
 
 /** The low bytes of an integer, in two's complement. */
-export function integerBytes(number: number | bigint, width: number): ByteString {
+export function encodeInteger(number: number | bigint, width: number): ByteString {
   if (width === 1 && typeof number === 'number') return String.fromCharCode(number & 0xff)
   scratch.writeBigUInt64BE(BigInt.asUintN(64, BigInt(number)))
   return scratch.toString('latin1', Math.max(0, 8 - width)).padStart(width, '\0')
 }
 
-export function integerOfBytes(bytes: ByteString, isSigned: boolean): number {
+export function decodeInteger(bytes: ByteString, isSigned: boolean): number {
   const isNegative = isSigned && bytes.charCodeAt(0) >= 0x80
   // Accumulates two halves, so that the result is rounded only once.
   let [high, low] = [0, 0]
@@ -23,13 +23,13 @@ export function integerOfBytes(bytes: ByteString, isSigned: boolean): number {
 }
 
 /** @param width 4 or 8 */
-export function floatBytes(number: number, width: number): ByteString {
+export function encodeFloat(number: number, width: number): ByteString {
   if (width === 4) scratch.writeFloatBE(number)
   else scratch.writeDoubleBE(number)
   return scratch.toString('latin1', 0, width)
 }
 
-export function floatOfBytes(bytes: ByteString): number {
+export function decodeFloat(bytes: ByteString): number {
   scratch.write(bytes, 'latin1')
   return bytes.length === 4 ? scratch.readFloatBE() : scratch.readDoubleBE()
 }

@@ -1,11 +1,11 @@
 /** The table `bit` (https://bitop.luajit.org/api.html). */
-import type { Library, LuaFunction, Stack } from '../stack.js'
+import type { Library, LuaFunction, LuaStack } from '../stack.js'
 
 /** Adding this constant rounds a number to an integer, which is then in the low bits of the sum. */
 const ROUNDER = 2 ** 52 + 2 ** 51
 const sum = new DataView(new ArrayBuffer(8))
 
-function bits(lua: Stack, index: number): number {
+function bits(lua: LuaStack, index: number): number {
   sum.setFloat64(0, lua.numberArg(index) + ROUNDER)
   return sum.getInt32(4)
 }

@@ -2,8 +2,8 @@
 import type { ByteString } from '../../../protocols/kv/index.js'
 import { COST } from '../budget.js'
 import { TYPE } from '../c-api.js'
-import type { Run } from '../run.js'
-import type { Library, LuaFunction, Stack } from '../stack.js'
+import type { ScriptRunState } from '../run.js'
+import type { Library, LuaFunction, LuaStack } from '../stack.js'
 
 const DEPTH_MAX = 1000
 /** The settings, with their defaults. */
@@ -19,7 +19,7 @@ type Setting = keyof typeof SETTINGS
 /** An array may have holes if it is this short, or at least half full. */
 const SPARSE_LENGTH_MAX = 10
 
-const setting = ({ json }: Run, name: Setting): number | boolean => json?.get(name) ?? SETTINGS[name]
+const setting = ({ json }: ScriptRunState, name: Setting): number | boolean => json?.get(name) ?? SETTINGS[name]
 
 // oxlint-disable-next-line no-control-regex
 const SPECIAL = /[\u0000-\u001f"\\/\u007f]/g
@@ -29,7 +29,7 @@ const ESCAPES = Array.from({ length: 128 }, (_, code) =>
 /** Long strings are escaped in parts, between which the time is checked. */
 const PART_BYTES = 16_384
 
-function quoted(lua: Stack, text: ByteString): ByteString {
+function quote(lua: LuaStack, text: ByteString): ByteString {
   let json = '"'
   for (let at = 0; at < text.length; at += PART_BYTES) {
     const part = text.slice(at, at + PART_BYTES).replace(SPECIAL, (found) => ESCAPES[found.charCodeAt(0)] as string)
@@ -39,7 +39,7 @@ function quoted(lua: Stack, text: ByteString): ByteString {
   return `${json}"`
 }
 
-function encodeNumber(lua: Stack, run: Run, number: number): ByteString {
+function encodeNumber(lua: LuaStack, run: ScriptRunState, number: number): ByteString {
   if (!Number.isFinite(number) && setting(run, 'encode_invalid_numbers') === false)
     lua.fail('Cannot serialise number: must not be NaN or Inf')
   const digits = Number(setting(run, 'encode_number_precision'))
@@ -50,10 +50,10 @@ function encodeNumber(lua: Stack, run: Run, number: number): ByteString {
   return text
 }
 
-function encode(lua: Stack, run: Run, index: number, depth: number): ByteString {
+function encode(lua: LuaStack, run: ScriptRunState, index: number, depth: number): ByteString {
   switch (lua.type(index)) {
     case TYPE.string:
-      return quoted(lua, lua.string(index))
+      return quote(lua, lua.string(index))
     case TYPE.number:
       return encodeNumber(lua, run, lua.number(index))
     case TYPE.boolean:
@@ -68,7 +68,7 @@ function encode(lua: Stack, run: Run, index: number, depth: number): ByteString 
   }
 }
 
-function encodeTable(lua: Stack, run: Run, table: number, depth: number): ByteString {
+function encodeTable(lua: LuaStack, run: ScriptRunState, table: number, depth: number): ByteString {
   if (depth > Number(setting(run, 'encode_max_depth'))) lua.fail(`Cannot serialise, excessive nesting (${depth})`)
   lua.reserve(2)
   const { count, highest } = lua.shape(table)
@@ -78,7 +78,7 @@ function encodeTable(lua: Stack, run: Run, table: number, depth: number): ByteSt
       lua.pushElement(table, parts.length + 1)
       parts.push(encode(lua, run, element, depth))
     }
-    return `[${lua.joined(parts, ',')}]`
+    return `[${lua.concatenate(parts, ',')}]`
   }
   if (count > 0 && highest < Infinity && setting(run, 'encode_sparse_array') === false)
     lua.fail('Cannot serialise table: excessively sparse array')
@@ -89,7 +89,7 @@ function encodeTable(lua: Stack, run: Run, table: number, depth: number): ByteSt
     const name = encode(lua, run, key, depth)
     parts.push(`${type === TYPE.number ? `"${name}"` : name}:${encode(lua, run, value, depth)}`)
   })
-  return `{${lua.joined(parts, ',')}}`
+  return `{${lua.concatenate(parts, ',')}}`
 }
 
 /** The names of tokens in error messages. */
@@ -119,8 +119,8 @@ const UNESCAPED: Readonly<Record<string, string>> = {
   t: '\t'
 }
 
-class Decoder {
-  readonly #lua: Stack
+class JsonDecoder {
+  readonly #lua: LuaStack
   readonly #text: ByteString
   readonly #depthMax: number
   #at = 0
@@ -129,7 +129,7 @@ class Decoder {
   #token = ''
   #value: ByteString | number | boolean = ''
 
-  constructor(lua: Stack, text: ByteString, depthMax: number) {
+  constructor(lua: LuaStack, text: ByteString, depthMax: number) {
     this.#lua = lua
     this.#text = text
     this.#depthMax = depthMax
@@ -227,7 +227,7 @@ class Decoder {
 
 /** Returns a setting, after it has changed it if there is an argument. No number can exceed its default. */
 const settingFunction =
-  (run: () => Run, name: Setting): LuaFunction =>
+  (run: () => ScriptRunState, name: Setting): LuaFunction =>
   (lua) => {
     const highest = SETTINGS[name]
     if (lua.type(1) > TYPE.nil) {
@@ -239,14 +239,14 @@ const settingFunction =
     return lua.push(setting(run(), name))
   }
 
-export const cjsonLibrary = (run: () => Run): Library => ({
+export const cjsonLibrary = (run: () => ScriptRunState): Library => ({
   encode(lua) {
     if (lua.top !== 1) lua.failArg(1, 'expected 1 argument')
     return lua.push(encode(lua, run(), 1, 0))
   },
   decode(lua) {
     if (lua.top !== 1) lua.failArg(1, 'expected 1 argument')
-    new Decoder(lua, lua.stringArg(1), Number(setting(run(), 'decode_max_depth'))).pushAll()
+    new JsonDecoder(lua, lua.stringArg(1), Number(setting(run(), 'decode_max_depth'))).pushAll()
     return 1
   },
   ...Object.fromEntries(Object.keys(SETTINGS).map((name) => [name, settingFunction(run, name as Setting)]))

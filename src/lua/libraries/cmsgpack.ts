@@ -2,8 +2,8 @@
 import type { ByteString } from '../../../protocols/kv/index.js'
 import { COST } from '../budget.js'
 import { TYPE } from '../c-api.js'
-import type { Library, Stack } from '../stack.js'
-import { floatBytes, floatOfBytes, integerBytes, integerOfBytes } from './binary.js'
+import type { Library, LuaStack } from '../stack.js'
+import { encodeFloat, decodeFloat, encodeInteger, decodeInteger } from './binary.js'
 
 /** Deeper tables are packed as nil. */
 const PACKED_DEPTH_MAX = 16
@@ -28,32 +28,36 @@ const CODE = {
 const byte = String.fromCharCode
 
 /** Encodes a number in the narrowest of the formats from `code` on. */
-function narrowest(code: number, width: number, number: number): ByteString {
+function packNarrowest(code: number, width: number, number: number): ByteString {
   const fits = number < 0 ? number >= -(2 ** (8 * width - 1)) : number < 2 ** (8 * width)
-  return fits ? byte(code) + integerBytes(number, width) : narrowest(code + 1, 2 * width, number)
+  return fits ? byte(code) + encodeInteger(number, width) : packNarrowest(code + 1, 2 * width, number)
 }
 
 function packNumber(number: number): ByteString {
   if (!Number.isInteger(number) || number >= 2 ** 63 || number < -(2 ** 63))
     return Math.fround(number) === number
-      ? byte(CODE.float32) + floatBytes(number, 4)
-      : byte(CODE.float32 + 1) + floatBytes(number, 8)
-  return number >= -32 && number < 128 ? byte(number & 0xff) : narrowest(number < 0 ? CODE.int8 : CODE.uint8, 1, number)
+      ? byte(CODE.float32) + encodeFloat(number, 4)
+      : byte(CODE.float32 + 1) + encodeFloat(number, 8)
+  return number >= -32 && number < 128
+    ? byte(number & 0xff)
+    : packNarrowest(number < 0 ? CODE.int8 : CODE.uint8, 1, number)
 }
 
-function pack(lua: Stack, index: number, depth: number): ByteString {
+function pack(lua: LuaStack, index: number, depth: number): ByteString {
   const type = lua.type(index)
   if (type === TYPE.number) return packNumber(lua.number(index))
   if (type === TYPE.boolean) return byte(lua.isTrue(index) ? CODE.true : CODE.false)
   if (type === TYPE.string) {
     const text = lua.string(index)
-    return (text.length < 32 ? byte(CODE.smallString + text.length) : narrowest(CODE.string8, 1, text.length)) + text
+    return (
+      (text.length < 32 ? byte(CODE.smallString + text.length) : packNarrowest(CODE.string8, 1, text.length)) + text
+    )
   }
   if (type !== TYPE.table || depth === PACKED_DEPTH_MAX) return byte(CODE.nil)
   lua.reserve(2)
   const { count, highest } = lua.shape(index)
   const [small, large] = count === highest ? [CODE.smallArray, CODE.array16] : [CODE.smallMap, CODE.map16]
-  const parts = [count < 16 ? byte(small + count) : narrowest(large, 2, count)]
+  const parts = [count < 16 ? byte(small + count) : packNarrowest(large, 2, count)]
   if (count !== highest)
     lua.forEach(index, (key, value) => parts.push(pack(lua, key, depth + 1), pack(lua, value, depth + 1)))
   else
@@ -61,15 +65,15 @@ function pack(lua: Stack, index: number, depth: number): ByteString {
       lua.pushElement(index, parts.length)
       parts.push(pack(lua, element, depth + 1))
     }
-  return lua.joined(parts, '')
+  return lua.concatenate(parts, '')
 }
 
-class Unpacker {
+class MessagePackDecoder {
   at: number
-  readonly #lua: Stack
+  readonly #lua: LuaStack
   readonly #bytes: ByteString
 
-  constructor(lua: Stack, bytes: ByteString, at: number) {
+  constructor(lua: LuaStack, bytes: ByteString, at: number) {
     this.#lua = lua
     this.#bytes = bytes
     this.at = at
@@ -81,7 +85,7 @@ class Unpacker {
   }
 
   #unsigned(width: number): number {
-    return integerOfBytes(this.#take(width), false)
+    return decodeInteger(this.#take(width), false)
   }
 
   push(depth: number): unknown {
@@ -95,8 +99,8 @@ class Unpacker {
     if (code >= CODE.array16) return this.#pushTable(this.#unsigned(2 << (code & 1)), code >= CODE.map16, depth)
     if (code >= CODE.string8) return lua.push(this.#take(this.#unsigned(1 << (code - CODE.string8))))
     if (code >= CODE.uint8 && code < CODE.int8 + 4)
-      return lua.push(integerOfBytes(this.#take(1 << (code & 3)), code >= CODE.int8 || code === CODE.uint8 + 3))
-    if (code === CODE.float32 || code === CODE.float32 + 1) return lua.push(floatOfBytes(this.#take(4 << (code & 1))))
+      return lua.push(decodeInteger(this.#take(1 << (code & 3)), code >= CODE.int8 || code === CODE.uint8 + 3))
+    if (code === CODE.float32 || code === CODE.float32 + 1) return lua.push(decodeFloat(this.#take(4 << (code & 1))))
     if (code === CODE.true || code === CODE.false) return lua.push(code === CODE.true)
     return code === CODE.nil ? lua.push(undefined) : lua.fail('Bad data format in input.')
   }
@@ -116,12 +120,12 @@ class Unpacker {
 }
 
 /** Pushes the values. With a limit, the next offset precedes them, which is -1 at the end. */
-function unpack(lua: Stack, limit?: number, offset = 0): number {
+function unpack(lua: LuaStack, limit?: number, offset = 0): number {
   const bytes = lua.stringArg(1)
   if (!(offset >= 0 && (limit ?? 0) >= 0))
     lua.fail(`Invalid request to unpack with offset of ${offset} and limit of ${limit}.`)
   if (offset > bytes.length) lua.fail(`Start offset ${offset} greater than input length ${bytes.length}.`)
-  const unpacker = new Unpacker(lua, bytes, offset)
+  const unpacker = new MessagePackDecoder(lua, bytes, offset)
   lua.pop(lua.top - 1)
   let count = 0
   for (; unpacker.at < bytes.length && count < (limit ?? Infinity); count++) {

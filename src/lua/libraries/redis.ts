@@ -5,8 +5,8 @@ import type { Reply } from '../../core/programs/index.js'
 import type { ByteString } from '../../../protocols/kv/index.js'
 import { TYPE } from '../c-api.js'
 import { pushReply } from '../replies.js'
-import type { Run } from '../run.js'
-import type { Library, Stack } from '../stack.js'
+import type { ScriptRunState } from '../run.js'
+import type { Library, LuaStack } from '../stack.js'
 
 export const REDIS_CONSTANTS = {
   REDIS_VERSION: '7.0.15',
@@ -23,12 +23,12 @@ export const REDIS_CONSTANTS = {
 } as const
 const HASH_WORK = 2
 
-function raise(lua: Stack, message: string): never {
+function raise(lua: LuaStack, message: string): never {
   lua.pushRecord('err', `ERR ${message}`)
   return lua.raise()
 }
 
-function commandReply(lua: Stack, run: Run): Reply {
+function commandReply(lua: LuaStack, run: ScriptRunState): Reply {
   const count = lua.top
   if (count === 0) return errorReply('ERR Please specify at least one argument for this redis lib call')
   const words: ByteString[] = []
@@ -49,10 +49,10 @@ function commandReply(lua: Stack, run: Run): Reply {
   }
 }
 
-const hasOneString = (lua: Stack): boolean => lua.top === 1 && lua.type(1) === TYPE.string
+const hasOneString = (lua: LuaStack): boolean => lua.top === 1 && lua.type(1) === TYPE.string
 const WRONG_ARGUMENTS = 'ERR wrong number or type of arguments'
 
-export const redisLibrary = (run: () => Run): Library => ({
+export const redisLibrary = (run: () => ScriptRunState): Library => ({
   call(lua) {
     const reply = commandReply(lua, run())
     pushReply(lua, reply, run().protocol)

@@ -2,9 +2,9 @@
 import type { ByteString } from '../../../protocols/kv/index.js'
 import { COST } from '../budget.js'
 import { TYPE } from '../c-api.js'
-import { integerOf, textField } from '../replies.js'
-import type { Run } from '../run.js'
-import type { Library, LuaFunction, Stack } from '../stack.js'
+import { toInteger, textField } from '../replies.js'
+import type { ScriptRunState } from '../run.js'
+import type { Library, LuaFunction, LuaStack } from '../stack.js'
 
 /** Gives one of Lua's functions, as it was before it was replaced. */
 export type Originals = (name: string) => LuaFunction
@@ -69,10 +69,10 @@ const RADIX: Readonly<Record<string, number>> = { d: 10, i: 10, u: 10, o: 8, x: 
 /** Formats a 64-bit integer as C's `printf` does. */
 function formatInteger(number: number, flags: string, width: number, precision: string | undefined, kind: string) {
   const isSigned = kind === 'd' || kind === 'i'
-  const whole = BigInt(!isSigned && number >= 2 ** 63 && number < 2 ** 64 ? number : integerOf(number))
-  const size = isSigned ? (whole < 0 ? -whole : whole) : BigInt.asUintN(64, whole)
+  const integer = BigInt(!isSigned && number >= 2 ** 63 && number < 2 ** 64 ? number : toInteger(number))
+  const size = isSigned ? (integer < 0 ? -integer : integer) : BigInt.asUintN(64, integer)
   const digits = size.toString(RADIX[kind]).padStart(Number(precision ?? 0), '0')
-  const sign = whole < 0 ? '-' : (['+', ' '].find((flag) => flags.includes(flag)) ?? '')
+  const sign = integer < 0 ? '-' : (['+', ' '].find((flag) => flags.includes(flag)) ?? '')
   const prefix = isSigned ? sign : !flags.includes('#') || kind === 'u' ? '' : kind === 'o' ? '0' : '0x'
   const hasZeros = flags.includes('0') && !flags.includes('-') && precision === undefined
   const text = prefix + digits.padStart(hasZeros ? width - prefix.length : 0, '0')
@@ -81,9 +81,9 @@ function formatInteger(number: number, flags: string, width: number, precision: 
 }
 
 /** Prints the integers that C's `long` cannot hold here, and turns their conversions into `%s`. */
-function widenFormat(lua: Stack, format: ByteString): ByteString {
+function widenFormat(lua: LuaStack, format: ByteString): ByteString {
   let [widened, copied, index] = ['', 0, 1]
-  for (const { 0: whole, 1: flags = '', 2: width, 3: precision, 4: kind = '', index: at } of format.matchAll(
+  for (const { 0: integer, 1: flags = '', 2: width, 3: precision, 4: kind = '', index: at } of format.matchAll(
     CONVERSION
   )) {
     lua.machine.spend(2 * COST.value)
@@ -95,7 +95,7 @@ function widenFormat(lua: Stack, format: ByteString): ByteString {
     else {
       lua.push(formatInteger(number, flags, Number(width), precision, kind))
       widened += `${format.slice(copied, at)}%s`
-      copied = at + whole.length
+      copied = at + integer.length
     }
     lua.replace(index)
   }
@@ -123,12 +123,12 @@ export function stringLibrary(original: Originals): Library {
 }
 
 /** POSIX's `srand48`. With it and `lrand48`, a seed gives the same numbers as in Redis. */
-const seeded = (seed: number): bigint => (BigInt(seed >>> 0) << 16n) | 0x330en
+const srand48 = (seed: number): bigint => (BigInt(seed >>> 0) << 16n) | 0x330en
 
-export const mathLibrary = (run: () => Run): Library => ({
+export const mathLibrary = (run: () => ScriptRunState): Library => ({
   random(lua) {
     const [now, count] = [run(), lua.top]
-    now.random = BigInt.asUintN(48, (now.random ?? seeded(now.call.seed())) * 0x5_de_ec_e6_6dn + 11n)
+    now.random = BigInt.asUintN(48, (now.random ?? srand48(now.call.seed())) * 0x5_de_ec_e6_6dn + 11n)
     const fraction = (Number(now.random >> 17n) % INT_MAX) / INT_MAX
     lua.machine.spend(2 * COST.value)
     if (count === 0) return lua.push(fraction)
@@ -138,7 +138,7 @@ export const mathLibrary = (run: () => Run): Library => ({
     return lua.push(Math.floor(fraction * (high - low + 1)) + low)
   },
   randomseed(lua) {
-    run().random = seeded(lua.numberArg(1))
+    run().random = srand48(lua.numberArg(1))
     return 0
   }
 })

@@ -2,9 +2,9 @@
 import type { ByteString } from '../../../protocols/kv/index.js'
 import { COST } from '../budget.js'
 import { TYPE } from '../c-api.js'
-import { integerOf } from '../replies.js'
-import type { Library, Stack } from '../stack.js'
-import { floatBytes, floatOfBytes, integerBytes, integerOfBytes } from './binary.js'
+import { toInteger } from '../replies.js'
+import type { Library, LuaStack } from '../stack.js'
+import { encodeFloat, decodeFloat, encodeInteger, decodeInteger } from './binary.js'
 
 /** Field sizes in bytes, by format option. `i`, `I` and `c` may be followed by another size. */
 const SIZES: Readonly<Record<string, number>> = {
@@ -20,15 +20,15 @@ interface Field {
   /** The number of padding bytes before this field, if the previous field ends at `offset`. */
   padding(offset: number): number
   /** Turns big-endian bytes into those of the field, and back. */
-  ordered(bytes: ByteString): ByteString
+  applyByteOrder(bytes: ByteString): ByteString
 }
 
 const reversed = (bytes: ByteString): ByteString => bytes.split('').reverse().join('')
 const isFloat = (option: string): boolean => option === 'f' || option === 'd'
 
-function* fieldsOf(lua: Stack): Generator<Field> {
+function* parseFields(lua: LuaStack): Generator<Field> {
   let [isBigEndian, alignment] = [false, 1]
-  for (const [option = '', digits] of optionsOf(lua)) {
+  for (const [option = '', digits] of parseOptions(lua)) {
     const size = digits ?? SIZES[option]
     if (option === '<' || option === '>') isBigEndian = option === '>'
     else if (option === '!') {
@@ -44,13 +44,13 @@ function* fieldsOf(lua: Stack): Generator<Field> {
         option,
         size,
         padding: (offset) => (mask + 1 - (offset & mask)) & mask,
-        ordered: isBigEndian ? (bytes) => bytes : reversed
+        applyByteOrder: isBigEndian ? (bytes) => bytes : reversed
       }
     }
   }
 }
 
-function* optionsOf(lua: Stack): Generator<readonly [option: string, number: number | undefined]> {
+function* parseOptions(lua: LuaStack): Generator<readonly [option: string, number: number | undefined]> {
   for (const [text] of lua.stringArg(1).matchAll(/[iIc!]\d*|./gs)) {
     lua.machine.spend(4 * COST.value)
     const number = text.length > 1 ? Number(text.slice(1)) : undefined
@@ -59,23 +59,23 @@ function* optionsOf(lua: Stack): Generator<readonly [option: string, number: num
   }
 }
 
-function packed(lua: Stack, { option, size, ordered }: Field, index: number): ByteString {
+function packField(lua: LuaStack, { option, size, applyByteOrder }: Field, index: number): ByteString {
   if (option === 's' || option === 'c') {
     const text = lua.stringArg(index)
     if (text.length < size) lua.failArg(index + 1, 'string too short')
     return option === 's' ? `${text}\0` : text.slice(0, size || undefined)
   }
   const number = lua.numberArg(index)
-  if (isFloat(option)) return ordered(floatBytes(number, size))
-  return ordered(integerBytes(number >= 2 ** 63 && number < 2 ** 64 ? BigInt(number) : integerOf(number), size))
+  if (isFloat(option)) return applyByteOrder(encodeFloat(number, size))
+  return applyByteOrder(encodeInteger(number >= 2 ** 63 && number < 2 ** 64 ? BigInt(number) : toInteger(number), size))
 }
 
-function unpack(lua: Stack): number {
+function unpack(lua: LuaStack): number {
   const data = lua.stringArg(2)
   let at = Math.trunc(lua.numberArg(3, 1)) - 1
   if (!(at >= 0)) lua.failArg(3, 'offset must be 1 or greater')
   const top = lua.top
-  for (const { option, size: declared, padding, ordered } of fieldsOf(lua)) {
+  for (const { option, size: declared, padding, applyByteOrder } of parseFields(lua)) {
     let size = declared
     at += padding(at)
     if (option === 'c' && size === 0) {
@@ -89,8 +89,8 @@ function unpack(lua: Stack): number {
     const bytes = data.slice(at, (at += size))
     lua.reserve(1)
     if (option === 'c' || option === 's') lua.push(option === 's' ? bytes.slice(0, -1) : bytes)
-    else if (isFloat(option)) lua.push(floatOfBytes(ordered(bytes)))
-    else if (option !== 'x') lua.push(integerOfBytes(ordered(bytes).slice(-8), option >= 'a'))
+    else if (isFloat(option)) lua.push(decodeFloat(applyByteOrder(bytes)))
+    else if (option !== 'x') lua.push(decodeInteger(applyByteOrder(bytes).slice(-8), option >= 'a'))
   }
   lua.push(at + 1)
   return lua.top - top
@@ -99,14 +99,14 @@ function unpack(lua: Stack): number {
 export const STRUCT: Library = {
   pack(lua) {
     let [bytes, index] = ['', 2]
-    for (const field of fieldsOf(lua))
-      bytes += '\0'.repeat(field.padding(bytes.length)) + (field.option === 'x' ? '\0' : packed(lua, field, index++))
+    for (const field of parseFields(lua))
+      bytes += '\0'.repeat(field.padding(bytes.length)) + (field.option === 'x' ? '\0' : packField(lua, field, index++))
     return lua.push(bytes)
   },
   unpack,
   size(lua) {
     let offset = 0
-    for (const { option, size, padding } of fieldsOf(lua)) {
+    for (const { option, size, padding } of parseFields(lua)) {
       if (option === 's' || (option === 'c' && size === 0))
         lua.failArg(1, `option '${option === 's' ? 's' : 'c0'}' has no fixed size`)
       offset += padding(offset) + size

@@ -26,14 +26,14 @@ export interface Credentials {
 }
 
 /** An error in one of the TLS files, with its remedy. Never quotes a file's content. */
-export interface CredentialsProblem {
+export interface CredentialsError {
   readonly file: TlsFileKind
   readonly message: string
 }
 
 export type CredentialsResult =
   | { readonly ok: true; readonly credentials: Credentials }
-  | { readonly ok: false; readonly problems: readonly CredentialsProblem[] }
+  | { readonly ok: false; readonly errors: readonly CredentialsError[] }
 
 const WHAT: Readonly<Record<TlsFileKind, string>> = {
   cert: 'the certificate file',
@@ -61,12 +61,12 @@ const NO_TRUST: Trust = { ca: undefined, authorities: [] }
  * error, because the node also serves its peers.
  */
 export function checkCredentials(paths: TlsFiles, read: Read): CredentialsResult {
-  const files = new Files(paths, read)
-  const [pair, trust] = [pairIn(files), trustIn(files)]
-  const { problems } = files
-  return pair === undefined || problems.length > 0
-    ? { ok: false, problems }
-    : { ok: true, credentials: joined(paths, pair, trust ?? NO_TRUST) }
+  const files = new TlsFileLoader(paths, read)
+  const [pair, trust] = [loadKeyPair(files), loadAuthorities(files)]
+  const { errors } = files
+  return pair === undefined || errors.length > 0
+    ? { ok: false, errors }
+    : { ok: true, credentials: combine(paths, pair, trust ?? NO_TRUST) }
 }
 
 /**
@@ -76,25 +76,25 @@ export function checkCredentials(paths: TlsFiles, read: Read): CredentialsResult
 export function reloadCredentials(
   previous: Credentials,
   read: Read
-): { readonly credentials: Credentials; readonly problems: readonly CredentialsProblem[] } {
-  const files = new Files(previous.paths, read)
+): { readonly credentials: Credentials; readonly errors: readonly CredentialsError[] } {
+  const files = new TlsFileLoader(previous.paths, read)
   const kept = { ...previous, ...previous.texts }
   return {
-    credentials: joined(previous.paths, pairIn(files) ?? kept, trustIn(files) ?? kept),
-    problems: files.problems
+    credentials: combine(previous.paths, loadKeyPair(files) ?? kept, loadAuthorities(files) ?? kept),
+    errors: files.errors
   }
 }
 
-const joined = (
+const combine = (
   paths: TlsFiles,
   { cert, key, certificate, issuers }: Pair,
   { ca, authorities }: Trust
 ): Credentials => ({ paths, texts: { cert, key, ca }, certificate, issuers, authorities })
 
 /** Reads the files, and collects their errors. */
-class Files {
+class TlsFileLoader {
   readonly paths: TlsFiles
-  readonly problems: CredentialsProblem[] = []
+  readonly errors: CredentialsError[] = []
   readonly #read: Read
 
   constructor(paths: TlsFiles, read: Read) {
@@ -102,8 +102,8 @@ class Files {
     this.#read = read
   }
 
-  complain(file: TlsFileKind, text: string): undefined {
-    this.problems.push({ file, message: `${WHAT[file]} "${this.paths[file] ?? ''}" ${text}` })
+  addError(file: TlsFileKind, text: string): undefined {
+    this.errors.push({ file, message: `${WHAT[file]} "${this.paths[file] ?? ''}" ${text}` })
   }
 
   /** Undefined if the file is not configured, cannot be read, or `parse` returns an error. */
@@ -118,26 +118,23 @@ class Files {
       text = this.#read(path)
     } catch (error) {
       if (PEM_TEXT.test(path))
-        return void this.problems.push({
-          file,
-          message: `${WHAT[file]} cannot be read; give its path, not its content`
-        })
-      return this.complain(
+        return void this.errors.push({ file, message: `${WHAT[file]} cannot be read; give its path, not its content` })
+      return this.addError(
         file,
         `cannot be read (${messageOf(error)}); check the path, which begins at the working directory, and this user's permission`
       )
     }
     const parsed = parse(text)
-    return typeof parsed === 'string' ? this.complain(file, parsed) : { text, parsed }
+    return typeof parsed === 'string' ? this.addError(file, parsed) : { text, parsed }
   }
 }
 
-function pairIn(files: Files): Pair | undefined {
-  const [cert, key] = [files.load('cert', chainIn), files.load('key', keyIn)]
+function loadKeyPair(files: TlsFileLoader): Pair | undefined {
+  const [cert, key] = [files.load('cert', parseChain), files.load('key', parsePrivateKey)]
   const certificate = cert?.parsed[0]
   if (cert === undefined || certificate === undefined || key === undefined) return undefined
   if (!certificate.checkPrivateKey(key.parsed)) {
-    return files.complain(
+    return files.addError(
       'key',
       `does not match the first certificate in "${files.paths.cert}"; give the key that it was made for, and put the node's own certificate before those of its issuers`
     )
@@ -145,7 +142,7 @@ function pairIn(files: Files): Pair | undefined {
   try {
     createSecureContext({ cert: cert.text, key: key.text })
   } catch (error) {
-    return files.complain(
+    return files.addError(
       'cert',
       `cannot be used for TLS (${messageOf(error)}); "gokeydb tls self-signed" makes one that can`
     )
@@ -157,29 +154,29 @@ function pairIn(files: Files): Pair | undefined {
  * The authorities are the intact certificates in the file, whatever else is wrong with it: a mistake in removing one
  * must not leave it trusted. TLS gets these and not the file's text, in which OpenSSL could find more.
  */
-function trustIn(files: Files): Trust | undefined {
-  const found = files.load('ca', certificatesIn)?.parsed
+function loadAuthorities(files: TlsFileLoader): Trust | undefined {
+  const found = files.load('ca', parseCertificates)?.parsed
   if (found === undefined) return undefined
-  const { whole, problem } = found
-  if (problem !== undefined) files.complain('ca', problem)
-  else if (!whole.some(({ subject, issuer }) => subject === issuer)) files.complain('ca', NO_ROOT)
+  const { intact, error } = found
+  if (error !== undefined) files.addError('ca', error)
+  else if (!intact.some(({ subject, issuer }) => subject === issuer)) files.addError('ca', NO_ROOT)
   // Never an empty text: Node.js would take it for its own list of public authorities.
-  return whole.length === 0
+  return intact.length === 0
     ? NO_TRUST
-    : { ca: whole.map(String).join(''), authorities: whole.map(({ fingerprint256 }) => fingerprint256) }
+    : { ca: intact.map(String).join(''), authorities: intact.map(({ fingerprint256 }) => fingerprint256) }
 }
 
 /**
  * The certificates of a PEM file, and what is wrong with it. As for OpenSSL, one begins only at the start of a line, so
  * `#` comments it out.
  */
-function certificatesIn(text: string): {
-  readonly whole: readonly X509Certificate[]
-  readonly problem: string | undefined
+function parseCertificates(text: string): {
+  readonly intact: readonly X509Certificate[]
+  readonly error: string | undefined
 } {
   const begin = '-----BEGIN CERTIFICATE-----'
   const blocks = text.split(new RegExp(`^\ufeff?${begin}`, 'm')).slice(1)
-  const whole = blocks.flatMap((block) => {
+  const intact = blocks.flatMap((block) => {
     try {
       return [new X509Certificate(begin + block)]
     } catch {
@@ -187,26 +184,28 @@ function certificatesIn(text: string): {
     }
   })
   if (/^-----BEGIN TRUSTED CERTIFICATE/m.test(text))
-    return { whole, problem: 'holds a TRUSTED CERTIFICATE; "openssl x509 -in FILE" prints it as a plain one' }
+    return { intact, error: 'holds a TRUSTED CERTIFICATE; "openssl x509 -in FILE" prints it as a plain one' }
   if (blocks.length === 0)
     return {
-      whole,
-      problem: `is not PEM, or holds no certificate: it needs a line "${begin}"; "openssl x509 -inform der -in FILE" converts a binary one`
+      intact,
+      error: `is not PEM, or holds no certificate: it needs a line "${begin}"; "openssl x509 -inform der -in FILE" converts a binary one`
     }
   return {
-    whole,
-    problem:
-      whole.length < blocks.length ? 'holds a certificate that is damaged or cut short; copy the file again' : undefined
+    intact,
+    error:
+      intact.length < blocks.length
+        ? 'holds a certificate that is damaged or cut short; copy the file again'
+        : undefined
   }
 }
 
-function chainIn(text: string): readonly X509Certificate[] | string {
-  const { whole, problem } = certificatesIn(text)
-  return problem ?? whole
+function parseChain(text: string): readonly X509Certificate[] | string {
+  const { intact, error } = parseCertificates(text)
+  return error ?? intact
 }
 
 /** The private key of a PEM file, or what is wrong with it. */
-function keyIn(text: string): KeyObject | string {
+function parsePrivateKey(text: string): KeyObject | string {
   if (!/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text))
     return 'is not PEM, or holds no private key: it needs a line such as "-----BEGIN PRIVATE KEY-----"'
   if (/BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(text))

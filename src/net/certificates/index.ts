@@ -3,5 +3,5 @@
  * (`docs/how-to/tls.md`).
  */
 export { checkCredentials, type Credentials, type TlsFileKind, type TlsFiles } from './credentials.js'
-export { selfSigned } from './self-signed.js'
+export { createSelfSigned } from './self-signed.js'
 export { type CertificateReport, CredentialsWatcher } from './watcher.js'

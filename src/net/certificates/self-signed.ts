@@ -10,7 +10,7 @@ const BACKDATED_MS = 3_600_000
  * name is random, because clients look trusted certificates up by name, and must be able to trust an old and a new one
  * together. `lastDay` is written as 2030-12-31.
  */
-export async function selfSigned(
+export async function createSelfSigned(
   hosts: readonly string[],
   days: number
 ): Promise<KeyPair & { readonly lastDay: string }> {

@@ -91,12 +91,12 @@ export class CredentialsWatcher {
   }
 
   #load(reading: Reading): void {
-    const { credentials, problems } = reloadCredentials(this.#credentials, (path) => {
+    const { credentials, errors } = reloadCredentials(this.#credentials, (path) => {
       const text = reading.get(path) ?? ''
       if (text instanceof Error) throw text
       return text
     })
-    this.#reloadError = problems.length === 0 ? undefined : problems.map(({ message }) => message).join('. ')
+    this.#reloadError = errors.length === 0 ? undefined : errors.map(({ message }) => message).join('. ')
     if (this.#reloadError !== undefined)
       this.#log.warn('the TLS files have changed, but not all of them can be used (docs/how-to/tls.md)', {
         error: this.#reloadError

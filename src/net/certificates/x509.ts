@@ -42,7 +42,7 @@ export interface KeyPair {
   readonly key: string
 }
 
-export interface CertificateOrder {
+export interface CertificateOptions {
   /** The common name, at most 64 characters. */
   readonly name: string
   readonly use: 'server' | 'client' | 'authority'
@@ -58,7 +58,7 @@ export interface CertificateOrder {
 /**
  * Makes a key on the curve P-256, which every client knows and which keeps handshakes cheap, and a certificate for it.
  */
-export function makeCertificate({ name, use, hosts, fromMs, toMs, issuer }: CertificateOrder): KeyPair {
+export function makeCertificate({ name, use, hosts, fromMs, toMs, issuer }: CertificateOptions): KeyPair {
   const { publicKey, privateKey: key } = generateKeyPairSync('ec', {
     namedCurve: 'P-256',
     publicKeyEncoding: { type: 'spki', format: 'der' },
@@ -84,7 +84,7 @@ export function makeCertificate({ name, use, hosts, fromMs, toMs, issuer }: Cert
     serialNumber: Uint8Array.of(1, ...randomBytes(15)).buffer,
     signature: signatureAlgorithm,
     issuer: nameOf(issuer?.name ?? name),
-    validity: new Validity({ notBefore: wholeSeconds(fromMs), notAfter: wholeSeconds(toMs) }),
+    validity: new Validity({ notBefore: truncateToSeconds(fromMs), notAfter: truncateToSeconds(toMs) }),
     subject: nameOf(name),
     subjectPublicKeyInfo: AsnConvert.parse(publicKey, SubjectPublicKeyInfo),
     extensions: new Extensions(extensions)
@@ -112,4 +112,4 @@ const nameOf = (name: string): Name =>
   ])
 
 /** RFC 5280 section 4.1.2.5 allows no fractions. */
-const wholeSeconds = (ms: number): Date => new Date(Math.floor(ms / 1000) * 1000)
+const truncateToSeconds = (ms: number): Date => new Date(Math.floor(ms / 1000) * 1000)

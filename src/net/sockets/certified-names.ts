@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls'
 
 const certified = new WeakMap<Socket, { readonly name: string; readonly expiresAtMs: number }>()
-const refused = new WeakMap<Socket, string>()
+const rejected = new WeakMap<Socket, string>()
 
 /**
  * The common name (CN) in the client's certificate, if an authority of `network.tls.ca` has signed that. Undefined for
@@ -19,8 +19,9 @@ export function certifiedName(socket: Socket): string | undefined {
  * Why the certificate that a client has presented gives it no name, such as `CERT_HAS_EXPIRED`. Undefined if it has a
  * name, or has presented none.
  */
-export const certificateProblem = (socket: Socket): string | undefined =>
-  refused.get(socket) ?? (certified.has(socket) && certifiedName(socket) === undefined ? 'CERT_HAS_EXPIRED' : undefined)
+export const certificateError = (socket: Socket): string | undefined =>
+  rejected.get(socket) ??
+  (certified.has(socket) && certifiedName(socket) === undefined ? 'CERT_HAS_EXPIRED' : undefined)
 
 /** The chain ends with a root, which names itself as its issuer. */
 function firstExpiryMs(certificate: Partial<DetailedPeerCertificate>): number {
@@ -32,7 +33,7 @@ function firstExpiryMs(certificate: Partial<DetailedPeerCertificate>): number {
 }
 
 /** The open connections that have a certified name. */
-export class CertifiedSockets {
+export class ClientCertificateTracker {
   readonly #sockets = new Set<Socket>()
 
   /** Records the client's certified name, if any, once its handshake has completed. */
@@ -44,7 +45,10 @@ export class CertifiedSockets {
     const name: unknown = certificate?.subject?.CN
     if (certificate?.raw === undefined) return
     if (!socket.authorized || typeof name !== 'string')
-      return void refused.set(socket, socket.authorized ? 'it needs exactly one CN' : String(socket.authorizationError))
+      return void rejected.set(
+        socket,
+        socket.authorized ? 'it needs exactly one CN' : String(socket.authorizationError)
+      )
     certified.set(socket, { name, expiresAtMs: firstExpiryMs(certificate) })
     this.#sockets.add(socket)
     socket.once('close', () => {

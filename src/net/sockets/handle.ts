@@ -14,32 +14,32 @@ interface Handle {
 const CARRIES_TLS = Symbol('carries TLS')
 const CARRIER = Symbol('carrier')
 
-interface Inside extends Socket {
+interface SocketInternals extends Socket {
   readonly _handle?: Handle | null
   [CARRIES_TLS]?: true
-  [CARRIER]?: Inside
+  [CARRIER]?: SocketInternals
 }
 
 /**
  * The handle of an open TCP socket. Undefined for any subclass, such as a TLS socket, and for the TCP socket beneath
  * one.
  */
-export const plainHandleOf = (socket: Inside): Handle | undefined =>
+export const plainHandleOf = (socket: SocketInternals): Handle | undefined =>
   Object.getPrototypeOf(socket) === Socket.prototype && socket[CARRIES_TLS] === undefined
     ? (socket._handle ?? undefined)
     : undefined
 
 /** The part of a handle that delivers a socket's input. A TLS socket's delivers it decrypted. */
-export const inputHandleOf = (socket: Inside): Pick<Handle, 'useUserBuffer'> | undefined =>
+export const inputHandleOf = (socket: SocketInternals): Pick<Handle, 'useUserBuffer'> | undefined =>
   socket[CARRIER] === undefined ? plainHandleOf(socket) : (socket._handle ?? undefined)
 
 /** Marks a TCP socket as carrying TLS, so that `plainHandleOf` no longer returns its handle. */
-export function reserveForTls(carrier: Inside): void {
+export function reserveForTls(carrier: SocketInternals): void {
   carrier[CARRIES_TLS] = true
 }
 
 /** Notes the TCP socket beneath a TLS socket, for the functions below. */
-export function setCarrier(secure: Inside, carrier: Socket): void {
+export function setCarrier(secure: SocketInternals, carrier: Socket): void {
   secure[CARRIER] = carrier
 }
 
@@ -57,5 +57,5 @@ export function keepStreamMethods(socket: Socket): void {
  * falls only at its end, and one write may have all that was queued. TLS counts large chunks until they are completely
  * written, so the rest of the current chunk is added.
  */
-export const restOfWriteBytes = (socket: Inside): number =>
+export const restOfWriteBytes = (socket: SocketInternals): number =>
   (socket._handle?.writeQueueSize ?? 0) + (socket[CARRIER]?._handle?.writeQueueSize ?? 0)

@@ -6,7 +6,7 @@ import { FairQueue } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
 import type { Credentials } from '../certificates/index.js'
 import { addressBlockOf } from './address-block.js'
-import { CertifiedSockets } from './certified-names.js'
+import { ClientCertificateTracker } from './certified-names.js'
 import { reserveForTls, setCarrier } from './handle.js'
 
 /**
@@ -22,15 +22,15 @@ interface Handshake {
 }
 
 /** Turns TCP connections into TLS connections. The caller limits their number and their time, by closing them. */
-export class Handshakes {
+export class TlsHandshakeQueue {
   readonly #log: Logger
-  readonly #certified = new CertifiedSockets()
+  readonly #certified = new ClientCertificateTracker()
   /**
    * Queued handshakes, by `addressBlockOf`, so that a flood from one address does not delay the handshakes of others.
    */
   readonly #waiting = new FairQueue<string, Handshake>()
   /**
-   * Handshakes in progress, by `endsOf`, the only public link between a TLS socket and the TCP socket that it was made
+   * Handshakes in progress, by `addressPairOf`, the only public link between a TLS socket and the TCP socket that it was made
    * of.
    */
   readonly #begun = new Map<string, Handshake>()
@@ -60,7 +60,7 @@ export class Handshakes {
   /** @param onSecure is called if the handshake succeeds. If it fails, the connection is closed */
   begin(carrier: Socket, firstBytes: Buffer, onSecure: Handshake['onSecure']): void {
     const handshake = { carrier, firstBytes, onSecure }
-    const ends = endsOf(carrier)
+    const ends = addressPairOf(carrier)
     const block = addressBlockOf(carrier.remoteAddress)
     reserveForTls(carrier)
     carrier.pause().once('close', () => {
@@ -85,7 +85,7 @@ export class Handshakes {
   #start(handshake: Handshake): void {
     const { carrier, firstBytes } = handshake
     if (!carrier.readable || carrier.remoteAddress === undefined) return void carrier.destroy()
-    this.#begun.set(endsOf(carrier), handshake)
+    this.#begun.set(addressPairOf(carrier), handshake)
     carrier.allowHalfOpen = false // a client that stops sending in mid-handshake has left
     carrier.setNoDelay(true) // or the first response would wait for the session tickets' ACK
     carrier.unshift(firstBytes)
@@ -116,7 +116,7 @@ export class Handshakes {
     socket.on('error', () => {
       socket.destroy()
     }) // Node.js reports a damaged record, but leaves the socket open
-    const ends = endsOf(socket)
+    const ends = addressPairOf(socket)
     const handshake = this.#begun.get(ends)
     if (handshake === undefined) return void socket.destroy()
     this.#begun.delete(ends)
@@ -127,5 +127,5 @@ export class Handshakes {
   }
 }
 
-const endsOf = (socket: Socket): string =>
+const addressPairOf = (socket: Socket): string =>
   `${socket.remoteAddress} ${socket.remotePort} ${socket.localAddress} ${socket.localPort}`

@@ -8,7 +8,7 @@ import { inputHandleOf, keepStreamMethods, plainHandleOf } from './handle.js'
  */
 const READ_BYTES = 64 * 1024
 
-type Take = (bytes: Buffer) => void
+type OnData = (bytes: Buffer) => void
 
 /** The buffer into which all sockets are read, one after another. */
 let shared: Buffer | undefined
@@ -22,7 +22,7 @@ let slab = Buffer.alloc(0)
 let slabMemory = slab.buffer
 let slabUsed = 0
 
-function copyOf(buffer: Buffer, size: number): Buffer {
+function copyInput(buffer: Buffer, size: number): Buffer {
   if (size > SLAB_BYTES / 4) {
     const copy = Buffer.allocUnsafeSlow(size) // `Buffer.copyBytesFrom` would copy twice
     buffer.copy(copy, 0, 0, size)
@@ -45,18 +45,18 @@ function copyOf(buffer: Buffer, size: number): Buffer {
  * cannot set this option for the sockets that it accepts. So this class sets the socket's internal fields directly. If
  * Node.js lacks those fields, it falls back to 'data' events.
  */
-export class Incoming {
+export class SocketReader {
   readonly #socket: Socket
-  readonly #take: Take
+  readonly #take: OnData
   readonly #isShared: boolean
   readonly #usesStream: boolean
   #isReleased = false
 
   /** @param take is called with the received bytes, which it can keep: later reads do not overwrite them */
-  constructor(socket: Socket, take: Take) {
+  constructor(socket: Socket, take: OnData) {
     this.#socket = socket
     this.#take = take
-    this.#isShared = share(socket, this.#onread)
+    this.#isShared = useSharedBuffer(socket, this.#onread)
     this.#usesStream = !this.#isShared || plainHandleOf(socket) === undefined
     if (this.#isShared && this.#usesStream) keepStreamMethods(socket)
     if (this.#usesStream) socket.on('data', take)
@@ -83,7 +83,7 @@ export class Incoming {
 
   /** Returns whether the socket should continue reading. */
   readonly #onread = (size: number, buffer: Buffer): boolean => {
-    const bytes = copyOf(buffer, size)
+    const bytes = copyInput(buffer, size)
     const socket = this.#socket
     if (this.#isReleased || (this.#usesStream && (socket.readableFlowing !== true || socket.readableLength > 0)))
       return socket.push(bytes)
@@ -96,10 +96,10 @@ export class Incoming {
  * Sets the same fields as the option `onread: { buffer, callback }` of `net.Socket`.
  * @returns false if that is not possible
  */
-function share(socket: Socket, onread: (size: number, buffer: Buffer) => boolean): boolean {
+function useSharedBuffer(socket: Socket, onread: (size: number, buffer: Buffer) => boolean): boolean {
   const handle = inputHandleOf(socket)
   if (typeof handle?.useUserBuffer !== 'function') return false
-  fields ??= fieldsOf(socket)
+  fields ??= findOnreadSymbols(socket)
   const { buffer, callback } = fields
   if (buffer === undefined || callback === undefined) return false
   shared ??= Buffer.allocUnsafeSlow(READ_BYTES)
@@ -113,9 +113,12 @@ function share(socket: Socket, onread: (size: number, buffer: Buffer) => boolean
  * The socket fields in which `net` keeps `onread`. Looked up once rather than per socket, since some clients open a
  * connection for each request.
  */
-let fields: ReturnType<typeof fieldsOf> | undefined
+let fields: ReturnType<typeof findOnreadSymbols> | undefined
 
-function fieldsOf(socket: Socket): { readonly buffer: symbol | undefined; readonly callback: symbol | undefined } {
+function findOnreadSymbols(socket: Socket): {
+  readonly buffer: symbol | undefined
+  readonly callback: symbol | undefined
+} {
   const symbols = Object.getOwnPropertySymbols(socket)
   const named = (name: string): symbol | undefined => symbols.find(({ description }) => description === name)
   return { buffer: named('kBuffer'), callback: named('kBufferCb') }

@@ -3,9 +3,9 @@
  * the transport uses too.
  */
 export { addressBlockOf } from './address-block.js'
-export { certificateProblem, certifiedName } from './certified-names.js'
+export { certificateError, certifiedName } from './certified-names.js'
 export { keepStreamMethods, restOfWriteBytes } from './handle.js'
-export { Incoming } from './incoming.js'
+export { SocketReader } from './incoming.js'
 export { acceptedCount, type ListenAddress, ListenError, listen } from './listen.js'
 export { isLoopbackAddress, isLoopbackHost } from './loopback.js'
 export { type Destination, TlsGate, type TlsGateOptions, tlsGateOptionsDefault } from './tls-gate.js'

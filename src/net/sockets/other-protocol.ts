@@ -15,5 +15,5 @@ export interface OtherProtocol {
   /** Takes the socket over, with the input that was read from it. */
   open(socket: Socket, unread: Buffer): void
   /** This protocol's error for a client that should have used TLS. */
-  plainRefusal(): string
+  plainRejection(): string
 }

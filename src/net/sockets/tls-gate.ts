@@ -2,8 +2,8 @@ import type { Socket } from 'node:net'
 import type { Logger } from '../../base/index.js'
 import { CredentialsWatcher } from '../certificates/index.js'
 import type { CertificateReport, Credentials } from '../certificates/index.js'
-import { Handshakes } from './handshakes.js'
-import { Incoming } from './incoming.js'
+import { TlsHandshakeQueue } from './handshakes.js'
+import { SocketReader } from './incoming.js'
 import { isLoopbackAddress } from './loopback.js'
 
 /** The first byte of every TLS connection. No request of HTTP or Redis begins with it. */
@@ -41,19 +41,19 @@ export interface Destination {
    * The error for a client that should have used TLS, in the client's own protocol. Undefined if more bytes are needed
    * to tell which that is, but only for a few KiB.
    */
-  plainRefusal(bytes: Buffer): string | undefined
+  plainRejection(bytes: Buffer): string | undefined
 }
 
 /** With `network.tls`, each connection of a client begins here. Its first byte says whether it speaks TLS. */
 export class TlsGate {
   readonly #options: TlsGateOptions
-  readonly #handshakes: Handshakes
+  readonly #handshakes: TlsHandshakeQueue
   readonly #watcher: CredentialsWatcher
 
   /** Watches the credential files until `stop`. */
   constructor(credentials: Credentials, log: Logger, options = tlsGateOptionsDefault) {
     this.#options = options
-    this.#handshakes = new Handshakes(credentials, log)
+    this.#handshakes = new TlsHandshakeQueue(credentials, log)
     this.#watcher = new CredentialsWatcher(
       credentials,
       (changed) => {
@@ -79,7 +79,7 @@ export class TlsGate {
   admit(socket: Socket, destination: Destination): void {
     const mayBePlain = (): boolean => this.#options.mayBePlain(socket.remoteAddress ?? '')
     let received: Buffer = NOTHING
-    let isRefused = false
+    let isRejected = false
     const close = (): void => {
       socket.destroy()
     }
@@ -98,8 +98,8 @@ export class TlsGate {
       stopReading()
       pass(socket, NOTHING)
     }, this.#options.handshakeTimeoutMs)
-    const incoming = new Incoming(socket, (chunk) => {
-      if (isRefused) return
+    const incoming = new SocketReader(socket, (chunk) => {
+      if (isRejected) return
       received = received.length === 0 ? chunk : Buffer.concat([received, chunk])
       if (received[0] === TLS_HANDSHAKE) {
         stopReading()
@@ -111,12 +111,12 @@ export class TlsGate {
         stopReading()
         return pass(socket, received)
       }
-      const refusal = destination.plainRefusal(received)
-      if (refusal === undefined) return
-      isRefused = true
+      const rejection = destination.plainRejection(received)
+      if (rejection === undefined) return
+      isRejected = true
       clearTimeout(timer)
       timer = setTimeout(close, LINGER_MS)
-      socket.end(refusal)
+      socket.end(rejection)
     })
     socket.on('end', close).on('close', () => {
       clearTimeout(timer)

@@ -14,7 +14,7 @@ import type { Chunks } from './frame-decoder.js'
  * A higher value would need two Noise messages; lowering it to 16 KiB costs 30–40 % of the throughput
  * (`docs/internals/measurements.md`, "Message batching").
  */
-export const PIECE_BYTES = 65_519 - 12
+export const CHUNK_BYTES = 65_519 - 12
 /** Number of unsent bytes that a stream may hold before a writer waits. */
 export const UNSENT_BYTES_MAX = 64 * 1024
 /** A reader pauses its stream once it has buffered more than this many bytes. */

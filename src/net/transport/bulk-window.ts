@@ -43,7 +43,7 @@ interface Marker {
  * A connection's bytes are read in order, so the echo of a marker shows that everything before it has arrived. yamux's
  * own window updates do not tell that: a peer may send them as late as it likes.
  */
-export class BulkWindow {
+export class BulkCongestionWindow {
   #bytesAllowed = BULK_BYTES_FIRST
   #inFlightBytes = 0
   #unmarkedBytes = 0
@@ -63,18 +63,18 @@ export class BulkWindow {
     return this.#unmarkedBytes >= Math.min(allowed / 2, Math.max(MARKED_BYTES, allowed / 4))
   }
 
-  sent(bytes: number): void {
+  recordSent(bytes: number): void {
     this.#inFlightBytes += bytes
     this.#unmarkedBytes += bytes
   }
 
-  marked(nowMs: number): void {
+  recordMarker(nowMs: number): void {
     this.#markers.push({ sentMs: nowMs, bytes: this.#unmarkedBytes, inFlightBytes: this.#inFlightBytes })
     this.#unmarkedBytes = 0
   }
 
   /** Takes the echo of the oldest marker. @returns false if there is none */
-  echoed(nowMs: number): boolean {
+  recordEcho(nowMs: number): boolean {
     const marker = this.#markers.shift()
     if (marker === undefined) return false
     this.#inFlightBytes -= marker.bytes
@@ -95,15 +95,15 @@ export class BulkWindow {
 }
 
 /**
- * The `BulkWindow` of one peer, with the stream on which its markers travel: each is one byte, which the peer sends
+ * The `BulkCongestionWindow` of one peer, with the stream on which its markers travel: each is one byte, which the peer sends
  * back. A window lasts as long as its stream, and the next bulk data begin a new one. So a peer that rejects the stream
  * still gets data, one initial window for each rejection.
  */
-export class MarkedWindow {
+export class BulkFlowController {
   readonly #openStream: () => Promise<Stream>
   readonly #onFree: () => void
   /** Undefined until bulk data are sent. */
-  #window: BulkWindow | undefined
+  #window: BulkCongestionWindow | undefined
   #stream: Stream | undefined
 
   /**
@@ -120,13 +120,13 @@ export class MarkedWindow {
   }
 
   /** To be called after bulk data were passed to a stream. Never throws. */
-  sent(bytes: number): void {
-    if (this.#window === undefined) void this.#run((this.#window = new BulkWindow()))
-    this.#window.sent(bytes)
+  recordSent(bytes: number): void {
+    if (this.#window === undefined) void this.#run((this.#window = new BulkCongestionWindow()))
+    this.#window.recordSent(bytes)
     if (this.#window.isMarkerDue) this.#mark(this.#window)
   }
 
-  async #run(window: BulkWindow): Promise<void> {
+  async #run(window: BulkCongestionWindow): Promise<void> {
     const stream = await this.#openStream().catch(() => undefined)
     if (stream?.status === 'open') {
       await new Promise((resolve) => {
@@ -142,18 +142,18 @@ export class MarkedWindow {
     this.#onFree()
   }
 
-  #takeEchoes(window: BulkWindow, count: number): void {
+  #takeEchoes(window: BulkCongestionWindow, count: number): void {
     const wasFull = window.freeBytes === 0
     for (let index = 0; index < count; index++) {
-      if (!window.echoed(performance.now())) return this.#stream?.abort(new Error('an echo without a marker'))
+      if (!window.recordEcho(performance.now())) return this.#stream?.abort(new Error('an echo without a marker'))
     }
     if (window.isMarkerDue) this.#mark(window)
     if (wasFull) this.#onFree()
   }
 
-  #mark(window: BulkWindow): void {
+  #mark(window: BulkCongestionWindow): void {
     if (this.#stream?.writeStatus !== 'writable') return
-    window.marked(performance.now())
+    window.recordMarker(performance.now())
     sendMarkers(this.#stream, 1)
   }
 }

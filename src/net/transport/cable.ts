@@ -6,13 +6,13 @@ import type { MessageStream } from '@libp2p/interface'
  * Neither side is told: both have to find out by their timeouts. Only the opening and closing of a TCP connection still
  * gets through, which is the kernel's work.
  */
-export class Cable {
+export class NetworkIsolator {
   readonly #connections = new Set<MessageStream>()
-  #isCut = false
+  #isIsolated = false
 
   /** `HandshakeGuard` drops the bytes while this is true. */
-  get isCut(): boolean {
-    return this.#isCut
+  get isIsolated(): boolean {
+    return this.#isIsolated
   }
 
   /** To be called with each new connection, before it is used. */
@@ -32,10 +32,10 @@ export class Cable {
    * Starts or ends the isolation. Ending it resets the connections, because an encrypted stream cannot continue after a
    * gap.
    */
-  setCut(isCut: boolean): void {
-    if (isCut === this.#isCut) return
-    this.#isCut = isCut
-    if (isCut) return
+  setIsolated(isIsolated: boolean): void {
+    if (isIsolated === this.#isIsolated) return
+    this.#isIsolated = isIsolated
+    if (isIsolated) return
     for (const connection of this.#connections) connection.abort(new Error('the fault lab had cut this node off'))
   }
 }

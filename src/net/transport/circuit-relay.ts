@@ -23,7 +23,7 @@ const CIRCUITS_MAX = 64
 const RESERVE = Uint8Array.of(0x08, 0)
 const STATUS_FIELD = 5
 const STATUS_OK = 100
-const ANSWER_BYTES_MAX = 16 * 1024
+const RESPONSE_BYTES_MAX = 16 * 1024
 
 /**
  * Both sides of @libp2p/circuit-relay-v2, for members only. The package gets a view of libp2p in which there are only
@@ -53,11 +53,11 @@ export class CircuitRelay {
     this.#timeoutMs = limits.addressDialTimeoutMs
     this.#memberConnection = memberConnection
     const { registrar } = components
-    const view = withParts(components, {
-      registrar: withParts(registrar, {
+    const view = withOverrides(components, {
+      registrar: withOverrides(registrar, {
         handle: (protocol, handler, options) => registrar.handle(protocol, this.#forMembers(handler), options)
       }),
-      connectionManager: withParts(components.connectionManager, {
+      connectionManager: withOverrides(components.connectionManager, {
         getConnections: (peer) => (peer === undefined ? [] : this.#connectionsTo(peer))
       }),
       connectionGater: this.#gater()
@@ -107,7 +107,7 @@ export class CircuitRelay {
   async reserve(relay: Connection, signal: AbortSignal): Promise<void> {
     const stream = await relay.newStream(HOP_PROTOCOL, { signal })
     try {
-      const messages = lpStream(stream, { maxDataLength: ANSWER_BYTES_MAX })
+      const messages = lpStream(stream, { maxDataLength: RESPONSE_BYTES_MAX })
       await messages.write(RESERVE, { signal })
       const status = statusOf((await messages.read({ signal })).subarray())
       if (status !== STATUS_OK) throw new Error(`the relay responded with status ${status}`)
@@ -119,7 +119,7 @@ export class CircuitRelay {
   }
 
   /** Ends the reservation of a peer that is no longer a member, and all connections from, to and through it. */
-  shutOut(connection: Connection): void {
+  evictPeer(connection: Connection): void {
     this.#endReservation(connection.remotePeer)
     // a copy, because a stream that ends is removed from the list at once
     for (const stream of connection.streams.slice())
@@ -129,10 +129,10 @@ export class CircuitRelay {
   /** Wraps a handler so that streams of non-members are reset before the relay package reads from them. */
   #forMembers(handler: StreamHandler): StreamHandler {
     return async (stream, connection) => {
-      if (!connection.direct || this.#isOutsider(connection.remotePeer)) return stream.abort(new Error('not a member'))
+      if (!connection.direct || this.#isNonMember(connection.remotePeer)) return stream.abort(new Error('not a member'))
       const remotePeer = peerIdFromString(connection.remotePeer.toString())
       this.#requests.set(remotePeer, stream)
-      await handler(stream, withParts(connection, { remotePeer }))
+      await handler(stream, withOverrides(connection, { remotePeer }))
     }
   }
 
@@ -142,19 +142,19 @@ export class CircuitRelay {
         // Version 4.2.13 expires a renewed reservation one lifetime after its first renewal, with all its connections.
         // So each renewal makes a new one.
         this.#endReservation(peer)
-        return this.#isOutsider(peer)
+        return this.#isNonMember(peer)
       },
       denyOutboundRelayedConnection: (source, destination) => {
         const request = this.#requests.get(source)
-        if (request === undefined || this.#isOutsider(source) || this.#isOutsider(destination)) return true
+        if (request === undefined || this.#isNonMember(source) || this.#isNonMember(destination)) return true
         this.#requests.set(destination, request)
         return false
       },
-      denyInboundRelayedConnection: (relay) => this.#isOutsider(relay)
+      denyInboundRelayedConnection: (relay) => this.#isNonMember(relay)
     }
   }
 
-  #isOutsider(peer: PeerId): boolean {
+  #isNonMember(peer: PeerId): boolean {
     return this.#memberConnection(peer.toString()) === undefined
   }
 
@@ -171,11 +171,11 @@ export class CircuitRelay {
     if (request === undefined) return [connection]
     const newStream: Connection['newStream'] = async (protocol, options) => {
       const stream = await connection.newStream(protocol, options)
-      keepPace(request, stream)
-      keepPace(stream, request)
+      applyBackpressure(request, stream)
+      applyBackpressure(stream, request)
       return stream
     }
-    return [withParts(connection, { newStream })]
+    return [withOverrides(connection, { newStream })]
   }
 }
 
@@ -183,7 +183,7 @@ export class CircuitRelay {
  * Applies back-pressure: pauses `from` while `to` is full. The package would queue all that arrives; now it holds no
  * more than two windows of the muxer.
  */
-function keepPace(from: Stream, to: Stream): void {
+function applyBackpressure(from: Stream, to: Stream): void {
   from.addEventListener('message', () => {
     // a stream closes without an error when its connection does, and the package would keep queueing for it
     if (to.writeStatus !== 'writable') from.abort(new Error('the other end of the circuit has closed'))
@@ -200,8 +200,8 @@ function keepPace(from: Stream, to: Stream): void {
   })
 }
 
-function statusOf(answer: Uint8Array): number | undefined {
-  const reader = new Reader(answer)
+function statusOf(response: Uint8Array): number | undefined {
+  const reader = new Reader(response)
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field === STATUS_FIELD) return reader.uint()
     reader.skip()
@@ -210,5 +210,5 @@ function statusOf(answer: Uint8Array): number | undefined {
 }
 
 /** A view of an object in which some members are replaced. The object itself stays as it is. */
-const withParts = <Whole extends object>(whole: Whole, parts: Partial<Whole>): Whole =>
-  new Proxy(whole, { get: (_, name) => Reflect.get(Object.hasOwn(parts, name) ? parts : whole, name) })
+const withOverrides = <Target extends object>(original: Target, parts: Partial<Target>): Target =>
+  new Proxy(original, { get: (_, name) => Reflect.get(Object.hasOwn(parts, name) ? parts : original, name) })

@@ -1,5 +1,5 @@
 import { messageOf } from '../../base/index.js'
-import { DIALLED_SELF, OTHER_NODE_ANSWERS, WRONG_SECRET } from '../../ports/index.js'
+import { DIALLED_SELF, UNEXPECTED_PEER, WRONG_SECRET } from '../../ports/index.js'
 
 /** The error text if `PeerLink.mayDial` has left no address. */
 export const LOOPBACK_ELSEWHERE =
@@ -27,7 +27,7 @@ export class DialError extends Error {
 /**
  * Why an attempt to connect failed. The error can come from the dial itself, or from a step before or after the dial.
  */
-export const dialFailureOf = (error: unknown): DialFailure => ({
+export const toDialFailure = (error: unknown): DialFailure => ({
   reason: messageOf(error),
   refused: error instanceof DialError && error.refused
 })
@@ -55,7 +55,7 @@ function reasonOf(error: unknown, message: string, timeoutMs: number): string {
   if (/dial self/i.test(message)) return DIALLED_SELF
   if (name === 'DialDeniedError') return LOOPBACK_ELSEWHERE
   if (isWrongSecret(error)) return WRONG_SECRET
-  if (isWrongIdentity(error)) return OTHER_NODE_ANSWERS
+  if (isWrongIdentity(error)) return UNEXPECTED_PEER
   if (name === 'TimeoutError' || name === 'AbortError' || /timeout|aborted/i.test(message))
     return `no response within ${timeoutMs} ms`
   if (name === 'EncryptionFailedError') {

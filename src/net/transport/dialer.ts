@@ -2,7 +2,7 @@ import type { Connection } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { Semaphore } from '../../base/index.js'
 import { bareText, peerOfMultiaddr, relayOfMultiaddr } from './addresses.js'
-import { ReachableAddresses } from './reachable-addresses.js'
+import { AddressProber } from './reachable-addresses.js'
 import type { Counters } from './counters.js'
 import { describeDialError, DialError, isWrongSecret } from './dial-errors.js'
 import type { Node } from './libp2p-node.js'
@@ -135,16 +135,16 @@ export class Dialer {
 
   /**
    * Dials the first address. If that takes too long, the other addresses are probed with plain TCP connections
-   * (`ReachableAddresses`). When one of them accepts, the dial to the first address is aborted and the reachable
+   * (`AddressProber`). When one of them accepts, the dial to the first address is aborted and the reachable
    * address is dialled. The addresses are not passed to libp2p in one call, because libp2p would try them one by one.
    */
   async #connect([first, ...others]: readonly Libp2pMultiaddr[], signal: AbortSignal): Promise<Connection> {
     if (first === undefined) throw new Error('there is no address to dial')
     if (others.length === 0) return await this.#dialAddress(first, signal)
     const headStart = new AbortController()
-    let reachable: ReachableAddresses | undefined
-    const tryOthers = (): ReachableAddresses =>
-      (reachable ??= new ReachableAddresses(others, () => {
+    let reachable: AddressProber | undefined
+    const tryOthers = (): AddressProber =>
+      (reachable ??= new AddressProber(others, () => {
         headStart.abort()
       }))
     const timer = setTimeout(tryOthers, HEAD_START_MS)

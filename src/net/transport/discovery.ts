@@ -26,14 +26,14 @@ export interface DiscoveryHost {
  */
 const LOOKUPS_REMEMBERED_MAX = 1024
 /** Maximum number of responses for one `findAddresses`. More would only come from faulty or malicious peers. */
-const ANSWERS_MAX = 8
+const RESPONSES_MAX = 8
 
 /**
  * Finds the cluster's nodes in the DHT. All nodes of a cluster publish a provider record under the same key: the hash
  * of the cluster's id, here called the rendezvous. This class publishes this node's record, searches for the records of
  * other nodes, and looks up the addresses of peers. Only successes are reported, as `peer-found`.
  */
-export class Discovery {
+export class DhtDiscovery {
   readonly #host: DiscoveryHost
   /** Controllers of the running searches. */
   readonly #searches = new Set<AbortController>()
@@ -67,14 +67,14 @@ export class Discovery {
     const sinceMs = performance.now() - this.#lastRoundAtMs
     if (this.#providedAtMs !== undefined && sinceMs < limits.discoverySpacingMs && node.getPeers().length > 0) return
     this.#isRoundDue = true
-    this.#roundIn(0)
+    this.#scheduleRound(0)
   }
 
   /** A peer has connected. It may be the first peer to accept our record, and it may know other members. */
-  peerConnected(): void {
+  onPeerConnected(): void {
     if (this.#rendezvous === undefined || this.#providedAtMs !== undefined) return
     this.#isRoundDue = true
-    this.#roundIn(this.#host.limits.discoveryDelayMs)
+    this.#scheduleRound(this.#host.limits.discoveryDelayMs)
   }
 
   findAddresses(peer: PeerId): void {
@@ -105,7 +105,7 @@ export class Discovery {
    * Yields a search's results until it times out or this node stops. Each search has its own controller: with a single
    * one for the node's lifetime, `AbortSignal.any` would leak memory for every signal derived from it (Node.js 20).
    */
-  async *#limited<T>(search: (signal: AbortSignal) => AsyncIterable<T>): AsyncGenerator<T> {
+  async *#withTimeout<T>(search: (signal: AbortSignal) => AsyncIterable<T>): AsyncGenerator<T> {
     const controller = new AbortController()
     const timer = setTimeout(() => {
       controller.abort()
@@ -125,17 +125,17 @@ export class Discovery {
   async #findAddresses(peer: PeerId): Promise<void> {
     const { node, limits } = this.#host
     const found = new Set<string>()
-    let answers = 0
+    let responses = 0
     try {
-      for await (const event of this.#limited((signal) =>
+      for await (const event of this.#withTimeout((signal) =>
         node.services.dht.findPeer(peerIdFromString(peer), { useCache: false, signal })
       )) {
         if (event.name !== 'FINAL_PEER') continue
         for (const address of event.peer.multiaddrs) found.add(address.toString())
-        if (++answers >= ANSWERS_MAX) break
+        if (++responses >= RESPONSES_MAX) break
       }
     } catch (error) {
-      if (answers === 0) throw error // after at least one response, the lookup only ended early
+      if (responses === 0) throw error // after at least one response, the lookup only ended early
     }
     // new addresses come first, because a peer is only looked up when it is unreachable at the known ones
     const stored = new Set((await this.#host.storedAddresses(peer)).map(String))
@@ -146,7 +146,7 @@ export class Discovery {
     ])
   }
 
-  #roundIn(delayMs: number): void {
+  #scheduleRound(delayMs: number): void {
     if (this.#rendezvous === undefined) return
     const { lookupSpacingMs } = this.#host.limits
     clearTimeout(this.#roundTimer)
@@ -177,15 +177,15 @@ export class Discovery {
       this.#roundRunning = false
     }
     const { discoveryDelayMs, discoveryRetryMs, discoveryIntervalMs } = this.#host.limits
-    if (this.#isRoundDue) this.#roundIn(discoveryDelayMs)
-    else this.#roundIn(this.#providedAtMs === undefined ? discoveryRetryMs : withJitter(discoveryIntervalMs))
+    if (this.#isRoundDue) this.#scheduleRound(discoveryDelayMs)
+    else this.#scheduleRound(this.#providedAtMs === undefined ? discoveryRetryMs : withJitter(discoveryIntervalMs))
   }
 
   async #findProviders(cid: CID): Promise<void> {
     const { node, self, limits } = this.#host
     const seen = new Set<string>([self])
     try {
-      for await (const event of this.#limited((signal) => node.services.dht.findProviders(cid, { signal }))) {
+      for await (const event of this.#withTimeout((signal) => node.services.dht.findProviders(cid, { signal }))) {
         if (event.name !== 'PROVIDER') continue
         for (const { id, multiaddrs } of event.providers) {
           const text = id.toString()
@@ -205,7 +205,7 @@ export class Discovery {
   async #provide(cid: CID): Promise<boolean> {
     let isAccepted = false
     try {
-      for await (const event of this.#limited((signal) => this.#host.node.services.dht.provide(cid, { signal }))) {
+      for await (const event of this.#withTimeout((signal) => this.#host.node.services.dht.provide(cid, { signal }))) {
         if (event.name === 'PEER_RESPONSE' && event.messageName === 'ADD_PROVIDER') isAccepted = true
       }
     } catch (error) {

@@ -17,7 +17,7 @@ type OnFrame = (payload: Uint8Array, isView: boolean) => void
  * Copies bytes into an unpooled buffer. A buffer from Node's pool would keep 8 KiB alive for as long as it is used, for
  * example by a log entry.
  */
-export function copyOf(bytes: Uint8Array): Buffer {
+export function copyUnpooled(bytes: Uint8Array): Buffer {
   const copy = Buffer.allocUnsafeSlow(bytes.length)
   copy.set(bytes)
   return copy

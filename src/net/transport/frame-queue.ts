@@ -1,4 +1,4 @@
-import { assert, joinBytes } from '../../base/index.js'
+import { assert, concatBytes } from '../../base/index.js'
 import type { ByteParts, Bytes } from '../../base/index.js'
 import { FRAME_LENGTH_BYTES } from '../../ports/index.js'
 
@@ -43,7 +43,7 @@ export class FrameQueue {
   dropOldest(keeps: (frame: Uint8Array) => boolean = () => false): boolean {
     const first = this.#headTaken === 0 ? this.#head : this.#head + 1
     const other = this.#frames.findIndex(
-      (frame, index) => index >= first && frame !== undefined && !keeps(joinBytes(frame))
+      (frame, index) => index >= first && frame !== undefined && !keeps(concatBytes(frame))
     )
     const index = other === -1 ? first : other
     const frame = this.#frames[index]

@@ -1,6 +1,6 @@
 import type { ConnectionProtector, MessageStream } from '@libp2p/interface'
 import type { SendResult } from '@libp2p/utils'
-import type { Cable } from './cable.js'
+import type { NetworkIsolator } from './cable.js'
 import { setStackTraces } from './stack-traces.js'
 import { WrappedConnection } from './wrapped-connection.js'
 
@@ -21,16 +21,16 @@ const TAG_BYTES = 16
  * for pre-shared keys.
  */
 export class HandshakeGuard implements ConnectionProtector {
-  readonly #cable: Cable | undefined
+  readonly #isolator: NetworkIsolator | undefined
 
-  constructor(cable?: Cable) {
-    this.#cable = cable
+  constructor(isolator?: NetworkIsolator) {
+    this.#isolator = isolator
   }
 
   async protect(connection: MessageStream): Promise<MessageStream> {
     if (connection.status !== 'open') throw new Error('the connection closed')
-    this.#cable?.add(connection)
-    return new GuardedConnection(connection, this.#cable)
+    this.#isolator?.add(connection)
+    return new GuardedConnection(connection, this.#isolator)
   }
 }
 
@@ -42,7 +42,7 @@ export class HandshakeGuard implements ConnectionProtector {
 class GuardedConnection extends WrappedConnection {
   /** The encrypter uses this address to decide whether to try the fallback secret. */
   readonly remoteAddr: unknown
-  readonly #cable: Cable | undefined
+  readonly #isolator: NetworkIsolator | undefined
   #lines = 0
   #isNoiseAgreed = false
   /** The first byte of a length, if a chunk has ended with it. */
@@ -51,10 +51,10 @@ class GuardedConnection extends WrappedConnection {
   #partial: Buffer | undefined
   #partialBytes = 0
 
-  constructor(inner: MessageStream, cable: Cable | undefined) {
+  constructor(inner: MessageStream, isolator: NetworkIsolator | undefined) {
     super(inner)
     this.remoteAddr = 'remoteAddr' in inner ? inner.remoteAddr : ''
-    this.#cable = cable
+    this.#isolator = isolator
     inner.addEventListener('drain', () => {
       this.safeDispatchEvent('drain')
     })
@@ -66,7 +66,7 @@ class GuardedConnection extends WrappedConnection {
    * lost.
    */
   override send(data: Parameters<MessageStream['send']>[0]): boolean {
-    if (this.#cable?.isCut === true || this.inner.status === 'closing') return true
+    if (this.#isolator?.isIsolated === true || this.inner.status === 'closing') return true
     return this.inner.send(data.subarray())
   }
 
@@ -75,7 +75,7 @@ class GuardedConnection extends WrappedConnection {
   }
 
   protected read(bytes: Uint8Array): void {
-    if (this.#cable?.isCut === true) return
+    if (this.#isolator?.isIsolated === true) return
     const chunk = this.#halfLength === undefined ? bytes : Buffer.concat([this.#halfLength, bytes])
     this.#halfLength = undefined
     for (let at = 0; at < chunk.length && this.status === 'open';) {
@@ -86,20 +86,20 @@ class GuardedConnection extends WrappedConnection {
         }
         const size = this.#sizeAt(chunk, at)
         if (at + size <= chunk.length) {
-          this.#passWhole(chunk.subarray(at, (at = this.#endOfWhole(chunk, at + size))))
+          this.#passComplete(chunk.subarray(at, (at = this.#findEndOfCompleteMessages(chunk, at + size))))
           continue
         }
         this.#partial = Buffer.allocUnsafeSlow(size)
         this.#partialBytes = 0
       }
       const partial = this.#partial
-      const piece = chunk.subarray(at, at + partial.length - this.#partialBytes)
-      partial.set(piece, this.#partialBytes)
-      at += piece.length
-      this.#partialBytes += piece.length
+      const part = chunk.subarray(at, at + partial.length - this.#partialBytes)
+      partial.set(part, this.#partialBytes)
+      at += part.length
+      this.#partialBytes += part.length
       if (this.#partialBytes < partial.length) return
       this.#partial = undefined
-      this.#passWhole(partial)
+      this.#passComplete(partial)
     }
   }
 
@@ -117,7 +117,7 @@ class GuardedConnection extends WrappedConnection {
   }
 
   /** Returns the end of the complete noise messages that begin at `start`. Passing them on together is cheaper. */
-  #endOfWhole(chunk: Uint8Array, start: number): number {
+  #findEndOfCompleteMessages(chunk: Uint8Array, start: number): number {
     let end = start
     while (this.#isNoiseAgreed && end + LENGTH_BYTES <= chunk.length) {
       const next = end + this.#sizeAt(chunk, end)
@@ -127,14 +127,14 @@ class GuardedConnection extends WrappedConnection {
     return end
   }
 
-  #passWhole(whole: Uint8Array): void {
+  #passComplete(complete: Uint8Array): void {
     if (!this.#isNoiseAgreed) {
-      if (this.#lines++ === 0 && !FIRST_LINE.equals(whole)) throw new Error('not a libp2p handshake')
-      this.#isNoiseAgreed = NOISE_LINE.equals(whole)
+      if (this.#lines++ === 0 && !FIRST_LINE.equals(complete)) throw new Error('not a libp2p handshake')
+      this.#isNoiseAgreed = NOISE_LINE.equals(complete)
     }
     const hadTraces = setStackTraces(false)
     try {
-      this.pass(whole)
+      this.pass(complete)
     } finally {
       setStackTraces(hadTraces)
     }

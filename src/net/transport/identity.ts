@@ -64,7 +64,7 @@ export async function createIdentity(): Promise<Identity> {
 }
 
 /** The key pair whose private key is these 32 bytes. */
-export function identityOfSeed(seed: Uint8Array): Pick<Identity, 'privateKey' | 'peer'> {
+export function identityFromSeed(seed: Uint8Array): Pick<Identity, 'privateKey' | 'peer'> {
   const privateKey = privateKeyFromRaw(Buffer.concat([seed, derivePublicKey(seed)]))
   return { privateKey, peer: peerOf(privateKey) }
 }

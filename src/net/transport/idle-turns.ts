@@ -1,4 +1,4 @@
-/** What `IdleTurns` needs from the event loop. */
+/** What `EventLoopIdleWaiter` needs from the event loop. */
 export interface Loop {
   nowMs(): number
   /** Calls back in the next turn, after that turn's input was handled. */
@@ -20,7 +20,7 @@ const WAIT_MS_MAX = 10
  * Delays background work until the node is idle: after each empty turn of the event loop, one waiting caller continues.
  * So under load, clients are served first. On an idle node, the delay is only two empty turns.
  */
-export class IdleTurns {
+export class EventLoopIdleWaiter {
   readonly #loop: Loop
   readonly #waiting: Array<() => void> = []
   /** The time at which the first waiting caller continues, even if no turn was empty. */

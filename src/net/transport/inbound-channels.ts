@@ -5,7 +5,7 @@ import type { ChannelName } from '../../ports/index.js'
 import { channelTable } from './channel-table.js'
 import type { Counters } from './counters.js'
 import { toError } from './errors.js'
-import { copyOf, FrameDecoder, FrameTooLongError } from './frame-decoder.js'
+import { copyUnpooled, FrameDecoder, FrameTooLongError } from './frame-decoder.js'
 
 /**
  * The buffer space for partly received long frames (over 64 KiB), shared by all peers that are allowed to send such
@@ -27,14 +27,14 @@ const FIRST_ALLOCATION_BYTES = 1280 * 1024
 const UNPOOLED_FRAME_BYTES_MIN = 64
 
 const copyFrame = (frame: Uint8Array): Buffer =>
-  frame.length < UNPOOLED_FRAME_BYTES_MIN ? Buffer.from(frame) : copyOf(frame)
+  frame.length < UNPOOLED_FRAME_BYTES_MIN ? Buffer.from(frame) : copyUnpooled(frame)
 
 /** What is left of `NON_MEMBER_FRAME_BYTES_MAX`. One object is shared by all peers. */
 export interface NonMemberSpace {
   freeBytes: number
 }
 
-/** What `InboundChannels` needs from the object that owns it. */
+/** What `ChannelReceiver` needs from the object that owns it. */
 export interface InboundHost {
   readonly counters: Counters
   readonly log: Logger
@@ -48,7 +48,7 @@ export interface InboundHost {
  * and resets the older one, because a peer opens a second stream only if it has lost the first. Idle streams cost
  * nothing.
  */
-export class InboundChannels {
+export class ChannelReceiver {
   readonly #host: InboundHost
   readonly #streams = new Map<ChannelName, Stream>()
   /**
@@ -107,7 +107,7 @@ export class InboundChannels {
         if (channel === 'values') this.valueBytes += data.byteLength
         decoder.push(data, onFrame)
       } catch (error) {
-        this.#refuse(channel, stream, error)
+        this.#reject(channel, stream, error)
       }
     })
     // the stream is one-way: our writing end is closed at once, so that the stream ends when the peer closes its own
@@ -139,7 +139,7 @@ export class InboundChannels {
     this.#isMember = isMember
   }
 
-  #refuse(channel: ChannelName, stream: Stream, error: unknown): void {
+  #reject(channel: ChannelName, stream: Stream, error: unknown): void {
     this.#streams.delete(channel)
     if (error instanceof FrameTooLongError) this.#host.counters.framesTooLong++
     if (!this.#hasWarned)

@@ -16,11 +16,11 @@ import { derivePrologue } from './secret.js'
 const GROUP = '224.0.0.251'
 const PORT = 5353
 /** How long to wait for mDNS responses after a query, in ms. */
-const ANSWER_MS = 400
+const RESPONSE_MS = 400
 /**
  * The number of queries in the first search. Multicast is lossy, and a node may bootstrap a cluster after that search.
  */
-const FIRST_QUESTION_COUNT = 3
+const FIRST_QUERY_COUNT = 3
 /**
  * A node sends no query within this many ms of receiving a response. Every node multicasts a response to each query, so
  * this keeps traffic linear in the number of nodes instead of quadratic.
@@ -36,8 +36,8 @@ const NEVER_MS = 2 ** 31 - 1
 
 const isDirect = (address: string): boolean => /^\/ip[46]\/(?!fe80:)[^/]+\/tcp\/\d+$/.test(address)
 
-const nothing = (): void => {}
-const silent = { forComponent: () => Object.assign(() => {}, { error: nothing, trace: nothing }) }
+const noop = (): void => {}
+const silent = { forComponent: () => Object.assign(() => {}, { error: noop, trace: noop }) }
 
 /**
  * The mDNS service name of the nodes that share a secret. It has 24 bits of the secret's scrypt, so testing a guess
@@ -58,8 +58,8 @@ export async function lanRoute(): Promise<{ readonly from: string } | { readonly
   try {
     await once(socket.bind(PORT), 'listening')
     // Without a network interface, the package sends through loopback, which needs no route.
-    const cards = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
-    if (cards.every(({ internal, family }) => internal || family !== 'IPv4')) return { from: '127.0.0.1' }
+    const interfaces = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
+    if (interfaces.every(({ internal, family }) => internal || family !== 'IPv4')) return { from: '127.0.0.1' }
     socket.connect(PORT, GROUP)
     await once(socket, 'connect')
     return { from: socket.address().address }
@@ -79,14 +79,14 @@ export async function lanRoute(): Promise<{ readonly from: string } | { readonly
  * Uses mDNS to find the nodes on the local network that have this node's secret or its fallback, and responds to their
  * queries.
  */
-export class Lan {
+export class MdnsDiscovery {
   readonly #secrets: readonly string[]
   #prologues: Uint8Array[] | undefined
   readonly #ownAddresses: () => readonly Multiaddr[]
   readonly #self: PeerId | undefined
   /** The discovered peers by id, the most recently seen last. */
-  readonly #heard = new Map<string, { readonly multiaddrs: readonly Multiaddr[]; readonly atMs: number }>()
-  #heardMs = -Infinity
+  readonly #discovered = new Map<string, { readonly multiaddrs: readonly Multiaddr[]; readonly atMs: number }>()
+  #lastResponseMs = -Infinity
   #services: Startable[] = []
   #search: Promise<Resolution> | undefined
   #isStopped = false
@@ -122,12 +122,12 @@ export class Lan {
 
   async #run(): Promise<Resolution> {
     const route = await lanRoute()
-    const isQuiet = performance.now() - this.#heardMs >= QUIET_MS
-    for (let left = this.#services.length === 0 ? FIRST_QUESTION_COUNT : Number(isQuiet); left > 0; left--) {
-      await this.#ask()
-      if (!this.#isStopped) await setTimeout(ANSWER_MS)
+    const isQuiet = performance.now() - this.#lastResponseMs >= QUIET_MS
+    for (let left = this.#services.length === 0 ? FIRST_QUERY_COUNT : Number(isQuiet); left > 0; left--) {
+      await this.#query()
+      if (!this.#isStopped) await setTimeout(RESPONSE_MS)
     }
-    const listed = [...this.#heard.values()].filter(({ atMs }) => performance.now() - atMs < LISTED_MS)
+    const listed = [...this.#discovered.values()].filter(({ atMs }) => performance.now() - atMs < LISTED_MS)
     return {
       multiaddrs: listed
         .flatMap(({ multiaddrs }) => multiaddrs)
@@ -141,24 +141,25 @@ export class Lan {
    * Sends a query by restarting the mDNS package, which offers no other way. The new socket also picks up new network
    * interfaces.
    */
-  async #ask(): Promise<void> {
+  async #query(): Promise<void> {
     const { mdns } = await import('@libp2p/mdns')
     this.#prologues ??= await Promise.all(this.#secrets.map(derivePrologue))
     await this.#stopServices()
     if (this.#isStopped) return
     const self = this.#self
-    const told = (): Multiaddr[] => addressesToTell(this.#ownAddresses()).filter(isDirect)
+    const announced = (): Multiaddr[] => addressesToTell(this.#ownAddresses()).filter(isDirect)
     // A node without a port only dials, so it looks for both network-wide and loopback-only nodes.
-    const machines = told().length === 0 ? ['', hostname()] : [told().every(isLoopbackMultiaddr) ? hostname() : '']
+    const machines =
+      announced().length === 0 ? ['', hostname()] : [announced().every(isLoopbackMultiaddr) ? hostname() : '']
     const getAddresses = (): unknown[] =>
-      self === undefined ? [] : told().map((each) => multiaddr(withPeer(each, self)))
+      self === undefined ? [] : announced().map((each) => multiaddr(withPeer(each, self)))
     // The mDNS package needs only these libp2p components.
     const components = { addressManager: { getAddresses }, logger: silent } as unknown as MulticastDNSComponents
     const tags = this.#prologues.flatMap((prologue) => machines.map((machine) => serviceTag(prologue, machine)))
     this.#services = tags.map((tag) => {
       const service = mdns({ serviceTag: tag, interval: NEVER_MS })(components)
       service.addEventListener('peer', ({ detail }) => {
-        this.#hear(detail)
+        this.#recordPeer(detail)
       })
       return service as unknown as Startable
     })
@@ -169,14 +170,17 @@ export class Lan {
     await Promise.all(this.#services.splice(0).map(async (service) => await service.stop()))
   }
 
-  #hear({ id, multiaddrs }: PeerInfo): void {
+  #recordPeer({ id, multiaddrs }: PeerInfo): void {
     const peer = id.toString()
     if (peer === this.#self) return
     const direct = multiaddrs.map(String).filter(isDirect).slice(0, PEER_ADDRESSES_MAX)
-    this.#heardMs = performance.now()
-    this.#heard.delete(peer)
-    this.#heard.set(peer, { multiaddrs: direct.map((each) => `${each}/p2p/${peer}` as Multiaddr), atMs: this.#heardMs })
-    const [oldest = ''] = this.#heard.keys()
-    if (this.#heard.size > PEERS_MAX) this.#heard.delete(oldest)
+    this.#lastResponseMs = performance.now()
+    this.#discovered.delete(peer)
+    this.#discovered.set(peer, {
+      multiaddrs: direct.map((each) => `${each}/p2p/${peer}` as Multiaddr),
+      atMs: this.#lastResponseMs
+    })
+    const [oldest = ''] = this.#discovered.keys()
+    if (this.#discovered.size > PEERS_MAX) this.#discovered.delete(oldest)
   }
 }

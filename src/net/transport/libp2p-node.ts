@@ -5,7 +5,7 @@ import type { Libp2p, PrivateKey } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { messageOf } from '../../base/index.js'
 import { VERSION } from '../../runtime/version.js'
-import type { Cable } from './cable.js'
+import type { NetworkIsolator } from './cable.js'
 import { CircuitRelay } from './circuit-relay.js'
 import type { MemberConnection, RelayComponents } from './circuit-relay.js'
 import { createDht } from './dht.js'
@@ -28,7 +28,7 @@ export interface NodeOptions {
   /** Bytes derived from the cluster's secret. A Noise handshake succeeds only if both ends use the same bytes. */
   readonly prologues: Prologues
   readonly limits: TransportLimits
-  readonly cable?: Cable | undefined
+  readonly isolator?: NetworkIsolator | undefined
   /** Returns the addresses that identify and the DHT announce. */
   readonly announceFilter: () => Libp2pMultiaddr[]
   /** Called before each dial, including those of the DHT. Returns false to block it. */
@@ -58,11 +58,11 @@ export async function createNode(options: NodeOptions): Promise<Node> {
   return await createLibp2p({
     start: false,
     privateKey: options.privateKey,
-    nodeInfo: { name: 'gokeydb', version: VERSION, userAgent: `gokeydb/${VERSION} ${randomBytes(8).toString('hex')}` }, // `Processes` distinguishes processes by the random number
+    nodeInfo: { name: 'gokeydb', version: VERSION, userAgent: `gokeydb/${VERSION} ${randomBytes(8).toString('hex')}` }, // `PeerProcessIdentifier` distinguishes processes by the random number
     addresses: { listen: [...options.listen], announceFilter: options.announceFilter },
     transports: [tcp({ dialOpts: DIAL_OPTIONS })],
     connectionGater: { denyDialMultiaddr: (address) => options.mayDial?.(address) === false },
-    connectionProtector: () => new HandshakeGuard(options.cable),
+    connectionProtector: () => new HandshakeGuard(options.isolator),
     connectionEncrypters: [encrypter(packages, prologues)],
     streamMuxers: [muxer(packages)],
     connectionManager: {

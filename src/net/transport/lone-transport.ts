@@ -3,30 +3,30 @@ import { createCounters } from './counters.js'
 import type { Libp2pTransport } from './node-transport.js'
 import { transportLimits } from './options.js'
 
-const nothing = (): void => {}
+const noop = (): void => {}
 
 /** The transport of a node that is a cluster by itself and listens nowhere. It opens no socket, and loads no libp2p. */
-export const loneTransport = (self: PeerId): Omit<Libp2pTransport, 'remembered'> => ({
+export const createStandaloneTransport = (self: PeerId): Omit<Libp2pTransport, 'remembered'> => ({
   self,
   multiaddrs: () => [],
   isConnected: () => false,
   arrivedValueBytes: () => 0,
-  send: nothing,
-  setAddresses: nothing,
-  dial: nothing,
+  send: noop,
+  setAddresses: noop,
+  dial: noop,
   peerAt: () => undefined,
-  resolve: nothing,
-  hangUp: nothing,
-  trust: nothing,
-  useRelays: nothing,
+  resolve: noop,
+  hangUp: noop,
+  trust: noop,
+  useRelays: noop,
   relayOf: () => undefined,
-  findAddresses: nothing,
-  discover: nothing,
+  findAddresses: noop,
+  discover: noop,
   sendSnapshot: (_peer, _frames, done) => {
     setImmediate(done, 'this node has no connections to other nodes')
   },
-  snapshotNext: nothing,
-  snapshotClose: nothing,
+  snapshotNext: noop,
+  snapshotClose: noop,
   counters: createCounters,
   fullestQueue: () => ({ name: 'peer_frames', unit: 'bytes', used: 0, limit: transportLimits.sendQueueBytesMax }),
   stop: () => Promise.resolve()

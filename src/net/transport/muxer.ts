@@ -2,11 +2,11 @@ import { serviceCapabilities } from '@libp2p/interface'
 import type { MessageStream, Stream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
 import type { SendResult } from '@libp2p/utils'
 import { toError } from './errors.js'
-import { copyOf } from './frame-decoder.js'
+import { copyUnpooled } from './frame-decoder.js'
 import type * as Packages from './libp2p-packages.js'
 import { inMicrotask } from './microtask.js'
-import { StreamAllowance } from './service-streams.js'
-import { WindowUpdates } from './window-updates.js'
+import { StreamReceiveLimiter } from './service-streams.js'
+import { WindowUpdateBatcher } from './window-updates.js'
 import { WrappedConnection } from './wrapped-connection.js'
 import { decodeHeader, encodeHeader, FLAG, FrameParser, HEADER_BYTES, TYPE, WINDOW_BYTES_MAX } from './yamux-frames.js'
 import type { Header } from './yamux-frames.js'
@@ -24,7 +24,7 @@ export const READ_BUFFER_BYTES_MAX = 2 * WINDOW_BYTES_MAX
 /** This is larger than any of our queues. Our writers wait for `drain`, so only a bug lets them reach it. */
 const WRITE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
 /** Frames are written as soon as they add up to this many bytes, so that streams learn in time that they must wait. */
-export const JOINED_BYTES_MAX = 192 * 1024
+export const COALESCED_BYTES_MAX = 192 * 1024
 /** Up to this size, a copy into one buffer costs less than a call of the cipher for each part. */
 const COPIED_BYTES_MAX = 32 * 1024
 /**
@@ -43,7 +43,7 @@ const UNUSED_STREAMS_MS = 30_000
  * Once the muxer has ended, the peer has this many ms to close the connection. Until then it counts as connected,
  * although no stream can be opened.
  */
-const GOODBYE_MS = 500
+const CLOSE_GRACE_MS = 500
 /** A chunk is copied if it would keep more memory alive than twice its size plus this many bytes. */
 const SLACK_BYTES = 256
 
@@ -73,11 +73,11 @@ export function muxer({ yamux }: Pick<typeof Packages, 'yamux'>): () => StreamMu
  */
 class MuxedConnection extends WrappedConnection {
   readonly muxer: StreamMuxer
-  readonly #updates = new WindowUpdates()
+  readonly #updates = new WindowUpdateBatcher()
   #isFlushRequested = false
   #framesWhileFull = 0
   /** The receive limit of each stream, by stream id. */
-  readonly #allowances = new Map<number, StreamAllowance>()
+  readonly #allowances = new Map<number, StreamReceiveLimiter>()
   /** The streams that the peer has opened since `#countedSinceMs`, except for those that it has used and closed. */
   #unusedStreams = 0
   #countedSinceMs = performance.now()
@@ -120,7 +120,7 @@ class MuxedConnection extends WrappedConnection {
       this.abort(new Error('the other side sends requests, and does not read the responses'))
     } else {
       this.writeBuffer.append(frame)
-      if (this.writeBufferLength >= JOINED_BYTES_MAX) this.#flush()
+      if (this.writeBufferLength >= COALESCED_BYTES_MAX) this.#flush()
       else this.#requestFlush()
     }
     return !this.writableNeedsDrain
@@ -158,7 +158,7 @@ class MuxedConnection extends WrappedConnection {
     if (this.muxer.status !== 'closed' || this.status !== 'open') return
     this.#goodbyeTimer ??= setTimeout(() => {
       this.abort(new Error('the other side said goodbye, and did not close the connection'))
-    }, GOODBYE_MS).unref()
+    }, CLOSE_GRACE_MS).unref()
   }
 
   #beginFrame(header: Header): void {
@@ -190,20 +190,20 @@ class MuxedConnection extends WrappedConnection {
     if (this.#allowanceOf(streamId)?.take(bytes.length) !== true) return
     if (frame === undefined)
       this.pass(encodeHeader({ type: TYPE.data, flags: FLAG.none, streamId, length: bytes.length }))
-    const piece = frame ?? bytes
-    this.pass(piece.buffer.byteLength > 2 * piece.length + SLACK_BYTES ? copyOf(piece) : piece)
+    const chunk = frame ?? bytes
+    this.pass(chunk.buffer.byteLength > 2 * chunk.length + SLACK_BYTES ? copyUnpooled(chunk) : chunk)
   }
 
   /** Undefined if no stream with this id is open. */
-  #allowanceOf(streamId: number): StreamAllowance | undefined {
+  #allowanceOf(streamId: number): StreamReceiveLimiter | undefined {
     const known = this.#allowances.get(streamId)
     if (known !== undefined) return known
     const stream = this.muxer.streams.find(({ id }) => id === String(streamId))
     return stream === undefined ? undefined : this.#watch(streamId, stream)
   }
 
-  #watch(streamId: number, stream: Stream): StreamAllowance {
-    const allowance = new StreamAllowance(stream)
+  #watch(streamId: number, stream: Stream): StreamReceiveLimiter {
+    const allowance = new StreamReceiveLimiter(stream)
     this.#allowances.set(streamId, allowance)
     stream.addEventListener('close', () => {
       this.#allowances.delete(streamId)

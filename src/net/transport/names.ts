@@ -85,7 +85,7 @@ const systemNames: NameService = {
  */
 export async function resolveName(source: string, service = systemNames): Promise<Resolution> {
   const found = new Set<Multiaddr>()
-  const asked = new Set<string>()
+  const queried = new Set<string>()
   let error: string | undefined
   const follow = async (text: string, wanted: string | undefined): Promise<void> => {
     const address = parseMultiaddr(text)
@@ -100,14 +100,14 @@ export async function resolveName(source: string, service = systemNames): Promis
       if (direct !== undefined) found.add(toMultiaddr(direct))
     }
     if (host.name === 'ip4' || host.name === 'ip6') return add(host.name, host.value)
-    if (asked.has(text) || asked.size === NAMES_MAX) return
-    asked.add(text)
+    if (queried.has(text) || queried.size === NAMES_MAX) return
+    queried.add(text)
     const family = FAMILIES[host.name]
     try {
       if (family !== undefined)
         for (const each of await service.addresses(host.value, family)) add(`ip${each.family}`, each.address)
       else if (host.name === 'dnsaddr') {
-        const records = (await service.texts(`_dnsaddr.${host.value}`)).map((pieces) => pieces.join('')).sort()
+        const records = (await service.texts(`_dnsaddr.${host.value}`)).map((chunks) => chunks.join('')).sort()
         await Promise.all(
           records.flatMap((record) =>
             record.startsWith(RECORD_PREFIX) ? [follow(record.slice(RECORD_PREFIX.length), peer)] : []

@@ -18,20 +18,20 @@ import { echo } from './bulk-window.js'
 import { channelNames, channelTable, ECHO_PROTOCOL } from './channel-table.js'
 import { createCounters } from './counters.js'
 import type { TransportCounters } from './counters.js'
-import { dialFailureOf } from './dial-errors.js'
+import { toDialFailure } from './dial-errors.js'
 import { Dialer } from './dialer.js'
-import { Discovery } from './discovery.js'
-import { IdleTurns } from './idle-turns.js'
-import { Lan } from './lan.js'
+import { DhtDiscovery } from './discovery.js'
+import { EventLoopIdleWaiter } from './idle-turns.js'
+import { MdnsDiscovery } from './lan.js'
 import { startLibp2p } from './libp2p-node.js'
 import type { Node } from './libp2p-node.js'
 import { READ_BUFFER_BYTES_MAX } from './muxer.js'
 import { resolvedHost, resolveName } from './names.js'
 import type { TransportLimits, TransportOptions } from './options.js'
 import type { PeerLink } from './peer-link.js'
-import { PeerLinks } from './peer-links.js'
-import { SnapshotPace } from './snapshot-pace.js'
-import { InboundSnapshots } from './snapshot-receiver.js'
+import { PeerLinkRegistry } from './peer-links.js'
+import { SnapshotThrottle } from './snapshot-pace.js'
+import { SnapshotReceiver } from './snapshot-receiver.js'
 import { sendSnapshot } from './snapshot-sender.js'
 import { awaitPeersRead, closeConnection, stopLibp2p } from './stop-node.js'
 
@@ -76,11 +76,11 @@ export class NodeTransport implements Libp2pTransport {
   readonly #onInput: (input: TransportInput) => void
   readonly #counters = createCounters()
   readonly #dialer: Dialer
-  readonly #links: PeerLinks
-  readonly #snapshots: InboundSnapshots
-  readonly #sendingPace: SnapshotPace
-  readonly #discovery: Discovery
-  readonly #lan: Lan
+  readonly #links: PeerLinkRegistry
+  readonly #snapshots: SnapshotReceiver
+  readonly #sendThrottle: SnapshotThrottle
+  readonly #discovery: DhtDiscovery
+  readonly #lan: MdnsDiscovery
   /** Addresses that are being dialled. Another call of `dial` for one of them does nothing. */
   readonly #dials = new Set<string>()
   /**
@@ -113,16 +113,16 @@ export class NodeTransport implements Libp2pTransport {
       this.#deliver(input)
     }
     this.#dialer = new Dialer(node, limits, this.#counters, fallback !== undefined)
-    this.#links = new PeerLinks({ node, limits, log, deliver, counters: this.#counters, dialer: this.#dialer })
-    const idleTurns = new IdleTurns()
-    this.#sendingPace = new SnapshotPace(idleTurns)
-    const receivingPace = new SnapshotPace(idleTurns, {
+    this.#links = new PeerLinkRegistry({ node, limits, log, deliver, counters: this.#counters, dialer: this.#dialer })
+    const idleWaiter = new EventLoopIdleWaiter()
+    this.#sendThrottle = new SnapshotThrottle(idleWaiter)
+    const receiveThrottle = new SnapshotThrottle(idleWaiter, {
       isBehind: isDiskBehind,
       waitMsMax: limits.snapshotStallMs * DISK_WAIT_SHARE
     })
-    this.#snapshots = new InboundSnapshots(limits, this.#counters, receivingPace, deliver)
-    this.#lan = new Lan({ secret, fallback }, () => this.multiaddrs(), this.self)
-    this.#discovery = new Discovery({
+    this.#snapshots = new SnapshotReceiver(limits, this.#counters, receiveThrottle, deliver)
+    this.#lan = new MdnsDiscovery({ secret, fallback }, () => this.multiaddrs(), this.self)
+    this.#discovery = new DhtDiscovery({
       node,
       limits,
       log,
@@ -158,7 +158,7 @@ export class NodeTransport implements Libp2pTransport {
       { maxInboundStreams: snapshotsPerPeerMax, maxOutboundStreams: snapshotsPerPeerMax }
     )
     this.#node.addEventListener('connection:open', ({ detail }) => {
-      this.#connected(detail)
+      this.#onConnected(detail)
     })
     await startLibp2p(this.#node)
     this.#links.relays.start()
@@ -214,7 +214,7 @@ export class NodeTransport implements Libp2pTransport {
     this.#dials.add(multiaddr)
     this.#dial(multiaddr)
       .catch((error: unknown) => {
-        this.#deliver({ kind: 'dial-failed', target: multiaddr, ...dialFailureOf(error) })
+        this.#deliver({ kind: 'dial-failed', target: multiaddr, ...toDialFailure(error) })
       })
       .finally(() => {
         this.#dials.delete(multiaddr)
@@ -224,8 +224,8 @@ export class NodeTransport implements Libp2pTransport {
   peerAt(multiaddr: Multiaddr): PeerId | undefined {
     const address = parseMultiaddr(multiaddr)
     const connection = this.#peerByAddress.get(multiaddr)?.connection.deref()
-    const answered = connection?.status === 'open' ? connection.remotePeer.toString() : undefined
-    const link = this.#links.get((address && peerOfMultiaddr(address)) ?? answered ?? '')
+    const reachedPeer = connection?.status === 'open' ? connection.remotePeer.toString() : undefined
+    const link = this.#links.get((address && peerOfMultiaddr(address)) ?? reachedPeer ?? '')
     return link?.connected === true ? link.peer : undefined
   }
 
@@ -247,7 +247,7 @@ export class NodeTransport implements Libp2pTransport {
     const shutOut = isMember ? undefined : link?.memberConnection
     link?.trust(isMember)
     // later, because no input may be delivered during this call
-    if (shutOut !== undefined) queueMicrotask(() => this.#node.services.relay.shutOut(shutOut))
+    if (shutOut !== undefined) queueMicrotask(() => this.#node.services.relay.evictPeer(shutOut))
     else this.#links.relays.reserve()
   }
 
@@ -366,14 +366,14 @@ export class NodeTransport implements Libp2pTransport {
     if (link?.connected !== true || this.#stopped !== undefined) throw new Error('the peer is not connected')
     await sendSnapshot(
       await link.openStream(SNAPSHOT_PROTOCOL),
-      this.#sendingPace.pass(frames, isUrgent),
+      this.#sendThrottle.pass(frames, isUrgent),
       link.writeScheduler,
       this.#limits.snapshotStallMs
     )
   }
 
-  #connected(connection: Connection): void {
-    if (this.#links.addConnection(connection) !== undefined) this.#discovery.peerConnected()
+  #onConnected(connection: Connection): void {
+    if (this.#links.addConnection(connection) !== undefined) this.#discovery.onPeerConnected()
   }
 
   /**

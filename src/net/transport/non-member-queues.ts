@@ -14,7 +14,7 @@ interface Queue {
  * Limits the frames that wait to be sent to peers that are not members. Without a secret, anyone can claim to belong to
  * the cluster, request large values or maps, and never read the responses.
  */
-export class NonMemberQueues {
+export class NonMemberQueueLimiter {
   /**
    * The queues that have grown beyond `OWN_BYTES`. Those that have shrunk since then are removed by the next call that
    * needs the total.

@@ -1,7 +1,7 @@
 import type { PrivateKey } from '@libp2p/interface'
 import type { Logger, Multiaddr, PeerId } from '../../base/index.js'
 import { channelLimits, snapshotLimits } from '../../ports/index.js'
-import type { Cable } from './cable.js'
+import type { NetworkIsolator } from './cable.js'
 
 /** The options of a transport. */
 export interface TransportOptions {
@@ -32,7 +32,7 @@ export interface TransportOptions {
    */
   readonly isDiskBehind?: () => boolean
   /** Set if the fault lab may isolate this node. */
-  readonly cable?: Cable | undefined
+  readonly isolator?: NetworkIsolator | undefined
   /** Overrides of `transportLimits`. */
   readonly limits?: Partial<TransportLimits>
 }

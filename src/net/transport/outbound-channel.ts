@@ -1,4 +1,4 @@
-import { assert, Backoff, doubling, joinBytes, messageOf } from '../../base/index.js'
+import { assert, Backoff, exponentialDelays, concatBytes, messageOf } from '../../base/index.js'
 import type { Bytes, Logger } from '../../base/index.js'
 import type { Connection, Stream } from '@libp2p/interface'
 import { FRAME_LENGTH_BYTES } from '../../ports/index.js'
@@ -42,7 +42,7 @@ export class OutboundChannel implements Writer {
   constructor(host: ChannelHost, rules: ChannelRules) {
     this.#host = host
     this.#rules = rules
-    this.#backoff = new Backoff(doubling(host.limits.backoffMsMin, host.limits.backoffMsMax))
+    this.#backoff = new Backoff(exponentialDelays(host.limits.backoffMsMin, host.limits.backoffMsMax))
     host.writeScheduler.add(this, rules.priority)
   }
 
@@ -95,11 +95,11 @@ export class OutboundChannel implements Writer {
     this.#drainTimer = undefined
     try {
       const before = this.#queue.count
-      const piece = this.#queue.take(bytesMax)
-      stream.send(joinBytes(piece))
-      this.#host.counters.bytesSent += piece.length
+      const chunk = this.#queue.take(bytesMax)
+      stream.send(concatBytes(chunk))
+      this.#host.counters.bytesSent += chunk.length
       this.#host.counters.framesSent += before - this.#queue.count
-      return piece.length
+      return chunk.length
     } catch (error) {
       stream.abort(toError(error))
       this.#detach(stream)
@@ -144,7 +144,7 @@ export class OutboundChannel implements Writer {
       this.#attach(await this.#host.openStream(this.#rules.protocol))
     } catch (error) {
       this.#host.log.debug('a stream could not be opened', { protocol: this.#rules.protocol, reason: messageOf(error) })
-      this.#backoff.failed(performance.now(), Math.random())
+      this.#backoff.recordFailure(performance.now(), Math.random())
     } finally {
       this.#opening = false
     }
@@ -177,7 +177,7 @@ export class OutboundChannel implements Writer {
     this.#host.counters.streamsLost++
     const nowMs = performance.now()
     if (nowMs - this.#openedAtMs > this.#host.limits.backoffMsMax) this.#backoff.reset()
-    this.#backoff.failed(nowMs, Math.random())
+    this.#backoff.recordFailure(nowMs, Math.random())
     this.open()
   }
 

@@ -1,23 +1,23 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
-import { Backoff, doubling, isLoopbackMultiaddr } from '../../base/index.js'
+import { Backoff, exponentialDelays, isLoopbackMultiaddr } from '../../base/index.js'
 import type { Bytes, Logger, Multiaddr, PeerId } from '../../base/index.js'
 import type { ChannelName, TransportInput } from '../../ports/index.js'
 import { addressesOfPeer, bareText, isOnAnotherMachine, relayOfMultiaddr, toMultiaddr } from './addresses.js'
 import { channelTable, ECHO_PROTOCOL } from './channel-table.js'
 import type { Counters } from './counters.js'
 import type { Dialer } from './dialer.js'
-import { dialFailureOf, LOOPBACK_ELSEWHERE } from './dial-errors.js'
+import { toDialFailure, LOOPBACK_ELSEWHERE } from './dial-errors.js'
 import type { DialFailure } from './dial-errors.js'
-import { InboundChannels } from './inbound-channels.js'
+import { ChannelReceiver } from './inbound-channels.js'
 import type { NonMemberSpace } from './inbound-channels.js'
-import type { NonMemberQueues } from './non-member-queues.js'
-import type { Processes } from './processes.js'
+import type { NonMemberQueueLimiter } from './non-member-queues.js'
+import type { PeerProcessIdentifier } from './processes.js'
 import { OutboundChannel } from './outbound-channel.js'
 import type { ChannelHost } from './outbound-channel.js'
 import type { TransportLimits } from './options.js'
-import { closeConnection, hasOwnStreams, within } from './stop-node.js'
+import { closeConnection, hasOwnStreams, waitAtMost } from './stop-node.js'
 import { WriteScheduler } from './write-scheduler.js'
 
 /** What a link needs from its transport. */
@@ -26,11 +26,11 @@ export interface LinkHost {
   readonly counters: Counters
   readonly log: Logger
   readonly dialer: Dialer
-  /** See `Relays.dial`. */
+  /** See `RelayClient.dial`. */
   readonly relays: { dial(link: PeerLink): Promise<void> }
-  readonly processes: Processes
+  readonly processIdentifier: PeerProcessIdentifier
   readonly nonMemberSpace: NonMemberSpace
-  readonly nonMemberQueues: NonMemberQueues
+  readonly nonMemberQueues: NonMemberQueueLimiter
   /** Passes an input, such as a received frame, to the node's main loop (`NodeDriver`); never throws. */
   deliver(input: TransportInput): void
   /** Addresses that libp2p itself has learned, from identify or the DHT. */
@@ -65,7 +65,7 @@ export class PeerLink implements ChannelHost {
   readonly limits: TransportLimits
   readonly counters: Counters
   readonly log: Logger
-  readonly inbound: InboundChannels
+  readonly inbound: ChannelReceiver
   /** Decides which channel or snapshot transfer writes to the peer next. */
   readonly writeScheduler = new WriteScheduler(async () => await this.openStream(ECHO_PROTOCOL))
   readonly #host: LinkHost
@@ -104,8 +104,8 @@ export class PeerLink implements ChannelHost {
     this.counters = host.counters
     this.log = host.log
     this.#host = host
-    this.#backoff = new Backoff(doubling(host.limits.backoffMsMin, host.limits.backoffMsMax))
-    this.inbound = new InboundChannels({
+    this.#backoff = new Backoff(exponentialDelays(host.limits.backoffMsMin, host.limits.backoffMsMax))
+    this.inbound = new ChannelReceiver({
       counters: host.counters,
       log: host.log,
       nonMemberSpace: host.nonMemberSpace,
@@ -207,9 +207,9 @@ export class PeerLink implements ChannelHost {
    * already connected stays, and the other one is rejected.
    */
   async #identify(connection: Connection): Promise<void> {
-    const { processes, deliver } = this.#host
+    const { processIdentifier, deliver } = this.#host
     const [incumbent] = this.#connections
-    const relation = incumbent === undefined ? 'same' : await processes.compare(incumbent, connection)
+    const relation = incumbent === undefined ? 'same' : await processIdentifier.compare(incumbent, connection)
     // The first connection has ended in the meantime, and `#remove` has admitted this one.
     if (!this.#waiting.has(connection)) return
     if (incumbent !== undefined && !this.#connections.has(incumbent)) {
@@ -223,9 +223,9 @@ export class PeerLink implements ChannelHost {
         deliver({
           kind: 'duplicate-connected',
           peer: this.peer,
-          remote: processes.addressOf(connection),
-          refuse: (frame) => {
-            void processes.refuse(connection, frame)
+          remote: processIdentifier.addressOf(connection),
+          reject: (frame) => {
+            void processIdentifier.reject(connection, frame)
           }
         })
       else connection.abort(new Error('the other side did not identify itself'))
@@ -250,8 +250,8 @@ export class PeerLink implements ChannelHost {
     for (let checks = 1; isReplaced(); checks++) {
       const closing = [...this.#channels.values()].flatMap((channel) => channel.leave(relayed) ?? [])
       if (closing.length > 0) {
-        const read = Promise.allSettled(closing).then(() => this.#host.processes.answers(relayed))
-        this.#moved = within(MOVE_MS, read)
+        const read = Promise.allSettled(closing).then(() => this.#host.processIdentifier.isResponsive(relayed))
+        this.#moved = waitAtMost(MOVE_MS, read)
         for (const channel of this.#channels.values()) channel.open()
       }
       for (const echo of relayed.streams.filter(({ protocol }) => protocol === ECHO_PROTOCOL))
@@ -268,7 +268,7 @@ export class PeerLink implements ChannelHost {
    */
   async #dropIfSilent(connection: Connection): Promise<void> {
     if (
-      (await this.#host.processes.answers(connection)) ||
+      (await this.#host.processIdentifier.isResponsive(connection)) ||
       !this.#connections.has(connection) ||
       this.#connections.size === 1
     )
@@ -359,7 +359,7 @@ export class PeerLink implements ChannelHost {
     this.#wasRelayed = !connection.direct
     this.counters.disconnections++
     if (performance.now() - this.#connectedAtMs >= STABLE_AFTER_MS) this.#backoff.reset()
-    else this.#backoff.failed(performance.now(), Math.random())
+    else this.#backoff.recordFailure(performance.now(), Math.random())
     this.drop()
     this.inbound.clear()
     this.#host.deliver({ kind: 'peer-disconnected', peer: this.peer, reason })
@@ -405,13 +405,13 @@ export class PeerLink implements ChannelHost {
       if (!this.connected) await this.dialDirectly()
       if (!this.connected) throw new Error('the connection closed at once')
     } catch (error) {
-      const { reason, refused } = dialFailureOf(error)
+      const { reason, refused } = toDialFailure(error)
       // A relayed peer's address may belong to another machine in this node's network, so "connection refused" does not
       // prove that the peer is down.
       const isDown = refused && !this.#wasRelayed
       const relayed = relays.dial(this)
       if (!isDown) await relayed // "connection refused" is reported at once, because failover waits for it
-      this.#dialFailed({ reason, refused: isDown })
+      this.#onDialFailed({ reason, refused: isDown })
     } finally {
       this.#dialing = false
     }
@@ -440,9 +440,9 @@ export class PeerLink implements ChannelHost {
     return bareText(address) === this.#lastReachedAddress
   }
 
-  #dialFailed(failure: DialFailure): void {
+  #onDialFailed(failure: DialFailure): void {
     if (this.connected) return // the peer has connected to this node in the meantime
-    this.#backoff.failed(performance.now(), Math.random())
+    this.#backoff.recordFailure(performance.now(), Math.random())
     this.drop()
     this.#host.deliver({ kind: 'dial-failed', target: this.peer, ...failure })
   }

@@ -9,13 +9,13 @@ import { addressesOfPeer } from './addresses.js'
 import type { Counters } from './counters.js'
 import type { Dialer } from './dialer.js'
 import { NON_MEMBER_FRAME_BYTES_MAX } from './inbound-channels.js'
-import { NonMemberQueues } from './non-member-queues.js'
+import { NonMemberQueueLimiter } from './non-member-queues.js'
 import type { Node } from './libp2p-node.js'
 import { PeerLink } from './peer-link.js'
 import type { LinkHost } from './peer-link.js'
 import type { TransportLimits } from './options.js'
-import { Processes } from './processes.js'
-import { Relays } from './relays.js'
+import { PeerProcessIdentifier } from './processes.js'
+import { RelayClient } from './relays.js'
 
 const FLUSH_POLL_MS = 5
 /**
@@ -35,15 +35,15 @@ export interface PeerLinksOptions {
 }
 
 /** All peers that are connected, known or being dialled, by peer id. */
-export class PeerLinks implements LinkHost {
+export class PeerLinkRegistry implements LinkHost {
   readonly limits: TransportLimits
   readonly counters: Counters
   readonly log: Logger
   readonly dialer: Dialer
-  readonly processes: Processes
-  readonly relays: Relays
+  readonly processIdentifier: PeerProcessIdentifier
+  readonly relays: RelayClient
   readonly nonMemberSpace = { freeBytes: NON_MEMBER_FRAME_BYTES_MAX }
-  readonly nonMemberQueues = new NonMemberQueues()
+  readonly nonMemberQueues = new NonMemberQueueLimiter()
   readonly deliver: (input: TransportInput) => void
   readonly #node: Node
   readonly #links = new Map<string, PeerLink>()
@@ -60,8 +60,8 @@ export class PeerLinks implements LinkHost {
     this.dialer = options.dialer
     this.deliver = options.deliver
     this.#node = options.node
-    this.processes = new Processes(options.node, options.limits)
-    this.relays = new Relays(this, options.node.services.relay)
+    this.processIdentifier = new PeerProcessIdentifier(options.node, options.limits)
+    this.relays = new RelayClient(this, options.node.services.relay)
   }
 
   /** How many times a connected peer has been announced to the node (as a `peer-connected` input). */

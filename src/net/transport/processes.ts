@@ -5,15 +5,15 @@ import { toMultiaddr } from './addresses.js'
 import { channelTable } from './channel-table.js'
 import type { Node } from './libp2p-node.js'
 import type { TransportLimits } from './options.js'
-import { answersWithin, awaitPeersRead, closeConnection } from './stop-node.js'
+import { respondsWithin, awaitPeersRead, closeConnection } from './stop-node.js'
 
 /**
  * How long, in ms, the process on an older connection has to respond to a ping. Without a response, the newer
  * connection replaces the older one.
  */
-const INCUMBENT_ANSWER_MS = 1500
+const INCUMBENT_RESPONSE_MS = 1500
 /** How long, in ms, a rejected process has to read the reason before its connection is closed. */
-const REFUSAL_READ_MS = 500
+const REJECTION_READ_MS = 500
 
 /**
  * Whether a peer's second connection leads to the same process as the first. `same`: it does. `successor`: it leads to
@@ -36,7 +36,7 @@ interface Identity {
  * The key alone is not enough, because a process that is started from a copy of a node's disk has the same key as that
  * node.
  */
-export class Processes {
+export class PeerProcessIdentifier {
   readonly #limits: TransportLimits
   readonly #identities = new WeakMap<Connection, Identity>()
   /**
@@ -58,11 +58,11 @@ export class Processes {
   }
 
   /** Compares the processes on the connection in use and on a new one. */
-  async compare(incumbent: Connection, newcomer: Connection): Promise<Relation> {
-    const agent = await this.#agentOf(newcomer)
+  async compare(incumbent: Connection, candidate: Connection): Promise<Relation> {
+    const agent = await this.#agentOf(candidate)
     if (agent === undefined) return 'silent'
     if (agent === this.#identities.get(incumbent)?.agent) return 'same'
-    const isAlive = await this.answers(incumbent)
+    const isAlive = await this.isResponsive(incumbent)
     if (!isAlive) return 'successor'
     // Identify runs only once per connection, so wait for it: a busy process can respond late.
     const known = await this.#agentOf(incumbent)
@@ -70,8 +70,8 @@ export class Processes {
   }
 
   /** Whether the process at the other end of a connection still responds to a ping. */
-  async answers(connection: Connection): Promise<boolean> {
-    return await answersWithin(connection, INCUMBENT_ANSWER_MS)
+  async isResponsive(connection: Connection): Promise<boolean> {
+    return await respondsWithin(connection, INCUMBENT_RESPONSE_MS)
   }
 
   /** The address on which a process listens or, if that is unknown, the address from which it connected. */
@@ -83,17 +83,17 @@ export class Processes {
    * Rejects a new connection: sends `frame`, which gives the reason, on the cluster channel, and then closes the
    * connection without further use.
    */
-  async refuse(connection: Connection, frame: Uint8Array): Promise<void> {
+  async reject(connection: Connection, frame: Uint8Array): Promise<void> {
     const { protocol } = channelTable.cluster
     try {
       const stream = await connection.newStream(protocol, {
         signal: AbortSignal.timeout(this.#limits.streamOpenTimeoutMs)
       })
-      const piece = Buffer.alloc(FRAME_LENGTH_BYTES + frame.length)
-      piece.writeUInt32BE(frame.length)
-      piece.set(frame, FRAME_LENGTH_BYTES)
-      stream.send(piece)
-      await awaitPeersRead([connection], REFUSAL_READ_MS)
+      const chunk = Buffer.alloc(FRAME_LENGTH_BYTES + frame.length)
+      chunk.writeUInt32BE(frame.length)
+      chunk.set(frame, FRAME_LENGTH_BYTES)
+      stream.send(chunk)
+      await awaitPeersRead([connection], REJECTION_READ_MS)
     } catch {
       // the process has exited, or will connect again and be rejected then
     }

@@ -21,7 +21,7 @@ function endpointOf(address: Libp2pMultiaddr): { readonly host: string; readonly
  * addresses, but other machines cannot reach most of them. Trying them one after the other would take seconds for each.
  * So all addresses are tried in parallel, and each one that accepts a connection is returned at once.
  */
-export class ReachableAddresses {
+export class AddressProber {
   readonly #sockets = new Set<Socket>()
   readonly #found: Libp2pMultiaddr[] = []
   readonly #onReachable: () => void

@@ -4,14 +4,14 @@ import type { PeerId } from '../../base/index.js'
 import { OTHER_RELAYS_MAX, RELAYS_MAX } from '../../ports/index.js'
 import type { CircuitRelay } from './circuit-relay.js'
 import type { LinkHost, PeerLink } from './peer-link.js'
-import { within } from './stop-node.js'
+import { waitAtMost } from './stop-node.js'
 
 /** A reservation is renewed this often within its lifetime, so that a late or failed renewal does no harm. */
 const RENEWALS = 3
 /** How long, in ms, a dial waits for the relays. They keep trying, but must not hold up the next direct dial. */
-const PATIENCE_MS = 1000
+const RELAY_WAIT_MS = 1000
 
-/** What this class needs of `PeerLinks`. */
+/** What this class needs of `PeerLinkRegistry`. */
 interface Links extends Pick<LinkHost, 'limits' | 'log' | 'dialer'> {
   get(peer: PeerId): PeerLink | undefined
   filter(isWanted: (link: PeerLink) => boolean): PeerLink[]
@@ -30,7 +30,7 @@ interface Reservation {
  * This node's use of relays: its reservations, dials through relays, and attempts to replace relayed connections with
  * direct ones.
  */
-export class Relays {
+export class RelayClient {
   readonly #links: Links
   readonly #circuits: CircuitRelay
   #reservations = new Map<PeerId, Reservation>()
@@ -48,7 +48,7 @@ export class Relays {
   start(): void {
     this.#timer = setInterval(() => {
       this.reserve()
-      this.#tryDirectWay()
+      this.#tryDirectDial()
     }, this.#links.limits.relayCheckMs).unref()
   }
 
@@ -93,8 +93,8 @@ export class Relays {
   async dial(link: PeerLink): Promise<void> {
     if (this.#dialling.has(link)) return
     this.#dialling.add(link)
-    await within(
-      PATIENCE_MS,
+    await waitAtMost(
+      RELAY_WAIT_MS,
       this.#dial(link).finally(() => this.#dialling.delete(link))
     )
   }
@@ -125,7 +125,7 @@ export class Relays {
   }
 
   /** One peer at a time: most of these dials wait for their timeout, and would crowd out others. */
-  #tryDirectWay(): void {
+  #tryDirectDial(): void {
     const nowMs = performance.now()
     if (nowMs < this.#directAtMs) return
     this.#directAtMs = nowMs + this.#links.limits.directRetryMs

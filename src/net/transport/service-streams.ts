@@ -11,7 +11,7 @@ const REQUEST_BYTES_MAX = 8 * 1024
  * Maximum bytes that a peer may send on a stream that this node has opened. The longest response is a list of peers
  * from the DHT.
  */
-const ANSWER_BYTES_MAX = 256 * 1024
+const RESPONSE_BYTES_MAX = 256 * 1024
 /**
  * Added to the size of each received chunk when it is counted against a limit, because even a one-byte chunk has a
  * memory overhead.
@@ -32,7 +32,7 @@ const OWN_PROTOCOLS: ReadonlySet<string> = new Set([
  * stream's protocol) respond to any peer that can connect, and each of their streams buffers up to 4 MiB: so all that
  * they receive is limited. Of other streams, libp2p limits the unread bytes, and this class the unread chunks.
  */
-export class StreamAllowance {
+export class StreamReceiveLimiter {
   readonly #stream: Stream
   #bytes = 0
   #unreadChunks = 0
@@ -57,6 +57,6 @@ export class StreamAllowance {
 
   #fitsService(bytes: number): boolean {
     this.#bytes += bytes + CHUNK_OVERHEAD_BYTES
-    return this.#bytes <= (this.#stream.direction === 'inbound' ? REQUEST_BYTES_MAX : ANSWER_BYTES_MAX)
+    return this.#bytes <= (this.#stream.direction === 'inbound' ? REQUEST_BYTES_MAX : RESPONSE_BYTES_MAX)
   }
 }

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { SnapshotFrames } from '../../ports/index.js'
-import type { IdleTurns } from './idle-turns.js'
+import type { EventLoopIdleWaiter } from './idle-turns.js'
 
 /**
  * After this many bytes, a stream waits until this node is idle. A wait takes at least two turns of the event loop, and
@@ -26,14 +26,14 @@ export interface ReceivingDisk {
  * Slows down snapshots while this node is busy, so that clients come first. The bytes of all streams in one direction
  * are counted together, so concurrent snapshots share one rate.
  */
-export class SnapshotPace {
-  readonly #idleTurns: Pick<IdleTurns, 'wait'>
+export class SnapshotThrottle {
+  readonly #idleWaiter: Pick<EventLoopIdleWaiter, 'wait'>
   readonly #disk: ReceivingDisk | undefined
   #bytes = 0
 
   /** @param disk undefined for outgoing snapshots */
-  constructor(idleTurns: Pick<IdleTurns, 'wait'>, disk?: ReceivingDisk) {
-    this.#idleTurns = idleTurns
+  constructor(idleWaiter: Pick<EventLoopIdleWaiter, 'wait'>, disk?: ReceivingDisk) {
+    this.#idleWaiter = idleWaiter
     this.#disk = disk
   }
 
@@ -42,7 +42,7 @@ export class SnapshotPace {
     this.#bytes += frameBytes
     if (this.#bytes < BYTES_PER_WAIT) return
     this.#bytes = 0
-    await this.#idleTurns.wait()
+    await this.#idleWaiter.wait()
     const disk = this.#disk
     if (disk === undefined) return
     for (const endMs = performance.now() + disk.waitMsMax; disk.isBehind() && performance.now() < endMs;)

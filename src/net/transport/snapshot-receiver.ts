@@ -9,8 +9,8 @@ import type { Counters } from './counters.js'
 import { toError } from './errors.js'
 import { decodeFrames } from './frame-decoder.js'
 import type { TransportLimits } from './options.js'
-import type { SnapshotPace } from './snapshot-pace.js'
-import { ANSWER_FAILED, ANSWER_OK, REASON_BYTES_MAX } from './snapshot-sender.js'
+import type { SnapshotThrottle } from './snapshot-pace.js'
+import { RESPONSE_FAILED, RESPONSE_OK, REASON_BYTES_MAX } from './snapshot-sender.js'
 import { Watchdog } from './watchdog.js'
 
 interface InboundSnapshot {
@@ -32,10 +32,10 @@ const CLOSE_GRACE_MS = 5000
  * a bounded amount of unrequested data; back-pressure holds the rest at the sender. Calls for streams that have ended
  * are ignored.
  */
-export class InboundSnapshots {
+export class SnapshotReceiver {
   readonly #limits: TransportLimits
   readonly #counters: Counters
-  readonly #pace: SnapshotPace
+  readonly #throttle: SnapshotThrottle
   readonly #deliver: (input: TransportInput) => void
   readonly #snapshots = new Map<number, InboundSnapshot>()
   #lastNumber = 0
@@ -43,12 +43,12 @@ export class InboundSnapshots {
   constructor(
     limits: TransportLimits,
     counters: Counters,
-    pace: SnapshotPace,
+    throttle: SnapshotThrottle,
     deliver: (input: TransportInput) => void
   ) {
     this.#limits = limits
     this.#counters = counters
-    this.#pace = pace
+    this.#throttle = throttle
     this.#deliver = deliver
   }
 
@@ -59,11 +59,11 @@ export class InboundSnapshots {
   accept(stream: Stream, peer: PeerId, isTrusted: boolean): void {
     if (stream.status !== 'open') return
     if (!isTrusted) {
-      refuse(stream, 'the sender is not accepted here')
+      reject(stream, 'the sender is not accepted here')
       return
     }
     if (this.#snapshots.size >= this.#limits.snapshotsMax) {
-      refuse(stream, 'too many snapshots at once')
+      reject(stream, 'too many snapshots at once')
       return
     }
     const number = ++this.#lastNumber
@@ -73,7 +73,7 @@ export class InboundSnapshots {
       number,
       stream,
       source,
-      frames: this.#pace.pass(pipe(source, decodeFrames(SNAPSHOT_FRAME_SIZE_BYTES_MAX))),
+      frames: this.#throttle.pass(pipe(source, decodeFrames(SNAPSHOT_FRAME_SIZE_BYTES_MAX))),
       watchdog: new Watchdog(snapshotStallMs, () => {
         this.#fail(snapshot, `no progress for ${snapshotStallMs} ms`)
       }),
@@ -113,7 +113,7 @@ export class InboundSnapshots {
     const { stream } = snapshot
     if (error !== undefined) {
       this.#counters.snapshotsFailed++
-      refuse(stream, error)
+      reject(stream, error)
       return
     }
     this.#counters.snapshotsReceived++
@@ -125,7 +125,7 @@ export class InboundSnapshots {
       clearTimeout(timer)
     })
     try {
-      stream.send(Uint8Array.of(ANSWER_OK))
+      stream.send(Uint8Array.of(RESPONSE_OK))
       stream.close({ signal: AbortSignal.timeout(CLOSE_GRACE_MS) }).catch((cause: unknown) => {
         stream.abort(toError(cause))
       })
@@ -178,10 +178,10 @@ export class InboundSnapshots {
 /**
  * Sends the reason, then resets the stream. The reason arrives before the reset, unless the connection is congested.
  */
-function refuse(stream: Stream, reason: string): void {
+function reject(stream: Stream, reason: string): void {
   try {
     const text = Buffer.from(reason).subarray(0, REASON_BYTES_MAX)
-    stream.send(Buffer.concat([Buffer.of(ANSWER_FAILED), text]))
+    stream.send(Buffer.concat([Buffer.of(RESPONSE_FAILED), text]))
   } catch {
     // the stream is already closed, so the sender knows that the snapshot has failed
   }

@@ -1,7 +1,7 @@
 import { pipe } from 'it-pipe'
 import type { Stream } from '@libp2p/interface'
-import { joinBytes } from '../../base/index.js'
-import { PIECE_BYTES } from './backpressure.js'
+import { concatBytes } from '../../base/index.js'
+import { CHUNK_BYTES } from './backpressure.js'
 import { SNAPSHOT_FRAME_SIZE_BYTES_MAX } from '../../../protocols/snapshot/index.js'
 import { toError } from './errors.js'
 import { FrameQueue } from './frame-queue.js'
@@ -14,8 +14,8 @@ import { Watchdog } from './watchdog.js'
  * byte, followed by the reason in case of an error, and closes its own end. If the stream ends without a response, the
  * sender treats the transfer as failed.
  */
-export const ANSWER_OK = 0
-export const ANSWER_FAILED = 1
+export const RESPONSE_OK = 0
+export const RESPONSE_FAILED = 1
 /** Maximum size of a reason in UTF-8; longer ones are cut. */
 export const REASON_BYTES_MAX = 512
 
@@ -30,7 +30,7 @@ export async function sendSnapshot(
   writeScheduler: WriteScheduler,
   stallMs: number
 ): Promise<void> {
-  const answer = new Answer(stream)
+  const response = new SnapshotAckReader(stream)
   const watchdog = new Watchdog(stallMs, () => {
     stream.abort(new Error(`no progress for ${stallMs} ms`))
   })
@@ -44,11 +44,11 @@ export async function sendSnapshot(
     )
     // a response before the last frame is a rejection; its reason says more than the error from the stream reset that
     // follows
-    await Promise.race([sent, answer.failure])
+    await Promise.race([sent, response.failure])
     watchdog.touch()
-    await answer.received
+    await response.received
   } catch (error) {
-    const failure = answer.reason ?? toError(error)
+    const failure = response.reason ?? toError(error)
     stream.abort(failure)
     throw failure
   } finally {
@@ -73,7 +73,7 @@ function lengthPrefixed(
       onProgress()
       queue.push(frame)
       while (queue.bytes > 0) {
-        yield joinBytes(queue.take(PIECE_BYTES))
+        yield concatBytes(queue.take(CHUNK_BYTES))
         onProgress()
       }
     }
@@ -81,7 +81,7 @@ function lengthPrefixed(
 }
 
 /** Reads the receiver's response, which comes at the end of the snapshot, or earlier if there is an error. */
-class Answer {
+class SnapshotAckReader {
   /** Resolves once the receiver has confirmed. */
   readonly received: Promise<void>
   /** Never resolves; rejects like `received`. */
@@ -95,7 +95,7 @@ class Answer {
       stream.addEventListener('message', (event) => {
         const remainingBytes = 1 + REASON_BYTES_MAX - bytes.length
         bytes = Buffer.concat([bytes, event.data.subarray(0, Math.min(remainingBytes, event.data.byteLength))])
-        if (bytes[0] === ANSWER_OK) resolve()
+        if (bytes[0] === RESPONSE_OK) resolve()
         else this.reason = new Error(`the receiver aborted: ${bytes.subarray(1).toString()}`)
       })
       stream.addEventListener('remoteCloseWrite', () => {

@@ -13,10 +13,10 @@ export function toSink(
   closeTimeoutMs: number
 ): (source: AsyncIterable<Uint8Array>) => Promise<void> {
   return async (source) => {
-    const writer = new PieceWriter(stream, writeScheduler)
+    const writer = new ChunkWriter(stream, writeScheduler)
     writeScheduler.add(writer, 'bulk')
     try {
-      for await (const piece of source) await writer.send(piece)
+      for await (const chunk of source) await writer.send(chunk)
       await stream.close({ signal: AbortSignal.timeout(closeTimeoutMs) })
     } catch (error) {
       stream.abort(toError(error))
@@ -32,11 +32,11 @@ export function toSink(
  * ping) on the same connection has to wait for at most one chunk of each snapshot (`docs/internals/measurements.md`, "Bulk
  * data beside probes").
  */
-class PieceWriter implements Writer {
+class ChunkWriter implements Writer {
   readonly #stream: Stream
   readonly #writeScheduler: WriteScheduler
   #waiting:
-    | { readonly piece: Uint8Array; readonly resolve: () => void; readonly reject: (error: Error) => void }
+    | { readonly chunk: Uint8Array; readonly resolve: () => void; readonly reject: (error: Error) => void }
     | undefined
 
   constructor(stream: Stream, writeScheduler: WriteScheduler) {
@@ -53,10 +53,10 @@ class PieceWriter implements Writer {
   }
 
   /** Resolves once the muxer has the chunk. @throws {Error} if the stream closes first */
-  async send(piece: Uint8Array): Promise<void> {
+  async send(chunk: Uint8Array): Promise<void> {
     if (this.#stream.writeStatus !== 'writable') throw new Error('the stream closed')
     await new Promise<void>((resolve, reject) => {
-      this.#waiting = { piece, resolve, reject }
+      this.#waiting = { chunk, resolve, reject }
       this.#writeScheduler.request()
     })
   }
@@ -64,9 +64,9 @@ class PieceWriter implements Writer {
   write(bytesMax: number): number {
     const waiting = this.#waiting
     if (waiting === undefined || isFull(this.#stream, 0)) return 0
-    const bytes = waiting.piece.subarray(0, bytesMax)
-    const rest = waiting.piece.subarray(bytes.length)
-    this.#waiting = rest.length > 0 ? { ...waiting, piece: rest } : undefined
+    const bytes = waiting.chunk.subarray(0, bytesMax)
+    const rest = waiting.chunk.subarray(bytes.length)
+    this.#waiting = rest.length > 0 ? { ...waiting, chunk: rest } : undefined
     try {
       this.#stream.send(bytes)
       if (rest.length === 0) waiting.resolve()

@@ -7,9 +7,9 @@ const STOP_TIMEOUT_MS = 600
 /** libp2p's ping protocol: the other side echoes the bytes. */
 const PING_PROTOCOL = '/ipfs/ping/1.0.0'
 const PING_BYTES = 32
-/** The timeout of the ping that `answersWithin` sends, and how often it polls for the result, both in ms. */
-const ANSWER_MS_MAX = 10_000
-const ANSWER_CHECK_INTERVAL_MS = 100
+/** The timeout of the ping that `respondsWithin` sends, and how often it polls for the result, both in ms. */
+const RESPONSE_MS_MAX = 10_000
+const RESPONSE_CHECK_INTERVAL_MS = 100
 
 /**
  * Closes every connection and stops the node within `CLOSE_TIMEOUT_MS + STOP_TIMEOUT_MS`, even if peers do not respond.
@@ -17,7 +17,7 @@ const ANSWER_CHECK_INTERVAL_MS = 100
  */
 export async function stopLibp2p(node: Node): Promise<void> {
   await Promise.all(node.getConnections().map(closeConnection))
-  await within(STOP_TIMEOUT_MS, node.stop())
+  await waitAtMost(STOP_TIMEOUT_MS, node.stop())
   for (const connection of node.getConnections()) connection.abort(new Error('this node is stopping'))
 }
 
@@ -33,7 +33,7 @@ export async function awaitPeersRead(connections: readonly Connection[], timeout
   await Promise.all(
     written.map(async (connection) => {
       try {
-        await within(timeoutMs, roundTrip(connection, timeoutMs))
+        await waitAtMost(timeoutMs, roundTrip(connection, timeoutMs))
       } catch {
         // the connection has closed, so there is nothing to wait for
       }
@@ -45,9 +45,9 @@ export async function awaitPeersRead(connections: readonly Connection[], timeout
  * Whether the other end responds to a ping in time. Time in which this process was blocked does not count, because a
  * response may already be waiting to be read.
  */
-export async function answersWithin(connection: Connection, timeoutMs: number): Promise<boolean> {
+export async function respondsWithin(connection: Connection, timeoutMs: number): Promise<boolean> {
   let outcome: 'responded' | 'failed' | undefined
-  const asked = roundTrip(connection, ANSWER_MS_MAX).then(
+  const ping = roundTrip(connection, RESPONSE_MS_MAX).then(
     () => {
       outcome = connection.status === 'open' ? 'responded' : 'failed'
     },
@@ -55,8 +55,8 @@ export async function answersWithin(connection: Connection, timeoutMs: number): 
       outcome = 'failed'
     }
   )
-  for (let waitedMs = 0; waitedMs < timeoutMs && outcome === undefined; waitedMs += ANSWER_CHECK_INTERVAL_MS)
-    await within(ANSWER_CHECK_INTERVAL_MS, asked)
+  for (let waitedMs = 0; waitedMs < timeoutMs && outcome === undefined; waitedMs += RESPONSE_CHECK_INTERVAL_MS)
+    await waitAtMost(RESPONSE_CHECK_INTERVAL_MS, ping)
   return outcome === 'responded'
 }
 
@@ -78,7 +78,7 @@ async function roundTrip(connection: Connection, timeoutMs: number): Promise<voi
 /** Closes a connection once its streams are flushed; resets it if that takes too long. */
 export async function closeConnection(connection: Connection): Promise<void> {
   try {
-    await within(CLOSE_TIMEOUT_MS, connection.close({ signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) }))
+    await waitAtMost(CLOSE_TIMEOUT_MS, connection.close({ signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) }))
   } catch {
     // if the peer does not close its side, the connection is reset below
   }
@@ -90,7 +90,7 @@ export const hasOwnStreams = ({ streams }: Connection): boolean =>
   streams.some(({ protocol }) => protocol.startsWith('/gokeydb/') && protocol !== DHT_PROTOCOL)
 
 /** Waits for the work, but for at most `timeoutMs`. */
-export async function within(timeoutMs: number, work: void | Promise<unknown>): Promise<void> {
+export async function waitAtMost(timeoutMs: number, work: void | Promise<unknown>): Promise<void> {
   let timer: NodeJS.Timeout | undefined
   const timeout = new Promise<void>((resolve) => {
     timer = setTimeout(resolve, timeoutMs)

@@ -45,7 +45,7 @@ export async function createTransport(
       fallback: options.fallback && (await derivePrologue(options.fallback.secret))
     },
     limits,
-    cable: options.cable,
+    isolator: options.isolator,
     announceFilter: () => addressesToTell(ownAddresses()).map((each) => multiaddr(withPeer(each, self))),
     mayDial: (address): boolean => transport.mayDial(address),
     memberConnection: (peer): Connection | undefined => transport.memberConnection(peer)

@@ -13,7 +13,7 @@ const HELD_STREAMS_MAX = 64
  * on its own an update costs both sides as much as a small frame does: a system call, the cipher and a wake-up. Even
  * beside other frames, it costs the peer an event.
  */
-export class WindowUpdates {
+export class WindowUpdateBatcher {
   /** The bytes to be granted, by stream id. */
   #grants = new Map<number, number>()
   #bytes = 0

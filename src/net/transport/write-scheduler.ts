@@ -1,7 +1,7 @@
 import type { Stream } from '@libp2p/interface'
 import { assert } from '../../base/index.js'
-import { PIECE_BYTES } from './backpressure.js'
-import { MarkedWindow } from './bulk-window.js'
+import { CHUNK_BYTES } from './backpressure.js'
+import { BulkFlowController } from './bulk-window.js'
 import { inMicrotask } from './microtask.js'
 
 /** A source of bytes for one peer. */
@@ -22,7 +22,7 @@ export const PRIORITIES = ['probes', 'control', 'bulk'] as const
 export type Priority = (typeof PRIORITIES)[number]
 
 /** A chunk may have this size even if less of the window is free, because each chunk has a fixed cost. */
-const PIECE_BYTES_MIN = 16 * 1024
+const CHUNK_BYTES_MIN = 16 * 1024
 
 /**
  * Decides which writer is next. libp2p has no priorities: when a full connection drains, it notifies all its streams.
@@ -37,11 +37,11 @@ export class WriteScheduler {
   readonly #writers: Readonly<Record<Priority, Writer[]>> = { probes: [], control: [], bulk: [] }
   /** Whether `run` will be called at the end of this tick. */
   #requested = false
-  readonly #window: MarkedWindow
+  readonly #window: BulkFlowController
 
   /** @param openEchoStream opens a stream of `ECHO_PROTOCOL` to the peer */
   constructor(openEchoStream: () => Promise<Stream>) {
-    this.#window = new MarkedWindow(openEchoStream, () => {
+    this.#window = new BulkFlowController(openEchoStream, () => {
       this.request()
     })
   }
@@ -75,14 +75,14 @@ export class WriteScheduler {
     for (const priority of PRIORITIES) {
       const writers = this.#writers[priority]
       for (let idle = 0; idle < writers.length;) {
-        const freeBytes = priority === 'bulk' ? this.#window.freeBytes : PIECE_BYTES
+        const freeBytes = priority === 'bulk' ? this.#window.freeBytes : CHUNK_BYTES
         if (freeBytes === 0) return
         const writer = writers.shift()
         assert(writer !== undefined, 'the list of writers is not empty')
         writers.push(writer)
-        const bytes = writer.write(Math.min(Math.max(freeBytes, PIECE_BYTES_MIN), PIECE_BYTES))
+        const bytes = writer.write(Math.min(Math.max(freeBytes, CHUNK_BYTES_MIN), CHUNK_BYTES))
         idle = bytes > 0 ? 0 : idle + 1
-        if (bytes > 0 && priority === 'bulk') this.#window.sent(bytes)
+        if (bytes > 0 && priority === 'bulk') this.#window.recordSent(bytes)
       }
     }
   }

@@ -81,8 +81,8 @@ export class FrameParser {
       }
       const size = Math.min(this.#missingBytes, chunk.length - at)
       if (size > 0) {
-        const isWhole = at - start === HEADER_BYTES && size === this.#missingBytes
-        const frame = isWhole ? chunk.subarray(start, at + size) : undefined
+        const isComplete = at - start === HEADER_BYTES && size === this.#missingBytes
+        const frame = isComplete ? chunk.subarray(start, at + size) : undefined
         this.#listener.data(chunk.subarray(at, at + size), this.#header, frame)
       }
       at += size

@@ -3,7 +3,7 @@ import type { MemberId, PeerId, Prng } from '../../base/index.js'
 import type { ClusterMessage, ForwardableMessage, RebalancingMessage } from '../../../protocols/cluster/index.js'
 import type { KvResponseMessage } from '../../../protocols/kv/index.js'
 import { COSTLY_KINDS } from '../cluster/cluster.js'
-import { RequestLimits } from '../connections/request-limits.js'
+import { PeerRateLimiter } from '../connections/request-limits.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { MessageRelay } from './message-relay.js'
 
@@ -12,17 +12,17 @@ type MessageOf<Of extends string> = Extract<ForwardableMessage, { readonly kind:
 type NameOf<Of> = Of extends { readonly kind: `${infer Name}-request`; readonly id: number } ? Name : never
 
 /** The name of an RPC, a pair of messages with an id: `plan` stands for `plan-request` and `plan-reply`. */
-export type QuestionName = NameOf<ForwardableMessage>
+export type RpcName = NameOf<ForwardableMessage>
 /** The fields of an RPC's request, and of its reply, without kind and id. */
-export type Asked<Name extends QuestionName> = Omit<MessageOf<`${Name}-request`>, 'kind' | 'id'>
-export type Answered<Name extends QuestionName> = Omit<MessageOf<`${Name}-reply`>, 'kind' | 'id'>
+export type RpcRequest<Name extends RpcName> = Omit<MessageOf<`${Name}-request`>, 'kind' | 'id'>
+export type RpcReply<Name extends RpcName> = Omit<MessageOf<`${Name}-reply`>, 'kind' | 'id'>
 
 /** Access control and rate limiting for one kind of message. */
 export interface Access {
-  /** `trusted` adds the peers that are not members, but may serve clients (`EntryCheck.isTrusted`). */
+  /** `trusted` adds the peers that are not members, but may serve clients (`PeerAuthorizer.isTrusted`). */
   readonly from: 'members' | 'trusted'
   /**
-   * Set if a small request causes a response that may be large, or take long to compute. `RequestLimits` then counts
+   * Set if a small request causes a response that may be large, or take long to compute. `PeerRateLimiter` then counts
    * the requests: in the peer's `shared` account, or in one of their `own`. The latter is for requests that any client
    * can make its node send, which must not keep that node from fetching the map or revoking a token.
    */
@@ -32,16 +32,16 @@ export interface Access {
 export const FROM_MEMBERS: Access = { from: 'members' }
 
 /** Handles a request, and responds by calling `reply`, now or later. Without a reply, the sender retries. */
-export type Answerer<Name extends QuestionName, From> = (
-  request: Asked<Name>,
+export type RpcHandler<Name extends RpcName, From> = (
+  request: RpcRequest<Name>,
   from: From,
-  reply: (answer: Answered<Name>) => void,
+  reply: (response: RpcReply<Name>) => void,
   nowMs: number
 ) => void
 
 type Handler<Message> = (message: Message, from: PeerId, nowMs: number) => void
 
-interface Ticking {
+interface Tickable {
   tick(nowMs: number): void
   readonly nextDeadlineMs: number
 }
@@ -50,18 +50,18 @@ interface Ticking {
  * Dispatches the messages of other nodes to registered handlers, and drives the retries of this node's RPCs
  * (`DESIGN.md`, "Calls between nodes").
  */
-export class Calls {
+export class RpcDispatcher {
   readonly relay: MessageRelay
-  readonly limits: RequestLimits
+  readonly limits: PeerRateLimiter
   readonly #node: ClusterContext
   readonly #handlers = new Map<string, Access & { readonly handle: Handler<never> }>()
-  readonly #ticking: Ticking[] = []
-  readonly #waiting: Array<{ answered(from: PeerId, response: KvResponseMessage): boolean }> = []
+  readonly #ticking: Tickable[] = []
+  readonly #waiting: Array<{ onResponse(from: PeerId, response: KvResponseMessage): boolean }> = []
 
   constructor(node: ClusterContext, random: Prng) {
     this.#node = node
     this.relay = new MessageRelay(node, random)
-    this.limits = new RequestLimits(node.cluster)
+    this.limits = new PeerRateLimiter(node.cluster)
   }
 
   /** Registers the one handler of a kind of message. */
@@ -70,21 +70,21 @@ export class Calls {
   }
 
   /** Registers the handler of an RPC's requests. Its reply gets the request's id. */
-  answer<Name extends QuestionName>(name: Name, access: Access, answer: Answerer<Name, PeerId>): void {
-    this.#register(`${name}-request`, access, (request: Asked<Name> & { readonly id: number }, from, nowMs) => {
-      const reply = (answered: Answered<Name>): void => {
-        this.relay.send([from], messageOf(`${name}-reply`, request.id, answered))
+  onRequest<Name extends RpcName>(name: Name, access: Access, callback: RpcHandler<Name, PeerId>): void {
+    this.#register(`${name}-request`, access, (request: RpcRequest<Name> & { readonly id: number }, from, nowMs) => {
+      const reply = (responded: RpcReply<Name>): void => {
+        this.relay.send([from], buildMessage(`${name}-reply`, request.id, responded))
       }
-      answer(request, from, reply, nowMs)
+      callback(request, from, reply, nowMs)
     })
   }
 
   /** Registers the handler of an RPC's replies. Replies from non-members are ignored. */
-  onReply<Name extends QuestionName>(
+  onReply<Name extends RpcName>(
     name: Name,
-    handle: (reply: Answered<Name> & { readonly id: number }, member: MemberId, nowMs: number) => void
+    handle: (reply: RpcReply<Name> & { readonly id: number }, member: MemberId, nowMs: number) => void
   ): void {
-    this.#register(`${name}-reply`, FROM_MEMBERS, (reply: Answered<Name> & { readonly id: number }, from, nowMs) => {
+    this.#register(`${name}-reply`, FROM_MEMBERS, (reply: RpcReply<Name> & { readonly id: number }, from, nowMs) => {
       const member = this.#node.cluster.memberOf(from)
       if (member !== undefined) handle(reply, member, nowMs)
     })
@@ -96,12 +96,12 @@ export class Calls {
   }
 
   /** Registers `calls` for ticks. Ticks are delivered in the order of registration. */
-  addTicks(calls: Ticking): void {
+  addTicks(calls: Tickable): void {
     this.#ticking.push(calls)
   }
 
   /** Registers `calls` for the responses that arrive on the key-value streams. */
-  addResponses(calls: { answered(from: PeerId, response: KvResponseMessage): boolean }): void {
+  addResponses(calls: { onResponse(from: PeerId, response: KvResponseMessage): boolean }): void {
     this.#waiting.push(calls)
   }
 
@@ -123,8 +123,8 @@ export class Calls {
   }
 
   /** @returns false if no call waits for the response, which then belongs to the gateway */
-  answered(from: PeerId, response: KvResponseMessage): boolean {
-    for (const calls of this.#waiting) if (calls.answered(from, response)) return true
+  onResponse(from: PeerId, response: KvResponseMessage): boolean {
+    for (const calls of this.#waiting) if (calls.onResponse(from, response)) return true
     return false
   }
 
@@ -140,8 +140,8 @@ export class Calls {
 }
 
 /** Builds a message. The types of the callers' parameters make sure that `fields` fit `kind`. */
-export const messageOf = (
-  kind: `${QuestionName}-${'request' | 'reply'}`,
+export const buildMessage = (
+  kind: `${RpcName}-${'request' | 'reply'}`,
   id: number,
   fields: object
 ): ForwardableMessage => ({ ...fields, kind, id }) as ForwardableMessage

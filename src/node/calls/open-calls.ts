@@ -9,7 +9,7 @@ export interface Schedule {
    * - `in-rounds`: all calls are attempted together, and a new one begins a round at the next tick. Deadlines are only
    *   noticed in a round.
    */
-  readonly pace: 'at-once' | 'at-tick' | 'in-rounds'
+  readonly startMode: 'at-once' | 'at-tick' | 'in-rounds'
   /** Called at the start of each round, even if no call is open. */
   readonly beforeRound?: (nowMs: number) => void
 }
@@ -20,20 +20,20 @@ export interface Call {
   /** Makes one attempt to get a response. */
   attempt(id: number, nowMs: number): void
   /** Called instead of `attempt` when no response is expected any more. The call is closed by then. */
-  giveUp(nowMs: number): void
+  abort(nowMs: number): void
 }
 
 /**
  * Ids that count up from `first`. It should be random. Otherwise a late response to a request from before a restart
  * could match a new request.
  */
-export function idsFrom(first: number): () => number {
+export function createIdGenerator(first: number): () => number {
   let next = first
   return () => next++
 }
 
 /** The pending calls of one kind: gives each an id, and retries it until it is closed or times out. */
-export class OpenCalls<Kept extends Call = Call> {
+export class PendingCallTable<Kept extends Call = Call> {
   readonly #schedule: Schedule
   readonly #open = new Map<number, { readonly call: Kept; dueMs: number }>()
   #roundMs = Infinity
@@ -48,7 +48,7 @@ export class OpenCalls<Kept extends Call = Call> {
 
   get nextDeadlineMs(): number {
     if (this.#open.size === 0) return Infinity
-    if (this.#schedule.pace === 'in-rounds') return this.#roundMs
+    if (this.#schedule.startMode === 'in-rounds') return this.#roundMs
     return Math.min(...[...this.#open.values()].map(({ dueMs }) => dueMs))
   }
 
@@ -58,17 +58,17 @@ export class OpenCalls<Kept extends Call = Call> {
   }
 
   /** Makes the next round due now. */
-  hurry(nowMs: number): void {
+  expedite(nowMs: number): void {
     this.#roundMs = Math.min(this.#roundMs, nowMs)
   }
 
   /** @returns the call's id */
   open(call: Kept, nowMs: number): number {
-    const { nextId, pace } = this.#schedule
+    const { nextId, startMode } = this.#schedule
     const id = nextId()
-    this.#open.set(id, { call, dueMs: pace === 'at-once' ? this.#nextAttemptMs(call, nowMs) : nowMs })
-    if (pace === 'at-once') call.attempt(id, nowMs)
-    else if (pace === 'in-rounds') this.#roundMs = nowMs
+    this.#open.set(id, { call, dueMs: startMode === 'at-once' ? this.#nextAttemptMs(call, nowMs) : nowMs })
+    if (startMode === 'at-once') call.attempt(id, nowMs)
+    else if (startMode === 'in-rounds') this.#roundMs = nowMs
     return id
   }
 
@@ -83,10 +83,10 @@ export class OpenCalls<Kept extends Call = Call> {
     return call
   }
 
-  /** @param isHopeless selects the calls to abort before their deadlines */
-  tick(nowMs: number, isHopeless?: (call: Kept) => boolean): void {
-    const { pace, everyMs, beforeRound } = this.#schedule
-    if (pace === 'in-rounds') {
+  /** @param shouldAbort selects the calls to abort before their deadlines */
+  tick(nowMs: number, shouldAbort?: (call: Kept) => boolean): void {
+    const { startMode, everyMs, beforeRound } = this.#schedule
+    if (startMode === 'in-rounds') {
       if (nowMs < this.#roundMs) return
       this.#roundMs = nowMs + everyMs
       beforeRound?.(nowMs)
@@ -94,8 +94,8 @@ export class OpenCalls<Kept extends Call = Call> {
     if (this.#open.size === 0) return
     for (const [id, entry] of this.#open) {
       const { call } = entry
-      if (isHopeless?.(call) === true || nowMs >= call.deadlineMs) this.close(id)?.giveUp(nowMs)
-      else if (pace === 'in-rounds' || nowMs >= entry.dueMs) {
+      if (shouldAbort?.(call) === true || nowMs >= call.deadlineMs) this.close(id)?.abort(nowMs)
+      else if (startMode === 'in-rounds' || nowMs >= entry.dueMs) {
         entry.dueMs = this.#nextAttemptMs(call, nowMs)
         call.attempt(id, nowMs)
       }

@@ -3,13 +3,13 @@ import { partitionAt } from '../../core/cluster-map/index.js'
 import type { KvResponseMessage, Query } from '../../../protocols/kv/index.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { RequestResult } from '../replicas/pending-request.js'
-import type { Calls } from './calls.js'
-import { OpenCalls } from './open-calls.js'
+import type { RpcDispatcher } from './calls.js'
+import { PendingCallTable } from './open-calls.js'
 import type { Call } from './open-calls.js'
 
 /** A request to one peer. */
 interface PeerRequest extends Call {
-  /** Undefined if this node handles the request locally, with `PeerRequests.settle`. */
+  /** Undefined if this node handles the request locally, with `PeerRequestTable.settle`. */
   readonly peer: PeerId | undefined
   /** Whether a result ends the request. By default, each does. */
   readonly accepts?: (result: RequestResult) => boolean
@@ -20,14 +20,14 @@ interface PeerRequest extends Call {
  * Requests to a specific peer, on the key-value streams. The gateway's requests use the same streams, so the ids have
  * to be the gateway's. The owner calls `tick`.
  */
-export class PeerRequests extends OpenCalls<PeerRequest> {
-  constructor(calls: Calls, ids: { nextId(): number }, everyMs: number) {
-    super({ nextId: () => ids.nextId(), everyMs, pace: 'at-once' })
+export class PeerRequestTable extends PendingCallTable<PeerRequest> {
+  constructor(calls: RpcDispatcher, ids: { nextId(): number }, everyMs: number) {
+    super({ nextId: () => ids.nextId(), everyMs, startMode: 'at-once' })
     calls.addResponses(this)
   }
 
   /** @returns false if no request waits for this response */
-  answered(from: PeerId, response: KvResponseMessage): boolean {
+  onResponse(from: PeerId, response: KvResponseMessage): boolean {
     if (this.count === 0) return false
     const request = this.get(response.id)
     if (request?.peer !== from || request.accepts?.(response) === false) return false

@@ -16,7 +16,7 @@ export type Presence =
  * A peer that requests admission. `invite` is the key of its invite, which the caller has verified; absent if the
  * cluster needs none.
  */
-export interface Joining extends Pick<MapMember, 'zone' | 'preferredZone'> {
+export interface JoinRequest extends Pick<MapMember, 'zone' | 'preferredZone'> {
   readonly name: NodeName
   readonly peer: PeerId
   readonly invite?: PeerId
@@ -37,9 +37,9 @@ export type Admission =
  * It then replaces the old member as soon as an operator has declared that member lost, or the member has been absent
  * for `awaitedMs`.
  */
-export function admissionOf(
+export function decideAdmission(
   map: ClusterMap,
-  { name, peer, invite, ...zones }: Joining,
+  { name, peer, invite, ...zones }: JoinRequest,
   presenceOf: (member: MemberId) => Presence,
   awaitedMs: number
 ): Admission {
@@ -71,6 +71,6 @@ export function admissionOf(
     ...(invite === undefined ? {} : { invite })
   }
   const { outcome } = applyMapCommand(map, command)
-  if (typeof outcome === 'object') return { kind: 'reject', code: outcome.refused, reason: outcome.reason }
+  if (typeof outcome === 'object') return { kind: 'reject', code: outcome.rejected, reason: outcome.reason }
   return outcome === 'changed' ? { kind: 'propose', command } : { kind: 'nothing' }
 }

@@ -2,34 +2,34 @@ import type { NodeName, PeerId } from '../../base/index.js'
 import { memberByPeer, zonesOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { clusterVersionKnownBy } from '../connections/handshakes.js'
-import type { Handshakes } from '../connections/handshakes.js'
+import type { HandshakeManager } from '../connections/handshakes.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
-import type { Admission, Joining } from './admission.js'
-import type { EntryCheck } from './entry-check.js'
-import type { ClusterVersions } from './cluster-versions.js'
+import type { Admission, JoinRequest } from './admission.js'
+import type { PeerAuthorizer } from './entry-check.js'
+import type { ClusterVersionTracker } from './cluster-versions.js'
 import type { MapExchange } from './map-exchange.js'
 
 /** The coordinator's part in an admission. `EventRouter` implements it. */
-export interface Admissions {
+export interface AdmissionHandler {
   /** Called on the coordinator: decides whether a peer that requests admission becomes a member. */
-  admissionOf(map: ClusterMap, joining: Joining): Admission
+  decideAdmission(map: ClusterMap, joining: JoinRequest): Admission
   /**
    * Passes a peer's request to become a member on to the coordinator. The peer's earlier requests had no effect, so it
    * probably cannot reach the coordinator itself.
    */
-  passAdmission(joining: Joining): void
+  forwardAdmission(joining: JoinRequest): void
 }
 
 /** The parts of the node that are needed to admit a peer. */
 export interface AdmitterParts {
   readonly cluster: ClusterView
-  readonly admissions: Admissions
+  readonly admissions: AdmissionHandler
   readonly system: SystemPartition
-  readonly handshakes: Handshakes
+  readonly handshakes: HandshakeManager
   readonly exchange: MapExchange
-  readonly clusterVersions: ClusterVersions
-  readonly entry: EntryCheck
+  readonly clusterVersions: ClusterVersionTracker
+  readonly entry: PeerAuthorizer
 }
 
 /**
@@ -48,18 +48,18 @@ export function admit(
   // The command that raises the cluster version may be in the log already, so the map's cluster version is not enough
   // to go by.
   if (!isMember && hello !== undefined && clusterVersionKnownBy(hello) < clusterVersions.required) {
-    handshakes.refuseOlder(clusterVersions.required, nowMs, peer)
+    handshakes.rejectOlder(clusterVersions.required, nowMs, peer)
     return
   }
   const invite = entry.inviteOf(peer, hello) // the map decides whether it is still unused
   const joining = { name, peer, ...zonesOf(hello ?? {}), ...(invite === undefined ? {} : { invite }) }
-  if (map === undefined && !isMember && handshakes.isAdmissionOverdue(peer, nowMs)) admissions.passAdmission(joining)
+  if (map === undefined && !isMember && handshakes.isAdmissionOverdue(peer, nowMs)) admissions.forwardAdmission(joining)
   if (map === undefined) return
   if (memberByPeer(map, peer) !== undefined) {
     exchange.offer(peer, hello?.epoch)
     return
   }
-  const admission = admissions.admissionOf(map, joining)
-  if (admission.kind === 'reject') handshakes.refuse(peer, admission.code, admission.reason)
+  const admission = admissions.decideAdmission(map, joining)
+  if (admission.kind === 'reject') handshakes.reject(peer, admission.code, admission.reason)
   else if (admission.kind === 'propose') system.proposeMap(admission.command)
 }

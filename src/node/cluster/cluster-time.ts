@@ -131,12 +131,12 @@ export class ClusterTime implements TimeEstimate {
   }
 
   /** The value of `requestedMs` for a handshake or a ping that is sent now. */
-  question(nowMs: number): { readonly requestedMs?: number } {
+  createClockRequest(nowMs: number): { readonly requestedMs?: number } {
     return nowMs < 0 ? {} : { requestedMs: Math.floor(nowMs) }
   }
 
   /** The value of `clock` for the response to a handshake or a ping. Absent if the peer has not requested it. */
-  answer(requestedMs: number | undefined, nowMs: number): { readonly clock?: ClockReading } {
+  createClockResponse(requestedMs: number | undefined, nowMs: number): { readonly clock?: ClockReading } {
     if (requestedMs === undefined) return {}
     const estimateMs = this.timeMs(nowMs)
     return {
@@ -149,7 +149,7 @@ export class ClusterTime implements TimeEstimate {
   }
 
   /** Records the clock reading in a response from a connected peer of this cluster. */
-  heard(peer: PeerId, { requestedMs, clockMs, estimateMs }: ClockReading, nowMs: number): void {
+  recordReading(peer: PeerId, { requestedMs, clockMs, estimateMs }: ClockReading, nowMs: number): void {
     if (requestedMs > nowMs || nowMs - requestedMs > ROUND_TRIP_MS_MAX) return
     this.#readOwnClock()
     // The peer's clock was read at some moment of the round trip. An offset that fits is kept, so that the network's
@@ -170,11 +170,11 @@ export class ClusterTime implements TimeEstimate {
   }
 
   /** Drops the peer's clock reading, because the clock may be changed while the peer is disconnected. */
-  disconnected(peer: PeerId): void {
+  onDisconnected(peer: PeerId): void {
     this.#readings.delete(peer)
   }
 
-  mapChanged(map: ClusterMap): void {
+  onMapChanged(map: ClusterMap): void {
     this.#members = new Set(map.members.flatMap(({ peer }) => peer ?? []))
     this.#update()
   }

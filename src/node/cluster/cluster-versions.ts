@@ -3,7 +3,7 @@ import { clusterVersionOf } from '../../core/cluster-map/index.js'
 import { encodeClusterVersion, clusterVersionKey } from '../../core/disk-format/index.js'
 import type { ClusterVersionHolder, ClusterVersionReport } from '../../ports/index.js'
 import { clusterVersionKnownBy } from '../connections/handshakes.js'
-import type { Handshakes } from '../connections/handshakes.js'
+import type { HandshakeManager } from '../connections/handshakes.js'
 import type { NodeContext } from '../context/node-context.js'
 
 /** At most this many members are named in one sentence. */
@@ -13,18 +13,18 @@ const NAMES_MAX = 8
  * Which cluster version this node knows, which one its disk requires, and which members keep the cluster from a
  * higher one (`src/core/cluster-map/DESIGN.md`, "Cluster versions").
  */
-export class ClusterVersions {
+export class ClusterVersionTracker {
   /** The highest cluster version that this release knows. */
   readonly known: number
   readonly #node: NodeContext
-  readonly #handshakes: Handshakes
+  readonly #handshakes: HandshakeManager
   #required: number
   #promised: number
 
   /** @param clusterVersions `stored` is the cluster version that the disk required when the process started */
   constructor(
     node: NodeContext,
-    handshakes: Handshakes,
+    handshakes: HandshakeManager,
     clusterVersions: { readonly known: number; readonly stored: number }
   ) {
     this.#node = node
@@ -86,14 +86,14 @@ export class ClusterVersions {
       current,
       known: this.known,
       heldBackBy: isLow ? this.#holders(current + 1) : [],
-      advice: isLow ? this.#whyLow() : undefined
+      advice: isLow ? this.#explainLowVersion() : undefined
     }
   }
 
   /**
    * Which members keep the cluster from its next cluster version, and what to do about them. For operators and clients.
    */
-  #whyLow(): string {
+  #explainLowVersion(): string {
     const { map } = this.#node.cluster
     if (map === undefined) return 'this node does not belong to a cluster yet'
     const holders = this.#holders(clusterVersionOf(map) + 1)

@@ -10,17 +10,17 @@ import type {
   PeerId
 } from '../../base/index.js'
 import {
-  findMapProblem,
+  findMapError,
   isClosed,
   isRevoked,
   clusterVersionOf,
   memberById,
   memberByPeer,
-  membersBeside,
+  membersSharingGroups,
   REVOKED_TEXT,
   zonesOf
 } from '../../core/cluster-map/index.js'
-import type { FoundingSetup } from '../../core/cluster-map/index.js'
+import type { BootstrapSetup } from '../../core/cluster-map/index.js'
 import { mapKey, withChecksum } from '../../core/disk-format/index.js'
 import { promiseMsOf } from '../../core/replication/index.js'
 import { encodeClusterFrame, encodeClusterMap } from '../../../protocols/cluster/index.js'
@@ -33,28 +33,28 @@ import type {
 } from '../../../protocols/cluster/index.js'
 import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
 import type { NodeOptions } from '../../ports/index.js'
-import type { EntryVerdict, HandshakesOwner, SelfIntroduction } from '../connections/handshakes.js'
-import type { Hello, MemberWithoutCopies } from '../connections/link.js'
+import type { AuthorizationResult, HandshakeOwner, SelfIntroduction } from '../connections/handshakes.js'
+import type { Hello, MemberWithoutReplicas } from '../connections/link.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
 import { admit } from './admitter.js'
-import type { Admissions } from './admitter.js'
+import type { AdmissionHandler } from './admitter.js'
 import type { ClusterTime } from './cluster-time.js'
-import { EntryCheck } from './entry-check.js'
-import { Founder, type FounderOwner } from './founder.js'
-import { foundingSetup } from './founding-setup.js'
-import { Handshakes, clusterVersionKnownBy } from '../connections/handshakes.js'
-import { Identity, type IdentityOwner } from './identity.js'
-import { ClusterVersions } from './cluster-versions.js'
-import { MapCopy } from './map-copy.js'
+import { PeerAuthorizer } from './entry-check.js'
+import { ClusterBootstrapper, type BootstrapperOwner } from './founder.js'
+import { createBootstrapSetup } from './founding-setup.js'
+import { HandshakeManager, clusterVersionKnownBy } from '../connections/handshakes.js'
+import { DiskIdentity, type IdentityOwner } from './identity.js'
+import { ClusterVersionTracker } from './cluster-versions.js'
+import { LocalMapStore } from './map-copy.js'
 import { MapExchange } from './map-exchange.js'
 import type { MapHistory } from './map-history.js'
-import { Notices, type KnownNodes } from './notices.js'
-import { MapTrust } from './map-trust.js'
-import { OwnAdmission } from './own-admission.js'
+import { ConnectionDiagnostics, type KnownNodes } from './notices.js'
+import { MapTrustPolicy } from './map-trust.js'
+import { AdmissionRequester } from './own-admission.js'
 import { OwnNodeRecord } from './own-record.js'
-import { describeCopy, describeStaleDisk } from '../persistence/stale-disk.js'
+import { describeDuplicateNode, describeStaleDisk } from '../persistence/stale-disk.js'
 
 /**
  * If the coordinator has at most this many connected peers, it sends them each change of the map. Otherwise, nodes
@@ -64,7 +64,7 @@ const MAP_PUSH_PEERS_MAX = 32
 /** For this many ms, a newer map that a peer has announced is expected to arrive. */
 const ANNOUNCED_MS = 5000
 
-/** The messages of `Cluster.step` that are small but costly to serve, and so are rate-limited (`RequestLimits`). */
+/** The messages of `Cluster.step` that are small but costly to serve, and so are rate-limited (`PeerRateLimiter`). */
 export const COSTLY_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
   'map-request',
   'admit-request',
@@ -89,29 +89,29 @@ const DECIDING_KINDS: ReadonlySet<ClusterMessage['kind']> = new Set([
  * The cluster that this node belongs to: how it is bootstrapped, how nodes become members, and how this node gets new
  * versions (epochs) of the cluster map (`src/core/cluster-map/DESIGN.md`).
  */
-export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, FounderOwner {
+export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, BootstrapperOwner {
   readonly #node: NodeContext
   readonly #system: SystemPartition
   readonly #time: ClusterTime
-  readonly #admissions: Admissions
+  readonly #admissions: AdmissionHandler
   readonly #options: NodeOptions
-  readonly #setup: FoundingSetup
+  readonly #setup: BootstrapSetup
   readonly #record: OwnNodeRecord
-  readonly #identity: Identity
-  readonly #handshakes: Handshakes
-  readonly notices: Notices
-  readonly clusterVersions: ClusterVersions
-  readonly entry: EntryCheck
-  readonly #founder: Founder
-  readonly #copy: MapCopy
+  readonly #identity: DiskIdentity
+  readonly #handshakes: HandshakeManager
+  readonly notices: ConnectionDiagnostics
+  readonly clusterVersions: ClusterVersionTracker
+  readonly entry: PeerAuthorizer
+  readonly #bootstrapper: ClusterBootstrapper
+  readonly #mapStore: LocalMapStore
   readonly #exchange: MapExchange
   #clusterId: ClusterId | undefined
-  readonly #admission: OwnAdmission
+  readonly #admission: AdmissionRequester
   #nowMs: number
   #announced = { epoch: 0, atMs: 0 }
-  readonly #trust: MapTrust
+  readonly #trust: MapTrustPolicy
 
-  constructor(node: NodeContext, system: SystemPartition, time: ClusterTime, admissions: Admissions) {
+  constructor(node: NodeContext, system: SystemPartition, time: ClusterTime, admissions: AdmissionHandler) {
     const { options, boot, commit, outbox, transport, effects, log, turn } = node
     const { nowMs } = turn
     this.#node = node
@@ -121,30 +121,34 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#options = options
     this.#nowMs = nowMs
     this.#clusterId = boot.node.clusterId
-    this.#setup = foundingSetup(options)
-    this.notices = new Notices(log, options.origin, nowMs)
+    this.#setup = createBootstrapSetup(options)
+    this.notices = new ConnectionDiagnostics(log, options.origin, nowMs)
     this.#record = new OwnNodeRecord(commit, boot.node, this, promiseMsOf(options.tuning), nowMs)
-    this.#trust = new MapTrust(this, node.events, system, nowMs)
-    this.entry = new EntryCheck(node, (peer) => this.#believes(peer), options.invite)
-    this.#identity = new Identity(this, commit, this.#record, options.seed, boot.durableBatch, nowMs)
-    this.#admission = new OwnAdmission(this, outbox, options)
-    this.#copy = new MapCopy(commit, (map) => {
-      this.#mapStored(map)
+    this.#trust = new MapTrustPolicy(this, node.events, system, nowMs)
+    this.entry = new PeerAuthorizer(node, (peer) => this.#trusts(peer), options.invite)
+    this.#identity = new DiskIdentity(this, commit, this.#record, options.seed, boot.durableBatch, nowMs)
+    this.#admission = new AdmissionRequester(this, outbox, options)
+    this.#mapStore = new LocalMapStore(commit, (map) => {
+      this.#onMapStored(map)
     })
-    if (boot.node.clusterId !== undefined && boot.map !== undefined) this.#copy.begin(boot.map)
-    this.#handshakes = new Handshakes({ cluster: this, outbox, transport, effects, turn }, options, boot.knownPeers)
-    this.clusterVersions = new ClusterVersions(node, this.#handshakes, {
+    if (boot.node.clusterId !== undefined && boot.map !== undefined) this.#mapStore.begin(boot.map)
+    this.#handshakes = new HandshakeManager(
+      { cluster: this, outbox, transport, effects, turn },
+      options,
+      boot.knownPeers
+    )
+    this.clusterVersions = new ClusterVersionTracker(node, this.#handshakes, {
       known: options.knownClusterVersion ?? CLUSTER_VERSION_KNOWN,
       stored: boot.clusterVersion
     })
-    this.#exchange = new MapExchange(this.#copy, outbox, this.#handshakes)
-    this.#founder = new Founder(node, this, this.#exchange, this.#handshakes, this.#setup)
+    this.#exchange = new MapExchange(this.#mapStore, outbox, this.#handshakes)
+    this.#bootstrapper = new ClusterBootstrapper(node, this, this.#exchange, this.#handshakes, this.#setup)
   }
 
   /** Starts bootstrapping a cluster or requesting admission, depending on the disk and the configuration. */
   begin(nowMs: number): void {
     this.#nowMs = nowMs
-    this.#founder.begin(nowMs)
+    this.#bootstrapper.begin(nowMs)
     if (this.entry.isRevoked(this.#options.peer)) this.#node.turn.fatal(REVOKED_TEXT)
     else if (this.map !== undefined) {
       this.#node.events.mapStored(this.map)
@@ -157,7 +161,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   get map(): ClusterMap | undefined {
-    return this.#copy.map
+    return this.#mapStore.map
   }
 
   /**
@@ -179,7 +183,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
 
   /** The changes that led to the map, as far as this node knows them. */
   get history(): MapHistory {
-    return this.#copy.history
+    return this.#mapStore.history
   }
 
   /** The map's epoch, or 0 if there is no map. */
@@ -197,16 +201,16 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   get nextDeadlineMs(): number {
-    return Math.min(this.#founder.nextDeadlineMs, this.#admission.nextDeadlineMs, this.#handshakes.nextDeadlineMs)
+    return Math.min(this.#bootstrapper.nextDeadlineMs, this.#admission.nextDeadlineMs, this.#handshakes.nextDeadlineMs)
   }
 
   /** Why this node is not a member yet, as text for operators. */
   get situation(): string {
     if (this.#admission.hasLeft) return 'this node has left its cluster'
     const reasons = [
-      this.#founder.waiting,
-      ...(this.map === undefined ? this.notices.answers : []),
-      ...this.notices.obstacles(this.connectedNames())
+      this.#bootstrapper.waiting,
+      ...(this.map === undefined ? this.notices.resolutions : []),
+      ...this.notices.blockers(this.connectedNames())
     ].filter((reason) => reason !== '')
     if (reasons.length > 0) return reasons.join('; ')
     return this.#options.hasNoReplicas === true
@@ -229,7 +233,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    */
   replicaPeers(): ReadonlySet<PeerId> {
     const self = this.selfMember
-    const members = this.map === undefined || self === undefined ? [] : membersBeside(this.map, self)
+    const members = this.map === undefined || self === undefined ? [] : membersSharingGroups(this.map, self)
     return new Set(members.flatMap((member) => this.peerOf(member) ?? []))
   }
 
@@ -248,8 +252,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   /** The connected members without replicas. */
-  withoutCopies(): readonly MemberWithoutCopies[] {
-    return this.#handshakes.withoutCopies()
+  membersWithoutReplicas(): readonly MemberWithoutReplicas[] {
+    return this.#handshakes.membersWithoutReplicas()
   }
 
   /** The number of `acceptedPeers`. */
@@ -266,7 +270,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return {
       connected: this.#handshakes.linkCount,
       knownDisks: this.knownDisks.size,
-      mapRequests: this.#exchange.askedCount,
+      mapRequests: this.#exchange.requestedCount,
       clocks: this.#time.readingCount
     }
   }
@@ -290,7 +294,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   /** What is known about the disks of peers, to recognise copies and older states of them. */
-  get disks(): Handshakes {
+  get disks(): HandshakeManager {
     return this.#handshakes
   }
 
@@ -329,12 +333,12 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   /** This node's description of itself in its handshakes. */
   get introduction(): SelfIntroduction {
     const { known } = this.clusterVersions
-    const { expected } = this.#founder
+    const { expected } = this.#bootstrapper
     return {
       version: this.clusterVersion,
       ...(known > 1 ? { knownClusterVersion: known } : {}),
       ...(expected === undefined ? {} : { expected }),
-      ...this.#time.question(this.#node.turn.nowMs),
+      ...this.#time.createClockRequest(this.#node.turn.nowMs),
       clusterName: this.map?.clusterName ?? this.#setup.clusterName,
       clusterId: this.#clusterId,
       generation: this.#record.now.generation,
@@ -345,12 +349,12 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     }
   }
 
-  entryVerdict(peer: PeerId, hello: Hello): EntryVerdict {
-    return this.entry.verdict(peer, hello)
+  authorizePeer(peer: PeerId, hello: Hello): AuthorizationResult {
+    return this.entry.authorize(peer, hello)
   }
 
   welcomeFor({ requestedMs }: Hello): ClusterMessage {
-    return { kind: 'welcome', ...this.#time.answer(requestedMs, this.#node.turn.nowMs) }
+    return { kind: 'welcome', ...this.#time.createClockResponse(requestedMs, this.#node.turn.nowMs) }
   }
 
   introduceAgain(): void {
@@ -361,17 +365,17 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * A second process with the identity of a connected peer has connected. The first process is alive and stays
    * connected. The second process is rejected, and the first process is sent the second one's address.
    */
-  duplicateConnected(peer: PeerId, remote: Multiaddr, refuse: (frame: Uint8Array) => void, nowMs: number): void {
+  onDuplicateConnected(peer: PeerId, remote: Multiaddr, reject: (frame: Uint8Array) => void, nowMs: number): void {
     this.#nowMs = nowMs
     if (!this.isAccepted(peer) && this.#clusterId !== undefined) {
       // the first process is not accepted yet either: both connections are closed, and both processes may try again
-      refuse(encodeClusterFrame([this.#handshakes.introduction(peer)]))
-      this.#node.effects.ask({ kind: 'hang-up', peer })
+      reject(encodeClusterFrame([this.#handshakes.introduction(peer)]))
+      this.#node.effects.emit({ kind: 'hang-up', peer })
       return
     }
     const reason = `a process with your identity is connected here and alive; yours is the second one, at ${remote}`
-    this.notices.memberDuplicated(peer, this.#handshakes.helloOf(peer)?.name, remote)
-    refuse(
+    this.notices.onMemberDuplicated(peer, this.#handshakes.helloOf(peer)?.name, remote)
+    reject(
       encodeClusterFrame([
         this.#handshakes.introduction(peer),
         { kind: 'refuse', code: 'identity_in_use', reason, clusterId: this.#clusterId }
@@ -384,59 +388,59 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * A second process with this node's identity has connected to another node, so it must be running on a copy of this
    * node's disk. This node writes a new mark to its own disk, so that the two disks can be told apart.
    */
-  heardOfCopy(by: string, multiaddr: Multiaddr): void {
-    this.notices.selfDuplicated(by, multiaddr)
-    this.#identity.copied(this.#nowMs)
+  onCloneDetected(by: string, multiaddr: Multiaddr): void {
+    this.notices.onSelfDuplicated(by, multiaddr)
+    this.#identity.onCloneDetected(this.#nowMs)
   }
 
   /**
    * Members have accepted a copy of this node whose generation (start count) is `announced`. This node raises its own
    * generation above `announced`, so that the members accept it instead of the copy.
    */
-  supersedeCopy(announced: Generation, begin: (generation: Generation) => void): void {
-    this.#identity.supersedeCopy(announced, begin, this.#nowMs)
+  supersedeClone(announced: Generation, begin: (generation: Generation) => void): void {
+    this.#identity.supersedeClone(announced, begin, this.#nowMs)
   }
 
-  connected(peer: PeerId, nowMs: number): void {
+  onConnected(peer: PeerId, nowMs: number): void {
     this.#nowMs = nowMs
-    this.#handshakes.connected(peer, nowMs)
+    this.#handshakes.onConnected(peer, nowMs)
   }
 
-  disconnected(peer: PeerId): void {
-    this.#handshakes.disconnected(peer)
-    this.#founder.disconnected(peer)
-    this.#exchange.disconnected(peer)
-    this.#time.disconnected(peer)
-    this.entry.disconnected(peer)
+  onDisconnected(peer: PeerId): void {
+    this.#handshakes.onDisconnected(peer)
+    this.#bootstrapper.onDisconnected(peer)
+    this.#exchange.onDisconnected(peer)
+    this.#time.onDisconnected(peer)
+    this.entry.onDisconnected(peer)
   }
 
   /** A dial failed: logged once for each address and reason, and shown in `/status` while this node has no cluster. */
-  dialFailed(target: string, reason: string, nowMs: number, known: KnownNodes): void {
+  onDialFailed(target: string, reason: string, nowMs: number, known: KnownNodes): void {
     this.#nowMs = nowMs
-    this.notices.dialFailed(target, reason, this.map?.members, nowMs, known)
+    this.notices.onDialFailed(target, reason, this.map?.members, nowMs, known)
   }
 
   /**
    * A peer has announced the epoch of its map and its newest durable batch, in a failure detector probe or in the
    * response to such a probe.
    */
-  heard(peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
-    this.#handshakes.heard(peer, durableBatch)
-    if (epoch > this.epoch && this.#believes(peer, epoch)) this.#exchange.ask(peer, this.map?.epoch)
+  onProbe(peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
+    this.#handshakes.recordBatch(peer, durableBatch)
+    if (epoch > this.epoch && this.#trusts(peer, epoch)) this.#exchange.request(peer, this.map?.epoch)
   }
 
   /**
    * Whether to believe a peer that claims to have a newer map. Logs a warning if such claims continue while no other
    * member is connected.
    */
-  #believes(peer: PeerId, epoch?: Epoch): boolean {
+  #trusts(peer: PeerId, epoch?: Epoch): boolean {
     if (this.#handshakes.helloOf(peer)?.hasNoReplicas === true) return false
-    if (this.#trust.believes(peer, this.#nowMs)) {
+    if (this.#trust.trusts(peer, this.#nowMs)) {
       if (epoch !== undefined && (epoch >= this.#announced.epoch || !this.isBehind))
         this.#announced = { epoch, atMs: this.#node.turn.nowMs }
       return true
     }
-    if (this.#trust.isContradicted(this.#nowMs)) this.notices.outdatedMap(peer, this.#handshakes.helloOf(peer)?.name)
+    if (this.#trust.isContradicted(this.#nowMs)) this.notices.onOutdatedMap(peer, this.#handshakes.helloOf(peer)?.name)
     return false
   }
 
@@ -453,7 +457,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   /** No partition lacks replicas any more, so this node has finished joining. */
-  endNewcomerPhase(): void {
+  finishJoining(): void {
     this.#record.update({ isJoining: false })
   }
 
@@ -469,25 +473,25 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * A peer's map has this epoch. If the epochs of the two maps differ, the node with the older map gets the newer one.
    */
   compare(peer: PeerId, epoch: Epoch): void {
-    if (epoch > this.epoch && this.#believes(peer, epoch))
-      this.#exchange.askUnlessJustAsked(peer, this.map?.epoch, this.#node.turn.nowMs)
+    if (epoch > this.epoch && this.#trusts(peer, epoch))
+      this.#exchange.requestThrottled(peer, this.map?.epoch, this.#node.turn.nowMs)
     else if (epoch < this.epoch) this.#exchange.offer(peer, epoch)
   }
 
   tick(nowMs: number): void {
     this.#nowMs = nowMs
     this.#trust.tick(nowMs)
-    this.#founder.tick(nowMs)
+    this.#bootstrapper.tick(nowMs)
     this.#admission.tick(nowMs)
     this.#record.tick(nowMs)
-    if (isClosed(this.map) && this.entry.isCheckDue()) this.#handshakes.checkEntries(nowMs)
+    if (isClosed(this.map) && this.entry.isCheckDue()) this.#handshakes.reauthorizePeers(nowMs)
     this.#handshakes.tick(nowMs)
   }
 
   step(from: PeerId, message: ClusterMessage, nowMs: number): void {
     this.#nowMs = nowMs
     if (message.kind === 'hello') {
-      this.#founder.helloArrived(message, nowMs)
+      this.#bootstrapper.onHello(message, nowMs)
       this.#handshakes.hello(from, message, nowMs)
       return
     }
@@ -500,22 +504,22 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       case 'refuse':
         // The rejection is meant for another process with this identity, or about an older handshake.
         if (message.mark !== undefined && message.mark !== newestMark(this.#identity.lineage)?.mark) return
-        this.#refused(from, hello, message.code, message.reason)
-        this.#founder.step(
+        this.#onRejected(from, hello, message.code, message.reason)
+        this.#bootstrapper.step(
           {
             kind: 'rejection',
             peer: from,
             name,
             code: message.code,
             clusterId: message.clusterId,
-            isFounded: clusterId === message.clusterId
+            isBootstrapped: clusterId === message.clusterId
           },
           this.#nowMs
         )
         return
       case 'welcome':
-        if (isAccepted && message.clock !== undefined) this.#time.heard(from, message.clock, nowMs)
-        this.#handshakes.welcomed(from)
+        if (isAccepted && message.clock !== undefined) this.#time.recordReading(from, message.clock, nowMs)
+        this.#handshakes.onWelcome(from)
         this.#noteWelcome()
         return
       case 'mark':
@@ -523,10 +527,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
           this.#handshakes.learnMark(message.peer, message.mark, nowMs)
         return
       case 'duplicate-identity':
-        if (this.#handshakes.mayJudge(from)) this.heardOfCopy(name, message.multiaddr)
+        if (this.#handshakes.isAuthoritative(from)) this.onCloneDetected(name, message.multiaddr)
         return
       case 'bootstrap-propose':
-        this.#founder.step(
+        this.#bootstrapper.step(
           {
             kind: 'proposal',
             peer: from,
@@ -539,14 +543,14 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         )
         return
       case 'bootstrap-accept':
-        this.#founder.limitClusterVersion(clusterVersionKnownBy(hello))
-        this.#founder.step(
+        this.#bootstrapper.limitClusterVersion(clusterVersionKnownBy(hello))
+        this.#bootstrapper.step(
           { kind: 'acceptance', peer: from, name, clusterId: message.clusterId, zones: zonesOf(hello) },
           this.#nowMs
         )
         return
       case 'bootstrap-status':
-        this.#founder.statusArrived(from, hello, message, nowMs)
+        this.#bootstrapper.onStatus(from, hello, message, nowMs)
         return
       case 'map-request':
         // Peers of this cluster get the changes. A node that is still joining needs the full map.
@@ -560,13 +564,13 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         )
           return
         if (this.#clusterId === undefined)
-          this.#founder.step({ kind: 'map', peer: from, name, map: message.map }, this.#nowMs)
-        else if (isAccepted && this.#believes(from) && findMapProblem(message.map) === undefined)
+          this.#bootstrapper.step({ kind: 'map', peer: from, name, map: message.map }, this.#nowMs)
+        else if (isAccepted && this.#trusts(from) && findMapError(message.map) === undefined)
           this.takeMap(message.map, undefined)
         return
       case 'map-changes':
-        if (isAccepted && this.#believes(from)) {
-          this.#node.events.changesHeard(message.after, message.commands)
+        if (isAccepted && this.#trusts(from)) {
+          this.#node.events.onMapChanges(message.after, message.commands)
           for (const { map, command } of this.#exchange.follow(from, message, nowMs)) this.takeMap(map, command)
         }
         return
@@ -588,15 +592,15 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
           )
         return
       default:
-        if (isAccepted) this.#node.events.callArrived(from, message)
+        if (isAccepted) this.#node.events.onCall(from, message)
     }
   }
 
-  peerIntroduced(from: PeerId, hello: Hello): void {
+  onPeerIntroduced(from: PeerId, hello: Hello): void {
     // A member without replicas takes no part in bootstrapping, and its cluster may no longer exist.
     if (hello.hasNoReplicas === true && this.#clusterId === undefined) return
-    this.#founder.introduced(from, hello, this.#nowMs)
-    this.#founder.step(
+    this.#bootstrapper.onHandshake(from, hello, this.#nowMs)
+    this.#bootstrapper.step(
       {
         kind: 'hello',
         peer: from,
@@ -611,30 +615,30 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       },
       this.#nowMs
     )
-    if (hello.epoch > this.epoch && this.#clusterId === hello.clusterId && this.#believes(from, hello.epoch))
-      this.#exchange.ask(from, this.map?.epoch)
+    if (hello.epoch > this.epoch && this.#clusterId === hello.clusterId && this.#trusts(from, hello.epoch))
+      this.#exchange.request(from, this.map?.epoch)
   }
 
-  peerAccepted(peer: PeerId, hello: Hello): void {
-    if (this.map !== undefined && this.selfMember === undefined) this.#admission.askSoon(this.#nowMs)
+  onPeerAccepted(peer: PeerId, hello: Hello): void {
+    if (this.map !== undefined && this.selfMember === undefined) this.#admission.requestSoon(this.#nowMs)
     this.#noteWelcome()
     this.#node.events.peerAccepted(peer, hello)
   }
 
-  foreignerMet(peer: PeerId, hello: Hello): void {
-    this.#node.events.foreignerMet(peer, hello)
+  onForeignPeer(peer: PeerId, hello: Hello): void {
+    this.#node.events.onForeignPeer(peer, hello)
   }
 
-  memberMarked(peer: PeerId): void {
-    this.#node.events.memberMarked(peer)
+  onMemberMarked(peer: PeerId): void {
+    this.#node.events.onMemberMarked(peer)
   }
 
   #noteWelcome(): void {
-    if (this.#handshakes.isWelcome) this.#identity.welcomed(this.#nowMs)
+    if (this.#handshakes.isWelcome) this.#identity.onWelcome(this.#nowMs)
   }
 
-  peerRefused(peer: PeerId, code: RejectionCode, reason: string, named?: NodeName): void {
-    this.notices.refusing(
+  onPeerRejected(peer: PeerId, code: RejectionCode, reason: string, named?: NodeName): void {
+    this.notices.onRejectingPeer(
       peer,
       named ?? this.#handshakes.helloOf(peer)?.name ?? (this.map && memberByPeer(this.map, peer)?.name),
       code,
@@ -643,20 +647,20 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     )
   }
 
-  #refused(from: PeerId, { name, epoch }: Hello, code: RejectionCode, reason: string): void {
+  #onRejected(from: PeerId, { name, epoch }: Hello, code: RejectionCode, reason: string): void {
     const isFatal =
-      this.#handshakes.mayJudge(from) &&
+      this.#handshakes.isAuthoritative(from) &&
       (code === 'disk_rolled_back' || (code === 'identity_in_use' && !this.#identity.isEstablished(this.#nowMs, from)))
     const text = `${name} rejected this node: ${reason}`
     if (isFatal)
       this.#node.turn.fatal(
-        code === 'disk_rolled_back' ? describeStaleDisk(text) : describeCopy(text, this.#options.name)
+        code === 'disk_rolled_back' ? describeStaleDisk(text) : describeDuplicateNode(text, this.#options.name)
       )
     else if (!this.#admission.hasLeft && this.entry.isFinal(from, code, epoch, reason))
       this.#node.turn.fatal(
         this.selfMember === undefined || code === 'revoked' ? text : `this node is no longer a member. ${text}`
       )
-    else this.notices.refused(from, name, code, reason, this.selfMember !== undefined)
+    else this.notices.onRejectedByPeer(from, name, code, reason, this.selfMember !== undefined)
   }
 
   /** One of the node's own records is damaged on the disk. Writes them all again from memory. */
@@ -664,19 +668,19 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     const { map } = this
     if (map === undefined) return
     this.#record.update({})
-    this.#founder.storeAgain()
+    this.#bootstrapper.storeAgain()
     this.clusterVersions.storeAgain()
     this.#node.commit.put(mapKey(), withChecksum(mapKey(), encodeClusterMap(map)))
   }
 
   /**
-   * Implements `FounderOwner.belong`: this node joins a cluster permanently. The cluster's id and map become durable
+   * Implements `BootstrapperOwner.joinCluster`: this node joins a cluster permanently. The cluster's id and map become durable
    * together, and take effect only then.
    */
-  belong(map: ClusterMap): void {
+  joinCluster(map: ClusterMap): void {
     const { commit, log } = this.#node
     const memberId = memberByPeer(map, this.#options.peer)?.id
-    this.#record.belong({ clusterId: map.clusterId, memberId })
+    this.#record.joinCluster({ clusterId: map.clusterId, memberId })
     this.clusterVersions.promise(clusterVersionOf(map))
     commit.put(mapKey(), withChecksum(mapKey(), encodeClusterMap(map)))
     commit.afterUrgentFlush(() => {
@@ -686,9 +690,9 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         admitted: memberId !== undefined
       })
       this.#clusterId = map.clusterId
-      this.#copy.begin(map)
-      this.#handshakes.refuseOlder(clusterVersionOf(map), this.#nowMs)
-      this.notices.clearObstacle()
+      this.#mapStore.begin(map)
+      this.#handshakes.rejectOlder(clusterVersionOf(map), this.#nowMs)
+      this.notices.clearBlocker()
       this.#node.events.mapStored(map)
       this.#admission.begin(this.#nowMs)
       this.#handshakes.repeatAll(this.#nowMs)
@@ -707,8 +711,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     if (clusterVersionOf(map) > this.clusterVersions.known) return
     const [before, versionBefore, old = map] = [this.selfMember, this.clusterVersion, this.map]
     this.clusterVersions.promise(clusterVersionOf(map))
-    this.#copy.take(map, command)
-    for (const member of this.entry.mapTaken(old, map))
+    this.#mapStore.take(map, command)
+    for (const member of this.entry.onMapChanged(old, map))
       if (member !== before)
         commit.afterUrgentFlush(() => {
           this.#node.events.memberRevoked(member)
@@ -718,11 +722,11 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         'the cluster version has risen: new operations are available, and older releases can no longer run in it',
         { clusterVersion: this.clusterVersion }
       )
-      this.#handshakes.refuseOlder(this.clusterVersion, this.#nowMs)
+      this.#handshakes.rejectOlder(this.clusterVersion, this.#nowMs)
     }
     const memberId = this.selfMember
     if (memberId !== undefined && before === undefined) {
-      this.notices.clearObstacle()
+      this.notices.clearBlocker()
       this.#record.update({ isJoining: true })
     }
     if (memberId === undefined && before !== undefined) {
@@ -732,8 +736,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         else this.#node.events.departed()
       })
     }
-    if (map.admission !== old.admission) this.#handshakes.checkEntries(this.#nowMs)
-    const listeners = this.withoutCopies().map(({ peer }) => peer)
+    if (map.admission !== old.admission) this.#handshakes.reauthorizePeers(this.#nowMs)
+    const listeners = this.membersWithoutReplicas().map(({ peer }) => peer)
     if (
       this.#system.coordinatorMap !== undefined &&
       this.#handshakes.linkCount - listeners.length <= MAP_PUSH_PEERS_MAX
@@ -743,13 +747,13 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     }
   }
 
-  #mapStored(map: ClusterMap): void {
+  #onMapStored(map: ClusterMap): void {
     this.#node.log.info('a newer cluster map', {
       epoch: map.epoch,
       members: map.members.length,
       admitted: this.selfMember !== undefined
     })
-    this.#handshakes.mapChanged(this.#nowMs)
+    this.#handshakes.onMapChanged(this.#nowMs)
     this.#noteWelcome()
     this.#node.events.mapStored(map)
   }

@@ -1,6 +1,6 @@
 import type { MemberId, PeerId } from '../../base/index.js'
 import {
-  inviteProblem,
+  validateInvite,
   isClosed,
   isRevoked,
   memberByPeer,
@@ -12,7 +12,7 @@ import {
 import { certificateStatement, proofStatement } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, InviteProof, RejectionCode } from '../../../protocols/cluster/index.js'
 import type { OwnInvite } from '../../ports/index.js'
-import type { EntryVerdict } from '../connections/handshakes.js'
+import type { AuthorizationResult } from '../connections/handshakes.js'
 import type { Hello } from '../connections/link.js'
 import type { NodeContext } from '../context/node-context.js'
 
@@ -20,7 +20,7 @@ import type { NodeContext } from '../context/node-context.js'
  * A member that has left keeps its permissions for this many ms. It has to learn that it has left, and to finish its
  * clients' requests.
  */
-const LEAVER_MS = 60_000
+const FORMER_MEMBER_GRACE_MS = 60_000
 /**
  * How often the accepted peers are checked again, in ms. Invites expire, and so do the permissions of former members.
  */
@@ -28,7 +28,7 @@ const CHECK_EVERY_MS = 1000
 
 const FORGED = `the invite is forged, or was not signed for this node: ${NEW_INVITE_ADVICE}`
 
-const notInvited = (reason: string): EntryVerdict => ({ code: 'not_invited', reason })
+const notInvited = (reason: string): AuthorizationResult => ({ code: 'not_invited', reason })
 
 /**
  * Decides which peers this node talks to, by its own copy of the cluster map (`src/core/cluster-map/DESIGN.md`,
@@ -36,21 +36,21 @@ const notInvited = (reason: string): EntryVerdict => ({ code: 'not_invited', rea
  * and gossip, and only members get keys and may request changes. A member without replicas counts as one while its
  * invite is unused.
  */
-export class EntryCheck {
+export class PeerAuthorizer {
   readonly #node: NodeContext
-  /** Whether to believe a peer that is no member, and claims to have a newer map (`MapTrust`). */
-  readonly #believes: (peer: PeerId) => boolean
+  /** Whether to believe a peer that is no member, and claims to have a newer map (`MapTrustPolicy`). */
+  readonly #trusts: (peer: PeerId) => boolean
   readonly #invite: OwnInvite | undefined
   /** The time until which each former member keeps its permissions. */
-  readonly #leavers = new Map<PeerId, number>()
+  readonly #formerMembers = new Map<PeerId, number>()
   /** The connected members without replicas whose invites were valid at the last check. */
   readonly #invited = new Set<PeerId>()
   #checkAtMs = 0
 
   /** @param invite the invite with which this node was started */
-  constructor(node: NodeContext, believes: (peer: PeerId) => boolean, invite: OwnInvite | undefined) {
+  constructor(node: NodeContext, trusts: (peer: PeerId) => boolean, invite: OwnInvite | undefined) {
     this.#node = node
-    this.#believes = believes
+    this.#trusts = trusts
     this.#invite = invite
   }
 
@@ -73,23 +73,26 @@ export class EntryCheck {
     if (isRevoked(map, peer)) return false
     if (this.#invited.has(peer)) return true
     return (
-      !isClosed(map) || memberByPeer(map, peer) !== undefined || turn.nowMs < (this.#leavers.get(peer) ?? -Infinity)
+      !isClosed(map) ||
+      memberByPeer(map, peer) !== undefined ||
+      turn.nowMs < (this.#formerMembers.get(peer) ?? -Infinity)
     )
   }
 
-  disconnected(peer: PeerId): void {
+  onDisconnected(peer: PeerId): void {
     this.#invited.delete(peer)
   }
 
   /** To be called when `map` replaces `before`. @returns the members whose nodes `map` has revoked */
-  mapTaken(before: ClusterMap, map: ClusterMap): MemberId[] {
+  onMapChanged(before: ClusterMap, map: ClusterMap): MemberId[] {
     if (!isClosed(map) || (before.members === map.members && before.admission === map.admission)) return []
     const { nowMs } = this.#node.turn
-    for (const [peer, untilMs] of this.#leavers) if (untilMs <= nowMs) this.#leavers.delete(peer)
+    for (const [peer, untilMs] of this.#formerMembers) if (untilMs <= nowMs) this.#formerMembers.delete(peer)
     // Members that a recovery has removed have no requests to finish, and may have been stolen.
     const leaving = recoveryCountOf(map) === recoveryCountOf(before) ? before.members : []
     for (const { peer } of leaving)
-      if (peer !== undefined && memberByPeer(map, peer) === undefined) this.#leavers.set(peer, nowMs + LEAVER_MS)
+      if (peer !== undefined && memberByPeer(map, peer) === undefined)
+        this.#formerMembers.set(peer, nowMs + FORMER_MEMBER_GRACE_MS)
     return before.members.flatMap(({ id, peer }) =>
       peer !== undefined && isRevoked(map, peer) && !isRevoked(before, peer) ? id : []
     )
@@ -103,24 +106,24 @@ export class EntryCheck {
     return true
   }
 
-  verdict(peer: PeerId, hello: Hello): EntryVerdict {
+  authorize(peer: PeerId, hello: Hello): AuthorizationResult {
     const { map } = this.#node.cluster
     this.#invited.delete(peer)
     if (map === undefined || this.isTrusted(peer)) return 'accept'
     if (isRevoked(map, peer)) return { code: 'revoked', reason: REVOKED_TEXT }
-    const problem = this.#problemOf(map, peer, hello.invite)
-    if (problem === undefined && hello.hasNoReplicas === true) this.#invited.add(peer)
-    if (problem === undefined) return 'accept'
+    const error = this.#validateInvite(map, peer, hello.invite)
+    if (error === undefined && hello.hasNoReplicas === true) this.#invited.add(peer)
+    if (error === undefined) return 'accept'
     // A false signature ends the connection. Otherwise each repeated handshake would cost a verification.
-    if (problem === FORGED) return notInvited(FORGED)
+    if (error === FORGED) return notInvited(FORGED)
     // The peer may have been admitted, or invited, after the epoch of this node's map.
     const { invite: proof } = hello
     const isNewer =
       proof !== undefined &&
       proof.certificate.epoch > map.epoch &&
       map.admission?.invites.some(({ key }) => key === proof.certificate.key) !== true
-    if (hello.clusterId !== map.clusterId || hello.epoch <= map.epoch) return isNewer ? 'wait' : notInvited(problem)
-    return this.#believes(peer) && isNewer ? this.#byIssuer(map, peer, proof) : 'wait'
+    if (hello.clusterId !== map.clusterId || hello.epoch <= map.epoch) return isNewer ? 'wait' : notInvited(error)
+    return this.#trusts(peer) && isNewer ? this.#authorizeByIssuer(map, peer, proof) : 'wait'
   }
 
   /**
@@ -130,20 +133,20 @@ export class EntryCheck {
   inviteOf(peer: PeerId, hello: Hello | undefined): PeerId | undefined {
     const { map } = this.#node.cluster
     if (map === undefined || !isClosed(map)) return undefined
-    return this.isTrusted(peer) && this.#problemOf(map, peer, hello?.invite) !== undefined
+    return this.isTrusted(peer) && this.#validateInvite(map, peer, hello?.invite) !== undefined
       ? undefined
       : hello?.invite?.certificate.key
   }
 
   /** Why an invite does not let this peer in now, or undefined if it does. */
-  #problemOf(map: ClusterMap, peer: PeerId, proof: InviteProof | undefined): string | undefined {
-    if (proof === undefined) return inviteProblem(map, undefined)
+  #validateInvite(map: ClusterMap, peer: PeerId, proof: InviteProof | undefined): string | undefined {
+    if (proof === undefined) return validateInvite(map, undefined)
     const { key, expiresAtMs } = proof.certificate
     // The certificate's time only serves the message: the map forgets invites that have expired.
     const known = map.admission?.invites.find((invite) => invite.key === key) ?? { state: 'unused', expiresAtMs }
     if (known.state === 'unused' && known.expiresAtMs <= this.#node.time.timeMs(this.#node.turn.nowMs))
       return `the invite has expired, or the members' clocks disagree: ${NEW_INVITE_ADVICE}`
-    return inviteProblem(map, key) ?? (this.#isHolder(map, peer, proof) ? undefined : FORGED)
+    return validateInvite(map, key) ?? (this.#isHolder(map, peer, proof) ? undefined : FORGED)
   }
 
   #isHolder({ clusterId }: ClusterMap, peer: PeerId, { certificate, signature }: InviteProof): boolean {
@@ -154,7 +157,7 @@ export class EntryCheck {
    * Accepts a peer that a member of this map has invited after this map's epoch. If no such member is left to send the
    * newer map, this is the only way to tell a node that joined in the meantime from an outsider.
    */
-  #byIssuer(map: ClusterMap, peer: PeerId, proof: InviteProof): EntryVerdict {
+  #authorizeByIssuer(map: ClusterMap, peer: PeerId, proof: InviteProof): AuthorizationResult {
     const { cluster, signatures } = this.#node
     const { certificate } = proof
     if (cluster.memberOf(certificate.issuer) === undefined) return 'wait'
@@ -180,9 +183,9 @@ export class EntryCheck {
    */
   isFinal(from: PeerId, code: RejectionCode, epoch: number, reason?: string): boolean {
     const { cluster } = this.#node
-    const isJudge =
+    const isAuthoritative =
       cluster.map === undefined ? this.#invite?.members.includes(from) === true : cluster.memberOf(from) !== undefined
-    if (!isJudge || code !== 'not_invited') return isJudge && code === 'revoked'
+    if (!isAuthoritative || code !== 'not_invited') return isAuthoritative && code === 'revoked'
     // A newer map that lacks this member has removed it. An older one may not know it yet.
     if (cluster.selfMember !== undefined) return epoch > cluster.epoch
     // This process sends its invite, so a rejection for a missing one responds to an earlier process.

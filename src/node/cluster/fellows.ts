@@ -1,10 +1,10 @@
 import { withPeer } from '../../base/index.js'
 import type { PeerId } from '../../base/index.js'
 import { zonesOf } from '../../core/cluster-map/index.js'
-import type { Fellow, GatheringInput, OwnStatus } from '../../core/cluster-map/index.js'
+import type { BootstrapPeer, ExpectingInput, OwnStatus } from '../../core/cluster-map/index.js'
 import { BOOTSTRAP_NEIGHBOUR_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { BootstrapNeighbour, BootstrapStatus } from '../../../protocols/cluster/index.js'
-import { clusterVersionKnownBy, type Handshakes } from '../connections/handshakes.js'
+import { clusterVersionKnownBy, type HandshakeManager } from '../connections/handshakes.js'
 import type { Hello } from '../connections/link.js'
 import type { NodeContext } from '../context/node-context.js'
 
@@ -21,17 +21,17 @@ const MEMBER_REMEMBERED_MS = 10_000
  * Tells a node that was started with `expect` and has no cluster which other such nodes (bootstrap peers) are
  * connected, and whether a cluster may exist already (`src/node/cluster/DESIGN.md`, "Discovery before bootstrapping").
  */
-export class Fellows {
+export class BootstrapPeers {
   readonly #node: NodeContext
-  readonly #handshakes: Handshakes
+  readonly #handshakes: HandshakeManager
   /** When each connected bootstrap peer was last heard, and its last status, if one has arrived. */
   readonly #heard = new Map<PeerId, { readonly atMs: number; readonly status: BootstrapStatus | undefined }>()
   /** The nodes that bootstrap peers have reported: when each was first reported, and when it was last dialled. */
   #neighbours = new Map<PeerId, { readonly sinceMs: number; dialledMs: number }>()
   #member: { readonly blocker: string; readonly atMs: number } | undefined
-  #inputs: GatheringInput[] = []
+  #inputs: ExpectingInput[] = []
 
-  constructor(node: NodeContext, handshakes: Handshakes) {
+  constructor(node: NodeContext, handshakes: HandshakeManager) {
     this.#node = node
     this.#handshakes = handshakes
   }
@@ -41,24 +41,24 @@ export class Fellows {
   }
 
   /** A handshake has arrived. Returns whether it is that of a bootstrap peer. */
-  introduced(peer: PeerId, hello: Hello, nowMs: number): boolean {
-    const isFellow = hello.expected !== undefined && hello.clusterId === undefined
-    if (!isFellow) this.forget(peer)
+  onHandshake(peer: PeerId, hello: Hello, nowMs: number): boolean {
+    const isBootstrapPeer = hello.expected !== undefined && hello.clusterId === undefined
+    if (!isBootstrapPeer) this.forget(peer)
     else if (!this.#heard.has(peer)) this.#heard.set(peer, { atMs: nowMs, status: undefined })
-    return isFellow
+    return isBootstrapPeer
   }
 
-  heard(peer: PeerId, hello: Hello, status: BootstrapStatus, nowMs: number): void {
+  recordStatus(peer: PeerId, hello: Hello, status: BootstrapStatus, nowMs: number): void {
     if (hello.expected === undefined || hello.clusterId !== undefined) return
     this.#heard.set(peer, { atMs: nowMs, status })
-    const fellow: Fellow = {
+    const bootstrapPeer: BootstrapPeer = {
       peer,
       name: hello.name,
       zones: zonesOf(hello),
       clusterVersion: clusterVersionKnownBy(hello),
       status
     }
-    this.#inputs.push({ kind: 'status', fellow })
+    this.#inputs.push({ kind: 'status', bootstrapPeer })
   }
 
   forget(peer: PeerId): void {
@@ -77,14 +77,14 @@ export class Fellows {
   /**
    * Returns the events since the last call. A blocker is reported before all other events, and its removal after them.
    */
-  take(nowMs: number): GatheringInput[] {
+  take(nowMs: number): ExpectingInput[] {
     for (const [peer, { atMs }] of this.#heard) {
       if (nowMs - atMs < SILENT_MS) continue
       this.forget(peer)
-      this.#node.effects.ask({ kind: 'hang-up', peer })
+      this.#node.effects.emit({ kind: 'hang-up', peer })
     }
     this.#dialNeighbours(nowMs)
-    const blocker = this.#obstacle(nowMs)
+    const blocker = this.#findBlocker(nowMs)
     const news = this.#inputs
     this.#inputs = []
     return blocker === '' ? [...news, { kind: 'blocker', blocker }] : [{ kind: 'blocker', blocker }, ...news]
@@ -99,10 +99,10 @@ export class Fellows {
       this.#member = { blocker: `${hello.name} belongs to cluster ${hello.clusterId} already`, atMs }
   }
 
-  #obstacle(nowMs: number): string {
+  #findBlocker(nowMs: number): string {
     for (const peer of this.#handshakes.peers) this.noteMember(this.#handshakes.helloOf(peer), nowMs)
     if (this.#member !== undefined && nowMs - this.#member.atMs < MEMBER_REMEMBERED_MS) return this.#member.blocker
-    const unsearched = this.#node.events.unsearched()
+    const unsearched = this.#node.events.findUnsearchedAddress()
     if (unsearched !== undefined) return unsearched
     for (const [peer, { status }] of this.#heard)
       if (status === undefined)
@@ -125,7 +125,7 @@ export class Fellows {
         this.#neighbours.set(peer, known)
         if (transport.isConnected(peer) || nowMs - known.dialledMs < NEIGHBOUR_MS) continue
         known.dialledMs = nowMs
-        for (const multiaddr of multiaddrs) effects.ask({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
+        for (const multiaddr of multiaddrs) effects.emit({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
       }
     }
   }

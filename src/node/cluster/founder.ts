@@ -1,26 +1,26 @@
 import type { BatchNumber, PeerId } from '../../base/index.js'
-import { describeFounding, ownStatus, startFounding, stepFounding } from '../../core/cluster-map/index.js'
-import type { FoundingEffect, FoundingInput, FoundingSetup, FoundingState } from '../../core/cluster-map/index.js'
-import { encodeFoundingRecord, foundingKey } from '../../core/disk-format/index.js'
+import { describeBootstrap, ownStatus, startBootstrap, stepBootstrap } from '../../core/cluster-map/index.js'
+import type { BootstrapEffect, BootstrapInput, BootstrapSetup, BootstrapState } from '../../core/cluster-map/index.js'
+import { encodeBootstrapRecord, bootstrapKey } from '../../core/disk-format/index.js'
 import type { ClusterMap, BootstrapStatus, RejectionCode } from '../../../protocols/cluster/index.js'
-import type { Handshakes } from '../connections/handshakes.js'
+import type { HandshakeManager } from '../connections/handshakes.js'
 import type { Hello } from '../connections/link.js'
 import type { NodeContext } from '../context/node-context.js'
-import { Fellows } from './fellows.js'
+import { BootstrapPeers } from './fellows.js'
 import type { MapExchange } from './map-exchange.js'
 
 /** Milliseconds after which a node that was started with `expect` repeats its status, in case it was lost. */
 const STATUS_EVERY_MS = 500
 
-/** The callbacks through which `Founder` reports to its owner. `Cluster` implements them. */
-export interface FounderOwner {
+/** The callbacks through which `ClusterBootstrapper` reports to its owner. `Cluster` implements them. */
+export interface BootstrapperOwner {
   /**
    * This node has created a cluster map, or adopted one from a peer. From now on, it belongs to the cluster that the
    * map describes.
    */
-  belong(map: ClusterMap): void
+  joinCluster(map: ClusterMap): void
   /** This node rejects a peer. */
-  peerRefused(peer: PeerId, code: RejectionCode, reason: string): void
+  onPeerRejected(peer: PeerId, code: RejectionCode, reason: string): void
 }
 
 /**
@@ -29,15 +29,15 @@ export interface FounderOwner {
  * is durable. That way, even after a crash, this node remembers what it has promised its peers, such as accepting a
  * proposed cluster id.
  */
-export class Founder {
+export class ClusterBootstrapper {
   readonly #node: NodeContext
-  readonly #cluster: FounderOwner
+  readonly #cluster: BootstrapperOwner
   readonly #exchange: MapExchange
-  readonly #fellows: Fellows
-  #setup: FoundingSetup
-  #state: FoundingState
-  /** The effects that `startFounding` returned. `begin` executes them, once the rest of the node exists. */
-  #firstEffects: readonly FoundingEffect[]
+  readonly #bootstrapPeers: BootstrapPeers
+  #setup: BootstrapSetup
+  #state: BootstrapState
+  /** The effects that `startBootstrap` returned. `begin` executes them, once the rest of the node exists. */
+  #firstEffects: readonly BootstrapEffect[]
   #promiseBatch: BatchNumber
   #wakeAtMs = Infinity
   /** The last logged description of what this node is waiting for. */
@@ -45,21 +45,21 @@ export class Founder {
 
   constructor(
     node: NodeContext,
-    cluster: FounderOwner,
+    cluster: BootstrapperOwner,
     exchange: MapExchange,
-    handshakes: Handshakes,
-    setup: FoundingSetup
+    handshakes: HandshakeManager,
+    setup: BootstrapSetup
   ) {
     const { boot, turn } = node
     this.#node = node
     this.#cluster = cluster
     this.#exchange = exchange
-    this.#fellows = new Fellows(node, handshakes)
+    this.#bootstrapPeers = new BootstrapPeers(node, handshakes)
     this.#setup = setup
     this.#promiseBatch = node.commit.durable
-    const { state, effects } = startFounding(
+    const { state, effects } = startBootstrap(
       setup,
-      { record: boot.founding, clusterId: boot.node.clusterId },
+      { record: boot.bootstrap, clusterId: boot.node.clusterId },
       turn.nowMs
     )
     this.#state = state
@@ -71,8 +71,8 @@ export class Founder {
   }
 
   /** What this node is still waiting for before it can bootstrap or join a cluster, as text for operators. */
-  get waiting(): ReturnType<typeof describeFounding> {
-    return describeFounding(this.#setup, this.#state)
+  get waiting(): ReturnType<typeof describeBootstrap> {
+    return describeBootstrap(this.#setup, this.#state)
   }
 
   /** How many nodes this one expects for bootstrapping a cluster. Undefined without `expect`, or with a durable map. */
@@ -86,45 +86,45 @@ export class Founder {
   }
 
   begin(nowMs: number): void {
-    this.#carryOut(this.#firstEffects)
+    this.#execute(this.#firstEffects)
     this.#firstEffects = []
     if (this.#state.phase.kind === 'proposing' || this.#isGathering) this.#wakeAtMs = nowMs
   }
 
   tick(nowMs: number): void {
-    if (this.#isGathering) for (const input of this.#fellows.take(nowMs)) this.step(input, nowMs)
+    if (this.#isGathering) for (const input of this.#bootstrapPeers.take(nowMs)) this.step(input, nowMs)
     if (nowMs < this.#wakeAtMs) return
     this.#wakeAtMs = Infinity
     this.step({ kind: 'tick' }, nowMs)
     if (!this.#isGathering) return
     this.#wakeAtMs = nowMs + STATUS_EVERY_MS
-    this.#announce(this.#fellows.peers)
+    this.#announce(this.#bootstrapPeers.peers)
     const { waiting } = this
     if (waiting !== this.#logged) this.#node.log.info(waiting)
     this.#logged = waiting
   }
 
   /** A handshake has arrived, and may yet be rejected. */
-  helloArrived(hello: Hello, nowMs: number): void {
-    if (this.#isGathering) this.#fellows.noteMember(hello, nowMs)
+  onHello(hello: Hello, nowMs: number): void {
+    if (this.#isGathering) this.#bootstrapPeers.noteMember(hello, nowMs)
   }
 
-  introduced(peer: PeerId, hello: Hello, nowMs: number): void {
-    if (this.#isGathering && this.#fellows.introduced(peer, hello, nowMs)) this.#announce([peer])
+  onHandshake(peer: PeerId, hello: Hello, nowMs: number): void {
+    if (this.#isGathering && this.#bootstrapPeers.onHandshake(peer, hello, nowMs)) this.#announce([peer])
   }
 
-  statusArrived(peer: PeerId, hello: Hello, status: BootstrapStatus, nowMs: number): void {
-    if (this.#isGathering) this.#fellows.heard(peer, hello, status, nowMs)
+  onStatus(peer: PeerId, hello: Hello, status: BootstrapStatus, nowMs: number): void {
+    if (this.#isGathering) this.#bootstrapPeers.recordStatus(peer, hello, status, nowMs)
   }
 
-  disconnected(peer: PeerId): void {
-    if (this.#isGathering) this.#fellows.forget(peer)
+  onDisconnected(peer: PeerId): void {
+    if (this.#isGathering) this.#bootstrapPeers.forget(peer)
   }
 
   #announce(peers: readonly PeerId[]): void {
     const { record, phase } = this.#state
     if (phase.kind !== 'gathering') return
-    const status = this.#fellows.message(ownStatus(this.#setup, record, phase))
+    const status = this.#bootstrapPeers.message(ownStatus(this.#setup, record, phase))
     this.#node.commit.afterBatch(this.#promiseBatch, () => {
       for (const peer of peers) if (this.#node.transport.isConnected(peer)) this.#node.outbox.cluster(peer, status)
     })
@@ -138,22 +138,22 @@ export class Founder {
     if (clusterVersion < (this.#setup.clusterVersion ?? 1)) this.#setup = { ...this.#setup, clusterVersion }
   }
 
-  step(input: FoundingInput, nowMs: number): void {
-    const { state, effects } = stepFounding(this.#setup, this.#state, input, nowMs)
+  step(input: BootstrapInput, nowMs: number): void {
+    const { state, effects } = stepBootstrap(this.#setup, this.#state, input, nowMs)
     this.#state = state
-    this.#carryOut(effects)
+    this.#execute(effects)
   }
 
   storeAgain(): void {
-    this.#node.commit.put(foundingKey(), encodeFoundingRecord(this.#state.record))
+    this.#node.commit.put(bootstrapKey(), encodeBootstrapRecord(this.#state.record))
   }
 
-  #carryOut(effects: readonly FoundingEffect[]): void {
+  #execute(effects: readonly BootstrapEffect[]): void {
     const { commit, outbox, log } = this.#node
     for (const effect of effects) {
       switch (effect.kind) {
         case 'persist':
-          commit.put(foundingKey(), encodeFoundingRecord(effect.record))
+          commit.put(bootstrapKey(), encodeBootstrapRecord(effect.record))
           this.#promiseBatch = commit.gathering
           break
         case 'bootstrap':
@@ -167,15 +167,15 @@ export class Founder {
               })
             })
           }
-          this.#cluster.belong(effect.map)
+          this.#cluster.joinCluster(effect.map)
           this.#promiseBatch = commit.gathering
           break
         case 'announce':
-          this.#announce(this.#fellows.peers)
+          this.#announce(this.#bootstrapPeers.peers)
           break
         case 'send':
           if (effect.message.kind === 'refuse')
-            this.#cluster.peerRefused(effect.peer, effect.message.code, effect.message.reason)
+            this.#cluster.onPeerRejected(effect.peer, effect.message.code, effect.message.reason)
           commit.afterBatch(this.#promiseBatch, () => {
             outbox.cluster(effect.peer, effect.message)
           })

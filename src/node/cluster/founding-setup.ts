@@ -1,6 +1,6 @@
 import type { NodeName } from '../../base/index.js'
 import { placementOf, zonesOf } from '../../core/cluster-map/index.js'
-import type { FoundingRole, FoundingSetup } from '../../core/cluster-map/index.js'
+import type { BootstrapRole, BootstrapSetup } from '../../core/cluster-map/index.js'
 import { balance, placeGroups } from '../../core/placement/index.js'
 import type { FileSettings } from '../../../protocols/cluster/index.js'
 import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
@@ -16,7 +16,7 @@ export function configuredSettings(origin: NodeOptions['origin']): Omit<FileSett
 }
 
 /** How this node was started, in the form needed for bootstrapping a cluster. */
-export function foundingSetup(options: NodeOptions): FoundingSetup {
+export function createBootstrapSetup(options: NodeOptions): BootstrapSetup {
   const {
     origin,
     name,
@@ -71,7 +71,7 @@ export function foundingSetup(options: NodeOptions): FoundingSetup {
     }
     case 'named': {
       const names = origin.peers.map((named) => named.name)
-      const role: FoundingRole = options.join.length > 0 ? 'joiner' : names[0] === name ? 'first-listed' : 'named'
+      const role: BootstrapRole = options.join.length > 0 ? 'joiner' : names[0] === name ? 'first-listed' : 'named'
       const positionOf = (member: NodeName): number => names.indexOf(member)
       const replicaSets =
         origin.groups === undefined

@@ -23,7 +23,7 @@ const ESTABLISHED_MS = 10_000
  */
 const MARK_EVERY_MS = 600_000
 
-/** The part of the cluster that `Identity` uses. `Cluster` implements it. */
+/** The part of the cluster that `DiskIdentity` uses. `Cluster` implements it. */
 export interface IdentityOwner extends MemberContacts {
   /** Sends every connected peer a new handshake, which contains the current lineage (list of marks). */
   introduceAgain(): void
@@ -34,7 +34,7 @@ export interface IdentityOwner extends MemberContacts {
  * "Identity of a disk"). Both disks contain the same private key. So each process adds a random number, its mark, to
  * its disk when it starts, and members tell the disks apart by their marks.
  */
-export class Identity {
+export class DiskIdentity {
   readonly #cluster: IdentityOwner
   readonly #commit: GroupCommit
   readonly #record: OwnNodeRecord
@@ -118,7 +118,7 @@ export class Identity {
   }
 
   /** A member has accepted this process. */
-  welcomed(nowMs: number): void {
+  onWelcome(nowMs: number): void {
     if (this.#welcomeMs !== Infinity) return
     this.#welcomeMs = nowMs
     this.#record.update({ unrecognisedSince: undefined })
@@ -132,7 +132,7 @@ export class Identity {
    * A process on a copy of this disk has connected to a member. From now on, a new mark distinguishes this disk from
    * the copy.
    */
-  copied(nowMs: number): void {
+  onCloneDetected(nowMs: number): void {
     if (nowMs - this.#markedMs < MARK_EVERY_MS) return
     this.#markedMs = nowMs
     this.#extendLineage()
@@ -153,7 +153,7 @@ export class Identity {
    * the copy is the newest process of this node. If this process is established (`isEstablished`), it moves to
    * generation `announced + 1`, so that the members accept it again.
    */
-  supersedeCopy(announced: Generation, begin: (generation: Generation) => void, nowMs: number): void {
+  supersedeClone(announced: Generation, begin: (generation: Generation) => void, nowMs: number): void {
     if (announced < this.#record.now.generation || !this.isEstablished(nowMs)) return
     const generation = toGeneration(announced + 1)
     this.#record.update({ generation })

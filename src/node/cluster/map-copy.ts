@@ -13,7 +13,7 @@ export interface MapEpoch {
 }
 
 /** The newest cluster map that this node knows, in memory and on disk, and the last changes that led to it. */
-export class MapCopy {
+export class LocalMapStore {
   readonly history = new MapHistory()
   readonly #commit: GroupCommit
   readonly #stored: (map: ClusterMap) => void

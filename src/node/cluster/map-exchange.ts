@@ -1,13 +1,13 @@
 import type { Epoch, PeerId } from '../../base/index.js'
 import type { ClusterMessage } from '../../../protocols/cluster/index.js'
-import type { Handshakes } from '../connections/handshakes.js'
+import type { HandshakeManager } from '../connections/handshakes.js'
 import type { Outbox } from '../connections/outbox.js'
-import type { MapCopy, MapEpoch } from './map-copy.js'
+import type { LocalMapStore, MapEpoch } from './map-copy.js'
 
 /**
- * `askUnlessJustAsked` queries a peer at most once in this many ms. Keeps a faulty peer from causing an endless loop.
+ * `requestThrottled` queries a peer at most once in this many ms. Keeps a faulty peer from causing an endless loop.
  */
-const ASK_AGAIN_MS = 100
+const REQUEST_INTERVAL_MS_MIN = 100
 /** How many peers `requestOldChanges` queries at one time. */
 const OLD_CHANGES_PEERS_MAX = 5
 
@@ -17,27 +17,27 @@ const OLD_CHANGES_PEERS_MAX = 5
  * (`src/core/cluster-map/DESIGN.md`, "Map propagation").
  */
 export class MapExchange {
-  readonly #copy: MapCopy
+  readonly #mapStore: LocalMapStore
   readonly #outbox: Outbox
-  readonly #handshakes: Handshakes
-  /** The time at which each peer was last queried by `askUnlessJustAsked`. */
-  readonly #askedMs = new Map<PeerId, number>()
+  readonly #handshakes: HandshakeManager
+  /** The time at which each peer was last queried by `requestThrottled`. */
+  readonly #requestedMs = new Map<PeerId, number>()
   /** The position in the list of connected peers from which `requestOldChanges` continues. */
   #nextPeerAt = 0
 
-  constructor(copy: MapCopy, outbox: Outbox, handshakes: Handshakes) {
-    this.#copy = copy
+  constructor(mapStore: LocalMapStore, outbox: Outbox, handshakes: HandshakeManager) {
+    this.#mapStore = mapStore
     this.#outbox = outbox
     this.#handshakes = handshakes
   }
 
-  /** Number of connected peers that were queried by `askUnlessJustAsked`. */
-  get askedCount(): number {
-    return this.#askedMs.size
+  /** Number of connected peers that were queried by `requestThrottled`. */
+  get requestedCount(): number {
+    return this.#requestedMs.size
   }
 
-  disconnected(peer: PeerId): void {
-    this.#askedMs.delete(peer)
+  onDisconnected(peer: PeerId): void {
+    this.#requestedMs.delete(peer)
   }
 
   /**
@@ -61,25 +61,25 @@ export class MapExchange {
     { after, commands }: ClusterMessage & { readonly kind: 'map-changes' },
     nowMs: number
   ): readonly MapEpoch[] {
-    const epochs = this.#copy.follow(after, commands)
+    const epochs = this.#mapStore.follow(after, commands)
     if (epochs !== undefined) return epochs
-    const epoch = this.#copy.map?.epoch
-    this.askUnlessJustAsked(from, epoch !== undefined && after > epoch ? epoch : undefined, nowMs)
+    const epoch = this.#mapStore.map?.epoch
+    this.requestThrottled(from, epoch !== undefined && after > epoch ? epoch : undefined, nowMs)
     return []
   }
 
   /**
-   * Like `ask`, but rate-limited, for callers that may run on every frame. If a request is lost, another one follows
+   * Like `request`, but rate-limited, for callers that may run on every frame. If a request is lost, another one follows
    * when gossip announces the newer epoch.
    */
-  askUnlessJustAsked(peer: PeerId, epoch: Epoch | undefined, nowMs: number): void {
-    if (nowMs - (this.#askedMs.get(peer) ?? -Infinity) < ASK_AGAIN_MS) return
-    this.#askedMs.set(peer, nowMs)
-    this.ask(peer, epoch)
+  requestThrottled(peer: PeerId, epoch: Epoch | undefined, nowMs: number): void {
+    if (nowMs - (this.#requestedMs.get(peer) ?? -Infinity) < REQUEST_INTERVAL_MS_MIN) return
+    this.#requestedMs.set(peer, nowMs)
+    this.request(peer, epoch)
   }
 
   /** Requests the changes after an epoch, or the full map if `epoch` is undefined. */
-  ask(peer: PeerId, epoch: Epoch | undefined): void {
+  request(peer: PeerId, epoch: Epoch | undefined): void {
     this.#outbox.cluster(peer, { kind: 'map-request', epoch, changesOnly: false })
   }
 
@@ -90,7 +90,7 @@ export class MapExchange {
    * @param changesOnly if true, the full map is never sent, even if the changes are no longer known
    */
   offer(peer: PeerId, after: Epoch | undefined, changesOnly = false): void {
-    const { history, map } = this.#copy
+    const { history, map } = this.#mapStore
     const commands = after === undefined ? undefined : history.between(after)
     if (after !== undefined && commands !== undefined)
       this.#outbox.cluster(peer, { kind: 'map-changes', after, commands })

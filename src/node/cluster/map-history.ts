@@ -62,7 +62,7 @@ export class MapHistory {
    * Adds older changes that another node has sent. If there is not enough capacity for all, only the newest of them are
    * added.
    */
-  precede(after: Epoch, commands: readonly MapCommand[]): void {
+  prepend(after: Epoch, commands: readonly MapCommand[]): void {
     const missing = this.#since - after
     if (missing <= 0 || missing > commands.length) return
     for (const command of commands.slice(0, missing).reverse()) {

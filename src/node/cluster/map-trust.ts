@@ -33,7 +33,7 @@ const CONTRADICTED_MS = 10_000
  * Knowing the cluster's id does not prove membership, because the id is in every handshake: anyone who can connect to a
  * node learns it.
  */
-export class MapTrust {
+export class MapTrustPolicy {
   readonly #cluster: MemberContacts & ClusterView
   readonly #events: NodeEvents
   readonly #system: SystemPartition
@@ -64,12 +64,12 @@ export class MapTrust {
   }
 
   /** Whether to believe a peer that claims to have a newer map. */
-  believes(peer: PeerId, nowMs: number): boolean {
-    const isBelieved = this.#cluster.memberOf(peer) !== undefined || this.#isOutdated(nowMs)
+  trusts(peer: PeerId, nowMs: number): boolean {
+    const isTrusted = this.#cluster.memberOf(peer) !== undefined || this.#isOutdated(nowMs)
     // With a quorum, this node would already know of a newer map.
-    if (!isBelieved && !this.#hasQuorum) this.#doubtedMs = nowMs
-    if (!isBelieved && this.#isAlone) this.#contradictedSinceMs = Math.min(this.#contradictedSinceMs, nowMs)
-    return isBelieved
+    if (!isTrusted && !this.#hasQuorum) this.#doubtedMs = nowMs
+    if (!isTrusted && this.#isAlone) this.#contradictedSinceMs = Math.min(this.#contradictedSinceMs, nowMs)
+    return isTrusted
   }
 
   /**

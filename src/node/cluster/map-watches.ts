@@ -3,7 +3,7 @@ import type { Epoch } from '../../base/index.js'
 import { memberById } from '../../core/cluster-map/index.js'
 import { MAP_CHANGE_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
-import type { MapAnswer, MapCallback, MapReport } from '../../ports/index.js'
+import type { MapResponse, MapCallback, MapReport } from '../../ports/index.js'
 import type { Cluster } from './cluster.js'
 import { mapChange, mapReport, unnamed } from './map-report.js'
 
@@ -28,7 +28,7 @@ interface Watcher {
    * changes.
    */
   requestUntilMs: number | undefined
-  readonly answer: MapCallback
+  readonly callback: MapCallback
 }
 
 /**
@@ -36,7 +36,7 @@ interface Watcher {
  * changes in order, once the newest map is durable here. Epochs are the same on all nodes, so a client may continue at
  * another node.
  */
-export class MapWatches {
+export class MapWatchRegistry {
   readonly #cluster: Cluster
   readonly #watchers = new Set<Watcher>()
   /** The newest map that is durable here. */
@@ -66,15 +66,15 @@ export class MapWatches {
 
   /**
    * @param after the epoch that the client has
-   * @param answer called once, unless the watch is cancelled first
+   * @param callback called once, unless the watch is cancelled first
    * @returns a function that cancels the watch
    */
-  watch(after: number, timeoutMs: number, nowMs: number, answer: MapCallback): () => void {
-    if (this.#isClosed) answer({ kind: 'failed', detail: { code: 'stopping' } })
+  watch(after: number, timeoutMs: number, nowMs: number, callback: MapCallback): () => void {
+    if (this.#isClosed) callback({ kind: 'failed', detail: { code: 'stopping' } })
     else if (this.#map === undefined)
-      answer({ kind: 'failed', detail: { code: 'not_ready', reason: 'it belongs to no cluster yet' } })
+      callback({ kind: 'failed', detail: { code: 'not_ready', reason: 'it belongs to no cluster yet' } })
     else if (this.#watchers.size >= MAP_WATCHERS_MAX) {
-      answer({
+      callback({
         kind: 'failed',
         detail: {
           code: 'overloaded',
@@ -87,7 +87,7 @@ export class MapWatches {
         after: toEpoch(after),
         deadlineMs: nowMs + timeoutMs,
         requestUntilMs: undefined,
-        answer
+        callback
       }
       this.#watchers.add(watcher)
       this.#nextAtMs = nowMs
@@ -99,7 +99,7 @@ export class MapWatches {
   }
 
   /** To be called when a new map has become durable on this node. */
-  changed(map: ClusterMap, nowMs: number): void {
+  onMapStored(map: ClusterMap, nowMs: number): void {
     this.#map = map
     this.#nextAtMs = nowMs
   }
@@ -108,10 +108,10 @@ export class MapWatches {
    * Handles changes sent by another node. If a watcher is waiting for old changes, this node uses them to extend its
    * history further back.
    */
-  hear(after: Epoch, commands: readonly MapCommand[], nowMs: number): void {
+  onChanges(after: Epoch, commands: readonly MapCommand[], nowMs: number): void {
     const isWanted = [...this.#watchers].some(({ requestUntilMs }) => requestUntilMs !== undefined)
     if (!isWanted || after >= this.#cluster.history.since) return
-    this.#cluster.history.precede(after, commands)
+    this.#cluster.history.prepend(after, commands)
     this.#nextAtMs = nowMs
   }
 
@@ -119,13 +119,13 @@ export class MapWatches {
     const map = this.#map
     if (nowMs < this.#nextAtMs || map === undefined) return
     this.#nextAtMs = Infinity
-    const answers = new Map<Epoch, MapAnswer>()
+    const responses = new Map<Epoch, MapResponse>()
     let requestAfter: Epoch | undefined
     for (const watcher of this.#watchers) {
-      const answer = this.#answer(watcher, map, nowMs, answers)
-      if (answer !== undefined) {
+      const response = this.#buildResponse(watcher, map, nowMs, responses)
+      if (response !== undefined) {
         this.#watchers.delete(watcher)
-        watcher.answer(answer)
+        watcher.callback(response)
       } else {
         const { after, deadlineMs, requestUntilMs } = watcher
         this.#nextAtMs = Math.min(this.#nextAtMs, deadlineMs)
@@ -138,30 +138,35 @@ export class MapWatches {
   #requestOldChanges(after: Epoch, nowMs: number): void {
     if (nowMs >= this.#requestAtMs) {
       this.#requestAtMs = nowMs + REQUEST_EVERY_MS
-      this.#cluster.requestOldChanges(after) // the responses arrive through `hear`
+      this.#cluster.requestOldChanges(after) // the responses arrive through `onChanges`
     }
     this.#nextAtMs = Math.min(this.#nextAtMs, this.#requestAtMs)
   }
 
   /**
-   * @param answers a cache of the responses built in this call of `tick`, keyed by the watcher's epoch
+   * @param responses a cache of the responses built in this call of `tick`, keyed by the watcher's epoch
    * @returns the response, or undefined if the watcher has to keep waiting
    */
-  #answer(watcher: Watcher, map: ClusterMap, nowMs: number, answers: Map<Epoch, MapAnswer>): MapAnswer | undefined {
+  #buildResponse(
+    watcher: Watcher,
+    map: ClusterMap,
+    nowMs: number,
+    responses: Map<Epoch, MapResponse>
+  ): MapResponse | undefined {
     const { after, deadlineMs } = watcher
     if (map.epoch <= after) return nowMs < deadlineMs ? undefined : { kind: 'changes', epoch: after, changes: [] }
-    let answer = answers.get(after) ?? this.#changes(after, map)
-    if (answer === undefined) {
+    let response = responses.get(after) ?? this.#changes(after, map)
+    if (response === undefined) {
       const mayBeRequested = after > 0 && map.epoch - after <= MAP_CHANGE_COUNT_MAX
       watcher.requestUntilMs ??= mayBeRequested ? Math.min(deadlineMs, nowMs + OLD_CHANGES_MS_MAX) : nowMs
       if (nowMs < watcher.requestUntilMs) return undefined
-      answer = { kind: 'map', map: mapReport(map) }
+      response = { kind: 'map', map: mapReport(map) }
     }
-    answers.set(after, answer)
-    return answer
+    responses.set(after, response)
+    return response
   }
 
-  #changes(after: Epoch, map: ClusterMap): MapAnswer | undefined {
+  #changes(after: Epoch, map: ClusterMap): MapResponse | undefined {
     const { history } = this.#cluster
     const commands = history.between(after, map.epoch)
     return (
@@ -182,7 +187,7 @@ export class MapWatches {
   /** The node stops: watchers get an error, and should retry at another node. */
   close(): void {
     this.#isClosed = true
-    for (const { answer } of this.#watchers) answer({ kind: 'failed', detail: { code: 'stopping' } })
+    for (const { callback } of this.#watchers) callback({ kind: 'failed', detail: { code: 'stopping' } })
     this.#watchers.clear()
   }
 }

@@ -14,7 +14,7 @@ const LOGGED_MAX = 1000
  * After this many rejections for an invite or a version, a line is logged only when their number has doubled. An
  * outsider can make any number of peer ids, and claim another version in each handshake.
  */
-const STRANGERS_LOGGED_MAX = 32
+const NON_MEMBERS_LOGGED_MAX = 32
 
 const ONLY_JOINS = 'this node only joins: if there is no cluster yet, start the nodes with --expect COUNT'
 
@@ -44,7 +44,7 @@ function nameAt(target: string, known: KnownNodes | undefined): string | undefin
  * Tells operators about problems with connecting to peers and joining the cluster. Each message is logged once, however
  * often the attempt is repeated. Until this node is a member, `/status` also shows the latest problem.
  */
-export class Notices {
+export class ConnectionDiagnostics {
   readonly #log: Logger
   readonly #startedMs: number
   readonly #logged = new Set<string>()
@@ -55,15 +55,15 @@ export class Notices {
   /** The nodes whose last dial failed because of the secret. */
   readonly #withOtherSecret = new Set<string>()
   /** The last result of resolving each DNS name and the LAN, as text for operators. */
-  readonly #answers = new Map<AddressSource, string>()
+  readonly #resolutions = new Map<AddressSource, string>()
   readonly #onlyJoins: boolean
-  #obstacle: string | undefined
+  #blocker: string | undefined
   /**
    * Why this node was rejected for lack of an invite. Peers with outdated maps give other reasons, which must not hide
    * this one.
    */
-  #ownInviteProblem: string | undefined
-  #strangerCount = 0
+  #ownInviteError: string | undefined
+  #nonMemberCount = 0
 
   constructor(log: Logger, origin: NodeOrigin, nowMs: number) {
     this.#log = log
@@ -77,40 +77,40 @@ export class Notices {
    * configuration file's order, because the file's first node bootstraps the cluster. A node with the wrong secret
    * takes priority, since waiting will not fix that.
    */
-  obstacles(connected: readonly NodeName[]): string[] {
-    if (this.#ownInviteProblem !== undefined) return [this.#ownInviteProblem]
+  blockers(connected: readonly NodeName[]): string[] {
+    if (this.#ownInviteError !== undefined) return [this.#ownInviteError]
     const unreached = this.#listed.filter(({ name }) => this.#dialFailures.has(name) && !connected.includes(name))
     const named = unreached.find(({ name }) => this.#dialFailures.get(name) === WRONG_SECRET) ?? unreached[0]
     return [
       ...(named === undefined
         ? []
         : [`${named.name} cannot be reached at ${named.multiaddr}: ${this.#dialFailures.get(named.name)}`]),
-      ...(this.#obstacle === undefined ? [] : [this.#obstacle])
+      ...(this.#blocker === undefined ? [] : [this.#blocker])
     ]
   }
 
   /** The addresses that the DNS names and the LAN resolve to, as text for operators. */
-  get answers(): string[] {
-    return [...this.#answers.values(), ...(this.#onlyJoins && this.#answers.size > 0 ? [ONLY_JOINS] : [])]
+  get resolutions(): string[] {
+    return [...this.#resolutions.values(), ...(this.#onlyJoins && this.#resolutions.size > 0 ? [ONLY_JOINS] : [])]
   }
 
   /** Called when the first lookup of an address source is in flight. */
-  sourceAsked(source: AddressSource, hasCluster: boolean): void {
+  onSourceQueried(source: AddressSource, hasCluster: boolean): void {
     if (this.#onlyJoins && !hasCluster && source === LAN) this.#log.info(ONLY_JOINS)
-    this.#answers.set(source, source === LAN ? 'mDNS has not responded yet' : `${source} is not resolved yet`)
+    this.#resolutions.set(source, source === LAN ? 'mDNS has not responded yet' : `${source} is not resolved yet`)
   }
 
   /** Logs the result of resolving an address source, if it differs from the previous one. */
-  sourceAnswered(source: AddressSource, answer: string, isError: boolean): void {
-    if (this.#answers.get(source) === answer) return
-    this.#answers.set(source, answer)
-    if (isError) this.#log.warn('cannot look for other nodes', { source, reason: answer })
-    else this.#once(answer, () => this.#log.info('looked for other nodes', { source, result: answer }))
+  onSourceResolved(source: AddressSource, response: string, isError: boolean): void {
+    if (this.#resolutions.get(source) === response) return
+    this.#resolutions.set(source, response)
+    if (isError) this.#log.warn('cannot look for other nodes', { source, reason: response })
+    else this.#logOnce(response, () => this.#log.info('looked for other nodes', { source, result: response }))
   }
 
   /** Whether this node is no member, and was told that it needs an invite. */
   get lacksInvite(): boolean {
-    return this.#ownInviteProblem !== undefined
+    return this.#ownInviteError !== undefined
   }
 
   /** Says that these nodes cannot be reached, and also why, if one of them runs with another secret. */
@@ -119,9 +119,9 @@ export class Notices {
   }
 
   /** To be called once nothing keeps this node from being a member. */
-  clearObstacle(): void {
-    this.#obstacle = undefined
-    this.#ownInviteProblem = undefined
+  clearBlocker(): void {
+    this.#blocker = undefined
+    this.#ownInviteError = undefined
     this.#dialFailures.clear()
   }
 
@@ -129,7 +129,7 @@ export class Notices {
    * @param target a peer id, or an address, which may end with one
    * @param members undefined if this node belongs to no cluster yet
    */
-  dialFailed(
+  onDialFailed(
     target: string,
     reason: string,
     members: ReadonlyArray<Pick<MapMember, 'name' | 'peer'>> | undefined,
@@ -138,7 +138,7 @@ export class Notices {
   ): void {
     const listed = this.#listed.find(({ multiaddr }) => multiaddr === target)
     if (members === undefined) {
-      if (listed === undefined) this.#obstacle = `${target} cannot be reached: ${reason}`
+      if (listed === undefined) this.#blocker = `${target} cannot be reached: ${reason}`
       else this.#dialFailures.set(listed.name, reason)
     }
     const name = (members?.find(({ peer }) => peer !== undefined && target.endsWith(peer)) ?? listed)?.name
@@ -148,7 +148,7 @@ export class Notices {
     // node that has left or was replaced is still dialled for a while, and is expected not to respond.
     const isOutsider = members !== undefined && name === undefined && (isPeerId(target) || target.includes('/p2p/'))
     const level = (isOutsider || nowMs - this.#startedMs < START_MS) && reason !== WRONG_SECRET ? 'info' : 'warn'
-    this.#once(`${target} ${reason} ${level}`, () => {
+    this.#logOnce(`${target} ${reason} ${level}`, () => {
       const shown = name ?? nameAt(target, known)
       this.#log[level](isOutsider ? 'a node that is not a member cannot be reached' : 'a node cannot be reached', {
         ...(shown === undefined ? {} : { name: shown }),
@@ -159,11 +159,17 @@ export class Notices {
   }
 
   /** This node rejects a peer. The peer logs the reason as well, so either log explains why the two do not connect. */
-  refusing(peer: PeerId, name: NodeName | undefined, code: RejectionCode, reason: string, hasNoCluster: boolean): void {
-    if (hasNoCluster) this.#obstacle = `${name ?? peer} was rejected: ${reason}`
-    this.#once(`refuse ${peer} ${code} ${reason}`, () => {
-      const count = code === 'not_invited' || code === 'version' ? ++this.#strangerCount : 0
-      if (count <= STRANGERS_LOGGED_MAX) this.#log.warn('rejected a peer', { name, peer, code, reason })
+  onRejectingPeer(
+    peer: PeerId,
+    name: NodeName | undefined,
+    code: RejectionCode,
+    reason: string,
+    hasNoCluster: boolean
+  ): void {
+    if (hasNoCluster) this.#blocker = `${name ?? peer} was rejected: ${reason}`
+    this.#logOnce(`refuse ${peer} ${code} ${reason}`, () => {
+      const count = code === 'not_invited' || code === 'version' ? ++this.#nonMemberCount : 0
+      if (count <= NON_MEMBERS_LOGGED_MAX) this.#log.warn('rejected a peer', { name, peer, code, reason })
       else if (Number.isInteger(Math.log2(count)))
         this.#log.warn('rejected many peers for their invite or version; this is the last one', {
           name,
@@ -176,19 +182,19 @@ export class Notices {
   }
 
   /** A peer rejects this node. */
-  refused(by: PeerId, name: NodeName, code: RejectionCode, reason: string, isMember: boolean): void {
-    if (code === 'not_invited' && !isMember) this.#ownInviteProblem = `${name} rejected this node: ${reason}`
+  onRejectedByPeer(by: PeerId, name: NodeName, code: RejectionCode, reason: string, isMember: boolean): void {
+    if (code === 'not_invited' && !isMember) this.#ownInviteError = `${name} rejected this node: ${reason}`
     else if (code === 'name_taken') {
-      this.#obstacle = `this node is no member and holds no data, because its name is bound to another peer id: ${reason}`
-    } else if (!isMember) this.#obstacle = `${name} rejected this node: ${reason}`
-    this.#once(`refused ${by} ${code} ${reason}`, () => {
+      this.#blocker = `this node is no member and holds no data, because its name is bound to another peer id: ${reason}`
+    } else if (!isMember) this.#blocker = `${name} rejected this node: ${reason}`
+    this.#logOnce(`refused ${by} ${code} ${reason}`, () => {
       this.#log.warn('this node was rejected', { by: name, peer: by, code, reason })
     })
   }
 
   /** A second process with a member's identity connected to this node. */
-  memberDuplicated(peer: PeerId, name: NodeName | undefined, copy: Multiaddr): void {
-    this.#once(`doubled ${peer} ${copy}`, () => {
+  onMemberDuplicated(peer: PeerId, name: NodeName | undefined, copy: Multiaddr): void {
+    this.#logOnce(`doubled ${peer} ${copy}`, () => {
       this.#log.warn(
         "a second process has the identity of a member that is alive: it runs on a copy of that member's data directory, and is rejected; stop the copy, or keep it from reaching this cluster",
         { name, peer, duplicate: copy }
@@ -197,8 +203,8 @@ export class Notices {
   }
 
   /** A second process with this node's identity connected to another node. */
-  selfDuplicated(by: string, copy: Multiaddr): void {
-    this.#once(`copy ${copy}`, () => {
+  onSelfDuplicated(by: string, copy: Multiaddr): void {
+    this.#logOnce(`copy ${copy}`, () => {
       this.#log.warn(
         "a second process has the identity of this node: it runs on a copy of this node's data directory, and members that know the original reject it; stop the copy, or keep it from reaching this cluster",
         { duplicate: copy, by }
@@ -207,8 +213,8 @@ export class Notices {
   }
 
   /** An unknown peer has a newer map of the same cluster, and none of the members that this node knows is connected. */
-  outdatedMap(peer: PeerId, name: NodeName | undefined): void {
-    this.#once(`outdated ${peer}`, () => {
+  onOutdatedMap(peer: PeerId, name: NodeName | undefined): void {
+    this.#logOnce(`outdated ${peer}`, () => {
       this.#log.warn(
         'a peer that joined while this node was away has a newer map of this cluster, and no member that this node knows can be reached. If this node was declared lost, its own data is outdated: in that case, stop this node, move its data directory away, and start it again',
         { name, peer }
@@ -216,7 +222,7 @@ export class Notices {
     })
   }
 
-  #once(what: string, say: () => void): void {
+  #logOnce(what: string, say: () => void): void {
     if (this.#logged.has(what)) return
     if (this.#logged.size > LOGGED_MAX) this.#logged.clear()
     this.#logged.add(what)

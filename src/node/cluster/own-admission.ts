@@ -4,12 +4,12 @@ import type { Outbox } from '../connections/outbox.js'
 import type { ClusterView } from '../context/cluster-view.js'
 
 /** Milliseconds between two requests to be admitted. */
-const ASK_EVERY_MS = 1000
+const REQUEST_EVERY_MS = 1000
 /**
  * How soon to retry after a peer connects, in ms. The new peer may be the coordinator, the only node that can admit
  * this one.
  */
-const ASK_SOON_MS = 20
+const REQUEST_SOON_MS = 20
 /**
  * A node that has reached no voter for this many ms sends its request to the other members, which forward it. Behind
  * NAT it may never reach one, because it is relayed only once it is a member.
@@ -20,13 +20,13 @@ const VOTERLESS_MS = 3000
  * Requests admission from the voters of the system partition (the Raft group that replicates the cluster map), until
  * the map lists this node.
  */
-export class OwnAdmission {
+export class AdmissionRequester {
   readonly #cluster: ClusterView
   readonly #outbox: Outbox
   readonly #options: Pick<NodeOptions, 'name' | 'hasNoReplicas'>
   /** Whether this node has left its cluster, and is not to be admitted again. */
   hasLeft = false
-  #askAtMs = Infinity
+  #requestAtMs = Infinity
   #voterSeenMs = 0
 
   constructor(cluster: ClusterView, outbox: Outbox, options: Pick<NodeOptions, 'name' | 'hasNoReplicas'>) {
@@ -53,23 +53,23 @@ export class OwnAdmission {
   }
 
   get nextDeadlineMs(): number {
-    return this.#askAtMs
+    return this.#requestAtMs
   }
 
   /** Called when this node gets its first cluster map, which might not list it. */
   begin(nowMs: number): void {
-    this.#askAtMs = nowMs
+    this.#requestAtMs = nowMs
     this.#voterSeenMs = nowMs
   }
 
   /** Called when a peer that might be the coordinator has connected. */
-  askSoon(nowMs: number): void {
-    this.#askAtMs = Math.min(this.#askAtMs, nowMs + ASK_SOON_MS)
+  requestSoon(nowMs: number): void {
+    this.#requestAtMs = Math.min(this.#requestAtMs, nowMs + REQUEST_SOON_MS)
   }
 
   tick(nowMs: number): void {
-    if (nowMs < this.#askAtMs) return
-    this.#askAtMs = this.isNeeded ? nowMs + ASK_EVERY_MS : Infinity
+    if (nowMs < this.#requestAtMs) return
+    this.#requestAtMs = this.isNeeded ? nowMs + REQUEST_EVERY_MS : Infinity
     const voters = this.admitters()
     if (voters.some((voter) => this.#cluster.isAccepted(voter))) this.#voterSeenMs = nowMs
     const isVoterless = this.isNeeded && nowMs - this.#voterSeenMs >= VOTERLESS_MS

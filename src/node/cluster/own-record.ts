@@ -37,7 +37,7 @@ export class OwnNodeRecord {
   }
 
   /** Puts the record into the same storage batch as this node's first map, so that both become durable together. */
-  belong(place: { readonly clusterId: ClusterId; readonly memberId: MemberId | undefined }): void {
+  joinCluster(place: { readonly clusterId: ClusterId; readonly memberId: MemberId | undefined }): void {
     this.#commit.put(nodeKey(), encodeNodeRecord({ ...this.#record, ...place }))
   }
 

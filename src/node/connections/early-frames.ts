@@ -27,7 +27,7 @@ interface Kept {
  * connection. If the frame were dropped, the peer would suspect this node of having failed, or the client would wait a
  * second longer. Frames that have overtaken a revocation wait in the same way.
  */
-export class EarlyFrames {
+export class EarlyFrameBuffer {
   readonly #keptByPeer = new Map<PeerId, Kept>()
   #sizeBytes = 0
 

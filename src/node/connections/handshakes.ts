@@ -1,4 +1,4 @@
-import { addressesToTell, descentOf, newestMark } from '../../base/index.js'
+import { addressesToTell, compareLineage, newestMark } from '../../base/index.js'
 import type {
   BatchNumber,
   ClusterId,
@@ -12,7 +12,7 @@ import type {
 import type { KnownPeerRecord } from '../../core/disk-format/index.js'
 import type { ClusterMessage, RejectionCode } from '../../../protocols/cluster/index.js'
 import type { Effects, NodeOptions, TransportReader, Turn } from '../../ports/index.js'
-import type { Hello, KnownBefore, Link, MemberWithoutCopies } from './link.js'
+import type { Hello, KnownBefore, Link, MemberWithoutReplicas } from './link.js'
 import type { Outbox } from './outbox.js'
 import { describeStaleDisk } from '../persistence/stale-disk.js'
 
@@ -38,7 +38,7 @@ const UNCONTRADICTED_MS = 10_000
  */
 const FOREIGN_MS_MAX = 30_000
 /** How long a connection stays open after a rejection, in ms, so that the peer can read the reason. */
-const REFUSAL_READ_MS = 300
+const REJECTION_READ_MS = 300
 
 /**
  * The coordinator, which decides on admissions, admits a new node within this many ms if the two are connected. A node
@@ -47,13 +47,13 @@ const REFUSAL_READ_MS = 300
 const ADMITTED_WITHIN_MS = 3000
 
 /** At most this many members without replicas are connected at once: half of the transport's connections. */
-const WITHOUT_COPIES_MAX = 512
+const WITHOUT_REPLICAS_MAX = 512
 
 /** The highest cluster version that the sender of a handshake knows. */
 export const clusterVersionKnownBy = ({ knownClusterVersion = 1 }: Hello): number => knownClusterVersion
 
 /** Whether a peer may talk to this node. `wait`: not yet, but this node's map may be too old to tell. */
-export type EntryVerdict = 'accept' | 'wait' | { readonly code: RejectionCode; readonly reason: string }
+export type AuthorizationResult = 'accept' | 'wait' | { readonly code: RejectionCode; readonly reason: string }
 
 /** A node's description of itself in its handshake. */
 export interface SelfIntroduction extends Pick<Hello, 'zone' | 'preferredZone'> {
@@ -73,7 +73,7 @@ export interface SelfIntroduction extends Pick<Hello, 'zone' | 'preferredZone'> 
   readonly clusterId: ClusterId | undefined
   readonly generation: Generation
   readonly epoch: Epoch
-  /** The newest durable batch that the node is allowed to announce (`Identity.announcedBatch`). */
+  /** The newest durable batch that the node is allowed to announce (`DiskIdentity.announcedBatch`). */
   readonly durableBatch: BatchNumber
   /**
    * The random marks that distinguish the node's disk from copies of it. Marks that are not durable yet are left out.
@@ -82,10 +82,10 @@ export interface SelfIntroduction extends Pick<Hello, 'zone' | 'preferredZone'> 
 }
 
 /**
- * The properties of the cluster that `Handshakes` reads, and the methods that it calls when handshakes arrive.
+ * The properties of the cluster that `HandshakeManager` reads, and the methods that it calls when handshakes arrive.
  * `Cluster` implements it.
  */
-export interface HandshakesOwner {
+export interface HandshakeOwner {
   readonly introduction: SelfIntroduction
   /** The number of members in this node's map; undefined without one. */
   readonly memberCount: number | undefined
@@ -95,29 +95,29 @@ export interface HandshakesOwner {
    */
   isMember(peer: PeerId): boolean
   /** Whether a peer is kept out because it is revoked or has no invite. */
-  entryVerdict(peer: PeerId, hello: Hello): EntryVerdict
+  authorizePeer(peer: PeerId, hello: Hello): AuthorizationResult
   /**
    * The message with which this node accepts a handshake. It carries the clock reading that the handshake requested.
    */
   welcomeFor(hello: Hello): ClusterMessage
   /** A peer has sent a valid handshake, so this node can now send it messages. */
-  peerIntroduced(peer: PeerId, hello: Hello): void
+  onPeerIntroduced(peer: PeerId, hello: Hello): void
   /** A peer's handshake names another cluster than this node's. The peer may be rejected afterwards. */
-  foreignerMet(peer: PeerId, hello: Hello): void
+  onForeignPeer(peer: PeerId, hello: Hello): void
   /** A connected peer belongs to the same cluster as this node. */
-  peerAccepted(peer: PeerId, hello: Hello): void
+  onPeerAccepted(peer: PeerId, hello: Hello): void
   /**
    * This node has learned a mark (`LineageMark`) that should be stored: a newer mark of a member's disk, or the mark of
    * a disk that this node rejected.
    */
-  memberMarked(peer: PeerId): void
-  /** This node rejects a peer. `name` is given if `Handshakes` does not keep the peer's handshake. */
-  peerRefused(peer: PeerId, code: RejectionCode, reason: string, name?: NodeName): void
+  onMemberMarked(peer: PeerId): void
+  /** This node rejects a peer. `name` is given if `HandshakeManager` does not keep the peer's handshake. */
+  onPeerRejected(peer: PeerId, code: RejectionCode, reason: string, name?: NodeName): void
 }
 
-/** The parts of the node that `Handshakes` works with. */
-export interface HandshakesParts {
-  readonly cluster: HandshakesOwner
+/** The parts of the node that `HandshakeManager` works with. */
+export interface HandshakeParts {
+  readonly cluster: HandshakeOwner
   readonly outbox: Outbox
   readonly transport: TransportReader
   readonly effects: Effects
@@ -132,8 +132,8 @@ export interface HandshakesParts {
  * marks, called the disk's lineage. If a member's handshake lacks the newest mark that this node knows of that member,
  * the disk is a copy or an older state (`src/node/cluster/DESIGN.md`, "Identity of a disk").
  */
-export class Handshakes {
-  readonly #parts: HandshakesParts
+export class HandshakeManager {
+  readonly #parts: HandshakeParts
   readonly #options: Pick<NodeOptions, 'name' | 'http' | 'invite' | 'hasNoReplicas'>
   readonly #links = new Map<PeerId, Link>()
   /** The number of the newest durable storage batch that each peer ever announced. */
@@ -156,7 +156,7 @@ export class Handshakes {
 
   /** @param known the records about other nodes that earlier processes of this node have stored */
   constructor(
-    parts: HandshakesParts,
+    parts: HandshakeParts,
     options: Pick<NodeOptions, 'name' | 'http' | 'invite' | 'hasNoReplicas'>,
     known: ReadonlyMap<PeerId, Pick<KnownPeerRecord, 'heardBatch' | 'mark' | 'rolledBack'>>
   ) {
@@ -202,7 +202,7 @@ export class Handshakes {
   }
 
   /** The connected members without replicas. */
-  withoutCopies(): MemberWithoutCopies[] {
+  membersWithoutReplicas(): MemberWithoutReplicas[] {
     return [...this.#links].flatMap(([peer, { accepted, hello, sinceMs }]) =>
       accepted && hello?.hasNoReplicas === true ? [{ peer, hello, sinceMs }] : []
     )
@@ -228,7 +228,7 @@ export class Handshakes {
   }
 
   /** A peer has accepted this process as the original node. */
-  welcomed(by: PeerId): void {
+  onWelcome(by: PeerId): void {
     const link = this.#links.get(by)
     if (link !== undefined) link.hasWelcomed = true
   }
@@ -238,7 +238,7 @@ export class Handshakes {
    * become a member only later.
    */
   get isWelcome(): boolean {
-    return [...this.#links].some(([peer, { hasWelcomed }]) => hasWelcomed && this.mayJudge(peer))
+    return [...this.#links].some(([peer, { hasWelcomed }]) => hasWelcomed && this.isAuthoritative(peer))
   }
 
   /** The newest known mark of a member's disk, or undefined if none is known. */
@@ -261,7 +261,7 @@ export class Handshakes {
   }
 
   /** A peer has announced this batch as durable, in a handshake or a probe. */
-  heard(peer: PeerId, durableBatch: BatchNumber): void {
+  recordBatch(peer: PeerId, durableBatch: BatchNumber): void {
     if (durableBatch > this.heardBatch(peer)) this.#heard.set(peer, durableBatch)
   }
 
@@ -274,7 +274,7 @@ export class Handshakes {
     this.#copied.delete(peer)
   }
 
-  connected(peer: PeerId, nowMs: number): void {
+  onConnected(peer: PeerId, nowMs: number): void {
     if (this.#links.has(peer)) return // a dial reused the open connection
     const link: Link = {
       hello: undefined,
@@ -290,7 +290,7 @@ export class Handshakes {
     this.#introduce(peer, link, nowMs)
   }
 
-  disconnected(peer: PeerId): void {
+  onDisconnected(peer: PeerId): void {
     this.#links.delete(peer)
   }
 
@@ -319,7 +319,7 @@ export class Handshakes {
       }
       const isForeign = hello?.clusterId !== undefined
       if (nowMs - sinceMs >= (isForeign ? FOREIGN_MS_MAX : HANDSHAKE_MS_MAX))
-        this.#parts.effects.ask({ kind: 'hang-up', peer })
+        this.#parts.effects.emit({ kind: 'hang-up', peer })
       else if (!isForeign) this.#introduce(peer, link, nowMs)
     }
   }
@@ -342,26 +342,26 @@ export class Handshakes {
     const { cluster } = this.#parts
     const { clusterId } = cluster.introduction
     if (clusterId !== undefined && hello.clusterId !== undefined && hello.clusterId !== clusterId)
-      cluster.foreignerMet(peer, hello)
+      cluster.onForeignPeer(peer, hello)
   }
 
   /**
    * Closes the connections of peers that may no longer be here, because the map has changed or their invites have
    * expired.
    */
-  checkEntries(nowMs: number): void {
+  reauthorizePeers(nowMs: number): void {
     for (const [peer, link] of this.#links) if (link.hello !== undefined) this.#mayEnter(peer, link, link.hello, nowMs)
   }
 
   /** If the peer may not enter, its handshake is forgotten, so that its other messages are ignored. */
   #mayEnter(peer: PeerId, link: Link, hello: Hello, nowMs: number): boolean {
     const { cluster, outbox } = this.#parts
-    const verdict = cluster.entryVerdict(peer, hello)
+    const verdict = cluster.authorizePeer(peer, hello)
     if (verdict === 'accept') return true
     if (verdict !== 'wait') {
       this.#introduce(peer, link, nowMs) // the peer needs the handshake's epoch to evaluate the rejection
       outbox.cluster(peer, { kind: 'refuse', ...verdict, clusterId: cluster.introduction.clusterId })
-      cluster.peerRefused(peer, verdict.code, verdict.reason, hello.name)
+      cluster.onPeerRejected(peer, verdict.code, verdict.reason, hello.name)
       link.isShutOut = true
     }
     if (link.isShutOut || link.hello !== undefined) this.#hangUpSoon(link, nowMs)
@@ -370,10 +370,10 @@ export class Handshakes {
   }
 
   /** The map has changed: trusts connected peers that have become members, and remembers their marks. */
-  mapChanged(nowMs: number): void {
+  onMapChanged(nowMs: number): void {
     for (const [peer, { accepted, hello, sinceMs }] of this.#links) {
       if (!accepted || hello === undefined) continue
-      this.#parts.effects.ask({
+      this.#parts.effects.emit({
         kind: 'trust',
         peer,
         isMember: this.#parts.cluster.isMember(peer) || hello.hasNoReplicas === true
@@ -388,7 +388,7 @@ export class Handshakes {
     this.#noteIfForeign(from, hello)
     const { durableBatch, version, knownClusterVersion: known = 1 } = this.#parts.cluster.introduction
     if (hello.version < 1 || hello.version > known) {
-      this.refuse(
+      this.reject(
         from,
         'version',
         `this node knows cluster versions up to ${known}, and the cluster of ${hello.name} is at ${hello.version}: upgrade this node`
@@ -396,20 +396,29 @@ export class Handshakes {
       return
     }
     if (clusterVersionKnownBy(hello) < version) {
-      this.#parts.cluster.peerRefused(from, 'version', this.#tellOlder(from, link, hello, version, nowMs), hello.name)
+      this.#parts.cluster.onPeerRejected(
+        from,
+        'version',
+        this.#tellOlder(from, link, hello, version, nowMs),
+        hello.name
+      )
       return
     }
     if (!this.#mayEnter(from, link, hello, nowMs)) return
-    if (hello.hasNoReplicas === true && !link.accepted && this.withoutCopies().length >= WITHOUT_COPIES_MAX) {
-      this.refuse(
+    if (
+      hello.hasNoReplicas === true &&
+      !link.accepted &&
+      this.membersWithoutReplicas().length >= WITHOUT_REPLICAS_MAX
+    ) {
+      this.reject(
         from,
         'cluster_full',
-        `${WITHOUT_COPIES_MAX} members without replicas are connected here, which is the most; let further applications use connect()`
+        `${WITHOUT_REPLICAS_MAX} members without replicas are connected here, which is the most; let further applications use connect()`
       )
       this.#hangUpSoon(link, nowMs)
       return
     }
-    if (hello.heardBatch > durableBatch && this.#mayJudge(from, hello)) {
+    if (hello.heardBatch > durableBatch && this.#isAuthoritative(from, hello)) {
       this.#parts.turn.fatal(
         describeStaleDisk(
           `${hello.name} knows that this node announced batch ${hello.heardBatch} as durable, and the disk ends at batch ${durableBatch}`
@@ -419,7 +428,7 @@ export class Handshakes {
     }
     if (
       link.hello === undefined &&
-      (this.#refusesRolledBack(from, hello, link.heardBefore) || this.#refusesOtherDisk(from, hello))
+      (this.#rejectIfRolledBack(from, hello, link.heardBefore) || this.#rejectIfOtherDisk(from, hello))
     ) {
       this.#hangUpSoon(link, nowMs)
       return
@@ -427,7 +436,7 @@ export class Handshakes {
     if (link.hello === undefined && this.#knownBeforeOf(from, nowMs) === undefined) {
       this.#knownBefore.set(from, { mark: this.#marks.get(from), heardBatch: link.heardBefore, sinceMs: nowMs })
     }
-    this.heard(from, hello.durableBatch)
+    this.recordBatch(from, hello.durableBatch)
     // A peer may repeat its handshake because it did not get this node's, or because it restarted while its old
     // connection still seemed open.
     if (link.hello !== undefined && nowMs - link.sentMs >= REPEAT_MS / 2) this.#introduce(from, link, nowMs)
@@ -440,8 +449,8 @@ export class Handshakes {
     if (!isStillForeign) link.sinceMs = nowMs
     link.hello = hello
     if (this.#parts.cluster.introduction.clusterId === undefined)
-      this.#parts.effects.ask({ kind: 'trust', peer: from, isMember: false }) // the peer may send the map that this node needs to join
-    this.#parts.cluster.peerIntroduced(from, hello)
+      this.#parts.effects.emit({ kind: 'trust', peer: from, isMember: false }) // the peer may send the map that this node needs to join
+    this.#parts.cluster.onPeerIntroduced(from, hello)
     this.#acceptIfSameCluster(from, link)
   }
 
@@ -449,7 +458,7 @@ export class Handshakes {
    * Whether to act on what a peer says about this node: only if the peer is a member of this node's cluster. Otherwise
    * anyone who reaches the port could say "your disk was rolled back", and so stop a healthy node.
    */
-  #mayJudge(peer: PeerId, { clusterId }: Hello): boolean {
+  #isAuthoritative(peer: PeerId, { clusterId }: Hello): boolean {
     return (
       clusterId !== undefined &&
       clusterId === this.#parts.cluster.introduction.clusterId &&
@@ -461,19 +470,19 @@ export class Handshakes {
    * Whether to act on what a connected peer says about this node: only if it is a member of this node's cluster. False
    * before its handshake.
    */
-  mayJudge(peer: PeerId): boolean {
+  isAuthoritative(peer: PeerId): boolean {
     const hello = this.helloOf(peer)
-    return hello !== undefined && this.#mayJudge(peer, hello)
+    return hello !== undefined && this.#isAuthoritative(peer, hello)
   }
 
   /**
    * Closes the connection to a process that was rejected because of its disk or version, so that the right one can
-   * connect. The time limit for the handshake is shortened to `REFUSAL_READ_MS`, after which `tick` closes the
+   * connect. The time limit for the handshake is shortened to `REJECTION_READ_MS`, after which `tick` closes the
    * connection.
    */
   #hangUpSoon(link: Link, nowMs: number): void {
-    link.sinceMs = Math.min(link.sinceMs, nowMs + REFUSAL_READ_MS - HANDSHAKE_MS_MAX)
-    this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + REFUSAL_READ_MS)
+    link.sinceMs = Math.min(link.sinceMs, nowMs + REJECTION_READ_MS - HANDSHAKE_MS_MAX)
+    this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + REJECTION_READ_MS)
   }
 
   /**
@@ -482,12 +491,12 @@ export class Handshakes {
    * lost data.
    * @returns whether the peer was rejected
    */
-  #refusesRolledBack(peer: PeerId, hello: Hello, heardBefore: BatchNumber): boolean {
+  #rejectIfRolledBack(peer: PeerId, hello: Hello, heardBefore: BatchNumber): boolean {
     const { lineage, durableBatch } = hello
     const found = this.#rolledBack.get(peer)
-    const isFoundAgain = found !== undefined && lineage !== undefined && descentOf(lineage, found) === 'descends'
+    const isFoundAgain = found !== undefined && lineage !== undefined && compareLineage(lineage, found) === 'descends'
     if (durableBatch >= heardBefore && !isFoundAgain) return false
-    this.#refuseDisk(
+    this.#rejectDisk(
       peer,
       hello,
       'disk_rolled_back',
@@ -500,7 +509,7 @@ export class Handshakes {
     // original disk too.
     if (newest !== undefined && newest.position > (this.#marks.get(peer)?.position ?? 0)) {
       this.#rolledBack.set(peer, newest)
-      this.#parts.cluster.memberMarked(peer)
+      this.#parts.cluster.onMemberMarked(peer)
     }
     return true
   }
@@ -510,18 +519,18 @@ export class Handshakes {
    * state, or it was copied and the known mark was written to the other disk.
    * @returns whether the peer was rejected
    */
-  #refusesOtherDisk(peer: PeerId, hello: Hello): boolean {
+  #rejectIfOtherDisk(peer: PeerId, hello: Hello): boolean {
     const mark = this.#marks.get(peer)
-    const descent = mark === undefined || hello.lineage === undefined ? 'unknown' : descentOf(hello.lineage, mark)
+    const descent = mark === undefined || hello.lineage === undefined ? 'unknown' : compareLineage(hello.lineage, mark)
     if (descent === 'behind')
-      this.#refuseDisk(
+      this.#rejectDisk(
         peer,
         hello,
         'disk_rolled_back',
         'later processes of your node have connected here, and your disk has no record of them'
       )
     if (descent === 'forked')
-      this.#refuseDisk(
+      this.#rejectDisk(
         peer,
         hello,
         'identity_in_use',
@@ -548,12 +557,12 @@ export class Handshakes {
       known?.position === mark.position
     )
       return
-    if (known === undefined || isSure || descentOf(lineage, known) === 'descends') this.#mark(peer, mark)
+    if (known === undefined || isSure || compareLineage(lineage, known) === 'descends') this.#mark(peer, mark)
   }
 
   #mark(peer: PeerId, mark: LineageMark): void {
     this.#marks.set(peer, mark)
-    this.#parts.cluster.memberMarked(peer)
+    this.#parts.cluster.onMemberMarked(peer)
   }
 
   /**
@@ -585,12 +594,12 @@ export class Handshakes {
     if ((known?.position ?? 0) >= mark.position || (newest?.position === mark.position && newest.mark === mark.mark))
       return
     if (earlier !== undefined) {
-      if (link?.hello?.lineage !== undefined && descentOf(link.hello.lineage, mark) === 'descends') return
+      if (link?.hello?.lineage !== undefined && compareLineage(link.hello.lineage, mark) === 'descends') return
       this.#heard.set(peer, earlier.heardBatch)
       this.#rolledBack.delete(peer)
     }
     this.#mark(peer, mark)
-    if (link?.hello === undefined || !this.#refusesOtherDisk(peer, link.hello)) return
+    if (link?.hello === undefined || !this.#rejectIfOtherDisk(peer, link.hello)) return
     Object.assign(link, { hello: undefined, accepted: false, hasWelcomed: false })
     this.#hangUpSoon(link, nowMs)
   }
@@ -604,7 +613,7 @@ export class Handshakes {
     link.accepted = accepted
     if (!accepted) return
     const isMember = this.#parts.cluster.isMember(peer)
-    this.#parts.effects.ask({ kind: 'trust', peer, isMember: isMember || hello.hasNoReplicas === true })
+    this.#parts.effects.emit({ kind: 'trust', peer, isMember: isMember || hello.hasNoReplicas === true })
     this.#remember(peer, hello)
     // The `welcome` is also sent after a repeated handshake, since the first one may be lost.
     this.#parts.outbox.cluster(peer, this.#parts.cluster.welcomeFor(hello))
@@ -613,7 +622,7 @@ export class Handshakes {
     for (const [member, known] of this.#marks)
       if (!isMember || this.#copied.has(member))
         this.#parts.outbox.cluster(peer, { kind: 'mark', peer: member, mark: known })
-    this.#parts.cluster.peerAccepted(peer, hello)
+    this.#parts.cluster.onPeerAccepted(peer, hello)
   }
 
   #introduce(peer: PeerId, link: Link, nowMs: number): void {
@@ -643,8 +652,8 @@ export class Handshakes {
    * @param mark the newest mark of the rejected disk. A process whose disk has a different newest mark ignores the
    * rejection. Without `mark`, the rejection applies to every process.
    */
-  refuse(peer: PeerId, code: RejectionCode, reason: string, mark?: number): void {
-    this.#parts.cluster.peerRefused(peer, code, reason)
+  reject(peer: PeerId, code: RejectionCode, reason: string, mark?: number): void {
+    this.#parts.cluster.onPeerRejected(peer, code, reason)
     this.#parts.outbox.cluster(peer, {
       kind: 'refuse',
       code,
@@ -658,11 +667,11 @@ export class Handshakes {
    * Rejects the connected peers that do not know `clusterVersion`, or only the one that is named. Nothing more is taken
    * from them.
    */
-  refuseOlder(clusterVersion: number, nowMs: number, only?: PeerId): void {
+  rejectOlder(clusterVersion: number, nowMs: number, only?: PeerId): void {
     for (const [peer, link] of this.#links) {
       const { hello } = link
       if (hello === undefined || clusterVersionKnownBy(hello) >= clusterVersion || (only ?? peer) !== peer) continue
-      this.#parts.cluster.peerRefused(
+      this.#parts.cluster.onPeerRejected(
         peer,
         'version',
         this.#tellOlder(peer, link, hello, clusterVersion, nowMs),
@@ -687,8 +696,8 @@ export class Handshakes {
     return reason
   }
 
-  #refuseDisk(peer: PeerId, { lineage }: Hello, code: RejectionCode, reason: string): void {
-    this.refuse(peer, code, reason, lineage === undefined ? undefined : newestMark(lineage)?.mark)
+  #rejectDisk(peer: PeerId, { lineage }: Hello, code: RejectionCode, reason: string): void {
+    this.reject(peer, code, reason, lineage === undefined ? undefined : newestMark(lineage)?.mark)
     this.#announceMark(peer)
   }
 

@@ -4,19 +4,19 @@ import type { ClusterMessage } from '../../../protocols/cluster/index.js'
 export type Hello = ClusterMessage & { readonly kind: 'hello' }
 
 /** A connected member without replicas, as described by its handshake. */
-export interface MemberWithoutCopies {
+export interface MemberWithoutReplicas {
   readonly peer: PeerId
   readonly hello: Hello
   /** When the member last sent its handshake. */
   readonly sinceMs: number
 }
 
-/** A connection to a peer, as `Handshakes` sees it. */
+/** A connection to a peer, as `HandshakeManager` sees it. */
 export interface Link {
   hello: Hello | undefined
   /**
    * The time from which the connection's timeouts are measured. It is reset when the connection opens, when the peer
-   * sends a handshake, and when this node's cluster or lineage (see `Handshakes`) changes. Repeated handshakes of a
+   * sends a handshake, and when this node's cluster or lineage (see `HandshakeManager`) changes. Repeated handshakes of a
    * member of another cluster do not count.
    */
   sinceMs: number

@@ -25,7 +25,7 @@ export const SMALL_VALUE_BYTES_MAX = 16 * 1024
 /** The two streams that carry requests and their responses. */
 export type RequestChannel = Extract<ChannelName, 'kv' | 'values'>
 
-/** Tells which peers are untrusted or revoked, and which revocations a receiver must know first (`EntryCheck`). */
+/** Tells which peers are untrusted or revoked, and which revocations a receiver must know first (`PeerAuthorizer`). */
 interface Audience {
   readonly revokedEpoch: number
   isTrusted(peer: PeerId): boolean
@@ -34,7 +34,7 @@ interface Audience {
 
 const EVERYBODY: Audience = { revokedEpoch: 0, isTrusted: () => true, isRevoked: () => false }
 
-class PeerBox {
+class PeerOutbox {
   readonly cluster: ClusterMessage[] = []
   readonly membership: MembershipMessage[] = []
   readonly replication: Array<ReplicationMessage | NodeHeartbeat> = []
@@ -49,7 +49,7 @@ class PeerBox {
   pubsub: Bytes[] | undefined
 
   /** Whether the box holds only responses to membership probes (`ack` or `nack`), to which the peer need not reply. */
-  get isAnswer(): boolean {
+  get isResponse(): boolean {
     const count = this.cluster.length + this.replication.length + this.urgent.length + this.kv.length
     return (
       count === 0 &&
@@ -60,8 +60,8 @@ class PeerBox {
   }
 
   /** The messages that an untrusted peer may get: none about keys. A revoked peer only learns why it is rejected. */
-  censored(isRevoked: boolean): PeerBox {
-    const box = new PeerBox()
+  filterForUntrusted(isRevoked: boolean): PeerOutbox {
+    const box = new PeerOutbox()
     for (const message of this.cluster)
       if (!isRevoked || message.kind === 'hello' || message.kind === 'refuse') box.cluster.push(message)
     if (!isRevoked) for (const message of this.membership) box.membership.push(message)
@@ -76,18 +76,18 @@ class PeerBox {
 export class Outbox {
   readonly #transport: TransportReader
   readonly #effects: Effects
-  readonly #sent: (to: PeerId, isAnswer: boolean) => void
+  readonly #sent: (to: PeerId, isResponse: boolean) => void
   readonly #audience: () => Audience
-  #boxes = new Map<PeerId, PeerBox>()
+  #boxes = new Map<PeerId, PeerOutbox>()
 
   /**
-   * @param sent called for each peer that a flush sends frames to. `isAnswer` is true if the frames only contain
+   * @param sent called for each peer that a flush sends frames to. `isResponse` is true if the frames only contain
    * responses to the peer's probes
    */
   constructor(
     transport: TransportReader,
     effects: Effects,
-    sent: (to: PeerId, isAnswer: boolean) => void = () => {},
+    sent: (to: PeerId, isResponse: boolean) => void = () => {},
     audience = (): Audience => EVERYBODY
   ) {
     this.#audience = audience
@@ -133,8 +133,8 @@ export class Outbox {
     const audience = this.#audience()
     const { revokedEpoch } = audience
     for (const [peer, all] of this.#boxes) {
-      const box = audience.isTrusted(peer) ? all : all.censored(audience.isRevoked(peer))
-      this.#sent(peer, box.isAnswer)
+      const box = audience.isTrusted(peer) ? all : all.filterForUntrusted(audience.isRevoked(peer))
+      this.#sent(peer, box.isResponse)
       if (box.replication.length > WAITING_REPLICATION_MAX && !this.#transport.isConnected(peer))
         box.replication.length = WAITING_REPLICATION_MAX
       this.#send(peer, 'cluster', box.cluster, encodeClusterFrames)
@@ -143,7 +143,7 @@ export class Outbox {
       this.#send(peer, 'kv', box.kv, encodeKvFrames, revokedEpoch)
       if (box.values !== undefined) this.#send(peer, 'values', box.values, encodeKvFrameParts, revokedEpoch)
       if (box.pubsub !== undefined)
-        for (const frame of box.pubsub) this.#effects.ask({ kind: 'send', peer, channel: 'pubsub', frame })
+        for (const frame of box.pubsub) this.#effects.emit({ kind: 'send', peer, channel: 'pubsub', frame })
       this.#send(peer, 'membership', box.membership, encodeMembershipFrames)
     }
     // After `clear`, V8 would keep the sent messages in memory until the next full garbage collection.
@@ -158,13 +158,13 @@ export class Outbox {
     revokedEpoch = 0
   ): void {
     if (messages.length === 0) return
-    for (const frame of encode(messages, revokedEpoch)) this.#effects.ask({ kind: 'send', peer, channel, frame })
+    for (const frame of encode(messages, revokedEpoch)) this.#effects.emit({ kind: 'send', peer, channel, frame })
   }
 
-  #box(peer: PeerId): PeerBox {
+  #box(peer: PeerId): PeerOutbox {
     let box = this.#boxes.get(peer)
     if (box === undefined) {
-      box = new PeerBox()
+      box = new PeerOutbox()
       this.#boxes.set(peer, box)
     }
     return box

@@ -15,7 +15,7 @@ const NON_MEMBER_REQUESTS_MAX = 4
  * from one turn are in memory at the same time. A request over the limit is ignored. To the sender it looks like a lost
  * message, and every costly request is retried until it gets a response.
  */
-export class RequestLimits {
+export class PeerRateLimiter {
   readonly #cluster: { isMember(peer: PeerId): boolean }
   readonly #counts = new Map<string, number>()
   #periodEndsMs = -Infinity

@@ -1,6 +1,6 @@
 import type { Hasher, Logger, Signatures } from '../../base/index.js'
 import type { NodeRecord } from '../../core/disk-format/index.js'
-import type { ValueOverlay } from '../../core/kv/index.js'
+import type { WriteBuffer } from '../../core/kv/index.js'
 import type { ScriptEngine } from '../../core/programs/index.js'
 import type {
   DiskReader,
@@ -16,8 +16,8 @@ import type {
 import type { NamedClient } from '../../../protocols/cluster/index.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { BootState } from '../persistence/boot.js'
-import type { BucketSides } from '../persistence/bucket-sides.js'
-import type { DatabaseFilters } from '../persistence/database-filters.js'
+import type { BucketDoubleBuffer } from '../persistence/bucket-sides.js'
+import type { DatabaseBloomFilters } from '../persistence/database-filters.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { RangeReader } from '../persistence/range-reader.js'
 import type { ClusterView } from './cluster-view.js'
@@ -49,7 +49,7 @@ export interface NodePorts {
   /** The node cannot continue: the process must exit and be restarted. */
   fatal(reason: string): void
   /** The node has left its cluster and holds no replicas any more: the process should exit. Called once. */
-  departed(): void
+  onDeparted(): void
 }
 
 /**
@@ -66,9 +66,9 @@ export interface NodeContext extends Pick<
   readonly events: NodeEvents
   readonly time: TimeEstimate
   readonly commit: GroupCommit
-  readonly overlay: ValueOverlay
-  readonly filters: DatabaseFilters
-  readonly sides: BucketSides
+  readonly writeBuffer: WriteBuffer
+  readonly filters: DatabaseBloomFilters
+  readonly sides: BucketDoubleBuffer
   readonly ranges: RangeReader
   readonly outbox: Outbox
   readonly cluster: ClusterView

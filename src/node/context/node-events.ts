@@ -13,12 +13,12 @@ export interface NodeEvents {
    */
   sendToMember(to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent?: boolean): void
   /** The slave `to` needs the applied state of a partition as a snapshot stream. */
-  snapshotWanted(partition: PartitionId, to: MemberId): void
+  requestSnapshot(partition: PartitionId, to: MemberId): void
   /**
    * A local replica's hash buckets have changed, or its partition was sealed (closed to requests before a merge) or
    * unsealed.
    */
-  resliced(): void
+  onSliceChanged(): void
   /**
    * A replica was removed, or its data was deleted from this node's disk, which frees its hash buckets.
    * `ReplicaSet.start` may now be able to create the replicas that were waiting for that.
@@ -28,25 +28,25 @@ export interface NodeEvents {
    * A name or address that discovery has not searched yet and that may lead to an existing cluster, as text for
    * operators. Undefined if there is none.
    */
-  unsearched(): string | undefined
+  findUnsearchedAddress(): string | undefined
   /** A peer of the same cluster has connected. */
   peerAccepted(peer: PeerId, hello: Hello): void
   /** A peer of another cluster has sent its handshake. */
-  foreignerMet(peer: PeerId, hello: Hello): void
+  onForeignPeer(peer: PeerId, hello: Hello): void
   /**
    * Called when a member reports a new mark, which this node then has to store. A mark is a random number that a node
    * adds to its disk at every start, so that a disk can be told from a copy of it.
    */
-  memberMarked(peer: PeerId): void
+  onMemberMarked(peer: PeerId): void
   /** This cluster map is now durable on this node. There may be a newer map that is not durable yet. */
   mapStored(map: ClusterMap): void
   /**
    * A peer sent these changes of the map. `after` is the map's version before the first change. This node may know some
    * or all of them already.
    */
-  changesHeard(after: Epoch, commands: readonly MapCommand[]): void
-  /** A peer of this cluster has sent a message for `Calls`. */
-  callArrived(from: PeerId, message: RebalancingMessage): void
+  onMapChanges(after: Epoch, commands: readonly MapCommand[]): void
+  /** A peer of this cluster has sent a message for `RpcDispatcher`. */
+  onCall(from: PeerId, message: RebalancingMessage): void
   /** Whether a member has a peer that has neither died nor left, according to membership (the failure detector). */
   isPresent(member: MemberId): boolean
   /**

@@ -2,7 +2,7 @@ import type { Bucket, BucketRange } from '../../base/index.js'
 import type { Damage } from '../../ports/index.js'
 
 /** The kind of operation that detected a damaged record. */
-export type Finder = 'read' | 'write' | 'snapshot' | 'backup' | 'scrub' | 'disk'
+export type DamageSource = 'read' | 'write' | 'snapshot' | 'backup' | 'scrub' | 'disk'
 
 /** A record of a bucket. `key` is its record key (`src/core/kv/record-keys.ts`), without the bucket's prefix. */
 export interface RecordName {
@@ -14,7 +14,7 @@ export interface RecordName {
  * The result of fetching a replacement for a damaged record. `record` and `hole` are encoded as on the disk, for either
  * side.
  */
-export type Fetched =
+export type FetchResult =
   | { readonly kind: 'record'; readonly record: Uint8Array }
   /** Every member has responded that it has no good copy. */
   | { readonly kind: 'lost'; readonly hole: Uint8Array }
@@ -44,22 +44,22 @@ export interface RepairCounts {
 }
 
 /**
- * Receives reports of damaged records in buckets, and repairs them (`../repair/DESIGN.md`). `Repairs` implements it.
+ * Receives reports of damaged records in buckets, and repairs them (`../repair/DESIGN.md`). `RecordRepairer` implements it.
  */
 export interface RecordRepairs {
   readonly counts: RepairCounts
   /**
    * Schedules a check and repair of the current record. Reporting a record twice, or one that is intact, does no harm.
    */
-  found(bucket: Bucket, key: Uint8Array, reason: string, finder: Finder): void
+  reportDamage(bucket: Bucket, key: Uint8Array, reason: string, source: DamageSource): void
   /**
    * Like `found`, but also fetches the record for a reader of a frozen state. Calls `done` once, within a few seconds
    * and never before this call returns. May be called between turns. Calls that are made together share their messages.
    * @param damage what the reader got. A hole is passed as `bytes`, as `RangeReader` does
    */
-  readonly fetch: (damage: Damage, finder: Finder, done: (fetched: Fetched) => void) => void
+  readonly fetch: (damage: Damage, source: DamageSource, done: (fetched: FetchResult) => void) => void
   /** Like `fetch`, for a reader of the current state. */
-  repair(record: RecordName, reason: string, finder: Finder, done: (outcome: RepairOutcome) => void): void
+  repair(record: RecordName, reason: string, source: DamageSource, done: (outcome: RepairOutcome) => void): void
   /** Whether any record is being repaired. */
   readonly isBusy: boolean
   /** The buckets in the range with damage that is neither repaired nor known to be lost, in ascending order. */
@@ -68,11 +68,11 @@ export interface RecordRepairs {
   lostIn(buckets: BucketRange): RecordName[]
   /**
    * The buckets in which more records were reported than memory holds. A scrub of them finds those again. Each counts
-   * as open until `rescanned` is called for it.
+   * as open until `markRescanned` is called for it.
    */
   readonly overflowed: ReadonlySet<Bucket>
   /** To be called when a scrub begins to read a bucket. */
-  rescanned(bucket: Bucket): void
+  markRescanned(bucket: Bucket): void
 }
 
 /** A reader fetches at most this many records at once. Each may have 1 MiB. */
@@ -82,20 +82,20 @@ export const FETCHED_TOGETHER_MAX = 16
 export function fetchAll(
   repairs: Pick<RecordRepairs, 'fetch'>,
   damages: readonly Damage[],
-  finder: Finder,
-  done: (all: Fetched[]) => void
+  source: DamageSource,
+  done: (all: FetchResult[]) => void
 ): void {
-  const all: Fetched[] = []
+  const all: FetchResult[] = []
   let openCount = damages.length
   for (const [at, damage] of damages.entries())
-    repairs.fetch(damage, finder, (fetched) => {
+    repairs.fetch(damage, source, (fetched) => {
       all[at] = fetched
       if (--openCount === 0) done(all)
     })
 }
 
 /** Why the reader of a frozen state has to begin again. */
-export const unfetchedReason = (fetched: Fetched & { readonly kind: 'overwritten' | 'unknown' }): string =>
+export const describeFetchFailure = (fetched: FetchResult & { readonly kind: 'overwritten' | 'unknown' }): string =>
   fetched.kind === 'overwritten'
     ? 'a damaged record has been overwritten meanwhile'
     : `a damaged record is not repaired yet: ${fetched.reason}`

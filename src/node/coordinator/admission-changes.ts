@@ -3,7 +3,7 @@ import type { KvErrorDetail, PeerId } from '../../base/index.js'
 import { applyMapCommand, isRevoked, memberByPeer } from '../../core/cluster-map/index.js'
 import type { AdmissionCommand, ClusterMap } from '../../../protocols/cluster/index.js'
 import type { AdmissionChange, CallOptions, ChangeCallback } from '../../ports/index.js'
-import { changeAndSee } from './seen-changes.js'
+import { changeAndAwaitMap } from './seen-changes.js'
 import type { SeenChangeParts } from './seen-changes.js'
 
 /** This node and all nodes that it knows of, including dead ones and members without replicas. */
@@ -21,22 +21,22 @@ export function changeAdmission(
   peers: Peers,
   change: AdmissionChange,
   options: CallOptions,
-  answer: ChangeCallback
+  callback: ChangeCallback
 ): void {
-  changeAndSee(
+  changeAndAwaitMap(
     parts,
     {
       needsConfirmation: change.kind === 'revoke-node' && !change.force,
       commandFor: (map) =>
         change.kind === 'revoke-node'
-          ? revocation(map, peers, change)
+          ? buildRevocation(map, peers, change)
           : change.kind === 'cancel-invites'
             ? { ...change, epoch: map.epoch }
             : change,
       isSeen: (map, command) => applyMapCommand(map, command).outcome !== 'changed'
     },
     options,
-    answer
+    callback
   )
 }
 
@@ -44,7 +44,7 @@ export function changeAdmission(
  * A stolen machine is often noticed only after the cluster has replaced it. So a name that no member has is looked up
  * among the former members.
  */
-function revocation(
+function buildRevocation(
   map: ClusterMap,
   { self, known }: Peers,
   { node, force }: AdmissionChange & { readonly kind: 'revoke-node' }

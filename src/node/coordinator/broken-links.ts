@@ -1,5 +1,5 @@
 import type { MemberId } from '../../base/index.js'
-import { Setbacks } from './setbacks.js'
+import { FailureBackoffTracker } from './setbacks.js'
 
 type Link = readonly [MemberId, MemberId]
 
@@ -7,12 +7,15 @@ type Link = readonly [MemberId, MemberId]
  * Pairs of running members that cannot reach each other. The master of a Raft group reports a broken link when it stops
  * hearing from another member of the group.
  */
-export class BrokenLinks {
-  readonly #links: Setbacks<Link>
+export class BrokenLinkTracker {
+  readonly #links: FailureBackoffTracker<Link>
 
   /** @param silenceMs how long a member has to be silent before a master reports it, in ms */
   constructor(silenceMs: number) {
-    this.#links = new Setbacks<Link>((one, other) => one.every((member) => other.includes(member)), silenceMs)
+    this.#links = new FailureBackoffTracker<Link>(
+      (one, other) => one.every((member) => other.includes(member)),
+      silenceMs
+    )
   }
 
   /** A master reports a member of its group that it has not heard from for a long time. */
@@ -26,8 +29,8 @@ export class BrokenLinks {
   }
 
   /** Two members have connected: their link counts as working until it is reported again. */
-  connected(one: MemberId, other: MemberId): void {
-    this.#links.ended([one, other])
+  onConnected(one: MemberId, other: MemberId): void {
+    this.#links.markResolved([one, other])
   }
 
   /** The members whose link to this member is broken. */

@@ -9,12 +9,12 @@ import {
   stayingMembers
 } from '../../core/cluster-map/index.js'
 import type { ClusterMap, MapMember, MapPartition } from '../../../protocols/cluster/index.js'
-import type { Attendance } from '../peers/attendance.js'
+import type { AvailabilityTracker } from '../peers/attendance.js'
 import { absentNames } from '../peers/member-health.js'
-import type { FullDisks } from './full-disks.js'
-import type { MasterReports } from './master-reports.js'
+import type { FullDiskTracker } from './full-disks.js'
+import type { MasterReportStore } from './master-reports.js'
 
-interface RecentCopies {
+interface RecentReplicas {
   readonly current: ReadonlyArray<{ readonly partition: PartitionId; readonly member: MemberId }>
 }
 
@@ -22,27 +22,32 @@ interface RecentCopies {
  * Finds partitions that have lost their quorum, and tells which changes of the cluster are blocked by such partitions
  * or by absent members.
  */
-export class ChangeProblems {
-  readonly #reports: MasterReports
-  readonly #attendance: Attendance
-  readonly #unusable: RecentCopies
-  readonly #fullDisks: FullDisks
+export class MapChangeValidator {
+  readonly #reports: MasterReportStore
+  readonly #availability: AvailabilityTracker
+  readonly #unusable: RecentReplicas
+  readonly #fullDisks: FullDiskTracker
 
   /**
    * @param unusable replicas of partitions that were recently reported as unusable (for example, unreadable) although
    * their members were running
    */
-  constructor(reports: MasterReports, attendance: Attendance, unusable: RecentCopies, fullDisks: FullDisks) {
+  constructor(
+    reports: MasterReportStore,
+    availability: AvailabilityTracker,
+    unusable: RecentReplicas,
+    fullDisks: FullDiskTracker
+  ) {
     this.#fullDisks = fullDisks
     this.#unusable = unusable
     this.#reports = reports
-    this.#attendance = attendance
+    this.#availability = availability
   }
 
   /** Whether too few of a partition's voters are present for a quorum. */
   isWithoutQuorum(partition: MapPartition): boolean {
     const voters = this.#reports.votersOf(partition)
-    return 2 * voters.filter(this.#attendance.isPresent).length <= voters.length
+    return 2 * voters.filter(this.#availability.isPresent).length <= voters.length
   }
 
   /**
@@ -63,11 +68,11 @@ export class ChangeProblems {
 
   /** The names of a partition's voters that cannot be reached. */
   #absentVoters(map: ClusterMap, partition: MapPartition): string {
-    return absentNames(map, this.#reports.votersOf(partition), this.#attendance.isPresent).join(', ')
+    return absentNames(map, this.#reports.votersOf(partition), this.#availability.isPresent).join(', ')
   }
 
   /** A message for operators that names the unreachable voters of a partition that has no quorum. */
-  ofQuorum(map: ClusterMap, partition: MapPartition): string {
+  describeLostQuorum(map: ClusterMap, partition: MapPartition): string {
     return `${this.#absentVoters(map, partition)} cannot be reached, so partition ${map.partitions.findIndex(({ id }) => id === partition.id)} has no quorum`
   }
 
@@ -78,7 +83,7 @@ export class ChangeProblems {
   isBeyondRepair(map: ClusterMap, partition: MapPartition, nowMs: number): boolean {
     if (!this.isWithoutQuorum(partition)) return false
     const voters = this.#reports.votersOf(partition)
-    return 2 * voters.filter((member) => this.#attendance.isAwaited(map, member, nowMs)).length <= voters.length
+    return 2 * voters.filter((member) => this.#availability.isAwaited(map, member, nowMs)).length <= voters.length
   }
 
   /**
@@ -104,7 +109,7 @@ export class ChangeProblems {
       const neededCount = Math.min(map.replicaCount, stayingMembers(map).filter((each) => each.id !== member).length)
       return (
         unusable.length > 0 &&
-        this.#reports.hasCopy(id, member) &&
+        this.#reports.hasReplica(id, member) &&
         others.filter((other) => !unusable.includes(other.id)).length < neededCount
       )
     })
@@ -121,10 +126,10 @@ export class ChangeProblems {
   isNeeded(map: ClusterMap, member: MemberId, nowMs: number): boolean {
     if (isInConfiguredGroup(map, member)) return true
     const others = stayingMembers(map).filter(({ id }) => id !== member)
-    const awaited = others.filter(({ id }) => this.#attendance.isAwaited(map, id, nowMs))
+    const awaited = others.filter(({ id }) => this.#availability.isAwaited(map, id, nowMs))
     // A lost member is one that is both marked as leaving and absent. `others` omits all leaving members, so the lost
     // ones are added back below: losing a member must not lower `neededCount`.
-    const lostCount = map.members.filter(({ id, leaving }) => leaving && !this.#attendance.isPresent(id)).length
+    const lostCount = map.members.filter(({ id, leaving }) => leaving && !this.#availability.isPresent(id)).length
     const neededCount = others.length + lostCount >= map.replicaCount ? map.replicaCount : others.length
     const isIrreplaceable =
       awaited.length < neededCount ||
@@ -132,15 +137,15 @@ export class ChangeProblems {
       map.partitions.some(
         (partition) => partition.replicas.includes(member) && this.isBeyondRepair(map, partition, nowMs)
       )
-    return this.#attendance.isPresent(member) && isIrreplaceable
+    return this.#availability.isPresent(member) && isIrreplaceable
   }
 
   /**
    * Why a present member is not allowed to leave now, or why an absent member cannot be declared lost. Returns
    * undefined if there is no objection. The cluster map's own rules are checked elsewhere (`applyMapCommand`).
    */
-  ofLeave(map: ClusterMap, member: MemberId): string | undefined {
-    const { isPresent } = this.#attendance
+  validateLeave(map: ClusterMap, member: MemberId): string | undefined {
+    const { isPresent } = this.#availability
     const name = memberById(map, member)?.name ?? `member ${member}`
     if (!isPresent(member)) {
       const stuck = map.partitions.find(
@@ -176,7 +181,7 @@ export class ChangeProblems {
    * theirs.
    * @param isRunning false also if the voter's replica waits for a repair, which may need the peer's replica
    */
-  ofRevocation(
+  validateRevocation(
     map: ClusterMap,
     peer: PeerId,
     isRunning: (voter: MemberId, partition: PartitionId) => boolean
@@ -212,7 +217,7 @@ export class ChangeProblems {
    * for every partition. A partition without a quorum would block the plan, and even its cancellation, until absent
    * members return.
    */
-  ofScale(map: ClusterMap): string | undefined {
+  validateScale(map: ClusterMap): string | undefined {
     const stuck = map.partitions.find((partition) => this.isWithoutQuorum(partition))
     return (
       stuck &&

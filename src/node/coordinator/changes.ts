@@ -8,11 +8,11 @@ import type {
   SettingRequest
 } from '../../../protocols/cluster/index.js'
 import type { CallOptions, Requester } from '../../ports/index.js'
-import type { Calls } from '../calls/calls.js'
+import type { RpcDispatcher } from '../calls/calls.js'
 import { coordinatorSchedule, WAITING_MAX } from '../calls/coordinator-question.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 import type { Call } from '../calls/open-calls.js'
-import { OpenCalls } from '../calls/open-calls.js'
+import { PendingCallTable } from '../calls/open-calls.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 
 /**
@@ -30,7 +30,7 @@ const UNDECIDABLE_MS = 3000
  * Changes that clients may request. Members may also request that a node is admitted, and that their own zones change.
  * All other changes are made by the coordinator itself.
  */
-const ASKABLE: ReadonlyArray<MapCommand['kind']> = [
+const REQUESTABLE: ReadonlyArray<MapCommand['kind']> = [
   'leave',
   'stay',
   'scale',
@@ -43,10 +43,10 @@ const ASKABLE: ReadonlyArray<MapCommand['kind']> = [
   'revoke-node'
 ]
 
-export type Refused = Extract<ChangeOutcome, { readonly kind: 'rejected' }>
+export type Rejected = Extract<ChangeOutcome, { readonly kind: 'rejected' }>
 
 /** The outcome of a change that a client requested. */
-export type ChangeAnswer =
+export type ChangeResult =
   | Exclude<ChangeOutcome, { kind: 'not-coordinator' }>
   | {
       readonly kind: 'timeout'
@@ -65,7 +65,7 @@ export interface ChangeReview {
    * Whether the outcome of a change depends on facts that will be known in a moment. The coordinator then does not
    * respond yet, and the node that sent the request retries it.
    */
-  isOpen(map: ClusterMap, command: MapCommand, nowMs: number): boolean
+  isUndecided(map: ClusterMap, command: MapCommand, nowMs: number): boolean
   /**
    * Called if a recovery is requested on a node that is not the coordinator. (In a recovery, Raft groups that have lost
    * their quorum continue from the remaining replicas.) This node may have to begin the recovery itself, because there
@@ -74,17 +74,17 @@ export interface ChangeReview {
    */
   recoverMap(command: MapCommand & { readonly kind: 'recover' }, nowMs: number): string | undefined
   /** Why the coordinator rejects a change that the map would allow, or undefined if there is no objection. */
-  objection(map: ClusterMap, command: MapCommand): string | undefined
+  validate(map: ClusterMap, command: MapCommand): string | undefined
   /**
    * Completes a command with details that only the coordinator knows. Returns the complete command, or why the
    * coordinator rejects it.
    */
-  complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Refused
+  complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Rejected
   /**
    * Called when the coordinator has proposed `requests` as the map's new list of requested settings (number of
    * partitions, placement).
    */
-  recorded(map: ClusterMap, requests: readonly SettingRequest[]): void
+  onRecorded(map: ClusterMap, requests: readonly SettingRequest[]): void
 }
 
 interface Change {
@@ -111,7 +111,7 @@ interface Proposed {
 }
 
 /** A recovery may have begun on this node without a coordinator, so its outcome is always unknown. */
-const timedOut = ({ command, isSent }: Change): ChangeAnswer => ({
+const timedOut = ({ command, isSent }: Change): ChangeResult => ({
   kind: 'timeout',
   unchanged: !isSent && command.kind !== 'recover'
 })
@@ -121,24 +121,27 @@ const timedOut = ({ command, isSent }: Change): ChangeAnswer => ({
  * coordinator, which responds once the change is committed. Changes are idempotent, so a request is retried until there
  * is a response.
  */
-export class Changes {
+export class MapChangeProposer {
   readonly #node: ClusterContext
   readonly #relay: MessageRelay
   readonly #review: ChangeReview
-  readonly #asked: OpenCalls<Call & { readonly answer: (answer: ChangeAnswer) => void }>
+  readonly #pending: PendingCallTable<Call & { readonly callback: (response: ChangeResult) => void }>
   /**
    * The coordinator's pending proposals for the clients of all nodes, at most `WAITING_MAX`. They are checked before
-   * each round of `#asked`.
+   * each round of `#pending`.
    */
   #proposed: Proposed[] = []
   /** The epoch of the map in which `#noteMade` last looked for the proposed changes. */
   #notedEpoch: number | undefined
 
-  constructor(node: ClusterContext, calls: Calls, review: ChangeReview, random: Prng) {
+  constructor(node: ClusterContext, calls: RpcDispatcher, review: ChangeReview, random: Prng) {
     this.#node = node
     this.#relay = calls.relay
     this.#review = review
-    this.#asked = new OpenCalls({ ...coordinatorSchedule(random), beforeRound: (nowMs) => this.#settle(nowMs) })
+    this.#pending = new PendingCallTable({
+      ...coordinatorSchedule(random),
+      beforeRound: (nowMs) => this.#settle(nowMs)
+    })
     calls.addTicks(this)
     calls.on('change-request', { from: 'trusted', cost: 'shared' }, (request, from, nowMs) =>
       this.#request(from, request, nowMs)
@@ -151,33 +154,33 @@ export class Changes {
    * as the coordinator.
    */
   get count(): number {
-    return this.#asked.count + this.#proposed.length
+    return this.#pending.count + this.#proposed.length
   }
 
   get nextDeadlineMs(): number {
-    return this.count > 0 ? this.#asked.nextRoundMs : Infinity
+    return this.count > 0 ? this.#pending.nextRoundMs : Infinity
   }
 
-  /** A client of this node requests a change. @param answer called once */
-  ask(
+  /** A client of this node requests a change. @param callback called once */
+  request(
     command: MapCommand,
     { timeoutMs, requester }: CallOptions,
     nowMs: number,
-    answer: (answer: ChangeAnswer) => void
+    callback: (response: ChangeResult) => void
   ): void {
-    if (this.#asked.count >= WAITING_MAX)
-      return answer({
+    if (this.#pending.count >= WAITING_MAX)
+      return callback({
         kind: 'rejected',
         code: 'outdated',
         reason: `${WAITING_MAX} changes of the cluster are waiting already`
       })
-    const asked: Change = { command, requester, sinceMs: nowMs, isSent: false }
-    this.#asked.open(
+    const change: Change = { command, requester, sinceMs: nowMs, isSent: false }
+    this.#pending.open(
       {
         deadlineMs: nowMs + timeoutMs,
-        attempt: (id, atMs) => this.#attempt(id, asked, atMs),
-        giveUp: () => answer(this.#lapsed(asked) ?? timedOut(asked)),
-        answer
+        attempt: (id, atMs) => this.#attempt(id, change, atMs),
+        abort: () => callback(this.#checkInvalidation(change) ?? timedOut(change)),
+        callback
       },
       nowMs
     )
@@ -198,7 +201,7 @@ export class Changes {
 
   tick(nowMs: number): void {
     if (this.#proposed.length > 0) this.#noteMade()
-    this.#asked.tick(nowMs)
+    this.#pending.tick(nowMs)
   }
 
   /**
@@ -213,27 +216,27 @@ export class Changes {
       proposed.isMade ||= !proposed.isOnlyRecorded && applyMapCommand(map, proposed.command).outcome === 'unchanged'
   }
 
-  #attempt(id: number, asked: Change, nowMs: number): void {
-    const lapsed = this.#lapsed(asked)
-    if (lapsed !== undefined) return this.#asked.close(id)?.answer(lapsed)
+  #attempt(id: number, change: Change, nowMs: number): void {
+    const invalidated = this.#checkInvalidation(change)
+    if (invalidated !== undefined) return this.#pending.close(id)?.callback(invalidated)
     if (
-      nowMs >= asked.sinceMs + UNDECIDABLE_MS &&
-      asked.command.kind !== 'recover' &&
+      nowMs >= change.sinceMs + UNDECIDABLE_MS &&
+      change.command.kind !== 'recover' &&
       this.#node.health.absentMapVoters.length > 0
     )
-      return this.#asked.close(id)?.answer(timedOut(asked))
-    const outcome = this.#consider(undefined, id, asked.command, nowMs)
-    if (outcome?.kind === 'not-coordinator') this.#askVoters(id, asked)
+      return this.#pending.close(id)?.callback(timedOut(change))
+    const outcome = this.#consider(undefined, id, change.command, nowMs)
+    if (outcome?.kind === 'not-coordinator') this.#sendToVoters(id, change)
     else if (outcome !== undefined) this.#reply(undefined, id, outcome)
-    else if (this.#proposed.some((each) => each.peer === undefined && each.id === id)) asked.isSent = true
+    else if (this.#proposed.some((each) => each.peer === undefined && each.id === id)) change.isSent = true
   }
 
   /**
    * The result if the client's credential was invalidated. An administrator may revoke its own token. The new map then
    * arrives before the coordinator's response.
    */
-  #lapsed({ command, requester, isSent }: Change): ChangeAnswer | undefined {
-    const detail = requester?.lapse?.()
+  #checkInvalidation({ command, requester, isSent }: Change): ChangeResult | undefined {
+    const detail = requester?.invalidation?.()
     if (detail === undefined) return undefined
     const { map } = this.#node.cluster
     if (!isSent || map === undefined) return { kind: 'invalidated', detail }
@@ -248,24 +251,24 @@ export class Changes {
     }
   }
 
-  #askVoters(id: number, asked: Change): void {
+  #sendToVoters(id: number, change: Change): void {
     const { cluster } = this.#node
     const revokedEpoch = cluster.map?.revokedEpoch
     const message = {
       kind: 'change-request' as const,
       id,
-      command: asked.command,
+      command: change.command,
       ...(revokedEpoch === undefined ? {} : { revokedEpoch })
     }
     // A recovery is sent to all members, because the map's Raft group may have no voter left.
     const isSent =
-      asked.command.kind === 'recover'
+      change.command.kind === 'recover'
         ? this.#relay.send(
             (cluster.map?.members ?? []).flatMap(({ peer }) => peer ?? []),
             message
           )
         : this.#relay.sendToVoters(message)
-    if (isSent) asked.isSent = true
+    if (isSent) change.isSent = true
   }
 
   /**
@@ -275,27 +278,27 @@ export class Changes {
   #consider(peer: PeerId | undefined, id: number, command: MapCommand, nowMs: number): ChangeOutcome | undefined {
     const map = this.#node.replicas.coordinatorMap
     if (map === undefined) {
-      const problem = command.kind === 'recover' ? this.#review.recoverMap(command, nowMs) : undefined
-      return peer === undefined && problem !== undefined
-        ? { kind: 'rejected', code: 'placement_impossible', reason: problem }
+      const error = command.kind === 'recover' ? this.#review.recoverMap(command, nowMs) : undefined
+      return peer === undefined && error !== undefined
+        ? { kind: 'rejected', code: 'placement_impossible', reason: error }
         : { kind: 'not-coordinator' }
     }
     if (this.#proposed.some((each) => each.peer === peer && each.id === id)) return undefined
     const isAdmissionByMember =
       command.kind === 'admit' && (peer === undefined || memberByPeer(map, peer) !== undefined)
     const isOwnZone = command.kind === 'zone' && command.peer === (peer ?? this.#node.options.peer)
-    if (!isAdmissionByMember && !isOwnZone && !ASKABLE.includes(command.kind))
+    if (!isAdmissionByMember && !isOwnZone && !REQUESTABLE.includes(command.kind))
       return { kind: 'rejected', code: 'outdated', reason: `clients may not request "${command.kind}"` }
     // A new coordinator may not have applied the last changes of its predecessor yet. Its outdated map could then show
     // that the requested change is already made, or is impossible.
     if (command.kind === 'recover' ? this.#node.replicas.isMapChanging : this.#node.replicas.isMapOutdated)
       return undefined
-    if (this.#review.isOpen(map, command, nowMs)) return undefined
+    if (this.#review.isUndecided(map, command, nowMs)) return undefined
     const complete = this.#review.complete(map, command, nowMs)
     if (complete.kind === 'rejected') return complete
     const { outcome } = applyMapCommand(map, complete)
-    if (typeof outcome === 'object') return { kind: 'rejected', code: outcome.refused, reason: outcome.reason }
-    const objection = outcome === 'changed' ? this.#review.objection(map, complete) : undefined
+    if (typeof outcome === 'object') return { kind: 'rejected', code: outcome.rejected, reason: outcome.reason }
+    const objection = outcome === 'changed' ? this.#review.validate(map, complete) : undefined
     if (objection !== undefined) return { kind: 'rejected', code: 'placement_impossible', reason: objection }
     // A `scale` command is recorded in the map even if the cluster already has that number of partitions. An operator
     // may earlier have requested another number by editing a node's configuration file. If that edit has not taken
@@ -313,7 +316,7 @@ export class Changes {
     if (requests !== undefined && this.#node.replicas.isMapChanging) return undefined
     if (this.#proposed.length >= WAITING_MAX || !this.#node.replicas.proposeMap(complete, requests))
       return { kind: 'not-coordinator' }
-    if (requests !== undefined) this.#review.recorded(map, requests)
+    if (requests !== undefined) this.#review.onRecorded(map, requests)
     this.#proposed.push({
       peer,
       id,
@@ -322,7 +325,7 @@ export class Changes {
       forgetAtMs: nowMs + FORGET_MS,
       isMade: false
     })
-    this.#asked.hurry(nowMs)
+    this.#pending.expedite(nowMs)
     return undefined
   }
 
@@ -341,7 +344,7 @@ export class Changes {
         proposed.peer,
         proposed.id,
         typeof outcome === 'object'
-          ? { kind: 'rejected', code: outcome.refused, reason: outcome.reason }
+          ? { kind: 'rejected', code: outcome.rejected, reason: outcome.reason }
           : { kind: 'done' }
       )
       return false
@@ -350,6 +353,6 @@ export class Changes {
 
   #reply(peer: PeerId | undefined, id: number, outcome: ChangeOutcome): void {
     if (peer !== undefined) this.#relay.send([peer], { kind: 'change-reply', id, outcome })
-    else if (outcome.kind !== 'not-coordinator') this.#asked.close(id)?.answer(outcome)
+    else if (outcome.kind !== 'not-coordinator') this.#pending.close(id)?.callback(outcome)
   }
 }

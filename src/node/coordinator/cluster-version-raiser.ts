@@ -1,9 +1,9 @@
 import type { Generation, MemberId, PeerId } from '../../base/index.js'
 import { clusterVersionOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap, ClusterMessage } from '../../../protocols/cluster/index.js'
-import type { Calls } from '../calls/calls.js'
+import type { RpcDispatcher } from '../calls/calls.js'
 import { FROM_MEMBERS } from '../calls/calls.js'
-import type { ClusterVersions } from '../cluster/cluster-versions.js'
+import type { ClusterVersionTracker } from '../cluster/cluster-versions.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 
@@ -13,7 +13,7 @@ const CHECK_EVERY_MS = 500
  * The most members that are queried at one time. In a large cluster each request may open a connection, and one silent
  * member blocks all anyway.
  */
-const ASKED_MAX = 16
+const QUERIED_MAX = 16
 
 type ClusterVersionReply = Extract<ClusterMessage, { readonly kind: 'cluster-version-reply' }>
 
@@ -26,15 +26,15 @@ type ClusterVersionReply = Extract<ClusterMessage, { readonly kind: 'cluster-ver
 export class ClusterVersionRaiser {
   readonly #node: ClusterContext
   readonly #relay: MessageRelay
-  readonly #clusterVersions: ClusterVersions
+  readonly #clusterVersions: ClusterVersionTracker
   /**
    * The last response of each member. A promise holds permanently, but what a member knows holds only for the process
    * that said it.
    */
-  readonly #answers = new Map<PeerId, ClusterVersionReply & { readonly generation: Generation | undefined }>()
+  readonly #responses = new Map<PeerId, ClusterVersionReply & { readonly generation: Generation | undefined }>()
   #checkAtMs = Infinity
 
-  constructor(node: ClusterContext, calls: Calls) {
+  constructor(node: ClusterContext, calls: RpcDispatcher) {
     this.#node = node
     this.#relay = calls.relay
     this.#clusterVersions = node.cluster.clusterVersions
@@ -49,28 +49,28 @@ export class ClusterVersionRaiser {
   /** Responds to a member's request, after the promise that it demands is durable. */
   #request(from: PeerId, promise: number): void {
     const { commit } = this.#node
-    const answer = (): void => {
+    const respond = (): void => {
       this.#relay.send([from], {
         kind: 'cluster-version-reply',
         known: this.#clusterVersions.known,
         promised: this.#clusterVersions.promised
       })
     }
-    if (this.#clusterVersions.promise(promise)) commit.afterUrgentFlush(answer)
-    else answer()
+    if (this.#clusterVersions.promise(promise)) commit.afterUrgentFlush(respond)
+    else respond()
   }
 
   #reply(from: PeerId, reply: ClusterVersionReply): void {
     const member = this.#node.cluster.memberOf(from)
     if (member !== undefined && this.#checkAtMs !== Infinity)
-      this.#answers.set(from, { ...reply, generation: this.#node.health.generationOf(member) })
+      this.#responses.set(from, { ...reply, generation: this.#node.health.generationOf(member) })
   }
 
   tick(nowMs: number): void {
     const { cluster, replicas } = this.#node
     const map = cluster.clusterVersion < this.#clusterVersions.known ? replicas.coordinatorMap : undefined
     if (map === undefined) {
-      if (this.#checkAtMs !== Infinity) this.#answers.clear()
+      if (this.#checkAtMs !== Infinity) this.#responses.clear()
       this.#checkAtMs = Infinity
     } else if (this.#checkAtMs === Infinity || nowMs >= this.#checkAtMs) {
       this.#checkAtMs = nowMs + CHECK_EVERY_MS
@@ -80,15 +80,15 @@ export class ClusterVersionRaiser {
 
   #check(map: ClusterMap, clusterVersion: number): void {
     const { cluster, replicas, health } = this.#node
-    for (const peer of this.#answers.keys()) if (cluster.memberOf(peer) === undefined) this.#answers.delete(peer)
+    for (const peer of this.#responses.keys()) if (cluster.memberOf(peer) === undefined) this.#responses.delete(peer)
     const lacking = map.members.flatMap(({ id, peer }) =>
-      peer === undefined || id === cluster.selfMember || (this.#answers.get(peer)?.promised ?? 0) >= clusterVersion
+      peer === undefined || id === cluster.selfMember || (this.#responses.get(peer)?.promised ?? 0) >= clusterVersion
         ? []
         : { id, peer }
     )
-    const ask = (members: typeof lacking, promise: number): void => {
+    const request = (members: typeof lacking, promise: number): void => {
       this.#relay.send(
-        members.slice(0, ASKED_MAX).map(({ peer }) => peer),
+        members.slice(0, QUERIED_MAX).map(({ peer }) => peer),
         { kind: 'cluster-version-request', promise }
       )
     }
@@ -96,11 +96,11 @@ export class ClusterVersionRaiser {
     const doubtful = lacking.filter(({ id, peer }) => (this.#knownBy(id, peer) ?? 0) < clusterVersion)
     if (doubtful.length > 0) {
       if (doubtful.every(({ id }) => health.isRunning(id) && this.#clusterVersions.knownBy(id) === undefined))
-        ask(doubtful, 0)
+        request(doubtful, 0)
       return
     }
     this.#clusterVersions.promise(clusterVersion)
-    if (lacking.length > 0) ask(lacking, clusterVersion)
+    if (lacking.length > 0) request(lacking, clusterVersion)
     else if (this.#clusterVersions.promised >= clusterVersion && !replicas.isMapChanging)
       replicas.proposeMap({ kind: 'raise', clusterVersion, epoch: map.epoch })
   }
@@ -111,8 +111,8 @@ export class ClusterVersionRaiser {
    */
   #knownBy(member: MemberId, peer: PeerId): number | undefined {
     const { health } = this.#node
-    const answer = this.#answers.get(peer)
-    const isCurrent = health.isRunning(member) && answer?.generation === health.generationOf(member)
-    return this.#clusterVersions.knownBy(member) ?? (isCurrent ? answer?.known : undefined)
+    const response = this.#responses.get(peer)
+    const isCurrent = health.isRunning(member) && response?.generation === health.generationOf(member)
+    return this.#clusterVersions.knownBy(member) ?? (isCurrent ? response?.known : undefined)
   }
 }

@@ -1,13 +1,13 @@
-import { assert, memoized, partitionCountProblem, SYSTEM_PARTITION } from '../../base/index.js'
+import { assert, memoize, validatePartitionCount, SYSTEM_PARTITION } from '../../base/index.js'
 import type { Generation, KvErrorDetail } from '../../base/index.js'
 import { memberById } from '../../core/cluster-map/index.js'
 import type { MapCommand, MapMember } from '../../../protocols/cluster/index.js'
 import type { CallOptions, ChangeCallback, ChangeMemberOptions, PlanCallback } from '../../ports/index.js'
-import type { Answered } from '../calls/calls.js'
-import type { CoordinatorQuestion } from '../calls/coordinator-question.js'
-import type { Joining } from '../cluster/admission.js'
+import type { RpcReply } from '../calls/calls.js'
+import type { CoordinatorRpc } from '../calls/coordinator-question.js'
+import type { JoinRequest } from '../cluster/admission.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { ChangeAnswer, Changes } from './changes.js'
+import type { ChangeResult, MapChangeProposer } from './changes.js'
 import { planReport } from './plan-report.js'
 
 /**
@@ -35,22 +35,22 @@ const NOT_BY_TOKEN: KvErrorDetail = {
  */
 export class CoordinatorClient {
   readonly #node: ClusterContext
-  readonly #changes: Changes
-  readonly #questions: CoordinatorQuestion<'plan'>
+  readonly #changes: MapChangeProposer
+  readonly #rpc: CoordinatorRpc<'plan'>
   readonly #generation: Generation
   #exitRequestCount = 0
   /** The coordinator gives all its clients of one turn the same response, so they share the report. */
-  readonly #reportOf = memoized(({ plan }: Answered<'plan'>) => {
+  readonly #reportOf = memoize(({ plan }: RpcReply<'plan'>) => {
     const { map } = this.#node.cluster
     assert(map !== undefined, 'only a node with a map requests the plan')
     return planReport(plan, map)
   })
 
   /** @param generation the number of times that this node has been started */
-  constructor(node: ClusterContext, changes: Changes, questions: CoordinatorQuestion<'plan'>) {
+  constructor(node: ClusterContext, changes: MapChangeProposer, rpc: CoordinatorRpc<'plan'>) {
     this.#node = node
     this.#changes = changes
-    this.#questions = questions
+    this.#rpc = rpc
     this.#generation = node.boot.generation
   }
 
@@ -60,11 +60,11 @@ export class CoordinatorClient {
     change: 'leave' | 'stay',
     options: ChangeMemberOptions,
     nowMs: number,
-    answer: ChangeCallback
+    callback: ChangeCallback
   ): void {
     const { map, selfMember: self } = this.#node.cluster
     if (map === undefined) {
-      answer(NO_CLUSTER)
+      callback(NO_CLUSTER)
       return
     }
     const member =
@@ -74,7 +74,7 @@ export class CoordinatorClient {
           ? undefined
           : memberById(map, self)
     if (member === undefined) {
-      answer(
+      callback(
         name === undefined
           ? { code: 'not_ready', reason: 'it is no member of the cluster' }
           : { code: 'member_unknown', name }
@@ -86,9 +86,9 @@ export class CoordinatorClient {
       ? { kind: change, member: member.id, generation: this.#generation }
       : { kind: change, member: member.id }
     if (isExit) this.#exitRequestCount++
-    this.#changes.ask(command, options, nowMs, (given) => {
+    this.#changes.request(command, options, nowMs, (given) => {
       if (isExit) this.#exitRequestCount--
-      answer(this.#failureOf(given, member))
+      callback(this.#failureOf(given, member))
     })
   }
 
@@ -101,19 +101,19 @@ export class CoordinatorClient {
    * Declares members permanently lost. Raft groups that have no quorum without them continue from the remaining
    * replicas (`NodeApi.recover`).
    */
-  recover(names: readonly string[], options: CallOptions, nowMs: number, answer: ChangeCallback): void {
+  recover(names: readonly string[], options: CallOptions, nowMs: number, callback: ChangeCallback): void {
     const { map } = this.#node.cluster
     const lost = map === undefined ? [] : names.map((name) => map.members.find((each) => each.name === name)?.id)
     const unknown = names.find((_name, index) => lost[index] === undefined)
-    if (map === undefined) answer(NO_CLUSTER)
-    else if (unknown !== undefined) answer({ code: 'member_unknown', name: unknown })
+    if (map === undefined) callback(NO_CLUSTER)
+    else if (unknown !== undefined) callback({ code: 'member_unknown', name: unknown })
     else if (
       options.requester?.hasToken === true &&
       2 * map.systemVoters.filter((id) => lost.includes(id)).length >= map.systemVoters.length
     )
-      answer(NOT_BY_TOKEN)
+      callback(NOT_BY_TOKEN)
     else {
-      this.#changes.ask(
+      this.#changes.request(
         { kind: 'recover', lost: [...new Set(lost.flatMap((member) => member ?? []))], groups: [] },
         options,
         nowMs,
@@ -121,7 +121,7 @@ export class CoordinatorClient {
           // A recovery may take a minute. A node that was away may have an old cluster map, and at first accepts newer
           // maps only from the peers listed in that old map. It accepts them from any peer only after its own map has
           // had no quorum for a minute.
-          answer(
+          callback(
             given.kind === 'timeout' && !this.#isWithoutMembers
               ? { code: 'change_unknown', reason: RECOVERY_OPEN }
               : this.#failureOf(given)
@@ -132,49 +132,49 @@ export class CoordinatorClient {
   }
 
   /** Requests another number of partitions. */
-  scale(partitionCount: number, options: CallOptions, nowMs: number, answer: ChangeCallback): void {
-    const problem = partitionCountProblem(partitionCount)
-    if (problem !== undefined) answer({ code: 'bad_request', field: 'partitions', reason: problem })
+  scale(partitionCount: number, options: CallOptions, nowMs: number, callback: ChangeCallback): void {
+    const error = validatePartitionCount(partitionCount)
+    if (error !== undefined) callback({ code: 'bad_request', field: 'partitions', reason: error })
     else
       this.change(
         { kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 },
         options,
         nowMs,
-        answer
+        callback
       )
   }
 
   /** Requests that the running plan is cancelled. */
-  cancelPlan(options: CallOptions, nowMs: number, answer: ChangeCallback): void {
+  cancelPlan(options: CallOptions, nowMs: number, callback: ChangeCallback): void {
     this.change(
       { kind: 'cancel', epoch: undefined, reason: 'an operator cancelled it', byOperator: true },
       options,
       nowMs,
-      answer
+      callback
     )
   }
 
   /** Forwards a peer's request for admission to the coordinator, which the peer may be unable to reach. */
-  passAdmission(joining: Joining, nowMs: number): void {
+  forwardAdmission(joining: JoinRequest, nowMs: number): void {
     const { cluster, outbox } = this.#node
     if (this.#changes.count >= ADMISSIONS_MAX) return
-    this.#changes.ask({ kind: 'admit', ...joining }, { timeoutMs: ADMIT_MS }, nowMs, (answer) => {
-      if (answer.kind === 'rejected')
+    this.#changes.request({ kind: 'admit', ...joining }, { timeoutMs: ADMIT_MS }, nowMs, (response) => {
+      if (response.kind === 'rejected')
         outbox.cluster(joining.peer, {
           kind: 'refuse',
-          code: answer.code,
-          reason: answer.reason,
+          code: response.code,
+          reason: response.reason,
           clusterId: cluster.map?.clusterId
         })
     })
   }
 
   /** Requests any change that clients may request. */
-  change(command: MapCommand, options: CallOptions, nowMs: number, answer: ChangeCallback): void {
-    if (this.#node.cluster.map === undefined) answer(NO_CLUSTER)
+  change(command: MapCommand, options: CallOptions, nowMs: number, callback: ChangeCallback): void {
+    if (this.#node.cluster.map === undefined) callback(NO_CLUSTER)
     else
-      this.#changes.ask(command, options, nowMs, (given) => {
-        answer(this.#failureOf(given))
+      this.#changes.request(command, options, nowMs, (given) => {
+        callback(this.#failureOf(given))
       })
   }
 
@@ -182,16 +182,16 @@ export class CoordinatorClient {
    * Requests the progress of the plan or, with a number of partitions, for a preview of a plan that leads to that
    * number.
    */
-  plan(partitionCount: number | undefined, options: CallOptions, nowMs: number, answer: PlanCallback): void {
-    const problem = partitionCount === undefined ? undefined : partitionCountProblem(partitionCount)
-    if (problem !== undefined)
-      answer({ kind: 'failed', detail: { code: 'bad_request', field: 'partitions', reason: problem } })
-    else if (this.#node.cluster.map === undefined) answer({ kind: 'failed', detail: NO_CLUSTER })
+  plan(partitionCount: number | undefined, options: CallOptions, nowMs: number, callback: PlanCallback): void {
+    const error = partitionCount === undefined ? undefined : validatePartitionCount(partitionCount)
+    if (error !== undefined)
+      callback({ kind: 'failed', detail: { code: 'bad_request', field: 'partitions', reason: error } })
+    else if (this.#node.cluster.map === undefined) callback({ kind: 'failed', detail: NO_CLUSTER })
     else {
-      this.#questions.ask({ partitionCount }, options.timeoutMs, nowMs, (found) => {
+      this.#rpc.request({ partitionCount }, options.timeoutMs, nowMs, (found) => {
         if (found === undefined)
-          answer({ kind: 'failed', detail: { code: 'not_ready', reason: this.#noAnswerReason(undefined) } })
-        else answer({ kind: 'plan', plan: this.#reportOf(found) })
+          callback({ kind: 'failed', detail: { code: 'not_ready', reason: this.#noResponseReason(undefined) } })
+        else callback({ kind: 'plan', plan: this.#reportOf(found) })
       })
     }
   }
@@ -200,18 +200,21 @@ export class CoordinatorClient {
    * The error for the client, or undefined if the change was made.
    * @param member the member that the change is about
    */
-  #failureOf(answer: ChangeAnswer, member?: MapMember): KvErrorDetail | undefined {
-    switch (answer.kind) {
+  #failureOf(response: ChangeResult, member?: MapMember): KvErrorDetail | undefined {
+    switch (response.kind) {
       case 'done':
         return undefined
       case 'invalidated':
-        return answer.detail
+        return response.detail
       case 'timeout':
-        return { code: answer.unchanged ? 'change_rejected' : 'change_unknown', reason: this.#noAnswerReason(member) }
+        return {
+          code: response.unchanged ? 'change_rejected' : 'change_unknown',
+          reason: this.#noResponseReason(member)
+        }
       case 'rejected':
-        return answer.code === 'unknown_member'
+        return response.code === 'unknown_member'
           ? { code: 'member_unknown', name: member?.name ?? '' }
-          : { code: 'change_rejected', reason: answer.reason }
+          : { code: 'change_rejected', reason: response.reason }
     }
   }
 
@@ -228,7 +231,7 @@ export class CoordinatorClient {
   }
 
   /** Why the coordinator has not responded, as text for operators. */
-  #noAnswerReason(member: MapMember | undefined): string {
+  #noResponseReason(member: MapMember | undefined): string {
     const { health } = this.#node
     const absent = health.absentMapVoters
     if (absent.length > 0) {

@@ -1,19 +1,19 @@
 import type { MemberId } from '../../base/index.js'
 import { isRevoked } from '../../core/cluster-map/index.js'
 import type { ClusterMap, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
-import type { Answered } from '../calls/calls.js'
-import { admissionOf } from '../cluster/admission.js'
-import type { Admission, Joining, Presence } from '../cluster/admission.js'
+import type { RpcReply } from '../calls/calls.js'
+import { decideAdmission } from '../cluster/admission.js'
+import type { Admission, JoinRequest, Presence } from '../cluster/admission.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { ChangeReview, Refused } from './changes.js'
+import type { ChangeReview, Rejected } from './changes.js'
 import type { Coordinator } from './coordinator.js'
-import type { PlacementReports } from './placement-reports.js'
-import type { Recovery } from './recovery.js'
+import type { PlacementReporter } from './placement-reports.js'
+import type { QuorumRecovery } from './recovery.js'
 import { logReplaced } from './settings-service.js'
 import { failureTolerance, zoneTolerance } from './tolerance.js'
 import type { ToleranceView } from './tolerance.js'
 
-type PlanAnswer = Answered<'plan'> | undefined
+type PlanResponse = RpcReply<'plan'> | undefined
 
 /**
  * Handles the requests of clients and other nodes to the coordinator: whether a change to the cluster map is allowed,
@@ -23,17 +23,17 @@ type PlanAnswer = Answered<'plan'> | undefined
 export class CoordinatorService implements ChangeReview {
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
-  readonly #recovery: Recovery
-  readonly #reports: PlacementReports
+  readonly #recovery: QuorumRecovery
+  readonly #reports: PlacementReporter
   readonly #replaceAfterMs: number
-  #answered = {
+  #cachedResponses = {
     atMs: -Infinity,
     map: undefined as ClusterMap | undefined,
-    byCount: new Map<number | undefined, PlanAnswer>()
+    byCount: new Map<number | undefined, PlanResponse>()
   }
 
   /** @param replaceAfterMs how long the coordinator waits for an absent member, in ms */
-  constructor(node: ClusterContext, coordinator: Coordinator, recovery: Recovery, reports: PlacementReports) {
+  constructor(node: ClusterContext, coordinator: Coordinator, recovery: QuorumRecovery, reports: PlacementReporter) {
     this.#node = node
     this.#coordinator = coordinator
     this.#recovery = recovery
@@ -42,9 +42,9 @@ export class CoordinatorService implements ChangeReview {
   }
 
   /** Whether the decision about a change has to wait for facts that will be known in a moment. */
-  isOpen(map: ClusterMap, command: MapCommand, nowMs: number): boolean {
+  isUndecided(map: ClusterMap, command: MapCommand, nowMs: number): boolean {
     const { health } = this.#node
-    if (command.kind === 'recover') return this.#recovery.isOpen(map, command, nowMs)
+    if (command.kind === 'recover') return this.#recovery.isUndecided(map, command, nowMs)
     if (command.kind !== 'leave') return false
     if (!health.isPresent(command.member))
       return command.generation === undefined && this.#isLossUncertain(map, command.member, nowMs)
@@ -62,27 +62,27 @@ export class CoordinatorService implements ChangeReview {
     const { health } = this.#node
     const hasReturned =
       health.isConnected(member) === true && !health.isHanging(member) && !health.isSilent(member, nowMs)
-    return hasReturned || this.#coordinator.problems.hasDoubtfulQuorum(map, member, (voter) => health.isRunning(voter))
+    return hasReturned || this.#coordinator.validator.hasDoubtfulQuorum(map, member, (voter) => health.isRunning(voter))
   }
 
   recoverMap(command: MapCommand & { readonly kind: 'recover' }, nowMs: number): string | undefined {
     return this.#recovery.recoverMap(command, nowMs)
   }
 
-  objection(map: ClusterMap, command: MapCommand): string | undefined {
-    if (command.kind === 'scale') return this.#coordinator.problems.ofScale(map)
-    if (command.kind === 'recover') return this.#recovery.problem(map, command)
+  validate(map: ClusterMap, command: MapCommand): string | undefined {
+    if (command.kind === 'scale') return this.#coordinator.validator.validateScale(map)
+    if (command.kind === 'recover') return this.#recovery.validate(map, command)
     return command.kind === 'leave' || command.kind === 'lose'
-      ? this.#coordinator.problems.ofLeave(map, command.member)
+      ? this.#coordinator.validator.validateLeave(map, command.member)
       : undefined
   }
 
   /** Completes a command with details that only the coordinator knows, or rejects the command. */
-  complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Refused {
+  complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Rejected {
     const { health } = this.#node
     switch (command.kind) {
       case 'admit': {
-        const admission = this.admissionOf(map, command, nowMs)
+        const admission = this.decideAdmission(map, command, nowMs)
         return admission.kind === 'reject'
           ? { ...admission, kind: 'rejected' }
           : admission.kind === 'propose'
@@ -104,17 +104,17 @@ export class CoordinatorService implements ChangeReview {
           : command
       }
       case 'revoke-node': {
-        const problem = isRevoked(map, command.peer)
+        const error = isRevoked(map, command.peer)
           ? undefined
-          : this.#coordinator.problems.ofRevocation(
+          : this.#coordinator.validator.validateRevocation(
               map,
               command.peer,
               (voter, partition) =>
                 health.isRunning(voter) && !health.isHanging(voter) && !health.faults.awaitsRepair(partition, voter)
             )
-        return problem === undefined || command.force
-          ? { ...command, force: problem !== undefined }
-          : { kind: 'rejected', code: 'placement_impossible', reason: problem }
+        return error === undefined || command.force
+          ? { ...command, force: error !== undefined }
+          : { kind: 'rejected', code: 'placement_impossible', reason: error }
       }
       case 'leave':
         if (health.isPresent(command.member)) return command
@@ -132,13 +132,13 @@ export class CoordinatorService implements ChangeReview {
     }
   }
 
-  recorded(map: ClusterMap, requests: readonly SettingRequest[]): void {
+  onRecorded(map: ClusterMap, requests: readonly SettingRequest[]): void {
     logReplaced(this.#node.log, map, requests)
   }
 
   /** Decides on a peer's request for admission. */
-  admissionOf(map: ClusterMap, joining: Joining, nowMs: number): Admission {
-    return admissionOf(map, joining, (member) => this.#presenceOf(map, member, nowMs), this.#replaceAfterMs)
+  decideAdmission(map: ClusterMap, joining: JoinRequest, nowMs: number): Admission {
+    return decideAdmission(map, joining, (member) => this.#presenceOf(map, member, nowMs), this.#replaceAfterMs)
   }
 
   /**
@@ -150,7 +150,7 @@ export class CoordinatorService implements ChangeReview {
     if (health.isRunning(member)) return { kind: 'running' }
     if (this.#coordinator.isAwaited(map, member, nowMs) || this.#isLossUncertain(map, member, nowMs))
       return { kind: 'awaited' }
-    return { kind: 'gone', needed: this.#coordinator.problems.ofLeave(map, member) }
+    return { kind: 'gone', needed: this.#coordinator.validator.validateLeave(map, member) }
   }
 
   /**
@@ -158,16 +158,16 @@ export class CoordinatorService implements ChangeReview {
    * @param partitionCount requests a preview of a plan for that many partitions. If undefined, the request is about the
    * current or last plan.
    */
-  planAnswer(partitionCount: number | undefined, nowMs: number): PlanAnswer {
+  getPlanResponse(partitionCount: number | undefined, nowMs: number): PlanResponse {
     const map = this.#node.replicas.coordinatorMap
-    if (nowMs !== this.#answered.atMs || map !== this.#answered.map)
-      this.#answered = { atMs: nowMs, map, byCount: new Map() }
-    const { byCount } = this.#answered
-    if (!byCount.has(partitionCount)) byCount.set(partitionCount, this.#newPlanAnswer(partitionCount, nowMs))
+    if (nowMs !== this.#cachedResponses.atMs || map !== this.#cachedResponses.map)
+      this.#cachedResponses = { atMs: nowMs, map, byCount: new Map() }
+    const { byCount } = this.#cachedResponses
+    if (!byCount.has(partitionCount)) byCount.set(partitionCount, this.#buildPlanResponse(partitionCount, nowMs))
     return byCount.get(partitionCount)
   }
 
-  #newPlanAnswer(partitionCount: number | undefined, nowMs: number): PlanAnswer {
+  #buildPlanResponse(partitionCount: number | undefined, nowMs: number): PlanResponse {
     const { replicas } = this.#node
     const map = replicas.coordinatorMap
     const plan = this.#coordinator.plan(partitionCount, nowMs)

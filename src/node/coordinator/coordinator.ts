@@ -15,20 +15,20 @@ import {
 import { chooseVoters } from '../../core/placement/index.js'
 import { MAP_MEMBER_COUNT_MAX, PLACED_BY_FILE, SYSTEM_VOTER_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, GroupPlacement, MapCommand, PlanView } from '../../../protocols/cluster/index.js'
-import { Attendance } from '../peers/attendance.js'
+import { AvailabilityTracker } from '../peers/attendance.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import { BrokenLinks } from './broken-links.js'
-import { ChangeProblems } from './change-problems.js'
-import { CopyPlacer } from './copy-placer.js'
-import type { UnusableCopy } from './copy-placer.js'
-import { FullDisks } from './full-disks.js'
-import { groupsOf, missingCopies } from './missing-copies.js'
+import { BrokenLinkTracker } from './broken-links.js'
+import { MapChangeValidator } from './change-problems.js'
+import { ReplicaPlacer } from './copy-placer.js'
+import type { UnusableReplica } from './copy-placer.js'
+import { FullDiskTracker } from './full-disks.js'
+import { groupsOf, countUnderReplicated } from './missing-copies.js'
 import type { Group } from './missing-copies.js'
-import { MasterReports } from './master-reports.js'
+import { MasterReportStore } from './master-reports.js'
 import type { ReportedPlacement } from './master-reports.js'
 import { ReplacementPolicy } from './replacements.js'
-import { Scaling } from './scaling.js'
-import { Setbacks } from './setbacks.js'
+import { ScalePlanExecutor } from './scaling.js'
+import { FailureBackoffTracker } from './setbacks.js'
 
 /** Milliseconds between two checks of the placement. */
 const CHECK_EVERY_MS = 500
@@ -70,7 +70,7 @@ const REPORT_WAIT_MS = 5000
  * partition's master proposes changes.
  *
  * Vocabulary of this folder:
- * - A member is *awaited* if it is present or expected back (`Attendance`).
+ * - A member is *awaited* if it is present or expected back (`AvailabilityTracker`).
  * - A *bucket* is one of 1,024 parts of the key space.
  * - A partition is *settled* if, according to its master's report, the partition has its desired replicas and buckets.
  * - A partition's *weight* is the cost of copying it, or 0 if it is too small for clients to notice a move.
@@ -78,14 +78,14 @@ const REPORT_WAIT_MS = 5000
  */
 export class Coordinator {
   /** Tells which changes of the cluster are impossible now. */
-  readonly problems: ChangeProblems
+  readonly validator: MapChangeValidator
   readonly replacements: ReplacementPolicy
   readonly #node: ClusterContext
   readonly #replaceAfterMs: number
-  readonly #reports: MasterReports
-  readonly #placer: CopyPlacer
-  readonly #scaling: Scaling
-  readonly #attendance: Attendance
+  readonly #reports: MasterReportStore
+  readonly #placer: ReplicaPlacer
+  readonly #scaling: ScalePlanExecutor
+  readonly #availability: AvailabilityTracker
   /**
    * Leaving members that no desired placement contains any more, and the epoch (version) of the map in which this was
    * first seen. Empty while another node coordinates, because that node may place replicas on them again.
@@ -102,10 +102,10 @@ export class Coordinator {
   #nowMs = -Infinity
   #checkAtMs = 0
   #checkedMs = 0
-  readonly #fullDisks: FullDisks
-  readonly #links: BrokenLinks
-  readonly #unusable: Setbacks<UnusableCopy>
-  /** The last result of `missingCopies`, when it was computed, and for which map. */
+  readonly #fullDisks: FullDiskTracker
+  readonly #links: BrokenLinkTracker
+  readonly #unusable: FailureBackoffTracker<UnusableReplica>
+  /** The last result of `countUnderReplicated`, when it was computed, and for which map. */
   #missing: { readonly map: ClusterMap; readonly atMs: number; readonly count: number } | undefined
   /**
    * When this node began to see each member as present. Masters may not have heard yet from a member that has just
@@ -116,28 +116,28 @@ export class Coordinator {
   constructor(node: ClusterContext) {
     const { replaceAfterMs, planStallMsMax, smallPartitionBytes } = node.options.tuning
     this.#node = node
-    this.#reports = new MasterReports(smallPartitionBytes)
+    this.#reports = new MasterReportStore(smallPartitionBytes)
     this.#replaceAfterMs = replaceAfterMs
-    this.#links = new BrokenLinks(replaceAfterMs)
-    this.#unusable = new Setbacks(
+    this.#links = new BrokenLinkTracker(replaceAfterMs)
+    this.#unusable = new FailureBackoffTracker(
       (one, other) => one.partition === other.partition && one.member === other.member,
       replaceAfterMs
     )
-    this.#attendance = new Attendance(node.health, replaceAfterMs)
-    this.#fullDisks = new FullDisks(replaceAfterMs)
-    this.problems = new ChangeProblems(this.#reports, this.#attendance, this.#unusable, this.#fullDisks)
-    this.replacements = new ReplacementPolicy(node.health, this.#attendance, this.#reports, replaceAfterMs)
-    this.#placer = new CopyPlacer({
+    this.#availability = new AvailabilityTracker(node.health, replaceAfterMs)
+    this.#fullDisks = new FullDiskTracker(replaceAfterMs)
+    this.validator = new MapChangeValidator(this.#reports, this.#availability, this.#unusable, this.#fullDisks)
+    this.replacements = new ReplacementPolicy(node.health, this.#availability, this.#reports, replaceAfterMs)
+    this.#placer = new ReplicaPlacer({
       reports: this.#reports,
-      attendance: this.#attendance,
-      problems: this.problems,
+      availability: this.#availability,
+      validator: this.validator,
       links: this.#links,
       unusable: this.#unusable,
       fullDisks: this.#fullDisks,
-      isUseless: (placement, member) => this.#isUseless(placement, member)
+      isUnusable: (placement, member) => this.#isUnusable(placement, member)
     })
-    this.#scaling = new Scaling(
-      { placement: this.#placer, reports: this.#reports, attendance: this.#attendance, problems: this.problems },
+    this.#scaling = new ScalePlanExecutor(
+      { placement: this.#placer, reports: this.#reports, availability: this.#availability, validator: this.validator },
       planStallMsMax
     )
   }
@@ -172,8 +172,8 @@ export class Coordinator {
    * Another member has connected to this node. If the link between the two was reported as broken, it now counts as
    * working again.
    */
-  memberConnected(member: MemberId, self: MemberId): void {
-    this.#links.connected(self, member)
+  onMemberConnected(member: MemberId, self: MemberId): void {
+    this.#links.onConnected(self, member)
   }
 
   /** Drops the reports of partitions that were merged into others. */
@@ -210,8 +210,8 @@ export class Coordinator {
       this.#trackAbsences(nowMs)
       return
     }
-    if (this.#node.health.isOwnDiskHanging) this.#attendance.pause()
-    else this.#attendance.watch(this.#members, nowMs)
+    if (this.#node.health.isOwnDiskHanging) this.#availability.pause()
+    else this.#availability.watch(this.#members, nowMs)
     if (this.#node.replicas.isMapChanging) {
       this.#checkAtMs = nowMs + RECHECK_MS
       return
@@ -230,7 +230,7 @@ export class Coordinator {
   /**
    * Whether a leaving member may be removed from the map now. A member that requested to leave while shutting down may
    * only be removed while the requesting process is still running. Once that process has exited, the request is void,
-   * and the member stays (`Departures`).
+   * and the member stays (`LeaveCanceller`).
    */
   #mayRemove(map: ClusterMap, member: MemberId): boolean {
     const { health } = this.#node
@@ -254,8 +254,8 @@ export class Coordinator {
     this.#fullDisks.tick(nowMs)
     this.#trackPresence(nowMs)
     if (this.#node.health.reachesMost && !this.#node.health.isOwnDiskHanging)
-      this.#attendance.watch(this.#members, nowMs)
-    else this.#attendance.pause()
+      this.#availability.watch(this.#members, nowMs)
+    else this.#availability.pause()
   }
 
   /** The changes of the map that are needed now. */
@@ -263,7 +263,7 @@ export class Coordinator {
     this.#fullDisks.tick(nowMs)
     this.#fullDisks.plan(
       (member) =>
-        map.partitions.filter(({ id, replicas }) => replicas.includes(member) || this.#reports.hasCopy(id, member))
+        map.partitions.filter(({ id, replicas }) => replicas.includes(member) || this.#reports.hasReplica(id, member))
           .length
     )
     this.#links.tick(nowMs)
@@ -280,7 +280,7 @@ export class Coordinator {
     else
       commands.push(
         ...(map.replicaCount !== PLACED_BY_FILE
-          ? this.#placer.placeCopies(map, candidates, 'balance', nowMs)
+          ? this.#placer.placeReplicas(map, candidates, 'balance', nowMs)
           : this.#placer.completeGroups(map))
       )
     const voters = this.#systemVoters(map, nowMs)
@@ -305,20 +305,20 @@ export class Coordinator {
     const surplus = Math.min(REMOVALS_MAX, stayingMembers(map).length - CLEANUP_MEMBER_COUNT)
     if (surplus <= 0) return []
     const holders = new Set([...map.systemVoters, ...map.partitions.flatMap(({ replicas }) => replicas)])
-    const gone = this.#attendance
+    const gone = this.#availability
       .missing(map, nowMs)
       .filter(
         (member) =>
           !holders.has(member) &&
           memberById(map, member)?.peer !== undefined &&
-          !this.#attendance.isAwaited(map, member, nowMs)
+          !this.#availability.isAwaited(map, member, nowMs)
       )
     return gone.slice(-surplus).map((member) => ({ kind: 'lose', member }))
   }
 
   /** Keeps `#presentSinceMs` up to date. */
   #trackPresence(nowMs: number): void {
-    const present = new Set(this.#members.filter(this.#attendance.isPresent))
+    const present = new Set(this.#members.filter(this.#availability.isPresent))
     for (const member of this.#presentSinceMs.keys()) if (!present.has(member)) this.#presentSinceMs.delete(member)
     for (const member of present) if (!this.#presentSinceMs.has(member)) this.#presentSinceMs.set(member, nowMs)
   }
@@ -338,13 +338,13 @@ export class Coordinator {
    * Whether a group's member should be replaced although it runs: the master does not reach it, or its replica is
    * unusable.
    */
-  #isUseless(placement: GroupPlacement, member: MemberId): boolean {
+  #isUnusable(placement: GroupPlacement, member: MemberId): boolean {
     return this.#isOutOfReach(placement, member) || placement.unusable?.includes(member) === true
   }
 
   /** Whether a member is present or expected back. */
   isAwaited(map: ClusterMap, member: MemberId, nowMs: number): boolean {
-    return this.#attendance.isAwaited(map, member, nowMs)
+    return this.#availability.isAwaited(map, member, nowMs)
   }
 
   /**
@@ -359,16 +359,16 @@ export class Coordinator {
   #systemVoters(map: ClusterMap, nowMs: number): MemberId[] | undefined {
     const placement = this.#reports.of(SYSTEM_PARTITION)
     if (placement === undefined) return undefined
-    const seated = placement.voters
+    const currentVoters = placement.voters
     const desired = map.systemVoters
     const unreachable = this.#links.unreachableFrom(placement.master)
     const isReached = (member: MemberId): boolean =>
-      !this.#isUseless(placement, member) &&
-      (seated.includes(member) || (this.#node.health.isConnected(member) ?? !unreachable.includes(member)))
+      !this.#isUnusable(placement, member) &&
+      (currentVoters.includes(member) || (this.#node.health.isConnected(member) ?? !unreachable.includes(member)))
     const zoneOf = zonesIn(map)
     const preferredZone = preferredZoneOf(map)
     const voters = chooseVoters({
-      seated,
+      currentVoters,
       desired,
       // A configured node that has not joined yet may remain a desired voter, but it does not become a new one.
       members: map.members
@@ -380,14 +380,14 @@ export class Coordinator {
       // The map must not tolerate fewer lost nodes than the data.
       mayBeThree: map.partitions.every(({ replicas }) => rolesOf(replicas).voters.length <= SAFE_VOTER_COUNT),
       isPresent: (member) =>
-        this.#attendance.isPresent(member) && this.#attendance.isAwaited(map, member, nowMs) && isReached(member),
-      isAwaited: (member) => this.#attendance.isAwaited(map, member, nowMs) && isReached(member),
-      isCutOff: (member) =>
-        this.#attendance.isPresent(member) &&
-        this.#attendance.isAwaited(map, member, nowMs) &&
+        this.#availability.isPresent(member) && this.#availability.isAwaited(map, member, nowMs) && isReached(member),
+      isAwaited: (member) => this.#availability.isAwaited(map, member, nowMs) && isReached(member),
+      isIsolated: (member) =>
+        this.#availability.isPresent(member) &&
+        this.#availability.isAwaited(map, member, nowMs) &&
         this.#isOutOfReach(placement, member)
     })
-    const isPremature = voters.length === 1 && this.#isLeaveUncertain(map, seated)
+    const isPremature = voters.length === 1 && this.#isLeaveUncertain(map, currentVoters)
     // The order matters only in that the first voter is the preferred coordinator.
     const [first] = voters
     const hasNewFirst =
@@ -397,11 +397,11 @@ export class Coordinator {
 
   /**
    * Whether a voter of the system partition is leaving, while a member that would take over from it does not respond.
-   * Either that member returns, or the leaving voter has to stay (`ChangeProblems.isNeeded`). Both outcomes leave the
+   * Either that member returns, or the leaving voter has to stay (`MapChangeValidator.isNeeded`). Both outcomes leave the
    * system partition with three voters, so it must not be reduced to one voter in the meantime.
    */
   #isLeaveUncertain(map: ClusterMap, seated: readonly MemberId[]): boolean {
-    const { isPresent } = this.#attendance
+    const { isPresent } = this.#availability
     const staying = stayingMembers(map)
     return (
       Math.min(map.replicaCount, staying.length) >= SAFE_VOTER_COUNT &&
@@ -447,7 +447,7 @@ export class Coordinator {
     }
     return (
       isFree(SYSTEM_PARTITION, true) &&
-      map.partitions.every((partition) => isFree(partition.id, !this.problems.isBeyondRepair(map, partition, nowMs)))
+      map.partitions.every((partition) => isFree(partition.id, !this.validator.isBeyondRepair(map, partition, nowMs)))
     )
   }
 
@@ -468,7 +468,7 @@ export class Coordinator {
    * How many partitions lack replicas (`missing-copies.ts`). The result is cached, because every new node polls several
    * times a second, and counting takes as long as a check of the placement.
    */
-  missingCopies(map: ClusterMap, nowMs: number): number {
+  countUnderReplicated(map: ClusterMap, nowMs: number): number {
     if (this.#missing?.map !== map || nowMs >= this.#missing.atMs + CHECK_EVERY_MS)
       this.#missing = { map, atMs: nowMs, count: this.countMissing(map, nowMs, new Set()) }
     return this.#missing.count
@@ -486,7 +486,7 @@ export class Coordinator {
   /** Whether a group is still moving, and has an absent voter. It may not tolerate a failure before the move ends. */
   #movesWithAbsentVoter({ id, replicas }: Group): boolean {
     const voters = this.#reports.of(id)?.voters ?? []
-    return !this.#reports.isPlaced(id, replicas) && !voters.every(this.#attendance.isPresent)
+    return !this.#reports.isPlaced(id, replicas) && !voters.every(this.#availability.isPresent)
   }
 
   /**
@@ -495,7 +495,7 @@ export class Coordinator {
    */
   #isMapWeakerThanData({ replicaCount, systemVoters, partitions }: ClusterMap): boolean {
     const isSafe = (voters: readonly MemberId[] = []): boolean =>
-      voters.filter(this.#attendance.isPresent).length >= SAFE_VOTER_COUNT
+      voters.filter(this.#availability.isPresent).length >= SAFE_VOTER_COUNT
     return (
       replicaCount !== PLACED_BY_FILE &&
       !isSafe(systemVoters) &&
@@ -504,13 +504,13 @@ export class Coordinator {
   }
 
   /**
-   * Like `missingCopies`, without the cache.
+   * Like `countUnderReplicated`, without the cache.
    * @param unconfirmed members that may be about to stop permanently. Their partitions count too
    */
   countMissing(map: ClusterMap, nowMs: number, unconfirmed: ReadonlySet<MemberId>): number {
     const repairs =
       map.replicaCount !== PLACED_BY_FILE
-        ? this.#placer.placeCopies(map, this.#placer.candidates(map, nowMs), 'repair-all', nowMs)
+        ? this.#placer.placeReplicas(map, this.#placer.candidates(map, nowMs), 'repair-all', nowMs)
         : this.#placer.completeGroups(map)
     const toRepair = new Set(repairs.flatMap((command) => (command.kind === 'place' ? [command.partition] : [])))
     if (this.#systemVoters(map, nowMs) !== undefined || this.#isMapWeakerThanData(map)) toRepair.add(SYSTEM_PARTITION)
@@ -518,12 +518,12 @@ export class Coordinator {
       if (this.#movesWithAbsentVoter(group) || this.#membersOf(group).some((member) => unconfirmed.has(member)))
         toRepair.add(group.id)
     // A partition whose quorum is permanently lost cannot be copied.
-    const partitions = map.partitions.filter((partition) => !this.problems.isBeyondRepair(map, partition, nowMs))
-    return missingCopies({
+    const partitions = map.partitions.filter((partition) => !this.validator.isBeyondRepair(map, partition, nowMs))
+    return countUnderReplicated({
       map: { ...map, partitions },
       toRepair,
       reportOf: (partition) => this.reportOf(partition),
-      isAwaited: (member) => this.#attendance.isAwaited(map, member, nowMs)
+      isAwaited: (member) => this.#availability.isAwaited(map, member, nowMs)
     })
   }
 

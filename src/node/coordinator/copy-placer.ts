@@ -14,19 +14,19 @@ import type { GroupRoles } from '../../core/cluster-map/index.js'
 import { MoveBudget, nextMoves, othersInZone } from '../../core/placement/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, GroupPlacement, MapCommand, MapPartition } from '../../../protocols/cluster/index.js'
-import type { Attendance } from '../peers/attendance.js'
-import type { BrokenLinks } from './broken-links.js'
-import type { ChangeProblems } from './change-problems.js'
-import type { FullDisks } from './full-disks.js'
-import type { MasterReports } from './master-reports.js'
-import { limitsOf, MOVES_MAX, NO_LIMITS } from './move-limits.js'
+import type { AvailabilityTracker } from '../peers/attendance.js'
+import type { BrokenLinkTracker } from './broken-links.js'
+import type { MapChangeValidator } from './change-problems.js'
+import type { FullDiskTracker } from './full-disks.js'
+import type { MasterReportStore } from './master-reports.js'
+import { computeMoveLimits, MOVES_MAX, NO_LIMITS } from './move-limits.js'
 import { groupAt } from './plan-steps.js'
-import type { CopyPlacement } from './scaling.js'
-import type { Setbacks } from './setbacks.js'
+import type { ReplicaPlacement } from './scaling.js'
+import type { FailureBackoffTracker } from './setbacks.js'
 
 /**
  * Some placement changes create no new replica, for example a change of the preferred master (the member that should be
- * the Raft leader). One call of `placeCopies` returns at most this many of them. Changes to small partitions are not
+ * the Raft leader). One call of `placeReplicas` returns at most this many of them. Changes to small partitions are not
  * counted.
  */
 const LARGE_CHANGES_MAX = 8
@@ -43,7 +43,7 @@ function withFirstOf(replicas: readonly MemberId[], leaders: readonly MemberId[]
  * A replica that is unusable although its member runs, for example because the replica cannot be read
  * (`GroupPlacement.unusable`).
  */
-export interface UnusableCopy {
+export interface UnusableReplica {
   readonly partition: PartitionId
   readonly member: MemberId
 }
@@ -56,33 +56,33 @@ interface UnfitMembers {
 }
 
 /** The parts of the coordinator that the placement of replicas depends on. */
-export interface CopyPlacerParts {
-  readonly reports: MasterReports
-  readonly attendance: Attendance
-  readonly problems: ChangeProblems
-  readonly links: BrokenLinks
-  readonly unusable: Setbacks<UnusableCopy>
-  readonly fullDisks: FullDisks
+export interface ReplicaPlacerParts {
+  readonly reports: MasterReportStore
+  readonly availability: AvailabilityTracker
+  readonly validator: MapChangeValidator
+  readonly links: BrokenLinkTracker
+  readonly unusable: FailureBackoffTracker<UnusableReplica>
+  readonly fullDisks: FullDiskTracker
   /**
    * Whether a group's member should be replaced although it runs: the master does not reach it, or its replica is
    * unusable.
    */
-  isUseless(placement: GroupPlacement, member: MemberId): boolean
+  isUnusable(placement: GroupPlacement, member: MemberId): boolean
 }
 
 /**
  * Chooses the members that should hold each partition's replicas: replaces missing replicas, and balances replicas and
  * preferred masters. It only computes changes of the desired placement. The `Coordinator` decides when to propose them.
  */
-export class CopyPlacer implements CopyPlacement {
-  readonly #parts: CopyPlacerParts
-  readonly #reports: MasterReports
-  readonly #attendance: Attendance
+export class ReplicaPlacer implements ReplicaPlacement {
+  readonly #parts: ReplicaPlacerParts
+  readonly #reports: MasterReportStore
+  readonly #availability: AvailabilityTracker
 
-  constructor(parts: CopyPlacerParts) {
+  constructor(parts: ReplicaPlacerParts) {
     this.#parts = parts
     this.#reports = parts.reports
-    this.#attendance = parts.attendance
+    this.#availability = parts.availability
   }
 
   /**
@@ -91,14 +91,15 @@ export class CopyPlacer implements CopyPlacement {
    */
   candidates(map: ClusterMap, nowMs: number): readonly MemberId[] {
     const staying = stayingMembers(map).map(({ id }) => id)
-    const candidates = staying.filter((member) => this.#attendance.isAwaited(map, member, nowMs))
+    const candidates = staying.filter((member) => this.#availability.isAwaited(map, member, nowMs))
     // If too few staying members are present, leaving members keep their replicas for now. If the absent members do not
-    // return soon, the leaving members will have to stay in the cluster (`ChangeProblems.isNeeded`).
-    const lackingCount = Math.min(map.replicaCount, staying.length) - staying.filter(this.#attendance.isPresent).length
+    // return soon, the leaving members will have to stay in the cluster (`MapChangeValidator.isNeeded`).
+    const lackingCount =
+      Math.min(map.replicaCount, staying.length) - staying.filter(this.#availability.isPresent).length
     if (lackingCount > 0)
       candidates.push(
         ...map.members
-          .filter(({ id, leaving }) => leaving && this.#attendance.isPresent(id))
+          .filter(({ id, leaving }) => leaving && this.#availability.isPresent(id))
           .slice(0, lackingCount)
           .map(({ id }) => id)
       )
@@ -108,7 +109,7 @@ export class CopyPlacer implements CopyPlacement {
     // One that has no replica cannot get any, and would stop all balancing. It only keeps two from counting as a pair.
     const isUseful = (member: MemberId): boolean =>
       candidates.length <= 2 || map.partitions.some(({ replicas }) => replicas.includes(member))
-    const absent = this.#attendance.missing(map, nowMs).find((each) => !candidates.includes(each) && isUseful(each))
+    const absent = this.#availability.missing(map, nowMs).find((each) => !candidates.includes(each) && isUseful(each))
     if (absent !== undefined && candidates.length < map.replicaCount && candidates.length % 2 === 0)
       candidates.push(absent)
     return candidates.sort((a, b) => a - b)
@@ -120,17 +121,17 @@ export class CopyPlacer implements CopyPlacement {
    * @param how `repair` only replaces missing replicas, as far as the limits on concurrent moves allow. `repair-all`
    * does the same, but ignores those limits. `balance` repairs and balances.
    */
-  placeCopies(
+  placeReplicas(
     map: ClusterMap,
     members: readonly MemberId[],
     how: 'repair' | 'repair-all' | 'balance',
     nowMs: number
   ): readonly MapCommand[] {
-    const present = members.filter(this.#attendance.isPresent)
+    const present = members.filter(this.#availability.isPresent)
     if (present.length === 0) return []
     // A partition without a quorum cannot change before a voter returns. It is left out here, so that it does not delay
     // repairs of the others.
-    const partitions = map.partitions.filter((partition) => !this.#parts.problems.isWithoutQuorum(partition))
+    const partitions = map.partitions.filter((partition) => !this.#parts.validator.isWithoutQuorum(partition))
     const unfit = this.#unfit(present)
     const avoided = partitions.map((partition) => this.#avoided(map, partition, present, unfit))
     const attainable = partitions.map((partition, index) =>
@@ -179,7 +180,7 @@ export class CopyPlacer implements CopyPlacement {
         stalled,
         arriving,
         sizesBytes,
-        ...(how === 'repair-all' ? NO_LIMITS : limitsOf(map, this.#reports.smallPartitionBytes)),
+        ...(how === 'repair-all' ? NO_LIMITS : computeMoveLimits(map, this.#reports.smallPartitionBytes)),
         repairsOnly,
         spreads: how === 'balance',
         zoneOf,
@@ -209,7 +210,7 @@ export class CopyPlacer implements CopyPlacement {
       const { id, replicas } = partition
       const chosen = moved.get(index) ?? (awaitsTurn(index) ? replicas : (attainable[index] ?? replicas))
       const desired = this.#preferConnectedMaster(
-        withFirstOf(this.keepingVotes(map, partition, chosen, nowMs), leaders)
+        withFirstOf(this.padWithVoters(map, partition, chosen, nowMs), leaders)
       )
       const to =
         desired.length % 2 === 0
@@ -222,7 +223,7 @@ export class CopyPlacer implements CopyPlacement {
     // have a limit of their own, because clients wait for each new master.
     let largeCount = 0
     return this.#limitTrials(commands)
-      .filter((command) => !this.#isLargeWithoutCopy(command) || ++largeCount <= LARGE_CHANGES_MAX)
+      .filter((command) => !this.#isLargeWithoutTransfer(command) || ++largeCount <= LARGE_CHANGES_MAX)
       .slice(0, MOVES_MAX)
   }
 
@@ -232,7 +233,7 @@ export class CopyPlacer implements CopyPlacement {
    * single disk. A voter that is not expected back is kept only if that makes the number of replicas odd. Keeping such
    * a voter does not reduce the number of further failures that the partition tolerates.
    */
-  keepingVotes(
+  padWithVoters(
     map: ClusterMap,
     partition: MapPartition,
     chosen: readonly MemberId[],
@@ -243,7 +244,7 @@ export class CopyPlacer implements CopyPlacement {
     const voters = this.#reports
       .votersOf(partition)
       .filter((member) => !chosen.includes(member) && memberById(map, member)?.leaving === false)
-    const awaited = voters.filter((member) => this.#attendance.isAwaited(map, member, nowMs))
+    const awaited = voters.filter((member) => this.#availability.isAwaited(map, member, nowMs))
     const kept = [...chosen, ...awaited]
     if (kept.length % 2 === 0) kept.push(...voters.filter((member) => !awaited.includes(member)).slice(0, 1))
     const to = kept.slice(0, count)
@@ -255,30 +256,30 @@ export class CopyPlacer implements CopyPlacement {
    * would probably never be complete. If the placement were proposed anyway, that replica would be withdrawn
    * immediately.
    */
-  takeBackCheck(
+  createFeasibilityCheck(
     map: ClusterMap,
     nowMs: number
   ): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined {
     if (map.replicaCount === PLACED_BY_FILE) return () => undefined
-    const present = this.candidates(map, nowMs).filter(this.#attendance.isPresent)
+    const present = this.candidates(map, nowMs).filter(this.#availability.isPresent)
     const unfit = this.#unfit(present)
     return (partition, to) => {
-      const newcomers = to.filter((member) => !partition.replicas.includes(member))
-      if (newcomers.length === 0) return undefined
+      const newMembers = to.filter((member) => !partition.replicas.includes(member))
+      if (newMembers.length === 0) return undefined
       const avoided = this.#avoided(map, { ...partition, replicas: to }, present, unfit)
-      return newcomers.find((member) => this.#isHopeless(partition, member, avoided))
+      return newMembers.find((member) => this.#isInfeasible(partition, member, avoided))
     }
   }
 
   /** Whether a new replica on a member would probably never be complete. */
-  #isHopeless({ id }: MapPartition, member: MemberId, avoided: readonly MemberId[]): boolean {
+  #isInfeasible({ id }: MapPartition, member: MemberId, avoided: readonly MemberId[]): boolean {
     if (!avoided.includes(member)) return false
     const placement = this.#reports.of(id)
     return (
       this.#parts.fullDisks.wasFull(member) ||
       this.#unusableOn(id).includes(member) ||
       (placement !== undefined &&
-        (this.#parts.isUseless(placement, member) ||
+        (this.#parts.isUnusable(placement, member) ||
           this.#parts.links.unreachableFrom(placement.master).includes(member)))
     )
   }
@@ -293,7 +294,7 @@ export class CopyPlacer implements CopyPlacement {
     const { fullDisks, unusable } = this.#parts
     // An unusable replica may be due to the member's disk, which could fail for other partitions too.
     const failing = unusable.current.map(({ member }) => member)
-    const unsteady = present.filter((member) => fullDisks.isFull(member) || this.#attendance.isFlapping(member))
+    const unsteady = present.filter((member) => fullDisks.isFull(member) || this.#availability.isFlapping(member))
     return {
       all: present.filter(
         (member) => unsteady.includes(member) || fullDisks.isAvoided(member) || failing.includes(member)
@@ -307,10 +308,10 @@ export class CopyPlacer implements CopyPlacement {
     const counts = new Map<MemberId, number>()
     return commands.filter((command) => {
       if (command.kind !== 'place') return true
-      const newcomers = command.to.filter((member) => !command.from.includes(member))
-      if (newcomers.some((member) => (counts.get(member) ?? 0) >= this.#parts.fullDisks.newCopiesMax(member)))
+      const newMembers = command.to.filter((member) => !command.from.includes(member))
+      if (newMembers.some((member) => (counts.get(member) ?? 0) >= this.#parts.fullDisks.newReplicasMax(member)))
         return false
-      for (const member of newcomers) counts.set(member, (counts.get(member) ?? 0) + 1)
+      for (const member of newMembers) counts.set(member, (counts.get(member) ?? 0) + 1)
       return true
     })
   }
@@ -334,7 +335,7 @@ export class CopyPlacer implements CopyPlacement {
       placement === undefined
         ? []
         : [...(placement.silent ?? []), ...(placement.unusable ?? [])].filter((member) =>
-            this.#parts.isUseless(placement, member)
+            this.#parts.isUnusable(placement, member)
           )
     useless.push(...(master === undefined ? [] : this.#parts.links.unreachableFrom(master)), ...this.#unusableOn(id))
     const unfit = [all, unsteady, unsteady.filter((member) => !this.#reports.hasData(id, member)), []]
@@ -354,7 +355,7 @@ export class CopyPlacer implements CopyPlacement {
       !this.#parts.links.unreachableFrom(member).some((other) => replicas.includes(other))
     const [first] = replicas
     if (first === undefined || reachesAll(first)) return replicas
-    const connected = replicas.find((member) => this.#attendance.isPresent(member) && reachesAll(member))
+    const connected = replicas.find((member) => this.#availability.isPresent(member) && reachesAll(member))
     return connected === undefined ? replicas : [connected, ...replicas.filter((member) => member !== connected)]
   }
 
@@ -374,15 +375,17 @@ export class CopyPlacer implements CopyPlacement {
     soleVoter: MemberId | undefined,
     nowMs: number
   ): readonly MemberId[] {
-    const mayYield = replicas.every((member) => this.#attendance.isPresent(member) && this.#reports.hasData(id, member))
+    const mayYield = replicas.every(
+      (member) => this.#availability.isPresent(member) && this.#reports.hasData(id, member)
+    )
     const rank = (member: MemberId): number => {
       if (member === soleVoter) return 0
-      if (!this.#attendance.isAwaited(map, member, nowMs)) return 3
+      if (!this.#availability.isAwaited(map, member, nowMs)) return 3
       return mayYield && this.#parts.fullDisks.isFull(member) ? 2 : 1
     }
     const beside = (member: MemberId): number => othersInZone(replicas, member, zonesIn(map))
     const [last] = replicas.slice(-1)
-    const mayVote = last !== undefined && this.#attendance.isPresent(last) && !this.#parts.fullDisks.isFull(last)
+    const mayVote = last !== undefined && this.#availability.isPresent(last) && !this.#parts.fullDisks.isFull(last)
     const learner = mayVote
       ? replicas.reduceRight((best, member) => (beside(member) > beside(best) ? member : best))
       : last
@@ -410,7 +413,7 @@ export class CopyPlacer implements CopyPlacement {
     return replicas.filter(
       (member) =>
         isKeptVoter(member) ||
-        (this.#attendance.isAwaited(map, member, nowMs) && !this.#isHopeless(partition, member, avoided))
+        (this.#availability.isAwaited(map, member, nowMs) && !this.#isInfeasible(partition, member, avoided))
     )
   }
 
@@ -424,7 +427,7 @@ export class CopyPlacer implements CopyPlacement {
     const goal = map.plan === undefined ? undefined : goalOf(map.plan)
     if (goal === undefined || goal.replicaCount !== PLACED_BY_FILE) return []
     const arriving = map.partitions.filter(
-      (partition) => !this.#reports.isSettled(partition) && partition.replicas.every(this.#attendance.isPresent)
+      (partition) => !this.#reports.isSettled(partition) && partition.replicas.every(this.#availability.isPresent)
     )
     const mayMove = this.throttle(map, arriving)
     return map.partitions.flatMap((partition): MapCommand[] => {
@@ -433,7 +436,7 @@ export class CopyPlacer implements CopyPlacement {
       const to = group.filter(
         (member) =>
           replicas.includes(member) ||
-          (memberById(map, member)?.leaving === false && this.#attendance.isPresent(member))
+          (memberById(map, member)?.leaving === false && this.#availability.isPresent(member))
       )
       const isUnchanged =
         to.length < replicas.length || hasSameReplicas(to, replicas) || !this.#reports.isSettled(partition)
@@ -473,11 +476,11 @@ export class CopyPlacer implements CopyPlacement {
   ): boolean {
     const placement = this.#reports.of(id)
     if (placement === undefined || !avoided.includes(member) || !this.#reports.isPlaced(id, replicas)) return false
-    return surplus.get(member)?.has(id) === true || this.#parts.isUseless(placement, member)
+    return surplus.get(member)?.has(id) === true || this.#parts.isUnusable(placement, member)
   }
 
   /** Whether a command changes the placement of a partition that is not small, and makes no new replica of it. */
-  #isLargeWithoutCopy(command: MapCommand): boolean {
+  #isLargeWithoutTransfer(command: MapCommand): boolean {
     return (
       command.kind === 'place' &&
       this.#reports.weightOf(command.partition) > 0 &&
@@ -498,7 +501,7 @@ export class CopyPlacer implements CopyPlacement {
     return (
       this.#lacksAbleVoters(id) ||
       lacking.every(
-        (member) => !this.#attendance.isPresent(member) || [...full, ...silent, ...unusable].includes(member)
+        (member) => !this.#availability.isPresent(member) || [...full, ...silent, ...unusable].includes(member)
       )
     )
   }
@@ -513,7 +516,7 @@ export class CopyPlacer implements CopyPlacement {
     const { voters, full = [], unavailable = [] } = placement
     return (
       2 *
-        voters.filter((member) => this.#attendance.isPresent(member) && ![...full, ...unavailable].includes(member))
+        voters.filter((member) => this.#availability.isPresent(member) && ![...full, ...unavailable].includes(member))
           .length <=
       voters.length
     )
@@ -526,14 +529,14 @@ export class CopyPlacer implements CopyPlacement {
    */
   throttle(
     map: ClusterMap,
-    underWay: readonly MapPartition[]
+    inFlight: readonly MapPartition[]
   ): (partitions: readonly MapPartition[], to: readonly MemberId[]) => boolean {
-    const budget = new MoveBudget<MemberId>(limitsOf(map, this.#reports.smallPartitionBytes))
-    for (const partition of underWay)
+    const budget = new MoveBudget<MemberId>(computeMoveLimits(map, this.#reports.smallPartitionBytes))
+    for (const partition of inFlight)
       if (!this.#isStalled(partition)) budget.begin(this.#reports.weightOf(partition.id))
     return (partitions, to) => {
       const weights = partitions.map(({ id, replicas }) =>
-        to.every((member) => replicas.includes(member) || this.#reports.hasCopy(id, member))
+        to.every((member) => replicas.includes(member) || this.#reports.hasReplica(id, member))
           ? 0
           : this.#reports.weightOf(id)
       )

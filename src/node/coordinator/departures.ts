@@ -21,7 +21,7 @@ const SETTLE_MS = 2000
  * - The leaving member's replicas cannot be moved: too many other members were lost, or the configuration file assigns
  *   the replicas to this member.
  */
-export class Departures {
+export class LeaveCanceller {
   readonly #system: SystemPartition
   readonly #health: MemberHealth
   readonly #coordinator: Coordinator
@@ -51,7 +51,7 @@ export class Departures {
     const ended = leaving.filter((member) => this.#hasProcessEnded(member, nowMs))
     for (const { id } of ended) this.#system.proposeMap({ kind: 'stay', member: id })
     const needed =
-      ended.length > 0 ? undefined : leaving.find(({ id }) => this.#coordinator.problems.isNeeded(map, id, nowMs)) // one at a time: if this member stays, the others may be able to leave
+      ended.length > 0 ? undefined : leaving.find(({ id }) => this.#coordinator.validator.isNeeded(map, id, nowMs)) // one at a time: if this member stays, the others may be able to leave
     if (needed !== undefined && this.#system.proposeMap({ kind: 'stay', member: needed.id })) {
       this.#log.warn(
         'a member that was leaving stays, because its replicas cannot be moved: too few other members are left, or the configuration places them there',

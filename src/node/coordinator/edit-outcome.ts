@@ -1,7 +1,7 @@
 import type { NodeName } from '../../base/index.js'
 import { describeRequest, editTo, followedRequest, newestRequest } from '../../core/cluster-map/index.js'
 import type { SettingName, SettingRequest } from '../../../protocols/cluster/index.js'
-import type { SettingsAnswer } from './settings-service.js'
+import type { SettingsResponse } from './settings-service.js'
 
 /**
  * The outcome of an edit. An edit is a change to a cluster-wide setting in this node's configuration file; the node
@@ -24,7 +24,7 @@ export interface EditOutcome {
  * response of the coordinator, the node that decides on such changes.
  */
 export function editOutcome(
-  { requests, rejection }: SettingsAnswer,
+  { requests, rejection }: SettingsResponse,
   setting: SettingName,
   value: string,
   self: NodeName

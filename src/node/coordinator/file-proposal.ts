@@ -2,15 +2,15 @@ import type { NodeName } from '../../base/index.js'
 import { fileShapeOf, namedShapeOf, runningPlan, valuesOf } from '../../core/cluster-map/index.js'
 import type { SettingValues } from '../../core/cluster-map/index.js'
 import type { ClusterMap, FileSettings, SettingEdit, SettingName } from '../../../protocols/cluster/index.js'
-import type { CoordinatorQuestion } from '../calls/coordinator-question.js'
+import type { CoordinatorRpc } from '../calls/coordinator-question.js'
 import { configuredSettings } from '../cluster/founding-setup.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { editOutcome } from './edit-outcome.js'
 import type { EditOutcome } from './edit-outcome.js'
-import type { SettingsAnswer } from './settings-service.js'
+import type { SettingsResponse } from './settings-service.js'
 
 /** Milliseconds to wait for the coordinator's response. */
-const PATIENCE_MS = 10_000
+const RESPONSE_TIMEOUT_MS = 10_000
 /**
  * How often this node checks its copy of the cluster map while an edit of its configuration file is open (unfinished),
  * in ms.
@@ -23,7 +23,7 @@ const RETRY_MS = 10_000
  * series of steps that executes a change. Only one plan can run at a time, so the pause gives operators a chance to
  * start another.
  */
-const RETRY_GIVEN_UP_MS = 60_000
+const RETRY_ABORTED_MS = 60_000
 
 const MESSAGES = {
   accepted: 'the cluster follows an edit of the configuration file',
@@ -32,16 +32,16 @@ const MESSAGES = {
   dropped: 'the cluster does not follow an edit of the configuration file'
 } as const satisfies Record<EditOutcome['outcome'], string>
 
-const NO_ANSWER = 'no coordinator is elected, or it cannot be reached; "gokeydb members" shows which'
+const NO_RESPONSE = 'no coordinator is elected, or it cannot be reached; "gokeydb members" shows which'
 
 /**
  * Proposes the settings that were edited in this node's configuration file to the coordinator (the node that manages
  * the cluster map), and logs the outcome of each (`src/core/cluster-map/SETTINGS.md`, "Files and commands"). An edit
  * stays open, even across restarts, until its plan is completed or the edit is dropped.
  */
-export class FileProposal {
+export class ConfigEditProposer {
   readonly #node: ClusterContext
-  readonly #questions: CoordinatorQuestion<'settings'>
+  readonly #rpc: CoordinatorRpc<'settings'>
   readonly #self: NodeName
   /** Undefined if this node was started without a file. */
   readonly #file: (Omit<FileSettings, 'edits'> & { readonly values: SettingValues }) | undefined
@@ -52,19 +52,19 @@ export class FileProposal {
    * The map epoch (version) in the coordinator's last response. Until this node's map is that new, no edit is marked
    * completed or proposed again.
    */
-  #answeredEpoch = 0
-  #askedMs = -Infinity
+  #respondedEpoch = 0
+  #requestedMs = -Infinity
   /** The last time the coordinator abandoned a plan for an edit: the plan's epoch, and when this node noticed. */
-  #givenUp: { readonly epoch: number; readonly sinceMs: number } | undefined
+  #aborted: { readonly epoch: number; readonly sinceMs: number } | undefined
   #isSilenceLogged = false
   #checkAtMs: number
 
   /** @param record this node's record on disk, which has the open edits */
-  constructor(node: ClusterContext, questions: CoordinatorQuestion<'settings'>) {
+  constructor(node: ClusterContext, rpc: CoordinatorRpc<'settings'>) {
     const { name, origin, clusterName } = node.options
     const file = configuredSettings(origin)
     this.#node = node
-    this.#questions = questions
+    this.#rpc = rpc
     this.#self = name
     this.#file = file && { ...file, values: valuesOf(fileShapeOf(file.partitionCount, file.placement)) }
     this.#edits = file === undefined ? [] : (node.boot.node.edits ?? [])
@@ -91,7 +91,7 @@ export class FileProposal {
    * Why the cluster does not apply an edit of this node's configuration file, as text for operators. Undefined if the
    * cluster applies the edits, or if the coordinator has not responded yet.
    */
-  get refusal(): string | undefined {
+  get rejection(): string | undefined {
     const { map } = this.#node.cluster
     const present = this.#outcomes.size === 0 || map === undefined ? undefined : valuesOf(namedShapeOf(map))
     return [...this.#outcomes].find(
@@ -104,22 +104,22 @@ export class FileProposal {
     if (nowMs < this.#checkAtMs || file === undefined) return
     this.#checkAtMs = this.#edits.length === 0 ? Infinity : nowMs + CHECK_EVERY_MS
     const { map, selfMember } = this.#node.cluster
-    if (selfMember === undefined || map === undefined || map.epoch < this.#answeredEpoch) return
+    if (selfMember === undefined || map === undefined || map.epoch < this.#respondedEpoch) return
     if (this.#edits.every(({ before }) => before.length === 0) && !this.#isRetryDue(map, file.values, nowMs)) return
     this.#checkAtMs = Infinity
-    this.#askedMs = nowMs
-    this.#questions.ask(
+    this.#requestedMs = nowMs
+    this.#rpc.request(
       { file: { partitionCount: file.partitionCount, placement: file.placement, edits: this.#edits } },
-      PATIENCE_MS,
+      RESPONSE_TIMEOUT_MS,
       nowMs,
-      (answer) => {
+      (response) => {
         this.#checkAtMs = nowMs + CHECK_EVERY_MS
-        if (answer !== undefined) this.#answered(answer, file.values)
+        if (response !== undefined) this.#onResponse(response, file.values)
         else if (!this.#isSilenceLogged)
           this.#node.log.warn('an edit of the configuration file has no response yet, and is proposed again', {
-            reason: NO_ANSWER
+            reason: NO_RESPONSE
           })
-        this.#isSilenceLogged = answer === undefined
+        this.#isSilenceLogged = response === undefined
       }
     )
   }
@@ -148,9 +148,9 @@ export class FileProposal {
       ({ setting }) => abandoned?.[setting] === values[setting] && present[setting] !== values[setting]
     )
     if (plan === undefined || givenUp.length === 0)
-      return map.epoch > this.#answeredEpoch || nowMs >= this.#askedMs + RETRY_MS
-    if (this.#givenUp?.epoch !== plan.epoch) {
-      this.#givenUp = { epoch: plan.epoch, sinceMs: nowMs }
+      return map.epoch > this.#respondedEpoch || nowMs >= this.#requestedMs + RETRY_MS
+    if (this.#aborted?.epoch !== plan.epoch) {
+      this.#aborted = { epoch: plan.epoch, sinceMs: nowMs }
       for (const { setting } of givenUp)
         this.#report(setting, values, {
           outcome: 'waiting',
@@ -159,15 +159,15 @@ export class FileProposal {
         })
     }
     return (
-      nowMs >= Math.max(this.#givenUp.sinceMs + RETRY_GIVEN_UP_MS, this.#askedMs + RETRY_MS) &&
+      nowMs >= Math.max(this.#aborted.sinceMs + RETRY_ABORTED_MS, this.#requestedMs + RETRY_MS) &&
       map.members.every(({ id }) => health.isPresent(id))
     )
   }
 
-  #answered(answer: SettingsAnswer, values: SettingValues): void {
-    this.#answeredEpoch = answer.epoch
+  #onResponse(response: SettingsResponse, values: SettingValues): void {
+    this.#respondedEpoch = response.epoch
     for (const { setting } of this.#edits)
-      this.#report(setting, values, editOutcome(answer, setting, values[setting], this.#self))
+      this.#report(setting, values, editOutcome(response, setting, values[setting], this.#self))
     const open = this.#edits.filter(({ setting }) => this.#outcomes.get(setting)?.outcome !== 'dropped')
     if (open.length < this.#edits.length || open.some(({ before }) => before.length > 0))
       this.#keep(open.map(({ setting }) => ({ setting, before: [] })))

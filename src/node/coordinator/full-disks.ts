@@ -1,4 +1,4 @@
-import { Backoff, doubling } from '../../base/index.js'
+import { Backoff, exponentialDelays } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
 import type { GroupPlacement } from '../../../protocols/cluster/index.js'
 
@@ -66,7 +66,7 @@ interface FullDisk {
  * stays full, some of its replicas are moved to other members, more in each round until the disk has free space. Moving
  * all of them at once could fill the other disks too.
  */
-export class FullDisks {
+export class FullDiskTracker {
   readonly #replaceAfterMs: number
   readonly #disks = new Map<MemberId, FullDisk>()
   #nowMs = -Infinity
@@ -92,7 +92,7 @@ export class FullDisks {
         sinceMs: nowMs,
         lastMs: nowMs,
         hasFreeSpace: false,
-        avoided: new Backoff(doubling(AVOIDED_MS, AVOIDED_MS_MAX)),
+        avoided: new Backoff(exponentialDelays(AVOIDED_MS, AVOIDED_MS_MAX)),
         keptCount: Infinity,
         count: 0,
         roundCount: 1,
@@ -100,7 +100,7 @@ export class FullDisks {
       }
       if (nowMs - disk.lastMs >= disk.avoided.delayMs) {
         // the disk has filled up for the first time, or again after the backoff had ended
-        disk.avoided.failed(nowMs)
+        disk.avoided.recordFailure(nowMs)
         disk.sinceMs = nowMs
         disk.roundCount = 1
       }
@@ -123,12 +123,12 @@ export class FullDisks {
 
   /**
    * Decides how many replicas each full disk should keep.
-   * @param copiesOn the number of replicas that a member holds or is assigned
+   * @param replicasOn the number of replicas that a member holds or is assigned
    */
-  plan(copiesOn: (member: MemberId) => number): void {
+  plan(replicasOn: (member: MemberId) => number): void {
     const nowMs = this.#nowMs
     for (const [member, disk] of this.#disks) {
-      const count = copiesOn(member)
+      const count = replicasOn(member)
       disk.count = count
       const isFull = disk.reportedMs.size > 0
       // Replicas are still moving, or none were added.
@@ -174,20 +174,20 @@ export class FullDisks {
 
   /**
    * Whether a member gets no further replicas, because its disk was full or already has as many replicas as
-   * `mostCopies` allows.
+   * `replicasMax` allows.
    */
   isAvoided(member: MemberId): boolean {
     const disk = this.#disks.get(member)
     return (
       disk !== undefined &&
-      (disk.reportedMs.size > 0 || this.#nowMs - disk.lastMs < disk.avoided.delayMs || disk.count >= mostCopies(disk))
+      (disk.reportedMs.size > 0 || this.#nowMs - disk.lastMs < disk.avoided.delayMs || disk.count >= replicasMax(disk))
     )
   }
 
   /** The most new replicas that a member can be assigned in one pass over the placement, at least 1. */
-  newCopiesMax(member: MemberId): number {
+  newReplicasMax(member: MemberId): number {
     const disk = this.#disks.get(member)
-    return disk === undefined ? Infinity : Math.max(1, mostCopies(disk) - disk.count)
+    return disk === undefined ? Infinity : Math.max(1, replicasMax(disk) - disk.count)
   }
 
   /** The number of replicas that should stay on a member, or Infinity if all of them should stay. */
@@ -200,4 +200,4 @@ export class FullDisks {
  * The current limit on the number of replicas on a disk: twice as many as it has had free space for so far, but at
  * least one.
  */
-const mostCopies = ({ keptCount }: FullDisk): number => Math.max(1, 2 * keptCount)
+const replicasMax = ({ keptCount }: FullDisk): number => Math.max(1, 2 * keptCount)

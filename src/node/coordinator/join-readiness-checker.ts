@@ -18,7 +18,7 @@ type Conditions = ReadonlyMap<MemberId, NodeCondition>
 export type PollMembers = (isWanted: (member: MemberId) => boolean, callback: (conditions: Conditions) => void) => void
 
 /**
- * The coordinator's side of `Newcomer`: tells a new node how many partitions it has to wait for (`LOSSES.md`, "Rolling
+ * The coordinator's side of `JoinReadinessPoller`: tells a new node how many partitions it has to wait for (`LOSSES.md`, "Rolling
  * deploys"). The failure detector does not know of a member that is draining or was killed a moment ago, so the
  * result is 0 only if the members have confirmed, after the request arrived, that they keep running.
  */
@@ -42,17 +42,17 @@ export class JoinReadinessChecker {
   }
 
   /** @param respond is not called if this node is not the coordinator, or the request is repeated meanwhile */
-  handle(newcomer: MemberId, respond: (missingCount: number) => void, nowMs: number): void {
+  handle(newMember: MemberId, respond: (missingCount: number) => void, nowMs: number): void {
     const { replicas } = this.#node
     const map = replicas.coordinatorMap
     if (map === undefined) return
-    const missingCount = this.#coordinator.missingCopies(map, nowMs)
+    const missingCount = this.#coordinator.countUnderReplicated(map, nowMs)
     if (map.replicaCount === PLACED_BY_FILE) return respond(missingCount)
     if (!replicas.isMapChanging)
-      for (const command of this.#coordinator.replacements.replaceAbsent(map, newcomer, nowMs))
+      for (const command of this.#coordinator.replacements.replaceAbsent(map, newMember, nowMs))
         replicas.proposeMap(command)
     if (missingCount > 0) return respond(missingCount)
-    this.#queued.set(newcomer, respond)
+    this.#queued.set(newMember, respond)
     if (!this.#isPolling) this.#poll(map)
   }
 

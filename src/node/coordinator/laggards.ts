@@ -1,7 +1,7 @@
 import type { MemberId } from '../../base/index.js'
 import { memberById } from '../../core/cluster-map/index.js'
 import type { ClusterMap, MapPartition } from '../../../protocols/cluster/index.js'
-import type { MasterReports } from './master-reports.js'
+import type { MasterReportStore } from './master-reports.js'
 
 /**
  * Tracks members that have not died or left, but might fail to store what the masters send them: their
@@ -10,8 +10,8 @@ import type { MasterReports } from './master-reports.js'
  * no requests after a log entry called the seal, and the merge has to wait until the partition's replicas have stored
  * that entry.
  */
-export class Laggards {
-  readonly #reports: MasterReports
+export class LaggingMemberTracker {
+  readonly #reports: MasterReportStore
   /** When each lagging member began to lag. */
   readonly #sinceMs = new Map<MemberId, number>()
   /**
@@ -22,7 +22,7 @@ export class Laggards {
   /** Members that did not store the last seal in time. */
   readonly #missed = new Set<MemberId>()
 
-  constructor(reports: MasterReports) {
+  constructor(reports: MasterReportStore) {
     this.#reports = reports
   }
 
@@ -45,12 +45,12 @@ export class Laggards {
   }
 
   /** A merge was abandoned because these members had not stored the seal. */
-  missedSeal(members: readonly MemberId[]): void {
+  recordMissedSeal(members: readonly MemberId[]): void {
     for (const member of members) this.#missed.add(member)
   }
 
   /** A partition's replicas have stored its seal, except for the unconfirmed ones. */
-  storedSeal(replicas: readonly MemberId[], unconfirmed: readonly MemberId[]): void {
+  recordStoredSeal(replicas: readonly MemberId[], unconfirmed: readonly MemberId[]): void {
     for (const member of replicas) if (!unconfirmed.includes(member)) this.#missed.delete(member)
   }
 
@@ -63,7 +63,7 @@ export class Laggards {
    * Why a member might fail to store what a partition's master sends it, as text for operators. Returns undefined if
    * the master knows of no problem.
    */
-  problemOf(map: ClusterMap, { id }: Pick<MapPartition, 'id'>, member: MemberId): string | undefined {
+  describeLag(map: ClusterMap, { id }: Pick<MapPartition, 'id'>, member: MemberId): string | undefined {
     const { full = [], silent = [], unavailable = [], unusable = [] } = this.#reports.of(id) ?? {}
     const isBehind = [...silent, ...unavailable, ...unusable].includes(member)
     const isFull = full.includes(member) || (isBehind && this.#full.has(member))
@@ -81,9 +81,9 @@ export class Laggards {
    * likely to store it. A nearly full disk may still have enough free space for the seal, so it only counts as a
    * problem after the member has failed to store a seal in time.
    */
-  sealProblemOf(map: ClusterMap, partition: Pick<MapPartition, 'id'>, member: MemberId): string | undefined {
+  findSealBlocker(map: ClusterMap, partition: Pick<MapPartition, 'id'>, member: MemberId): string | undefined {
     const { silent = [], unavailable = [], unusable = [] } = this.#reports.of(partition.id) ?? {}
     const isCertain = this.#missed.has(member) || [...silent, ...unavailable, ...unusable].includes(member)
-    return isCertain ? this.problemOf(map, partition, member) : undefined
+    return isCertain ? this.describeLag(map, partition, member) : undefined
   }
 }

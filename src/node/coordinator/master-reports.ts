@@ -24,7 +24,7 @@ export const hasData = ({ voters, learners, incomplete }: GroupPlacement, member
  * The last report from the master of each partition's Raft group: which members have its replicas, and what
  * data the replicas hold.
  */
-export class MasterReports {
+export class MasterReportStore {
   readonly #placements = new Map<PartitionId, ReportedPlacement>()
   /** A partition of at most this many bytes counts as small (`NodeTuning.smallPartitionBytes`). */
   readonly smallPartitionBytes: number
@@ -64,12 +64,12 @@ export class MasterReports {
   }
 
   /** Whether a member has a replica of a partition, complete or not, according to its master's last report. */
-  hasCopy(partition: PartitionId, member: MemberId): boolean {
+  hasReplica(partition: PartitionId, member: MemberId): boolean {
     const placement = this.#placements.get(partition)
     return placement !== undefined && (placement.voters.includes(member) || placement.learners.includes(member))
   }
 
-  /** Like `hasCopy`, but false if the member's replica is still being filled with data. */
+  /** Like `hasReplica`, but false if the member's replica is still being filled with data. */
   hasData(partition: PartitionId, member: MemberId): boolean {
     const placement = this.#placements.get(partition)
     return placement !== undefined && hasData(placement, member)

@@ -12,7 +12,7 @@ export const groupsOf = (map: ClusterMap): Group[] => [
   ...map.partitions
 ]
 
-export interface MissingCopiesView {
+export interface UnderReplicationView {
   readonly map: ClusterMap
   /**
    * Partitions that lack replicas. The coordinator (the node that decides on placement) is about to choose new members
@@ -33,7 +33,7 @@ export interface MissingCopiesView {
  * - A replica on an absent member that is expected back, unless the replica was incomplete when the member went away.
  * - A replica for a node that is listed in the configuration file but has never joined. That node may be started later.
  */
-export function missingCopies({ map, toRepair, reportOf, isAwaited }: MissingCopiesView): number {
+export function countUnderReplicated({ map, toRepair, reportOf, isAwaited }: UnderReplicationView): number {
   const hasJoined = (member: MemberId): boolean => memberById(map, member)?.peer !== undefined
   return groupsOf(map).filter(({ id, replicas }) => {
     if (toRepair.has(id)) return true

@@ -12,7 +12,7 @@ const MOVES_PER_MEMBER_MAX = 16
  * The most bytes that may move to one member at once, as a multiple of `NodeTuning.smallPartitionBytes`: 32 MiB. That
  * is enough data to keep the receiving member occupied until the coordinator (the node that starts moves) next checks
  * the placement and can start more moves. The limit does not set the speed of moves: the transport throttles snapshots
- * while the sender or receiver is busy. Small partitions do not count towards the limit (`MasterReports.weightOf`). A
+ * while the sender or receiver is busy. Small partitions do not count towards the limit (`MasterReportStore.weightOf`). A
  * partition that is larger than the limit may still move to a member if only small partitions are moving there.
  */
 const BYTES_PER_MEMBER_FACTOR = 512
@@ -27,7 +27,7 @@ const RECEIVERS_MAX = 8
 export const NO_LIMITS: MoveLimits = { movesMax: Infinity, perMemberMax: Infinity }
 
 /** The limits on moves in progress, for a cluster of this size. */
-export const limitsOf = ({ members }: ClusterMap, smallPartitionBytes: number): MoveLimits => ({
+export const computeMoveLimits = ({ members }: ClusterMap, smallPartitionBytes: number): MoveLimits => ({
   movesMax: MOVES_MAX,
   perMemberMax: MOVES_PER_MEMBER_MAX,
   bytesMax:

@@ -1,11 +1,11 @@
-import type { CoordinatorQuestion } from '../calls/coordinator-question.js'
+import type { CoordinatorRpc } from '../calls/coordinator-question.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 
 /** How often to poll the coordinator for the number of partitions that lack replicas, in ms. */
-const ASK_EVERY_MS = 300
+const REQUEST_EVERY_MS = 300
 /** How long to wait for the coordinator's response, in ms. It may have to wait for two polls of a second each. */
-const ANSWER_MS = 4000
+const RESPONSE_TIMEOUT_MS = 4000
 
 /**
  * Keeps a new node from reporting that it is ready until the coordinator has reported once that no partition lacks
@@ -13,18 +13,18 @@ const ANSWER_MS = 4000
  * such a rolling replacement, the next old machine is stopped as soon as the new node is ready. By then, that machine
  * must not hold the last replica of any data.
  */
-export class Newcomer {
+export class JoinReadinessPoller {
   readonly #cluster: Cluster
   readonly #replicas: ReplicaSet
-  readonly #questions: CoordinatorQuestion<'plan'>
-  #askAtMs = 0
-  #isAsking = false
+  readonly #rpc: CoordinatorRpc<'plan'>
+  #requestAtMs = 0
+  #isRequesting = false
   #missing: number | undefined
 
-  constructor(cluster: Cluster, replicas: ReplicaSet, questions: CoordinatorQuestion<'plan'>) {
+  constructor(cluster: Cluster, replicas: ReplicaSet, rpc: CoordinatorRpc<'plan'>) {
     this.#cluster = cluster
     this.#replicas = replicas
-    this.#questions = questions
+    this.#rpc = rpc
   }
 
   /**
@@ -36,18 +36,18 @@ export class Newcomer {
   }
 
   get nextDeadlineMs(): number {
-    return this.#cluster.isJoining && !this.#isAsking ? this.#askAtMs : Infinity
+    return this.#cluster.isJoining && !this.#isRequesting ? this.#requestAtMs : Infinity
   }
 
   tick(nowMs: number): void {
-    if (nowMs < this.#askAtMs || this.#isAsking || !this.#cluster.isJoining) return
-    this.#askAtMs = nowMs + ASK_EVERY_MS
-    this.#isAsking = true
-    this.#questions.ask({ partitionCount: undefined, isJoining: true }, ANSWER_MS, nowMs, (found) => {
-      this.#isAsking = false
+    if (nowMs < this.#requestAtMs || this.#isRequesting || !this.#cluster.isJoining) return
+    this.#requestAtMs = nowMs + REQUEST_EVERY_MS
+    this.#isRequesting = true
+    this.#rpc.request({ partitionCount: undefined, isJoining: true }, RESPONSE_TIMEOUT_MS, nowMs, (found) => {
+      this.#isRequesting = false
       if (found === undefined) return
       this.#missing = found.underReplicatedCount ?? 0
-      if (this.#missing === 0 && this.#replicas.all.every(({ serves }) => serves)) this.#cluster.endNewcomerPhase()
+      if (this.#missing === 0 && this.#replicas.all.every(({ serves }) => serves)) this.#cluster.finishJoining()
     })
   }
 }

@@ -1,29 +1,29 @@
 import { hasSameZones, memberByPeer, zonesOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { Changes } from './changes.js'
+import type { MapChangeProposer } from './changes.js'
 
 /** The interval between requests to update this node's zones, in ms. Each request is retried for as long. */
-const ASK_EVERY_MS = 2000
+const REQUEST_EVERY_MS = 2000
 
 /**
  * Sends the coordinator this node's configured zones for as long as the map lists different ones. That also undoes a
  * late request of an earlier process.
  */
-export class OwnZones {
+export class ZoneUpdater {
   readonly #node: ClusterContext
-  readonly #changes: Changes
+  readonly #changes: MapChangeProposer
   #map: ClusterMap | undefined
   #differs = false
-  #askAtMs = 0
+  #requestAtMs = 0
 
-  constructor(node: ClusterContext, changes: Changes) {
+  constructor(node: ClusterContext, changes: MapChangeProposer) {
     this.#node = node
     this.#changes = changes
   }
 
   get nextDeadlineMs(): number {
-    return this.#differs ? this.#askAtMs : Infinity
+    return this.#differs ? this.#requestAtMs : Infinity
   }
 
   tick(map: ClusterMap | undefined, nowMs: number): void {
@@ -37,10 +37,10 @@ export class OwnZones {
       this.#differs = differs
     }
     if (nowMs < this.nextDeadlineMs) return
-    this.#askAtMs = nowMs + ASK_EVERY_MS
-    this.#changes.ask(
+    this.#requestAtMs = nowMs + REQUEST_EVERY_MS
+    this.#changes.request(
       { kind: 'zone', peer: options.peer, ...zonesOf(options) },
-      { timeoutMs: ASK_EVERY_MS },
+      { timeoutMs: REQUEST_EVERY_MS },
       nowMs,
       () => {}
     )

@@ -25,7 +25,7 @@ export const listenersOf = ({ members, systemVoters }: ClusterMap): readonly Mem
  * Sends this node's reports about the partitions whose master it is, and gives access to the reports that other masters
  * have sent here.
  */
-export class PlacementReports {
+export class PlacementReporter {
   readonly #cluster: ClusterView
   readonly #relay: MessageRelay
   readonly #coordinator: Coordinator

@@ -102,13 +102,13 @@ function merge(planned: PlannedPartition[], goal: ClusterShape, steps: PlanStep[
 function move(planned: PlannedPartition[], index: number, to: readonly MemberId[], steps: PlanStep[]): void {
   const partition = planned[index]
   if (partition === undefined || hasSameReplicas(partition.replicas, to)) return
-  const newcomers = to.filter((member) => !partition.replicas.includes(member)).length
+  const newMembers = to.filter((member) => !partition.replicas.includes(member)).length
   steps.push({
     kind: 'move',
     partition: index,
     from: partition.replicas,
     to,
-    bytes: Math.min(Number.MAX_SAFE_INTEGER, newcomers * partition.sizeBytes)
+    bytes: Math.min(Number.MAX_SAFE_INTEGER, newMembers * partition.sizeBytes)
   })
   planned[index] = { ...partition, replicas: to }
 }

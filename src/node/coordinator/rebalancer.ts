@@ -1,33 +1,33 @@
 import { Prng } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
-import type { Calls } from '../calls/calls.js'
+import type { RpcDispatcher } from '../calls/calls.js'
 import { FROM_MEMBERS } from '../calls/calls.js'
-import { CoordinatorQuestion } from '../calls/coordinator-question.js'
+import { CoordinatorRpc } from '../calls/coordinator-question.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { VerifiedCopies } from '../snapshots/verified-copies.js'
-import { Changes } from './changes.js'
+import type { ReplicaVerifier } from '../snapshots/verified-copies.js'
+import { MapChangeProposer } from './changes.js'
 import { CoordinatorClient } from './coordinator-client.js'
-import { FileProposal } from './file-proposal.js'
-import { Newcomer } from './newcomer.js'
+import { ConfigEditProposer } from './file-proposal.js'
+import { JoinReadinessPoller } from './newcomer.js'
 import { JoinReadinessChecker } from './join-readiness-checker.js'
 import type { PollMembers } from './join-readiness-checker.js'
-import { ReportedTolerance } from './reported-tolerance.js'
+import { FailureToleranceCache } from './reported-tolerance.js'
 import { CoordinatorService } from './coordinator-service.js'
 import { Coordinator } from './coordinator.js'
-import { Departures } from './departures.js'
+import { LeaveCanceller } from './departures.js'
 import { ClusterVersionRaiser } from './cluster-version-raiser.js'
-import { OwnZones } from './own-zones.js'
-import { PlacementReports } from './placement-reports.js'
-import { Reconciler } from './reconciler.js'
-import { Recovery } from './recovery.js'
-import { Removals } from './removals.js'
+import { ZoneUpdater } from './own-zones.js'
+import { PlacementReporter } from './placement-reports.js'
+import { PlacementReconciler } from './reconciler.js'
+import { QuorumRecovery } from './recovery.js'
+import { ReplicaRemovalGuard } from './removals.js'
 import { SettingsService } from './settings-service.js'
 import type { NeededZones } from './tolerance.js'
 
 /**
  * Moves replicas to where they should be, and lets members leave. `Coordinator` decides on the desired placement,
- * `Reconciler` moves the replicas of the partitions that this node leads towards that placement, and
+ * `PlacementReconciler` moves the replicas of the partitions that this node leads towards that placement, and
  * `CoordinatorClient` passes on operators' requests. Every node has a `Rebalancer`, whatever its role.
  */
 export class Rebalancer {
@@ -38,21 +38,21 @@ export class Rebalancer {
   readonly client: CoordinatorClient
   /** Handles requests if this node is the coordinator. */
   readonly service: CoordinatorService
-  readonly reports: PlacementReports
+  readonly reports: PlacementReporter
   /** Queries the coordinator about the cluster's settings. */
-  readonly settings: CoordinatorQuestion<'settings'>
+  readonly settings: CoordinatorRpc<'settings'>
   readonly #settingsService: SettingsService
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
-  readonly #departures: Departures
+  readonly #leaveCanceller: LeaveCanceller
   readonly #clusterVersionRaiser: ClusterVersionRaiser
-  readonly #reconciler: Reconciler
-  readonly #changes: Changes
-  readonly #plans: CoordinatorQuestion<'plan'>
-  readonly #newcomer: Newcomer
-  readonly #tolerance: ReportedTolerance
-  readonly #file: FileProposal
-  readonly #ownZones: OwnZones
+  readonly #reconciler: PlacementReconciler
+  readonly #changes: MapChangeProposer
+  readonly #plans: CoordinatorRpc<'plan'>
+  readonly #joinPoller: JoinReadinessPoller
+  readonly #tolerance: FailureToleranceCache
+  readonly #file: ConfigEditProposer
+  readonly #zoneUpdater: ZoneUpdater
   /**
    * True if this node was in the cluster map at the last tick, or if `checkSoon` was called since then (a new map may
    * include this node). While it is false, the reconciler does not run and its deadline goes stale, so `nextDeadlineMs`
@@ -61,53 +61,59 @@ export class Rebalancer {
   #isPlaced = false
   #map: ClusterMap | undefined
 
-  constructor(node: ClusterContext, calls: Calls, verified: VerifiedCopies, random: Prng, pollMembers: PollMembers) {
+  constructor(
+    node: ClusterContext,
+    calls: RpcDispatcher,
+    verified: ReplicaVerifier,
+    random: Prng,
+    pollMembers: PollMembers
+  ) {
     const { cluster, replicas, health, log } = node
     const coordinator = new Coordinator(node)
     this.#node = node
     this.#coordinator = coordinator
-    this.reports = new PlacementReports(cluster, calls.relay, coordinator)
+    this.reports = new PlacementReporter(cluster, calls.relay, coordinator)
     calls.on('placement-report', FROM_MEMBERS, ({ placements, diskHangsMs, faults }, from, nowMs) => {
       const member = cluster.memberOf(from)
       if (member === undefined) return
-      if (diskHangsMs !== undefined) health.disks.heard(member, diskHangsMs, nowMs)
-      if (faults !== undefined) health.faults.heard(member, faults, nowMs)
+      if (diskHangsMs !== undefined) health.disks.recordReport(member, diskHangsMs, nowMs)
+      if (faults !== undefined) health.faults.recordReport(member, faults, nowMs)
       coordinator.report(placements, member)
     })
-    this.service = new CoordinatorService(node, coordinator, new Recovery(node, calls, random), this.reports)
-    this.#departures = new Departures(replicas, health, coordinator, log)
+    this.service = new CoordinatorService(node, coordinator, new QuorumRecovery(node, calls, random), this.reports)
+    this.#leaveCanceller = new LeaveCanceller(replicas, health, coordinator, log)
     this.#clusterVersionRaiser = new ClusterVersionRaiser(node, calls)
-    this.#reconciler = new Reconciler(node, this.reports, new Removals(node, verified))
+    this.#reconciler = new PlacementReconciler(node, this.reports, new ReplicaRemovalGuard(node, verified))
     this.#settingsService = new SettingsService(node, coordinator)
-    this.settings = new CoordinatorQuestion(calls, 'settings', new Prng(`${node.options.seed}/settings`), {
+    this.settings = new CoordinatorRpc(calls, 'settings', new Prng(`${node.options.seed}/settings`), {
       from: 'trusted',
       cost: 'own',
       isReadOnly: false,
-      answer: (request, from, reply, nowMs) => this.#settingsService.consider(request, from, reply, nowMs)
+      respond: (request, from, reply, nowMs) => this.#settingsService.consider(request, from, reply, nowMs)
     })
-    this.#changes = new Changes(node, calls, this.service, random)
-    const newcomers = new JoinReadinessChecker(node, coordinator, pollMembers)
-    this.#plans = new CoordinatorQuestion(calls, 'plan', random, {
+    this.#changes = new MapChangeProposer(node, calls, this.service, random)
+    const joinChecker = new JoinReadinessChecker(node, coordinator, pollMembers)
+    this.#plans = new CoordinatorRpc(calls, 'plan', random, {
       from: 'trusted',
       cost: 'own',
       isReadOnly: true,
-      answer: ({ partitionCount, isJoining }, from, reply, nowMs) => {
-        const found = this.service.planAnswer(partitionCount, nowMs)
+      respond: ({ partitionCount, isJoining }, from, reply, nowMs) => {
+        const found = this.service.getPlanResponse(partitionCount, nowMs)
         if (found === undefined) return
         if (isJoining !== true) return reply(found)
         const member = from === undefined ? cluster.selfMember : cluster.memberOf(from)
         if (member !== undefined)
-          newcomers.handle(
+          joinChecker.handle(
             member,
             (count) => reply(count === 0 ? found : { ...found, underReplicatedCount: count }),
             nowMs
           )
       }
     })
-    this.#newcomer = new Newcomer(cluster, replicas, this.#plans)
-    this.#tolerance = new ReportedTolerance(this.#plans)
-    this.#file = new FileProposal(node, this.settings)
-    this.#ownZones = new OwnZones(node, this.#changes)
+    this.#joinPoller = new JoinReadinessPoller(cluster, replicas, this.#plans)
+    this.#tolerance = new FailureToleranceCache(this.#plans)
+    this.#file = new ConfigEditProposer(node, this.settings)
+    this.#zoneUpdater = new ZoneUpdater(node, this.#changes)
     this.client = new CoordinatorClient(node, this.#changes, this.#plans)
   }
 
@@ -128,16 +134,16 @@ export class Rebalancer {
    * The number of partitions that lack replicas, as the coordinator last reported it to this joining node. Undefined
    * before the first response.
    */
-  get missingCopies(): number | undefined {
-    return this.#newcomer.missing
+  get underReplicatedCount(): number | undefined {
+    return this.#joinPoller.missing
   }
 
   /**
    * Why the cluster does not apply an edit of the configuration file that this node started with. Undefined if the
    * cluster applies the edits, or if the coordinator has not responded yet.
    */
-  get fileRefusal(): string | undefined {
-    return this.#file.refusal
+  get fileRejection(): string | undefined {
+    return this.#file.rejection
   }
 
   /** Brings the next checks forward, because the map or the content of a partition has changed. */
@@ -148,14 +154,14 @@ export class Rebalancer {
   }
 
   /** A member of the cluster has connected. */
-  memberConnected(member: MemberId): void {
-    this.#reconciler.memberConnected(member)
+  onMemberConnected(member: MemberId): void {
+    this.#reconciler.onMemberConnected(member)
     const { selfMember: self } = this.#node.cluster
-    if (self !== undefined) this.#coordinator.memberConnected(member, self)
+    if (self !== undefined) this.#coordinator.onMemberConnected(member, self)
   }
 
   /** How many client requests of each kind are waiting for the coordinator. */
-  get underWay(): Readonly<Record<string, number>> {
+  get inFlight(): Readonly<Record<string, number>> {
     return {
       clusterChanges: this.#changes.count,
       planRequests: this.#plans.count,
@@ -167,10 +173,10 @@ export class Rebalancer {
     return Math.min(
       this.#coordinator.nextDeadlineMs,
       this.#isPlaced ? this.#reconciler.nextDeadlineMs : Infinity,
-      this.#newcomer.nextDeadlineMs,
+      this.#joinPoller.nextDeadlineMs,
       this.#tolerance.nextDeadlineMs,
       this.#file.nextDeadlineMs,
-      this.#ownZones.nextDeadlineMs,
+      this.#zoneUpdater.nextDeadlineMs,
       this.#settingsService.nextDeadlineMs,
       this.#clusterVersionRaiser.nextDeadlineMs
     )
@@ -191,11 +197,11 @@ export class Rebalancer {
       this.#reconciler.tick(replicas.all, replicas.activity, map, self, nowMs)
     this.#settingsService.tick(nowMs)
     this.#clusterVersionRaiser.tick(nowMs)
-    this.#departures.tick(nowMs)
+    this.#leaveCanceller.tick(nowMs)
     this.#coordinator.tick(nowMs)
     this.#file.tick(nowMs)
-    this.#ownZones.tick(map, nowMs)
-    this.#newcomer.tick(nowMs)
+    this.#zoneUpdater.tick(map, nowMs)
+    this.#joinPoller.tick(nowMs)
     this.#tolerance.tick(nowMs)
   }
 }

@@ -19,13 +19,13 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 import type { AppliedPosition } from '../replicas/machine.js'
 import { nextStep } from './replica-steps.js'
 import { listenersOf } from './placement-reports.js'
-import type { PlacementReports } from './placement-reports.js'
+import type { PlacementReporter } from './placement-reports.js'
 import type { Replica } from '../replicas/replica.js'
 import { nextSliceCommand } from './range-steps.js'
-import type { Removals } from './removals.js'
-import { spareCopiesOf, withoutSpares } from './spare-copies.js'
-import { addUseless } from './useless-copies.js'
-import type { UselessCopies } from './useless-copies.js'
+import type { ReplicaRemovalGuard } from './removals.js'
+import { spareReplicaPolicyOf, withoutSpares } from './spare-copies.js'
+import { addUnusableTime } from './useless-copies.js'
+import type { UnusableReplicaTimes } from './useless-copies.js'
 
 /**
  * Milliseconds between two checks while some group does not have its desired replicas or buckets (parts of the key
@@ -73,7 +73,7 @@ const UNHEARD_TIMEOUTS = 2
  * A running follower responds within this fraction of an election timeout, because even an idle follower is contacted
  * 2.5 times per timeout.
  */
-const JUST_ANSWERED_SHARE = 0.6
+const JUST_RESPONDED_SHARE = 0.6
 
 /** The state of one group whose master is this node, as of its last report. */
 interface Progress {
@@ -96,10 +96,10 @@ interface Progress {
  * Executes the desired placement for the groups whose master is this node: changes their replicas and buckets one step
  * at a time, and reports the groups' state to the coordinator.
  */
-export class Reconciler {
+export class PlacementReconciler {
   readonly #node: ClusterContext
-  readonly #reports: PlacementReports
-  readonly #removals: Removals
+  readonly #reports: PlacementReporter
+  readonly #removals: ReplicaRemovalGuard
   /** Milliseconds of silence after which a member counts as absent. */
   readonly #silenceMsMax: number
   /** Milliseconds of silence after which a member's replica should move to another member. */
@@ -115,9 +115,9 @@ export class Reconciler {
    * For each replica that the map no longer places on this node, when it will next check with its group whether it was
    * removed.
    */
-  readonly #askAgainAtMs = new Map<PartitionId, number>()
+  readonly #retryAtMs = new Map<PartitionId, number>()
   /** For each group whose master is this node, how long each follower's replica has been useless (see `#unusable`). */
-  readonly #useless = new Map<PartitionId, UselessCopies>()
+  readonly #unusableTimes = new Map<PartitionId, UnusableReplicaTimes>()
   /** The members that masters report to. */
   #listeners: readonly MemberId[] = []
   #checkAtMs = 0
@@ -129,7 +129,7 @@ export class Reconciler {
   /** Whether a running plan or a leaving member is waiting for reports from every master. */
   #areReportsAwaited = false
 
-  constructor(node: ClusterContext, reports: PlacementReports, removals: Removals) {
+  constructor(node: ClusterContext, reports: PlacementReporter, removals: ReplicaRemovalGuard) {
     const { electionTimeoutMsMin, replaceAfterMs } = node.options.tuning
     this.#node = node
     this.#reports = reports
@@ -151,7 +151,7 @@ export class Reconciler {
    * A member has connected. If masters report to that member, all reports are sent again, because it may have restarted
    * and lost them.
    */
-  memberConnected(member: MemberId): void {
+  onMemberConnected(member: MemberId): void {
     if (!this.#listeners.includes(member)) return
     for (const progress of this.#progress.values()) progress.reportedMs = -Infinity
     this.#checkBy(0)
@@ -185,7 +185,7 @@ export class Reconciler {
       if (!isLeading) {
         // done before any `continue`, so that no old state is left if this node leads the group again much later
         this.#progress.delete(partition)
-        this.#useless.delete(partition)
+        this.#unusableTimes.delete(partition)
       }
       const desired = partition === SYSTEM_PARTITION ? map.systemVoters : partitionById(map, partition)?.replicas
       if (desired === undefined || (replica.failure !== undefined && !replica.isDamaged)) continue
@@ -208,7 +208,7 @@ export class Reconciler {
 
   /** Drops the state of partitions that were merged into others: such a partition never comes back. */
   #forgetMerged(map: ClusterMap): void {
-    for (const known of [this.#progress, this.#useless, this.#proposed, this.#splitAtMs, this.#askAgainAtMs]) {
+    for (const known of [this.#progress, this.#unusableTimes, this.#proposed, this.#splitAtMs, this.#retryAtMs]) {
       for (const partition of known.keys())
         if (partition !== SYSTEM_PARTITION && isMergedAway(map, partition)) known.delete(partition)
     }
@@ -321,12 +321,12 @@ export class Reconciler {
   #unavailable(followers: Replica['group']['followers'], nowMs: number): readonly MemberId[] {
     const silenceMs = UNHEARD_TIMEOUTS * this.#silenceMsMax
     const isStateless = ({ isLearner, hasState }: (typeof followers)[number]): boolean => !isLearner && !hasState
-    const unanswered = followers.filter(
+    const unresponsive = followers.filter(
       (follower) =>
         isStateless(follower) || (nowMs - follower.silentSinceMs >= silenceMs / 2 && this.#isAlive(follower.member))
     )
-    if (unanswered.length > 0) this.#checkBy(nowMs + CHECK_EVERY_MS)
-    return unanswered
+    if (unresponsive.length > 0) this.#checkBy(nowMs + CHECK_EVERY_MS)
+    return unresponsive
       .filter((follower) => isStateless(follower) || nowMs - follower.silentSinceMs >= silenceMs)
       .map(({ member }) => member)
   }
@@ -353,8 +353,8 @@ export class Reconciler {
       ({ member, silentSinceMs }) => nowMs - silentSinceMs < silenceMs || this.#isAlive(member)
     )
     if (live.length > 0) this.#checkBy(nowMs + CHECK_EVERY_MS)
-    const lackedBefore = ({ member, answeredMs }: (typeof followers)[number]): boolean =>
-      answeredMs > -Infinity && known.includes(member) // a new master does not know what an absent learner has
+    const lackedBefore = ({ member, repliedMs }: (typeof followers)[number]): boolean =>
+      repliedMs > -Infinity && known.includes(member) // a new master does not know what an absent learner has
     return lacking
       .filter(
         (follower) =>
@@ -370,20 +370,22 @@ export class Reconciler {
    */
   #unusable({ partition, group: { followers, fullMembers } }: Replica, nowMs: number): readonly MemberId[] {
     const useless = followers
-      .filter(({ member, hasState, mode, hasOldCopy, isBeingFilled, silentSinceMs }) => {
+      .filter(({ member, hasState, mode, hasOldState, isReceivingSnapshot, silentSinceMs }) => {
         // A new replica that got no snapshot, perhaps because it does not fit on the disk.
-        const lacksState = !hasState || (mode === 'snapshot' && !hasOldCopy)
+        const lacksState = !hasState || (mode === 'snapshot' && !hasOldState)
         const isSilent = nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax
-        return !isBeingFilled && !fullMembers.includes(member) && (isSilent ? this.#isReached(member) : lacksState)
+        return (
+          !isReceivingSnapshot && !fullMembers.includes(member) && (isSilent ? this.#isReached(member) : lacksState)
+        )
       })
       .map(({ member }) => member)
-    const known = this.#useless.get(partition)
+    const known = this.#unusableTimes.get(partition)
     if (useless.length === 0 && known === undefined) return []
-    const copies = addUseless(known, useless, { nowMs, msMax: this.#replaceAfterMs })
-    if (copies.counters.size === 0) this.#useless.delete(partition)
-    else this.#useless.set(partition, copies)
+    const unusableTimes = addUnusableTime(known, useless, { nowMs, msMax: this.#replaceAfterMs })
+    if (unusableTimes.counters.size === 0) this.#unusableTimes.delete(partition)
+    else this.#unusableTimes.set(partition, unusableTimes)
     this.#checkBy(nowMs + CHECK_EVERY_MS)
-    return [...copies.counters].filter(([, { ms }]) => ms >= this.#replaceAfterMs).map(([member]) => member)
+    return [...unusableTimes.counters].filter(([, { ms }]) => ms >= this.#replaceAfterMs).map(([member]) => member)
   }
 
   /**
@@ -420,20 +422,20 @@ export class Reconciler {
       if (replica.isReceiving) return // deleted when the stream has ended
       // An unapplied entry may be a split, and the new partition needs its replica here.
       if (!isInstalling && appliedIndex < commitIndex) return
-      if (this.#node.replicas.recoveredGroups.mayHaveLastKeys(replica)) return
+      if (this.#node.replicas.quorumLossRecovery.mayHaveLastKeys(replica)) return
       if (this.#node.cluster.isBehind) return // the newer map may have a split that this replica has missed
-      this.#askAgainAtMs.delete(replica.partition)
+      this.#retryAtMs.delete(replica.partition)
       this.#node.replicas.retireKeepingOthers(replica, retiredIndex)
       return
     }
     if (
       isDesired ||
       nowMs - lastLeaderContactMs < this.#silenceMsMax ||
-      nowMs < (this.#askAgainAtMs.get(replica.partition) ?? 0)
+      nowMs < (this.#retryAtMs.get(replica.partition) ?? 0)
     )
       return
-    this.#askAgainAtMs.set(replica.partition, nowMs + REPORT_MOVING_EVERY_MS)
-    replica.askIfRemoved([...new Set([...desired, ...configuration.voters])], nowMs)
+    this.#retryAtMs.set(replica.partition, nowMs + REPORT_MOVING_EVERY_MS)
+    replica.queryRemoval([...new Set([...desired, ...configuration.voters])], nowMs)
   }
 
   /**
@@ -447,10 +449,10 @@ export class Reconciler {
     nowMs: number
   ): GroupRoles {
     const lostCount = followers.filter(
-      ({ member, hasState, answeredMs }) =>
-        !hasState && nowMs - answeredMs > this.#silenceMsMax && desired.includes(member)
+      ({ member, hasState, repliedMs }) =>
+        !hasState && nowMs - repliedMs > this.#silenceMsMax && desired.includes(member)
     ).length
-    return withoutSpares(configuration, desired, spareCopiesOf(map, partition), lostCount)
+    return withoutSpares(configuration, desired, spareReplicaPolicyOf(map, partition), lostCount)
   }
 
   /**
@@ -509,20 +511,20 @@ export class Reconciler {
   #move(replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): void {
     const { configuration } = replica.group
     const followers = replica.group.followers.map(
-      ({ member, matchIndex, isCaughtUp, isUnfit, hasLostLog, hasState, answeredMs, silentSinceMs }) => ({
+      ({ member, matchIndex, isCaughtUp, isUnfit, hasLostLog, hasState, repliedMs, silentSinceMs }) => ({
         member,
         isUnfit,
         hasLostLog,
         hasState,
-        isPresent: nowMs - answeredMs <= this.#silenceMsMax,
+        isPresent: nowMs - repliedMs <= this.#silenceMsMax,
         isSilent: nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax,
-        hasJustAnswered: nowMs - answeredMs <= this.#silenceMsMax * JUST_ANSWERED_SHARE,
+        hasJustResponded: nowMs - repliedMs <= this.#silenceMsMax * JUST_RESPONDED_SHARE,
         // `isCaughtUp` alone is not enough: until a new master's first heartbeat, it is true for any follower that
         // responds.
         isCaughtUp: isCaughtUp && matchIndex >= configuration.index
       })
     )
-    const spares = spareCopiesOf(map, replica.partition)
+    const spares = spareReplicaPolicyOf(map, replica.partition)
     const step = nextStep({
       self,
       isDraining: this.#node.turn.isDraining,
@@ -535,7 +537,7 @@ export class Reconciler {
     })
     if (step === undefined) return
     if (step.kind === 'transfer-leadership') {
-      if (!replica.group.isHandingOver && replica.transfer(step.to, nowMs))
+      if (!replica.group.isTransferringLeadership && replica.transfer(step.to, nowMs))
         this.#node.log.info('handing a mastership over to a member of the desired placement', {
           partition: replica.partition,
           to: step.to
@@ -569,8 +571,7 @@ export class Reconciler {
   #sealed({ group, voterCount }: Replica, epoch: Epoch, nowMs: number): SealReport | undefined {
     const { appliedIndex: index, followers, durableIndex } = group
     const unconfirmed = followers.filter(
-      ({ matchIndex, hasState, answeredMs }) =>
-        matchIndex < index || !hasState || nowMs - answeredMs > this.#silenceMsMax
+      ({ matchIndex, hasState, repliedMs }) => matchIndex < index || !hasState || nowMs - repliedMs > this.#silenceMsMax
     )
     const unconfirmedVoters = unconfirmed.filter(({ isLearner }) => !isLearner).length
     if (durableIndex < index || 2 * (voterCount - unconfirmedVoters) <= voterCount) return undefined

@@ -3,19 +3,19 @@ import type { Epoch, MemberId, Prng } from '../../base/index.js'
 import { memberById, remainingMembers } from '../../core/cluster-map/index.js'
 import type { ClusterMap, GroupReplica, MapCommand } from '../../../protocols/cluster/index.js'
 import type { GroupView } from '../../core/replication/index.js'
-import type { Calls } from '../calls/calls.js'
+import type { RpcDispatcher } from '../calls/calls.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica.js'
-import { RemainingCopies } from './remaining-copies.js'
+import { RecoveryPlanner } from './remaining-copies.js'
 
 /** Members that have not yet reported their replicas are queried again at this interval, in ms. */
-const ASK_EVERY_MS = 300
+const REQUEST_EVERY_MS = 300
 /**
  * How long a member's response (its list of replicas) stays valid, in ms. Although a group without a quorum does not
  * change, responses have to expire, because the member may restart or lose its disk.
  */
-const ANSWER_MS = 5000
+const RESPONSE_VALID_MS = 5000
 /**
  * A decision waits for up to this many ms if the requested recovery seems impossible, or if a group might still elect a
  * master. The failure detector needs this time to tell lost members from running ones.
@@ -28,12 +28,12 @@ const SETTLE_MS = 5000
  */
 const SUSPECT_MS_MAX = 10_000
 /** How long a response stays valid, in ms, while a group without a master might be electing one. */
-const ELECTING_ANSWER_MS = 1000
+const ELECTING_RESPONSE_VALID_MS = 1000
 
 type Recover = Extract<MapCommand, { readonly kind: 'recover' }>
 
 /** The replicas that one member has. */
-interface Answer {
+interface ReplicaInventory {
   readonly heardMs: number
   readonly epoch: Epoch
   readonly replicas: readonly GroupReplica[]
@@ -43,16 +43,16 @@ interface Answer {
  * Recovers quorums that are lost permanently. The operator names the members that will never return, and every group
  * that has no quorum without them continues from the newest remaining replica. Nothing is decided before all members
  * that are present (not known to be down) have reported their replicas. The cluster map then names the one member on
- * which each group continues (`LOSSES.md`, "Recovery from permanent quorum loss"). Every node has a `Recovery`, not only the
+ * which each group continues (`LOSSES.md`, "Recovery from permanent quorum loss"). Every node has a `QuorumRecovery`, not only the
  * coordinator (the node that manages the map).
  */
-export class Recovery {
+export class QuorumRecovery {
   readonly #node: ClusterContext
   readonly #relay: MessageRelay
-  readonly #answers = new Map<MemberId, Answer>()
+  readonly #responses = new Map<MemberId, ReplicaInventory>()
   /** Identifies the requests of this process. Responses to requests from before a restart are ignored. */
   readonly #id: number
-  #askAtMs = -Infinity
+  #requestAtMs = -Infinity
   /**
    * For each set of members to declare lost: when its recovery was first and last requested. The request is repeated
    * until it is decided. Two operators may name different members at the same time.
@@ -65,21 +65,21 @@ export class Recovery {
   #members: ClusterMap['members'] = []
   #sinceEpoch = toEpoch(0)
 
-  constructor(node: ClusterContext, calls: Calls, random: Prng) {
+  constructor(node: ClusterContext, calls: RpcDispatcher, random: Prng) {
     this.#node = node
     this.#relay = calls.relay
     this.#id = random.uint32()
-    calls.answer('replicas', { from: 'members', cost: 'shared' }, (_request, _from, reply) => reply(this.#own))
+    calls.onRequest('replicas', { from: 'members', cost: 'shared' }, (_request, _from, reply) => reply(this.#own))
     calls.onReply('replicas', ({ id, epoch, replicas }, member, nowMs) => {
-      if (id === this.#id && epoch >= this.#sinceEpoch) this.#answers.set(member, { heardMs: nowMs, epoch, replicas })
+      if (id === this.#id && epoch >= this.#sinceEpoch) this.#responses.set(member, { heardMs: nowMs, epoch, replicas })
     })
   }
 
-  get #own(): Omit<Answer, 'heardMs'> {
+  get #own(): Omit<ReplicaInventory, 'heardMs'> {
     // A replica that has stopped at an entry counts, or its keys would be discarded. Its recovery waits for a process
     // that can decode the entry.
     const counted = this.#node.replicas.all.filter(({ failure, hasState }) => failure === undefined || hasState)
-    const copies = counted.map(
+    const replicas = counted.map(
       ({ partition, failure, hasState, isReadable, isMaster, group, machine: { slice, keyCount } }): GroupReplica => ({
         partition,
         term: group.term,
@@ -100,7 +100,7 @@ export class Recovery {
     )
     return {
       epoch: this.#node.cluster.map?.epoch ?? toEpoch(0),
-      replicas: [...copies, ...this.#node.replicas.all.flatMap(salvageable)]
+      replicas: [...replicas, ...this.#node.replicas.all.flatMap(salvageable)]
     }
   }
 
@@ -109,27 +109,28 @@ export class Recovery {
    * seems present, a member that has just joined is not known everywhere yet, or some members have not reported their
    * replicas.
    */
-  isOpen(map: ClusterMap, command: Recover, nowMs: number): boolean {
+  isUndecided(map: ClusterMap, command: Recover, nowMs: number): boolean {
     const { health } = this.#node
     const waitedMs = nowMs - this.#requestedSince(command, nowMs)
     const suspects = command.lost.filter((member) => health.isPresent(member) && !health.isRunning(member))
     const areGone = waitedMs >= SUSPECT_MS_MAX
-    if (!this.#haveAllAnswered(map, areGone ? suspects : [], nowMs) || (suspects.length > 0 && !areGone)) return true
-    const copies = this.#remaining(command.lost)
+    if (!this.#haveAllResponded(map, areGone ? suspects : [], nowMs) || (suspects.length > 0 && !areGone)) return true
+    const replicas = this.#remaining(command.lost)
     const isElecting = [SYSTEM_PARTITION, ...map.partitions.map(({ id }) => id)].some((partition) =>
-      copies.mayBeElecting(partition)
+      replicas.mayBeElecting(partition)
     )
     const outdated = isElecting
-      ? [...this.#answers].filter(([, { heardMs }]) => nowMs - heardMs >= ELECTING_ANSWER_MS)
+      ? [...this.#responses].filter(([, { heardMs }]) => nowMs - heardMs >= ELECTING_RESPONSE_VALID_MS)
       : []
-    for (const [member] of outdated) this.#answers.delete(member)
+    for (const [member] of outdated) this.#responses.delete(member)
     if (waitedMs >= SETTLE_MS) return outdated.length > 0
-    return isElecting || this.problem(map, command) !== undefined
+    return isElecting || this.validate(map, command) !== undefined
   }
 
   /** The time at which this recovery was first requested. */
   #requestedSince({ lost }: Recover, nowMs: number): number {
-    for (const [key, { lastMs }] of this.#requested) if (nowMs >= lastMs + ANSWER_MS) this.#requested.delete(key)
+    for (const [key, { lastMs }] of this.#requested)
+      if (nowMs >= lastMs + RESPONSE_VALID_MS) this.#requested.delete(key)
     const key = [...lost].sort((a, b) => a - b).join()
     const sinceMs = this.#requested.get(key)?.sinceMs ?? nowMs
     this.#requested.set(key, { sinceMs, lastMs: nowMs })
@@ -140,21 +141,21 @@ export class Recovery {
    * Queries all present members, except those in `gone`, for their replicas. Returns whether all of them have responded
    * recently.
    */
-  #haveAllAnswered(map: ClusterMap, gone: readonly MemberId[], nowMs: number): boolean {
+  #haveAllResponded(map: ClusterMap, gone: readonly MemberId[], nowMs: number): boolean {
     const { cluster, health } = this.#node
     if (map.members !== this.#members) {
       this.#members = map.members
       this.#sinceEpoch = map.epoch
-      this.#answers.clear()
+      this.#responses.clear()
     }
-    for (const [member, { heardMs }] of this.#answers)
-      if (nowMs - heardMs >= ANSWER_MS || !health.isPresent(member)) this.#answers.delete(member)
-    if (cluster.selfMember !== undefined) this.#answers.set(cluster.selfMember, { heardMs: nowMs, ...this.#own })
+    for (const [member, { heardMs }] of this.#responses)
+      if (nowMs - heardMs >= RESPONSE_VALID_MS || !health.isPresent(member)) this.#responses.delete(member)
+    if (cluster.selfMember !== undefined) this.#responses.set(cluster.selfMember, { heardMs: nowMs, ...this.#own })
     const silent = map.members.flatMap(({ id, peer }) =>
-      peer === undefined || !health.isPresent(id) || gone.includes(id) || this.#answers.has(id) ? [] : [peer]
+      peer === undefined || !health.isPresent(id) || gone.includes(id) || this.#responses.has(id) ? [] : [peer]
     )
-    if (silent.length > 0 && nowMs >= this.#askAtMs) {
-      this.#askAtMs = nowMs + ASK_EVERY_MS
+    if (silent.length > 0 && nowMs >= this.#requestAtMs) {
+      this.#requestAtMs = nowMs + REQUEST_EVERY_MS
       this.#relay.send(silent, { kind: 'replicas-request', id: this.#id })
     }
     return silent.length === 0
@@ -164,7 +165,7 @@ export class Recovery {
    * Why the groups cannot be recovered with these members declared lost, or undefined if they can. One reason is an
    * absent member that is not declared lost: it may have the only copy of some keys.
    */
-  problem(map: ClusterMap, { lost }: Pick<Recover, 'lost'>): string | undefined {
+  validate(map: ClusterMap, { lost }: Pick<Recover, 'lost'>): string | undefined {
     const { cluster, health } = this.#node
     const names = (members: readonly MemberId[]): string =>
       members.map((member) => memberById(map, member)?.name ?? `member ${member}`).join(', ')
@@ -185,17 +186,17 @@ export class Recovery {
    * member each continues.
    */
   complete(map: ClusterMap, { lost }: Recover): Recover {
-    const groups = this.#remaining(lost).recoveries(map, remainingMembers(map, lost))
+    const groups = this.#remaining(lost).planRecoveries(map, remainingMembers(map, lost))
     // Requests are retried. Without a member to remove, only this shows that one has been decided already.
-    const isUnderWay = map.partitions.some(
+    const isInProgress = map.partitions.some(
       ({ id, recovery }) =>
         recovery !== undefined &&
         groups.some(({ partition }) => partition === id) &&
-        this.#answers
+        this.#responses
           .get(recovery.member)
           ?.replicas.some((each) => each.partition === id && each.term < recovery.term) === true
     )
-    return { kind: 'recover', lost, groups: lost.length === 0 && isUnderWay ? [] : groups }
+    return { kind: 'recover', lost, groups: lost.length === 0 && isInProgress ? [] : groups }
   }
 
   /**
@@ -212,21 +213,21 @@ export class Recovery {
       cluster: { map, selfMember },
       replicas
     } = this.#node
-    if (map === undefined || selfMember === undefined || this.isOpen(map, command, nowMs)) return undefined
-    const problem = this.problem(map, command)
+    if (map === undefined || selfMember === undefined || this.isUndecided(map, command, nowMs)) return undefined
+    const error = this.validate(map, command)
     if (
-      problem !== undefined ||
+      error !== undefined ||
       replicas.all.some(({ partition, master }) => partition === SYSTEM_PARTITION && master !== undefined)
     )
-      return problem
-    const copies = this.#remaining(command.lost)
-    const found = copies.newest(SYSTEM_PARTITION)
+      return error
+    const candidates = this.#remaining(command.lost)
+    const found = candidates.newest(SYSTEM_PARTITION)
     const isHere =
       found === undefined
         ? remainingMembers(map, command.lost)[0]?.id === selfMember
-        : found.member === selfMember && !copies.canContinue(SYSTEM_PARTITION)
-    if (isHere && [...this.#answers.values()].every(({ epoch }) => epoch <= map.epoch))
-      replicas.recoverMap(copies.nextSystemTerm(map), nowMs)
+        : found.member === selfMember && !candidates.canContinue(SYSTEM_PARTITION)
+    if (isHere && [...this.#responses.values()].every(({ epoch }) => epoch <= map.epoch))
+      replicas.recoverMap(candidates.nextSystemTerm(map), nowMs)
     return undefined
   }
 
@@ -234,9 +235,9 @@ export class Recovery {
    * The replicas reported by members that are not declared lost. A lost member may have reported its replicas before it
    * was declared lost.
    */
-  #remaining(lost: readonly MemberId[]): RemainingCopies {
-    return new RemainingCopies(
-      [...this.#answers].flatMap(([member, { replicas }]) =>
+  #remaining(lost: readonly MemberId[]): RecoveryPlanner {
+    return new RecoveryPlanner(
+      [...this.#responses].flatMap(([member, { replicas }]) =>
         lost.includes(member) ? [] : [[member, replicas] as const]
       )
     )
@@ -249,14 +250,14 @@ export class Recovery {
  */
 function salvageable({ partition, damagedBoot, group, machine: { slice, keyCount } }: Replica): GroupReplica[] {
   if (damagedBoot?.salvage === undefined) return []
-  const { boot, whole } = damagedBoot.salvage
+  const { boot, intact } = damagedBoot.salvage
   return [
     {
       partition,
       term: boot.group.hardState.term,
-      lastTerm: whole.term,
-      lastIndex: whole.index,
-      hasState: whole.index > 0 || keyCount > 0,
+      lastTerm: intact.term,
+      lastIndex: intact.index,
+      hasState: intact.index > 0 || keyCount > 0,
       isMaster: false,
       isBarred: true,
       voters: (boot.group.configuration ?? group.configuration).voters,

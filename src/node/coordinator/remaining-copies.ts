@@ -3,12 +3,12 @@ import { SYSTEM_PARTITION, toTerm } from '../../base/index.js'
 import { nextPartitionId } from '../../core/cluster-map/index.js'
 import { recoveryTerm } from '../../core/replication/index.js'
 import type { ClusterMap, GroupReplica, MapCommand, MapMember, MapPartition } from '../../../protocols/cluster/index.js'
-import { dividedRange } from './divided-range.js'
+import { divideRange } from './divided-range.js'
 
 type RecoveredGroup = Extract<MapCommand, { readonly kind: 'recover' }>['groups'][number]
 
 /** A replica of a partition, and the member that has it. */
-interface Found extends GroupReplica {
+interface SurvivingReplica extends GroupReplica {
   readonly member: MemberId
 }
 
@@ -16,26 +16,29 @@ interface Found extends GroupReplica {
  * The replicas that survive after some members were lost permanently. Works out how each partition's Raft group can
  * continue from these replicas.
  */
-export class RemainingCopies {
-  readonly #byPartition = new Map<PartitionId, readonly Found[]>()
-  readonly #newest = new Map<PartitionId, Found>()
+export class RecoveryPlanner {
+  readonly #byPartition = new Map<PartitionId, readonly SurvivingReplica[]>()
+  readonly #newest = new Map<PartitionId, SurvivingReplica>()
 
   /** @param reported the replicas that each remaining member has */
   constructor(reported: Iterable<readonly [MemberId, readonly GroupReplica[]]>) {
-    for (const [member, copies] of reported) {
-      for (const copy of copies)
-        this.#byPartition.set(copy.partition, [...(this.#byPartition.get(copy.partition) ?? []), { ...copy, member }])
+    for (const [member, replicas] of reported) {
+      for (const replica of replicas)
+        this.#byPartition.set(replica.partition, [
+          ...(this.#byPartition.get(replica.partition) ?? []),
+          { ...replica, member }
+        ])
     }
-    for (const [partition, copies] of this.#byPartition) {
-      const [newest] = copies
-        .filter((copy) => copy.hasState && !lacksHalf(copy, copies))
+    for (const [partition, replicas] of this.#byPartition) {
+      const [newest] = replicas
+        .filter((replica) => replica.hasState && !lacksHalf(replica, replicas))
         .sort((a, b) => newestFirst(a, b) || Number(a.isBarred) - Number(b.isBarred) || a.member - b.member)
       if (newest !== undefined) this.#newest.set(partition, newest)
     }
   }
 
   /** The replica with the newest log, among those with a complete state, or undefined if there is none. */
-  newest(partition: PartitionId): Found | undefined {
+  newest(partition: PartitionId): SurvivingReplica | undefined {
     return this.#newest.get(partition)
   }
 
@@ -74,14 +77,14 @@ export class RemainingCopies {
    * partitions get the next free ids, and are listed in the result after the divided partition.
    * @param remaining the members that can take over a partition that has no surviving replica
    */
-  recoveries({ partitions, partitionIdMax }: ClusterMap, remaining: readonly MapMember[]): RecoveredGroup[] {
+  planRecoveries({ partitions, partitionIdMax }: ClusterMap, remaining: readonly MapMember[]): RecoveredGroup[] {
     const continuing = new Set(partitions.flatMap(({ id }) => (this.canContinue(id) ? [id] : [])))
     // Keys are not restored from the replicas of a group that needs no recovery. The exception is a replica that
     // predates a split: it still has buckets that its group no longer has.
-    const isOlder = ({ partition, range }: Found): boolean =>
+    const isOlder = ({ partition, range }: SurvivingReplica): boolean =>
       (range?.last ?? 0) > (this.#newest.get(partition)?.range?.last ?? 0)
-    const sources = [...this.#byPartition.values()].flatMap((copies) =>
-      copies.filter((copy) => copy.hasState && (!continuing.has(copy.partition) || isOlder(copy)))
+    const sources = [...this.#byPartition.values()].flatMap((replicas) =>
+      replicas.filter((replica) => replica.hasState && (!continuing.has(replica.partition) || isOlder(replica)))
     )
     let idMax = partitionIdMax
     const unsplit = [...continuing].flatMap((partition) => this.#newest.get(partition)?.range ?? [])
@@ -98,9 +101,9 @@ export class RemainingCopies {
       const own = this.#newest.get(id)
       if (own === undefined && unsplit.some((other) => sharedCount(other, range) === bucketCount(range))) return []
       const last = right !== undefined && this.#hasAbsorbed(partition, right) ? right.range.last : range.last
-      const sourceOf = (part: BucketRange): Found | undefined =>
+      const sourceOf = (part: BucketRange): SurvivingReplica | undefined =>
         own?.range !== undefined && sharedCount(own.range, part) > 0 ? own : bestSource(sources, part)
-      return dividedRange({ first: range.first, last }, sources, sourceOf).flatMap(
+      return divideRange({ first: range.first, last }, sources, sourceOf).flatMap(
         ({ range: part, source }): RecoveredGroup[] => {
           const member = source?.member ?? remaining[index % remaining.length]?.id
           if (member === undefined) return []
@@ -148,12 +151,12 @@ export class RemainingCopies {
    * voter that was removed and added again cannot vote yet (`isBarred`).
    *
    * Two kinds of voter cannot become master: one without the partition's state, and one with old keys but no log
-   * (`SplitAndMerge.keepSplitOff`). Such a voter still votes for a candidate whose log is at least as new as the
+   * (`SplitMergeHandler.keepSplitOff`). Such a voter still votes for a candidate whose log is at least as new as the
    * voter's.
    */
   #hasQuorum({ partition, voters }: GroupReplica): boolean {
     const remaining = this.#votersOf(partition, voters)
-    const isQuorum = (copies: readonly Found[]): boolean => 2 * copies.length > voters.length
+    const isQuorum = (replicas: readonly SurvivingReplica[]): boolean => 2 * replicas.length > voters.length
     if (remaining.some(({ isMaster }) => isMaster)) return isQuorum(remaining)
     const able = remaining.filter(({ isBarred }) => !isBarred)
     return able.some(
@@ -161,7 +164,7 @@ export class RemainingCopies {
     )
   }
 
-  #votersOf(partition: PartitionId, voters: readonly MemberId[]): readonly Found[] {
+  #votersOf(partition: PartitionId, voters: readonly MemberId[]): readonly SurvivingReplica[] {
     return (this.#byPartition.get(partition) ?? []).filter(({ member }) => voters.includes(member))
   }
 }
@@ -170,11 +173,12 @@ export class RemainingCopies {
  * The replica that covers the most buckets of `range`. A tie goes to the replica with the fewest buckets in total.
  * Splits make partitions smaller, so the smallest replica is the newest unless there has been a merge.
  */
-function bestSource(copies: readonly Found[], range: BucketRange): Found | undefined {
-  const sharedWith = (copy: Found): number => (copy.range === undefined ? 0 : sharedCount(copy.range, range))
-  const sizeOf = (copy: Found): number => (copy.range === undefined ? 0 : bucketCount(copy.range))
-  return copies
-    .filter((copy) => sharedWith(copy) > 0)
+function bestSource(replicas: readonly SurvivingReplica[], range: BucketRange): SurvivingReplica | undefined {
+  const sharedWith = (replica: SurvivingReplica): number =>
+    replica.range === undefined ? 0 : sharedCount(replica.range, range)
+  const sizeOf = (replica: SurvivingReplica): number => (replica.range === undefined ? 0 : bucketCount(replica.range))
+  return replicas
+    .filter((replica) => sharedWith(replica) > 0)
     .sort(
       (a, b) => sharedWith(b) - sharedWith(a) || sizeOf(a) - sizeOf(b) || newestFirst(a, b) || a.member - b.member
     )[0]

@@ -1,17 +1,17 @@
 import type { MemberId } from '../../base/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica.js'
-import type { VerifiedCopies } from '../snapshots/verified-copies.js'
+import type { ReplicaVerifier } from '../snapshots/verified-copies.js'
 
 /**
  * Decides whether a master may remove a member, whose replica is then deleted (`../snapshots/DESIGN.md`, "The last intact replica").
  */
-export class Removals {
+export class ReplicaRemovalGuard {
   readonly #node: ClusterContext
-  readonly #verified: VerifiedCopies
+  readonly #verified: ReplicaVerifier
   readonly #desired = new WeakMap<Replica, readonly MemberId[]>()
 
-  constructor(node: ClusterContext, verified: VerifiedCopies) {
+  constructor(node: ClusterContext, verified: ReplicaVerifier) {
     this.#node = node
     this.#verified = verified
   }
@@ -22,7 +22,7 @@ export class Removals {
    */
   follow(replica: Replica, desired: readonly MemberId[]): void {
     const before = this.#desired.get(replica)
-    if (before?.every((member) => desired.includes(member)) !== true) this.#verified.outdate(replica)
+    if (before?.every((member) => desired.includes(member)) !== true) this.#verified.invalidate(replica)
     this.#desired.set(replica, desired)
   }
 
@@ -40,10 +40,10 @@ export class Removals {
     if (slice === undefined || leaver === undefined || storedBytes === 0) return true
     if (leaver.hasLostLog) return this.#verified.ensure(replica)
     // The member may be running behind a broken link, and a repair may be waiting for its response.
-    const isAsked = health.isPresent(member) && repairs.openIn(slice.range).length > 0
-    if (turn.nowMs - leaver.silentSinceMs >= options.tuning.replaceAfterMs && !isAsked) return true
+    const isQueried = health.isPresent(member) && repairs.openIn(slice.range).length > 0
+    if (turn.nowMs - leaver.silentSinceMs >= options.tuning.replaceAfterMs && !isQueried) return true
     const desired = this.#desired.get(replica) ?? []
-    const hasNewCopy =
+    const hasNewReplica =
       !desired.includes(member) &&
       followers.some(
         (each) =>
@@ -53,6 +53,6 @@ export class Removals {
           each.matchIndex >= configuration.index
       )
     // The member to be removed may have been away when a value was found to be lost, so it is queried again.
-    return (hasNewCopy && repairs.lostIn(slice.range).length === 0) || this.#verified.ensure(replica)
+    return (hasNewReplica && repairs.lostIn(slice.range).length === 0) || this.#verified.ensure(replica)
   }
 }

@@ -2,9 +2,9 @@ import type { MemberId } from '../../base/index.js'
 import { stayingMembers } from '../../core/cluster-map/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand, MapMember } from '../../../protocols/cluster/index.js'
-import type { Attendance } from '../peers/attendance.js'
+import type { AvailabilityTracker } from '../peers/attendance.js'
 import type { MemberHealth } from '../peers/member-health.js'
-import type { MasterReports } from './master-reports.js'
+import type { MasterReportStore } from './master-reports.js'
 
 /** A coordinator whose process has just started needs this many ms to hear from the running members. */
 const ABSENT_MS_MIN = 1000
@@ -15,13 +15,18 @@ const ABSENT_MS_MIN = 1000
  */
 export class ReplacementPolicy {
   readonly #health: MemberHealth
-  readonly #attendance: Attendance
-  readonly #reports: MasterReports
+  readonly #availability: AvailabilityTracker
+  readonly #reports: MasterReportStore
   readonly #replaceAfterMs: number
 
-  constructor(health: MemberHealth, attendance: Attendance, reports: MasterReports, replaceAfterMs: number) {
+  constructor(
+    health: MemberHealth,
+    availability: AvailabilityTracker,
+    reports: MasterReportStore,
+    replaceAfterMs: number
+  ) {
     this.#health = health
-    this.#attendance = attendance
+    this.#availability = availability
     this.#reports = reports
     this.#replaceAfterMs = replaceAfterMs
   }
@@ -31,7 +36,7 @@ export class ReplacementPolicy {
    * is killed before it has left, its member stays, and may be missed only after the new node is ready.
    */
   replaceAbsent(map: ClusterMap, by: MemberId, nowMs: number): MapCommand[] {
-    const absent = this.#absent(map).filter(({ id }) => this.#attendance.goneMs(id, nowMs) >= ABSENT_MS_MIN)
+    const absent = this.#absent(map).filter(({ id }) => this.#availability.goneMs(id, nowMs) >= ABSENT_MS_MIN)
     return [...absent, ...map.members.filter(({ leavingProcess }) => leavingProcess !== undefined)]
       .filter(({ id, replacedBy }) => id !== by && replacedBy === undefined)
       .map(({ id }) => ({ kind: 'replace', member: id, by }))
@@ -41,7 +46,7 @@ export class ReplacementPolicy {
   nextCommands(map: ClusterMap, nowMs: number): MapCommand[] {
     const replaced = map.members.filter(({ replacedBy }) => replacedBy !== undefined)
     if (replaced.length === 0) return []
-    const { isPresent } = this.#attendance
+    const { isPresent } = this.#availability
     const returned = replaced.filter(({ id, leaving }) => !leaving && isPresent(id) && this.#health.isRunning(id))
     if (returned.length > 0) return returned.map(({ id }) => ({ kind: 'replace', member: id }))
     if (map.replicaCount === PLACED_BY_FILE) return []
@@ -50,7 +55,7 @@ export class ReplacementPolicy {
     const absent = this.#absent(map).filter(({ id }) => !this.#health.isHanging(id))
     // Member ids grow with each admission.
     const predatesAll = ({ id }: MapMember): boolean => present.every((other) => other > id)
-    const isLongGone = ({ id }: MapMember): boolean => this.#attendance.goneMs(id, nowMs) >= this.#replaceAfterMs
+    const isLongGone = ({ id }: MapMember): boolean => this.#availability.goneMs(id, nowMs) >= this.#replaceAfterMs
     // No new node follows the last old node of a start-first deploy. Only the marks of the others show that there was
     // a deploy, so those members stay in the map until this one is marked too.
     const last = absent.find((member) => member.replacedBy === undefined && predatesAll(member))
@@ -74,7 +79,7 @@ export class ReplacementPolicy {
   }
 
   #absent(map: ClusterMap): MapMember[] {
-    return stayingMembers(map).filter(({ id }) => !this.#attendance.isPresent(id))
+    return stayingMembers(map).filter(({ id }) => !this.#availability.isPresent(id))
   }
 
   /** Masters do not report spare replicas, so every partition must also have all its replicas elsewhere. */

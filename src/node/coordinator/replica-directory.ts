@@ -4,7 +4,7 @@ import type { ClusterView } from '../context/cluster-view.js'
 import { absentNames } from '../peers/member-health.js'
 import type { PeerHealth } from '../peers/peer-health.js'
 import type { ReplicaLocations } from '../requests/forwarded-requests.js'
-import type { PlacementReports } from './placement-reports.js'
+import type { PlacementReporter } from './placement-reports.js'
 
 /**
  * Tells which nodes have a partition's replicas, according to the cluster map and to the last report of the partition's
@@ -13,10 +13,10 @@ import type { PlacementReports } from './placement-reports.js'
 export class ReplicaDirectory implements ReplicaLocations {
   readonly #self: PeerId
   readonly #cluster: ClusterView
-  readonly #reports: PlacementReports
+  readonly #reports: PlacementReporter
   readonly #peers: PeerHealth
 
-  constructor(self: PeerId, cluster: ClusterView, reports: PlacementReports, peers: PeerHealth) {
+  constructor(self: PeerId, cluster: ClusterView, reports: PlacementReporter, peers: PeerHealth) {
     this.#self = self
     this.#cluster = cluster
     this.#reports = reports

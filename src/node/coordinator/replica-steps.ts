@@ -4,7 +4,7 @@ import { NO_ZONES, othersInZone } from '../../core/placement/index.js'
 import type { ZoneOf } from '../../core/placement/index.js'
 import { PARTITION_REPLICA_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { Configuration } from '../../../protocols/replication/index.js'
-import type { SpareCopies } from './spare-copies.js'
+import type { SpareReplicaPolicy } from './spare-copies.js'
 
 /** What a master knows about another member of its group. */
 export interface StepFollower {
@@ -19,7 +19,7 @@ export interface StepFollower {
    */
   readonly isSilent: boolean
   /** The member responded a moment ago, so that it can be counted on for the quorum when another member is removed. */
-  readonly hasJustAnswered: boolean
+  readonly hasJustResponded: boolean
   /** The member's node is too slow, its disk is nearly full, or its process is draining or stopping. */
   readonly isUnfit: boolean
   /** The member's log or its stored votes are damaged. */
@@ -41,7 +41,7 @@ export interface StepView {
   readonly followers: readonly StepFollower[]
   /** The desired voters and learners, the preferred master first. */
   readonly desired: GroupRoles
-  readonly spares: SpareCopies
+  readonly spares: SpareReplicaPolicy
   /**
    * Whether a member's replica may be deleted, because it is not the last good copy of any value. Only called when
    * nothing else delays the removal, because it may start a verification of the master's replica. Default: always.
@@ -100,29 +100,30 @@ export function nextStep(view: StepView): Step | undefined {
     configuration: { voters, learners },
     followers,
     desired,
-    spares: { copyCount, mayKeep },
+    spares: { replicaCount, mayKeep },
     mayDelete = () => true,
     zoneOf = NO_ZONES
   } = view
   const followerOf = (member: MemberId): StepFollower | undefined => followers.find((each) => each.member === member)
   const isPresent = (member: MemberId): boolean => member === self || followerOf(member)?.isPresent === true
-  const hasJustAnswered = (member: MemberId): boolean => member === self || followerOf(member)?.hasJustAnswered === true
+  const hasJustResponded = (member: MemberId): boolean =>
+    member === self || followerOf(member)?.hasJustResponded === true
   const hasState = (member: MemberId): boolean => member === self || followerOf(member)?.hasState === true
   const isReady = (member: MemberId): boolean => followerOf(member)?.isCaughtUp === true && isPresent(member)
   const isDesired = (member: MemberId): boolean => desired.voters.includes(member) || desired.learners.includes(member)
   const lost = followers.find((each) => each.hasLostLog)?.member
   if (lost !== undefined) {
     const others = voters.filter((member) => member !== lost)
-    return 2 * others.filter(hasJustAnswered).length > others.length && mayDelete(lost)
+    return 2 * others.filter(hasJustResponded).length > others.length && mayDelete(lost)
       ? { kind: 'remove', member: lost }
       : undefined
   }
   /** Whether a member that is not desired has to keep its replica, as a learner. */
   const isSpare = (member: MemberId): boolean => {
     const desiredCount = desired.voters.length + desired.learners.length
-    if (mayKeep(member) && desiredCount < copyCount) return true
+    if (mayKeep(member) && desiredCount < replicaCount) return true
     const neededCount =
-      mayKeep(member) || followerOf(member)?.isSilent === false ? Math.min(copyCount, desiredCount) : 0
+      mayKeep(member) || followerOf(member)?.isSilent === false ? Math.min(replicaCount, desiredCount) : 0
     const others = [...voters, ...learners.filter(isReady)].filter((other) => other !== member && hasState(other))
     return (others.length < neededCount && hasState(member)) || !mayDelete(member)
   }
@@ -133,10 +134,10 @@ export function nextStep(view: StepView): Step | undefined {
   const undesired = learners
     .filter((member) => !isDesired(member))
     .sort((a, b) => Number(isReady(a)) - Number(isReady(b)))
-  const newcomer = [...desired.voters, ...desired.learners].find(
+  const newMember = [...desired.voters, ...desired.learners].find(
     (member) => !voters.includes(member) && !learners.includes(member)
   )
-  const needsSlot = newcomer !== undefined && learners.length >= PARTITION_REPLICA_COUNT_MAX
+  const needsSlot = newMember !== undefined && learners.length >= PARTITION_REPLICA_COUNT_MAX
   const removable = undesired.find(
     (member) => (needsSlot && mayDelete(member)) || (!isReady(member) && !isSpare(member))
   )
@@ -159,7 +160,8 @@ export function nextStep(view: StepView): Step | undefined {
   const leaver = leavers[0]
   const unreachableCount = leavers.filter((member) => !isPresent(member)).length
   const staying = voters.filter((member) => member !== leaver)
-  const mayLeave = leaver !== undefined && staying.filter(hasJustAnswered).filter(isCurrent).length > staying.length / 2
+  const mayLeave =
+    leaver !== undefined && staying.filter(hasJustResponded).filter(isCurrent).length > staying.length / 2
   const ready = learners
     .filter((member) => desired.voters.includes(member) && isReady(member))
     .sort((a, b) => votersBeside(a) - votersBeside(b))
@@ -167,7 +169,7 @@ export function nextStep(view: StepView): Step | undefined {
     const mayStop = (member: MemberId): boolean =>
       member === self ? view.isDraining === true : followerOf(member)?.isUnfit === true
     if (mayLeave && !isPresent(leaver) && !(staying.length === 2 && staying.some(mayStop))) return removeVote(leaver)
-    const isLast = newcomer === undefined && !learners.some((member) => isDesired(member) && !isReady(member))
+    const isLast = newMember === undefined && !learners.some((member) => isDesired(member) && !isReady(member))
     const makesHalf = voters.length > 1 && 2 * votersBeside(ready[0]) === voters.length - 1
     const waits = makesHalf && !isLast && voters.every(isPresent)
     if (
@@ -176,7 +178,7 @@ export function nextStep(view: StepView): Step | undefined {
     )
       return { kind: 'promote', member: ready[0] }
   }
-  if (newcomer !== undefined) return { kind: 'add-learner', member: newcomer }
+  if (newMember !== undefined) return { kind: 'add-learner', member: newMember }
   if (
     learners.some((member) => isDesired(member) && !isReady(member)) ||
     desired.voters.some((member) => !voters.includes(member))

@@ -1,13 +1,13 @@
-import type { CoordinatorQuestion } from '../calls/coordinator-question.js'
+import type { CoordinatorRpc } from '../calls/coordinator-question.js'
 
 /**
  * The minimum time between two requests to the coordinator, in ms, however often the failure tolerance is read. With a
  * longer interval, this node shows changes later; with a shorter one, the coordinator has more work in a cluster of
  * hundreds of nodes.
  */
-const ASK_EVERY_MS = 10_000
+const REQUEST_EVERY_MS = 10_000
 /** Milliseconds to wait for the coordinator's response. */
-const ANSWER_MS = 5000
+const RESPONSE_TIMEOUT_MS = 5000
 /** How long a response stays valid, in ms: long enough for a monitor that reads the value once a minute. */
 const TRUSTED_MS = 70_000
 
@@ -24,33 +24,33 @@ interface Reported {
  * other members query the coordinator. They do so only when the value is read, because each request can keep an
  * otherwise unused connection open.
  */
-export class ReportedTolerance {
-  readonly #questions: CoordinatorQuestion<'plan'>
+export class FailureToleranceCache {
+  readonly #rpc: CoordinatorRpc<'plan'>
   #isWanted = false
-  #askAtMs = -Infinity
+  #requestAtMs = -Infinity
   #reported: Reported | undefined
 
-  constructor(questions: CoordinatorQuestion<'plan'>) {
-    this.#questions = questions
+  constructor(rpc: CoordinatorRpc<'plan'>) {
+    this.#rpc = rpc
   }
 
   /**
    * Returns the last reported value, or undefined if there is no valid one. Also requests a newer value if that is due.
    */
   at(nowMs: number): Reported | undefined {
-    if (nowMs >= this.#askAtMs) this.#isWanted = true
+    if (nowMs >= this.#requestAtMs) this.#isWanted = true
     return this.#reported !== undefined && nowMs < this.#reported.untilMs ? this.#reported : undefined
   }
 
   get nextDeadlineMs(): number {
-    return this.#isWanted ? this.#askAtMs : Infinity
+    return this.#isWanted ? this.#requestAtMs : Infinity
   }
 
   tick(nowMs: number): void {
-    if (!this.#isWanted || nowMs < this.#askAtMs) return
+    if (!this.#isWanted || nowMs < this.#requestAtMs) return
     this.#isWanted = false
-    this.#askAtMs = nowMs + ASK_EVERY_MS
-    this.#questions.ask({ partitionCount: undefined }, ANSWER_MS, nowMs, (found) => {
+    this.#requestAtMs = nowMs + REQUEST_EVERY_MS
+    this.#rpc.request({ partitionCount: undefined }, RESPONSE_TIMEOUT_MS, nowMs, (found) => {
       if (found?.tolerance !== undefined)
         this.#reported = {
           tolerance: found.tolerance,

@@ -1,4 +1,4 @@
-import { Backoff, BUCKET_COUNT, doubling, SYSTEM_PARTITION } from '../../base/index.js'
+import { Backoff, BUCKET_COUNT, exponentialDelays, SYSTEM_PARTITION } from '../../base/index.js'
 import type { Epoch, MemberId, PartitionId } from '../../base/index.js'
 import {
   bucketCountOf,
@@ -30,10 +30,10 @@ import type {
   PlanView,
   ScalePlan
 } from '../../../protocols/cluster/index.js'
-import type { Attendance } from '../peers/attendance.js'
-import type { ChangeProblems } from './change-problems.js'
-import { Laggards } from './laggards.js'
-import type { MasterReports } from './master-reports.js'
+import type { AvailabilityTracker } from '../peers/attendance.js'
+import type { MapChangeValidator } from './change-problems.js'
+import { LaggingMemberTracker } from './laggards.js'
+import type { MasterReportStore } from './master-reports.js'
 import { groupAt, planSteps } from './plan-steps.js'
 import type { PlannedPartition } from './plan-steps.js'
 
@@ -60,17 +60,17 @@ const REPORT_AFTER_MS = 3000
 const COUNT_EVERY_MS = 500
 
 /**
- * How the coordinator (the leader of the Raft group that replicates the cluster map) places replicas. `CopyPlacer`
+ * How the coordinator (the leader of the Raft group that replicates the cluster map) places replicas. `ReplicaPlacer`
  * implements this interface.
  */
-export interface CopyPlacement {
+export interface ReplicaPlacement {
   /** Members that may be given replicas. */
   candidates(map: ClusterMap, nowMs: number): readonly MemberId[]
   /**
    * Returns commands that assign replicas to some of `members`. `repair` only replaces missing replicas; `balance` also
    * evens out their spread.
    */
-  placeCopies(
+  placeReplicas(
     map: ClusterMap,
     members: readonly MemberId[],
     how: 'repair' | 'balance',
@@ -80,7 +80,7 @@ export interface CopyPlacement {
    * Returns the `chosen` placement. If it has fewer members than the old placement, it is padded with the partition's
    * current voters.
    */
-  keepingVotes(
+  padWithVoters(
     map: ClusterMap,
     partition: MapPartition,
     chosen: readonly MemberId[],
@@ -90,7 +90,7 @@ export interface CopyPlacement {
    * Returns a function that finds a member among `to` on which a new replica of the partition would probably never be
    * complete. The coordinator would withdraw such a replica immediately.
    */
-  takeBackCheck(
+  createFeasibilityCheck(
     map: ClusterMap,
     nowMs: number
   ): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined
@@ -100,20 +100,20 @@ export interface CopyPlacement {
    */
   throttle(
     map: ClusterMap,
-    underWay: readonly MapPartition[]
+    inFlight: readonly MapPartition[]
   ): (partitions: readonly MapPartition[], to: readonly MemberId[]) => boolean
 }
 
 /** The parts of the coordinator that scaling works with. */
 export interface ScalingParts {
-  readonly placement: CopyPlacement
-  readonly reports: MasterReports
-  readonly attendance: Attendance
-  readonly problems: ChangeProblems
+  readonly placement: ReplicaPlacement
+  readonly reports: MasterReportStore
+  readonly availability: AvailabilityTracker
+  readonly validator: MapChangeValidator
 }
 
 /** An attempt to merge two adjacent partitions. */
-interface Merging {
+interface MergeAttempt {
   readonly right: PlacedPartition
   readonly left: MapPartition
   readonly progress: PlanProgress
@@ -140,7 +140,7 @@ interface PlanProgress {
  * where they belong. Every decision is recorded in the cluster map, so that the next coordinator can resume the plan.
  * Cancelling a plan takes steps too: they restore the old number of partitions.
  */
-export class Scaling {
+export class ScalePlanExecutor {
   readonly #parts: ScalingParts
   readonly #stallMsMax: number
   #progress: PlanProgress | undefined
@@ -151,12 +151,12 @@ export class Scaling {
   readonly #sealedMs = new Map<Epoch, number>()
   /** For each partition whose merge was abandoned, when it may be sealed again. */
   readonly #retries = new Map<PartitionId, Backoff>()
-  readonly #laggards: Laggards
+  readonly #lagging: LaggingMemberTracker
 
   /** @param stallMsMax how long a plan may go without progress before it is cancelled, in ms */
   constructor(parts: ScalingParts, stallMsMax: number) {
     this.#parts = parts
-    this.#laggards = new Laggards(parts.reports)
+    this.#lagging = new LaggingMemberTracker(parts.reports)
     this.#stallMsMax = stallMsMax
   }
 
@@ -185,7 +185,7 @@ export class Scaling {
 
   /** The state kept for this plan, with its progress brought up to date. */
   #updateProgress(map: ClusterMap, plan: ScalePlan, nowMs: number): PlanProgress {
-    if (this.#progress?.epoch !== plan.epoch) this.#laggards.reset()
+    if (this.#progress?.epoch !== plan.epoch) this.#lagging.reset()
     if (this.#progress?.epoch !== plan.epoch || this.#progress.state !== plan.state) {
       this.#progress = {
         epoch: plan.epoch,
@@ -201,9 +201,9 @@ export class Scaling {
     const progress = this.#progress
     if (nowMs < progress.countAtMs) return progress
     progress.countAtMs = nowMs + COUNT_EVERY_MS
-    this.#laggards.update(map, nowMs)
+    this.#lagging.update(map, nowMs)
     const stepsLeft = this.#steps(map, goalOf(plan), nowMs).length
-    const isCopying = map.partitions.some((partition) => this.#isBeingCopied(map, partition))
+    const isCopying = map.partitions.some((partition) => this.#isTransferring(map, partition))
     if (stepsLeft !== progress.stepsLeft || isCopying) progress.advancedMs = nowMs
     progress.stepsLeft = stepsLeft
     return progress
@@ -215,9 +215,9 @@ export class Scaling {
    * immediately. So are those of partitions that are being merged: the map rejects them, and they could crowd the
    * command that ends the merge out of its log.
    */
-  #placeCopies(map: ClusterMap, plan: ScalePlan, how: 'repair' | 'balance', nowMs: number): readonly MapCommand[] {
+  #placeReplicas(map: ClusterMap, plan: ScalePlan, how: 'repair' | 'balance', nowMs: number): readonly MapCommand[] {
     const { placement } = this.#parts
-    const commands = placement.placeCopies(map, placement.candidates(map, nowMs), how, nowMs)
+    const commands = placement.placeReplicas(map, placement.candidates(map, nowMs), how, nowMs)
     return commands.filter((command) => {
       const partition = command.kind === 'place' ? partitionById(map, command.partition) : undefined
       if (command.kind !== 'place' || partition === undefined) return true
@@ -236,15 +236,15 @@ export class Scaling {
    * before it has all data. Returns false if this replica alone cannot complete the step: the partition has lost its
    * quorum, or another desired member is absent and not a voter yet.
    */
-  #isBeingCopied(map: ClusterMap, partition: MapPartition): boolean {
+  #isTransferring(map: ClusterMap, partition: MapPartition): boolean {
     const { id, replicas } = partition
     const report = this.#parts.reports.of(id)
-    const { isPresent } = this.#parts.attendance
-    if (report === undefined || this.#parts.problems.isWithoutQuorum(partition)) return false
+    const { isPresent } = this.#parts.availability
+    if (report === undefined || this.#parts.validator.isWithoutQuorum(partition)) return false
     const isBeingFilled = (member: MemberId): boolean =>
       report.incomplete?.includes(member) === true &&
       isPresent(member) &&
-      this.#laggards.problemOf(map, partition, member) === undefined
+      this.#lagging.describeLag(map, partition, member) === undefined
     return (
       replicas.some(isBeingFilled) && replicas.every((member) => isPresent(member) || report.voters.includes(member))
     )
@@ -264,27 +264,27 @@ export class Scaling {
     if (unsettled.length === 0)
       return [{ kind: 'split', partitionCount: Math.min(goal.partitionCount, (2 * BUCKET_COUNT) / largest) }]
     progress.waitingFor = this.#whyUnsettled(map, unsettled)
-    const repairs = map.replicaCount !== PLACED_BY_FILE ? this.#placeCopies(map, plan, 'repair', nowMs) : undefined
+    const repairs = map.replicaCount !== PLACED_BY_FILE ? this.#placeReplicas(map, plan, 'repair', nowMs) : undefined
     if (repairs !== undefined && (repairs.length > 0 || plan.state === 'running')) return repairs
     const { placement } = this.#parts
     const candidates = placement.candidates(map, nowMs)
-    const findRefusing = placement.takeBackCheck(map, nowMs)
+    const findInfeasible = placement.createFeasibilityCheck(map, nowMs)
     return unsettled.flatMap((partition): MapCommand[] => {
       const reachableOf = (members: readonly MemberId[]): readonly MemberId[] =>
         this.#reachable(map, plan, members, [partition], nowMs)
-      const refusedBy = (members: readonly MemberId[]): MemberId | undefined =>
-        findRefusing(partition, members) ?? members.find((member) => !reachableOf(members).includes(member))
-      const kept = placement.keepingVotes(map, partition, reachableOf(partition.replicas), nowMs)
+      const infeasibleMemberOf = (members: readonly MemberId[]): MemberId | undefined =>
+        findInfeasible(partition, members) ?? members.find((member) => !reachableOf(members).includes(member))
+      const kept = placement.padWithVoters(map, partition, reachableOf(partition.replicas), nowMs)
       // The partition may be in the middle of a move that replaces one of its voters. If the new member is dropped,
       // `kept` falls back on the old voter, unless that voter is leaving or already removed. In that case the move is
       // redirected to another member. The move is already in progress, so it is not throttled again.
       const to =
         repairs === undefined || kept.length === partition.replicas.length
           ? kept
-          : placement.keepingVotes(
+          : placement.padWithVoters(
               map,
               partition,
-              reachableOf(this.#common(map, [partition, partition], candidates, refusedBy)),
+              reachableOf(this.#chooseMergeMembers(map, [partition, partition], candidates, infeasibleMemberOf)),
               nowMs
             )
       return hasSameReplicas(to, partition.replicas)
@@ -301,7 +301,7 @@ export class Scaling {
     nowMs: number
   ): readonly MapCommand[] {
     const commands: MapCommand[] =
-      map.replicaCount !== PLACED_BY_FILE ? [...this.#placeCopies(map, plan, 'repair', nowMs)] : []
+      map.replicaCount !== PLACED_BY_FILE ? [...this.#placeReplicas(map, plan, 'repair', nowMs)] : []
     const repaired = new Set(
       commands.map((command) => (command.kind === 'place' ? command.partition : SYSTEM_PARTITION))
     )
@@ -309,7 +309,7 @@ export class Scaling {
     const unsettled = this.#unsettled(map)
     const mayMove = this.#parts.placement.throttle(map, unsettled)
     const candidates = this.#parts.placement.candidates(map, nowMs)
-    const findRefusing = this.#parts.placement.takeBackCheck(map, nowMs)
+    const findInfeasible = this.#parts.placement.createFeasibilityCheck(map, nowMs)
     let sealedCount = map.partitions.filter(({ merge }) => merge !== undefined).length
     for (const { id } of map.partitions) {
       const right = partitionById(map, id)
@@ -327,19 +327,19 @@ export class Scaling {
         repaired.has(id)
       )
         continue
-      const stuck = [left, right].find((partition) => this.#parts.problems.isWithoutQuorum(partition))
+      const stuck = [left, right].find((partition) => this.#parts.validator.isWithoutQuorum(partition))
       if (stuck !== undefined) {
         // `stuck` cannot move, and placing its neighbour on the same members could cost the neighbour a replica
-        progress.waitingFor = this.#parts.problems.ofQuorum(map, stuck)
+        progress.waitingFor = this.#parts.validator.describeLostQuorum(map, stuck)
         continue
       }
-      const refusedBy = (to: readonly MemberId[]): MemberId | undefined =>
-        findRefusing(left, to) ?? findRefusing(right, to)
+      const infeasibleMemberOf = (to: readonly MemberId[]): MemberId | undefined =>
+        findInfeasible(left, to) ?? findInfeasible(right, to)
       const leftOutOf = (to: readonly MemberId[]): MemberId | undefined =>
         to.find((member) => !this.#reachable(map, plan, to, [left, right], nowMs).includes(member))
       const placed =
         goal.replicaCount !== PLACED_BY_FILE
-          ? this.#common(map, [left, right], candidates, (to) => refusedBy(to) ?? leftOutOf(to))
+          ? this.#chooseMergeMembers(map, [left, right], candidates, (to) => infeasibleMemberOf(to) ?? leftOutOf(to))
           : (groupAt(goal, left.range.first) ?? left.replicas)
       const target = this.#reachable(map, plan, placed, [left, right], nowMs)
       // If `target` has too few members for three voters, the merge waits, but only if a missing member is expected
@@ -357,9 +357,9 @@ export class Scaling {
       const misplaced = [left, right].filter(({ replicas }) => !hasSameRoles(rolesOf(replicas), rolesOf(target)))
       // Do not place a replica that the repair at the top of this method would withdraw again. Otherwise the map would
       // change hundreds of times a second (simulator, --scaling 4).
-      const refusing = refusedBy(target)
-      if (refusing !== undefined) {
-        progress.waitingFor = `${nameOf(map, refusing)} can take no replica: its disk is nearly full or cannot be read, or a master does not hear from it`
+      const infeasible = infeasibleMemberOf(target)
+      if (infeasible !== undefined) {
+        progress.waitingFor = `${nameOf(map, infeasible)} can take no replica: its disk is nearly full or cannot be read, or a master does not hear from it`
         continue
       }
       if (misplaced.length > 0) {
@@ -368,9 +368,9 @@ export class Scaling {
         continue
       }
       if (sealedCount >= SEALS_MAX) continue
-      const obstacle = this.#findObstacle(map, plan, right, target, nowMs)
-      if (obstacle !== undefined)
-        progress.waitingFor = `${obstacle}, and partitions merge only while all their replicas follow`
+      const blocker = this.#findBlocker(map, plan, right, target, nowMs)
+      if (blocker !== undefined)
+        progress.waitingFor = `${blocker}, and partitions merge only while all their replicas follow`
       else if (nowMs < (this.#retries.get(id)?.untilMs ?? 0))
         progress.waitingFor = `partition ${map.partitions.findIndex((partition) => partition.id === id)} could not be merged in time, and is tried again later`
       else if (this.#parts.reports.isSettled(left) && this.#parts.reports.isSettled(right)) {
@@ -389,21 +389,21 @@ export class Scaling {
    * partitions a replica. A partition with three replicas would then go from three voters to one, because only one of
    * two replicas votes.
    */
-  #common(
+  #chooseMergeMembers(
     map: ClusterMap,
     [left, right]: readonly [MapPartition, MapPartition],
     candidates: readonly MemberId[],
-    refusedBy: (to: readonly MemberId[]) => MemberId | undefined
+    infeasibleMemberOf: (to: readonly MemberId[]) => MemberId | undefined
   ): readonly MemberId[] {
     const [{ replicas: first }, { replicas: second }] =
       right.replicas.length > left.replicas.length ? [right, left] : [left, right]
     const { length: count } = first
-    let able = [...new Set([...first, ...[...second, ...candidates].filter(this.#parts.attendance.isPresent)])]
+    let able = [...new Set([...first, ...[...second, ...candidates].filter(this.#parts.availability.isPresent)])]
     for (;;) {
       const members = spreadOver(able, count, zonesIn(map))
-      const refusing = refusedBy(members)
-      if (refusing === undefined) return members
-      able = able.filter((member) => member !== refusing)
+      const infeasible = infeasibleMemberOf(members)
+      if (infeasible === undefined) return members
+      able = able.filter((member) => member !== infeasible)
       if (able.length < count) return first
     }
   }
@@ -412,7 +412,7 @@ export class Scaling {
    * The next decision on an attempt to merge a partition into its left neighbour, or undefined if their masters have to
    * act first.
    */
-  #decide(map: ClusterMap, plan: ScalePlan, { right, left, progress, nowMs }: Merging): MapCommand | undefined {
+  #decide(map: ClusterMap, plan: ScalePlan, { right, left, progress, nowMs }: MergeAttempt): MapCommand | undefined {
     const { id: partition, merge, range } = right
     if (merge === undefined) return undefined
     const { epoch } = merge
@@ -433,19 +433,19 @@ export class Scaling {
     // the seal (the log entry that seals the partition), unless it is known to still have a problem.
     const mayConfirm = (member: MemberId): boolean =>
       right.replicas.includes(member) &&
-      this.#parts.attendance.isPresent(member) &&
-      this.#laggards.sealProblemOf(map, right, member) === undefined &&
+      this.#parts.availability.isPresent(member) &&
+      this.#lagging.findSealBlocker(map, right, member) === undefined &&
       nowMs - sinceMs < SEALED_MS_MAX / 2
     if (
       seal?.unconfirmed.every((member) => !this.#isAwaited(map, plan, member, nowMs) && !mayConfirm(member)) === true
     ) {
-      this.#laggards.storedSeal(right.replicas, seal.unconfirmed)
+      this.#lagging.recordStoredSeal(right.replicas, seal.unconfirmed)
       return { kind: 'commit-merge', partition, epoch, sealedAt: seal.at }
     }
     if (nowMs - sinceMs < SEALED_MS_MAX) return undefined
-    this.#laggards.missedSeal(seal?.unconfirmed.filter(this.#parts.attendance.isPresent) ?? [])
-    const backoff = this.#retries.get(partition) ?? new Backoff(doubling(MERGE_RETRY_MS, MERGE_RETRY_MS_MAX))
-    backoff.failed(nowMs)
+    this.#lagging.recordMissedSeal(seal?.unconfirmed.filter(this.#parts.availability.isPresent) ?? [])
+    const backoff = this.#retries.get(partition) ?? new Backoff(exponentialDelays(MERGE_RETRY_MS, MERGE_RETRY_MS_MAX))
+    backoff.recordFailure(nowMs)
     this.#retries.set(partition, backoff)
     progress.retries.set('merge', (progress.retries.get('merge') ?? 0) + 1)
     return { kind: 'unseal', partition, epoch }
@@ -459,8 +459,8 @@ export class Scaling {
   #isAwaited(map: ClusterMap, plan: ScalePlan, member: MemberId, nowMs: number): boolean {
     const waitMsMax = plan.state === 'cancelling' ? this.#stallMsMax : undefined
     return (
-      this.#parts.attendance.isAwaited(map, member, nowMs, waitMsMax) &&
-      (waitMsMax === undefined || this.#laggards.laggingMs(member, nowMs) < waitMsMax)
+      this.#parts.availability.isAwaited(map, member, nowMs, waitMsMax) &&
+      (waitMsMax === undefined || this.#lagging.laggingMs(member, nowMs) < waitMsMax)
     )
   }
 
@@ -468,7 +468,7 @@ export class Scaling {
    * Checks, before a partition is sealed, whether every member that the plan waits for is likely to store the seal.
    * Returns undefined if so, and otherwise the blocker, as text for operators.
    */
-  #findObstacle(
+  #findBlocker(
     map: ClusterMap,
     plan: ScalePlan,
     partition: MapPartition,
@@ -477,12 +477,12 @@ export class Scaling {
   ): string | undefined {
     for (const member of members) {
       if (!this.#isAwaited(map, plan, member, nowMs)) continue
-      if (!this.#parts.attendance.isPresent(member)) return `${nameOf(map, member)} cannot be reached`
+      if (!this.#parts.availability.isPresent(member)) return `${nameOf(map, member)} cannot be reached`
       // A plan that is being cancelled does not wait for an incomplete replica, which may never be completed.
       if (plan.state === 'running' && this.#parts.reports.of(partition.id)?.incomplete?.includes(member) === true)
         return `${nameOf(map, member)} does not have all data of partition ${map.partitions.findIndex(({ id }) => id === partition.id)} yet`
-      const problem = this.#laggards.sealProblemOf(map, partition, member)
-      if (problem !== undefined) return problem
+      const error = this.#lagging.findSealBlocker(map, partition, member)
+      if (error !== undefined) return error
     }
     return undefined
   }
@@ -525,7 +525,7 @@ export class Scaling {
     const unsettled = this.#unsettled(map).filter((partition) => !this.#mayStayUnsettled(map, plan, partition, nowMs))
     const commands =
       goal.replicaCount !== PLACED_BY_FILE
-        ? this.#placeCopies(map, plan, 'balance', nowMs)
+        ? this.#placeReplicas(map, plan, 'balance', nowMs)
         : this.#placeGroups(map, plan, unsettled, { progress, nowMs })
     if (commands.length > 0) return commands
     if (unsettled.length > 0) progress.waitingFor = this.#whyUnsettled(map, unsettled)
@@ -552,11 +552,11 @@ export class Scaling {
   #placeGroups(
     map: ClusterMap,
     plan: ScalePlan,
-    underWay: readonly MapPartition[],
+    inFlight: readonly MapPartition[],
     { progress, nowMs }: { readonly progress: PlanProgress; readonly nowMs: number }
   ): MapCommand[] {
     const commands: MapCommand[] = []
-    const mayMove = this.#parts.placement.throttle(map, underWay)
+    const mayMove = this.#parts.placement.throttle(map, inFlight)
     for (const partition of map.partitions) {
       const target = this.#reachable(
         map,
@@ -587,7 +587,7 @@ export class Scaling {
   ): MapCommand[] {
     const absent = target.find(
       (member) =>
-        !this.#parts.attendance.isPresent(member) && partitions.some(({ replicas }) => !replicas.includes(member))
+        !this.#parts.availability.isPresent(member) && partitions.some(({ replicas }) => !replicas.includes(member))
     )
     if (absent !== undefined) {
       progress.waitingFor =
@@ -610,8 +610,8 @@ export class Scaling {
       if (merge !== undefined) return `partition ${position} is being merged into its left neighbour`
       if (report === undefined) return `the master of partition ${position} has not reported yet`
       if (report.slice?.range.last !== range.last) return `partition ${position} has to split first`
-      const newcomer = replicas.find((member) => !hasDesiredRole(report, rolesOf(replicas), member))
-      if (newcomer !== undefined) return `partition ${position} is being copied to ${nameOf(map, newcomer)}`
+      const newMember = replicas.find((member) => !hasDesiredRole(report, rolesOf(replicas), member))
+      if (newMember !== undefined) return `partition ${position} is being copied to ${nameOf(map, newMember)}`
       if (!hasSameRoles(report, rolesOf(replicas)))
         return `partition ${position} still has a replica that it should not have`
     }
@@ -620,18 +620,18 @@ export class Scaling {
 
   /** The reason why partitions are unsettled, as text for operators. Empty if no problem is known. */
   #whyUnsettled(map: ClusterMap, unsettled: readonly MapPartition[]): string {
-    const stuck = unsettled.find((partition) => this.#parts.problems.isWithoutQuorum(partition))
-    if (stuck !== undefined) return this.#parts.problems.ofQuorum(map, stuck)
+    const stuck = unsettled.find((partition) => this.#parts.validator.isWithoutQuorum(partition))
+    if (stuck !== undefined) return this.#parts.validator.describeLostQuorum(map, stuck)
     const absent = unsettled
       .flatMap(({ replicas }) => replicas)
-      .find((member) => !this.#parts.attendance.isPresent(member))
+      .find((member) => !this.#parts.availability.isPresent(member))
     if (absent !== undefined) return `${nameOf(map, absent)} cannot be reached`
     const unreported = unsettled.find(({ id }) => this.#parts.reports.of(id) === undefined)
     if (unreported === undefined)
       return (
         unsettled
-          .flatMap((partition) => partition.replicas.map((member) => this.#laggards.problemOf(map, partition, member)))
-          .find((problem) => problem !== undefined) ?? ''
+          .flatMap((partition) => partition.replicas.map((member) => this.#lagging.describeLag(map, partition, member)))
+          .find((error) => error !== undefined) ?? ''
       )
     return `the master of partition ${map.partitions.indexOf(unreported)} has not reported yet`
   }

@@ -1,9 +1,9 @@
-import { causeOf } from '../../base/index.js'
+import { describeCause } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
 import type { CallOptions, ChangeCallback, Turn } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
-import type { MapWatches } from '../cluster/map-watches.js'
+import type { MapWatchRegistry } from '../cluster/map-watches.js'
 import type { Gateway } from '../requests/gateway.js'
 import { inParallel } from '../operations/bucket-requests.js'
 import type { CoordinatorClient } from './coordinator-client.js'
@@ -14,7 +14,7 @@ const CONFIRMING_COUNT_MAX = 64
 export interface SeenChangeParts {
   readonly cluster: Cluster
   readonly client: CoordinatorClient
-  readonly watches: MapWatches
+  readonly watches: MapWatchRegistry
   readonly gateway: Gateway
   readonly turn: Turn
 }
@@ -32,26 +32,26 @@ interface SeenChange<Command> {
  * Requests a change from the coordinator. The response waits until this node's own map shows the change, but not beyond
  * the timeout. So the client's next request to this node already observes the change.
  */
-export function changeAndSee<Command extends MapCommand>(
+export function changeAndAwaitMap<Command extends MapCommand>(
   parts: SeenChangeParts,
   change: SeenChange<Command>,
   options: CallOptions,
-  answer: ChangeCallback
+  callback: ChangeCallback
 ): void {
   const { cluster, client, watches, turn } = parts
   const { map } = cluster
-  if (map === undefined) return answer({ code: 'not_ready', reason: 'it belongs to no cluster yet' })
+  if (map === undefined) return callback({ code: 'not_ready', reason: 'it belongs to no cluster yet' })
   const deadlineMs = turn.nowMs + options.timeoutMs
   const command = change.commandFor(map)
-  if ('code' in command) return answer(command)
-  const answerWhenSeen = (): void => {
+  if ('code' in command) return callback(command)
+  const respondWhenSeen = (): void => {
     const own = cluster.map ?? map
     if (change.isSeen(own, command))
-      return change.needsConfirmation ? confirmRevocations(parts, own, deadlineMs, answer) : answer(undefined)
+      return change.needsConfirmation ? confirmRevocations(parts, own, deadlineMs, callback) : callback(undefined)
     watches.watch(own.epoch, deadlineMs - turn.nowMs, turn.nowMs, () => {
-      if (cluster.map?.epoch !== own.epoch) answerWhenSeen()
+      if (cluster.map?.epoch !== own.epoch) respondWhenSeen()
       else
-        answer(
+        callback(
           change.needsConfirmation
             ? { code: 'revocation_unconfirmed', reason: 'this node has not got the new map in time' }
             : undefined
@@ -59,8 +59,8 @@ export function changeAndSee<Command extends MapCommand>(
     })
   }
   client.change(command, options, turn.nowMs, (failure) => {
-    if (failure === undefined) answerWhenSeen()
-    else answer(failure)
+    if (failure === undefined) respondWhenSeen()
+    else callback(failure)
   })
 }
 
@@ -73,7 +73,7 @@ function confirmRevocations(
   { gateway, turn }: SeenChangeParts,
   map: ClusterMap,
   deadlineMs: number,
-  answer: ChangeCallback
+  callback: ChangeCallback
 ): void {
   inParallel(
     [...map.partitions.entries()],
@@ -96,7 +96,7 @@ function confirmRevocations(
             logged.kind === 'failed'
               ? {
                   code: 'revocation_unconfirmed',
-                  reason: `partition ${position} has not confirmed it (${causeOf(logged.detail)})`
+                  reason: `partition ${position} has not confirmed it (${describeCause(logged.detail)})`
                 }
               : undefined
           )
@@ -105,7 +105,7 @@ function confirmRevocations(
       )
     },
     ([failure]) => {
-      answer(failure)
+      callback(failure)
     }
   )
 }

@@ -1,17 +1,17 @@
-import { Backoff, doubling } from '../../base/index.js'
+import { Backoff, exponentialDelays } from '../../base/index.js'
 
 /**
  * How long a reported failure counts (is assumed to still exist), in ms. After that, the failed operation is tried
  * again, because only a trial can show whether the failure has ended.
  */
-const COUNTS_MS = 60_000
+const BACKOFF_MS = 60_000
 /**
  * Each time a failure is found again, it counts for twice as long, up to this maximum. Retries are costly: while the
  * failure lasts, each one starts copying a replica and cannot finish.
  */
-const COUNTS_MS_MAX = 3_600_000
+const BACKOFF_MS_MAX = 3_600_000
 
-interface Setback<Subject> {
+interface TrackedFailure<Subject> {
   readonly subject: Subject
   readonly reportedMs: number
   /** The failure is assumed to persist for `delayMs` after the report. */
@@ -22,10 +22,10 @@ interface Setback<Subject> {
  * Tracks failures that masters report, such as a broken link between two nodes. Such a failure can end without anyone
  * noticing.
  */
-export class Setbacks<Subject> {
+export class FailureBackoffTracker<Subject> {
   readonly #isSame: (one: Subject, other: Subject) => boolean
   readonly #noticedAfterMs: number
-  #known: ReadonlyArray<Setback<Subject>> = []
+  #known: ReadonlyArray<TrackedFailure<Subject>> = []
   #nowMs = -Infinity
 
   /** @param noticedAfterMs how long a failure has to last before a master reports it, in ms */
@@ -36,8 +36,8 @@ export class Setbacks<Subject> {
 
   report(subject: Subject, nowMs: number): void {
     const known = this.#known.find((each) => this.#isSame(each.subject, subject))
-    const backoff = known?.backoff ?? new Backoff(doubling(COUNTS_MS, COUNTS_MS_MAX))
-    if (known === undefined || nowMs - known.reportedMs >= backoff.delayMs) backoff.failed(nowMs)
+    const backoff = known?.backoff ?? new Backoff(exponentialDelays(BACKOFF_MS, BACKOFF_MS_MAX))
+    if (known === undefined || nowMs - known.reportedMs >= backoff.delayMs) backoff.recordFailure(nowMs)
     this.#known = [...this.#known.filter((each) => each !== known), { subject, reportedMs: nowMs, backoff }]
   }
 
@@ -54,7 +54,7 @@ export class Setbacks<Subject> {
   }
 
   /** A failure has probably ended. It does not count until it is reported again. */
-  ended(subject: Subject): void {
+  markResolved(subject: Subject): void {
     this.#known = this.#known.map((each) =>
       this.#isSame(each.subject, subject)
         ? { ...each, reportedMs: Math.min(each.reportedMs, this.#nowMs - each.backoff.delayMs) }

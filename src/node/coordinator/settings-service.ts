@@ -9,7 +9,7 @@ import {
   SETTING_NAMES
 } from '../../core/cluster-map/index.js'
 import type { ClusterMap, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
-import type { Answered, Asked } from '../calls/calls.js'
+import type { RpcReply, RpcRequest } from '../calls/calls.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Coordinator } from './coordinator.js'
 
@@ -24,7 +24,7 @@ const RECHECK_MS = 20
 const NO_CHANGE: MapCommand = { kind: 'finish', epoch: toEpoch(1) }
 
 /** What the coordinator says about the cluster's settings: the number of partitions and their placement. */
-export type SettingsAnswer = Answered<'settings'>
+export type SettingsResponse = RpcReply<'settings'>
 
 /**
  * Runs on the coordinator (the leader of the Raft group that holds the cluster map), and decides whether an edit of a
@@ -37,7 +37,7 @@ export class SettingsService {
   readonly #node: ClusterContext
   readonly #coordinator: Coordinator
   /** The decision that is proposed but not yet committed. The requesting node gets its response after the commit. */
-  #proposed: { readonly refusal: string; readonly answer: (answer: SettingsAnswer) => void } | undefined
+  #proposed: { readonly rejection: string; readonly callback: (response: SettingsResponse) => void } | undefined
   #nowMs = 0
 
   constructor(node: ClusterContext, coordinator: Coordinator) {
@@ -56,38 +56,43 @@ export class SettingsService {
     const { coordinatorMap: map, isMapChanging } = this.#node.replicas
     if (map !== undefined && isMapChanging) return
     this.#proposed = undefined
-    if (map !== undefined) proposed.answer(answerOf(map, proposed.refusal))
+    if (map !== undefined) proposed.callback(responseOf(map, proposed.rejection))
   }
 
   /**
    * @param from the requesting node, or undefined if it is this one
-   * @param answer is called at most once. It is not called if this node cannot respond now
+   * @param callback is called at most once. It is not called if this node cannot respond now
    */
   consider(
-    { file }: Asked<'settings'>,
+    { file }: RpcRequest<'settings'>,
     from: PeerId | undefined,
-    answer: (answer: SettingsAnswer) => void,
+    callback: (response: SettingsResponse) => void,
     nowMs: number
   ): void {
     const { replicas, cluster, options } = this.#node
     const map = replicas.coordinatorMap
     if (map === undefined || replicas.isMapOutdated) return
-    if (file === undefined) return answer(answerOf(map, ''))
+    if (file === undefined) return callback(responseOf(map, ''))
     const node = from === undefined ? options.name : cluster.map && memberByPeer(cluster.map, from)?.name
     if (node === undefined || replicas.isMapChanging || this.#proposed !== undefined) return
-    const { requests, command, refusal } = decideOnFile(map, node, file, this.#coordinator.problems.ofScale(map))
-    if (requests === undefined) return answer(answerOf(map, refusal))
+    const { requests, command, rejection } = decideOnFile(
+      map,
+      node,
+      file,
+      this.#coordinator.validator.validateScale(map)
+    )
+    if (requests === undefined) return callback(responseOf(map, rejection))
     const complete =
       command === undefined
         ? NO_CHANGE
         : { ...command, ...this.#coordinator.estimate(map, command.partitionCount, nowMs) }
     if (!replicas.proposeMap(complete, requests)) return
     logReplaced(this.#node.log, map, requests)
-    this.#proposed = { refusal, answer }
+    this.#proposed = { rejection, callback }
   }
 }
 
-const answerOf = (map: ClusterMap, rejection: string): SettingsAnswer => ({
+const responseOf = (map: ClusterMap, rejection: string): SettingsResponse => ({
   epoch: map.epoch,
   requests: requestsOf(map),
   rejection

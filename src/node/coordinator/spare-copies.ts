@@ -11,12 +11,12 @@ import { groupAt } from './plan-steps.js'
  * master keeps existing replicas on other members as spares. This interface says how many replicas are needed, and
  * which members can keep a spare.
  */
-export interface SpareCopies {
+export interface SpareReplicaPolicy {
   /**
    * How many replicas the partition should have. The desired placement may list fewer members than this, if too few
    * members of the cluster are present or expected to return.
    */
-  readonly copyCount: number
+  readonly replicaCount: number
   /** Whether a member is allowed to keep a replica: the member is in the cluster map, and is not leaving. */
   mayKeep(member: MemberId): boolean
 }
@@ -25,12 +25,13 @@ export interface SpareCopies {
  * The rules for a partition's spare replicas, according to the cluster map. The system partition needs no spares: it
  * holds only the map, which can be recovered from any member.
  */
-export function spareCopiesOf(map: ClusterMap, partition: PartitionId): SpareCopies {
+export function spareReplicaPolicyOf(map: ClusterMap, partition: PartitionId): SpareReplicaPolicy {
   const placed = partition === SYSTEM_PARTITION ? undefined : partitionById(map, partition)
   const group =
     placed === undefined || map.plan === undefined ? undefined : groupAt(goalOf(map.plan), placed.range.first)
   return {
-    copyCount: placed === undefined ? 0 : map.replicaCount === PLACED_BY_FILE ? (group?.length ?? 0) : map.replicaCount,
+    replicaCount:
+      placed === undefined ? 0 : map.replicaCount === PLACED_BY_FILE ? (group?.length ?? 0) : map.replicaCount,
     mayKeep: (member) => memberById(map, member)?.leaving === false
   }
 }
@@ -45,10 +46,10 @@ export function spareCopiesOf(map: ClusterMap, partition: PartitionId): SpareCop
 export function withoutSpares(
   { voters, learners }: GroupRoles,
   desired: readonly MemberId[],
-  { copyCount, mayKeep }: SpareCopies,
+  { replicaCount, mayKeep }: SpareReplicaPolicy,
   lostCount: number
 ): GroupRoles {
-  return desired.length - lostCount >= copyCount
+  return desired.length - lostCount >= replicaCount
     ? { voters, learners }
     : { voters, learners: learners.filter((member) => desired.includes(member) || !mayKeep(member)) }
 }

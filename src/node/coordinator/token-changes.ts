@@ -1,8 +1,8 @@
 import type { KvErrorDetail } from '../../base/index.js'
-import { isTokenName, tokenProblem } from '../../../protocols/cluster/index.js'
+import { isTokenName, validateToken } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand, MapToken } from '../../../protocols/cluster/index.js'
 import type { CallOptions, ChangeCallback, TokenChange } from '../../ports/index.js'
-import { changeAndSee } from './seen-changes.js'
+import { changeAndAwaitMap } from './seen-changes.js'
 import type { SeenChangeParts } from './seen-changes.js'
 
 /**
@@ -16,15 +16,16 @@ export function changeTokens(
   parts: SeenChangeParts,
   change: TokenChange,
   options: CallOptions,
-  answer: ChangeCallback
+  callback: ChangeCallback
 ): void {
   const isUnknown =
     change.kind === 'revoke' && parts.cluster.map?.tokens?.some(({ name }) => name === change.name) !== true
-  changeAndSee<MapCommand & { readonly kind: 'add-token' | 'revoke-token' }>(
+  changeAndAwaitMap<MapCommand & { readonly kind: 'add-token' | 'revoke-token' }>(
     parts,
     {
       needsConfirmation: change.kind === 'revoke',
-      commandFor: (map) => (change.kind === 'add' ? addition(map, change.token) : revocation(map, change.name)),
+      commandFor: (map) =>
+        change.kind === 'add' ? buildAddition(map, change.token) : buildRevocation(map, change.name),
       isSeen: ({ tokens = [] }, command) =>
         command.kind === 'add-token'
           ? tokens.some(({ hash }) => hash === command.token.hash)
@@ -32,10 +33,10 @@ export function changeTokens(
     },
     options,
     (failure) => {
-      if (!isUnknown) answer(failure)
-      else if (failure?.code !== 'revocation_unconfirmed') answer(failure ?? { code: 'token_unknown' })
+      if (!isUnknown) callback(failure)
+      else if (failure?.code !== 'revocation_unconfirmed') callback(failure ?? { code: 'token_unknown' })
       else
-        answer({
+        callback({
           ...failure,
           reason: `there is no token of that name, so check its spelling; if it was revoked earlier, ${failure.reason}`
         })
@@ -43,17 +44,17 @@ export function changeTokens(
   )
 }
 
-function addition(
+function buildAddition(
   { epoch }: ClusterMap,
   token: MapToken
 ): (MapCommand & { readonly kind: 'add-token' }) | KvErrorDetail {
-  const problem = tokenProblem(token)
-  return problem === undefined
+  const error = validateToken(token)
+  return error === undefined
     ? { kind: 'add-token', token, epoch }
-    : { code: 'bad_request', field: problem[0], reason: problem[1] }
+    : { code: 'bad_request', field: error[0], reason: error[1] }
 }
 
-function revocation(
+function buildRevocation(
   { tokens = [] }: ClusterMap,
   name: string
 ): (MapCommand & { readonly kind: 'revoke-token' }) | KvErrorDetail {

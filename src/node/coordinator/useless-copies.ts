@@ -5,7 +5,7 @@ import type { MemberId } from '../../base/index.js'
  * How long each follower's replica of a partition has been useless (for example, unreadable or too large for the disk),
  * as of `atMs`.
  */
-export interface UselessCopies {
+export interface UnusableReplicaTimes {
   readonly atMs: number
   readonly counters: ReadonlyMap<MemberId, LeakyCounter>
 }
@@ -16,16 +16,16 @@ export interface UselessCopies {
  * @param known must not be used afterwards
  * @param msMax the cap on each replica's total, in ms
  */
-export function addUseless(
-  known: UselessCopies | undefined,
+export function addUnusableTime(
+  known: UnusableReplicaTimes | undefined,
   useless: readonly MemberId[],
   { nowMs, msMax }: { readonly nowMs: number; readonly msMax: number }
-): UselessCopies {
+): UnusableReplicaTimes {
   const counters = new Map(useless.map((member) => [member, new LeakyCounter(msMax, 1)]))
   const passedMs = nowMs - (known?.atMs ?? nowMs)
   for (const [member, counter] of known?.counters ?? []) {
     if (useless.includes(member)) counter.add(passedMs)
-    else counter.payOff(passedMs)
+    else counter.drain(passedMs)
     if (counter.ms > 0) counters.set(member, counter)
   }
   return { atMs: nowMs, counters }

@@ -2,13 +2,13 @@ import type { Bucket, KvErrorDetail, Revision } from '../../base/index.js'
 import { bytesOf, encodeReply, NO_ARRAY } from '../../core/programs/index.js'
 import { VALUE_TYPES, WAIT_KEY_COUNT_MAX } from '../../../protocols/kv/index.js'
 import type { ProgramStep, WaitQuery } from '../../../protocols/kv/index.js'
-import { keyProblem } from '../../ports/index.js'
-import type { BlockingRequest, Failed, ProgramAnswer, StoreOptions } from '../../ports/index.js'
+import { validateKey } from '../../ports/index.js'
+import type { BlockingRequest, Failed, ProgramResponse, StoreOptions } from '../../ports/index.js'
 import type { ClientRequest } from '../requests/client-request.js'
 import { failure } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
 import { stepBucket } from './programs.js'
-import type { Programs } from './programs.js'
+import type { ProgramDispatcher } from './programs.js'
 
 /** A longer wait is renewed after this many ms. The renewal fails if the client's permissions have been revoked. */
 const WAIT_MS_MAX = 60_000
@@ -22,10 +22,10 @@ const TOO_SLOW: KvErrorDetail = { code: 'read_timeout', reason: "the master's of
 const CLAIM_DELAY_TURNS = 2
 
 /** One blocking command, from its arrival to its response. */
-interface Blocked {
+interface BlockedCommand {
   readonly request: BlockingRequest
   readonly options: StoreOptions
-  readonly answer: (answer: ProgramAnswer) => void
+  readonly callback: (response: ProgramResponse) => void
   readonly bucket: Bucket
   readonly ticket: number
   readonly arrivedMs: number
@@ -44,15 +44,15 @@ interface Blocked {
  * sequence number. When the master wakes it, it is tried as an ordinary program. So an element is only taken for a
  * client that is still connected (`../replicas/DESIGN.md`, "Blocking commands").
  */
-export class BlockedCommands {
+export class BlockingCommandRunner {
   readonly #node: StoreContext
-  readonly #programs: Programs
-  readonly #all = new Map<BlockingRequest, Blocked>()
+  readonly #programs: ProgramDispatcher
+  readonly #all = new Map<BlockingRequest, BlockedCommand>()
   /** The commands that have an offer, oldest first, each with the turn in which it claims. */
-  readonly #offered: Array<{ readonly blocked: Blocked; readonly dueTurn: number }> = []
+  readonly #offered: Array<{ readonly blocked: BlockedCommand; readonly dueTurn: number }> = []
   #turnCount = 0
 
-  constructor(node: StoreContext, programs: Programs) {
+  constructor(node: StoreContext, programs: ProgramDispatcher) {
     this.#node = node
     this.#programs = programs
   }
@@ -61,14 +61,14 @@ export class BlockedCommands {
     return this.#all.size
   }
 
-  begin(request: BlockingRequest, options: StoreOptions, answer: (answer: ProgramAnswer) => void): void {
-    const problem = this.#problem(request)
-    if (problem !== undefined) return answer(failure(problem))
+  begin(request: BlockingRequest, options: StoreOptions, callback: (response: ProgramResponse) => void): void {
+    const error = this.#validate(request)
+    if (error !== undefined) return callback(failure(error))
     const { database, step } = request
-    const blocked: Blocked = {
+    const blocked: BlockedCommand = {
       request,
       options,
-      answer,
+      callback,
       bucket: stepBucket(database, step),
       ticket: this.#node.gateway.nextId(),
       arrivedMs: this.#node.turn.nowMs,
@@ -84,15 +84,15 @@ export class BlockedCommands {
     else this.#wait(blocked)
   }
 
-  #problem({ keys }: BlockingRequest): KvErrorDetail | undefined {
+  #validate({ keys }: BlockingRequest): KvErrorDetail | undefined {
     // Blocked commands get half of the request limit. The rest is for the commands that will wake them.
     if (2 * this.#all.size >= this.#node.options.tuning.requestsMax)
       return { code: 'overloaded', reason: `${this.#all.size} commands are blocked`, retryAfterSeconds: 1 }
     if (keys.length > WAIT_KEY_COUNT_MAX)
       return { code: 'bad_request', field: 'keys', reason: `a command can wait for at most ${WAIT_KEY_COUNT_MAX}` }
-    let problem: KvErrorDetail | undefined
-    for (const key of keys) problem ??= keyProblem(bytesOf(key))
-    return problem
+    let error: KvErrorDetail | undefined
+    for (const key of keys) error ??= validateKey(bytesOf(key))
+    return error
   }
 
   /** Fails a command with `stopping`, unless an attempt is in flight and finds an element. */
@@ -123,24 +123,24 @@ export class BlockedCommands {
     if (this.#offered.length > 0) this.#node.scheduler.requestTurn()
   }
 
-  #acceptOffer(blocked: Blocked): void {
+  #acceptOffer(blocked: BlockedCommand): void {
     // A stream read consumes nothing, so it needs no claim delay.
     if (blocked.request.type === 'stream') this.#try(blocked)
     else this.#offered.push({ blocked, dueTurn: this.#turnCount + CLAIM_DELAY_TURNS })
   }
 
-  #acceptRenewedOffer(blocked: Blocked): void {
+  #acceptRenewedOffer(blocked: BlockedCommand): void {
     const { nowMs } = this.#node.turn
     blocked.lateSinceMs ??= nowMs
     if (nowMs - blocked.lateSinceMs < blocked.options.timeoutMs) this.#acceptOffer(blocked)
     else this.#fail(blocked, failure(TOO_SLOW))
   }
 
-  #leftMs({ request, arrivedMs }: Blocked): number {
+  #leftMs({ request, arrivedMs }: BlockedCommand): number {
     return Math.max(0, Math.ceil(arrivedMs + request.waitMs - this.#node.turn.nowMs))
   }
 
-  #query(blocked: Blocked, waitMs: number, timeoutMs: number): WaitQuery {
+  #query(blocked: BlockedCommand, waitMs: number, timeoutMs: number): WaitQuery {
     const { request, after, ticket, arrivedMs } = blocked
     return {
       kind: 'wait',
@@ -156,7 +156,7 @@ export class BlockedCommands {
     }
   }
 
-  #wait(blocked: Blocked): void {
+  #wait(blocked: BlockedCommand): void {
     const { gateway, turn } = this.#node
     const { bucket, options } = blocked
     const waitMs = Math.min(WAIT_MS_MAX, this.#leftMs(blocked))
@@ -171,35 +171,35 @@ export class BlockedCommands {
         blocked.waiting = undefined
         if (found.kind === 'failed') this.#fail(blocked, found)
         else if (found.result.isReady) this.#acceptOffer(blocked)
-        else this.#goOn(blocked, query.isRenewed)
+        else this.#resume(blocked, query.isRenewed)
       },
       turn.nowMs
     )
   }
 
-  #try(blocked: Blocked): void {
+  #try(blocked: BlockedCommand): void {
     const { request, options, step, ticket } = blocked
     const { database, protocol } = request
-    const tried = (answer: ProgramAnswer): void => {
-      if (answer.kind === 'failed') return this.#fail(blocked, answer)
-      if (answer.stop?.kind === 'offer') return this.#acceptRenewedOffer(blocked)
-      if (answer.stop?.kind !== 'blocked') return this.#end(blocked, answer)
+    const onResult = (response: ProgramResponse): void => {
+      if (response.kind === 'failed') return this.#fail(blocked, response)
+      if (response.stop?.kind === 'offer') return this.#acceptRenewedOffer(blocked)
+      if (response.stop?.kind !== 'blocked') return this.#end(blocked, response)
       blocked.lateSinceMs = undefined
-      blocked.step = { ...step, commands: [answer.stop.words] }
-      if (request.type === 'stream') blocked.after = answer.revision
-      this.#goOn(blocked, true)
+      blocked.step = { ...step, commands: [response.stop.words] }
+      if (request.type === 'stream') blocked.after = response.revision
+      this.#resume(blocked, true)
     }
-    this.#programs.run({ database, protocol, steps: [step] }, options, tried, ticket)
+    this.#programs.run({ database, protocol, steps: [step] }, options, onResult, ticket)
   }
 
   /**
    * Continues a command whose attempt found nothing. @param isExpected whether the master may be keeping its position
    * in the wait queue
    */
-  #goOn(blocked: Blocked, isExpected: boolean): void {
+  #resume(blocked: BlockedCommand, isExpected: boolean): void {
     if (blocked.isCancelled) return this.#fail(blocked, failure(STOPPED))
     if (this.#leftMs(blocked) > 0) return this.#wait(blocked)
-    if (isExpected) this.#leaveLine(blocked)
+    if (isExpected) this.#leaveQueue(blocked)
     const replies = [encodeReply(NO_ARRAY, blocked.request.protocol)]
     this.#end(blocked, {
       kind: 'ran',
@@ -211,8 +211,8 @@ export class BlockedCommands {
     })
   }
 
-  #fail(blocked: Blocked, given: Failed): void {
-    this.#leaveLine(blocked)
+  #fail(blocked: BlockedCommand, given: Failed): void {
+    this.#leaveQueue(blocked)
     this.#end(blocked, given)
   }
 
@@ -220,14 +220,14 @@ export class BlockedCommands {
    * Withdraws the command from the master's wait queue. Otherwise the master would wait for it, and then consider this
    * node stalled.
    */
-  #leaveLine(blocked: Blocked): void {
+  #leaveQueue(blocked: BlockedCommand): void {
     const { gateway, turn } = this.#node
     const query = { ...this.#query(blocked, 0, 0), keys: [] }
     gateway.query(blocked.bucket, query, { timeoutMs: CANCEL_TIMEOUT_MS }, () => {}, turn.nowMs)
   }
 
-  #end({ request, answer }: Blocked, given: ProgramAnswer): void {
+  #end({ request, callback }: BlockedCommand, given: ProgramResponse): void {
     this.#all.delete(request)
-    answer(given)
+    callback(given)
   }
 }

@@ -1,6 +1,6 @@
 import { BUCKET_COUNT, keyText } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
-import { hasEnded, parseRecordKey, valueRecordRange } from '../../core/kv/index.js'
+import { hasExpired, parseRecordKey, valueRecordRange } from '../../core/kv/index.js'
 import { foundBytes } from '../../../protocols/kv/index.js'
 import type { FoundKey, KeySpan, ScanQuery } from '../../../protocols/kv/index.js'
 import type { BucketRead, BucketResult } from '../persistence/range-reader.js'
@@ -9,8 +9,8 @@ import { containsSpan, endOf, spanAfter, spanOf, startOf, withStart } from './ke
 import type { ListingCache } from './listing-cache.js'
 import { countOfFullPage } from './page-merge.js'
 import type { PageLimits, PagePart, RunRead } from './page-merge.js'
-import { foundOf, STRETCH_BYTES } from './stretch.js'
-import type { Known, Stretch, Subject } from './stretch.js'
+import { toFoundKey, CACHED_RANGE_BYTES } from './stretch.js'
+import type { CachedKeys, CachedRange, CacheScope } from './stretch.js'
 
 /** Each read of a bucket in a scan requests this many times the keys of the one before, as far as memory allows. */
 const GROWTH_FACTOR = 3
@@ -25,17 +25,21 @@ const REPEATED_PAGES_MAX = 8
 
 /** One read of a round, as it was planned at the round's moment. */
 export interface PlannedRead {
-  readonly asked: RunRead<Bucket>
+  readonly request: RunRead<Bucket>
   /** The disk read. Undefined if the cache has the complete result. */
   readonly disk: BucketRead | undefined
-  readonly known: Known
+  readonly known: CachedKeys
   /**
    * The cached range that the read will fill, the preceding range, and the keys carried over from the preceding range.
    */
-  readonly next?: { readonly stretch: Stretch; readonly before: Stretch | undefined; readonly keys: FoundKey[] }
+  readonly next?: {
+    readonly cachedRange: CachedRange
+    readonly before: CachedRange | undefined
+    readonly keys: FoundKey[]
+  }
 }
 
-const NOTHING_KNOWN: Known = { keys: [], end: 'cached-range' }
+const NOTHING_KNOWN: CachedKeys = { keys: [], end: 'cached-range' }
 const ALL_KEYS = spanOf({})
 const NO_KEYS: PagePart = { keys: [], after: undefined }
 
@@ -54,7 +58,7 @@ export class BucketReader {
    * reads that reach the end of the span are cached: they may have skipped many deleted keys.
    */
   readonly #isFirstTime: boolean
-  readonly #values: Subject['values']
+  readonly #values: CacheScope['values']
   readonly #expiredCounts = new Map<Bucket, number>()
   /** The buckets that were read from the disk. */
   readonly #read = new Set<Bucket>()
@@ -86,8 +90,8 @@ export class BucketReader {
    * tombstones.
    */
   noteEmpty(bucket: Bucket): void {
-    if (!this.#usesCache || this.#aheadBytes < STRETCH_BYTES) return
-    const subject = this.#subjectOf(bucket)
+    if (!this.#usesCache || this.#aheadBytes < CACHED_RANGE_BYTES) return
+    const subject = this.#cacheScopeOf(bucket)
     const known = this.#cache.find(subject, this.#span, 'last')
     if (known === undefined || !containsSpan(known.span, this.#span))
       this.#cache.fill(this.#cache.begin(subject, ALL_KEYS, this.#aheadBytes), NO_KEYS)
@@ -97,24 +101,24 @@ export class BucketReader {
    * Returns the result from the cache, if possible. In a multi-bucket scan it may have fewer keys than requested,
    * because the merge may need no more. A single-bucket page is from one point in time.
    */
-  fromMemory(asked: RunRead<Bucket>, timeMs: number): PagePart | undefined {
-    this.#share ??= asked
-    const { known } = this.#lookUp(asked, this.#isOneBucket ? 'farthest' : 'last')
+  fromMemory(request: RunRead<Bucket>, timeMs: number): PagePart | undefined {
+    this.#share ??= request
+    const { known } = this.#lookUp(request, this.#isOneBucket ? 'farthest' : 'last')
     if (known.end === 'cached-range' && (this.#isOneBucket || known.keys.length === 0)) return undefined
-    return this.#withoutExpired(asked, partOf(known), timeMs)
+    return this.#withoutExpired(request, partOf(known), timeMs)
   }
 
   /**
    * Plans a read. Must be called on the same state that the disk read will see. @param readCount the number of reads in
    * the round
    */
-  plan(asked: RunRead<Bucket>, readCount: number): PlannedRead {
+  plan(request: RunRead<Bucket>, readCount: number): PlannedRead {
     const { database, reverse, after } = this.#query
-    const subject = this.#subjectOf(asked.run.source)
+    const subject = this.#cacheScopeOf(request.run.source)
     const { bucket } = subject
-    const { stretch: before, known } = this.#lookUp(asked, 'farthest')
-    if (known.end !== 'cached-range') return { asked, disk: undefined, known }
-    const limits = this.#limitsOf(asked, known, before)
+    const { cachedRange: before, known } = this.#lookUp(request, 'farthest')
+    if (known.end !== 'cached-range') return { request, disk: undefined, known }
+    const limits = this.#limitsOf(request, known, before)
     const span = before === undefined ? limits.span : withStart(limits.span, endOf(before.span, reverse), reverse)
     const expiredCount = EXPIRED_FACTOR * (this.#expiredCounts.get(bucket) ?? 0)
     const { from, to } = valueRecordRange(database, subject.generation, span)
@@ -128,20 +132,20 @@ export class BucketReader {
       headsSuffice: this.#values !== 'all',
       givesDamage: true
     }
-    if (!this.#usesCache) return { asked, disk, known }
+    if (!this.#usesCache) return { request, disk, known }
     // The new cached range keeps what the query has read, because the page may end before it.
     const { passed, keys = [] } = before?.divide(this.#span) ?? {}
-    const whole = before === undefined ? span : withStart(span, startOf(before.span, reverse), reverse)
-    const stretch = this.#cache.begin(subject, spanAfter(whole, passed, reverse), this.#aheadBytes)
-    stretch.readCount = limits.countMax
-    stretch.keptCount =
+    const full = before === undefined ? span : withStart(span, startOf(before.span, reverse), reverse)
+    const cachedRange = this.#cache.begin(subject, spanAfter(full, passed, reverse), this.#aheadBytes)
+    cachedRange.readCount = limits.countMax
+    cachedRange.keptCount =
       before === undefined ? Number(after === undefined) : Math.max(0, before.keptCount - Number(passed !== undefined))
-    return { asked, disk, known, next: { stretch, before, keys } }
+    return { request, disk, known, next: { cachedRange, before, keys } }
   }
 
   /** Cancels a planned read whose result will not be cached. */
   cancel({ next }: PlannedRead): void {
-    if (next !== undefined) this.#cache.drop(next.stretch)
+    if (next !== undefined) this.#cache.drop(next.cachedRange)
   }
 
   /**
@@ -149,23 +153,23 @@ export class BucketReader {
    * @param timeMs hides keys, as it was when the read was planned; `loggedMs` is the logged time of that moment
    */
   end(planned: PlannedRead, result: BucketResult | undefined, timeMs: number, loggedMs: number): PagePart | undefined {
-    const { asked, known, next } = planned
-    if (result === undefined) return this.#withoutExpired(asked, partOf(known), timeMs)
+    const { request, known, next } = planned
+    if (result === undefined) return this.#withoutExpired(request, partOf(known), timeMs)
     const { records, rest, last } = result
     const isLeftOut = rest !== undefined && last === undefined
     const isWanted = !this.#isFirstTime || rest === undefined || next?.before !== undefined
     const isKept = next !== undefined && isWanted && !isLeftOut && records.every(({ damage }) => damage === undefined)
     if (!isKept) this.cancel(planned)
     if (isLeftOut) return undefined
-    this.#read.add(asked.run.source)
+    this.#read.add(request.run.source)
     const read = records.map(({ key, stored, damage, valueBytes }) =>
-      foundOf(clientKeyOf(key), stored, damage === undefined ? this.#values : 'none', valueBytes)
+      toFoundKey(clientKeyOf(key), stored, damage === undefined ? this.#values : 'none', valueBytes)
     )
     const after = rest === undefined || last === undefined ? undefined : clientKeyOf(last)
     if (isKept)
-      this.#cache.fill(next.stretch, { keys: next.keys.concat(withoutExpired(read, loggedMs)), after }, next.before)
-    const part = this.#withoutExpired(asked, { keys: known.keys.concat(read), after }, timeMs)
-    const count = isKept ? countOfFullPage(part.keys, asked) : undefined
+      this.#cache.fill(next.cachedRange, { keys: next.keys.concat(withoutExpired(read, loggedMs)), after }, next.before)
+    const part = this.#withoutExpired(request, { keys: known.keys.concat(read), after }, timeMs)
+    const count = isKept ? countOfFullPage(part.keys, request) : undefined
     if (count === undefined || count === part.keys.length) return part
     return { keys: part.keys.slice(0, count), after: part.keys[count - 1]?.key }
   }
@@ -174,7 +178,7 @@ export class BucketReader {
     return this.#cache.aheadBytes(this.#isOneBucket ? 1 : BUCKET_COUNT)
   }
 
-  #subjectOf(bucket: Bucket): Subject {
+  #cacheScopeOf(bucket: Bucket): CacheScope {
     const { database, reverse } = this.#query
     const generation = this.#queue.machine.counts.generation(bucket, database)
     return { bucket, database, generation, reverse, values: this.#values }
@@ -185,24 +189,26 @@ export class BucketReader {
   }
 
   #lookUp(
-    asked: RunRead<Bucket>,
+    request: RunRead<Bucket>,
     choice: 'last' | 'farthest'
-  ): { readonly stretch: Stretch | undefined; readonly known: Known } {
-    const span = this.#spanOf(asked)
-    const stretch = this.#usesCache ? this.#cache.find(this.#subjectOf(asked.run.source), span, choice) : undefined
-    if (stretch === undefined) return { stretch, known: NOTHING_KNOWN }
-    if (asked.after === undefined) stretch.keptCount = REPEATED_PAGES_MAX
+  ): { readonly cachedRange: CachedRange | undefined; readonly known: CachedKeys } {
+    const span = this.#spanOf(request)
+    const cachedRange = this.#usesCache
+      ? this.#cache.find(this.#cacheScopeOf(request.run.source), span, choice)
+      : undefined
+    if (cachedRange === undefined) return { cachedRange, known: NOTHING_KNOWN }
+    if (request.after === undefined) cachedRange.keptCount = REPEATED_PAGES_MAX
     // Only single-bucket scans cache key objects: these take three times the memory, too much for 1,024 buckets.
-    stretch.isRepeated ||= this.#isOneBucket && stretch.keptCount > 1
-    const countMax = asked.countMax + EXPIRED_FACTOR * (this.#expiredCounts.get(asked.run.source) ?? 0)
+    cachedRange.isRepeated ||= this.#isOneBucket && cachedRange.keptCount > 1
+    const countMax = request.countMax + EXPIRED_FACTOR * (this.#expiredCounts.get(request.run.source) ?? 0)
     const known = this.#cache.read(
-      stretch,
+      cachedRange,
       span,
-      { countMax, bytesMax: asked.bytesMax },
+      { countMax, bytesMax: request.bytesMax },
       this.#queue.machine.counts.timeMs
     )
     this.#queue.countRead(known.keys.reduce((sum, found) => sum + foundBytes(found), 0))
-    return { stretch, known }
+    return { cachedRange, known }
   }
 
   /**
@@ -210,19 +216,20 @@ export class BucketReader {
    * not by the merge's request, which overestimates to save rounds.
    */
   #limitsOf(
-    asked: RunRead<Bucket>,
-    known: Known,
-    before: Stretch | undefined
+    request: RunRead<Bucket>,
+    known: CachedKeys,
+    before: CachedRange | undefined
   ): Pick<PageLimits, 'span' | 'countMax' | 'bytesMax'> {
-    const countMax = Math.max(1, asked.countMax - known.keys.length)
-    const bytesMax = known.keys.reduce((left, found) => left - foundBytes(found), asked.bytesMax)
-    if (!this.#usesCache || this.#read.has(asked.run.source)) return { span: this.#spanOf(asked), countMax, bytesMax }
+    const countMax = Math.max(1, request.countMax - known.keys.length)
+    const bytesMax = known.keys.reduce((left, found) => left - foundBytes(found), request.bytesMax)
+    if (!this.#usesCache || this.#read.has(request.run.source))
+      return { span: this.#spanOf(request), countMax, bytesMax }
     const aheadBytes = this.#aheadBytes
     const aheadCount =
       before === undefined ? 0 : Math.min(GROWTH_FACTOR * before.readCount, Math.ceil(aheadBytes / before.meanKeyBytes))
-    const span = spanAfter(this.#query.span, asked.after, asked.reverse)
+    const span = spanAfter(this.#query.span, request.after, request.reverse)
     if (this.#isOneBucket) return { span, countMax: Math.max(countMax, aheadCount), bytesMax }
-    const share = this.#share ?? asked
+    const share = this.#share ?? request
     // In an average page, a bucket uses a quarter of its share of the bytes.
     return {
       span,
@@ -239,11 +246,11 @@ export class BucketReader {
   }
 }
 
-const partOf = ({ keys, end }: Known): PagePart => ({ keys, after: end === 'span' ? undefined : keys.at(-1)?.key })
+const partOf = ({ keys, end }: CachedKeys): PagePart => ({ keys, after: end === 'span' ? undefined : keys.at(-1)?.key })
 
 /** Filters out expired keys. Returns the same array in the usual case that there are none. */
 function withoutExpired(keys: readonly FoundKey[], timeMs: number): readonly FoundKey[] {
-  for (const found of keys) if (hasEnded(found, timeMs)) return keys.filter((each) => !hasEnded(each, timeMs))
+  for (const found of keys) if (hasExpired(found, timeMs)) return keys.filter((each) => !hasExpired(each, timeMs))
   return keys
 }
 

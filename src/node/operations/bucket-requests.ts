@@ -9,27 +9,27 @@ import type { CountQuery, QueryResult, ScanQuery } from '../../../protocols/kv/i
 import type { Failed, Requester, StoreOptions } from '../../ports/index.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { DeferredAnswers } from '../requests/deferred-answers.js'
+import type { DeferredResponseQueue } from '../requests/deferred-answers.js'
 import type { Gateway } from '../requests/gateway.js'
-import type { Listings } from './listings.js'
-import type { NumberedPlaces } from './numbered-places.js'
+import type { ListingScheduler } from './listings.js'
+import type { ScanCursorTable } from './numbered-places.js'
 
 /** The context in which clients' calls are executed. */
 export interface StoreContext extends ClusterContext {
   readonly gateway: Gateway
-  readonly answers: DeferredAnswers
-  readonly places: NumberedPlaces
-  readonly listings: Listings
+  readonly responses: DeferredResponseQueue
+  readonly scanCursors: ScanCursorTable
+  readonly listings: ListingScheduler
 }
 
 /** Returns the error for a call to a node without a cluster map, or undefined if there is a map. */
-export const mapProblem = ({ map }: ClusterView): KvErrorDetail | undefined =>
+export const checkMapKnown = ({ map }: ClusterView): KvErrorDetail | undefined =>
   map === undefined ? { code: 'not_ready', reason: 'it has not found its cluster yet' } : undefined
 
 export const failure = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
 /** Checks a prefix or a bound, which unlike a key may be empty. */
-export function boundProblem(field: string, key: Uint8Array | undefined): KvErrorDetail | undefined {
+export function validateBound(field: string, key: Uint8Array | undefined): KvErrorDetail | undefined {
   if (key === undefined || key.length <= KEY_SIZE_BYTES_MAX) return undefined
   return {
     code: 'bad_request',
@@ -49,15 +49,15 @@ export function bucketsOf(database: number | 'all', prefix?: Uint8Array): Bucket
  * Splits a bucket range by the partitions in this node's map. If the map is outdated, a partition's response covers
  * only the start of its subrange (`restOf`).
  */
-export function piecesOf({ cluster: { map } }: StoreContext, buckets: BucketRange): BucketRange[] {
-  const pieces: Array<{ readonly first: Bucket; last: Bucket }> = []
+export function splitByPartition({ cluster: { map } }: StoreContext, buckets: BucketRange): BucketRange[] {
+  const subranges: Array<{ readonly first: Bucket; last: Bucket }> = []
   for (let at: number = buckets.first; at <= buckets.last; at++) {
-    const [bucket, piece] = [toBucket(at), pieces.at(-1)]
-    if (piece !== undefined && (map === undefined || partitionAt(map, bucket) === partitionAt(map, piece.first)))
-      piece.last = bucket
-    else pieces.push({ first: bucket, last: bucket })
+    const [bucket, subrange] = [toBucket(at), subranges.at(-1)]
+    if (subrange !== undefined && (map === undefined || partitionAt(map, bucket) === partitionAt(map, subrange.first)))
+      subrange.last = bucket
+    else subranges.push({ first: bucket, last: bucket })
   }
-  return pieces
+  return subranges
 }
 
 /** The buckets that are left when a partition has responded for those up to `last`. */
@@ -65,7 +65,7 @@ export const restOf = (buckets: BucketRange, last: Bucket): BucketRange | undefi
   last < buckets.last ? { first: toBucket(last + 1), last: buckets.last } : undefined
 
 /** Checks that a response covers only requested buckets, as that of any correct peer does. */
-export function coverageProblem(buckets: BucketRange, last: Bucket): KvErrorDetail | undefined {
+export function validateCoverage(buckets: BucketRange, last: Bucket): KvErrorDetail | undefined {
   if (last >= buckets.first && last <= buckets.last) return undefined
   return {
     code: 'internal',
@@ -100,9 +100,9 @@ export class Deadline {
   }
 
   /** Queries the partition that has the first of the query's buckets. `done` may be called before this returns. */
-  query<Asked extends ScanQuery | CountQuery>(
-    query: Asked,
-    done: (result: (QueryResult & { readonly kind: Asked['kind'] }) | Failed) => void
+  query<Request extends ScanQuery | CountQuery>(
+    query: Request,
+    done: (result: (QueryResult & { readonly kind: Request['kind'] }) | Failed) => void
   ): void {
     const { options } = this
     if (options === undefined) {
@@ -113,13 +113,13 @@ export class Deadline {
       query.buckets.first,
       query,
       options,
-      (answer) => {
-        if (answer.kind === 'failed') {
-          done(answer)
+      (response) => {
+        if (response.kind === 'failed') {
+          done(response)
           return
         }
-        const problem = coverageProblem(query.buckets, (answer.result as { readonly last: Bucket }).last)
-        done(problem === undefined ? answer.result : failure(problem))
+        const error = validateCoverage(query.buckets, (response.result as { readonly last: Bucket }).last)
+        done(error === undefined ? response.result : failure(error))
       },
       this.#node.turn.nowMs
     )
@@ -127,7 +127,7 @@ export class Deadline {
 }
 
 /** Ends a step of `inParallel`, with its failure if it has one. */
-export type StepDone = (problem: KvErrorDetail | undefined) => void
+export type StepDone = (error: KvErrorDetail | undefined) => void
 
 /**
  * Runs `step` for each item, `countMax` at a time. A step may add items. After a failure no further step begins.
@@ -137,23 +137,23 @@ export function inParallel<Item>(
   items: Item[],
   countMax: number,
   step: (item: Item, done: StepDone) => void,
-  done: (problems: readonly KvErrorDetail[]) => void
+  done: (errors: readonly KvErrorDetail[]) => void
 ): void {
-  const problems: KvErrorDetail[] = []
+  const errors: KvErrorDetail[] = []
   let [begunCount, runningCount, isBeginning] = [0, 0, false]
-  const ended: StepDone = (problem) => {
+  const ended: StepDone = (error) => {
     runningCount--
-    if (problem !== undefined) problems.push(problem)
+    if (error !== undefined) errors.push(error)
     if (!isBeginning) begin()
   }
   const begin = (): void => {
     isBeginning = true
-    while (problems.length === 0 && runningCount < countMax && begunCount < items.length) {
+    while (errors.length === 0 && runningCount < countMax && begunCount < items.length) {
       runningCount++
       step(items[begunCount++] as Item, ended)
     }
     isBeginning = false
-    if (runningCount === 0) done(problems)
+    if (runningCount === 0) done(errors)
   }
   begin()
 }

@@ -1,25 +1,25 @@
-import { causeOf, outcomeByCode, toBucket } from '../../base/index.js'
+import { describeCause, outcomeByCode, toBucket } from '../../base/index.js'
 import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { blockBucket, encodeSavedKeys, plainBlock } from '../../../protocols/kv/index.js'
 import type { FoundKey, LoggedWrite, SavedKey, StoreResult } from '../../../protocols/kv/index.js'
-import { databaseProblem } from '../../ports/index.js'
-import type { ClearAnswer, ClearRequest, StoreOptions } from '../../ports/index.js'
+import { validateDatabase } from '../../ports/index.js'
+import type { ClearResponse, ClearRequest, StoreOptions } from '../../ports/index.js'
 import {
-  boundProblem,
+  validateBound,
   bucketsOf,
-  coverageProblem,
+  validateCoverage,
   Deadline,
   failure,
   inParallel,
-  mapProblem,
-  piecesOf,
+  checkMapKnown,
+  splitByPartition,
   restOf
 } from './bucket-requests.js'
 import type { StepDone, StoreContext } from './bucket-requests.js'
 import type { Page, PageRequest } from './scan-page.js'
 import { firstPageOf } from './scans.js'
-import type { Scans } from './scans.js'
+import type { ScanExecutor } from './scans.js'
 
 /** How many commands of one clear, or of one lane of a prefix, are in progress at a time. */
 const COMMAND_COUNT_MAX = 64
@@ -38,33 +38,33 @@ const PAGE_TIMEOUT_SHARE = 1 / 8
 const BLOCK_KEY_COUNT = 256
 
 /** One call of `StoreApi.clear` (`DESIGN.md`, "Clears and counts"). */
-export class Clearing {
+export class ClearOperation {
   readonly #node: StoreContext
-  readonly #scans: Scans
+  readonly #scans: ScanExecutor
   readonly #options: StoreOptions
-  readonly #answer: (answer: ClearAnswer) => void
+  readonly #callback: (response: ClearResponse) => void
   #keyCount = 0
   #hasFailed = false
 
   constructor(
     node: StoreContext,
-    scans: Scans,
+    scans: ScanExecutor,
     { timeoutMs, requester }: StoreOptions,
-    answer: (answer: ClearAnswer) => void
+    callback: (response: ClearResponse) => void
   ) {
     this.#node = node
     this.#scans = scans
     this.#options = { timeoutMs, requester } // a stale read would miss keys
-    this.#answer = answer
+    this.#callback = callback
   }
 
   begin(request: ClearRequest): void {
-    const problem =
+    const error =
       (request.database === 'all'
         ? undefined
-        : (databaseProblem(request.database) ?? boundProblem('prefix', request.prefix))) ??
-      mapProblem(this.#node.cluster)
-    if (problem !== undefined) this.#answer(failure(problem))
+        : (validateDatabase(request.database) ?? validateBound('prefix', request.prefix))) ??
+      checkMapKnown(this.#node.cluster)
+    if (error !== undefined) this.#callback(failure(error))
     else if (request.database === 'all' || request.prefix === undefined || request.prefix.length === 0)
       this.#clearDatabase(request.database)
     else this.#deletePrefix(request.database, request.prefix)
@@ -84,27 +84,27 @@ export class Clearing {
         this.#finish('detail' in ended ? [ended.detail] : ended)
       },
       (done) => {
-        this.#clearPieces(database, deadline, done)
+        this.#clearSubranges(database, deadline, done)
       }
     )
   }
 
-  #clearPieces(
+  #clearSubranges(
     database: number | 'all',
     deadline: Deadline,
-    ended: (problems: readonly KvErrorDetail[]) => void
+    ended: (errors: readonly KvErrorDetail[]) => void
   ): void {
-    const pieces = piecesOf(this.#node, bucketsOf(database))
+    const subranges = splitByPartition(this.#node, bucketsOf(database))
     inParallel(
-      pieces,
+      subranges,
       COMMAND_COUNT_MAX,
       (buckets, done) => {
         this.#log(buckets.first, { op: 'clear', database, buckets }, deadline, done, (result) => {
           if (result.kind !== 'cleared') return unexpected(result)
           this.#keyCount += result.keyCount
           const rest = restOf(buckets, result.last)
-          if (rest !== undefined) pieces.push(rest)
-          return coverageProblem(buckets, result.last)
+          if (rest !== undefined) subranges.push(rest)
+          return validateCoverage(buckets, result.last)
         })
       },
       ended
@@ -112,7 +112,7 @@ export class Clearing {
   }
 
   #deletePrefix(database: number, prefix: Uint8Array): void {
-    const whole = firstPageOf({
+    const full = firstPageOf({
       database,
       prefix,
       reverse: false,
@@ -120,18 +120,18 @@ export class Clearing {
       withValues: false,
       limit: PAGE_KEY_COUNT.min
     })
-    const problems: KvErrorDetail[] = []
+    const errors: KvErrorDetail[] = []
     inParallel(
-      lanesOf(whole.buckets),
+      splitIntoLanes(full.buckets),
       LANE_COUNT,
       (buckets, done) => {
-        this.#step({ ...whole, buckets, place: { bucket: buckets.first, after: undefined } }, [], (found) => {
-          problems.push(...found)
+        this.#step({ ...full, buckets, place: { bucket: buckets.first, after: undefined } }, [], (found) => {
+          errors.push(...found)
           done(undefined)
         })
       },
       () => {
-        this.#finish(problems)
+        this.#finish(errors)
       }
     )
   }
@@ -143,14 +143,14 @@ export class Clearing {
   #step(
     request: PageRequest | undefined,
     blocks: readonly SavedKey[][],
-    ended: (problems: readonly KvErrorDetail[]) => void
+    ended: (errors: readonly KvErrorDetail[]) => void
   ): void {
     if (this.#hasFailed || (request === undefined && blocks.length === 0)) return ended([])
     const deadline = new Deadline(this.#node, this.#options)
     const beganMs = this.#node.turn.nowMs
     let found: Page | undefined
-    const read = (asked: PageRequest, done: StepDone): void => {
-      this.#scans.page(asked, deadline, (page) => {
+    const read = (request: PageRequest, done: StepDone): void => {
+      this.#scans.page(request, deadline, (page) => {
         found = page
         done(page.kind === 'failed' ? page.detail : undefined)
       })
@@ -159,13 +159,13 @@ export class Clearing {
       request === undefined ? [...blocks] : [request, ...blocks],
       COMMAND_COUNT_MAX,
       (item, done) => (Array.isArray(item) ? this.#delete(item, deadline, done) : read(item, done)),
-      (problems) => {
-        this.#hasFailed ||= problems.length > 0
-        if (problems.length > 0 || request === undefined || found?.kind !== 'page') return ended(problems)
+      (errors) => {
+        this.#hasFailed ||= errors.length > 0
+        if (errors.length > 0 || request === undefined || found?.kind !== 'page') return ended(errors)
         const isQuick = this.#node.turn.nowMs - beganMs < PAGE_TIMEOUT_SHARE * this.#options.timeoutMs
         const limit = Math.min(PAGE_KEY_COUNT.max, Math.max(PAGE_KEY_COUNT.min, request.limit * (isQuick ? 2 : 1 / 2)))
         const next = found.next && { ...request, place: found.next, limit }
-        this.#step(next, deletionsOf(found.keys, request.subject.database), ended)
+        this.#step(next, groupDeletions(found.keys, request.subject.database), ended)
       }
     )
   }
@@ -201,23 +201,23 @@ export class Clearing {
         bucket,
         write,
         options,
-        (answer) => {
-          done(answer.kind === 'failed' ? answer.detail : take(answer.result))
+        (response) => {
+          done(response.kind === 'failed' ? response.detail : take(response.result))
         },
         this.#node.turn.nowMs
       )
   }
 
   /** A failure may only say that nothing was changed if that holds for the whole clear. */
-  #finish(problems: readonly KvErrorDetail[]): void {
-    const problem = problems.find(({ code }) => outcomeByCode[code] === 'unknown') ?? problems[0]
-    if (problem === undefined) this.#answer({ kind: 'cleared', keyCount: this.#keyCount })
-    else if (this.#keyCount === 0) this.#answer(failure(problem))
+  #finish(errors: readonly KvErrorDetail[]): void {
+    const error = errors.find(({ code }) => outcomeByCode[code] === 'unknown') ?? errors[0]
+    if (error === undefined) this.#callback({ kind: 'cleared', keyCount: this.#keyCount })
+    else if (this.#keyCount === 0) this.#callback(failure(error))
     else
-      this.#answer(
+      this.#callback(
         failure({
           code: 'write_unknown',
-          reason: `at least ${this.#keyCount} keys were cleared, but others may be left (${causeOf(problem)}); clear again`
+          reason: `at least ${this.#keyCount} keys were cleared, but others may be left (${describeCause(error)}); clear again`
         })
       )
   }
@@ -228,7 +228,7 @@ const unexpected = ({ kind }: StoreResult): KvErrorDetail => ({
   reason: `a replica responded to a clear with "${kind}"`
 })
 
-function lanesOf({ first, last }: BucketRange): BucketRange[] {
+function splitIntoLanes({ first, last }: BucketRange): BucketRange[] {
   const size = Math.ceil((last - first + 1) / LANE_COUNT)
   const lanes: BucketRange[] = []
   for (let at: number = first; at <= last; at += size)
@@ -237,7 +237,7 @@ function lanesOf({ first, last }: BucketRange): BucketRange[] {
 }
 
 /** Groups keys, which come bucket by bucket and in order, into the deletions of blocks. */
-function deletionsOf(keys: readonly FoundKey[], database: number): SavedKey[][] {
+function groupDeletions(keys: readonly FoundKey[], database: number): SavedKey[][] {
   const groups: SavedKey[][] = []
   for (const { key } of keys) {
     const deletion = { bucket: bucketOf(key, database), database, key, value: undefined, expiresAtMs: undefined }

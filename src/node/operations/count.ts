@@ -1,6 +1,6 @@
-import { databaseProblem } from '../../ports/index.js'
-import type { CountAnswer, StoreOptions } from '../../ports/index.js'
-import { bucketsOf, Deadline, failure, inParallel, mapProblem, piecesOf, restOf } from './bucket-requests.js'
+import { validateDatabase } from '../../ports/index.js'
+import type { CountResponse, StoreOptions } from '../../ports/index.js'
+import { bucketsOf, Deadline, failure, inParallel, checkMapKnown, splitByPartition, restOf } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
 
 /**
@@ -17,24 +17,29 @@ export function count(
   node: StoreContext,
   database: number,
   options: StoreOptions,
-  answer: (answer: CountAnswer) => void
+  callback: (response: CountResponse) => void
 ): void {
-  const problem = databaseProblem(database) ?? mapProblem(node.cluster)
-  if (problem !== undefined) {
-    answer(failure(problem))
+  const error = validateDatabase(database) ?? checkMapKnown(node.cluster)
+  if (error !== undefined) {
+    callback(failure(error))
     return
   }
   const deadline = new Deadline(node, options)
-  node.listings.run<CountAnswer>(deadline, { buckets: bucketsOf(database), keyCount: 0 }, answer, (done) => {
+  node.listings.run<CountResponse>(deadline, { buckets: bucketsOf(database), keyCount: 0 }, callback, (done) => {
     addUp(node, database, deadline, done)
   })
 }
 
-function addUp(node: StoreContext, database: number, deadline: Deadline, answer: (answer: CountAnswer) => void): void {
-  const pieces = piecesOf(node, bucketsOf(database))
+function addUp(
+  node: StoreContext,
+  database: number,
+  deadline: Deadline,
+  callback: (response: CountResponse) => void
+): void {
+  const subranges = splitByPartition(node, bucketsOf(database))
   const sum = { kind: 'count' as const, keyCount: 0, sizeBytes: 0 }
   inParallel(
-    pieces,
+    subranges,
     QUERY_COUNT_MAX,
     (buckets, done) => {
       deadline.query({ kind: 'count', database, buckets }, (result) => {
@@ -42,13 +47,13 @@ function addUp(node: StoreContext, database: number, deadline: Deadline, answer:
           sum.keyCount += result.keyCount
           sum.sizeBytes += result.sizeBytes
           const rest = restOf(buckets, result.last)
-          if (rest !== undefined) pieces.push(rest)
+          if (rest !== undefined) subranges.push(rest)
         }
         done(result.kind === 'failed' ? result.detail : undefined)
       })
     },
     ([first]) => {
-      answer(first === undefined ? sum : failure(first))
+      callback(first === undefined ? sum : failure(first))
     }
   )
 }

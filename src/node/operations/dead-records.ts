@@ -1,9 +1,9 @@
 import type { Bucket } from '../../base/index.js'
 import {
-  EXPIRY_ORDER_END,
+  EXPIRY_INDEX_END,
   expiryRecordKey,
   generationRange,
-  orderedValueBytes,
+  indexedValueBytes,
   parseRecordKey,
   RECORD_OVERHEAD_BYTES
 } from '../../core/kv/index.js'
@@ -11,7 +11,7 @@ import type { WatchedKeys } from '../../../protocols/cluster/index.js'
 import type { Removal } from '../../../protocols/kv/index.js'
 import type { BucketRead, BucketResult } from '../persistence/range-reader.js'
 import type { KvMachine } from '../replicas/kv-machine.js'
-import { WatchedSearch } from './watched-search.js'
+import { WatchedExpiryFinder } from './watched-search.js'
 import type { Round } from './watched-search.js'
 
 /** One round reads from at most this many buckets. */
@@ -42,22 +42,22 @@ interface ExpiryCursor {
  * for each bucket, and no keys. The cursors assume that every removal it has returned gets applied. So it has to be
  * replaced if the master or the partition's buckets change.
  */
-export class DeadRecords {
+export class DeadRecordFinder {
   readonly #machine: KvMachine
   readonly #expiries = new Map<Bucket, ExpiryCursor>()
   /** For each bucket and cleared database, the record key at which reading its old generations resumes. */
   readonly #cleared = new Map<string, Uint8Array>()
-  readonly #watched: WatchedSearch
+  readonly #watched: WatchedExpiryFinder
   /** The kinds of rounds, in the order in which they are tried. */
   readonly #kinds: Array<(countMax: number) => Round | undefined> = [
-    (countMax) => this.#endedRound(countMax),
+    (countMax) => this.#expiredRound(countMax),
     (countMax) => this.#clearedRound(countMax),
     (countMax) => this.watchedRound(countMax)
   ]
 
   constructor(machine: KvMachine) {
     this.#machine = machine
-    this.#watched = new WatchedSearch(machine)
+    this.#watched = new WatchedExpiryFinder(machine)
   }
 
   /**
@@ -115,7 +115,7 @@ export class DeadRecords {
     return this.#machine.counts.expiryBytesIn(bucket) > 0 && this.#cursor(bucket).dueMs <= timeMs
   }
 
-  #endedRound(countMax: number): Round | undefined {
+  #expiredRound(countMax: number): Round | undefined {
     const { counts } = this.#machine
     const { timeMs } = counts
     const due = this.dueBuckets(timeMs)
@@ -134,7 +134,7 @@ export class DeadRecords {
       left -= count
       const bytesMax = (ROUND_BYTES_MAX * count) / countMax
       // One record more tells when the bucket is due again.
-      reads.push({ bucket, from, to: EXPIRY_ORDER_END, reverse: false, countMax: count + 1, bytesMax })
+      reads.push({ bucket, from, to: EXPIRY_INDEX_END, reverse: false, countMax: count + 1, bytesMax })
     }
     return {
       reads,
@@ -149,12 +149,12 @@ export class DeadRecords {
             if (parsed.kind !== 'expiry') return false
             cursor.dueMs = parsed.expiresAtMs
             if (parsed.expiresAtMs > timeMs || removals.length === countMax || bytes >= ROUND_BYTES_MAX) return true
-            bytes += parsed.record.length + orderedValueBytes(stored.value)
+            bytes += parsed.record.length + indexedValueBytes(stored.value)
             removals.push({ bucket, record: parsed.record })
             return false
           })
           const from = stop?.key ?? rest?.from
-          cursor.from = from === undefined ? EXPIRY_ORDER_END : Uint8Array.from(from)
+          cursor.from = from === undefined ? EXPIRY_INDEX_END : Uint8Array.from(from)
           if (from === undefined) cursor.dueMs = Infinity
           cursor.hasBacklog = cursor.dueMs <= timeMs
         }

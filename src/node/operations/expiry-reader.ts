@@ -1,14 +1,14 @@
 import { DecodeError } from '../../base/index.js'
-import { EXPIRY_ORDER_END } from '../../core/kv/index.js'
-import type { OrderPart } from '../../core/kv/index.js'
+import { EXPIRY_INDEX_END } from '../../core/kv/index.js'
+import type { ExpiryIndexPage } from '../../core/kv/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { BucketRead, BucketResult } from '../persistence/range-reader.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 import { reportDamage } from './reaper.js'
 
 /** How often the replicas are checked, and how long the reader pauses after a read, in ms. */
-const LOOK_EVERY_MS = 1000
-const REST_MS = 10
+const CHECK_EVERY_MS = 1000
+const PAUSE_MS = 10
 /** One job reads this many records, or under load this many for each key of a background step. */
 const RECORD_COUNT_MAX = 4096
 const RECORDS_PER_KEY = 4
@@ -17,14 +17,14 @@ const BUCKET_RECORD_COUNT_MIN = 64
 const JOB_BYTES_MAX = 1024 * 1024
 
 /**
- * Reads the expiry index for the replicas whose `ExpiredKeys` lack what is going to expire soon: after a restart, a
+ * Reads the expiry index for the replicas whose `ExpiredKeyCounter` lack what is going to expire soon: after a restart, a
  * snapshot, a split or a merge, and where keys expire in too many different seconds. One job runs at a time.
  */
-export class ExpiryReader {
+export class ExpiryIndexReader {
   readonly #node: ClusterContext
   /** The replicas that may have something to read, in round-robin order. */
   readonly #waiting = new Set<RequestQueue>()
-  #lookAtMs = 0
+  #checkAtMs = 0
   /** The earliest time of the next read. Infinity while a read is in flight. */
   #readAtMs = 0
 
@@ -38,8 +38,8 @@ export class ExpiryReader {
   }
 
   tick(nowMs: number): void {
-    if (nowMs >= this.#lookAtMs) {
-      this.#lookAtMs = nowMs + LOOK_EVERY_MS
+    if (nowMs >= this.#checkAtMs) {
+      this.#checkAtMs = nowMs + CHECK_EVERY_MS
       for (const queue of this.#node.replicas.queues.all())
         if (queue.machine.counts.expiryBytes > 0) this.#waiting.add(queue)
     }
@@ -53,12 +53,12 @@ export class ExpiryReader {
   #plan(queue: RequestQueue): BucketRead[] {
     const { queues } = this.#node.replicas
     if (queues.get(queue.machine.partition) !== queue || !queue.replica.serves) return []
-    const count = Math.min(RECORD_COUNT_MAX, RECORDS_PER_KEY * queues.spareTime.keyCountMax)
+    const count = Math.min(RECORD_COUNT_MAX, RECORDS_PER_KEY * queues.backgroundThrottle.keyCountMax)
     const unread = queue.machine.counts.expired.unread(queue.timeMs).slice(0, count / BUCKET_RECORD_COUNT_MIN)
     return unread.map(({ bucket, from }) => ({
       bucket,
       from,
-      to: EXPIRY_ORDER_END,
+      to: EXPIRY_INDEX_END,
       reverse: false,
       countMax: Math.floor(count / unread.length),
       bytesMax: JOB_BYTES_MAX / unread.length,
@@ -69,14 +69,14 @@ export class ExpiryReader {
   #read(queue: RequestQueue): void {
     this.#readAtMs = Infinity
     let reads: readonly BucketRead[] = []
-    let take = (_parts: readonly OrderPart[]): void => {}
+    let take = (_parts: readonly ExpiryIndexPage[]): void => {}
     this.#node.ranges.read(
       () => {
         take = queue.machine.counts.expired.beginReading()
         return (reads = this.#plan(queue))
       },
       (outcome) => {
-        this.#readAtMs = this.#node.turn.nowMs + REST_MS
+        this.#readAtMs = this.#node.turn.nowMs + PAUSE_MS
         // The next periodic check retries.
         if (outcome.kind === 'failed' || this.#plan(queue).length === 0) {
           take([])
@@ -98,5 +98,5 @@ export class ExpiryReader {
 }
 
 /** Converts a read's result. Returns an empty list if the disk skipped the read. */
-const partOf = (bucket: BucketRead['bucket'], { records, rest, last }: BucketResult): OrderPart[] =>
+const partOf = (bucket: BucketRead['bucket'], { records, rest, last }: BucketResult): ExpiryIndexPage[] =>
   rest !== undefined && last === undefined ? [] : [{ bucket, records, rest: rest?.from }]

@@ -5,14 +5,14 @@
 import { BUCKET_COUNT, toBucket } from '../../base/index.js'
 import { HELD_CURSOR_BYTES_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { HeldQuery } from '../../../protocols/kv/index.js'
-import type { ExportAnswer, ExportRequest, StoreOptions } from '../../ports/index.js'
-import type { Calls } from '../calls/calls.js'
-import { PeerRequests, sendQuery } from '../calls/peer-requests.js'
+import type { ExportResponse, ExportRequest, StoreOptions } from '../../ports/index.js'
+import type { RpcDispatcher } from '../calls/calls.js'
+import { PeerRequestTable, sendQuery } from '../calls/peer-requests.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { RequestResult } from '../replicas/pending-request.js'
 import type { Gateway } from '../requests/gateway.js'
-import { failure, mapProblem } from './bucket-requests.js'
-import type { HeldExports } from './held-exports.js'
+import { failure, checkMapKnown } from './bucket-requests.js'
+import type { ExportRegistry } from './held-exports.js'
 
 /** The most pages that are being fetched at once. Each may have about 2 MiB. */
 const FETCHING_COUNT_MAX = 16
@@ -25,53 +25,53 @@ const EXPORT_ID = /^(.+)\.(\d{1,9})\.(\d{1,16})$/
 const ALL_BUCKETS = { first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) }
 const NOTHING = new Uint8Array(0)
 
-type Tell = (answer: ExportAnswer) => void
+type ExportCallback = (response: ExportResponse) => void
 
-const gone = (reason: string): ExportAnswer => failure({ code: 'export_gone', reason })
+const gone = (reason: string): ExportResponse => failure({ code: 'export_gone', reason })
 
 /** Executes `StoreApi.export`. */
-export class ExportCalls {
+export class ExportCallHandler {
   readonly #node: ClusterContext
   readonly #gateway: Gateway
-  readonly #held: HeldExports
+  readonly #held: ExportRegistry
   /**
    * Page requests in flight. They are never resent, since a second page would queue behind the first. The client
    * retries instead.
    */
-  readonly fetching: PeerRequests
+  readonly fetching: PeerRequestTable
 
-  constructor(node: ClusterContext, calls: Calls, gateway: Gateway, held: HeldExports) {
+  constructor(node: ClusterContext, calls: RpcDispatcher, gateway: Gateway, held: ExportRegistry) {
     this.#node = node
     this.#gateway = gateway
     this.#held = held
-    this.fetching = new PeerRequests(calls, gateway, Infinity)
+    this.fetching = new PeerRequestTable(calls, gateway, Infinity)
   }
 
-  take(request: ExportRequest, { timeoutMs, requester }: StoreOptions, told: Tell): void {
-    const tell: Tell = (answer) => {
-      const lapse = requester?.lapse?.()
-      told(lapse === undefined ? answer : failure(lapse))
+  take(request: ExportRequest, { timeoutMs, requester }: StoreOptions, told: ExportCallback): void {
+    const respond: ExportCallback = (response) => {
+      const invalidation = requester?.invalidation?.()
+      told(invalidation === undefined ? response : failure(invalidation))
     }
     const { cluster, time, turn } = this.#node
-    const problem = mapProblem(cluster)
-    if (problem !== undefined) return tell(failure(problem))
-    if (request.step !== 'hold') return this.#fetch(request, timeoutMs, tell)
+    const error = checkMapKnown(cluster)
+    if (error !== undefined) return respond(failure(error))
+    if (request.step !== 'hold') return this.#fetch(request, timeoutMs, respond)
     this.#gateway.query(
       request.bucket,
       { kind: 'hold' },
       { timeoutMs, requester },
-      (answer) => {
-        if (answer.kind === 'failed') return tell(answer)
-        const { kind: _, member, exportNumber, ...rest } = answer.result
+      (response) => {
+        if (response.kind === 'failed') return respond(response)
+        const { kind: _, member, exportNumber, ...rest } = response.result
         const clusterId = cluster.clusterId ?? ''
         const aheadMs = time.isKnown ? Math.max(0, rest.timeMs - time.timeMs(turn.nowMs)) : 0
-        tell({ kind: 'held', id: `${clusterId}.${member}.${exportNumber}`, clusterId, aheadMs, ...rest })
+        respond({ kind: 'held', id: `${clusterId}.${member}.${exportNumber}`, clusterId, aheadMs, ...rest })
       },
       turn.nowMs
     )
   }
 
-  #fetch(request: Exclude<ExportRequest, { readonly step: 'hold' }>, timeoutMs: number, tell: Tell): void {
+  #fetch(request: Exclude<ExportRequest, { readonly step: 'hold' }>, timeoutMs: number, respond: ExportCallback): void {
     const {
       cluster: { map, clusterId, selfMember },
       peerManager,
@@ -81,21 +81,21 @@ export class ExportCalls {
     const read = request.step === 'read' ? request : undefined
     const { cursor = NOTHING, buckets = ALL_BUCKETS, database, prefix = NOTHING } = read ?? {}
     if (!Number.isSafeInteger(Number(exportNumber)))
-      return tell(failure({ code: 'bad_request', field: 'id', reason: 'is not that of an export' }))
+      return respond(failure({ code: 'bad_request', field: 'id', reason: 'is not that of an export' }))
     if (cursor.length > HELD_CURSOR_BYTES_MAX)
-      return tell(failure({ code: 'bad_request', field: 'cursor', reason: 'is not that of a page' }))
+      return respond(failure({ code: 'bad_request', field: 'cursor', reason: 'is not that of a page' }))
     if (buckets.first > buckets.last)
-      return tell(failure({ code: 'bad_request', field: 'last', reason: 'must not be below "first"' }))
+      return respond(failure({ code: 'bad_request', field: 'last', reason: 'must not be below "first"' }))
     if (prefix.length > KEY_SIZE_BYTES_MAX)
-      return tell(
+      return respond(
         failure({ code: 'bad_request', field: 'prefix', reason: `has more than ${KEY_SIZE_BYTES_MAX} bytes` })
       )
-    if (map === undefined || ofCluster !== clusterId) return tell(gone('it belongs to another cluster'))
+    if (map === undefined || ofCluster !== clusterId) return respond(gone('it belongs to another cluster'))
     const holder = map.members.find(({ id }) => id === Number(member))
     if (holder?.peer === undefined || (holder.id !== selfMember && !peerManager.isPresent(holder.id)))
-      return tell(gone('its node cannot be reached'))
+      return respond(gone('its node cannot be reached'))
     if (this.fetching.count >= FETCHING_COUNT_MAX)
-      return tell(
+      return respond(
         failure({
           code: 'overloaded',
           reason: `${FETCHING_COUNT_MAX} pages of backups are being read`,
@@ -117,19 +117,19 @@ export class ExportCalls {
         peer,
         deadlineMs: turn.nowMs + timeoutMs,
         attempt: (id) => {
-          if (peer === undefined) this.#held.answer(query, (result) => this.fetching.settle(id, result))
+          if (peer === undefined) this.#held.respond(query, (result) => this.fetching.settle(id, result))
           else sendQuery(this.#node, peer, { id, bucket: toBucket(0), query, timeoutMs })
         },
-        giveUp: () =>
-          tell(failure({ code: 'read_timeout', reason: 'the node that holds the export has not responded' })),
-        settle: (result) => tell(answerOf(result))
+        abort: () =>
+          respond(failure({ code: 'read_timeout', reason: 'the node that holds the export has not responded' })),
+        settle: (result) => respond(toResponse(result))
       },
       turn.nowMs
     )
   }
 }
 
-function answerOf(result: RequestResult): ExportAnswer {
+function toResponse(result: RequestResult): ExportResponse {
   if (result.kind === 'failed')
     return result.code === 'overloaded'
       ? failure({ code: 'overloaded', reason: result.reason, retryAfterSeconds: 1 })

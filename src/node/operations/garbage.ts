@@ -3,7 +3,7 @@ import type { StoreContext } from './bucket-requests.js'
 import { ownProgram } from './programs.js'
 
 /** How often a master looks for garbage while there was none, in ms, and how soon it looks again while there is. */
-const LOOK_EVERY_MS = { idle: 1000, busy: 10 } as const
+const CHECK_EVERY_MS = { idle: 1000, busy: 10 } as const
 /** One program reads this many records of trees. */
 const COLLECT_COUNT = 128
 /** The most programs of one round. */
@@ -16,9 +16,9 @@ const TIMEOUT_MS = 5000
  */
 export class GarbageCollector {
   readonly #node: StoreContext
-  #lookAtMs = 0
+  #checkAtMs = 0
   #isBusy = false
-  #underWayCount = 0
+  #inFlightCount = 0
   /**
    * The number of rounds so far. Each round begins at another garbage stack, so that a failing stack does not hold up
    * the others.
@@ -31,24 +31,28 @@ export class GarbageCollector {
 
   /** An idle collector needs no timer: membership and heartbeats cause enough turns. */
   get nextDeadlineMs(): number {
-    return this.#isBusy && this.#underWayCount === 0 ? this.#lookAtMs : Infinity
+    return this.#isBusy && this.#inFlightCount === 0 ? this.#checkAtMs : Infinity
   }
 
   tick(nowMs: number): void {
-    if (nowMs < this.#lookAtMs || this.#underWayCount > 0) return
+    if (nowMs < this.#checkAtMs || this.#inFlightCount > 0) return
     const { gateway, replicas } = this.#node
     const stacks = [...replicas.queues.all()]
       .filter(mayCollect)
       .flatMap(({ machine }) => machine.counts.trees.filter(({ garbageCount }) => garbageCount > 0))
     this.#isBusy = stacks.length > 0
-    this.#lookAtMs = nowMs + LOOK_EVERY_MS[this.#isBusy ? 'busy' : 'idle']
+    this.#checkAtMs = nowMs + CHECK_EVERY_MS[this.#isBusy ? 'busy' : 'idle']
     if (!this.#isBusy) return
-    const { spareTime } = replicas.queues
-    const count = Math.min(stacks.length, ROUND_COUNT_MAX, Math.ceil(spareTime.freeKeyCount(nowMs) / COLLECT_COUNT))
+    const { backgroundThrottle } = replicas.queues
+    const count = Math.min(
+      stacks.length,
+      ROUND_COUNT_MAX,
+      Math.ceil(backgroundThrottle.freeKeyCount(nowMs) / COLLECT_COUNT)
+    )
     if (count === 0) return
     const first = this.#roundCount++ * ROUND_COUNT_MAX
-    this.#underWayCount = count
-    spareTime.begin(count * COLLECT_COUNT, nowMs, () => this.#underWayCount === 0)
+    this.#inFlightCount = count
+    backgroundThrottle.begin(count * COLLECT_COUNT, nowMs, () => this.#inFlightCount === 0)
     for (let at = first; at < first + count; at++) {
       const { bucket, database } = stacks[at % stacks.length] as (typeof stacks)[number]
       const program = { ...ownProgram(bucket, database), collectCount: COLLECT_COUNT }
@@ -57,8 +61,8 @@ export class GarbageCollector {
         { op: 'program', program },
         { timeoutMs: TIMEOUT_MS },
         ({ kind }) => {
-          this.#underWayCount--
-          if (kind === 'failed') this.#lookAtMs = this.#node.turn.nowMs + LOOK_EVERY_MS.idle
+          this.#inFlightCount--
+          if (kind === 'failed') this.#checkAtMs = this.#node.turn.nowMs + CHECK_EVERY_MS.idle
         },
         nowMs
       )

@@ -4,23 +4,29 @@
  */
 import { DecodeError, toBucket } from '../../base/index.js'
 import type { Bucket, BucketRange } from '../../base/index.js'
-import { crc32, decodeRecordHead, decodeValueRecord } from '../../core/disk-format/index.js'
-import { Counts, hasEnded, parseRecordKey, VALUE_RECORDS_END, valueRecordRange } from '../../core/kv/index.js'
+import { crc32, decodeRecordHeader, decodeValueRecord } from '../../core/disk-format/index.js'
+import {
+  PartitionCounters,
+  hasExpired,
+  parseRecordKey,
+  VALUE_RECORDS_END,
+  valueRecordRange
+} from '../../core/kv/index.js'
 import { tagBucket } from '../../core/placement/index.js'
 import { collectionTypeOf, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { HeldQuery, HoldResult, SavedKey, StoredValue } from '../../../protocols/kv/index.js'
 import type { Damage, KeyRange } from '../../ports/index.js'
 import { DiskError } from '../../ports/index.js'
-import { FETCHED_TOGETHER_MAX, fetchAll, unfetchedReason } from '../context/record-repairs.js'
-import type { Fetched } from '../context/record-repairs.js'
+import { FETCHED_TOGETHER_MAX, fetchAll, describeFetchFailure } from '../context/record-repairs.js'
+import type { FetchResult } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import { watchFilling } from '../persistence/filling-disk.js'
+import { monitorFreeSpace } from '../persistence/filling-disk.js'
 import type { BucketRead, BucketResult, FrozenState } from '../persistence/range-reader.js'
 import { failed } from '../replicas/pending-request.js'
 import type { PendingRead, RequestResult } from '../replicas/pending-request.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
-import { HeldTrees, UnreadTree } from './held-trees.js'
-import type { MendedRecords } from './held-trees.js'
+import { ExportTreeReader, DamagedTreeError } from './held-trees.js'
+import type { RepairedRecords } from './held-trees.js'
 import { spanOf } from './key-spans.js'
 
 /**
@@ -49,12 +55,12 @@ const CURSOR_HEAD_BYTES = 18
 const NOTHING = new Uint8Array(0)
 const FOREIGN_CURSOR = 'the cursor is not one of this export'
 
-interface Held {
+interface OpenExport {
   readonly state: FrozenState
-  readonly trees: HeldTrees
+  readonly trees: ExportTreeReader
   readonly buckets: BucketRange
   /** A copy: the logged time, the generations and the numbers of keys at the export's moment. */
-  readonly counts: Counts
+  readonly counts: PartitionCounters
   readonly isDiskFilling: () => boolean
   /**
    * Called for damage beyond single records. Triggers a resync if the replica still has the damaged state. The next
@@ -70,7 +76,7 @@ interface Held {
 }
 
 /** Where a page begins: at the record key `from`, after `passedCount` records of the bucket. */
-interface Place {
+interface ExportPosition {
   readonly bucket: Bucket
   readonly passedCount: number
   readonly from: Uint8Array
@@ -80,11 +86,11 @@ interface Place {
 
 const gone = (reason: string): RequestResult => failed('misrouted', reason)
 
-function pageOf(keys: readonly SavedKey[], next: Place | undefined): RequestResult {
+function buildPage(keys: readonly SavedKey[], next: ExportPosition | undefined): RequestResult {
   const bytes = encodeSavedKeys(keys)
   return {
     kind: 'query',
-    result: { kind: 'held', keys: bytes, checksum: crc32(bytes), cursor: next && cursorOf(next) },
+    result: { kind: 'held', keys: bytes, checksum: crc32(bytes), cursor: next && encodeCursor(next) },
     ageMsMax: 0
   }
 }
@@ -93,9 +99,9 @@ function pageOf(keys: readonly SavedKey[], next: Place | undefined): RequestResu
  * The exports that this node holds for backups. An export stays valid whatever becomes of its replica, until it is
  * released or the process ends.
  */
-export class HeldExports {
+export class ExportRegistry {
   readonly #node: ClusterContext
-  readonly #held = new Map<number, Held>()
+  readonly #held = new Map<number, OpenExport>()
   #lastNumber: number
 
   constructor(node: ClusterContext) {
@@ -120,7 +126,7 @@ export class HeldExports {
       machine: { sliceVersion },
       replica
     } = queue
-    const counts = new Counts(machine.slice)
+    const counts = new PartitionCounters(machine.slice)
     const buckets = { first: work.bucket, last: counts.last }
     const exportNumber = ++this.#lastNumber
     const onDamage = (reason: string): void => {
@@ -130,10 +136,10 @@ export class HeldExports {
     const state = ranges.freeze(buckets)
     this.#held.set(exportNumber, {
       state,
-      trees: new HeldTrees(state),
+      trees: new ExportTreeReader(state),
       buckets,
       counts,
-      isDiskFilling: watchFilling(commit),
+      isDiskFilling: monitorFreeSpace(commit),
       onDamage,
       ownCursors: new Map(),
       releaseAtMs: turn.nowMs + UNREAD_MS_MAX
@@ -155,7 +161,7 @@ export class HeldExports {
    * Calls `settle` once, now or later. A failure other than `overloaded` means that the export cannot be read any
    * more.
    */
-  answer(query: HeldQuery, settle: (result: RequestResult) => void): void {
+  respond(query: HeldQuery, settle: (result: RequestResult) => void): void {
     const { exportNumber, cursor, isRelease } = query
     const { ranges, repairs, turn } = this.#node
     const held = this.#held.get(exportNumber)
@@ -163,7 +169,7 @@ export class HeldExports {
       this.#release(exportNumber)
       settle(result)
     }
-    if (isRelease) return end(pageOf([], undefined))
+    if (isRelease) return end(buildPage([], undefined))
     if (held === undefined)
       return settle(gone(`its node has restarted, or it was released or not read for ${HELD_IDLE_MS_MAX / 1000} s`))
     if (held.isDiskFilling()) return end(gone('the disk of its node is getting full'))
@@ -171,11 +177,11 @@ export class HeldExports {
       first: toBucket(Math.max(held.buckets.first, query.buckets.first)),
       last: toBucket(Math.min(held.buckets.last, query.buckets.last))
     }
-    const place = placeOf(cursor, buckets)
+    const place = decodeCursor(cursor, buckets)
     if (place === undefined) return settle(gone(FOREIGN_CURSOR))
     held.releaseAtMs = turn.nowMs + HELD_IDLE_MS_MAX
     const reads = readsFrom(held.counts, { ...query, buckets }, place)
-    if (reads.length === 0) return settle(pageOf([], undefined))
+    if (reads.length === 0) return settle(buildPage([], undefined))
     ranges.read(
       () => (this.#held.has(exportNumber) ? reads : []),
       (outcome) => {
@@ -187,18 +193,18 @@ export class HeldExports {
         const damages = outcome.results
           .flatMap(({ records }) => records.flatMap(({ damage }) => damage ?? []))
           .slice(0, FETCHED_TOGETHER_MAX)
-        const mended: MendedRecords = new Map()
-        const answer = (fetched: Fetched[]): void => {
+        const repaired: RepairedRecords = new Map()
+        const respond = (fetched: FetchResult[]): void => {
           if (!this.#held.has(exportNumber)) return settle(gone('it was released'))
           let page: RequestResult
           try {
-            page = collect(held, { ...query, buckets }, place, reads, outcome.results, [...fetched], mended)
+            page = collect(held, { ...query, buckets }, place, reads, outcome.results, [...fetched], repaired)
           } catch (error) {
-            if (error instanceof UnreadTree)
+            if (error instanceof DamagedTreeError)
               return repairs.fetch(error.damage, 'backup', (found) => {
-                mended.set(error.text, found)
-                if (found.kind === 'record' || found.kind === 'lost') answer(fetched)
-                else settle(gone(unfetchedReason(found)))
+                repaired.set(error.text, found)
+                if (found.kind === 'record' || found.kind === 'lost') respond(fetched)
+                else settle(gone(describeFetchFailure(found)))
               })
             if (!(error instanceof DiskError || error instanceof DecodeError)) throw error
             if (error instanceof DecodeError || error.code !== 'closed') held.onDamage(error.message)
@@ -206,8 +212,8 @@ export class HeldExports {
           }
           settle(page)
         }
-        if (damages.length === 0) answer([])
-        else fetchAll(repairs, damages, 'backup', answer)
+        if (damages.length === 0) respond([])
+        else fetchAll(repairs, damages, 'backup', respond)
       },
       held.state
     )
@@ -230,7 +236,7 @@ export class HeldExports {
   }
 }
 
-function contentsOf(counts: Counts, buckets: BucketRange): Pick<HoldResult, 'keyCount' | 'databases'> {
+function contentsOf(counts: PartitionCounters, buckets: BucketRange): Pick<HoldResult, 'keyCount' | 'databases'> {
   const others = counts.entries.databases.filter(({ bucket, database }) => database > 0 && bucket >= buckets.first)
   const used = [{ database: 0, ...counts.amountOf(0, buckets) }, ...others].filter(({ keyCount }) => keyCount > 0)
   return {
@@ -239,7 +245,7 @@ function contentsOf(counts: Counts, buckets: BucketRange): Pick<HoldResult, 'key
   }
 }
 
-function cursorOf({ bucket, passedCount, from, inside }: Place): Uint8Array {
+function encodeCursor({ bucket, passedCount, from, inside }: ExportPosition): Uint8Array {
   const cursor = Buffer.allocUnsafe(CURSOR_HEAD_BYTES + from.length)
   cursor.writeUIntBE(passedCount, cursor.writeUInt16BE(bucket), 6)
   cursor.writeUIntBE(inside?.rank ?? 0, cursor.writeUInt32BE(inside?.number ?? 0, 8), 6)
@@ -247,7 +253,7 @@ function cursorOf({ bucket, passedCount, from, inside }: Place): Uint8Array {
   return cursor
 }
 
-function placeOf(cursor: Uint8Array, { first, last }: BucketRange): Place | undefined {
+function decodeCursor(cursor: Uint8Array, { first, last }: BucketRange): ExportPosition | undefined {
   if (cursor.length === 0) return { bucket: first, passedCount: 0, from: NOTHING }
   const bytes = Buffer.from(cursor)
   const bucket = bytes.length < CURSOR_HEAD_BYTES ? -1 : bytes.readUInt16BE()
@@ -261,11 +267,11 @@ function placeOf(cursor: Uint8Array, { first, last }: BucketRange): Place | unde
   return inside.number === 0 ? place : { ...place, inside }
 }
 
-const isWhole = ({ database, prefix }: HeldQuery): boolean => database === undefined && prefix.length === 0
+const isUnfiltered = ({ database, prefix }: HeldQuery): boolean => database === undefined && prefix.length === 0
 
 /** For each bucket, the ranges of its records that have the selected keys, in their order. */
-function selectedRanges(counts: Counts, query: HeldQuery): (bucket: Bucket) => readonly KeyRange[] {
-  if (isWhole(query)) return () => [{ from: NOTHING, to: VALUE_RECORDS_END }]
+function selectedRanges(counts: PartitionCounters, query: HeldQuery): (bucket: Bucket) => readonly KeyRange[] {
+  if (isUnfiltered(query)) return () => [{ from: NOTHING, to: VALUE_RECORDS_END }]
   const { database: wanted, prefix } = query
   const [span, tagged] = [spanOf({ prefix }), tagBucket(prefix)]
   const others = counts.entries.databases.filter(({ database, keyCount }) => database > 0 && keyCount > 0)
@@ -279,7 +285,7 @@ function selectedRanges(counts: Counts, query: HeldQuery): (bucket: Bucket) => r
 }
 
 /** The reads of the next buckets that have keys, as many as are expected to fill a page. */
-function readsFrom(counts: Counts, query: HeldQuery, place: Place): BucketRead[] {
+function readsFrom(counts: PartitionCounters, query: HeldQuery, place: ExportPosition): BucketRead[] {
   const rangesIn = selectedRanges(counts, query)
   const reads: BucketRead[] = []
   let remainingCount = Math.min(PAGE_COUNT_MAX, (PAGE_BYTES_MAX * counts.keyCount) / Math.max(1, counts.sizeBytes))
@@ -308,27 +314,27 @@ function readsFrom(counts: Counts, query: HeldQuery, place: Place): BucketRead[]
  * Makes a page of the keys that were visible at the export's moment. A bucket that is read completely must have as many
  * records as were counted, or some are lost.
  * @param fetched for the first damaged records, in their order. The page ends before the next one
- * @throws as `HeldTrees.part` does
+ * @throws as `ExportTreeReader.part` does
  */
 function collect(
-  { counts, trees, onDamage, ownCursors }: Held,
+  { counts, trees, onDamage, ownCursors }: OpenExport,
   query: HeldQuery,
-  place: Place,
+  place: ExportPosition,
   reads: readonly BucketRead[],
   results: readonly BucketResult[],
-  fetched: Fetched[],
-  mended: MendedRecords
+  fetched: FetchResult[],
+  repaired: RepairedRecords
 ): RequestResult {
   const keys: SavedKey[] = []
   let sizeBytes = 0
-  let next: Place | undefined
+  let next: ExportPosition | undefined
   const isOwnPlace =
     (place.passedCount === 0 && place.from.length === 0) ||
     Buffer.compare(ownCursors.get(place.bucket) ?? NOTHING, query.cursor) === 0
-  const isOwnCount = (bucket: Bucket): boolean => isWhole(query) && (isOwnPlace || bucket !== place.bucket)
-  const endInside = (end: Place): RequestResult => {
-    if (isOwnCount(end.bucket)) ownCursors.set(end.bucket, cursorOf(end))
-    return pageOf(keys, end)
+  const isOwnCount = (bucket: Bucket): boolean => isUnfiltered(query) && (isOwnPlace || bucket !== place.bucket)
+  const endInside = (end: ExportPosition): RequestResult => {
+    if (isOwnCount(end.bucket)) ownCursors.set(end.bucket, encodeCursor(end))
+    return buildPage(keys, end)
   }
   for (const [at, { records, rest }] of results.entries()) {
     const { bucket } = reads[at] as BucketRead
@@ -337,13 +343,13 @@ function collect(
       if (sizeBytes >= PAGE_BYTES_MAX || (damage !== undefined && fetched.length === 0))
         return endInside({ bucket, passedCount, from: record })
       passedCount++
-      const stored = damage === undefined ? read : replaced(damage, fetched.shift() as Fetched)
+      const stored = damage === undefined ? read : toReplacement(damage, fetched.shift() as FetchResult)
       if (typeof stored === 'string') return gone(stored)
       const parsed = parseRecordKey(record)
       if (
         parsed.kind !== 'value' ||
         parsed.generation !== counts.generation(bucket, parsed.database) ||
-        hasEnded(stored, counts.timeMs)
+        hasExpired(stored, counts.timeMs)
       )
         continue
       const { database, key } = parsed
@@ -358,7 +364,7 @@ function collect(
       for (let { number, rank } = (isResumed ? place.inside : undefined) ?? { number: 0, rank: 0 }; ; number++) {
         if (sizeBytes >= PAGE_BYTES_MAX)
           return endInside({ bucket, passedCount: passedCount - 1, from: record, inside: { number, rank } })
-        const found = trees.part({ bucket, database, type, root: value }, rank, mended)
+        const found = trees.part({ bucket, database, type, root: value }, rank, repaired)
         const part = { type, number, isLast: found?.nextRank === undefined }
         keys.push({ bucket, database, key, value: found?.value, expiresAtMs: found && expiresAtMs, part })
         sizeBytes += record.length + PART_WEIGHT * (found?.value.length ?? 0)
@@ -367,7 +373,7 @@ function collect(
       }
     }
     if (rest !== undefined) return endInside({ bucket, passedCount, from: rest.from })
-    if (isWhole(query) && passedCount !== counts.keyCountIn(bucket)) {
+    if (isUnfiltered(query) && passedCount !== counts.keyCountIn(bucket)) {
       if (!isOwnCount(bucket)) return gone(FOREIGN_CURSOR)
       const reason = `the disk of its node has ${passedCount} of the ${counts.keyCountIn(bucket)} keys of bucket ${bucket}`
       onDamage(reason)
@@ -380,16 +386,16 @@ function collect(
     else next = undefined
     if (sizeBytes >= PAGE_BYTES_MAX || keys.length >= PAGE_COUNT_MAX) break
   }
-  return pageOf(keys, next)
+  return buildPage(keys, next)
 }
 
 /**
  * The replacement for a damaged record, without a value if the value is lost. A string says why the export has to end.
  */
-function replaced(
+function toReplacement(
   { key }: Damage,
-  fetched: Fetched
+  fetched: FetchResult
 ): (Omit<StoredValue, 'value'> & { readonly value?: Uint8Array }) | string {
   if (fetched.kind === 'record') return decodeValueRecord(key, fetched.record)
-  return fetched.kind === 'lost' ? decodeRecordHead(key, fetched.hole) : unfetchedReason(fetched)
+  return fetched.kind === 'lost' ? decodeRecordHeader(key, fetched.hole) : describeFetchFailure(fetched)
 }

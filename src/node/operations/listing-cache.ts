@@ -1,15 +1,15 @@
 import { textHash } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { isValueRecord, parseRecordKey } from '../../core/kv/index.js'
-import type { AppliedBlock, KvWrite, OverlayObserver } from '../../core/kv/index.js'
+import type { AppliedBlock, KvWrite, WriteBufferObserver } from '../../core/kv/index.js'
 import type { KeySpan } from '../../../protocols/kv/index.js'
 import { compareEdges, containsSpan, endOf, startOf } from './key-spans.js'
 import type { PageLimits, PagePart } from './page-merge.js'
-import { Stretch } from './stretch.js'
-import type { Known, Subject } from './stretch.js'
+import { CachedRange } from './stretch.js'
+import type { CachedKeys, CacheScope } from './stretch.js'
 
 /** Every write to a bucket is compared with the bucket's cached ranges, so there must be few. */
-const BUCKET_STRETCHES_MAX = 32
+const BUCKET_RANGES_MAX = 32
 /** How many queries are remembered, to recognise one that is repeated. */
 const SEEN_COUNT_MAX = 2048
 /**
@@ -26,14 +26,14 @@ const AHEAD_BYTES_MAX = 128 * 1024
  * Caches the key ranges that scans have read. Every applied write updates them, so they always show the applied state
  * (`DESIGN.md`, "Scans").
  */
-export class ListingCache implements OverlayObserver {
+export class ListingCache implements WriteBufferObserver {
   readonly #bytesMax: number
   /** All cached ranges, in eviction order (second-chance algorithm). */
-  readonly #stretches = new Set<Stretch>()
+  readonly #cachedRanges = new Set<CachedRange>()
   /** Each bucket's cached ranges, least recently used first. */
-  readonly #byBucket = new Map<Bucket, Stretch[]>()
+  readonly #byBucket = new Map<Bucket, CachedRange[]>()
   /** The cached ranges that hold the read-ahead of an unfinished scan. */
-  readonly #ahead = new Set<Stretch>()
+  readonly #ahead = new Set<CachedRange>()
   readonly #seen = new Set<number>()
   #sweepAtMs = 0
   #sizeBytes = 0
@@ -48,14 +48,14 @@ export class ListingCache implements OverlayObserver {
   }
 
   get nextDeadlineMs(): number {
-    return this.#stretches.size > 0 ? this.#sweepAtMs : Infinity
+    return this.#cachedRanges.size > 0 ? this.#sweepAtMs : Infinity
   }
 
   tick(nowMs: number): void {
     if (nowMs < this.nextDeadlineMs) return
-    for (const stretch of this.#stretches) {
-      if (stretch.isIdle) this.drop(stretch)
-      stretch.isIdle = true
+    for (const cachedRange of this.#cachedRanges) {
+      if (cachedRange.isIdle) this.drop(cachedRange)
+      cachedRange.isIdle = true
     }
     this.#sweepAtMs = nowMs + SWEEP_MS
   }
@@ -82,30 +82,36 @@ export class ListingCache implements OverlayObserver {
    * @param choice `last`: the most recently used range, which is faster to find; `farthest`: the range that reaches
    * farthest
    */
-  find(subject: Subject, span: KeySpan, choice: 'last' | 'farthest'): Stretch | undefined {
-    const stretches = this.#byBucket.get(subject.bucket)
-    if (stretches === undefined) return undefined
+  find(subject: CacheScope, span: KeySpan, choice: 'last' | 'farthest'): CachedRange | undefined {
+    const cachedRanges = this.#byBucket.get(subject.bucket)
+    if (cachedRanges === undefined) return undefined
     const { reverse } = subject
     const start = startOf(span, reverse)
-    let best: Stretch | undefined
-    for (let at = stretches.length - 1; at >= 0 && (best === undefined || choice === 'farthest'); at--) {
-      const stretch = stretches[at] as Stretch
-      if (!isAbout(stretch, subject) || compareEdges(startOf(stretch.span, reverse), start, reverse) > 0) continue
-      if (compareEdges(endOf(stretch.span, reverse), best ? endOf(best.span, reverse) : start, reverse) >= 0)
-        best = stretch
+    let best: CachedRange | undefined
+    for (let at = cachedRanges.length - 1; at >= 0 && (best === undefined || choice === 'farthest'); at--) {
+      const cachedRange = cachedRanges[at] as CachedRange
+      if (!matchesScope(cachedRange, subject) || compareEdges(startOf(cachedRange.span, reverse), start, reverse) > 0)
+        continue
+      if (compareEdges(endOf(cachedRange.span, reverse), best ? endOf(best.span, reverse) : start, reverse) >= 0)
+        best = cachedRange
     }
     if (best === undefined) return undefined
-    if (stretches.at(-1) !== best) stretches.push(...stretches.splice(stretches.indexOf(best), 1))
+    if (cachedRanges.at(-1) !== best) cachedRanges.push(...cachedRanges.splice(cachedRanges.indexOf(best), 1))
     best.isUsed = true
     best.isIdle = false
     return best
   }
 
-  /** `Stretch.read`, which may change the cached range's size. */
-  read(stretch: Stretch, span: KeySpan, limits: Pick<PageLimits, 'countMax' | 'bytesMax'>, loggedMs: number): Known {
-    this.#sizeBytes -= stretch.sizeBytes
-    const known = stretch.read(span, limits, loggedMs)
-    this.#sizeBytes += stretch.sizeBytes
+  /** `CachedRange.read`, which may change the cached range's size. */
+  read(
+    cachedRange: CachedRange,
+    span: KeySpan,
+    limits: Pick<PageLimits, 'countMax' | 'bytesMax'>,
+    loggedMs: number
+  ): CachedKeys {
+    this.#sizeBytes -= cachedRange.sizeBytes
+    const known = cachedRange.read(span, limits, loggedMs)
+    this.#sizeBytes += cachedRange.sizeBytes
     this.#trim()
     return known
   }
@@ -114,90 +120,94 @@ export class ListingCache implements OverlayObserver {
    * Creates a cached range, on the same state that its disk read will see. The caller has to `fill` or `drop` it.
    * @param roomBytes by how much writes may make it grow
    */
-  begin(subject: Subject, span: KeySpan, roomBytes: number): Stretch {
+  begin(subject: CacheScope, span: KeySpan, roomBytes: number): CachedRange {
     // Copy the bounds: they may be views that keep a large frame in memory.
     const own = { from: new Uint8Array(span.from), to: span.to && new Uint8Array(span.to) }
-    const stretch = new Stretch(subject, own, roomBytes)
-    const stretches = this.#byBucket.get(subject.bucket) ?? []
-    this.#byBucket.set(subject.bucket, stretches)
-    this.#stretches.add(stretch)
-    this.#sizeBytes += stretch.sizeBytes
-    if (stretches.push(stretch) > BUCKET_STRETCHES_MAX) this.drop(stretches[0] as Stretch)
-    return stretch
+    const cachedRange = new CachedRange(subject, own, roomBytes)
+    const cachedRanges = this.#byBucket.get(subject.bucket) ?? []
+    this.#byBucket.set(subject.bucket, cachedRanges)
+    this.#cachedRanges.add(cachedRange)
+    this.#sizeBytes += cachedRange.sizeBytes
+    if (cachedRanges.push(cachedRange) > BUCKET_RANGES_MAX) this.drop(cachedRanges[0] as CachedRange)
+    return cachedRange
   }
 
   /**
    * Fills a cached range, unless it has been dropped meanwhile, and drops the cached ranges that lie within it.
    * @param before the cached range that it continues
    */
-  fill(stretch: Stretch, { keys, after }: PagePart, before?: Stretch): void {
-    if (!this.#stretches.has(stretch)) return
-    this.#sizeBytes -= stretch.sizeBytes
-    stretch.fill(keys, after)
-    this.#sizeBytes += stretch.sizeBytes
-    if (stretch.sizeBytes > this.#bytesMax) return this.drop(stretch)
+  fill(cachedRange: CachedRange, { keys, after }: PagePart, before?: CachedRange): void {
+    if (!this.#cachedRanges.has(cachedRange)) return
+    this.#sizeBytes -= cachedRange.sizeBytes
+    cachedRange.fill(keys, after)
+    this.#sizeBytes += cachedRange.sizeBytes
+    if (cachedRange.sizeBytes > this.#bytesMax) return this.drop(cachedRange)
     if (before !== undefined) {
       this.#ahead.delete(before)
       before.isUsed = false
-      stretch.isUsed = true
-      if (after !== undefined) this.#ahead.add(stretch)
+      cachedRange.isUsed = true
+      if (after !== undefined) this.#ahead.add(cachedRange)
       if (before.keptCount === 0) this.drop(before)
     }
-    const { subject, span } = stretch
-    for (const other of this.#byBucket.get(subject.bucket)?.filter((each) => each !== stretch) ?? [])
-      if (isAbout(other, subject) && containsSpan(span, other.span)) this.drop(other)
+    const { subject, span } = cachedRange
+    for (const other of this.#byBucket.get(subject.bucket)?.filter((each) => each !== cachedRange) ?? [])
+      if (matchesScope(other, subject) && containsSpan(span, other.span)) this.drop(other)
     this.#trim()
   }
 
-  drop(stretch: Stretch): void {
-    if (!this.#stretches.delete(stretch)) return
-    this.#ahead.delete(stretch)
-    this.#sizeBytes -= stretch.sizeBytes
-    const { bucket } = stretch.subject
-    const stretches = this.#byBucket.get(bucket) as Stretch[]
-    stretches.splice(stretches.indexOf(stretch), 1)
-    if (stretches.length === 0) this.#byBucket.delete(bucket)
+  drop(cachedRange: CachedRange): void {
+    if (!this.#cachedRanges.delete(cachedRange)) return
+    this.#ahead.delete(cachedRange)
+    this.#sizeBytes -= cachedRange.sizeBytes
+    const { bucket } = cachedRange.subject
+    const cachedRanges = this.#byBucket.get(bucket) as CachedRange[]
+    cachedRanges.splice(cachedRanges.indexOf(cachedRange), 1)
+    if (cachedRanges.length === 0) this.#byBucket.delete(bucket)
   }
 
-  written(write: KvWrite): void {
+  onWrite(write: KvWrite): void {
     if (this.#byBucket.size === 0) return
-    const stretches = this.#byBucket.get(write.bucket)
-    if (stretches === undefined || !isValueRecord(write.key)) return
+    const cachedRanges = this.#byBucket.get(write.bucket)
+    if (cachedRanges === undefined || !isValueRecord(write.key)) return
     const record = parseRecordKey(write.key)
     if (record.kind !== 'value') return
-    for (const stretch of stretches) {
-      if (stretch.subject.database !== record.database || stretch.subject.generation !== record.generation) continue
-      this.#sizeBytes -= stretch.sizeBytes
-      stretch.write(record.key, write.value)
-      this.#sizeBytes += stretch.sizeBytes
+    for (const cachedRange of cachedRanges) {
+      if (cachedRange.subject.database !== record.database || cachedRange.subject.generation !== record.generation)
+        continue
+      this.#sizeBytes -= cachedRange.sizeBytes
+      cachedRange.write(record.key, write.value)
+      this.#sizeBytes += cachedRange.sizeBytes
     }
     this.#trim()
   }
 
-  blockWritten(block: AppliedBlock): void {
+  onBlockWrite(block: AppliedBlock): void {
     if (this.#byBucket.has(block.bucket))
       block.forEachWrite((write) => {
-        this.written(write)
+        this.onWrite(write)
       })
   }
 
   forget(): void {
-    for (const stretch of this.#stretches) this.drop(stretch)
+    for (const cachedRange of this.#cachedRanges) this.drop(cachedRange)
   }
 
   #trim(): void {
     if (this.#sizeBytes <= this.#bytesMax) return
     // Evict more than necessary, because each new iteration of a `Set` has to skip its deleted entries.
-    for (const stretch of this.#stretches) {
+    for (const cachedRange of this.#cachedRanges) {
       if (this.#sizeBytes <= 0.98 * this.#bytesMax) return
-      if (!stretch.isUsed) this.drop(stretch)
-      else if (this.#stretches.delete(stretch)) this.#stretches.add(stretch)
-      stretch.isUsed = false
+      if (!cachedRange.isUsed) this.drop(cachedRange)
+      else if (this.#cachedRanges.delete(cachedRange)) this.#cachedRanges.add(cachedRange)
+      cachedRange.isUsed = false
     }
   }
 }
 
-const isAbout = ({ subject, isFilled }: Stretch, { database, generation, reverse, values }: Subject): boolean =>
+const matchesScope = (
+  { subject, isFilled }: CachedRange,
+  { database, generation, reverse, values }: CacheScope
+): boolean =>
   isFilled &&
   subject.database === database &&
   subject.generation === generation &&

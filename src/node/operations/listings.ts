@@ -1,8 +1,8 @@
 import type { BucketRange } from '../../base/index.js'
-import { Budget, ownHolder, RESOURCES } from '../../ports/index.js'
+import { ResourceBudget, ownHolder, RESOURCES } from '../../ports/index.js'
 import type { Failed, Requester } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
-import { Slots } from './slots.js'
+import { FairLimiter } from './slots.js'
 
 /**
  * The concurrency limit. It is high, because a listing keeps its permit while a partition is unavailable. One client
@@ -32,16 +32,16 @@ interface Due {
 }
 
 /** The buckets and the number of keys that a listing requests. */
-export interface Extent {
+export interface ListingSize {
   readonly buckets: BucketRange
   readonly keyCount: number
 }
 
 /** Limits and fairly schedules the calls that concern many keys: pages of scans, counts and clears. */
-export class Listings {
+export class ListingScheduler {
   readonly #cluster: Cluster
-  readonly #slots = new Slots(RUNNING_MAX)
-  readonly #budget = new Budget(RESOURCES.listings, COUNT_MAX)
+  readonly #limiter = new FairLimiter(RUNNING_MAX)
+  readonly #budget = new ResourceBudget(RESOURCES.listings, COUNT_MAX)
   readonly #own = ownHolder()
   #expireAtMs = 0
 
@@ -50,38 +50,38 @@ export class Listings {
   }
 
   get nextDeadlineMs(): number {
-    return this.#slots.waitingCount > 0 ? this.#expireAtMs : Infinity
+    return this.#limiter.waitingCount > 0 ? this.#expireAtMs : Infinity
   }
 
   tick(nowMs: number): void {
     if (nowMs < this.nextDeadlineMs) return
     this.#expireAtMs = nowMs + EXPIRE_EVERY_MS
-    this.#slots.expire(nowMs)
+    this.#limiter.expire(nowMs)
   }
 
   /**
    * Runs `work` once the client gets a permit, and passes on its result. Fails with `overloaded` if too many listings
    * wait, or if the deadline passes first.
    */
-  run<Answer>(
+  run<Result>(
     { requester, atMs }: Due,
-    { buckets, keyCount }: Extent,
-    answer: (answer: Answer | Failed) => void,
-    work: (done: (answer: Answer) => void) => void
+    { buckets, keyCount }: ListingSize,
+    callback: (response: Result | Failed) => void,
+    work: (done: (response: Result) => void) => void
   ): void {
     const client = requester?.client ?? this.#own
     const overloaded = (): Failed => ({
       kind: 'failed',
       detail: { code: 'overloaded', reason: `${this.#budget.held} scans are waiting`, retryAfterSeconds: 1 }
     })
-    if (!this.#budget.take(client, 1)) return answer(overloaded())
-    const end = (given: Answer | Failed): void => {
+    if (!this.#budget.take(client, 1)) return callback(overloaded())
+    const end = (given: Result | Failed): void => {
       this.#budget.release(client, 1)
-      answer(given)
+      callback(given)
     }
     const partitionCount = buckets.first === buckets.last ? 1 : (this.#cluster.map?.partitions.length ?? 1)
     const weight = Math.max(WEIGHT_MIN.small, (keyCount + KEYS_PER_PARTITION * partitionCount) / KEYS_PER_CLIENT_MAX)
-    this.#slots.enter(
+    this.#limiter.enter(
       {
         work: (leave) => {
           work((given) => {
@@ -92,7 +92,7 @@ export class Listings {
         weight: requester === undefined ? 0 : weight,
         deadline: {
           atMs,
-          giveUp: () => {
+          onTimeout: () => {
             end(overloaded())
           }
         }

@@ -8,13 +8,13 @@ import { FairQueue, Prng, toBucket } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import type { PlaceQuery } from '../../../protocols/kv/index.js'
 import type { Holder } from '../../ports/index.js'
-import type { Calls } from '../calls/calls.js'
-import { PeerRequests, sendQuery } from '../calls/peer-requests.js'
+import type { RpcDispatcher } from '../calls/calls.js'
+import { PeerRequestTable, sendQuery } from '../calls/peer-requests.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { RequestResult } from '../replicas/pending-request.js'
 import type { Gateway } from '../requests/gateway.js'
-import { checksumOfSubject } from './scan-cursor.js'
-import type { ScanPlace, ScanSubject } from './scan-cursor.js'
+import { checksumParameters } from './scan-cursor.js'
+import type { ScanPosition, ScanParameters } from './scan-cursor.js'
 
 const PLACES = 2 ** 30
 const MEMBERS = 2 ** 13
@@ -27,13 +27,13 @@ const PLACES_PER_GENERATION = 2 ** 24
 const KEPT_COUNT_MAX = 10_000
 const USED_COUNT_MAX = 1000
 /**
- * Another node is queried at these intervals, in ms, and counts as gone after `ASK_MS_MAX`, or after half of the page's
+ * Another node is queried at these intervals, in ms, and counts as gone after `LOOKUP_MS_MAX`, or after half of the page's
  * time if that is less.
  */
-const ASK_EVERY_MS = 250
-const ASK_MS_MAX = 1000
+const LOOKUP_RETRY_MS = 250
+const LOOKUP_MS_MAX = 1000
 /** With more remote cursor lookups in flight than this, a scan restarts its bucket without a lookup. */
-const ASKED_COUNT_MAX = 4096
+const LOOKUP_COUNT_MAX = 4096
 
 interface Kept {
   readonly client: Holder | undefined
@@ -43,7 +43,7 @@ interface Kept {
 }
 
 /** The keys of cursors, by place. When there are too many, the client that has most loses its oldest. */
-class KeptPlaces {
+class CursorKeyCache {
   readonly #byPlace = new Map<number, Kept>()
   readonly #byClient = new FairQueue<Holder | undefined, number>()
   readonly #countMax: number
@@ -69,14 +69,14 @@ class KeptPlaces {
 }
 
 /** The parts of a numeric cursor. */
-export interface NumberedPlace {
+export interface NumericCursor {
   readonly bucket: Bucket
   readonly member: number
   readonly place: number
 }
 
 /** Undefined unless the text is an integer below 2^53, in decimal. */
-export function parseNumberedPlace(text: string): NumberedPlace | undefined {
+export function parseNumericCursor(text: string): NumericCursor | undefined {
   const number = Number(text)
   if (!/^\d{1,16}$/.test(text) || !Number.isSafeInteger(number)) return undefined
   return {
@@ -87,16 +87,16 @@ export function parseNumberedPlace(text: string): NumberedPlace | undefined {
 }
 
 /** Makes numeric cursors, and finds their keys again, here or at the node that made them. */
-export class NumberedPlaces {
+export class ScanCursorTable {
   readonly #node: NodeContext
-  readonly #kept = new KeptPlaces(KEPT_COUNT_MAX)
-  readonly #used = new KeptPlaces(USED_COUNT_MAX)
+  readonly #kept = new CursorKeyCache(KEPT_COUNT_MAX)
+  readonly #used = new CursorKeyCache(USED_COUNT_MAX)
   /** Lookups in flight to the nodes that created the cursors. */
-  readonly asked: PeerRequests
+  readonly lookups: PeerRequestTable
   #lastPlace: number
 
-  constructor(node: NodeContext, calls: Calls, gateway: Gateway) {
-    this.asked = new PeerRequests(calls, gateway, ASK_EVERY_MS)
+  constructor(node: NodeContext, calls: RpcDispatcher, gateway: Gateway) {
+    this.lookups = new PeerRequestTable(calls, gateway, LOOKUP_RETRY_MS)
     this.#node = node
     // All members without replicas have the same member number and generation, and may get each other's cursors.
     this.#lastPlace =
@@ -105,11 +105,11 @@ export class NumberedPlaces {
         : (node.boot.generation % (PLACES / PLACES_PER_GENERATION)) * PLACES_PER_GENERATION
   }
 
-  cursorOf(subject: ScanSubject, { bucket, after }: ScanPlace, client?: Holder): string {
+  createCursor(subject: ScanParameters, { bucket, after }: ScanPosition, client?: Holder): string {
     if (after === undefined) return String(bucket * MEMBERS * PLACES)
     const place = (this.#lastPlace = (this.#lastPlace % (PLACES - 1)) + 1)
     // Copy the key, so that it does not keep its page in memory.
-    this.#kept.add(place, { client, bucket, subject: checksumOfSubject(subject), after: Uint8Array.from(after) })
+    this.#kept.add(place, { client, bucket, subject: checksumParameters(subject), after: Uint8Array.from(after) })
     return String((bucket * MEMBERS + ((this.#node.cluster.selfMember ?? 0) % MEMBERS)) * PLACES + place)
   }
 
@@ -126,8 +126,8 @@ export class NumberedPlaces {
    * bucket has to begin again.
    */
   find(
-    subject: ScanSubject,
-    { bucket, member, place }: NumberedPlace,
+    subject: ScanParameters,
+    { bucket, member, place }: NumericCursor,
     timeoutMs: number,
     done: (after: Uint8Array | undefined) => void
   ): void {
@@ -135,17 +135,17 @@ export class NumberedPlaces {
       cluster: { map, selfMember },
       turn: { nowMs }
     } = this.#node
-    const query: PlaceQuery = { kind: 'place', bucket, subject: checksumOfSubject(subject), place }
+    const query: PlaceQuery = { kind: 'place', bucket, subject: checksumParameters(subject), place }
     const peer = map?.members.find(({ id }) => id % MEMBERS === member)?.peer
     if (member === (selfMember ?? 0) % MEMBERS) done(this.keyOf(query))
-    else if (place === 0 || peer === undefined || this.asked.count >= ASKED_COUNT_MAX) done(undefined)
+    else if (place === 0 || peer === undefined || this.lookups.count >= LOOKUP_COUNT_MAX) done(undefined)
     else
-      this.asked.open(
+      this.lookups.open(
         {
           peer,
-          deadlineMs: nowMs + Math.min(ASK_MS_MAX, timeoutMs / 2),
-          attempt: (id) => sendQuery(this.#node, peer, { id, bucket, query, timeoutMs: ASK_EVERY_MS }),
-          giveUp: () => done(undefined),
+          deadlineMs: nowMs + Math.min(LOOKUP_MS_MAX, timeoutMs / 2),
+          attempt: (id) => sendQuery(this.#node, peer, { id, bucket, query, timeoutMs: LOOKUP_RETRY_MS }),
+          abort: () => done(undefined),
           accepts: (result) => placeOf(result) !== undefined,
           settle: (result) => done(placeOf(result)?.after)
         },

@@ -2,8 +2,8 @@ import { BUCKET_COUNT, outcomeByCode, toRevision } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { BATCH_CALL_COUNT_MAX, programBytes, SKIPPED_CALL } from '../../../protocols/kv/index.js'
 import type { Program, ProgramStep } from '../../../protocols/kv/index.js'
-import type { ProgramAnswer, StoreOptions } from '../../ports/index.js'
-import type { ClientRequest, CommandAnswer } from '../requests/client-request.js'
+import type { ProgramResponse, StoreOptions } from '../../ports/index.js'
+import type { ClientRequest, CommandResponse } from '../requests/client-request.js'
 import type { StoreContext } from './bucket-requests.js'
 
 /** With fewer concurrent calls, each is sent at once: waiting would cost more than a batch saves. */
@@ -40,18 +40,18 @@ interface Queue {
 }
 
 /** Creates the decoder for the response to the gateway's next write. */
-type CreateDecoder = (bucket: Bucket) => (response: CommandAnswer) => ProgramAnswer
+type CreateDecoder = (bucket: Bucket) => (response: CommandResponse) => ProgramResponse
 
 /** Whether a writing program can be batched. A batch cannot carry the fields checked here for individual calls. */
 export const isBatchable = (program: Program): boolean =>
   program.scripts.length === 0 &&
-  program.rights === undefined &&
+  program.permissions === undefined &&
   program.ticket === undefined &&
   program.replyBytesMax === undefined &&
   programBytes(program) <= CALL_BYTES_MAX
 
 /** Batches the small writes of concurrent clients into one program (`DESIGN.md`, "Batching"). */
-export class ProgramBatcher {
+export class CommandBatcher {
   /** When `flush` has to be called at the latest, or Infinity. */
   nextDeadlineMs = Infinity
   readonly #node: StoreContext
@@ -66,7 +66,7 @@ export class ProgramBatcher {
   }
 
   /** Logs a program that `isBatchable`. To be called before the turn's `flush`. */
-  add(program: Program, options: StoreOptions, callback: (result: ProgramAnswer) => void): void {
+  add(program: Program, options: StoreOptions, callback: (result: ProgramResponse) => void): void {
     const { gateway, turn } = this.#node
     const decode = this.#createDecoder(program.bucket)
     let onEnd: (() => void) | undefined
@@ -168,7 +168,7 @@ export class ProgramBatcher {
   }
 
   /** Gives each call its replies. A call that has certainly not run is sent alone, and so gets its own error. */
-  #distribute(calls: readonly Call[], result: ProgramAnswer): void {
+  #distribute(calls: readonly Call[], result: ProgramResponse): void {
     const { gateway } = this.#node
     if (result.kind === 'failed') {
       for (const { request } of calls)

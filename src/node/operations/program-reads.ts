@@ -1,6 +1,6 @@
 /** Serves read-only programs and timed-out waits at a replica. */
 import { toRevision } from '../../base/index.js'
-import { Keyspace, runProgram, Work } from '../../core/programs/index.js'
+import { Keyspace, runProgram, WorkMeter } from '../../core/programs/index.js'
 import type { Host } from '../../core/programs/index.js'
 import { encodeProgramOutput } from '../../../protocols/kv/index.js'
 import type { Program, ProgramOutput, WaitQuery } from '../../../protocols/kv/index.js'
@@ -21,7 +21,7 @@ export function readProgram(
   { isLocal, ageMsMax }: ReadMoment
 ): void {
   const hasScripts = program.scripts.length > 0
-  if (hasScripts && queue.isResting) return work.settle(failed('misrouted', 'the replica rests after a long script'))
+  if (hasScripts && queue.isPaused) return work.settle(failed('misrouted', 'the replica rests after a long script'))
   const { machine, timeMs } = queue
   const passedMs = isLocal ? timeMs : machine.counts.timeMs
   let firstExpiryMs: number | undefined
@@ -30,7 +30,7 @@ export function readProgram(
     return expiresAtMs <= passedMs
   }
   const source = new ProgramSource(machine, program.bucket, program.database)
-  const keys = new Keyspace(source, { hasPassed, timeMs: () => timeMs, aheadMs: 0 }, new Work())
+  const keys = new Keyspace(source, { hasPassed, timeMs: () => timeMs, aheadMs: 0 }, new WorkMeter())
   keys.beginProgram(machine.revision)
   const output = encodeProgramOutput(
     runProgram(program, keys, host, { isLogged: false, freeSpace: 'ample' }) as ProgramOutput

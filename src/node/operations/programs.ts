@@ -11,12 +11,12 @@ import {
   stepBytes
 } from '../../../protocols/kv/index.js'
 import type { Program, ProgramStep, StoreResult } from '../../../protocols/kv/index.js'
-import { databaseProblem } from '../../ports/index.js'
-import type { ProgramAnswer, ProgramRequest, StoreOptions } from '../../ports/index.js'
-import type { CommandAnswer } from '../requests/client-request.js'
-import { failure, mapProblem } from './bucket-requests.js'
+import { validateDatabase } from '../../ports/index.js'
+import type { ProgramResponse, ProgramRequest, StoreOptions } from '../../ports/index.js'
+import type { CommandResponse } from '../requests/client-request.js'
+import { failure, checkMapKnown } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
-import { isBatchable, ProgramBatcher } from './program-batcher.js'
+import { isBatchable, CommandBatcher } from './program-batcher.js'
 import { failureOf } from './transact.js'
 
 /** A partition is told that it may drop outputs once it keeps this many bytes of them for this node. */
@@ -45,44 +45,49 @@ export const ownProgram = (bucket: Bucket, database: number): Program => ({
 })
 
 /** Executes `StoreApi.run`: sends a program to its partition, as a read or as a write. */
-export class Programs {
-  readonly batcher: ProgramBatcher
+export class ProgramDispatcher {
+  readonly batcher: CommandBatcher
   readonly #node: StoreContext
   /** For each partition, the programs whose outputs have arrived since this node last acknowledged outputs. */
   readonly #unconfirmed = new Map<PartitionId, { readonly outputs: KeptOutput[]; bytes: number }>()
 
   constructor(node: StoreContext) {
     this.#node = node
-    this.batcher = new ProgramBatcher(node, (bucket) => this.#createDecoder(bucket))
+    this.batcher = new CommandBatcher(node, (bucket) => this.#createDecoder(bucket))
   }
 
   /** @param ticket see `Program.ticket` */
-  run(request: ProgramRequest, options: StoreOptions, answer: (answer: ProgramAnswer) => void, ticket?: number): void {
-    const { database, protocol, steps, scripts = [], rights, replyBytesMax } = request
-    const problem = databaseProblem(database) ?? mapProblem(this.#node.cluster)
-    if (problem !== undefined) return answer(failure(problem))
-    const whole: Program = {
+  run(
+    request: ProgramRequest,
+    options: StoreOptions,
+    callback: (response: ProgramResponse) => void,
+    ticket?: number
+  ): void {
+    const { database, protocol, steps, scripts = [], permissions, replyBytesMax } = request
+    const error = validateDatabase(database) ?? checkMapKnown(this.#node.cluster)
+    if (error !== undefined) return callback(failure(error))
+    const full: Program = {
       bucket: stepBucket(database, steps[0]),
       database,
       protocol,
       steps,
       scripts,
-      rights,
+      permissions,
       replyBytesMax,
       ticket
     }
     const isWrite = hasWrites(steps)
-    if (isWrite && this.#node.cluster.clusterVersion >= CLUSTER_VERSION_BATCHES && isBatchable(whole))
-      return this.batcher.add(whole, options, answer)
-    const excess = sizeProblem(whole)
-    if (excess !== undefined) return answer(failure(excess))
-    if (isWrite || request.isOrdered !== true) return this.#sendShort(whole, isWrite, options, answer)
+    if (isWrite && this.#node.cluster.clusterVersion >= CLUSTER_VERSION_BATCHES && isBatchable(full))
+      return this.batcher.add(full, options, callback)
+    const excess = validateSize(full)
+    if (excess !== undefined) return callback(failure(excess))
+    if (isWrite || request.isOrdered !== true) return this.#sendWithoutScripts(full, isWrite, options, callback)
     // The read is ordered through the log. If its reply is too long to be logged, the read is executed right
     // afterwards.
-    this.#sendShort({ ...whole, replyBytesMax: LOGGED_READ_BYTES_MAX }, true, options, (first) => {
+    this.#sendWithoutScripts({ ...full, replyBytesMax: LOGGED_READ_BYTES_MAX }, true, options, (first) => {
       if (first.kind === 'ran' && first.stop?.kind === 'full' && first.replies.length === 0)
-        this.#sendShort(whole, false, options, answer)
-      else answer(first)
+        this.#sendWithoutScripts(full, false, options, callback)
+      else callback(first)
     })
   }
 
@@ -90,17 +95,27 @@ export class Programs {
    * Sends a program without its script sources, which are long and usually cached at the master. They are sent only if
    * the master requests them.
    */
-  #sendShort(whole: Program, isLogged: boolean, options: StoreOptions, answer: (answer: ProgramAnswer) => void): void {
-    const { scripts } = whole
+  #sendWithoutScripts(
+    full: Program,
+    isLogged: boolean,
+    options: StoreOptions,
+    callback: (response: ProgramResponse) => void
+  ): void {
+    const { scripts } = full
     const short =
-      scripts.length === 0 ? whole : { ...whole, scripts: scripts.map(({ sum }) => ({ sum, text: undefined })) }
+      scripts.length === 0 ? full : { ...full, scripts: scripts.map(({ sum }) => ({ sum, text: undefined })) }
     this.#send(short, isLogged, options, (first) => {
-      if (first.kind === 'ran' && first.stop?.kind === 'scripts') this.#send(whole, isLogged, options, answer)
-      else answer(first)
+      if (first.kind === 'ran' && first.stop?.kind === 'scripts') this.#send(full, isLogged, options, callback)
+      else callback(first)
     })
   }
 
-  #send(program: Program, isLogged: boolean, options: StoreOptions, answer: (answer: ProgramAnswer) => void): void {
+  #send(
+    program: Program,
+    isLogged: boolean,
+    options: StoreOptions,
+    callback: (response: ProgramResponse) => void
+  ): void {
     const { gateway, turn } = this.#node
     const { bucket } = program
     if (!isLogged) {
@@ -108,22 +123,26 @@ export class Programs {
         bucket,
         { kind: 'program', program },
         options,
-        (found) => answer(found.kind === 'failed' ? found : answerOf(found.result.result)),
+        (found) => callback(found.kind === 'failed' ? found : toResponse(found.result.result)),
         turn.nowMs
       )
       return
     }
     const decode = this.#createDecoder(bucket)
-    gateway.command(bucket, { op: 'program', program }, options, (done) => answer(decode(done)), turn.nowMs)
+    gateway.command(bucket, { op: 'program', program }, options, (done) => callback(decode(done)), turn.nowMs)
   }
 
   /** The decoder for the response to the gateway's next write. */
-  #createDecoder(bucket: Bucket): (response: CommandAnswer) => ProgramAnswer {
+  #createDecoder(bucket: Bucket): (response: CommandResponse) => ProgramResponse {
     const { nextSequence: sequence, floor } = this.#node.gateway
     return (done) => {
       if (done.kind === 'command' && done.result.kind === 'program')
-        this.#received(bucket, { sequence, bytes: OUTPUT_OVERHEAD_BYTES + (done.result.output?.length ?? 0) }, floor)
-      return done.kind === 'failed' ? done : answerOf(done.result)
+        this.#recordOutput(
+          bucket,
+          { sequence, bytes: OUTPUT_OVERHEAD_BYTES + (done.result.output?.length ?? 0) },
+          floor
+        )
+      return done.kind === 'failed' ? done : toResponse(done.result)
     }
   }
 
@@ -132,7 +151,7 @@ export class Programs {
    * that floor, and the last outputs would stay until the next write.
    * @param loggedFloor the program was logged with at least this floor
    */
-  #received(bucket: Bucket, output: KeptOutput, loggedFloor: number): void {
+  #recordOutput(bucket: Bucket, output: KeptOutput, loggedFloor: number): void {
     const { cluster, gateway, turn } = this.#node
     if (cluster.map === undefined) return
     const { id } = partitionAt(cluster.map, bucket)
@@ -153,15 +172,15 @@ export class Programs {
   }
 }
 
-function sizeProblem(program: Program): KvErrorDetail | undefined {
+function validateSize(program: Program): KvErrorDetail | undefined {
   const tooLarge = (count: number, countMax: number): KvErrorDetail | undefined =>
     count > countMax ? { code: 'batch_too_large', what: 'bytes', count, countMax } : undefined
-  let problem = tooLarge(programBytes(program), PROGRAM_SIZE_BYTES_MAX)
-  for (const step of program.steps) problem ??= tooLarge(stepBytes(step), STEP_SIZE_BYTES_MAX)
-  return problem
+  let error = tooLarge(programBytes(program), PROGRAM_SIZE_BYTES_MAX)
+  for (const step of program.steps) error ??= tooLarge(stepBytes(step), STEP_SIZE_BYTES_MAX)
+  return error
 }
 
-function answerOf(result: StoreResult): ProgramAnswer {
+function toResponse(result: StoreResult): ProgramResponse {
   if (result.kind !== 'program') return failureOf(result)
   if (result.output === undefined)
     return failure({ code: 'write_unknown', reason: 'it has run, but its reply is no longer kept' })

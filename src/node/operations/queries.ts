@@ -6,30 +6,30 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 import { failed } from '../replicas/pending-request.js'
 import type { PendingRead, ReadMoment } from '../replicas/pending-request.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
-import type { HeldExports } from './held-exports.js'
+import type { ExportRegistry } from './held-exports.js'
 import type { ListingCache } from './listing-cache.js'
 import { endWait, readProgram } from './program-reads.js'
-import { ReplicaScans } from './replica-scans.js'
+import { ReplicaScanServer } from './replica-scans.js'
 
 /**
  * Serves queries at a replica that has the query's bucket, and whose state is as new as the query's consistency needs.
  */
-export class Queries {
-  readonly scans: ReplicaScans
-  readonly #held: HeldExports
+export class QueryExecutor {
+  readonly scans: ReplicaScanServer
+  readonly #held: ExportRegistry
   readonly #host: Host
 
-  constructor(node: ClusterContext, listings: ListingCache, held: HeldExports, host: Host) {
+  constructor(node: ClusterContext, listings: ListingCache, held: ExportRegistry, host: Host) {
     this.#host = host
     this.#held = held
-    this.scans = new ReplicaScans(node, listings)
+    this.scans = new ReplicaScanServer(node, listings)
   }
 
   /**
    * Executes a query. Must settle `work`, now or later.
    * @throws {DiskError | DecodeError} if the state cannot be read; the caller then settles `work`
    */
-  answer(queue: RequestQueue, work: PendingRead, query: Query, moment: ReadMoment): void {
+  respond(queue: RequestQueue, work: PendingRead, query: Query, moment: ReadMoment): void {
     switch (query.kind) {
       case 'head':
         work.settle({
@@ -48,7 +48,7 @@ export class Queries {
         endWait(queue, work, query)
         return
       case 'scan':
-        this.scans.answer({ queue, work, query, moment })
+        this.scans.respond({ queue, work, query, moment })
         return
       case 'count':
         this.#count(queue, work, query, moment)

@@ -7,12 +7,12 @@ import type { BucketRead, BucketResult, RangeOutcome } from '../persistence/rang
 import type { Replica } from '../replicas/replica.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 import { UnreadableRecord } from '../replicas/stored-values.js'
-import { DeadRecords } from './dead-records.js'
-import type { WatchedKeysQuestion } from './watched-keys.js'
+import { DeadRecordFinder } from './dead-records.js'
+import type { WatchedKeysRpc } from './watched-keys.js'
 import type { Round } from './watched-search.js'
 
 /** How often a master checks for expired keys, in ms. */
-const LOOK_EVERY_MS = 1000
+const CHECK_EVERY_MS = 1000
 /**
  * A failover loses the time that has passed at half speed (`PartitionClock`) and was not logged. So that time is logged
  * whenever it has grown by this many ms.
@@ -23,7 +23,7 @@ const STEP_EVERY_MS = 10
 /** How many of a node's partitions read for a round at once. */
 const ROUNDS_MAX = 8
 /** The rounds in progress remove at most this many records together. More would only make clients wait longer. */
-const UNDER_WAY_COUNT_MAX = 3 * ENTRY_REMOVAL_COUNT_MAX
+const IN_FLIGHT_COUNT_MAX = 3 * ENTRY_REMOVAL_COUNT_MAX
 /**
  * After each periodic check, a partition may remove this many records, and this many watched keys, without being
  * throttled. So the few keys that usually expire are on time under any load.
@@ -33,14 +33,14 @@ const PROMPT_COUNTS = { any: 16, watched: 64 } as const
  * If a partition has been behind and larger than before for this many ms, clients create dead records too fast.
  * Removals then run unthrottled.
  */
-const PATIENCE_MS = 5 * 60_000
+const BACKLOG_MS_MAX = 5 * 60_000
 
 /** A partition with this node as its master, in which something is going to expire or was cleared. */
 interface Job {
   readonly queue: RequestQueue
   readonly term: number
   readonly sliceVersion: number
-  readonly dead: DeadRecords
+  readonly dead: DeadRecordFinder
   isReading: boolean
   /** The index of the job's newest entry. The next round begins once it is applied. */
   lastIndex: number
@@ -73,22 +73,22 @@ const progressOf = (
  * round by round in the time left over by client requests, and also those of cleared databases' keys. It also removes
  * the idle sessions of members without replicas.
  */
-export class Reaper {
+export class ExpiryReaper {
   readonly #node: ClusterContext
-  readonly #watched: WatchedKeysQuestion
+  readonly #watched: WatchedKeysRpc
   #jobs = new Map<RequestQueue, Job>()
   /** The jobs that may have something to remove, in the order in which they get their next round. */
   readonly #active = new Set<Job>()
-  #lookAtMs = 0
-  #askAtMs = 0
+  #checkAtMs = 0
+  #queryAtMs = 0
   #forgetAtMs = 0
   /** For each replica with sessions that can be forgotten: when the newest write had begun at the last `#forget`. */
   #newestMs = new Map<RequestQueue, number>()
   #stepAtMs = 0
   /** The test clock's time up to which all due expiries have been logged. Undefined without a test clock. */
-  #lookedAtTestTimeMs: number | undefined
+  #checkedTestTimeMs: number | undefined
 
-  constructor(node: ClusterContext, watched: WatchedKeysQuestion) {
+  constructor(node: ClusterContext, watched: WatchedKeysRpc) {
     this.#node = node
     this.#watched = watched
   }
@@ -96,11 +96,11 @@ export class Reaper {
   /** Without jobs, the turns that membership and heartbeats cause are enough to notice a new one. */
   get nextDeadlineMs(): number {
     if (this.#jobs.size === 0) return Infinity
-    return this.#active.size === 0 ? this.#lookAtMs : Math.min(this.#lookAtMs, this.#stepAtMs)
+    return this.#active.size === 0 ? this.#checkAtMs : Math.min(this.#checkAtMs, this.#stepAtMs)
   }
 
   tick(nowMs: number): void {
-    if (nowMs >= this.#lookAtMs || this.#node.time.testTimeMs !== this.#lookedAtTestTimeMs) this.#look(nowMs)
+    if (nowMs >= this.#checkAtMs || this.#node.time.testTimeMs !== this.#checkedTestTimeMs) this.#check(nowMs)
     if (this.#active.size > 0 && nowMs >= this.#stepAtMs) this.#step(nowMs)
     if (nowMs >= this.#forgetAtMs) this.#forget(nowMs)
   }
@@ -122,9 +122,9 @@ export class Reaper {
     }
   }
 
-  #look(nowMs: number): void {
-    this.#lookAtMs = nowMs + LOOK_EVERY_MS
-    this.#lookedAtTestTimeMs = this.#node.time.testTimeMs
+  #check(nowMs: number): void {
+    this.#checkAtMs = nowMs + CHECK_EVERY_MS
+    this.#checkedTestTimeMs = this.#node.time.testTimeMs
     const before = this.#jobs
     this.#jobs = new Map()
     const behind: Job[] = []
@@ -146,15 +146,15 @@ export class Reaper {
       job.prompt.add('any')
       // Wait for the last entry to be applied, so that a master without a quorum does not append one every second.
       if (isDue && replica.group.appliedIndex >= job.lastIndex) this.#propose(job, [], nowMs)
-      else if (isDue) this.#lookedAtTestTimeMs = undefined
+      else if (isDue) this.#checkedTestTimeMs = undefined
     }
-    if (behind.length > 0 && nowMs >= this.#askAtMs) this.#searchWatched(behind, nowMs)
+    if (behind.length > 0 && nowMs >= this.#queryAtMs) this.#searchWatched(behind, nowMs)
   }
 
   /** Prioritizes watched keys in jobs that are behind. Otherwise `expired` events would wait for the entire backlog. */
   #searchWatched(jobs: readonly Job[], nowMs: number): void {
-    this.#askAtMs = nowMs + LOOK_EVERY_MS
-    this.#watched.ask(nowMs, (watched) => {
+    this.#queryAtMs = nowMs + CHECK_EVERY_MS
+    this.#watched.query(nowMs, (watched) => {
       for (const job of jobs.filter(isCurrent)) {
         job.dead.searchWatched(watched, job.queue.timeMs)
         job.prompt.add('watched')
@@ -165,24 +165,24 @@ export class Reaper {
   #step(nowMs: number): void {
     this.#stepAtMs = nowMs + STEP_EVERY_MS
     for (const job of this.#active) if (this.#jobs.get(job.queue) !== job || !isCurrent(job)) this.#end(job)
-    const { spareTime } = this.#node.replicas.queues
-    const underWay = [...this.#active].filter(isUnderWay)
-    let readingCount = underWay.filter(({ isReading }) => isReading).length
-    let underWayCount = underWay.reduce((sum, { countMax }) => sum + countMax, 0)
-    let freeCount = spareTime.freeKeyCount(nowMs)
+    const { backgroundThrottle } = this.#node.replicas.queues
+    const inFlight = [...this.#active].filter(isInFlight)
+    let readingCount = inFlight.filter(({ isReading }) => isReading).length
+    let inFlightCount = inFlight.reduce((sum, { countMax }) => sum + countMax, 0)
+    let freeCount = backgroundThrottle.freeKeyCount(nowMs)
     for (const job of [...this.#active]) {
       if (readingCount >= ROUNDS_MAX) return
-      if (isUnderWay(job) || job.queue.replica.holdsWrites(nowMs)) continue
-      const isOverdue = nowMs >= job.progress.atMs + PATIENCE_MS
+      if (isInFlight(job) || job.queue.replica.holdsWrites(nowMs)) continue
+      const isOverdue = nowMs >= job.progress.atMs + BACKLOG_MS_MAX
       // A partition that grows does not pause, so that it keeps up with clients that write expiring keys.
-      const allowed = isOverdue ? Infinity : hasGrown(job) ? spareTime.keyCountMax - underWayCount : freeCount
-      const spareCount = Math.max(0, Math.min(allowed, ENTRY_REMOVAL_COUNT_MAX, UNDER_WAY_COUNT_MAX - underWayCount))
+      const allowed = isOverdue ? Infinity : hasGrown(job) ? backgroundThrottle.keyCountMax - inFlightCount : freeCount
+      const spareCount = Math.max(0, Math.min(allowed, ENTRY_REMOVAL_COUNT_MAX, IN_FLIGHT_COUNT_MAX - inFlightCount))
       if (!this.#begin(job, spareCount)) continue
       readingCount++
       if (spareCount === 0) continue
-      spareTime.begin(spareCount, nowMs, () => !isUnderWay(job))
+      backgroundThrottle.begin(spareCount, nowMs, () => !isInFlight(job))
       freeCount -= spareCount
-      underWayCount += spareCount
+      inFlightCount += spareCount
     }
   }
 
@@ -258,7 +258,7 @@ export class Reaper {
 export function reportDamage(replica: Replica, reads: readonly BucketRead[], results: readonly BucketResult[]): void {
   for (const [at, { bucket }] of reads.entries())
     for (const { key, damage, isHole } of results[at]?.records ?? [])
-      if (damage !== undefined && isHole !== true) replica.repairs.found(bucket, key, damage.reason, 'read')
+      if (damage !== undefined && isHole !== true) replica.repairs.reportDamage(bucket, key, damage.reason, 'read')
 }
 
 /**
@@ -271,7 +271,7 @@ function hasHead({ machine, replica }: RequestQueue, { bucket, record }: Removal
     return true
   } catch (error) {
     if (!(error instanceof UnreadableRecord)) throw error
-    replica.repairs.found(bucket, record, error.message, 'write')
+    replica.repairs.reportDamage(bucket, record, error.message, 'write')
     return false
   }
 }
@@ -288,7 +288,7 @@ function newJob(queue: RequestQueue, nowMs: number): Job {
     queue,
     term,
     sliceVersion: machine.sliceVersion,
-    dead: new DeadRecords(machine),
+    dead: new DeadRecordFinder(machine),
     prompt: new Set(),
     progress: progressOf(queue, nowMs),
     ...idle
@@ -311,5 +311,5 @@ const mayRemove = ({ replica, machine }: RequestQueue): boolean =>
 const isCurrent = ({ queue, term, sliceVersion }: Job): boolean =>
   mayRemove(queue) && queue.replica.group.term === term && queue.machine.sliceVersion === sliceVersion
 
-const isUnderWay = ({ isReading, lastIndex, queue }: Job): boolean =>
+const isInFlight = ({ isReading, lastIndex, queue }: Job): boolean =>
   isReading || queue.replica.group.appliedIndex < lastIndex

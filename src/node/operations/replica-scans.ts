@@ -1,6 +1,6 @@
 import { toBucket } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
-import { hasEnded, recordText } from '../../core/kv/index.js'
+import { hasExpired, recordText } from '../../core/kv/index.js'
 import { foundBytes } from '../../../protocols/kv/index.js'
 import type { ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
 import type { Damage } from '../../ports/index.js'
@@ -15,13 +15,13 @@ import { BucketWalk } from './bucket-walk.js'
 import type { ListingCache } from './listing-cache.js'
 import { PageMerge } from './page-merge.js'
 import type { RunRead } from './page-merge.js'
-import { Slots } from './slots.js'
+import { FairLimiter } from './slots.js'
 
 /**
  * Concurrency limits for scans. Each running scan holds up to one page. More than twice the jobs of the `RangeReader`
  * would only wait there.
  */
-const SLOTS = { runningMax: 8, waitingMax: 4096 }
+const CONCURRENCY = { runningMax: 8, waitingMax: 4096 }
 /**
  * After this many ms, or a quarter of its time if that is less, a scan responds with what it has. So a long run of
  * expired keys neither keeps other scans waiting nor makes the requesting node believe that its request was lost. The
@@ -50,7 +50,7 @@ const isDamaged = (record: BucketRecord): record is BucketRecord & { readonly da
   record.damage !== undefined
 
 /** A scan query that has reached a replica. */
-interface Asked {
+interface ScanTask {
   readonly queue: RequestQueue
   readonly work: PendingRead
   readonly query: ScanQuery
@@ -58,10 +58,10 @@ interface Asked {
 }
 
 /** Serves the scan queries that reach this node's replicas. */
-export class ReplicaScans {
+export class ReplicaScanServer {
   readonly #node: ClusterContext
   readonly #listings: ListingCache
-  readonly #slots = new Slots(SLOTS.runningMax)
+  readonly #limiter = new FairLimiter(CONCURRENCY.runningMax)
   /** Callbacks that each deliver one large page. Their scans keep their permits until then. */
   readonly #largePages: Array<() => void> = []
   /** `readBytes`: the keys and values that scans have read from the disk. */
@@ -73,29 +73,29 @@ export class ReplicaScans {
   }
 
   /** Settles `work`, now or later. The replica's state must be as new as the query's consistency needs. */
-  answer(asked: Asked): void {
-    const { sliceVersion } = asked.queue.machine
-    if (this.#slots.waitingCount >= SLOTS.waitingMax)
-      return asked.work.settle(failed('overloaded', `${SLOTS.waitingMax} scans are waiting for the disk`))
+  respond(task: ScanTask): void {
+    const { sliceVersion } = task.queue.machine
+    if (this.#limiter.waitingCount >= CONCURRENCY.waitingMax)
+      return task.work.settle(failed('overloaded', `${CONCURRENCY.waitingMax} scans are waiting for the disk`))
     const work = (leave: () => void): void => {
-      const reader = new BucketReader(this.#listings, asked.queue, asked.query)
-      new ReplicaScan(this.#node, reader, this.totals, asked, sliceVersion, (result) => {
-        const answer = (): void => {
-          if (asked.moment.isLocal || !asked.queue.pageWaitsForTime(asked.work, firstEndMs(result)))
-            asked.work.settle(result)
+      const reader = new BucketReader(this.#listings, task.queue, task.query)
+      new ReplicaScan(this.#node, reader, this.totals, task, sliceVersion, (result) => {
+        const respond = (): void => {
+          if (task.moment.isLocal || !task.queue.pageWaitsForTime(task.work, firstExpiryMs(result)))
+            task.work.settle(result)
           leave()
         }
-        if (pageBytes(result) < LARGE_PAGE_BYTES) answer()
-        else if (this.#largePages.push(answer) === 1) this.#inNextTurn()
+        if (pageBytes(result) < LARGE_PAGE_BYTES) respond()
+        else if (this.#largePages.push(respond) === 1) this.#inNextTurn()
       }).next()
     }
-    this.#slots.enter({ work, weight: 0 })
+    this.#limiter.enter({ work, weight: 0 })
   }
 
-  answerLargePage(): void {
-    const answer = this.#largePages.shift()
+  deliverLargePage(): void {
+    const respond = this.#largePages.shift()
     if (this.#largePages.length > 0) this.#inNextTurn()
-    answer?.()
+    respond?.()
   }
 
   #inNextTurn(): void {
@@ -103,23 +103,23 @@ export class ReplicaScans {
   }
 }
 
-const pageBytes = (answer: RequestResult): number =>
-  answer.kind === 'query' && answer.result.kind === 'scan'
-    ? answer.result.keys.reduce((sum, found) => sum + foundBytes(found), 0)
+const pageBytes = (response: RequestResult): number =>
+  response.kind === 'query' && response.result.kind === 'scan'
+    ? response.result.keys.reduce((sum, found) => sum + foundBytes(found), 0)
     : 0
 
 /** The earliest expiry among the keys of a response, or Infinity. */
-function firstEndMs(answer: RequestResult): number {
-  if (answer.kind !== 'query' || answer.result.kind !== 'scan') return Infinity
-  return answer.result.keys.reduce((least, { expiresAtMs = Infinity }) => Math.min(least, expiresAtMs), Infinity)
+function firstExpiryMs(response: RequestResult): number {
+  if (response.kind !== 'query' || response.result.kind !== 'scan') return Infinity
+  return response.result.keys.reduce((least, { expiresAtMs = Infinity }) => Math.min(least, expiresAtMs), Infinity)
 }
 
 /** One query, from its first round of disk reads to its response. Each round sees the replica's state at one moment. */
 class ReplicaScan {
   readonly #node: ClusterContext
   readonly #reader: BucketReader
-  readonly #totals: ReplicaScans['totals']
-  readonly #asked: Asked
+  readonly #totals: ReplicaScanServer['totals']
+  readonly #task: ScanTask
   readonly #sliceVersion: number
   readonly #done: (result: RequestResult) => void
   readonly #last: Bucket
@@ -133,15 +133,15 @@ class ReplicaScan {
   constructor(
     node: ClusterContext,
     reader: BucketReader,
-    totals: ReplicaScans['totals'],
-    asked: Asked,
+    totals: ReplicaScanServer['totals'],
+    task: ScanTask,
     sliceVersion: number,
     done: (result: RequestResult) => void
   ) {
     this.#node = node
     this.#reader = reader
     this.#totals = totals
-    this.#asked = asked
+    this.#task = task
     this.#sliceVersion = sliceVersion
     this.#done = done
     const {
@@ -150,7 +150,7 @@ class ReplicaScan {
         machine: { counts }
       },
       work
-    } = asked
+    } = task
     const { first } = query.buckets
     this.#last = toBucket(Math.min(query.buckets.last, counts.last))
     const buckets = Array.from({ length: Math.max(0, this.#last - first + 1) }, (_, at) => toBucket(first + at))
@@ -173,7 +173,7 @@ class ReplicaScan {
       query: {
         buckets: { first }
       }
-    } = this.#asked
+    } = this.#task
     return (
       this.#node.replicas.queueAt(first) === queue &&
       replica.serves &&
@@ -187,7 +187,7 @@ class ReplicaScan {
     const {
       work,
       moment: { ageMsMax }
-    } = this.#asked
+    } = this.#task
     const { nowMs } = this.#node.turn
     if (!this.#isValid) {
       this.#done(failed('misrouted', MOVED))
@@ -217,7 +217,7 @@ class ReplicaScan {
    * scans wait for a job of the disk, which may then have nothing to read.
    */
   #tookFromMemory(read: RunRead<Bucket>): boolean {
-    const part = this.#asked.queue.hasReadBudget ? this.#reader.fromMemory(read, this.#timeMs) : undefined
+    const part = this.#task.queue.hasReadBudget ? this.#reader.fromMemory(read, this.#timeMs) : undefined
     if (part !== undefined) this.#page.add(read.run, part)
     return part !== undefined
   }
@@ -227,7 +227,7 @@ class ReplicaScan {
    * read, because they may be renewed later.
    */
   get #timeMs(): number {
-    const { queue, moment } = this.#asked
+    const { queue, moment } = this.#task
     return moment.isLocal ? queue.timeMs : queue.machine.counts.timeMs
   }
 
@@ -239,7 +239,7 @@ class ReplicaScan {
       () => {
         if (!this.#isValid) return []
         timeMs = this.#timeMs
-        loggedMs = this.#asked.queue.machine.counts.timeMs
+        loggedMs = this.#task.queue.machine.counts.timeMs
         planned = reads.map((read) => reader.plan(read, reads.length))
         this.#roundCount++
         return planned.flatMap(({ disk }) => disk ?? [])
@@ -250,24 +250,24 @@ class ReplicaScan {
           outcome.kind === 'read' ? outcome.results.map((result, at) => [onDisk[at] as PlannedRead, result]) : []
         )
         const needed: DamagedRecord[] = []
-        for (const [{ asked }, { records }] of results)
+        for (const [{ request }, { records }] of results)
           for (const record of records) {
             this.#totals.readBytes += record.key.length + record.stored.value.length
-            const damaged = isDamaged(record) ? { ...record, bucket: asked.run.source } : undefined
+            const damaged = isDamaged(record) ? { ...record, bucket: request.run.source } : undefined
             if (damaged !== undefined && this.#needsRepair(damaged, timeMs)) needed.push(damaged)
           }
         for (const read of planned) {
           const isUsed = outcome.kind === 'read' && needed.length === 0
           const part = isUsed ? reader.end(read, results.get(read), timeMs, loggedMs) : undefined
           if (!isUsed) reader.cancel(read)
-          if (part !== undefined) this.#page.add(read.asked.run, part)
+          if (part !== undefined) this.#page.add(read.request.run, part)
         }
         if (needed.length > 0 && this.#isValid) return this.#repair(needed.slice(0, REPAIRS_MAX))
         if (outcome.kind === 'read' || !this.#isValid) {
           this.next()
           return
         }
-        if (outcome.isDamage) this.#asked.queue.replica.readFailed(outcome.reason)
+        if (outcome.isDamage) this.#task.queue.replica.readFailed(outcome.reason)
         this.#done(failed(outcome.isDamage ? 'storage_failed' : 'overloaded', outcome.reason))
       }
     )
@@ -275,20 +275,20 @@ class ReplicaScan {
 
   #needsRepair({ bucket, key, stored, damage, isHole }: DamagedRecord, timeMs: number): boolean {
     if (isHole !== true && damage.head === undefined) return true
-    return this.#asked.query.withValues && !hasEnded(stored, timeMs) && !this.#lost.has(recordText(bucket, key))
+    return this.#task.query.withValues && !hasExpired(stored, timeMs) && !this.#lost.has(recordText(bucket, key))
   }
 
   /** Repeats the round once these records are repaired, or known to be lost. */
   #repair(records: readonly DamagedRecord[]): void {
     let openCount = records.length
-    let problem: string | undefined
+    let error: string | undefined
     for (const record of records)
       this.#node.repairs.repair(record, record.damage.reason, 'read', (outcome) => {
         if (outcome.kind === 'lost') this.#lost.add(recordText(record.bucket, record.key))
-        if (outcome.kind === 'unknown') problem = outcome.reason
+        if (outcome.kind === 'unknown') error = outcome.reason
         if (--openCount > 0) return
-        if (problem === undefined) this.next()
-        else this.#done(failed('storage_failed', problem))
+        if (error === undefined) this.next()
+        else this.#done(failed('storage_failed', error))
       })
   }
 
@@ -299,7 +299,7 @@ class ReplicaScan {
     const { keys, after } = part
     const bucket = this.#page instanceof BucketWalk ? this.#page.bucket : undefined
     if (bucket === undefined) return { kind: 'scan', keys, last: this.#last, after }
-    const { query } = this.#asked
+    const { query } = this.#task
     if (bucket === query.buckets.first && after === query.after) return undefined
     return { kind: 'scan', keys, last: after === undefined ? toBucket(bucket - 1) : bucket, after }
   }

@@ -5,10 +5,10 @@ import { bucketOf } from '../../core/placement/index.js'
 import { foundBytes, foundCollection, foundKey, SCAN_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
 import type { Failed } from '../../ports/index.js'
-import { failure, inParallel, piecesOf, restOf } from './bucket-requests.js'
+import { failure, inParallel, splitByPartition, restOf } from './bucket-requests.js'
 import type { Deadline, StoreContext } from './bucket-requests.js'
 import { countOfFullPage, PageMerge } from './page-merge.js'
-import type { ScanPlace, ScanSubject } from './scan-cursor.js'
+import type { ScanPosition, ScanParameters } from './scan-cursor.js'
 import { transact } from './transact.js'
 
 /**
@@ -22,17 +22,17 @@ const QUICK_ROUNDS_MAX = 64
 const LOAD_COUNT_MAX = 64
 
 export interface PageRequest {
-  readonly subject: ScanSubject
+  readonly subject: ScanParameters
   /** All buckets of the scan. */
   readonly buckets: BucketRange
-  readonly place: ScanPlace
+  readonly place: ScanPosition
   readonly withValues: boolean
   readonly limit: number
 }
 
 /** `next` is undefined if this is the last page. */
 export type Page =
-  | { readonly kind: 'page'; readonly keys: readonly FoundKey[]; readonly next: ScanPlace | undefined }
+  | { readonly kind: 'page'; readonly keys: readonly FoundKey[]; readonly next: ScanPosition | undefined }
   | Failed
 
 /**
@@ -40,7 +40,7 @@ export type Page =
  * with an empty page. A page that is inherently slow ends when half of its time is over, with the keys that it has: a
  * retry would fail again. A page that only had to wait, as for an election, is completed.
  */
-export class PageGathering {
+export class ScanPageCollector {
   readonly #node: StoreContext
   readonly #request: PageRequest
   readonly #deadline: Deadline
@@ -67,7 +67,7 @@ export class PageGathering {
       this.#merge(
         new PageMerge(
           { span, reverse, after: place.after, countMax: limit + 1, bytesMax: SCAN_BYTES_MAX },
-          piecesOf(this.#node, buckets)
+          splitByPartition(this.#node, buckets)
         )
       )
   }
@@ -87,7 +87,7 @@ export class PageGathering {
       reads,
       QUERY_COUNT_MAX,
       ({ run, span, after, countMax, bytesMax }, done) => {
-        this.#ask({ buckets: run.source, span, after, countMax, bytesMax }, (result) => {
+        this.#query({ buckets: run.source, span, after, countMax, bytesMax }, (result) => {
           if (result.kind === 'scan') {
             const rest = restOf(run.source, result.last)
             if (rest !== undefined) merge.addRun(rest, after)
@@ -97,21 +97,21 @@ export class PageGathering {
           done(result.kind === 'failed' ? result.detail : undefined)
         })
       },
-      ([problem]) => {
-        if (problem === undefined) this.#merge(merge)
-        else this.#done(failure(problem))
+      ([error]) => {
+        if (error === undefined) this.#merge(merge)
+        else this.#done(failure(error))
       }
     )
   }
 
   /** Queries the partition that owns the scan's current bucket, for the order `any`. */
-  #walk(keys: FoundKey[], { bucket, after }: ScanPlace, bytesMax: number): void {
+  #walk(keys: FoundKey[], { bucket, after }: ScanPosition, bytesMax: number): void {
     const {
       subject: { span },
       buckets: { last },
       limit
     } = this.#request
-    this.#ask(
+    this.#query(
       { buckets: { first: bucket, last }, span, after, countMax: limit + 1 - keys.length, bytesMax },
       (result) => {
         if (result.kind === 'failed') {
@@ -131,7 +131,7 @@ export class PageGathering {
     )
   }
 
-  #ask(
+  #query(
     read: Pick<ScanQuery, 'buckets' | 'span' | 'after' | 'countMax' | 'bytesMax'>,
     done: (result: ScanResult | Failed) => void
   ): void {
@@ -151,7 +151,7 @@ export class PageGathering {
     return (++this.#roundCount > QUICK_ROUNDS_MAX || this.#isSlow) && this.#deadline.isHalfOver
   }
 
-  #finish(keys: readonly FoundKey[], next: ScanPlace | undefined): void {
+  #finish(keys: readonly FoundKey[], next: ScanPosition | undefined): void {
     const { limit } = this.#request
     const after = keys.length > limit ? keys[limit - 1]?.key : undefined
     const page = after === undefined ? keys : keys.slice(0, limit)
@@ -160,7 +160,7 @@ export class PageGathering {
     else this.#done({ kind: 'page', keys: page, next: place })
   }
 
-  #placeAfter(key: Uint8Array): ScanPlace {
+  #placeAfter(key: Uint8Array): ScanPosition {
     return { bucket: bucketOf(key, this.#request.subject.database), after: key }
   }
 
@@ -168,24 +168,24 @@ export class PageGathering {
    * Gets the large values of the keys that have made it into the page. A key that is gone by then is left out. The page
    * ends early if half of its time is over, or its values have grown too much.
    */
-  #load(keys: readonly FoundKey[], next: ScanPlace | undefined): void {
+  #load(keys: readonly FoundKey[], next: ScanPosition | undefined): void {
     const loaded: Array<FoundKey | undefined> = [...keys]
-    const places = keys.flatMap(({ valueBytes }, at) => (valueBytes === undefined ? [] : at))
+    const scanCursors = keys.flatMap(({ valueBytes }, at) => (valueBytes === undefined ? [] : at))
     let [endAt, grownBytes] = [keys.length, 0]
     inParallel(
-      places,
+      scanCursors,
       LOAD_COUNT_MAX,
       (at, done) => {
         const { key, revision, expiresAtMs, valueBytes = 0 } = keys[at] as FoundKey
         const { options, isHalfOver } = this.#deadline
-        if (at !== places[0] && (isHalfOver || grownBytes > SCAN_BYTES_MAX)) endAt = Math.min(endAt, at)
+        if (at !== scanCursors[0] && (isHalfOver || grownBytes > SCAN_BYTES_MAX)) endAt = Math.min(endAt, at)
         if (at >= endAt) return done(undefined)
         if (options === undefined) return done({ code: 'read_timeout', reason: 'the deadline passed' })
         const { database } = this.#request.subject
         const operations = [{ op: 'get', key }] as const
-        transact(this.#node, { database, checks: [], operations, onFailure: 'abort' }, options, (answer) => {
-          if (answer.kind === 'failed' && answer.detail.code !== 'value_lost') return done(answer.detail)
-          const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
+        transact(this.#node, { database, checks: [], operations, onFailure: 'abort' }, options, (response) => {
+          if (response.kind === 'failed' && response.detail.code !== 'value_lost') return done(response.detail)
+          const result = response.kind === 'committed' ? response.results?.[0] : undefined
           if (result === undefined) loaded[at] = foundKey(key, revision, undefined, expiresAtMs)
           else if (result.kind === 'collection')
             loaded[at] = foundCollection(key, result.revision, result.type, result.expiresAtMs)
@@ -197,8 +197,8 @@ export class PageGathering {
           done(undefined)
         })
       },
-      ([problem]) => {
-        if (problem !== undefined) return this.#done(failure(problem))
+      ([error]) => {
+        if (error !== undefined) return this.#done(failure(error))
         const page = loaded.slice(0, endAt).filter((found) => found !== undefined)
         const count = countOfFullPage(page, { countMax: Infinity, bytesMax: SCAN_BYTES_MAX }) ?? page.length
         const last = count < page.length ? page[count - 1] : endAt < keys.length ? keys[endAt - 1] : undefined

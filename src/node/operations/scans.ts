@@ -1,51 +1,51 @@
 import type { KvErrorDetail } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import type { FoundKey } from '../../../protocols/kv/index.js'
-import { databaseProblem, readableKey, SCAN_LIMIT_MAX } from '../../ports/index.js'
-import type { ScanAnswer, ScanRequest, StoreOptions } from '../../ports/index.js'
-import { boundProblem, bucketsOf, Deadline, failure, mapProblem } from './bucket-requests.js'
+import { validateDatabase, readableKey, SCAN_LIMIT_MAX } from '../../ports/index.js'
+import type { ScanResponse, ScanRequest, StoreOptions } from '../../ports/index.js'
+import { validateBound, bucketsOf, Deadline, failure, checkMapKnown } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
 import { isEmptySpan, sharedPrefixOf, spanOf } from './key-spans.js'
-import { parseNumberedPlace } from './numbered-places.js'
+import { parseNumericCursor } from './numbered-places.js'
 import { decodeCursor, encodeCursor, NO_CURSOR, OTHER_SCAN } from './scan-cursor.js'
-import type { ScanPlace } from './scan-cursor.js'
-import { PageGathering } from './scan-page.js'
+import type { ScanPosition } from './scan-cursor.js'
+import { ScanPageCollector } from './scan-page.js'
 import type { Page, PageRequest } from './scan-page.js'
 
 /** An error message shows this many characters of a cursor. */
 const SHOWN_LENGTH_MAX = 80
 
 /** Executes `StoreApi.scan` (`DESIGN.md`, "Scans"). */
-export class Scans {
+export class ScanExecutor {
   readonly #node: StoreContext
 
   constructor(node: StoreContext) {
     this.#node = node
   }
 
-  scan(request: ScanRequest, options: StoreOptions, answer: (answer: ScanAnswer) => void): void {
-    const { cluster, places } = this.#node
+  scan(request: ScanRequest, options: StoreOptions, callback: (response: ScanResponse) => void): void {
+    const { cluster, scanCursors } = this.#node
     const { clusterId } = cluster
-    const problem = requestProblem(request) ?? mapProblem(cluster)
-    if (problem !== undefined || clusterId === undefined) {
-      answer(failure(problem ?? { code: 'not_ready', reason: 'it has not found its cluster yet' }))
+    const error = validateRequest(request) ?? checkMapKnown(cluster)
+    if (error !== undefined || clusterId === undefined) {
+      callback(failure(error ?? { code: 'not_ready', reason: 'it has not found its cluster yet' }))
       return
     }
     const first = firstPageOf(request)
     const { subject, buckets } = first
     const { cursor, hasNumericCursor = false } = request
     const deadline = new Deadline(this.#node, options)
-    const cursorOf = (next: ScanPlace): string =>
+    const cursorOf = (next: ScanPosition): string =>
       hasNumericCursor
-        ? places.cursorOf(subject, next, options.requester?.client)
+        ? scanCursors.createCursor(subject, next, options.requester?.client)
         : encodeCursor(clusterId, subject, next)
-    const continueAt = (place: ScanPlace): void => {
+    const continueAt = (place: ScanPosition): void => {
       this.page({ ...first, place }, deadline, (page) => {
-        if (page.kind === 'failed') return answer(page)
+        if (page.kind === 'failed') return callback(page)
         // A page ends before a lost value. The next page fails with an error that says how to resume after that value.
         const lostAt = request.withValues ? page.keys.findIndex(({ value, type }) => (value ?? type) === undefined) : -1
         if (lostAt < 0)
-          return answer({
+          return callback({
             kind: 'page',
             keys: page.keys,
             cursor: page.next && cursorOf(page.next),
@@ -53,8 +53,8 @@ export class Scans {
           })
         const { key } = page.keys[Math.max(0, lostAt - 1)] as FoundKey
         const next = cursorOf({ bucket: bucketOf(key, request.database), after: key })
-        if (lostAt > 0) answer({ kind: 'page', keys: page.keys.slice(0, lostAt), cursor: next })
-        else answer(failure({ code: 'value_lost', key: readableKey(key), cursor: next }))
+        if (lostAt > 0) callback({ kind: 'page', keys: page.keys.slice(0, lostAt), cursor: next })
+        else callback(failure({ code: 'value_lost', key: readableKey(key), cursor: next }))
       })
     }
     if (cursor === undefined || (hasNumericCursor && cursor === '0')) {
@@ -62,14 +62,14 @@ export class Scans {
       return
     }
     const named = hasNumericCursor
-      ? (parseNumberedPlace(cursor) ?? NO_CURSOR)
+      ? (parseNumericCursor(cursor) ?? NO_CURSOR)
       : decodeCursor(clusterId, subject, cursor)
-    if (typeof named === 'string') answer(failure(cursorProblem(cursor, named)))
+    if (typeof named === 'string') callback(failure(cursorError(cursor, named)))
     else if (named.bucket < buckets.first || named.bucket > buckets.last)
-      answer(failure(cursorProblem(cursor, OTHER_SCAN)))
+      callback(failure(cursorError(cursor, OTHER_SCAN)))
     else if ('after' in named) continueAt(named)
     else
-      places.find(subject, named, options.timeoutMs, (after) => {
+      scanCursors.find(subject, named, options.timeoutMs, (after) => {
         continueAt({ bucket: named.bucket, after })
       })
   }
@@ -81,7 +81,7 @@ export class Scans {
       return
     }
     this.#node.listings.run<Page>(deadline, { buckets: request.buckets, keyCount: request.limit }, done, (gathered) => {
-      new PageGathering(this.#node, request, deadline, gathered).begin()
+      new ScanPageCollector(this.#node, request, deadline, gathered).begin()
     })
   }
 }
@@ -100,7 +100,7 @@ export function firstPageOf(request: ScanRequest): PageRequest {
   }
 }
 
-function requestProblem({
+function validateRequest({
   database,
   prefix,
   lower,
@@ -114,14 +114,14 @@ function requestProblem({
   if (!Number.isInteger(limit) || limit < 1 || limit > SCAN_LIMIT_MAX)
     return { code: 'bad_request', field: 'limit', reason: `${limit} is not an integer from 1 to ${SCAN_LIMIT_MAX}` }
   return (
-    databaseProblem(database) ??
-    boundProblem('prefix', prefix) ??
-    boundProblem('from', lower?.key) ??
-    boundProblem('to', upper?.key)
+    validateDatabase(database) ??
+    validateBound('prefix', prefix) ??
+    validateBound('from', lower?.key) ??
+    validateBound('to', upper?.key)
   )
 }
 
-function cursorProblem(cursor: string, reason: string): KvErrorDetail {
+function cursorError(cursor: string, reason: string): KvErrorDetail {
   const shown = cursor.length > SHOWN_LENGTH_MAX ? `${cursor.slice(0, SHOWN_LENGTH_MAX)}…` : cursor
   return { code: 'bad_request', field: 'cursor', reason: `${JSON.stringify(shown)} ${reason}` }
 }

@@ -1,15 +1,15 @@
 /** A task that waits for a permit. */
-export interface Waiting {
-  readonly work: (leave: () => void) => void
+export interface QueuedTask {
+  readonly work: (release: () => void) => void
   /** The tasks of one queue that are in progress weigh at most 1 together, unless there is only one. */
   readonly weight: number
-  /** If the task has not begun by `atMs`, `expire` calls `giveUp` instead. */
-  readonly deadline?: { readonly atMs: number; giveUp(): void }
+  /** If the task has not begun by `atMs`, `expire` calls `onTimeout` instead. */
+  readonly deadline?: { readonly atMs: number; onTimeout(): void }
 }
 
 /** The tasks of one client. */
-interface Line {
-  waiting: Waiting[]
+interface ClientQueue {
+  waiting: QueuedTask[]
   runningCount: number
   runningWeight: number
 }
@@ -18,9 +18,9 @@ interface Line {
  * Limits how many tasks are in progress together, and so their memory. The others wait, and hold no memory but their
  * request. Clients take turns for the permits, and each client's tasks begin in their order.
  */
-export class Slots {
+export class FairLimiter {
   /** The clients' queues, in round-robin order. */
-  readonly #lines = new Map<string, Line>()
+  readonly #queues = new Map<string, ClientQueue>()
   #freeCount: number
   #waitingCount = 0
   #isStarting = false
@@ -34,28 +34,28 @@ export class Slots {
   }
 
   /**
-   * Calls `work` as soon as a permit is free. `work` must call `leave` once, when it has ended.
+   * Calls `work` as soon as a permit is free. `work` must call `release` once, when it has ended.
    * @param client names the queue in which it waits
    */
-  enter(waiting: Waiting, client = ''): void {
-    const line = this.#lines.get(client) ?? { waiting: [], runningCount: 0, runningWeight: 0 }
-    this.#lines.set(client, line)
-    line.waiting.push(waiting)
+  enter(waiting: QueuedTask, client = ''): void {
+    const queue = this.#queues.get(client) ?? { waiting: [], runningCount: 0, runningWeight: 0 }
+    this.#queues.set(client, queue)
+    queue.waiting.push(waiting)
     this.#waitingCount++
     this.#start()
   }
 
   /** Times out the tasks whose deadlines have passed. */
   expire(nowMs: number): void {
-    const isLate = ({ deadline }: Waiting): boolean => deadline !== undefined && deadline.atMs <= nowMs
-    const late = [...this.#lines].flatMap(([client, line]) => {
-      const found = line.waiting.filter(isLate)
-      line.waiting = line.waiting.filter((each) => !isLate(each))
-      if (line.runningCount + line.waiting.length === 0) this.#lines.delete(client)
+    const isLate = ({ deadline }: QueuedTask): boolean => deadline !== undefined && deadline.atMs <= nowMs
+    const late = [...this.#queues].flatMap(([client, queue]) => {
+      const found = queue.waiting.filter(isLate)
+      queue.waiting = queue.waiting.filter((each) => !isLate(each))
+      if (queue.runningCount + queue.waiting.length === 0) this.#queues.delete(client)
       return found
     })
     this.#waitingCount -= late.length
-    for (const { deadline } of late) deadline?.giveUp()
+    for (const { deadline } of late) deadline?.onTimeout()
     this.#start()
   }
 
@@ -68,17 +68,17 @@ export class Slots {
   }
 
   #startNext(): boolean {
-    for (const [client, line] of this.#lines) {
-      const [next] = line.waiting
-      if (next === undefined || (line.runningCount > 0 && line.runningWeight + next.weight > 1)) continue
-      line.waiting.shift()
+    for (const [client, queue] of this.#queues) {
+      const [next] = queue.waiting
+      if (next === undefined || (queue.runningCount > 0 && queue.runningWeight + next.weight > 1)) continue
+      queue.waiting.shift()
       this.#waitingCount--
-      this.#lines.delete(client)
-      this.#lines.set(client, line)
-      this.#count(line, 1, next.weight)
+      this.#queues.delete(client)
+      this.#queues.set(client, queue)
+      this.#count(queue, 1, next.weight)
       next.work(() => {
-        this.#count(line, -1, next.weight)
-        if (line.runningCount + line.waiting.length === 0) this.#lines.delete(client)
+        this.#count(queue, -1, next.weight)
+        if (queue.runningCount + queue.waiting.length === 0) this.#queues.delete(client)
         this.#start()
       })
       return true
@@ -86,9 +86,9 @@ export class Slots {
     return false
   }
 
-  #count(line: Line, count: 1 | -1, weight: number): void {
+  #count(queue: ClientQueue, count: 1 | -1, weight: number): void {
     this.#freeCount -= count
-    line.runningCount += count
-    line.runningWeight += count * weight
+    queue.runningCount += count
+    queue.runningWeight += count * weight
   }
 }

@@ -1,13 +1,13 @@
 import { viewOf } from '../../base/index.js'
 import type { Bucket, Revision } from '../../base/index.js'
-import { hasEnded } from '../../core/kv/index.js'
+import { hasExpired } from '../../core/kv/index.js'
 import type { StoredValue } from '../../core/kv/index.js'
 import { LARGE_VALUE_BYTES } from '../../core/disk-format/index.js'
 import {
   collectionTypeOf,
   foundBytes,
   foundCollection,
-  foundHead,
+  foundKeyWithSize,
   foundKey,
   VALUE_TYPES
 } from '../../../protocols/kv/index.js'
@@ -24,7 +24,7 @@ const FORM = { key: 0, value: 1, head: 2, collection: 3 } as const
  * Estimates, in bytes: a cached range with its span and buffer, an element of its array, and the buffer of a written
  * key.
  */
-export const STRETCH_BYTES = 800
+export const CACHED_RANGE_BYTES = 800
 const PLACE_BYTES = 8
 const WRITTEN_BYTES = SCANNED_KEY_OVERHEAD_BYTES + 200
 /** How many writes are kept while the disk is read. With more, the cached range becomes shorter. */
@@ -37,7 +37,7 @@ const UNREAD_COUNT_MAX = 1024
 const NO_BYTES = Buffer.alloc(0)
 
 /** Which records a cached range holds, and in which form. */
-export interface Subject {
+export interface CacheScope {
   readonly bucket: Bucket
   readonly database: number
   readonly generation: number
@@ -47,7 +47,7 @@ export interface Subject {
 }
 
 /** The keys that a cached range has for a read. */
-export interface Known {
+export interface CachedKeys {
   readonly keys: readonly FoundKey[]
   /**
    * Why the keys end. `limit`: the read's limit is reached. `span`: the span has no more keys. `stretch`: the cached
@@ -57,17 +57,17 @@ export interface Known {
 }
 
 /** @param valueBytes the size of the value, if `stored` is only its head */
-export function foundOf(
+export function toFoundKey(
   key: Uint8Array,
   stored: StoredValue,
-  values: Subject['values'],
+  values: CacheScope['values'],
   valueBytes?: number
 ): FoundKey {
   const { value, revision, expiresAtMs } = stored
   const type = collectionTypeOf(stored.typeTag)
   if (type !== undefined) return foundCollection(key, revision, type, expiresAtMs)
   if (values === 'small' && (valueBytes !== undefined || value.length >= LARGE_VALUE_BYTES))
-    return foundHead(key, revision, valueBytes ?? value.length, expiresAtMs)
+    return foundKeyWithSize(key, revision, valueBytes ?? value.length, expiresAtMs)
   return foundKey(key, revision, values === 'none' ? undefined : value, expiresAtMs)
 }
 
@@ -78,8 +78,8 @@ const heldBytes = ({ key, value }: FoundKey): number => key.length + (value?.len
  * has no keys. Keys that have expired by the logged time may be left out. Keys from the disk are packed into one
  * buffer, because their objects would take three times the memory.
  */
-export class Stretch {
-  readonly subject: Subject
+export class CachedRange {
+  readonly subject: CacheScope
   /** The span that is cached. It only shrinks, and only at its end. */
   span: KeySpan
   /** The number of keys requested from the disk. */
@@ -96,7 +96,7 @@ export class Stretch {
   /** Whether a scan has used this range since the last eviction pass, and whether none has since the last sweep. */
   isUsed = false
   isIdle = false
-  sizeBytes = STRETCH_BYTES
+  sizeBytes = CACHED_RANGE_BYTES
   /** The keys in scan order. A number is the offset of a key in `#packed`. */
   #keys: Array<FoundKey | number> = []
   #packed: Buffer = NO_BYTES
@@ -106,7 +106,7 @@ export class Stretch {
   #roomBytes: number
   #unreadCount = 0
 
-  constructor(subject: Subject, span: KeySpan, roomBytes: number) {
+  constructor(subject: CacheScope, span: KeySpan, roomBytes: number) {
     this.subject = subject
     this.span = span
     this.#roomBytes = roomBytes
@@ -146,17 +146,17 @@ export class Stretch {
    * The first keys of `span`, which has to begin within the cached range.
    * @param loggedMs the logged time. It never falls, so keys that have expired by then are dropped permanently
    */
-  read(span: KeySpan, { countMax, bytesMax }: Pick<PageLimits, 'countMax' | 'bytesMax'>, loggedMs: number): Known {
+  read(span: KeySpan, { countMax, bytesMax }: Pick<PageLimits, 'countMax' | 'bytesMax'>, loggedMs: number): CachedKeys {
     const { reverse } = this.subject
-    const isWhole = compareEdges(endOf(span, reverse), endOf(this.span, reverse), reverse) <= 0
-    const endAt = isWhole ? this.#countBefore(endOf(span, reverse)) : this.#keys.length
+    const isComplete = compareEdges(endOf(span, reverse), endOf(this.span, reverse), reverse) <= 0
+    const endAt = isComplete ? this.#countBefore(endOf(span, reverse)) : this.#keys.length
     const keys: FoundKey[] = []
     let sizeBytes = 0
     this.#unreadCount = 0
     for (let at = this.#countBefore(startOf(span, reverse)); at < endAt; at++) {
       if (keys.length === countMax || sizeBytes > bytesMax) return { keys, end: 'limit' }
       const found = this.#at(at)
-      if (hasEnded(found, loggedMs)) {
+      if (hasExpired(found, loggedMs)) {
         this.#dropExpired(loggedMs)
         return this.read(span, { countMax, bytesMax }, loggedMs)
       }
@@ -167,7 +167,7 @@ export class Stretch {
       keys.push(found)
       sizeBytes += foundBytes(found)
     }
-    if (isWhole) return { keys, end: 'span' }
+    if (isComplete) return { keys, end: 'span' }
     return { keys, end: keys.length === countMax || sizeBytes > bytesMax ? 'limit' : 'cached-range' }
   }
 
@@ -193,7 +193,7 @@ export class Stretch {
     if (reverse && at > 0 && this.#compareAt(at - 1, key) === 0) at--
     if (at < this.#keys.length && this.#compareAt(at, key) === 0) this.#remove(at)
     if (stored === undefined) return
-    const found = foundOf(key, stored, values)
+    const found = toFoundKey(key, stored, values)
     const own = Buffer.allocUnsafeSlow(HEAD_BYTES + heldBytes(found))
     pack(found, own, 0)
     this.#keys.splice(at, 0, unpack(own, 0))
@@ -217,8 +217,8 @@ export class Stretch {
   #dropExpired(loggedMs: number): void {
     this.#keys = this.#keys.filter((kept, at) => {
       const found = this.#at(at)
-      if (hasEnded(found, loggedMs)) this.#release(kept === found, found)
-      return !hasEnded(found, loggedMs)
+      if (hasExpired(found, loggedMs)) this.#release(kept === found, found)
+      return !hasExpired(found, loggedMs)
     })
   }
 
@@ -285,7 +285,7 @@ function unpack(packed: Buffer, at: number): FoundKey {
   const expiresAtMs = Number.isNaN(expiry) ? undefined : expiry
   if (form > FORM.collection)
     return foundCollection(key, revision, VALUE_TYPES[form - FORM.collection] as CollectionType, expiresAtMs)
-  if (form === FORM.head) return foundHead(key, revision, valueBytes, expiresAtMs)
+  if (form === FORM.head) return foundKeyWithSize(key, revision, valueBytes, expiresAtMs)
   const value = form === FORM.value ? viewOf(buffer, at + HEAD_BYTES + key.length, valueBytes) : undefined
   return foundKey(key, revision, value, expiresAtMs)
 }

@@ -3,12 +3,12 @@ import { transactionBucket } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { StoreResult, Transaction } from '../../../protocols/kv/index.js'
-import { readableKey, transactionProblem } from '../../ports/index.js'
-import type { Failed, StoreOptions, TransactionAnswer } from '../../ports/index.js'
+import { readableKey, validateTransaction } from '../../ports/index.js'
+import type { Failed, StoreOptions, TransactionResponse } from '../../ports/index.js'
 import type { RequestOptions } from '../requests/client-request.js'
 import { RequestTracer } from '../requests/request-tracer.js'
 import type { StoreContext } from './bucket-requests.js'
-import { mapProblem } from './bucket-requests.js'
+import { checkMapKnown } from './bucket-requests.js'
 
 /**
  * How long a client should wait if a partition has no capacity for its idempotency key. Records expire all the time,
@@ -21,17 +21,17 @@ export function transact(
   node: StoreContext,
   transaction: Transaction,
   given: StoreOptions,
-  answer: (answer: TransactionAnswer) => void
+  callback: (response: TransactionResponse) => void
 ): void {
   const {
     cluster,
     gateway,
     turn: { nowMs }
   } = node
-  const problem = transactionProblem(transaction) ?? mapProblem(cluster)
-  const bucket = problem === undefined ? transactionBucket(transaction, bucketOf) : undefined
+  const error = validateTransaction(transaction) ?? checkMapKnown(cluster)
+  const bucket = error === undefined ? transactionBucket(transaction, bucketOf) : undefined
   if (bucket === undefined) {
-    answer({ kind: 'failed', detail: problem ?? keysApart(transaction) })
+    callback({ kind: 'failed', detail: error ?? keysApart(transaction) })
     return
   }
   const options: RequestOptions =
@@ -42,7 +42,7 @@ export function transact(
       { kind: 'transaction', transaction },
       options,
       (found) => {
-        answer(found.kind === 'failed' ? found : answerOf(found.result.result, found.ageMsMax))
+        callback(found.kind === 'failed' ? found : toResponse(found.result.result, found.ageMsMax))
       },
       nowMs
     )
@@ -52,14 +52,14 @@ export function transact(
       { op: 'transaction', transaction },
       options,
       (done) => {
-        answer(done.kind === 'failed' ? done : answerOf(done.result, 0))
+        callback(done.kind === 'failed' ? done : toResponse(done.result, 0))
       },
       nowMs
     )
   }
 }
 
-function answerOf(result: StoreResult, ageMsMax: number): TransactionAnswer {
+function toResponse(result: StoreResult, ageMsMax: number): TransactionResponse {
   switch (result.kind) {
     case 'committed':
       return { kind: 'committed', revision: result.revision, results: result.results, ageMsMax }

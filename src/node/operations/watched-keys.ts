@@ -2,9 +2,9 @@ import { Prng } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 import { WATCHED_BYTES_MAX, WATCHED_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { WatchedKeys } from '../../../protocols/cluster/index.js'
-import type { Calls } from '../calls/calls.js'
-import { MembersQuestion } from '../calls/members-question.js'
-import { idsFrom } from '../calls/open-calls.js'
+import type { RpcDispatcher } from '../calls/calls.js'
+import { BroadcastRpc } from '../calls/members-question.js'
+import { createIdGenerator } from '../calls/open-calls.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 
 /** How long the replies are awaited, in ms. */
@@ -22,28 +22,28 @@ export interface OwnWatches {
  * Queries the connected members for the keys and prefixes that their clients watch, and responds to such queries. Only
  * a master that is behind with its removals sends one, so watches otherwise cost nothing here.
  */
-export class WatchedKeysQuestion {
+export class WatchedKeysRpc {
   readonly #node: ClusterContext
   readonly #watches: OwnWatches
-  readonly #question: MembersQuestion<'watched'>
+  readonly #rpc: BroadcastRpc<'watched'>
 
-  constructor(node: ClusterContext, calls: Calls, watches: OwnWatches) {
+  constructor(node: ClusterContext, calls: RpcDispatcher, watches: OwnWatches) {
     this.#node = node
     this.#watches = watches
-    this.#question = new MembersQuestion(node, calls, 'watched', {
+    this.#rpc = new BroadcastRpc(node, calls, 'watched', {
       from: 'members',
       cost: 'own',
-      nextId: idsFrom(new Prng(`${node.options.seed}/watched`).uint32() + 1),
+      nextId: createIdGenerator(new Prng(`${node.options.seed}/watched`).uint32() + 1),
       everyMs: Infinity,
-      pace: 'at-once',
-      answer: (_request, _from, reply) => {
+      startMode: 'at-once',
+      callback: (_request, _from, reply) => {
         reply({ watched: this.#own() })
       }
     })
   }
 
   /** @param done called once, possibly synchronously, with the distinct keys and prefixes */
-  ask(nowMs: number, done: (watched: readonly WatchedKeys[]) => void): void {
+  query(nowMs: number, done: (watched: readonly WatchedKeys[]) => void): void {
     const { cluster } = this.#node
     const found = new Map<string, WatchedKeys>()
     const add = (watched: readonly WatchedKeys[]): void => {
@@ -51,7 +51,7 @@ export class WatchedKeysQuestion {
     }
     add(this.#own())
     const awaited = new Set<MemberId>()
-    this.#question.ask(
+    this.#rpc.request(
       {
         deadlineMs: nowMs + WAIT_MS_MAX,
         awaited,

@@ -1,5 +1,5 @@
 import type { Bucket } from '../../base/index.js'
-import { hasEnded, valueRecordRange } from '../../core/kv/index.js'
+import { hasExpired, valueRecordRange } from '../../core/kv/index.js'
 import { bucketOf, tagBucket } from '../../core/placement/index.js'
 import type { WatchedKeys } from '../../../protocols/cluster/index.js'
 import type { Removal } from '../../../protocols/kv/index.js'
@@ -36,7 +36,7 @@ interface Range extends KeyRange {
  * that it takes does not depend on how many other keys have expired. A pass begins each range, and those that are not
  * finished at once are continued behind all others: a watched cache does not hold up a watched lock.
  */
-export class WatchedSearch {
+export class WatchedExpiryFinder {
   readonly #machine: KvMachine
   #pass: Iterator<Range, undefined> | undefined
   readonly #unfinished = new Map<string, Range>()
@@ -95,7 +95,7 @@ export class WatchedSearch {
         const removals: Removal[] = []
         for (const [at, { records, rest }] of results.entries()) {
           const range = ranges[at] as Range
-          const expired = records.filter(({ stored }) => hasEnded(stored, this.#machine.counts.timeMs))
+          const expired = records.filter(({ stored }) => hasExpired(stored, this.#machine.counts.timeMs))
           const taken = expired.splice(0, countMax - removals.length)
           for (const { key } of taken) removals.push({ bucket: range.bucket, record: key })
           const from = expired[0]?.key ?? rest?.from

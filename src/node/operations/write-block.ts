@@ -13,8 +13,8 @@ import {
 } from '../../../protocols/kv/index.js'
 import type { Block, StoreResult } from '../../../protocols/kv/index.js'
 import { readableKey } from '../../ports/index.js'
-import type { BlockAnswer, StoreOptions } from '../../ports/index.js'
-import { failure, mapProblem } from './bucket-requests.js'
+import type { BlockResponse, StoreOptions } from '../../ports/index.js'
+import { failure, checkMapKnown } from './bucket-requests.js'
 import type { StoreContext } from './bucket-requests.js'
 import { ownProgram } from './programs.js'
 import { failureOf } from './transact.js'
@@ -24,10 +24,10 @@ export function writeBlock(
   { cluster, gateway, turn }: StoreContext,
   block: Block,
   options: StoreOptions,
-  answer: (answer: BlockAnswer) => void
+  callback: (response: BlockResponse) => void
 ): void {
-  const problem = blockProblem(block) ?? mapProblem(cluster)
-  if (problem !== undefined) return answer(failure(problem))
+  const error = validateBlock(block) ?? checkMapKnown(cluster)
+  if (error !== undefined) return callback(failure(error))
   const [bucket, database] = [blockBucket(block), databaseOfParts(block)]
   gateway.command(
     bucket,
@@ -37,13 +37,13 @@ export function writeBlock(
       : { op: 'program', program: { ...ownProgram(bucket, database), block } },
     options,
     (done) => {
-      answer(done.kind === 'failed' ? done : answerOf(block, done.result))
+      callback(done.kind === 'failed' ? done : toResponse(block, done.result))
     },
     turn.nowMs
   )
 }
 
-function blockProblem(block: Block): KvErrorDetail | undefined {
+function validateBlock(block: Block): KvErrorDetail | undefined {
   try {
     if (!hasSlot(block)) throw new DecodeError('its slot is empty')
     checkBlock(block, ({ key, database, bucket, count }) => {
@@ -58,18 +58,18 @@ function blockProblem(block: Block): KvErrorDetail | undefined {
   }
 }
 
-function programAnswer(block: Block, output: Uint8Array | undefined): BlockAnswer {
+function programResponse(block: Block, output: Uint8Array | undefined): BlockResponse {
   if (output === undefined) return failure({ code: 'write_unknown', reason: 'its result is no longer kept' })
   const [reply = ''] = decodeProgramOutput(output).replies
   const rest = reply.slice(1)
-  if (reply.startsWith('+')) return answerOf(block, decodeStoreResult(bytesOf(rest)))
+  if (reply.startsWith('+')) return toResponse(block, decodeStoreResult(bytesOf(rest)))
   const [keyIndex, cause, ...reason] = rest.split(' ')
   return { kind: 'rejected', keyIndex: Number(keyIndex), isTooLarge: cause === 'large', reason: reason.join(' ') }
 }
 
-function answerOf(block: Block, result: StoreResult): BlockAnswer {
+function toResponse(block: Block, result: StoreResult): BlockResponse {
   const { deadlineMs } = block
-  if (result.kind === 'program') return programAnswer(block, result.output)
+  if (result.kind === 'program') return programResponse(block, result.output)
   if (result.kind === 'block') return result
   if (result.kind !== 'untimely') return failureOf(result)
   const { timeMs } = result

@@ -36,7 +36,7 @@ interface Known {
  * losing the network. No single absence is long, but replicas on such a member cannot be relied on. Each absence adds
  * to the time that the member owes, and presence reduces it.
  */
-export class Absences {
+export class FlapDetector {
   readonly #owedMsMax: number
   readonly #known = new Map<MemberId, Known>()
   #updatedMs: number | undefined
@@ -79,7 +79,7 @@ export class Absences {
     const countsAsAbsent = isAbsent || nowMs < steadyAtMs
     const owed = known?.owed ?? new LeakyCounter(this.#owedMsMax, PRESENCE_PER_ABSENCE)
     if (countsAsAbsent) owed.add(passedMs)
-    else owed.payOff(passedMs)
+    else owed.drain(passedMs)
     // For a member that was absent in the previous update and now has a new process, there are two cases. If the member
     // is present now, the restart is part of the same absence. If the member is absent now too, it must have been
     // present in between, so a new absence has begun.

@@ -1,7 +1,7 @@
 import type { MemberId } from '../../base/index.js'
 import { memberById, stayingMembers } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
-import { Absences } from './absences.js'
+import { FlapDetector } from './absences.js'
 import type { MemberHealth } from './member-health.js'
 
 /**
@@ -16,10 +16,10 @@ import type { MemberHealth } from './member-health.js'
  * A member that is not awaited may still be running, so its data and votes are moved to other members in steps that are
  * safe even then.
  */
-export class Attendance {
+export class AvailabilityTracker {
   readonly #health: MemberHealth
   readonly #replaceAfterMs: number
-  readonly #absences: Absences
+  readonly #flapDetector: FlapDetector
   /** When this node began to watch the members. Undefined while it is isolated or its disk hangs. */
   #watchingSinceMs: number | undefined
 
@@ -27,7 +27,7 @@ export class Attendance {
   constructor(health: MemberHealth, replaceAfterMs: number) {
     this.#health = health
     this.#replaceAfterMs = replaceAfterMs
-    this.#absences = new Absences(replaceAfterMs)
+    this.#flapDetector = new FlapDetector(replaceAfterMs)
   }
 
   /**
@@ -37,11 +37,11 @@ export class Attendance {
   watch(members: readonly MemberId[], nowMs: number): void {
     this.#watchingSinceMs ??= nowMs
     const present = members.filter(this.isPresent)
-    const answering = present.filter((member) => !this.#health.isSuspect(member))
+    const responsive = present.filter((member) => !this.#health.isSuspect(member))
     // A member that SWIM suspects counts as absent. But if most members are suspected, this node is probably at fault,
     // so suspicions are ignored.
-    const counted = new Set(2 * answering.length > present.length ? answering : present)
-    this.#absences.update(
+    const counted = new Set(2 * responsive.length > present.length ? responsive : present)
+    this.#flapDetector.update(
       members,
       (member) => counted.has(member),
       (member) => this.#health.generationOf(member),
@@ -55,19 +55,19 @@ export class Attendance {
    */
   pause(): void {
     this.#watchingSinceMs = undefined
-    this.#absences.pause()
+    this.#flapDetector.pause()
   }
 
   readonly isPresent = (member: MemberId): boolean => this.#health.goneSinceMs(member) === undefined
 
   /** Whether a member is absent again and again, so that replicas placed on it now would probably be missing soon. */
   isFlapping(member: MemberId): boolean {
-    return this.#absences.owedMs(member) > 0
+    return this.#flapDetector.owedMs(member) > 0
   }
 
   /** Whether a member has been absent so often that it is no longer waited for, even while it is present. */
-  #isGivenUp(member: MemberId): boolean {
-    return this.#absences.owedMs(member) >= this.#replaceAfterMs
+  #exceedsFlapLimit(member: MemberId): boolean {
+    return this.#flapDetector.owedMs(member) >= this.#replaceAfterMs
   }
 
   /**
@@ -75,9 +75,9 @@ export class Attendance {
    * earlier absences count too. Returns 0 if it is present and still awaited.
    */
   goneMs(member: MemberId, nowMs: number): number {
-    const owedMs = this.#absences.owedMs(member)
+    const owedMs = this.#flapDetector.owedMs(member)
     const sinceMs = this.#health.goneSinceMs(member)
-    if (sinceMs === undefined) return this.#isGivenUp(member) ? owedMs : 0
+    if (sinceMs === undefined) return this.#exceedsFlapLimit(member) ? owedMs : 0
     return Math.max(nowMs - Math.max(sinceMs, this.#watchingSinceMs ?? nowMs), owedMs)
   }
 
@@ -86,7 +86,7 @@ export class Attendance {
    * @param waitMsMax a shorter limit than `replaceAfterMs`, for callers that cannot wait as long
    */
   isAwaited(map: ClusterMap, member: MemberId, nowMs: number, waitMsMax = Infinity): boolean {
-    if (this.isPresent(member) && !this.#isGivenUp(member)) return true
+    if (this.isPresent(member) && !this.#exceedsFlapLimit(member)) return true
     if (memberById(map, member)?.replacedBy !== undefined) return false
     const isStaying = memberById(map, member)?.leaving === false
     return isStaying && this.goneMs(member, nowMs) < Math.min(waitMsMax, this.#replaceAfterMs)
@@ -99,7 +99,7 @@ export class Attendance {
   missing(map: ClusterMap, nowMs: number): MemberId[] {
     const missing = stayingMembers(map)
       .map(({ id }) => id)
-      .filter((member) => !this.isPresent(member) || this.#isGivenUp(member))
+      .filter((member) => !this.isPresent(member) || this.#exceedsFlapLimit(member))
     return missing.sort((a, b) => this.goneMs(a, nowMs) - this.goneMs(b, nowMs))
   }
 }

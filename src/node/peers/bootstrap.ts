@@ -5,7 +5,7 @@ import type { Membership, MemberView } from '../../core/membership/index.js'
 import type { MemberRecord } from '../../../protocols/membership/index.js'
 import type { AddressSource, NamedPeer, NodeOptions, Resolution } from '../../ports/index.js'
 import type { ClusterContext } from './cluster-context.js'
-import { Sources } from './sources.js'
+import { SeedResolver } from './sources.js'
 
 /** Milliseconds between two attempts to dial configured and remembered addresses. */
 const DIAL_EVERY_MS = 1000
@@ -24,7 +24,7 @@ const RESOLVE_EVERY_MS = 2000
  * Timer slack in ms: once `START_MS` has passed, a dial may be this late. So an idle node need not wake up only to
  * dial: it can dial when something else wakes it.
  */
-const PATIENCE_MS = 1000
+const TIMER_SLACK_MS = 1000
 /**
  * For this many ms after its start, a node does not dial the nodes that the configuration file lists after it, but
  * waits for them to dial it. Otherwise two nodes that are started together would open two connections to each other,
@@ -41,11 +41,11 @@ const DIALS_AT_ONCE_MAX = NEIGHBOURS_MAX
 
 /**
  * Finds the other nodes after a start. It dials the nodes in the configuration file until all are connected. It also
- * dials the addresses of its `Sources` and those on its disk until one peer of the cluster is connected. `Membership`
+ * dials the addresses of its `SeedResolver` and those on its disk until one peer of the cluster is connected. `Membership`
  * dials all other members.
  */
-export class Bootstrap {
-  readonly sources: Sources
+export class PeerDiscovery {
+  readonly sources: SeedResolver
   readonly #node: ClusterContext
   readonly #membership: Membership
   readonly #options: NodeOptions
@@ -78,7 +78,7 @@ export class Bootstrap {
     this.#membership = membership
     this.#options = options
     this.#random = random
-    this.sources = new Sources(node)
+    this.sources = new SeedResolver(node)
     this.#remembered = remembered.flatMap(({ peer, multiaddrs }) =>
       peer === options.peer ? [] : multiaddrs.map((multiaddr) => withPeer(multiaddr, peer))
     )
@@ -88,7 +88,7 @@ export class Bootstrap {
   }
 
   get nextDeadlineMs(): number {
-    return this.#dialAtMs + (this.#isStarting(this.#dialAtMs) ? 0 : PATIENCE_MS)
+    return this.#dialAtMs + (this.#isStarting(this.#dialAtMs) ? 0 : TIMER_SLACK_MS)
   }
 
   tick(nowMs: number): void {
@@ -98,8 +98,8 @@ export class Bootstrap {
   }
 
   /** Called when an address source was resolved. Its new addresses are dialled at once. */
-  resolved(source: AddressSource, resolution: Resolution, nowMs: number): void {
-    this.#dialUnconnected(this.sources.resolved(source, resolution, nowMs))
+  onResolved(source: AddressSource, resolution: Resolution, nowMs: number): void {
+    this.#dialUnconnected(this.sources.onResolved(source, resolution, nowMs))
   }
 
   #isStarting(atMs: number): boolean {
@@ -130,8 +130,8 @@ export class Bootstrap {
       const own = origin.peers.findIndex((peer) => peer.name === self)
       const wanted = this.waitsForDials(nowMs) ? origin.peers.slice(0, own) : origin.peers
       const missing = wanted.filter(({ name }) => name !== self && !present.has(name))
-      for (const { multiaddr } of this.#isMesh(origin.peers.length) ? missing : this.#fewAbsent(missing))
-        effects.ask({ kind: 'dial', multiaddr })
+      for (const { multiaddr } of this.#isMesh(origin.peers.length) ? missing : this.#sampleAbsent(missing))
+        effects.emit({ kind: 'dial', multiaddr })
     }
     if (this.#membership.usesOverlay) this.#dialAdmitters()
     if (this.waitsForDials(nowMs)) return
@@ -155,8 +155,8 @@ export class Bootstrap {
       this.#membership.members().flatMap(({ record }) => (transport.isConnected(record.peer) ? record.multiaddrs : []))
     )
     const addresses = candidates.filter((multiaddr) => !connected.has(withoutPeer(multiaddr)))
-    for (const multiaddr of this.#isMesh(addresses.length) ? addresses : this.#few(addresses))
-      effects.ask({ kind: 'dial', multiaddr })
+    for (const multiaddr of this.#isMesh(addresses.length) ? addresses : this.#sample(addresses))
+      effects.emit({ kind: 'dial', multiaddr })
   }
 
   /**
@@ -183,7 +183,7 @@ export class Bootstrap {
     const members = this.#membership.members().filter((view) => !isAlike || isAliveOrSuspect(view))
     const known = new Set(members.flatMap(({ record }) => record.multiaddrs))
     for (const multiaddr of this.sources.toDial(nowMs))
-      if (!known.has(withoutPeer(multiaddr))) effects.ask({ kind: 'dial', multiaddr })
+      if (!known.has(withoutPeer(multiaddr))) effects.emit({ kind: 'dial', multiaddr })
   }
 
   /**
@@ -243,17 +243,17 @@ export class Bootstrap {
    * Picks a few of the configured nodes that are not connected, skipping those that `Membership` considers alive or
    * suspect.
    */
-  #fewAbsent(missing: readonly NamedPeer[]): readonly NamedPeer[] {
+  #sampleAbsent(missing: readonly NamedPeer[]): readonly NamedPeer[] {
     const present = new Set<string>()
     for (const view of this.#membership.members()) if (isAliveOrSuspect(view)) present.add(view.record.name)
-    return this.#few(missing.filter(({ name }) => !present.has(name)))
+    return this.#sample(missing.filter(({ name }) => !present.has(name)))
   }
 
   /**
    * Picks a few consecutive items, starting at a random position, so that nodes that return together do not all dial
    * the same nodes.
    */
-  #few<Item>(items: readonly Item[]): readonly Item[] {
+  #sample<Item>(items: readonly Item[]): readonly Item[] {
     if (items.length <= DIALS_AT_ONCE_MAX) return items
     const from = this.#random.below(items.length)
     return [...items.slice(from), ...items.slice(0, from)].slice(0, DIALS_AT_ONCE_MAX)
@@ -268,7 +268,7 @@ export class Bootstrap {
     for (const peer of cluster.admitters()) {
       if (transport.isConnected(peer)) continue
       const [multiaddr] = this.#membership.get(peer)?.record.multiaddrs ?? []
-      if (multiaddr !== undefined) effects.ask({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
+      if (multiaddr !== undefined) effects.emit({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
     }
   }
 }

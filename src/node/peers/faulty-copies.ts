@@ -5,13 +5,13 @@ import type { ReplicaFaults } from '../../../protocols/cluster/index.js'
 const FORGET_MS = 5000
 
 /** Tracks the replicas that their members, including this node, report as faulty. */
-export class FaultyCopies {
+export class FaultyReplicaTracker {
   readonly #known = new Map<
     MemberId,
     { readonly all: ReadonlySet<PartitionId>; readonly damaged: readonly PartitionId[]; readonly heardMs: number }
   >()
 
-  heard(member: MemberId, { damaged, lost, differing }: ReplicaFaults, nowMs: number): void {
+  recordReport(member: MemberId, { damaged, lost, differing }: ReplicaFaults, nowMs: number): void {
     const all = new Set([...damaged, ...lost, ...differing])
     if (all.size === 0) this.#known.delete(member)
     else this.#known.set(member, { all, damaged, heardMs: nowMs })

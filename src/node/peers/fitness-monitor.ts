@@ -84,7 +84,7 @@ export class FitnessMonitor {
       this.#lostAtMs = nowMs
       if (this.#lost.ms >= this.#limitMs) this.#isSound = false
     } else if (this.#lost.ms > 0) {
-      this.#lost.payOff(nowMs - beforeMs)
+      this.#lost.drain(nowMs - beforeMs)
       if (this.#lost.ms === 0) this.#isSound = true
     }
   }

@@ -15,7 +15,7 @@ const FORGET_MS = 5000
  * replicas and votes cannot be relied on. So the coordinator, which decides on placement, counts them as gone from the
  * moment when their disks began to hang.
  */
-export class HangingDisks {
+export class HangingDiskTracker {
   readonly #known = new Map<MemberId, { readonly sinceMs: number; readonly heardMs: number }>()
   #reportAtMs = -Infinity
   #nowMs = -Infinity
@@ -40,7 +40,7 @@ export class HangingDisks {
     return true
   }
 
-  heard(member: MemberId, lateMs: number, nowMs: number): void {
+  recordReport(member: MemberId, lateMs: number, nowMs: number): void {
     this.#known.set(member, { sinceMs: nowMs - lateMs, heardMs: nowMs })
   }
 

@@ -37,7 +37,7 @@ export const idleConnectionMs = (probeIntervalMs: number): number =>
  * Finds idle connections. For each connection it counts the checks since the last frame, so each frame only costs a
  * counter reset.
  */
-export class IdleConnections {
+export class IdleConnectionDetector {
   readonly #quietChecksMax: number
   readonly #uses = new Map<PeerId, Use>()
 
@@ -50,16 +50,16 @@ export class IdleConnections {
   }
 
   /** Begins to watch the connection of a peer of this cluster. No effect if it is watched already. */
-  connected(peer: PeerId): void {
+  onConnected(peer: PeerId): void {
     if (!this.#uses.has(peer)) this.#uses.set(peer, { quietChecks: 0 })
   }
 
-  disconnected(peer: PeerId): void {
+  onDisconnected(peer: PeerId): void {
     this.#uses.delete(peer)
   }
 
   /** A frame was sent to the peer or came from it. */
-  used(peer: PeerId): void {
+  recordActivity(peer: PeerId): void {
     const use = this.#uses.get(peer)
     if (use !== undefined) use.quietChecks = 0
   }

@@ -2,8 +2,8 @@ import type { Generation, MemberId, PeerId } from '../../base/index.js'
 import { memberById, rolesOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterView } from '../context/cluster-view.js'
-import { FaultyCopies } from './faulty-copies.js'
-import { HangingDisks } from './hanging-disks.js'
+import { FaultyReplicaTracker } from './faulty-copies.js'
+import { HangingDiskTracker } from './hanging-disks.js'
 import type { PeerHealth } from './peer-health.js'
 
 /**
@@ -14,8 +14,8 @@ export class MemberHealth {
   readonly #self: PeerId
   readonly #cluster: ClusterView
   readonly #peers: PeerHealth
-  readonly disks = new HangingDisks()
-  readonly faults = new FaultyCopies()
+  readonly disks = new HangingDiskTracker()
+  readonly faults = new FaultyReplicaTracker()
 
   constructor(self: PeerId, cluster: ClusterView, peers: PeerHealth) {
     this.#self = self

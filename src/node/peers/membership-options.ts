@@ -12,7 +12,7 @@ const PROBE_DELAY_SHARE_MAX = 0.45
 const LISTENER_SYNC_PROBES = 2
 
 /** The options of membership: those that can be configured, and the defaults for the rest. */
-export function membershipOptionsOf(
+export function buildMembershipOptions(
   {
     probeIntervalMs,
     probeTimeoutMs,

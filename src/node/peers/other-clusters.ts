@@ -3,7 +3,7 @@ import type { ClusterId, Multiaddr, PeerId } from '../../base/index.js'
 import { isClosed } from '../../core/cluster-map/index.js'
 import { SIGHTING_ADDRESS_COUNT_MAX, SIGHTING_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { Sighting } from '../../../protocols/cluster/index.js'
-import { OTHER_NODE_ANSWERS } from '../../ports/index.js'
+import { UNEXPECTED_PEER } from '../../ports/index.js'
 import type { OtherCluster } from '../../ports/index.js'
 import type { Hello } from '../connections/link.js'
 import type { ClusterContext } from './cluster-context.js'
@@ -14,7 +14,7 @@ const ROUND_MS = 10_000
 /** A node of another cluster is dialled once no member is known to have seen it for this many ms. */
 const DIAL_AFTER_MS = 25_000
 /** Sightings older than this many ms are not forwarded, so that none returns to a member at which it has expired. */
-const TOLD_MS_MAX = 45_000
+const FORWARDED_AGE_MS_MAX = 45_000
 /** A sighting expires after this many ms, which leaves time for three dials. */
 const EXPIRES_MS = 60_000
 /**
@@ -29,7 +29,7 @@ type Seen = Omit<Sighting, 'agoMs'> & { seenMs: number }
  * Knows the other clusters with this cluster's name that any member has met lately (`DESIGN.md`, "Two clusters"). It
  * only reports them.
  */
-export class OtherClusters {
+export class DuplicateClusterDetector {
   /** No timer is needed: `tick` is called at least once a second anyway. */
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
@@ -58,7 +58,11 @@ export class OtherClusters {
   }
 
   /** A peer has sent a handshake with another cluster's id. The transport has checked its secret. */
-  met(peer: PeerId, { clusterId, clusterName, name, multiaddrs, memberCount = 1 }: Hello, nowMs: number): void {
+  onForeignPeer(
+    peer: PeerId,
+    { clusterId, clusterName, name, multiaddrs, memberCount = 1 }: Hello,
+    nowMs: number
+  ): void {
     const { cluster, options, transport } = this.#node
     if (clusterId === undefined || clusterName !== cluster.map?.clusterName || cluster.entry.isRevoked(peer)) return
     const dialled = multiaddrs.filter((multiaddr) => transport.peerAt(multiaddr) === peer)
@@ -70,9 +74,9 @@ export class OtherClusters {
   }
 
   /** Merges the sightings that another member has reported. */
-  heard(sightings: readonly Sighting[], nowMs: number): void {
+  recordSightings(sightings: readonly Sighting[], nowMs: number): void {
     for (const { agoMs, ...sighting } of sightings)
-      if (agoMs < TOLD_MS_MAX && sighting.clusterId !== this.#node.cluster.clusterId)
+      if (agoMs < FORWARDED_AGE_MS_MAX && sighting.clusterId !== this.#node.cluster.clusterId)
         this.#take({ ...sighting, seenMs: nowMs - agoMs })
   }
 
@@ -109,9 +113,9 @@ export class OtherClusters {
    * A dial for a specific peer id is aborted before the handshake, so it does not reveal the cluster of the node that
    * responded.
    */
-  dialFailed(target: PeerId | Multiaddr, reason: string, nowMs: number): void {
+  onDialFailed(target: PeerId | Multiaddr, reason: string, nowMs: number): void {
     const peer = (isPeerId(target) ? target : target.split('/p2p/').at(-1)) as PeerId
-    if (reason.includes(OTHER_NODE_ANSWERS) && this.#node.cluster.isMember(peer) && !this.#displaced.has(peer))
+    if (reason.includes(UNEXPECTED_PEER) && this.#node.cluster.isMember(peer) && !this.#displaced.has(peer))
       this.#displaced.set(peer, nowMs + SETTLED_MS)
   }
 
@@ -126,7 +130,7 @@ export class OtherClusters {
     for (const seen of this.#seen.values()) this.#renew(seen, nowMs)
     const sightings = [...this.#seen.values()]
       .map(({ seenMs, ...sighting }) => ({ ...sighting, agoMs: Math.ceil(nowMs - seenMs) }))
-      .filter(({ agoMs }) => agoMs < TOLD_MS_MAX)
+      .filter(({ agoMs }) => agoMs < FORWARDED_AGE_MS_MAX)
     if (sightings.length === 0) return
     for (const peer of this.#peers.audience()) this.#node.outbox.cluster(peer, { kind: 'sightings', sightings })
   }
@@ -144,18 +148,18 @@ export class OtherClusters {
       ...[...this.#seen.values()].flatMap(({ multiaddrs }) => multiaddrs)
     ])
     for (const multiaddr of records.find(({ peer }) => peer === member)?.multiaddrs ?? [])
-      if (!known.has(multiaddr)) effects.ask({ kind: 'dial', multiaddr })
+      if (!known.has(multiaddr)) effects.emit({ kind: 'dial', multiaddr })
   }
 
   #renew(seen: Seen, nowMs: number): void {
     const { transport, effects, log } = this.#node
     const { peer, clusterId, multiaddrs, seenMs } = seen
-    // `Handshakes` closes such a connection within half a minute, even if it is dead.
+    // `HandshakeManager` closes such a connection within half a minute, even if it is dead.
     if (transport.isConnected(peer)) seen.seenMs = nowMs
     else if (nowMs - seenMs >= EXPIRES_MS) {
       this.#seen.delete(peer)
       if (!this.#has(clusterId)) log.info('the other cluster with this name is gone', { otherClusterId: clusterId })
     } else if (nowMs - seenMs >= DIAL_AFTER_MS)
-      for (const multiaddr of multiaddrs) effects.ask({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
+      for (const multiaddr of multiaddrs) effects.emit({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
   }
 }

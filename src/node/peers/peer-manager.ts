@@ -7,12 +7,12 @@ import type { MemberRecord, MembershipMessage } from '../../../protocols/members
 import type { NodeOptions } from '../../ports/index.js'
 import type { Hello } from '../connections/link.js'
 import type { ClusterContext } from './cluster-context.js'
-import { membershipOptionsOf } from './membership-options.js'
-import { IDLE_CHECK_EVERY_MS, IdleConnections } from './idle-connections.js'
-import { Bootstrap, isAliveOrSuspect } from './bootstrap.js'
+import { buildMembershipOptions } from './membership-options.js'
+import { IDLE_CHECK_EVERY_MS, IdleConnectionDetector } from './idle-connections.js'
+import { PeerDiscovery, isAliveOrSuspect } from './bootstrap.js'
 import type { PeerHealth } from './peer-health.js'
-import { Silences } from './silences.js'
-import { UnreachedMembers } from './unreached-members.js'
+import { DeadConnectionDetector } from './silences.js'
+import { DialFailureTracker } from './unreached-members.js'
 
 /**
  * The delay of the first DHT search if no peer has connected, in ms. Configured and remembered addresses are tried
@@ -52,7 +52,7 @@ const CHECK_EVERY_MS = 500
 const DEAD_HANG_UP_PROBES = 2
 
 /**
- * Members without replicas are pinged once in this many probe intervals. `Silences` then closes the connections of
+ * Members without replicas are pinged once in this many probe intervals. `DeadConnectionDetector` then closes the connections of
  * those that have vanished.
  */
 const LISTENER_PING_PROBES = 5
@@ -63,7 +63,7 @@ const LISTENER_PING_PROBES = 5
  */
 export class PeerManager implements PeerHealth {
   readonly eventCounts = { joined: 0, suspected: 0, recovered: 0, died: 0, left: 0, restarted: 0 }
-  readonly bootstrap: Bootstrap
+  readonly discovery: PeerDiscovery
   readonly #node: ClusterContext
   readonly #options: NodeOptions
   readonly #membership: Membership
@@ -80,9 +80,9 @@ export class PeerManager implements PeerHealth {
   #provideAtMs: number
   #nowMs: number
   readonly #random: Prng
-  readonly #idle: IdleConnections
+  readonly #idle: IdleConnectionDetector
   #idleCheckAtMs: number
-  readonly #silences = new Silences()
+  readonly #deadConnections = new DeadConnectionDetector()
   /**
    * Members that this node is not connected to, but that other nodes have reached since the connection ended: a
    * firewall may separate this node from them.
@@ -90,7 +90,7 @@ export class PeerManager implements PeerHealth {
   readonly #reachedByOthers = new Set<PeerId>()
   readonly #disconnectedOnce = new Set<PeerId>() // the peers to which a connection has ended at some time
   readonly #down = new Set<PeerId>() // the peers whose host has refused the last dial
-  readonly #unreached: UnreachedMembers
+  readonly #unreached: DialFailureTracker
   #checkAtMs: number
   #pingListenersAtMs = 0
   /** Members that were declared dead, and the time at which to close the connection to each. */
@@ -116,7 +116,7 @@ export class PeerManager implements PeerHealth {
         multiaddrs: addressesToTell(transport.multiaddrs()),
         http: options.http
       },
-      membershipOptionsOf(options.tuning, options.hasNoReplicas),
+      buildMembershipOptions(options.tuning, options.hasNoReplicas),
       random,
       nowMs,
       signatures
@@ -127,12 +127,12 @@ export class PeerManager implements PeerHealth {
     })
     this.#membership.remember(remembered, nowMs)
     for (const { peer, multiaddrs } of remembered)
-      if (peer !== options.peer) effects.ask({ kind: 'set-addresses', peer, multiaddrs })
-    this.bootstrap = new Bootstrap(node, this.#membership, remembered, random, nowMs)
-    this.#unreached = new UnreachedMembers(this.#membership)
+      if (peer !== options.peer) effects.emit({ kind: 'set-addresses', peer, multiaddrs })
+    this.discovery = new PeerDiscovery(node, this.#membership, remembered, random, nowMs)
+    this.#unreached = new DialFailureTracker(this.#membership)
     this.#nowMs = nowMs
     this.#random = random
-    this.#idle = new IdleConnections(options.tuning.probeIntervalMs)
+    this.#idle = new IdleConnectionDetector(options.tuning.probeIntervalMs)
     this.#idleCheckAtMs = nowMs + IDLE_CHECK_EVERY_MS
     this.#checkAtMs = nowMs
     this.#discoverAtMs = nowMs + DISCOVER_SOON_MS
@@ -142,7 +142,7 @@ export class PeerManager implements PeerHealth {
   }
 
   get nextDeadlineMs(): number {
-    let next = Math.min(this.#membership.nextDeadlineMs, this.bootstrap.nextDeadlineMs, this.#discoverAtMs)
+    let next = Math.min(this.#membership.nextDeadlineMs, this.discovery.nextDeadlineMs, this.#discoverAtMs)
     for (const atMs of this.#hangUpAtMs.values()) if (atMs < next) next = atMs
     return next
   }
@@ -165,7 +165,7 @@ export class PeerManager implements PeerHealth {
     return {
       connectionsWatched: this.#idle.count,
       connectionsToDead: this.#hangUpAtMs.size,
-      silentConnections: this.#silences.count,
+      silentConnections: this.#deadConnections.count,
       reachedByOthers: this.#reachedByOthers.size,
       disconnectedOnce: this.#disconnectedOnce.size,
       downPeers: this.#down.size,
@@ -233,12 +233,12 @@ export class PeerManager implements PeerHealth {
    */
   isSilent(member: MemberId, nowMs: number): boolean {
     const peer = this.#node.cluster.peerOf(member)
-    return peer !== undefined && this.#silences.isUnanswered(peer, SILENT_MS, nowMs)
+    return peer !== undefined && this.#deadConnections.isUnresponsive(peer, SILENT_MS, nowMs)
   }
 
   /**
    * Whether dials to a peer have been failing for a long time, although the peer is not known to have died or left
-   * (`UnreachedMembers`).
+   * (`DialFailureTracker`).
    */
   isUnreached(peer: PeerId, nowMs: number): boolean {
     const record = this.#membership.get(peer)?.record
@@ -256,7 +256,7 @@ export class PeerManager implements PeerHealth {
     const members = (cluster.map?.members ?? []).flatMap(({ id, peer }) =>
       peer !== undefined && cluster.isAccepted(peer) && isKept(id, peer) ? [peer] : []
     )
-    return [...members, ...cluster.withoutCopies().map(({ peer }) => peer)]
+    return [...members, ...cluster.membersWithoutReplicas().map(({ peer }) => peer)]
   }
 
   /**
@@ -292,30 +292,30 @@ export class PeerManager implements PeerHealth {
    * But if the frames are only acks for probes from a peer that this node does not monitor, no reply is expected.
    * Without that exception, the two would ping each other forever, and their connection would never become idle.
    */
-  sent(to: PeerId, isAnswer: boolean): void {
-    this.#idle.used(to)
-    if ((!isAnswer || this.#membership.isNeighbour(to)) && this.#node.transport.isConnected(to))
-      this.#silences.sent(to, this.#nowMs)
+  onFramesSent(to: PeerId, isResponse: boolean): void {
+    this.#idle.recordActivity(to)
+    if ((!isResponse || this.#membership.isNeighbour(to)) && this.#node.transport.isConnected(to))
+      this.#deadConnections.recordSent(to, this.#nowMs)
   }
 
   /** Called when a frame arrives from the peer. */
-  heard(from: PeerId): void {
-    this.#idle.used(from)
-    this.#silences.heard(from)
+  onFrameReceived(from: PeerId): void {
+    this.#idle.recordActivity(from)
+    this.#deadConnections.recordReceived(from)
   }
 
   /** Called when a peer of the same cluster has completed its handshake. */
-  accepted(peer: PeerId, hello: Hello, nowMs: number): void {
-    this.#idle.connected(peer)
+  onAccepted(peer: PeerId, hello: Hello, nowMs: number): void {
+    this.#idle.onConnected(peer)
     // A member without replicas is never dialled, so its addresses are not kept.
-    if (hello.hasNoReplicas === true) return this.#membership.listenerConnected(peer)
+    if (hello.hasNoReplicas === true) return this.#membership.onListenerConnected(peer)
     this.#unreached.forget(peer)
     this.#down.delete(peer)
     this.#disconnectedOnce.delete(peer)
-    this.#node.effects.ask({ kind: 'set-addresses', peer, multiaddrs: hello.multiaddrs })
-    this.#membership.connectionOpened(peer, nowMs)
+    this.#node.effects.emit({ kind: 'set-addresses', peer, multiaddrs: hello.multiaddrs })
+    this.#membership.onConnectionOpened(peer, nowMs)
     this.#storeOwnAddresses()
-    this.#carryOut()
+    this.#execute()
   }
 
   /**
@@ -325,14 +325,14 @@ export class PeerManager implements PeerHealth {
    */
   #storeOwnAddresses(): void {
     const record = this.#membership.get(this.#options.peer)?.record
-    if (record === undefined || record.multiaddrs.join() === this.bootstrap.ownAddresses.join()) return
-    this.bootstrap.ownAddresses = record.multiaddrs
+    if (record === undefined || record.multiaddrs.join() === this.discovery.ownAddresses.join()) return
+    this.discovery.ownAddresses = record.multiaddrs
     this.#store(record)
   }
 
   step(from: PeerId, message: MembershipMessage, nowMs: number): void {
     if (message.kind === 'ping' && message.requestedMs !== undefined) this.#requestedMs.set(from, message.requestedMs)
-    if (message.kind === 'ack' && message.clock !== undefined) this.#node.time.heard(from, message.clock, nowMs)
+    if (message.kind === 'ack' && message.clock !== undefined) this.#node.time.recordReading(from, message.clock, nowMs)
     this.#membership.step(from, message, nowMs)
   }
 
@@ -342,14 +342,16 @@ export class PeerManager implements PeerHealth {
       time,
       turn: { nowMs }
     } = this.#node
-    if (message.kind === 'ping') return { ...message, ...time.question(nowMs) }
-    return message.kind === 'ack' ? { ...message, ...time.answer(this.#requestedMs.get(to), nowMs) } : message
+    if (message.kind === 'ping') return { ...message, ...time.createClockRequest(nowMs) }
+    return message.kind === 'ack'
+      ? { ...message, ...time.createClockResponse(this.#requestedMs.get(to), nowMs) }
+      : message
   }
 
   tick(nowMs: number): void {
     this.#nowMs = nowMs
     const { cluster } = this.#node
-    this.bootstrap.tick(nowMs)
+    this.discovery.tick(nowMs)
     if (nowMs >= this.#discoverAtMs) {
       this.#discoverAtMs = nowMs + DISCOVER_EVERY_MS
       this.#search()
@@ -359,18 +361,18 @@ export class PeerManager implements PeerHealth {
       // this check has no deadline of its own: `tick` is called at least once a second anyway
       this.#checkAtMs = nowMs + CHECK_EVERY_MS
       this.#membership.updateSelf({ multiaddrs: addressesToTell(this.#node.transport.multiaddrs()) }, nowMs)
-      for (const peer of this.#silences.unanswered(nowMs)) {
+      for (const peer of this.#deadConnections.unresponsivePeers(nowMs)) {
         // `probeNow` returns false if the peer has just responded to a probe. Keep that connection: the peer may simply
         // have had nothing more to send.
         if (!this.#membership.probeNow(peer, nowMs)) continue
-        if ((!this.usesOverlay || cluster.isAccepted(peer)) && this.#silences.countCheck(peer, nowMs))
-          this.#node.effects.ask({ kind: 'hang-up', peer })
+        if ((!this.usesOverlay || cluster.isAccepted(peer)) && this.#deadConnections.countCheck(peer, nowMs))
+          this.#node.effects.emit({ kind: 'hang-up', peer })
       }
     }
     // In a large cluster, idle connections are closed anyway.
     if (nowMs >= this.#pingListenersAtMs && !this.usesOverlay) {
       this.#pingListenersAtMs = nowMs + LISTENER_PING_PROBES * this.#options.tuning.probeIntervalMs
-      for (const { peer } of cluster.withoutCopies()) this.#membership.probeNow(peer, nowMs)
+      for (const { peer } of cluster.membersWithoutReplicas()) this.#membership.probeNow(peer, nowMs)
     }
     if (nowMs >= this.#idleCheckAtMs) {
       this.#idleCheckAtMs = nowMs + IDLE_CHECK_EVERY_MS
@@ -378,15 +380,15 @@ export class PeerManager implements PeerHealth {
     }
     this.#membership.setReportedState({ epoch: cluster.epoch, durableBatch: cluster.announcedBatch })
     if (this.#membership.isDue(nowMs)) this.#membership.tick(nowMs)
-    this.#carryOut()
+    this.#execute()
   }
 
-  disconnected(peer: PeerId, nowMs: number): void {
-    this.#idle.disconnected(peer)
-    this.#silences.disconnected(peer)
+  onDisconnected(peer: PeerId, nowMs: number): void {
+    this.#idle.onDisconnected(peer)
+    this.#deadConnections.onDisconnected(peer)
     this.#reachedByOthers.delete(peer)
     this.#disconnectedOnce.add(peer)
-    this.#membership.connectionClosed(peer, nowMs)
+    this.#membership.onConnectionClosed(peer, nowMs)
     if (!this.#membership.knows(peer)) this.#forget(peer)
   }
 
@@ -395,17 +397,17 @@ export class PeerManager implements PeerHealth {
    * if other nodes have reached the peer since it was last connected here, the refusal must come from a firewall, and
    * the peer is not suspected.
    */
-  refused(target: PeerId | Multiaddr, nowMs: number): void {
+  onConnectionRefused(target: PeerId | Multiaddr, nowMs: number): void {
     if (isPeerId(target) && !this.#reachedByOthers.has(toPeerId(target)))
-      this.#membership.connectionRefused(toPeerId(target), nowMs)
+      this.#membership.onConnectionRefused(toPeerId(target), nowMs)
   }
 
   /** Called when a dial to a peer has failed, for whatever reason. */
-  dialFailed(peer: PeerId, isRefused: boolean, nowMs: number): void {
+  onDialFailed(peer: PeerId, isRefused: boolean, nowMs: number): void {
     if (isRefused && this.#membership.knows(peer)) this.#down.add(peer)
     else this.#down.delete(peer)
     const record = this.#unconnectedMember(peer)
-    if (record !== undefined) this.#unreached.failed(peer, record.generation, nowMs)
+    if (record !== undefined) this.#unreached.recordFailure(peer, record.generation, nowMs)
   }
 
   /**
@@ -420,9 +422,9 @@ export class PeerManager implements PeerHealth {
   }
 
   /** Called when a peer has responded to a probe only through another node. Warns once if this continues. */
-  #reachedIndirectly(peer: PeerId): void {
+  #onReachedIndirectly(peer: PeerId): void {
     const record = this.#unconnectedMember(peer)
-    if (record === undefined || !this.#unreached.reachedByOthers(peer, record.generation, this.#nowMs)) return
+    if (record === undefined || !this.#unreached.recordIndirectAck(peer, record.generation, this.#nowMs)) return
     this.#node.log.warn(
       'this node cannot reach a member that runs and that others reach: check the firewalls between the two',
       { name: record.name, peer, addresses: record.multiaddrs.join(' ') }
@@ -437,7 +439,7 @@ export class PeerManager implements PeerHealth {
   }
 
   /** Called with the addresses of a peer that a DHT search has found. */
-  found(peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
+  onPeerFound(peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
     const { transport, effects } = this.#node
     if (peer === this.#options.peer || multiaddrs.length === 0 || transport.isConnected(peer)) return
     // The peer is known already, and in a large cluster not all nodes need to be connected.
@@ -449,12 +451,12 @@ export class PeerManager implements PeerHealth {
     const [first, ...others] = multiaddrs
     const tried = [first, ...this.#random.shuffle(others)].slice(0, FOUND_ADDRESSES_MAX)
     for (const multiaddr of tried)
-      if (multiaddr !== undefined) effects.ask({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
+      if (multiaddr !== undefined) effects.emit({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
   }
 
   leave(nowMs: number): void {
     this.#membership.leave(nowMs)
-    this.#carryOut()
+    this.#execute()
   }
 
   /**
@@ -466,13 +468,13 @@ export class PeerManager implements PeerHealth {
     const { cluster, effects, log } = this.#node
     const replicaPeers = cluster.replicaPeers()
     const idle = this.#idle.check((peer) => this.#membership.needsConnection(peer) || replicaPeers.has(peer))
-    for (const peer of idle) effects.ask({ kind: 'hang-up', peer })
+    for (const peer of idle) effects.emit({ kind: 'hang-up', peer })
     if (idle.length > 0) log.debug('closed idle connections', { count: idle.length })
   }
 
-  /** Whether this process has just started, and waits for other nodes to dial it (`Bootstrap.waitsForDials`). */
+  /** Whether this process has just started, and waits for other nodes to dial it (`PeerDiscovery.waitsForDials`). */
   waitsForDials(nowMs: number): boolean {
-    return this.bootstrap.waitsForDials(nowMs)
+    return this.discovery.waitsForDials(nowMs)
   }
 
   /** Whether all members are present, except configured nodes that have never joined. */
@@ -494,15 +496,15 @@ export class PeerManager implements PeerHealth {
     // A search would store a record of this node on others, for two days.
     if (cluster.clusterId === undefined || this.#options.hasNoReplicas === true) return
     if (cluster.acceptedCount === 0 || this.#nowMs >= (this.#areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
-      effects.ask({ kind: 'discover', rendezvous: cluster.clusterId })
+      effects.emit({ kind: 'discover', rendezvous: cluster.clusterId })
       if (this.#nowMs >= this.#provideAtMs) this.#provideAtMs = Infinity
     }
-    let asked = 0
+    let lookupCount = 0
     for (const { record } of this.#membership.members()) {
-      if (asked === FIND_MAX) return
+      if (lookupCount === FIND_MAX) return
       if (record.health !== 'dead' || transport.isConnected(record.peer)) continue
-      effects.ask({ kind: 'find-addresses', peer: record.peer })
-      asked++
+      effects.emit({ kind: 'find-addresses', peer: record.peer })
+      lookupCount++
     }
   }
 
@@ -516,17 +518,17 @@ export class PeerManager implements PeerHealth {
       if (nowMs < atMs) continue
       this.#hangUpAtMs.delete(peer)
       if (this.#membership.get(peer)?.record.health === 'dead' && this.#node.transport.isConnected(peer))
-        this.#node.effects.ask({ kind: 'hang-up', peer })
+        this.#node.effects.emit({ kind: 'hang-up', peer })
     }
   }
 
   /** Drops all that this node remembers about a peer, except the state of a connection to it that is still open. */
   #forget(peer: PeerId): void {
     this.#hangUpAtMs.delete(peer)
-    this.#silences.forget(peer)
+    this.#deadConnections.forget(peer)
     this.#unreached.forget(peer)
     for (const peers of [this.#reachedByOthers, this.#disconnectedOnce, this.#down]) peers.delete(peer)
-    this.#node.effects.ask({ kind: 'set-addresses', peer, multiaddrs: [] })
+    this.#node.effects.emit({ kind: 'set-addresses', peer, multiaddrs: [] })
     this.#node.cluster.forget(peer)
   }
 
@@ -534,7 +536,7 @@ export class PeerManager implements PeerHealth {
    * Called when the cluster map has changed. Forgets removed members; those still connected or listed by `Membership`
    * are forgotten later.
    */
-  mapChanged(): void {
+  onMapChanged(): void {
     const { cluster, transport } = this.#node
     for (const peer of cluster.knownDisks) {
       if (!this.#membership.knows(peer) && !transport.isConnected(peer) && !cluster.isMember(peer)) this.#forget(peer)
@@ -572,13 +574,13 @@ export class PeerManager implements PeerHealth {
    * Executes the actions that `Membership` has requested since the last call, such as sending messages and storing
    * records.
    */
-  #carryOut(): void {
+  #execute(): void {
     const { outbox, transport, effects, commit, cluster, log } = this.#node
-    const asked = this.#membership.takeEffects()
-    if (asked === noMembershipEffects) return
-    for (const { to, message } of asked.sends) outbox.membership(to, this.#withClock(to, message))
+    const lookupCount = this.#membership.takeEffects()
+    if (lookupCount === noMembershipEffects) return
+    for (const { to, message } of lookupCount.sends) outbox.membership(to, this.#withClock(to, message))
     this.#requestedMs.clear()
-    for (const { kind, record, previous } of asked.events) {
+    for (const { kind, record, previous } of lookupCount.events) {
       if (kind === 'died')
         this.#hangUpAtMs.set(record.peer, this.#nowMs + DEAD_HANG_UP_PROBES * this.#options.tuning.probeIntervalMs)
       if (record.health === 'dead' || record.health === 'left') this.#unreached.forget(record.peer)
@@ -592,11 +594,11 @@ export class PeerManager implements PeerHealth {
           was: previous?.health
         })
     }
-    for (const record of asked.remember) {
-      effects.ask({ kind: 'set-addresses', peer: record.peer, multiaddrs: record.multiaddrs })
+    for (const record of lookupCount.remember) {
+      effects.emit({ kind: 'set-addresses', peer: record.peer, multiaddrs: record.multiaddrs })
       this.#store(record)
     }
-    for (const peer of asked.forget) {
+    for (const peer of lookupCount.forget) {
       commit.delete(peerKey(peer))
       this.#forget(peer)
     }
@@ -606,24 +608,24 @@ export class PeerManager implements PeerHealth {
       })
       this.#unsignedLogAt = 2 * this.#membership.unsignedCount
     }
-    for (const peer of asked.reachedIndirectly) {
+    for (const peer of lookupCount.reachedIndirectly) {
       if (!transport.isConnected(peer)) this.#reachedByOthers.add(peer)
-      this.#reachedIndirectly(peer)
-      if (!this.#silences.shouldHangUp(peer, this.#nowMs)) continue
+      this.#onReachedIndirectly(peer)
+      if (!this.#deadConnections.shouldHangUp(peer, this.#nowMs)) continue
       log.warn('a member that is alive does not respond on its connection: closing the connection and dialling again', {
         name: this.#membership.get(peer)?.record.name,
         peer
       })
-      effects.ask({ kind: 'hang-up', peer })
+      effects.emit({ kind: 'hang-up', peer })
     }
-    for (const { peer, epoch, durableBatch } of asked.peerReports) {
+    for (const { peer, epoch, durableBatch } of lookupCount.peerReports) {
       // Skip an unknown peer that has disconnected since it sent this report. `#forget` has already run for that peer,
       // so whatever `cluster.heard` stored about it now would never be deleted.
       if (cluster.isAccepted(peer) || this.#membership.knows(peer) || cluster.isMember(peer))
-        cluster.heard(peer, epoch, durableBatch)
+        cluster.onProbe(peer, epoch, durableBatch)
     }
-    if (asked.conflict !== undefined) {
-      const { kind, record, from } = asked.conflict
+    if (lookupCount.conflict !== undefined) {
+      const { kind, record, from } = lookupCount.conflict
       const [elsewhere] = record.multiaddrs
       // Another process has announced a newer generation (start count) of this node. If that process used one of this
       // node's addresses, it was an earlier run of this node, whose disk has since been lost. If it used another
@@ -640,8 +642,8 @@ export class PeerManager implements PeerHealth {
           `this node lost its newest generation (${kind}: it announced generation ${record.generation}, but its disk has no record of that); a node that has lost its disk must not return under its old identity`
         )
       } else {
-        cluster.heardOfCopy(this.#membership.get(from)?.record.name ?? from, elsewhere)
-        cluster.supersedeCopy(record.generation, (generation) => {
+        cluster.onCloneDetected(this.#membership.get(from)?.record.name ?? from, elsewhere)
+        cluster.supersedeClone(record.generation, (generation) => {
           this.#membership.supersede(generation, this.#nowMs)
         })
       }

@@ -32,7 +32,7 @@ export const spareRelays = (pairs: readonly RelayedPair[]): number =>
  * Chooses this node's relays, and knows which members depend on relays (`DESIGN.md`, "Relays"). It neither reserves nor
  * sends anything while this node reaches all members directly.
  */
-export class Routes {
+export class RelayManager {
   /** No timer is needed: `tick` is called at least once a second anyway. */
   readonly nextDeadlineMs = Infinity
   readonly #node: NodeContext
@@ -70,7 +70,7 @@ export class Routes {
   }
 
   /** Takes another member's report. */
-  heard(from: PeerId, report: RouteReport, nowMs: number): void {
+  recordReport(from: PeerId, report: RouteReport, nowMs: number): void {
     const member = this.#node.cluster.memberOf(from)
     if (member !== undefined) this.#keep(member, report, nowMs)
   }
@@ -106,7 +106,7 @@ export class Routes {
     const turn = isAnyOutOfReach ? Math.floor(nowMs / ROTATE_EVERY_MS) : undefined
     this.#reserve(nowMs < this.#reservedUntilMs ? this.#choose(report, turn) : [])
     this.#keep(selfMember, report, nowMs)
-    this.#tell(report, nowMs)
+    this.#sendReport(report, nowMs)
   }
 
   /**
@@ -133,11 +133,11 @@ export class Routes {
   #reserve(peers: readonly PeerId[]): void {
     if (peers.join() === this.#relays.join()) return
     this.#relays = peers
-    this.#node.effects.ask({ kind: 'use-relays', peers })
+    this.#node.effects.emit({ kind: 'use-relays', peers })
   }
 
   /** Sends the report if it has changed, and now and then while it names a relayed member. */
-  #tell(report: RouteReport, nowMs: number): void {
+  #sendReport(report: RouteReport, nowMs: number): void {
     const text = report.relayed.length === 0 ? '' : JSON.stringify(report)
     if (text === this.#sent.text && (text === '' || nowMs - this.#sent.atMs < REPEAT_MS)) return
     this.#sent = { text, atMs: nowMs }

@@ -20,7 +20,7 @@ const HANG_UP_INTERVAL_MS = 10_000
  * if a firewall has dropped the connection's state or an address has moved to another machine. TCP takes a quarter of
  * an hour to notice this. The membership protocol never notices, because other nodes still reach the peer.
  */
-export class Silences {
+export class DeadConnectionDetector {
   /** For each peer that has not responded, the time at which this node sent the first of the unacknowledged frames. */
   readonly #sinceMs = new Map<PeerId, number>()
   /** The time at which a connection to each peer was last closed because it was dead. */
@@ -32,16 +32,16 @@ export class Silences {
     return Math.max(this.#sinceMs.size, this.#hungUpMs.size)
   }
 
-  sent(to: PeerId, nowMs: number): void {
+  recordSent(to: PeerId, nowMs: number): void {
     if (!this.#sinceMs.has(to)) this.#sinceMs.set(to, nowMs)
   }
 
-  heard(from: PeerId): void {
+  recordReceived(from: PeerId): void {
     this.#sinceMs.delete(from)
     this.#checks.delete(from)
   }
 
-  disconnected(peer: PeerId): void {
+  onDisconnected(peer: PeerId): void {
     this.#sinceMs.delete(peer)
     this.#checks.delete(peer)
   }
@@ -54,12 +54,12 @@ export class Silences {
   }
 
   /** Peers that should be probed because they do not respond. */
-  unanswered(nowMs: number): PeerId[] {
+  unresponsivePeers(nowMs: number): PeerId[] {
     return [...this.#sinceMs].flatMap(([peer, sinceMs]) => (nowMs - sinceMs >= PROBE_AFTER_MS ? [peer] : []))
   }
 
   /** Whether a peer has sent nothing for at least `forMs` after a frame was sent to it. */
-  isUnanswered(peer: PeerId, forMs: number, nowMs: number): boolean {
+  isUnresponsive(peer: PeerId, forMs: number, nowMs: number): boolean {
     const sinceMs = this.#sinceMs.get(peer)
     return sinceMs !== undefined && nowMs - sinceMs >= forMs
   }

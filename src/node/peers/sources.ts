@@ -8,7 +8,7 @@ import type { ClusterContext } from './cluster-context.js'
  * A source's resolution and a dial's failure stay valid for this many ms. During discovery, both are refreshed much
  * sooner.
  */
-const LATELY_MS = 20_000
+const RESULT_VALID_MS = 20_000
 /**
  * An address at which this node has reached itself is dialled again after this many ms. It may be that of a load
  * balancer, which leads to another node the next time.
@@ -29,19 +29,19 @@ export type DiscoveredAddress = { readonly multiaddr: Multiaddr } & (
 /** What a node has found through `join` and the LAN. It is kept current while the node has no cluster. */
 export interface Discovery {
   /** The sources that were not resolved recently, or whose last resolution failed. */
-  readonly unanswered: readonly AddressSource[]
+  readonly unresolved: readonly AddressSource[]
   readonly addresses: readonly DiscoveredAddress[]
 }
 
 interface Source {
   readonly source: AddressSource
   /** Whether the source has to be resolved. False for a literal IP address. */
-  readonly isResolved: boolean
+  readonly needsResolution: boolean
   multiaddrs: readonly Multiaddr[]
   /** The time of the last resolution; -Infinity if there was none, or it failed. */
-  answeredMs: number
+  resolvedMs: number
   /** When the source was last queried; Infinity while that query is in flight. */
-  askedMs: number
+  queriedMs: number
 }
 
 /** `HOST:PORT`, which is shorter than the multiaddr. */
@@ -49,7 +49,7 @@ const shortText = (multiaddr: Multiaddr): string =>
   multiaddr.replace(/^\/ip4\/(.+?)\/tcp\/(\d+).*/, '$1:$2').replace(/^\/ip6\/(.+?)\/tcp\/(\d+).*/, '[$1]:$2')
 
 /** Resolves the entries of `join` and the LAN to addresses, and tracks the outcome of the dials to them. */
-export class Sources {
+export class SeedResolver {
   readonly #node: ClusterContext
   readonly #sources: readonly Source[]
   /** The last failed dial of each address that a source lists now. */
@@ -62,30 +62,32 @@ export class Sources {
     this.#node = node
     this.#sources = [...new Set<AddressSource>(mdns === true ? [...join, LAN] : join)].map((source) =>
       source === LAN || source.startsWith('/dns')
-        ? { source, isResolved: true, multiaddrs: [], answeredMs: -Infinity, askedMs: -Infinity }
-        : { source, isResolved: false, multiaddrs: [source], answeredMs: Infinity, askedMs: Infinity }
+        ? { source, needsResolution: true, multiaddrs: [], resolvedMs: -Infinity, queriedMs: -Infinity }
+        : { source, needsResolution: false, multiaddrs: [source], resolvedMs: Infinity, queriedMs: Infinity }
     )
-    this.canChange = this.#sources.some(({ isResolved }) => isResolved)
-    for (const { source, isResolved, multiaddrs } of this.#sources) {
-      if (isResolved) node.cluster.notices.sourceAsked(source, node.cluster.clusterId !== undefined)
+    this.canChange = this.#sources.some(({ needsResolution }) => needsResolution)
+    for (const { source, needsResolution, multiaddrs } of this.#sources) {
+      if (needsResolution) node.cluster.notices.onSourceQueried(source, node.cluster.clusterId !== undefined)
       else if (multiaddrs.some((multiaddr) => this.#isAnnounced(multiaddr)))
-        node.cluster.notices.sourceAnswered(source, `${source} is this node's own address`, false)
+        node.cluster.notices.onSourceResolved(source, `${source} is this node's own address`, false)
     }
   }
 
   discovery(nowMs: number): Discovery {
     return {
-      unanswered: this.#sources.flatMap(({ source, answeredMs }) => (nowMs - answeredMs > LATELY_MS ? [source] : [])),
+      unresolved: this.#sources.flatMap(({ source, resolvedMs }) =>
+        nowMs - resolvedMs > RESULT_VALID_MS ? [source] : []
+      ),
       addresses: [...this.#all()].map((multiaddr) => this.#look(multiaddr, nowMs))
     }
   }
 
   /** The addresses that are worth a dial: not this node's own, and not those of names where a peer is connected. */
   toDial(nowMs: number): Multiaddr[] {
-    return this.#sources.flatMap(({ multiaddrs, isResolved }) =>
+    return this.#sources.flatMap(({ multiaddrs, needsResolution }) =>
       multiaddrs.filter((multiaddr) => {
         const { state } = this.#look(multiaddr, nowMs)
-        if (state !== 'own') return state !== 'connected' || !isResolved
+        if (state !== 'own') return state !== 'connected' || !needsResolution
         return !this.#isAnnounced(multiaddr) && nowMs - (this.#failures.get(multiaddr)?.atMs ?? 0) >= SELF_AGAIN_MS
       })
     )
@@ -94,30 +96,30 @@ export class Sources {
   /** Resolves each source that has no query in flight, and was last queried at least `everyMs` ago. */
   resolve(everyMs: number, nowMs: number): void {
     for (const each of this.#sources) {
-      if (nowMs - each.askedMs < everyMs) continue
-      each.askedMs = Infinity
-      this.#node.effects.ask({ kind: 'resolve', source: each.source })
+      if (nowMs - each.queriedMs < everyMs) continue
+      each.queriedMs = Infinity
+      this.#node.effects.emit({ kind: 'resolve', source: each.source })
     }
   }
 
   /** Records a source's resolution, and returns the addresses that are new and worth a dial. */
-  resolved(source: AddressSource, { multiaddrs, error }: Resolution, nowMs: number): Multiaddr[] {
-    const asked = this.#sources.find((each) => each.source === source)
-    if (asked === undefined) return []
+  onResolved(source: AddressSource, { multiaddrs, error }: Resolution, nowMs: number): Multiaddr[] {
+    const queried = this.#sources.find((each) => each.source === source)
+    if (queried === undefined) return []
     const before = this.#all()
     // While the name server is down, its earlier result is the best guess.
-    const kept = error === undefined ? [] : asked.multiaddrs
-    asked.multiaddrs = [...new Set([...multiaddrs, ...kept])].slice(0, SOURCE_ADDRESSES_MAX)
-    asked.answeredMs = error === undefined ? nowMs : -Infinity
-    asked.askedMs = nowMs
+    const kept = error === undefined ? [] : queried.multiaddrs
+    queried.multiaddrs = [...new Set([...multiaddrs, ...kept])].slice(0, SOURCE_ADDRESSES_MAX)
+    queried.resolvedMs = error === undefined ? nowMs : -Infinity
+    queried.queriedMs = nowMs
     const all = this.#all()
     for (const multiaddr of this.#failures.keys()) if (!all.has(multiaddr)) this.#failures.delete(multiaddr)
-    this.#node.cluster.notices.sourceAnswered(source, error ?? this.#describe(asked, nowMs), error !== undefined)
+    this.#node.cluster.notices.onSourceResolved(source, error ?? this.#describe(queried, nowMs), error !== undefined)
     return this.toDial(nowMs).filter((multiaddr) => !before.has(multiaddr))
   }
 
   /** Returns whether the target is a source's address at which this node has reached itself, which is no failure. */
-  dialFailed(target: string, reason: string, nowMs: number): boolean {
+  onDialFailed(target: string, reason: string, nowMs: number): boolean {
     const dialled = [...this.#all()].filter((multiaddr) => multiaddr === target || withoutPeer(multiaddr) === target)
     for (const multiaddr of dialled) this.#failures.set(multiaddr, { reason, atMs: nowMs })
     return reason === DIALLED_SELF && dialled.length > 0
@@ -139,7 +141,7 @@ export class Sources {
     }
     const failure = this.#failures.get(multiaddr)
     if (failure?.reason === DIALLED_SELF || this.#isAnnounced(multiaddr)) return { multiaddr, state: 'own' }
-    return failure === undefined || nowMs - failure.atMs > LATELY_MS
+    return failure === undefined || nowMs - failure.atMs > RESULT_VALID_MS
       ? { multiaddr, state: 'untried' }
       : { multiaddr, state: 'failed', reason: failure.reason }
   }

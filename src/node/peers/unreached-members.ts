@@ -29,7 +29,7 @@ interface Failures {
  * alone does not count, because it may never have been needed. It serves reports, the log, and the
  * decision to look for relays.
  */
-export class UnreachedMembers {
+export class DialFailureTracker {
   readonly #failures = new Map<PeerId, Failures>()
   readonly #membership: { readonly usesOverlay: boolean }
 
@@ -42,7 +42,7 @@ export class UnreachedMembers {
   }
 
   /** To be called when an attempt to connect to a member has failed. */
-  failed(peer: PeerId, generation: Generation, nowMs: number): void {
+  recordFailure(peer: PeerId, generation: Generation, nowMs: number): void {
     const known = this.#current(peer, nowMs)
     if (known?.generation === generation) known.lastMs = nowMs
     else
@@ -60,8 +60,8 @@ export class UnreachedMembers {
    * @returns true only once, after `UNREACHED_AFTER_MS` of such indirect responses: the member is certainly running,
    * but this node cannot reach it
    */
-  reachedByOthers(peer: PeerId, generation: Generation, nowMs: number): boolean {
-    this.failed(peer, generation, nowMs)
+  recordIndirectAck(peer: PeerId, generation: Generation, nowMs: number): boolean {
+    this.recordFailure(peer, generation, nowMs)
     const known = this.#failures.get(peer)
     if (known === undefined || known.isConfirmed) return false
     known.reachedByOthersMs = Math.min(known.reachedByOthersMs, nowMs)

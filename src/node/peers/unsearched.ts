@@ -7,13 +7,13 @@ import type { Discovery } from './sources.js'
  * (`src/node/cluster/DESIGN.md`, "Discovery before bootstrapping").
  * @param isIntroduced whether a connected peer has sent a handshake that this node accepts
  */
-export function unsearched(
-  { unanswered, addresses }: Discovery,
+export function findBootstrapBlocker(
+  { unresolved, addresses }: Discovery,
   isIntroduced: (peer: PeerId) => boolean
 ): string | undefined {
   const locked = addresses.find((address) => address.state === 'failed' && address.reason === WRONG_SECRET)
   if (locked !== undefined) return `the node at ${locked.multiaddr} has another secret, and may belong to a cluster`
-  const [source] = unanswered
+  const [source] = unresolved
   if (source !== undefined)
     return `there is no response yet from ${source === LAN ? 'mDNS' : `the name server for ${source}`}`
   for (const address of addresses) {

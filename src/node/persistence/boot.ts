@@ -29,7 +29,7 @@ import {
   batchKey,
   decodeBatchNumber,
   decodeDraft,
-  decodeFoundingRecord,
+  decodeBootstrapRecord,
   decodeInstalling,
   decodeKnownPeer,
   decodeClusterVersion,
@@ -47,7 +47,7 @@ import {
   verifiedPayload
 } from '../../core/disk-format/index.js'
 import type {
-  FoundingRecord,
+  BootstrapRecord,
   InstallingRecord,
   KnownPeerRecord,
   LogStartRecord,
@@ -57,16 +57,16 @@ import type {
   RetiredRecord,
   Sides
 } from '../../core/disk-format/index.js'
-import { findBootProblem, promiseMsOf, recoveredTermAt } from '../../core/replication/index.js'
+import { validateBoot, promiseMsOf, recoveredTermAt } from '../../core/replication/index.js'
 import { decodeClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { CLUSTER_VERSION_KNOWN } from '../../../protocols/kv/index.js'
 import { decodeHardState } from '../../../protocols/replication/index.js'
 import type { HardState, LogEntry } from '../../../protocols/replication/index.js'
-import { salvageOf } from './partition-boot.js'
+import { buildSalvage } from './partition-boot.js'
 import type { DamagedBoot, FoundLogRecord, PartitionBoot, Salvage } from './partition-boot.js'
 import { withEdits } from './file-edits.js'
-import { HistoryBoot } from './history-boot.js'
+import { WatchHistoryLoader } from './history-boot.js'
 import { decodeLogRecord, releasesEntries } from './log-records.js'
 import type { LogRecordSpan } from './log-records.js'
 import type { DiskEntry, DiskOperation, NodeTuning, RangeEntry } from '../../ports/index.js'
@@ -85,7 +85,7 @@ export interface BootState {
   readonly durableBatch: BatchNumber
   /** The node's own record, written by an earlier process, or undefined if the disk is new. */
   readonly node: NodeRecord | undefined
-  readonly founding: FoundingRecord
+  readonly bootstrap: BootstrapRecord
   /** The cluster version that a release must know to start on this disk. */
   readonly clusterVersion: number
   /** The newest cluster map that this node has stored. */
@@ -98,7 +98,7 @@ export interface BootState {
   readonly partitions: Map<PartitionId, PartitionBoot>
   /**
    * Each bucket has two storage areas (sides) in the database. This says which side holds the bucket's data. An
-   * incoming snapshot is written to the other side before it replaces the data (`BucketSides`).
+   * incoming snapshot is written to the other side before it replaces the data (`BucketDoubleBuffer`).
    */
   readonly sides: Sides
   /**
@@ -106,7 +106,7 @@ export interface BootState {
    * has to be emptied.
    */
   readonly drafts: ReadonlyMap<PartitionId, BucketRange>
-  readonly history: HistoryBoot
+  readonly history: WatchHistoryLoader
   /** The scrubber's record, which it decodes itself. Absent if there is none. */
   readonly scrub?: Uint8Array
 }
@@ -212,7 +212,7 @@ class PartitionLoader {
       return undefined
     if (!damagedKeys.every(({ kind }) => spared.includes(kind))) return undefined
     const configuration = state?.log?.configuration ?? logStart.configuration
-    return salvageOf(
+    return buildSalvage(
       { ...found, group: { ...found.group, configuration } },
       { index: appliedIndex, term: state?.appliedTerm ?? logStart.term },
       damagedKeys.flatMap(({ kind, key }) => (kind === 'session' ? [key] : []))
@@ -224,7 +224,7 @@ class PartitionLoader {
     return {
       logRecords,
       wanted: this.failure === undefined ? wanted : undefined,
-      mended: (record) => {
+      withRepairedRecord: (record) => {
         assert(wanted !== undefined, 'only a damaged record is replaced')
         logRecords[logRecords.indexOf(wanted)] = this.logRecordOf(wanted.first, record)
         return this.finish(found.map)
@@ -235,7 +235,7 @@ class PartitionLoader {
 
   /**
    * Puts the log together from its records, in order. Each record replaces all earlier entries from the record's first
-   * index on, because the log may have been truncated at that index before the record was written (`LogRecords`).
+   * index on, because the log may have been truncated at that index before the record was written (`RaftLogStore`).
    */
   finish(map: ClusterMap | undefined): PartitionBoot {
     const droppedLog = this.#dropDamagedBeginning()
@@ -263,12 +263,12 @@ class PartitionLoader {
     const isRetired = this.retired !== undefined && !this.hasStart
     const range = isRetired ? this.retired?.range : this.installing?.range
     // Index 0 in the `installing` record means that the replica needs a snapshot, but none has begun to arrive. So if
-    // the disk has a state for the replica, that state is outdated but complete (`SplitAndMerge.keepSplitOff`).
+    // the disk has a state for the replica, that state is outdated but complete (`SplitMergeHandler.keepSplitOff`).
     const isOld = !isRetired && this.installing?.index === 0 && this.slice !== undefined
     const slice = range === undefined || isOld ? this.slice : emptySlice(range)
     if (isRetired) {
       // If the hard state is damaged, the term has to be estimated. It must not be below the term of the group's last
-      // recovery from a lost quorum, or this node would repeat that recovery, thinking it new (`RecoveredGroups`). A
+      // recovery from a lost quorum, or this node would repeat that recovery, thinking it new (`QuorumLossRecovery`). A
       // recovery restarts the log at an index computed from its term, so a high enough term can be derived from the
       // vote floor (the log index that a replica must reach before it votes).
       const known =
@@ -286,10 +286,10 @@ class PartitionLoader {
     }
     const damaged =
       droppedLog === undefined ? this.logRecords.findLast(({ damage }) => damage !== undefined) : undefined
-    const failure = this.failure ?? damaged?.damage?.reason ?? findBootProblem(group)
+    const failure = this.failure ?? damaged?.damage?.reason ?? validateBoot(group)
     const { revision, sessions } = this
     const remains = this.installing?.hasRemains && { hasRemains: true as const }
-    const leftOut = this.state?.leftOutBuckets && { leftOutBuckets: this.state.leftOutBuckets }
+    const leftOut = this.state?.skippedBuckets && { leftOutBuckets: this.state.skippedBuckets }
     const found = {
       group,
       records,
@@ -373,14 +373,14 @@ export function beginBoot(
   const loaders = new PartitionLoaders()
   const knownPeers = new Map<PeerId, KnownPeerRecord>()
   let node: NodeRecord | undefined
-  let founding: FoundingRecord = { proposed: undefined, accepted: undefined, contender: undefined }
+  let bootstrap: BootstrapRecord = { proposed: undefined, accepted: undefined, contender: undefined }
   let map: ClusterMap | undefined
   let systemMap: ClusterMap | undefined
   let systemMapFailure: { readonly error: unknown } | undefined
   let durableBatch = toBatchNumber(0)
   let sides = ALL_FRONT
   const drafts = new Map<PartitionId, BucketRange>()
-  const history = new HistoryBoot()
+  const history = new WatchHistoryLoader()
   let scrub: Uint8Array | undefined
   for (const record of records) {
     const { key, value } = record
@@ -402,7 +402,7 @@ export function beginBoot(
           durableBatch = decodeBatchNumber(value)
           break
         case 'bootstrap':
-          founding = decodeFoundingRecord(value)
+          bootstrap = decodeBootstrapRecord(value)
           break
         case 'map':
           map = decodeClusterMap(verifiedPayload(key, value))
@@ -453,7 +453,7 @@ export function beginBoot(
         generation: toGeneration((node?.generation ?? 0) + 1),
         durableBatch,
         node,
-        founding,
+        bootstrap,
         clusterVersion,
         map,
         knownPeers,

@@ -17,7 +17,7 @@ import type { BootState } from './boot.js'
 import type { GroupCommit } from './group-commit.js'
 import { dataRanges } from './state-ranges.js'
 
-/** The parts of the node that `BucketSides` works with. */
+/** The parts of the node that `BucketDoubleBuffer` works with. */
 export interface BucketSidesParts {
   readonly commit: GroupCommit
   readonly effects: Effects
@@ -30,7 +30,7 @@ export interface BucketSidesParts {
  * batch makes its side the active one, and then the old data is deleted. After a crash, the next process empties the
  * inactive side.
  */
-export class BucketSides {
+export class BucketDoubleBuffer {
   readonly #parts: BucketSidesParts
   readonly #now: boolean[]
   /** For each partition with a draft, the buckets that the draft covers. These buckets may have data on both sides. */
@@ -126,7 +126,7 @@ export class BucketSides {
       for (const callback of waiting) callback()
       return
     }
-    effects.ask({
+    effects.emit({
       kind: 'clear-range',
       range,
       completion: { kind: 'draft-range-cleared', partition, at },

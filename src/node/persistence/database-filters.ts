@@ -1,6 +1,6 @@
 import type { Bucket } from '../../base/index.js'
-import { databaseOfText, generationRange, KeyFilter, recordText } from '../../core/kv/index.js'
-import type { AppliedBlock, Counts, KvWrite, OverlayObserver, RecordRange } from '../../core/kv/index.js'
+import { databaseOfText, generationRange, KeyBloomFilter, recordText } from '../../core/kv/index.js'
+import type { AppliedBlock, PartitionCounters, KvWrite, WriteBufferObserver, RecordRange } from '../../core/kv/index.js'
 import { DiskError } from '../../ports/index.js'
 import type { FrozenState, RangeReader } from './range-reader.js'
 
@@ -23,7 +23,7 @@ interface Filter {
   readonly bucket: Bucket
   /** The beginning of each `recordText` in the generation that the filter is for. */
   readonly prefix: string
-  readonly keys: KeyFilter
+  readonly keys: KeyBloomFilter
   readonly capacity: number
   addedCount: number
 }
@@ -32,14 +32,14 @@ interface Filter {
 interface Candidate {
   readonly database: number
   readonly bucket: Bucket
-  readonly counts: Counts
+  readonly counts: PartitionCounters
 }
 
 /**
  * Bloom filters of the keys of numbered databases, which spare the disk read for an absent key (`DESIGN.md`, "Absent
  * keys"). Database 0 has none, so plain sets and gets do not pay for them.
  */
-export class DatabaseFilters implements OverlayObserver {
+export class DatabaseBloomFilters implements WriteBufferObserver {
   readonly #node: { readonly ranges: Pick<RangeReader, 'freeze' | 'read'> }
   /** The capacity of all filters together. */
   readonly #capacityMax: number
@@ -67,7 +67,7 @@ export class DatabaseFilters implements OverlayObserver {
   }
 
   /** To be called when a disk read has found no record. @param counts those of the bucket's partition */
-  countMiss(bucket: Bucket, text: string, counts: Counts): void {
+  countMiss(bucket: Bucket, text: string, counts: PartitionCounters): void {
     const database = databaseOfText(text)
     if (database === 0 || this.#filterOf(text) !== undefined) return
     const missCount = (this.#missCounts.get(database) ?? 0) + 1
@@ -81,14 +81,14 @@ export class DatabaseFilters implements OverlayObserver {
     return Math.min(this.#capacityMax, Math.max(capacityMin, CAPACITY_FACTOR * keyCount))
   }
 
-  written({ text, value }: KvWrite): void {
+  onWrite({ text, value }: KvWrite): void {
     const filter = this.#filterOf(text)
     if (filter === undefined || value === undefined || !filter.keys.insert(text)) return
     // The bits of deleted keys stay set, so a filter fills up even if its database does not grow.
     if (++filter.addedCount > filter.capacity) this.#filters.delete(filter.database)
   }
 
-  blockWritten(block: AppliedBlock): void {
+  onBlockWrite(block: AppliedBlock): void {
     for (const { bucket, database } of this.#filters.values())
       if (bucket === block.bucket) this.#filters.delete(database)
   }
@@ -116,7 +116,7 @@ export class DatabaseFilters implements OverlayObserver {
       throw error
     }
     const range = generationRange(database, counts.generation(bucket, database))
-    const keys = new KeyFilter(capacity * BYTES_PER_KEY)
+    const keys = new KeyBloomFilter(capacity * BYTES_PER_KEY)
     const filter = { database, bucket, prefix: recordText(bucket, range.from), keys, capacity, addedCount: keyCount }
     this.#register(filter)
     this.#isScanning = true

@@ -6,7 +6,7 @@ import type { GroupCommit } from './group-commit.js'
  * begins without any free space continues, because little is written then, and it may be the only way to get the data
  * off this disk.
  */
-export function watchFilling(commit: GroupCommit): () => boolean {
+export function monitorFreeSpace(commit: GroupCommit): () => boolean {
   const { freeBytes, freeSpace } = commit
   return () => commit.freeBytes < freeBytes / 2 || (freeSpace !== 'none' && commit.freeSpace === 'none')
 }

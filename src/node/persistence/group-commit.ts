@@ -1,6 +1,6 @@
 import { assert, toBatchNumber } from '../../base/index.js'
 import type { BatchNumber } from '../../base/index.js'
-import { PutOfParts, valueSizeOf } from '../../ports/index.js'
+import { MultipartPut, valueSizeOf } from '../../ports/index.js'
 import type { DiskError, DiskOperation, DiskReader, FreeSpace, Effects } from '../../ports/index.js'
 
 /**
@@ -12,7 +12,7 @@ const FLUSH_BYTES_PER_MS_MIN = 16 * 1024
  * After this many ms without a flush, a test write checks whether the disk still works. Otherwise a hanging disk would
  * go unnoticed until the next write.
  */
-const PROVE_EVERY_MS = 10_000
+const PROBE_EVERY_MS = 10_000
 
 /** One disk batch, while records are added to it and while it is flushed. */
 class Batch {
@@ -52,7 +52,7 @@ class Batch {
 
 /**
  * Group commit: all records that the partitions have to store in one turn become one atomic batch with one fsync. While
- * a batch is flushed, the next one gathers records. If the gathering batch reaches `Disk.batchBytesMax`, it is closed,
+ * a batch is flushed, the next one gathers records. If the gathering batch reaches `FakeReadView.batchBytesMax`, it is closed,
  * and another one begins to gather. Votes, acknowledgements and other actions that need durable records wait here, and
  * are released in order. After a failed flush, nothing is released any more. The failed batch is never retried, because
  * it is unknown how much of it is on the disk.
@@ -152,9 +152,9 @@ export class GroupCommit {
     this.#gathering.put(key, value)
   }
 
-  /** Like `put`, without copying the parts. See `PutOfParts`. */
+  /** Like `put`, without copying the parts. See `MultipartPut`. */
   putParts(key: Uint8Array, parts: readonly Uint8Array[]): void {
-    this.add(parts.length === 1 ? { kind: 'put', key, value: parts[0] as Uint8Array } : new PutOfParts(key, parts))
+    this.add(parts.length === 1 ? { kind: 'put', key, value: parts[0] as Uint8Array } : new MultipartPut(key, parts))
   }
 
   add(operation: DiskOperation): void {
@@ -201,7 +201,7 @@ export class GroupCommit {
   }
 
   /** Flushes without delay from now on, because the node is shutting down. */
-  hurry(): void {
+  expedite(): void {
     this.#isExpedited = true
   }
 
@@ -223,13 +223,13 @@ export class GroupCommit {
     if (this.#flushing !== undefined) return
     const batch =
       this.#closed.shift() ??
-      (this.#isDue(nowMs) ? this.#close() : nowMs >= this.#wroteMs + PROVE_EVERY_MS ? this.#proof() : undefined)
+      (this.#isDue(nowMs) ? this.#close() : nowMs >= this.#wroteMs + PROBE_EVERY_MS ? this.#createProbe() : undefined)
     if (batch === undefined) return
     this.#wroteMs = nowMs
     batch.begunMs = nowMs
     batch.dueMs = nowMs + batch.bytes / FLUSH_BYTES_PER_MS_MIN
     this.#flushing = batch
-    this.#effects.ask({ kind: 'write-batch', operations: batch.operations })
+    this.#effects.emit({ kind: 'write-batch', operations: batch.operations })
   }
 
   #isDue(nowMs: number): boolean {
@@ -251,7 +251,7 @@ export class GroupCommit {
    * because other nodes compare batch numbers to detect a disk that has lost writes. If a test write with a new number
    * were lost in a power failure, those nodes would distrust the disk, although no real data would be missing.
    */
-  #proof(): Batch {
+  #createProbe(): Batch {
     const batch = new Batch(this.#durable)
     batch.operations.push(this.#stamp(this.#durable))
     return batch

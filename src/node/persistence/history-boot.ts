@@ -7,10 +7,10 @@ import type { WatchedRange } from '../../../protocols/kv/index.js'
  * Loads the metadata of the watch history at startup. Damage does no harm: other nodes have the same history, or
  * watches are reset.
  */
-export class HistoryBoot {
+export class WatchHistoryLoader {
   watched: readonly WatchedRange[] = []
   /**
-   * The labels of the chunks, oldest first. `History` takes them out, so that they do not stay in memory as long as the
+   * The labels of the chunks, oldest first. `ChangeHistory` takes them out, so that they do not stay in memory as long as the
    * process runs.
    */
   readonly labels: HistoryLabel[] = []

@@ -45,7 +45,7 @@ export function decodeLogRecord(key: Uint8Array, value: Uint8Array): LogEntry[] 
  */
 export const releasesEntries = (partition: PartitionId): boolean => partition !== SYSTEM_PARTITION
 
-/** About how many bytes these entries add to `LogRecords.bytes`. Under load, most entries have a record each. */
+/** About how many bytes these entries add to `RaftLogStore.bytes`. Under load, most entries have a record each. */
 export const logBytesOf = (entries: readonly LogEntry[]): number =>
   entries.reduce((bytes, { payload }) => bytes + payload.length + RECORD_OVERHEAD_BYTES, 0)
 
@@ -57,7 +57,7 @@ const costOf = ({ bytes }: LogRecordSpan): number => bytes + RECORD_OVERHEAD_BYT
  * at the first truncated index, and is empty if there are no new entries yet. When the log is read, a record that
  * begins at index i discards the entries at i and above that were read from previous records.
  */
-export class LogRecords {
+export class RaftLogStore {
   readonly #partition: PartitionId
   readonly #commit: GroupCommit
   /** Term and vote as this process last stored them. The term is undefined if it has not stored any yet. */

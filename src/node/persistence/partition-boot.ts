@@ -21,7 +21,7 @@ export interface PartitionBoot {
    */
   readonly slice: Slice | undefined
   readonly sessions: readonly Session[]
-  /** See `ReplicaStateRecord.leftOutBuckets`. */
+  /** See `ReplicaStateRecord.skippedBuckets`. */
   readonly leftOutBuckets?: readonly Bucket[]
   /** The state of the system partition, which replicates the cluster map; undefined for other partitions. */
   readonly map: ClusterMap | undefined
@@ -62,7 +62,7 @@ export interface FoundLogRecord {
 export interface Salvage {
   readonly boot: PartitionBoot
   /** The position up to which the log has no missing entries. */
-  readonly whole: LogPosition
+  readonly intact: LogPosition
   /** Damaged records that have to be deleted. */
   readonly staleKeys: readonly Uint8Array[]
 }
@@ -74,7 +74,7 @@ export interface DamagedBoot {
   /** The damaged record that has to be replaced next. Undefined if that would not let the replica run. */
   readonly wanted: FoundLogRecord | undefined
   /** The boot state once `wanted` is replaced by this record. It fails again if there is more damage. */
-  mended(record: Uint8Array): PartitionBoot
+  withRepairedRecord(record: Uint8Array): PartitionBoot
   /** Undefined if the state itself cannot be trusted. */
   readonly salvage: Salvage | undefined
 }
@@ -83,15 +83,15 @@ export interface DamagedBoot {
  * Lets a log begin at the applied entry, and puts empty entries in the place of unreadable ones.
  * @param found with the entries that can be read, whatever its other fields say about the log
  */
-export function salvageOf(found: PartitionBoot, applied: LogPosition, staleKeys: readonly Uint8Array[]): Salvage {
+export function buildSalvage(found: PartitionBoot, applied: LogPosition, staleKeys: readonly Uint8Array[]): Salvage {
   const entries: LogEntry[] = []
   let last = applied
-  let whole: LogPosition | undefined
+  let intact: LogPosition | undefined
   for (const entry of found.group.entries) {
     if (entry.index <= last.index) continue
     if (entry.term < last.term || entry.index > last.index + GAP_COUNT_MAX) break
     for (let index = last.index + 1; index < entry.index; index++) {
-      whole ??= last
+      intact ??= last
       entries.push({ index: toLogIndex(index), term: entry.term, kind: 'noop', payload: new Uint8Array(0) })
     }
     entries.push((last = entry))
@@ -107,6 +107,6 @@ export function salvageOf(found: PartitionBoot, applied: LogPosition, staleKeys:
   }
   // Clamp the records to the last index, so that the recovery deletes them all.
   const records = found.records.map((span) => ({ ...span, last: toLogIndex(Math.min(span.last, last.index)) }))
-  const { index, term: wholeTerm } = whole ?? last
-  return { boot: { ...found, group, records }, whole: { index, term: wholeTerm }, staleKeys }
+  const { index, term: intactTerm } = intact ?? last
+  return { boot: { ...found, group, records }, intact: { index, term: intactTerm }, staleKeys }
 }

@@ -3,12 +3,12 @@ import type { Bucket, BucketRange, Revision } from '../../base/index.js'
 import {
   DATA_KEY_OVERHEAD_BYTES,
   dataKey,
-  decodeRecordHead,
-  decodeValueHead,
+  decodeRecordHeader,
+  decodeValueHeader,
   decodeValueRecord
 } from '../../core/disk-format/index.js'
 import { compareBytes, STRING_TAG, storedValue } from '../../../protocols/kv/index.js'
-import type { StoredValue, ValueOverlay } from '../../core/kv/index.js'
+import type { StoredValue, WriteBuffer } from '../../core/kv/index.js'
 import type {
   Completion,
   Damage,
@@ -21,7 +21,7 @@ import type {
   RangeResult,
   Turn
 } from '../../ports/index.js'
-import type { BucketSides } from './bucket-sides.js'
+import type { BucketDoubleBuffer } from './bucket-sides.js'
 
 /** How many jobs the disk works on together. Each may hold `RANGE_READS_BYTES_MAX`, and a few reads more. */
 const RUNNING_MAX = 4
@@ -73,16 +73,16 @@ export type RangeOutcome<Result> =
 export interface RangeReaderParts {
   readonly effects: Effects
   readonly disk: DiskReader
-  readonly sides: BucketSides
-  readonly overlay: ValueOverlay
+  readonly sides: BucketDoubleBuffer
+  readonly writeBuffer: WriteBuffer
   readonly turn: Turn
 }
 
 /** The applied state of some buckets at one moment. Its `readView` has to be closed. */
 export interface FrozenState {
   readonly readView: ReadView
-  readonly sides: Pick<BucketSides, 'dataKey'>
-  readonly overlay: Pick<ValueOverlay, 'unflushed' | 'blocksOf'>
+  readonly sides: Pick<BucketDoubleBuffer, 'dataKey'>
+  readonly writeBuffer: Pick<WriteBuffer, 'unflushed' | 'blocksOf'>
 }
 
 interface Job {
@@ -108,7 +108,7 @@ export class RangeReader {
   readBytes = 0
   readonly #parts: RangeReaderParts
   readonly #running = new Map<number, Job['done']>()
-  readonly #refused = new Map<number, Job['done']>()
+  readonly #rejected = new Map<number, Job['done']>()
   readonly #turns = new Semaphore(() => this.#running.size < RUNNING_MAX)
   #jobCount = 0
 
@@ -118,17 +118,17 @@ export class RangeReader {
 
   /** Keeps the applied state of these buckets for later reads. @throws {DiskError} */
   freeze({ first, last }: BucketRange): FrozenState {
-    const { disk, sides, overlay } = this.#parts
+    const { disk, sides, writeBuffer } = this.#parts
     const isBack = [...sides.now]
     // Copy the writes, because the next write of a key changes the write buffer's object.
-    const unflushed = [...overlay.unflushed]
+    const unflushed = [...writeBuffer.unflushed]
       .filter(({ bucket }) => bucket >= first && bucket <= last)
       .map(({ bucket, key, text, value }) => ({ bucket, key, text, value }))
-    const blocks = Array.from({ length: last - first + 1 }, (_, at) => overlay.blocksOf(toBucket(first + at)))
+    const blocks = Array.from({ length: last - first + 1 }, (_, at) => writeBuffer.blocksOf(toBucket(first + at)))
     return {
       readView: disk.readView(),
       sides: { dataKey: (bucket, key) => dataKey(bucket, key, isBack[bucket]) },
-      overlay: { unflushed, blocksOf: (bucket) => blocks[bucket - first] ?? [] }
+      writeBuffer: { unflushed, blocksOf: (bucket) => blocks[bucket - first] ?? [] }
     }
   }
 
@@ -141,13 +141,13 @@ export class RangeReader {
     done: (outcome: RangeOutcome<BucketResult>) => void,
     frozen?: FrozenState
   ): void {
-    const { sides, overlay } = frozen ?? this.#parts
+    const { sides, writeBuffer } = frozen ?? this.#parts
     let reads: readonly BucketRead[] = []
     let unflushed: readonly Unflushed[][] = []
     this.readRaw(
       () => {
         reads = plan()
-        unflushed = unflushedOf(overlay, reads)
+        unflushed = collectUnflushed(writeBuffer, reads)
         return reads.map(
           ({ bucket, from, to, reverse, countMax, bytesMax, headsSuffice = false, givesDamage = false }) => ({
             from: sides.dataKey(bucket, from),
@@ -161,7 +161,7 @@ export class RangeReader {
         )
       },
       (outcome) => {
-        done(outcome.kind === 'read' ? decoded(reads, outcome.results, unflushed) : outcome)
+        done(outcome.kind === 'read' ? decodeResults(reads, outcome.results, unflushed) : outcome)
       },
       frozen?.readView
     )
@@ -181,7 +181,7 @@ export class RangeReader {
       return
     }
     const job = ++this.#jobCount
-    this.#refused.set(job, done)
+    this.#rejected.set(job, done)
     this.#parts.turn.input({
       kind: 'work-done',
       completion: {
@@ -192,10 +192,10 @@ export class RangeReader {
     })
   }
 
-  completed({ job, outcome }: Completion & { readonly kind: 'ranges-read' }): void {
-    const done = this.#running.get(job) ?? this.#refused.get(job)
+  onCompleted({ job, outcome }: Completion & { readonly kind: 'ranges-read' }): void {
+    const done = this.#running.get(job) ?? this.#rejected.get(job)
     assert(done !== undefined, 'a range read ended that was not begun')
-    if (!this.#running.delete(job)) this.#refused.delete(job)
+    if (!this.#running.delete(job)) this.#rejected.delete(job)
     if (!('code' in outcome))
       for (const { entries } of outcome)
         for (const { key, value } of entries) this.readBytes += key.length + value.length
@@ -210,21 +210,21 @@ export class RangeReader {
   #begin({ plan, done, readView }: Job): void {
     const job = ++this.#jobCount
     this.#running.set(job, done)
-    this.#parts.effects.ask({ kind: 'read-ranges', job, reads: plan(), ...(readView && { readView }) })
+    this.#parts.effects.emit({ kind: 'read-ranges', job, reads: plan(), ...(readView && { readView }) })
   }
 }
 
 /** For each read, copies of the write buffer's writes in its range, in its order. */
-function unflushedOf(overlay: FrozenState['overlay'], reads: readonly BucketRead[]): Unflushed[][] {
+function collectUnflushed(writeBuffer: FrozenState['writeBuffer'], reads: readonly BucketRead[]): Unflushed[][] {
   const found = reads.map((read) => ({ read, writes: [] as Unflushed[] }))
   const byBucket = new Map<Bucket, typeof found>()
   for (const each of found) byBucket.set(each.read.bucket, [...(byBucket.get(each.read.bucket) ?? []), each])
   for (const { read, writes } of found)
-    for (const block of overlay.blocksOf(read.bucket))
+    for (const block of writeBuffer.blocksOf(read.bucket))
       block.forEachRecord((key, stored) => {
         if (isWithin(key, read)) writes.push({ key, stored })
       })
-  for (const write of overlay.unflushed) {
+  for (const write of writeBuffer.unflushed) {
     const ofBucket = byBucket.get(write.bucket)
     if (ofBucket === undefined) continue
     const { key } = write
@@ -244,7 +244,7 @@ const compareKeys = (left: Uint8Array, right: Uint8Array): number =>
 const isWithin = (key: Uint8Array, { from, to }: KeyRange): boolean =>
   compareKeys(key, from) >= 0 && compareKeys(key, to) < 0
 
-function decoded(
+function decodeResults(
   reads: readonly BucketRead[],
   results: readonly RangeResult[],
   unflushed: readonly Unflushed[][]
@@ -252,7 +252,7 @@ function decoded(
   try {
     return {
       kind: 'read',
-      results: reads.map((read, at) => merged(read, results[at] as RangeResult, unflushed[at] as Unflushed[]))
+      results: reads.map((read, at) => mergeUnflushed(read, results[at] as RangeResult, unflushed[at] as Unflushed[]))
     }
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
@@ -265,7 +265,7 @@ function decoded(
  * more.
  * @throws {DecodeError}
  */
-function merged(
+function mergeUnflushed(
   read: BucketRead,
   { entries, isExhausted }: RangeResult,
   unflushed: readonly Unflushed[]
@@ -308,9 +308,9 @@ function recordOf(key: Uint8Array, entry: RangeEntry, { givesDamage }: BucketRea
   const { damage } = entry
   try {
     if (damage === undefined && entry.isHead === true)
-      return { key, stored: decodeValueHead(entry.key, entry.value), valueBytes: entry.restBytes ?? 0 }
+      return { key, stored: decodeValueHeader(entry.key, entry.value), valueBytes: entry.restBytes ?? 0 }
     if (damage === undefined) return { key, stored: decodeValueRecord(entry.key, entry.value) }
-    return { key, stored: damage.head === undefined ? NO_HEAD : decodeValueHead(entry.key, damage.head.head), damage }
+    return { key, stored: damage.head === undefined ? NO_HEAD : decodeValueHeader(entry.key, damage.head.head), damage }
   } catch (error) {
     if (givesDamage !== true || !(error instanceof DecodeError)) throw error
     const hole = holeHeadOf(entry)
@@ -323,7 +323,7 @@ function recordOf(key: Uint8Array, entry: RangeEntry, { givesDamage }: BucketRea
 
 function holeHeadOf({ key, value }: RangeEntry): StoredValue | undefined {
   try {
-    const { revision, expiresAtMs, typeTag } = decodeRecordHead(key, value)
+    const { revision, expiresAtMs, typeTag } = decodeRecordHeader(key, value)
     return storedValue(NO_HEAD.value, revision, expiresAtMs, typeTag)
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error

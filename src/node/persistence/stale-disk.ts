@@ -12,5 +12,5 @@ export const describeStaleDisk = (evidence: string): string =>
   `the newest data of this node are not on its disk: ${evidence}. The disk was rolled back or is damaged, or this is a copy of the directory of a node that runs elsewhere. ${START_AS_NEW_NODE}. ${TRY_COPIES}`
 
 /** The message with which a process ends if another process has the identity of the node `name`. */
-export const describeCopy = (evidence: string, name: string): string =>
+export const describeDuplicateNode = (evidence: string, name: string): string =>
   `${evidence}. One identity can run only once: this data directory is a copy of that of ${name}, or a copy of it took this node's place while it was down. Stop the one that is not wanted. ${TRY_COPIES}`

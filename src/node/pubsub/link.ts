@@ -7,9 +7,9 @@ export const CHECK_EVERY_MS = 100
 /** A peer that has confirmed nothing for this many checks is stuck. */
 const STUCK_CHECKS = 20
 /** A peer with unconfirmed items is probed after every third check, and after every tenth once it is stuck. */
-const [ASK_CHECKS, STUCK_ASK_CHECKS] = [3, 10]
+const [PROBE_CHECKS, STUCK_PROBE_CHECKS] = [3, 10]
 /** A full link is aborted after this many checks without progress. At 52 KB/s, the largest item takes that long. */
-const GIVE_UP_CHECKS = 200
+const ABORT_CHECKS = 200
 /** With this many unconfirmed changes of the subscription table, later ones are coalesced. */
 const CHANGES_MAX = 1024
 /** The send window: how many bytes may be in flight. As large as the transport's largest window. */
@@ -23,14 +23,14 @@ export const sessionNumber = (generation: number, count: number): number => (gen
 
 export type TopicChange = Extract<LinkItem, { kind: 'topic' }>
 
-/** A frame without the fields that `Links` adds. */
+/** A frame without the fields that `LinkManager` adds. */
 export type LinkFrame = Omit<PubSubFrame, 'revokedEpoch' | 'to' | 'from' | 'hasNeverPublished'>
 
 /**
  * This node's end of a link: it carries items in both directions, in order, once and without gaps, although frames may
  * be lost, repeated or late. Lost items are sent again with all later ones (go-back-N).
  */
-export class Link {
+export class ReliableLink {
   readonly session: number
   /** The peer's session number, or 0 until the other end is known. It never changes afterwards. */
   peerSession = 0
@@ -40,10 +40,10 @@ export class Link {
   queuedBytes = 0
   /** For how many checks a confirmation from the peer has been outstanding. */
   quietChecks = 0
-  /** The unconfirmed items. The first `#flyingCount` are in flight. */
+  /** The unconfirmed items. The first `#inFlightCount` are in flight. */
   readonly #items: LinkItem[] = []
-  #flyingCount = 0
-  #flyingBytes = 0
+  #inFlightCount = 0
+  #inFlightBytes = 0
   #confirmedCount = 0
   /** The unconfirmed versions of this node's subscription table, each with the item count at which the peer has it. */
   readonly #versions: Array<{ readonly count: number; readonly version: number }> = []
@@ -60,7 +60,7 @@ export class Link {
   #receivedCount = 0
   #lostRound = 0
   /** The bytes received since the last frame was sent, and so not confirmed yet. */
-  #owedBytes = 0
+  #unackedBytes = 0
   /** Why a frame has to be sent even without items. */
   #due: 'request' | 'response' | undefined = 'request'
   #idleChecks = 0
@@ -80,7 +80,7 @@ export class Link {
 
   /** Whether a confirmation is overdue. */
   get isLate(): boolean {
-    return this.quietChecks >= ASK_CHECKS
+    return this.quietChecks >= PROBE_CHECKS
   }
 
   /** The generation of the peer's process. Undefined until the other end is known. See `sessionNumber`. */
@@ -93,16 +93,16 @@ export class Link {
   }
 
   get isBlocked(): boolean {
-    return this.isFull && this.quietChecks >= GIVE_UP_CHECKS
+    return this.isFull && this.quietChecks >= ABORT_CHECKS
   }
 
   get hasUnsent(): boolean {
-    return this.#flyingCount < this.#items.length
+    return this.#inFlightCount < this.#items.length
   }
 
   /** Whether the periodic check has work other than heartbeats. */
   get needsChecks(): boolean {
-    return this.peerSession === 0 || this.#items.length > 0 || this.#owedBytes > 0
+    return this.peerSession === 0 || this.#items.length > 0 || this.#unackedBytes > 0
   }
 
   /** @param version the version of this node's subscription table, if the peer has all of it after this item */
@@ -142,11 +142,11 @@ export class Link {
   }
 
   /** Probes the peer for what it has received. The response reveals lost items. */
-  ask(): void {
+  probe(): void {
     this.#due = 'request'
   }
 
-  answer(): void {
+  acknowledge(): void {
     this.#due ??= 'response'
   }
 
@@ -167,19 +167,19 @@ export class Link {
     // retransmission.
     if (frame.lostRound === this.#round) {
       this.#round++
-      this.#flyingCount = this.#flyingBytes = 0
+      this.#inFlightCount = this.#inFlightBytes = 0
     }
-    if (frame.isUrgent) this.answer()
+    if (frame.isUrgent) this.acknowledge()
     if (frame.sentCount > this.#receivedCount) {
-      if (frame.round > this.#lostRound) this.answer()
+      if (frame.round > this.#lostRound) this.acknowledge()
       this.#lostRound = Math.max(this.#lostRound, frame.round)
       return []
     }
     const items = frame.items.slice(this.#receivedCount - frame.sentCount)
     this.#receivedCount += items.length
-    for (const item of items) this.#owedBytes += itemSizeBytes(item)
+    for (const item of items) this.#unackedBytes += itemSizeBytes(item)
     // A few publications are confirmed at the next check, which saves a frame for each.
-    if (this.#owedBytes >= BATCH_SIZE_BYTES_TARGET) this.answer()
+    if (this.#unackedBytes >= BATCH_SIZE_BYTES_TARGET) this.acknowledge()
     return items
   }
 
@@ -193,9 +193,9 @@ export class Link {
         if (this.#gap === 'repeat') this.push(item)
         this.#gap = this.#gap === 'repeat' ? 'queued' : 'none'
       }
-      if (this.#flyingCount === 0) continue
-      this.#flyingCount--
-      this.#flyingBytes -= sizeBytes
+      if (this.#inFlightCount === 0) continue
+      this.#inFlightCount--
+      this.#inFlightBytes -= sizeBytes
     }
     const open = this.#versions.findIndex((each) => each.count > this.#confirmedCount)
     this.confirmedVersion =
@@ -205,10 +205,10 @@ export class Link {
 
   /** @param heartbeatChecks after how many checks with nothing to confirm the link is tested */
   check(heartbeatChecks: number): void {
-    if (this.#owedBytes > 0) this.answer()
+    if (this.#unackedBytes > 0) this.acknowledge()
     if (this.peerSession === 0 || this.#items.length > 0) {
       this.#idleChecks = 0
-      if (++this.quietChecks % (this.isStuck ? STUCK_ASK_CHECKS : ASK_CHECKS) === 0) this.ask()
+      if (++this.quietChecks % (this.isStuck ? STUCK_PROBE_CHECKS : PROBE_CHECKS) === 0) this.probe()
     } else if (++this.#idleChecks >= heartbeatChecks) {
       this.#idleChecks = 0
       this.push({ kind: 'table-end' })
@@ -217,15 +217,15 @@ export class Link {
 
   /** The next frame to send now, if any. */
   nextFrame(): LinkFrame | undefined {
-    const first = this.#flyingCount
+    const first = this.#inFlightCount
     const end = Math.min(this.#items.length, first + BATCH_ITEM_COUNT_MAX)
-    const endBytes = this.#flyingBytes < WINDOW_BYTES ? this.#flyingBytes + BATCH_SIZE_BYTES_TARGET : 0
-    while (this.#flyingCount < end && this.#flyingBytes < endBytes)
-      this.#flyingBytes += itemSizeBytes(this.#items[this.#flyingCount++] as LinkItem)
-    if (this.#flyingCount === first && this.#due === undefined) return undefined
-    const isUrgent = this.#due === 'request' || (this.#flyingCount > first && this.#versions.length > 0)
+    const endBytes = this.#inFlightBytes < WINDOW_BYTES ? this.#inFlightBytes + BATCH_SIZE_BYTES_TARGET : 0
+    while (this.#inFlightCount < end && this.#inFlightBytes < endBytes)
+      this.#inFlightBytes += itemSizeBytes(this.#items[this.#inFlightCount++] as LinkItem)
+    if (this.#inFlightCount === first && this.#due === undefined) return undefined
+    const isUrgent = this.#due === 'request' || (this.#inFlightCount > first && this.#versions.length > 0)
     this.#due = undefined
-    this.#owedBytes = 0
+    this.#unackedBytes = 0
     return {
       session: this.session,
       peerSession: this.peerSession,
@@ -234,7 +234,7 @@ export class Link {
       round: this.#round,
       lostRound: this.#lostRound,
       isUrgent,
-      items: this.#items.slice(first, this.#flyingCount)
+      items: this.#items.slice(first, this.#inFlightCount)
     }
   }
 }

@@ -4,12 +4,12 @@ import { encodePubSubFrame, PUBSUB_FRAME_SIZE_BYTES_MAX } from '../../../protoco
 import type { LinkItem, PubSubFrame } from '../../../protocols/pubsub/index.js'
 import type { Publication } from '../../ports/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import { CHECK_EVERY_MS, Link, sessionNumber } from './link.js'
+import { CHECK_EVERY_MS, ReliableLink, sessionNumber } from './link.js'
 import type { TopicChange } from './link.js'
 import { OutageTracker } from './outage-tracker.js'
-import { PeerTable } from './peer-table.js'
-import type { Subscriptions } from './subscriptions.js'
-import type { Entry, Topics } from './topics.js'
+import { PeerSubscriptionTable } from './peer-table.js'
+import type { SubscriptionRegistry } from './subscriptions.js'
+import type { TopicEntry, TopicRegistry } from './topics.js'
 
 /** A link with this many bytes in its queue takes no more publications. Changes of the table may double that size. */
 export const QUEUE_BYTES_MAX = 32 * 1024 * 1024
@@ -22,15 +22,15 @@ const heartbeatChecks = (linkCount: number): number => Math.min(200, Math.max(10
 const PAUSE_MS_MIN = 1000
 
 /** A node to which this one has a link. */
-interface Partner {
+interface LinkedPeer {
   readonly peer: PeerId
-  readonly link: Link
-  readonly table: PeerTable
+  readonly link: ReliableLink
+  readonly table: PeerSubscriptionTable
   /** The member that passes frames on, if the peer is a member without replicas that is not connected. */
   via: PeerId | undefined
 }
 
-const changeOf = ({ topic, subscribers }: Entry): TopicChange => ({
+const changeOf = ({ topic, subscribers }: TopicEntry): TopicChange => ({
   kind: 'topic',
   space: topic.kind,
   name: topic.name,
@@ -41,17 +41,17 @@ const changeOf = ({ topic, subscribers }: Entry): TopicChange => ({
  * The links to other nodes: which are needed, the route to each, and the subscription tables that they exchange
  * (`DESIGN.md`).
  */
-export class Links {
+export class LinkManager {
   readonly counts = { published: 0, sent: 0, received: 0, linksGivenUp: 0 }
   /** The version of this node's subscription table. Incremented with each change. */
   version = 0
   /** The time of the next check of the links. Infinity while there is nothing to check. */
   checkAtMs = Infinity
   readonly #node: ClusterContext
-  readonly #topics: Topics
-  readonly #own: Subscriptions
+  readonly #topics: TopicRegistry
+  readonly #own: SubscriptionRegistry
   readonly #outages: OutageTracker
-  readonly #partners = new Map<PeerId, Partner>()
+  readonly #partners = new Map<PeerId, LinkedPeer>()
   /** The members without replicas that are connected to this node. */
   readonly #guests = new Set<PeerId>()
   #sessionCount = 0
@@ -61,7 +61,7 @@ export class Links {
   /** Whether the set of links, or the route to one, may be out of date. */
   #isStale = false
 
-  constructor(node: ClusterContext, topics: Topics, own: Subscriptions) {
+  constructor(node: ClusterContext, topics: TopicRegistry, own: SubscriptionRegistry) {
     this.#node = node
     this.#topics = topics
     this.#own = own
@@ -89,9 +89,9 @@ export class Links {
   }
 
   /** A topic of this node has got or lost a subscriber. */
-  changed(entry: Entry, by: 1 | -1): void {
+  onTopicChanged(entry: TopicEntry, by: 1 | -1): void {
     const [change, isNew, version] = [changeOf(entry), entry.subscribers.size === by, ++this.version]
-    this.#tellAll((link) => link.pushChange(change, isNew, version))
+    this.#broadcast((link) => link.pushChange(change, isNew, version))
   }
 
   /** This node has got its first subscription, so it needs links to all others. */
@@ -101,14 +101,14 @@ export class Links {
   }
 
   /** The links to the nodes that subscribe to any of these topics. */
-  to(entries: readonly Entry[]): Link[] {
-    const links: Link[] = []
+  to(entries: readonly TopicEntry[]): ReliableLink[] {
+    const links: ReliableLink[] = []
     for (const { countByPeer } of entries)
-      for (const peer of countByPeer?.keys() ?? []) links.push((this.#partners.get(peer) as Partner).link)
+      for (const peer of countByPeer?.keys() ?? []) links.push((this.#partners.get(peer) as LinkedPeer).link)
     return entries.length > 1 ? [...new Set(links)] : links
   }
 
-  send(publication: Publication, links: readonly Link[]): void {
+  send(publication: Publication, links: readonly ReliableLink[]): void {
     for (const link of links) link.push(publication)
     this.counts.published++
     this.counts.sent += links.length
@@ -119,20 +119,20 @@ export class Links {
   reportLoss(): void {
     this.#hasLostMessages = true
     this.#own.gaps.reportAll('remote')
-    this.#tellAll((link) => link.pushGap())
+    this.#broadcast((link) => link.pushGap())
     this.#touch()
   }
 
-  accepted(peer: PeerId, hasNoReplicas: boolean): void {
+  onAccepted(peer: PeerId, hasNoReplicas: boolean): void {
     if (hasNoReplicas) this.#setGuest(peer, true)
     const link = this.#partners.get(peer)?.link
     if (link === undefined && this.#own.count === 0) return
     if (link !== undefined) link.quietChecks = 0
-    link?.ask()
+    link?.probe()
     this.#isStale = this.#isTouched = true
   }
 
-  disconnected(peer: PeerId): void {
+  onDisconnected(peer: PeerId): void {
     this.#setGuest(peer, false)
     const partner = this.#partners.get(peer)
     if (partner === undefined) return
@@ -141,7 +141,7 @@ export class Links {
     this.#isStale = this.#isTouched = true
   }
 
-  dialFailed(peer: PeerId): void {
+  onDialFailed(peer: PeerId): void {
     const link = this.#partners.get(peer)?.link
     if (link === undefined || this.#isDirect(peer)) return
     link.markStuck()
@@ -164,7 +164,7 @@ export class Links {
     if (frame.revokedEpoch > cluster.epoch) return cluster.compare(sender, toEpoch(frame.revokedEpoch))
     if (peer === options.peer || cluster.entry.isRevoked(peer)) return
     this.#isTouched = true
-    const partner = this.#meet(peer, frame)
+    const partner = this.#pairSessions(peer, frame)
     if (partner === undefined) return
     if (peer !== sender && !this.#isDirect(peer)) {
       this.#isStale ||= partner.via !== sender
@@ -172,11 +172,11 @@ export class Links {
       // A link to the forwarding member reports when the peer is gone.
       if (!this.#partners.has(sender)) this.#open(sender)
     }
-    if (frame.peerSession !== partner.link.session) partner.link.answer()
+    if (frame.peerSession !== partner.link.session) partner.link.acknowledge()
     else this.#receive(partner, frame)
   }
 
-  #receive(partner: Partner, frame: PubSubFrame): void {
+  #receive(partner: LinkedPeer, frame: PubSubFrame): void {
     const { link } = partner
     const { confirmedVersion, isEstablished } = link
     for (const item of link.take(frame)) this.#apply(partner, item)
@@ -186,7 +186,7 @@ export class Links {
   }
 
   /** Pairs the two ends of a link (`DESIGN.md`, "Sessions"). @returns undefined if the frame's end is outdated */
-  #meet(peer: PeerId, { session, peerSession }: PubSubFrame): Partner | undefined {
+  #pairSessions(peer: PeerId, { session, peerSession }: PubSubFrame): LinkedPeer | undefined {
     let partner = this.#partners.get(peer) ?? this.#open(peer)
     if (session < partner.link.peerSession) return undefined
     if (partner.link.peerSession !== 0 && session > partner.link.peerSession) partner = this.#replace(partner)
@@ -200,7 +200,7 @@ export class Links {
     return partner
   }
 
-  #apply({ peer, table }: Partner, item: LinkItem): void {
+  #apply({ peer, table }: LinkedPeer, item: LinkItem): void {
     if (item.kind === 'topic') table.set({ kind: item.space, name: item.name }, item.subscriberCount)
     else if (item.kind === 'gap') this.#own.gaps.reportAll('remote')
     else if (item.kind === 'channel' || item.kind === 'shard') {
@@ -257,7 +257,7 @@ export class Links {
         { peer, droppedBytes: link.queuedBytes }
       )
       // Messages must not be lost between nodes that stay connected, so close the connection too.
-      if (this.#isDirect(peer)) this.#node.effects.ask({ kind: 'hang-up', peer })
+      if (this.#isDirect(peer)) this.#node.effects.emit({ kind: 'hang-up', peer })
       this.#replace(partner)
     }
   }
@@ -279,7 +279,7 @@ export class Links {
   }
 
   /** Chooses the route to a peer. @returns false if there is none */
-  #route(partner: Partner): boolean {
+  #route(partner: LinkedPeer): boolean {
     const { peer, link, via } = partner
     const { cluster } = this.#node
     partner.via = undefined
@@ -298,7 +298,7 @@ export class Links {
       host = hosts[Math.floor(link.quietChecks / 10) % hosts.length] ?? host
     }
     partner.via = host?.peer
-    if (partner.via !== via) link.ask()
+    if (partner.via !== via) link.probe()
     return host !== undefined
   }
 
@@ -311,15 +311,15 @@ export class Links {
     return this.#node.peerManager.goneSinceMs(peer) === undefined
   }
 
-  #open(peer: PeerId): Partner {
-    const link = new Link(sessionNumber(this.#node.boot.generation, ++this.#sessionCount))
-    const partner = { peer, link, table: new PeerTable(peer, this.#topics), via: undefined }
+  #open(peer: PeerId): LinkedPeer {
+    const link = new ReliableLink(sessionNumber(this.#node.boot.generation, ++this.#sessionCount))
+    const partner = { peer, link, table: new PeerSubscriptionTable(peer, this.#topics), via: undefined }
     this.#partners.set(peer, partner)
     this.#touch()
     return partner
   }
 
-  #close({ peer, link, table }: Partner): void {
+  #close({ peer, link, table }: LinkedPeer): void {
     if (this.#own.count > 0) this.#outages.noteLoss(peer, link)
     table.clear()
     link.close()
@@ -327,7 +327,7 @@ export class Links {
   }
 
   /** Replaces a link with a new one that has empty tables and queues. A stuck peer stays marked as stuck. */
-  #replace(old: Partner): Partner {
+  #replace(old: LinkedPeer): LinkedPeer {
     this.#close(old)
     const partner = this.#open(old.peer)
     partner.link.quietChecks = old.link.quietChecks
@@ -340,10 +340,10 @@ export class Links {
     if (this.#guests.has(peer) === isConnected) return
     if (isConnected) this.#guests.add(peer)
     else this.#guests.delete(peer)
-    this.#tellAll((link) => link.push({ kind: 'guest', peer, isConnected }))
+    this.#broadcast((link) => link.push({ kind: 'guest', peer, isConnected }))
   }
 
-  #tellAll(tell: (link: Link) => void): void {
+  #broadcast(tell: (link: ReliableLink) => void): void {
     for (const { link } of this.#partners.values()) if (link.peerSession !== 0) tell(link)
     if (this.#partners.size > 0) this.#touch()
   }

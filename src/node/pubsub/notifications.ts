@@ -4,10 +4,10 @@ import { NOTIFICATION_FLAGS_DEFAULT } from '../../ports/index.js'
 import type { KeyChange, Topic, WatchEvent, WatchReader, WatchTarget } from '../../ports/index.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { WatchService } from '../watches/watch-service.js'
-import { notificationsOf, notifiedKeys, notifiesAny } from './notified-keys.js'
+import { buildNotifications, notifiedKeys, notifiesAny } from './notified-keys.js'
 import type { NotifiedKeys } from './notified-keys.js'
-import type { Subscriptions } from './subscriptions.js'
-import type { Entry, Topics } from './topics.js'
+import type { SubscriptionRegistry } from './subscriptions.js'
+import type { TopicEntry, TopicRegistry } from './topics.js'
 
 /** A watch that has ended is opened again within this many ms. */
 const RETRY_MS = 250
@@ -20,7 +20,7 @@ const TOPIC_BYTES = 5 * 1024
 /** One watch, and the topics that it serves. Topics with the same keys share it, and so have one order. */
 interface Feed {
   readonly target: WatchTarget
-  readonly entries: Set<Entry>
+  readonly entries: Set<TopicEntry>
   /** The reader of the feed's watch. Undefined while no watch is open. */
   reader: WatchReader | undefined
   /** The position at which the last watch ended, and the next one resumes. */
@@ -37,13 +37,13 @@ interface Feed {
 const nameOf = ({ database, kind, key }: WatchTarget): string => `${database} ${kind} ${keyText(key)}`
 
 /** Turns changes of keys into publications for this node's own subscribers (`DESIGN.md`). */
-export class Notifications {
+export class KeyspaceNotifier {
   readonly #node: NodeContext
   readonly #watches: WatchService
-  readonly #topics: Topics
-  readonly #subscriptions: Subscriptions
+  readonly #topics: TopicRegistry
+  readonly #subscriptions: SubscriptionRegistry
   /** The topics of this node's subscribers that a notification can match. */
-  readonly #notified = new Map<Entry, NotifiedKeys>()
+  readonly #notified = new Map<TopicEntry, NotifiedKeys>()
   #namedCount = 0
   readonly #feeds = new Map<string, Feed>()
   #flags: string | undefined
@@ -51,7 +51,7 @@ export class Notifications {
   /** The deadline of the next turn. */
   nextDeadlineMs = Infinity
 
-  constructor(node: NodeContext, watches: WatchService, topics: Topics, subscriptions: Subscriptions) {
+  constructor(node: NodeContext, watches: WatchService, topics: TopicRegistry, subscriptions: SubscriptionRegistry) {
     this.#node = node
     this.#watches = watches
     this.#topics = topics
@@ -81,7 +81,7 @@ export class Notifications {
    * The error if these topics exceed the limit. Topics that do not name notifications need no limit: they share one
    * watch.
    */
-  excess(topics: readonly Topic[]): KvErrorDetail | undefined {
+  checkLimit(topics: readonly Topic[]): KvErrorDetail | undefined {
     const countMax = Math.floor(this.#node.options.tuning.watchesBytesMax / TOPIC_BYTES)
     const count = topics.filter(
       (topic) => this.#keysOf(topic) === undefined && notifiedKeys(topic)?.isNamed === true
@@ -92,7 +92,7 @@ export class Notifications {
   }
 
   /** A topic has got its first subscriber on this node, or has lost its last. */
-  changed(entry: Entry, hasSubscribers: boolean): void {
+  onTopicChanged(entry: TopicEntry, hasSubscribers: boolean): void {
     const keys = hasSubscribers ? notifiedKeys(entry.topic) : this.#notified.get(entry)
     if (keys === undefined) return
     if (hasSubscribers) this.#notified.set(entry, keys)
@@ -102,7 +102,7 @@ export class Notifications {
   }
 
   /** @returns a test of whether the watches that these topics need have begun */
-  begun(topics: readonly Topic[]): () => boolean {
+  createStartedCheck(topics: readonly Topic[]): () => boolean {
     const feeds = this.#findStartingFeeds(topics)
     return () => feeds.every(({ hasBegun, entries }) => hasBegun || entries.size === 0)
   }
@@ -122,7 +122,7 @@ export class Notifications {
     return feeds
   }
 
-  #serve(entry: Entry, { target }: NotifiedKeys, isOn: boolean): void {
+  #serve(entry: TopicEntry, { target }: NotifiedKeys, isOn: boolean): void {
     const name = nameOf(target)
     let feed = this.#feeds.get(name)
     if (isOn) {
@@ -182,9 +182,9 @@ export class Notifications {
 
   /** Delivers a change only to the feed's own topics: another feed may bring the same change for its topics. */
   #notify({ entries }: Feed, change: KeyChange): void {
-    for (const publication of notificationsOf(change, this.flags)) {
+    for (const publication of buildNotifications(change, this.flags)) {
       const { channel } = publication
-      const matching: Entry[] = []
+      const matching: TopicEntry[] = []
       for (const entry of entries)
         if (entry.glob?.matches(channel) ?? Buffer.compare(entry.topic.name, channel) === 0) matching.push(entry)
       this.#subscriptions.deliver(publication, matching)

@@ -62,7 +62,7 @@ export const notifiesAny = (flags: string): boolean =>
   /[KE]/.test(flags) && ALL_EVENTS.some(({ flag }) => hasClass(flags, flag))
 
 /** The notifications of a change, in Redis' order. */
-export function notificationsOf({ database, key, kind, type }: KeyChange, flags: string): Publication[] {
+export function buildNotifications({ database, key, kind, type }: KeyChange, flags: string): Publication[] {
   if (kind === 'cleared') return []
   const { name, flag } = type === undefined ? EVENTS[kind] : COLLECTION_EVENTS[type]
   if (!hasClass(flags, flag)) return []

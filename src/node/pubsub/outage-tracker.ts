@@ -1,7 +1,7 @@
 import type { PeerId } from '../../base/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { GapNotifier } from './gap-notifier.js'
-import type { Link } from './link.js'
+import type { ReliableLink } from './link.js'
 
 /** An outage counts as this node's own if it begins within this many ms of a pause, or of a majority's silence. */
 const ATTRIBUTION_MS = 5000
@@ -19,14 +19,14 @@ interface Outage {
 export class OutageTracker {
   readonly #node: ClusterContext
   readonly #gaps: GapNotifier
-  readonly #linkTo: (peer: PeerId) => Link | undefined
+  readonly #linkTo: (peer: PeerId) => ReliableLink | undefined
   readonly #outages = new Map<PeerId, Outage>()
   #localFaultAtMs = -Infinity
   #isIsolated = false
   /** Whether an outage has begun, or may have ended, since the last `update`. */
   needsUpdate = false
 
-  constructor(node: ClusterContext, gaps: GapNotifier, linkTo: (peer: PeerId) => Link | undefined) {
+  constructor(node: ClusterContext, gaps: GapNotifier, linkTo: (peer: PeerId) => ReliableLink | undefined) {
     this.#node = node
     this.#gaps = gaps
     this.#linkTo = linkTo
@@ -40,7 +40,7 @@ export class OutageTracker {
   /**
    * A peer's link has ended, or cannot be established. Members without replicas are not tracked: they need not return.
    */
-  noteLoss(peer: PeerId, link: Link | undefined): void {
+  noteLoss(peer: PeerId, link: ReliableLink | undefined): void {
     if (this.#outages.has(peer)) return
     this.#gaps.reportAll('remote')
     if (!this.#node.cluster.isMember(peer)) return

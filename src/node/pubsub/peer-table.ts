@@ -1,23 +1,23 @@
 import type { PeerId } from '../../base/index.js'
 import type { Topic } from '../../ports/index.js'
-import { TableSize } from './table-size.js'
-import type { Entry, Topics } from './topics.js'
+import { SubscriptionTableSize } from './table-size.js'
+import type { TopicEntry, TopicRegistry } from './topics.js'
 
 /** The limit on a peer's connected members without replicas: twice what a member accepts. */
 const GUESTS_MAX = 1024
 
-/** This node's copy of a peer's subscription table. Its counts are kept in the entries of `Topics`. */
-export class PeerTable {
+/** This node's copy of a peer's subscription table. Its counts are kept in the entries of `TopicRegistry`. */
+export class PeerSubscriptionTable {
   /** Whether the peer's initial table, as of the opening of the link, has arrived completely. */
   isComplete = false
   /** The members without replicas that are connected to the peer. */
   readonly guests = new Set<PeerId>()
   readonly #peer: PeerId
-  readonly #topics: Topics
-  readonly #entries = new Set<Entry>()
-  readonly #size = new TableSize()
+  readonly #topics: TopicRegistry
+  readonly #entries = new Set<TopicEntry>()
+  readonly #size = new SubscriptionTableSize()
 
-  constructor(peer: PeerId, topics: Topics) {
+  constructor(peer: PeerId, topics: TopicRegistry) {
     this.#peer = peer
     this.#topics = topics
   }
@@ -46,7 +46,7 @@ export class PeerTable {
     for (const entry of this.#entries) this.#delete(entry)
   }
 
-  #delete(entry: Entry): void {
+  #delete(entry: TopicEntry): void {
     this.#entries.delete(entry)
     this.#size.add(entry, -1)
     entry.setRemote(this.#peer, 0)

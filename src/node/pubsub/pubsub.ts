@@ -6,7 +6,7 @@ import type {
   CallOptions,
   Failed,
   Publication,
-  PublishAnswer,
+  PublishResponse,
   PubSubApi,
   PubSubMeasurement,
   Subscriber,
@@ -16,11 +16,11 @@ import type {
 } from '../../ports/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { WatchService } from '../watches/watch-service.js'
-import type { Link } from './link.js'
-import { Links, QUEUE_BYTES_MAX } from './links.js'
-import { Notifications } from './notifications.js'
-import { Subscriptions } from './subscriptions.js'
-import { Topics } from './topics.js'
+import type { ReliableLink } from './link.js'
+import { LinkManager, QUEUE_BYTES_MAX } from './links.js'
+import { KeyspaceNotifier } from './notifications.js'
+import { SubscriptionRegistry } from './subscriptions.js'
+import { TopicRegistry } from './topics.js'
 
 /** How long a change of subscriptions waits for the other nodes, in ms. */
 const CONFIRM_MS_MAX = 2000
@@ -41,16 +41,16 @@ interface Waiter {
   done(): void
 }
 
-const isFull = (link: Link): boolean => link.isFull
-const isOverloaded = (link: Link): boolean => link.queuedBytes > QUEUE_BYTES_MAX
+const isFull = (link: ReliableLink): boolean => link.isFull
+const isOverloaded = (link: ReliableLink): boolean => link.queuedBytes > QUEUE_BYTES_MAX
 
-function nameProblem({ length }: Uint8Array): KvErrorDetail | undefined {
+function validateName({ length }: Uint8Array): KvErrorDetail | undefined {
   if (length <= TOPIC_NAME_BYTES_MAX) return undefined
   const reason = `the name has ${length} bytes; at most ${TOPIC_NAME_BYTES_MAX} are allowed`
   return { code: 'bad_request', field: 'channel', reason }
 }
 
-function payloadProblem({ length }: Uint8Array): KvErrorDetail | undefined {
+function validatePayload({ length }: Uint8Array): KvErrorDetail | undefined {
   return length > PAYLOAD_BYTES_MAX
     ? { code: 'value_too_large', sizeBytes: length, sizeBytesMax: PAYLOAD_BYTES_MAX }
     : undefined
@@ -58,30 +58,30 @@ function payloadProblem({ length }: Uint8Array): KvErrorDetail | undefined {
 
 /** Publish/subscribe (`DESIGN.md`). Its methods may be called at any time, also between turns. */
 export class PubSub implements PubSubApi {
-  readonly links: Links
+  readonly links: LinkManager
   readonly #node: ClusterContext
-  readonly #topics = new Topics()
-  readonly #subscriptions: Subscriptions
-  readonly notifications: Notifications
+  readonly #topics = new TopicRegistry()
+  readonly #subscriptions: SubscriptionRegistry
+  readonly notifications: KeyspaceNotifier
   #waiters: Waiter[] = []
   /** The earliest deadline of the waiters, or 0 if one of them has none yet. */
   #waitersDueMs = Infinity
 
   constructor(node: ClusterContext, watches: WatchService) {
     this.#node = node
-    this.#subscriptions = new Subscriptions(this.#topics, (entry, by) => {
-      this.links.changed(entry, by)
-      if (entry.subscribers.size === Math.max(0, by)) this.notifications.changed(entry, by > 0)
+    this.#subscriptions = new SubscriptionRegistry(this.#topics, (entry, by) => {
+      this.links.onTopicChanged(entry, by)
+      if (entry.subscribers.size === Math.max(0, by)) this.notifications.onTopicChanged(entry, by > 0)
     })
-    this.notifications = new Notifications(node, watches, this.#topics, this.#subscriptions)
-    this.links = new Links(node, this.#topics, this.#subscriptions)
+    this.notifications = new KeyspaceNotifier(node, watches, this.#topics, this.#subscriptions)
+    this.links = new LinkManager(node, this.#topics, this.#subscriptions)
   }
 
   subscribe(subscriber: Subscriber, topics: readonly Topic[], done: (failure: Failed | undefined) => void): void {
-    let detail = subscriber.requester?.lapse?.()
-    for (const { name } of topics) detail ??= nameProblem(name)
+    let detail = subscriber.requester?.invalidation?.()
+    for (const { name } of topics) detail ??= validateName(name)
     const isFirst = this.#subscriptions.count === 0
-    detail ??= this.#subscriptions.add(subscriber, topics, (added) => this.notifications.excess(added))
+    detail ??= this.#subscriptions.add(subscriber, topics, (added) => this.notifications.checkLimit(added))
     if (detail !== undefined) return done({ kind: 'failed', detail })
     if (isFirst) this.links.openAll()
     // A client in Sentinel mode subscribes just when a node has failed, and sends no command until it has the reply.
@@ -92,7 +92,7 @@ export class PubSub implements PubSubApi {
       this.notifications.confirm(topics)
       done(undefined)
     }
-    this.#whenConfirmed(confirm, this.notifications.begun(topics))
+    this.#whenConfirmed(confirm, this.notifications.createStartedCheck(topics))
   }
 
   unsubscribe(subscriber: Subscriber, topics: readonly Topic[] | 'all', done?: () => void): void {
@@ -107,19 +107,20 @@ export class PubSub implements PubSubApi {
     else this.#wait({ timeoutMs: CONFIRM_MS_MAX, isReady, done })
   }
 
-  publish(publication: Publication, options: CallOptions, answer: (answer: PublishAnswer) => void): void {
+  publish(publication: Publication, options: CallOptions, callback: (response: PublishResponse) => void): void {
     const detail =
-      options.requester?.lapse?.() ?? nameProblem(publication.channel) ?? payloadProblem(publication.payload)
-    if (detail !== undefined) return answer({ kind: 'failed', detail })
+      options.requester?.invalidation?.() ?? validateName(publication.channel) ?? validatePayload(publication.payload)
+    if (detail !== undefined) return callback({ kind: 'failed', detail })
     const entries = this.#topics.matching(publication)
     const links = this.links.to(entries)
-    if (links.some(isOverloaded)) return answer({ kind: 'failed', detail: QUEUE_FULL })
+    if (links.some(isOverloaded)) return callback({ kind: 'failed', detail: QUEUE_FULL })
     this.links.send(publication, links)
     let receiverCount = this.#subscriptions.deliver(publication, entries)
     for (const { remoteCount } of entries) receiverCount += remoteCount
     const published = { kind: 'published', receiverCount } as const
-    if (!links.some(isFull)) answer(published)
-    else this.#wait({ timeoutMs: options.timeoutMs, isReady: () => !links.some(isFull), done: () => answer(published) })
+    if (!links.some(isFull)) callback(published)
+    else
+      this.#wait({ timeoutMs: options.timeoutMs, isReady: () => !links.some(isFull), done: () => callback(published) })
   }
 
   reportLoss(): void {
@@ -157,7 +158,7 @@ export class PubSub implements PubSubApi {
     return Math.min(this.links.checkAtMs, this.#waitersDueMs, this.notifications.nextDeadlineMs)
   }
 
-  get underWay(): Readonly<Record<string, number>> {
+  get inFlight(): Readonly<Record<string, number>> {
     return {
       subscriptions: this.#subscriptions.count,
       subscribedTopics: this.#topics.count,

@@ -2,8 +2,8 @@ import type { KvErrorDetail } from '../../base/index.js'
 import { SUBSCRIPTION_COUNT_MAX } from '../../../protocols/pubsub/index.js'
 import type { Publication, Subscriber, Topic } from '../../ports/index.js'
 import { GapNotifier } from './gap-notifier.js'
-import { TableSize } from './table-size.js'
-import type { Entry, Topics } from './topics.js'
+import { SubscriptionTableSize } from './table-size.js'
+import type { TopicEntry, TopicRegistry } from './topics.js'
 
 export const TOPICS_PER_SUBSCRIBER_MAX = 50_000
 
@@ -15,17 +15,17 @@ const TOO_MANY_TOPICS: KvErrorDetail = {
 }
 
 /** The subscribers of this node. */
-export class Subscriptions {
-  readonly size = new TableSize()
+export class SubscriptionRegistry {
+  readonly size = new SubscriptionTableSize()
   readonly gaps = new GapNotifier()
   count = 0
   deliveredCount = 0
-  readonly #topics: Topics
-  readonly #changed: (entry: Entry, by: 1 | -1) => void
-  readonly #entriesOf = new Map<Subscriber, Set<Entry>>()
+  readonly #topics: TopicRegistry
+  readonly #changed: (entry: TopicEntry, by: 1 | -1) => void
+  readonly #entriesOf = new Map<Subscriber, Set<TopicEntry>>()
 
   /** @param changed called after a topic has got or lost one subscriber */
-  constructor(topics: Topics, changed: (entry: Entry, by: 1 | -1) => void) {
+  constructor(topics: TopicRegistry, changed: (entry: TopicEntry, by: 1 | -1) => void) {
     this.#topics = topics
     this.#changed = changed
   }
@@ -41,8 +41,8 @@ export class Subscriptions {
     excessOf: (added: readonly Topic[]) => KvErrorDetail | undefined
   ): KvErrorDetail | undefined {
     const own = this.#entriesOf.get(subscriber) ?? new Set()
-    const added: Entry[] = []
-    let problem: KvErrorDetail | undefined
+    const added: TopicEntry[] = []
+    let error: KvErrorDetail | undefined
     for (const topic of topics) {
       const entry = this.#topics.open(topic)
       if (own.has(entry)) continue
@@ -50,13 +50,13 @@ export class Subscriptions {
       added.push(entry)
       this.count++
       if (entry.subscribers.add(subscriber).size === 1) this.size.add(entry, 1)
-      problem = own.size > TOPICS_PER_SUBSCRIBER_MAX ? TOO_MANY_TOPICS : this.#excess
-      if (problem !== undefined) break
+      error = own.size > TOPICS_PER_SUBSCRIBER_MAX ? TOO_MANY_TOPICS : this.#excess
+      if (error !== undefined) break
     }
-    problem ??= excessOf(added.map(({ topic }) => topic))
-    if (problem !== undefined) {
+    error ??= excessOf(added.map(({ topic }) => topic))
+    if (error !== undefined) {
       for (const each of added) this.#delete(subscriber, own, each)
-      return problem
+      return error
     }
     if (own.size > 0) this.#entriesOf.set(subscriber, own)
     for (const entry of added) this.#changed(entry, 1)
@@ -88,7 +88,7 @@ export class Subscriptions {
     this.gaps.delete(subscriber)
   }
 
-  #delete(subscriber: Subscriber, own: Set<Entry>, entry: Entry): void {
+  #delete(subscriber: Subscriber, own: Set<TopicEntry>, entry: TopicEntry): void {
     own.delete(entry)
     entry.subscribers.delete(subscriber)
     this.count--
@@ -97,17 +97,17 @@ export class Subscriptions {
   }
 
   /** @returns the number of deliveries */
-  deliver(publication: Publication, entries: readonly Entry[]): number {
+  deliver(publication: Publication, entries: readonly TopicEntry[]): number {
     let count = 0
     for (const { subscribers, topic } of entries) {
       for (const subscriber of subscribers) {
-        const lapse = subscriber.requester?.lapse?.()
-        if (lapse === undefined) {
+        const invalidation = subscriber.requester?.invalidation?.()
+        if (invalidation === undefined) {
           count++
           subscriber.deliver(publication, topic)
         } else {
           this.remove(subscriber, 'all')
-          subscriber.ended?.(lapse)
+          subscriber.ended?.(invalidation)
         }
       }
     }

@@ -1,4 +1,4 @@
-import type { Entry } from './topics.js'
+import type { TopicEntry } from './topics.js'
 
 /** With these two limits, a node's subscription table takes at most some 70 MB on each node. */
 export const TOPICS_MAX = 100_000
@@ -13,12 +13,12 @@ const SEARCH_WEIGHT = 64
 /**
  * The size of one node's subscription table. The same limits hold for this node's table and for the copies of others.
  */
-export class TableSize {
+export class SubscriptionTableSize {
   topicCount = 0
   #nameBytes = 0
   #patternWeight = 0
 
-  add({ key, glob }: Entry, sign: 1 | -1): void {
+  add({ key, glob }: TopicEntry, sign: 1 | -1): void {
     this.topicCount += sign
     this.#nameBytes += sign * key.length
     if (glob !== undefined) this.#patternWeight += sign * (key.length + SEARCH_WEIGHT * glob.searchedLength)

@@ -7,7 +7,7 @@ const asBuffer = (bytes: Uint8Array): Buffer =>
 const keyOf = (name: Uint8Array): string => asBuffer(name).toString('latin1')
 
 /** A topic, and its subscribers on all nodes. */
-export class Entry {
+export class TopicEntry {
   readonly topic: Topic
   readonly key: string
   readonly glob: Glob | undefined
@@ -37,14 +37,18 @@ export class Entry {
 }
 
 /** The topics that have a subscriber on this node or on a linked one. */
-export class Topics {
-  readonly #byKind: Record<TopicKind, Map<string, Entry>> = { channel: new Map(), pattern: new Map(), shard: new Map() }
+export class TopicRegistry {
+  readonly #byKind: Record<TopicKind, Map<string, TopicEntry>> = {
+    channel: new Map(),
+    pattern: new Map(),
+    shard: new Map()
+  }
 
-  get(topic: Topic): Entry | undefined {
+  get(topic: Topic): TopicEntry | undefined {
     return this.#byKind[topic.kind].get(keyOf(topic.name))
   }
 
-  all(kind: TopicKind): Entry[] {
+  all(kind: TopicKind): TopicEntry[] {
     return [...this.#byKind[kind].values()]
   }
 
@@ -57,28 +61,28 @@ export class Topics {
   }
 
   /** The entries with subscribers on this node. */
-  *local(): Iterable<Entry> {
+  *local(): Iterable<TopicEntry> {
     for (const entries of Object.values(this.#byKind))
       for (const entry of entries.values()) if (entry.subscribers.size > 0) yield entry
   }
 
   /** Returns the topic's entry, creating it if needed. The caller must add a subscriber or release the entry. */
-  open(topic: Topic): Entry {
+  open(topic: Topic): TopicEntry {
     let entry = this.get(topic)
     if (entry === undefined) {
-      entry = new Entry(topic)
+      entry = new TopicEntry(topic)
       this.#byKind[topic.kind].set(entry.key, entry)
     }
     return entry
   }
 
   /** Forgets the entry if it has no subscriber. */
-  release(entry: Entry): void {
+  release(entry: TopicEntry): void {
     if (entry.subscriberCount === 0) this.#byKind[entry.topic.kind].delete(entry.key)
   }
 
   /** The entries that match a publication. The channel itself comes before the patterns, as in Redis. */
-  matching({ kind, channel }: Pick<Publication, 'kind' | 'channel'>): Entry[] {
+  matching({ kind, channel }: Pick<Publication, 'kind' | 'channel'>): TopicEntry[] {
     const exact = this.#byKind[kind].get(keyOf(channel))
     const found = exact === undefined ? [] : [exact]
     if (kind === 'channel')

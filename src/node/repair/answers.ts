@@ -5,7 +5,7 @@ import type { ReplicaRecord } from '../../../protocols/kv/index.js'
 import type { RecordName } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica.js'
-import { copyInMemory, headOf, holeFor, isWhole, readCopy } from './copies.js'
+import { copyInMemory, headOf, holeFor, isIntactRecord, readCopy } from './copies.js'
 import type { Remains } from './copies.js'
 
 /** The replica whose state has this bucket, even if it is sealed or waits for a resync. */
@@ -19,15 +19,15 @@ export function holderOf({ replicas }: ClusterContext, bucket: Bucket): Replica 
  * @param hole the placeholder of the record when this node found it lost, if it did
  * @returns undefined if the disk cannot tell at the moment
  */
-export function answerFor(
+export function buildRecordResponse(
   node: ClusterContext,
   { bucket, key }: RecordName,
   hole: Uint8Array | undefined
 ): ReplicaRecord | undefined {
   const onDisk = readCopy(node, { bucket, key })
   const newest = copyInMemory(node, { bucket, key }) ?? onDisk
-  if (onDisk.kind === 'damaged') node.repairs.found(bucket, key, onDisk.reason, 'read')
-  if (newest.kind === 'failed' && newest.isPassing) return undefined
+  if (onDisk.kind === 'damaged') node.repairs.reportDamage(bucket, key, onDisk.reason, 'read')
+  if (newest.kind === 'failed' && newest.isTransient) return undefined
   const record =
     newest.kind === 'record'
       ? newest.record
@@ -66,19 +66,19 @@ export interface PresentDamage {
  * - `unclear`: it has a record, or has deleted it, in another partition: a split or merge is in progress.
  * - `none`: it has no good copy.
  */
-export type Meaning = 'same' | 'ahead' | 'later' | 'unclear' | 'none'
+export type ResponseClass = 'same' | 'ahead' | 'later' | 'unclear' | 'none'
 
 /** Classifies a response whose bytes do not match the remains of the damaged record. */
-export function meaningOf(
+export function classifyResponse(
   storageKey: Uint8Array,
   member: MemberId,
-  answer: ReplicaRecord,
+  response: ReplicaRecord,
   damage: PresentDamage
-): Meaning {
-  const { position, record, older, isAbsent } = answer
+): ResponseClass {
+  const { position, record, older, isAbsent } = response
   const { replica, sinceIndex, remains } = damage
   const { group } = replica
-  const hasRecord = record !== undefined && isWhole(storageKey, record)
+  const hasRecord = record !== undefined && isIntactRecord(storageKey, record)
   // A member that has found the record lost has overwritten a hole. A replica that has stopped does the same.
   const wasLost = older !== undefined && isHole(older)
   if (position?.partition === replica.partition) {
@@ -92,12 +92,12 @@ export function meaningOf(
       position.index < sinceIndex &&
       follower !== undefined &&
       follower.matchIndex >= sinceIndex &&
-      !follower.isBeingFilled
+      !follower.isReceivingSnapshot
     )
       return 'later'
     // The log no longer reaches back to a member that has kept up. The next response will be from a later index. That
     // is not so if it waits for this master's snapshot, which waits for this repair.
-    const isStuck = !hasRecord && follower?.isBeingFilled === true
+    const isStuck = !hasRecord && follower?.isReceivingSnapshot === true
     if (position.index >= sinceIndex && group.termAt(position.index) === undefined && !isStuck) return 'later'
   } else if (position !== undefined && isAbsent && !wasLost) return 'unclear'
   if (!hasRecord) return 'none'

@@ -1,14 +1,14 @@
 /** Reads this node's copy of a record, and checks whether another member's copy is the same record. */
 import { DecodeError, keyText } from '../../base/index.js'
 import {
-  checksumOf,
-  decodeRecordHead,
+  computeChecksum,
+  decodeRecordHeader,
   decodeValueRecord,
   encodeHole,
   encodeValueRecord,
   isHole
 } from '../../core/disk-format/index.js'
-import type { RecordHead } from '../../core/disk-format/index.js'
+import type { RecordHeader } from '../../core/disk-format/index.js'
 import { recordText } from '../../core/kv/index.js'
 import { storedValue } from '../../../protocols/kv/index.js'
 import { DamageError, DiskError } from '../../ports/index.js'
@@ -19,7 +19,7 @@ import type { RecordName } from '../context/record-repairs.js'
 /** What is left of a damaged record. */
 export interface Remains {
   /** The record's head. Undefined if no part of the record can be trusted. */
-  readonly head: RecordHead | undefined
+  readonly head: RecordHeader | undefined
   /** Without a head: the checksum that is stored, and the one of the stored bytes. One of them may be intact. */
   readonly checksums: readonly number[]
   /** Set if the record is a hole (the placeholder of a lost value). */
@@ -32,8 +32,8 @@ export type StoredCopy =
   | { readonly kind: 'record'; readonly record: Uint8Array }
   | { readonly kind: 'absent' }
   | { readonly kind: 'damaged'; readonly remains: Remains; readonly reason: string }
-  /** The read failure is not limited to this record. With `isPassing` it is transient, so the next read may work. */
-  | { readonly kind: 'failed'; readonly reason: string; readonly isPassing: boolean }
+  /** The read failure is not limited to this record. With `isTransient` it is transient, so the next read may work. */
+  | { readonly kind: 'failed'; readonly reason: string; readonly isTransient: boolean }
 
 /** Undefined if `decode` throws a `DecodeError`. */
 function unlessUndecodable<Result>(decode: () => Result): Result | undefined {
@@ -46,28 +46,28 @@ function unlessUndecodable<Result>(decode: () => Result): Result | undefined {
 }
 
 /** The head of an intact record or hole. Undefined for anything else, and for a hole that was made without a head. */
-export function headOf(storageKey: Uint8Array, record: Uint8Array): RecordHead | undefined {
-  const head = unlessUndecodable(() => decodeRecordHead(storageKey, record))
+export function headOf(storageKey: Uint8Array, record: Uint8Array): RecordHeader | undefined {
+  const head = unlessUndecodable(() => decodeRecordHeader(storageKey, record))
   return isHole(record) && head?.checksum === 0 && head.revision === 0 ? undefined : head
 }
 
 const storedChecksum = (bytes: Uint8Array): number => Buffer.from(bytes.subarray(0, 4)).readUInt32BE(0)
 
 const isIntact = (storageKey: Uint8Array, bytes: Uint8Array): boolean =>
-  bytes.length > 4 && storedChecksum(bytes) === checksumOf(storageKey, bytes)
+  bytes.length > 4 && storedChecksum(bytes) === computeChecksum(storageKey, bytes)
 
-export const isWhole = (storageKey: Uint8Array, record: Uint8Array): boolean =>
+export const isIntactRecord = (storageKey: Uint8Array, record: Uint8Array): boolean =>
   !isHole(record) && headOf(storageKey, record) !== undefined
 
-export function remainsOf({ key, head: first, bytes }: Damage): Remains {
+export function extractRemains({ key, head: first, bytes }: Damage): Remains {
   const hole = bytes !== undefined && isHole(bytes) && isIntact(key, bytes) ? Buffer.from(bytes) : undefined
   const head =
     first === undefined
       ? hole && headOf(key, hole)
-      : unlessUndecodable(() => decodeRecordHead(key, first.head, first.restBytes))
+      : unlessUndecodable(() => decodeRecordHeader(key, first.head, first.restBytes))
   if (head !== undefined) return { head, checksums: [], hole, id: `head ${head.revision} ${head.checksum}` }
   if (hole !== undefined) return { head, checksums: [], hole, id: `hole ${keyText(hole)}` }
-  const checksums = bytes === undefined || bytes.length < 4 ? [] : [storedChecksum(bytes), checksumOf(key, bytes)]
+  const checksums = bytes === undefined || bytes.length < 4 ? [] : [storedChecksum(bytes), computeChecksum(key, bytes)]
   return { head, checksums, hole, id: `bytes ${checksums.join()}` }
 }
 
@@ -83,7 +83,7 @@ export function readCopy({ disk, sides }: NodeContext, name: RecordName, headSuf
   const key = sides.dataKey(name.bucket, name.key)
   const damaged = (damage: Damage): StoredCopy => ({
     kind: 'damaged',
-    remains: remainsOf(damage),
+    remains: extractRemains(damage),
     reason: damage.reason
   })
   try {
@@ -91,18 +91,22 @@ export function readCopy({ disk, sides }: NodeContext, name: RecordName, headSuf
     if (bytes === undefined) return { kind: 'absent' }
     if (!(bytes instanceof Uint8Array)) return damaged({ key, head: bytes, reason: 'not read' })
     if (!isIntact(key, bytes)) return damaged({ key, bytes, reason: 'the checksum is wrong' })
-    decodeRecordHead(key, bytes) // a newer version's record is not damaged, and must stay
+    decodeRecordHeader(key, bytes) // a newer version's record is not damaged, and must stay
     return isHole(bytes) ? damaged({ key, bytes, reason: 'the record is a hole' }) : { kind: 'record', record: bytes }
   } catch (error) {
     if (error instanceof DamageError) return damaged(error.damage)
     if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
-    return { kind: 'failed', reason: error.message, isPassing: error instanceof DiskError && error.code !== 'corrupt' }
+    return {
+      kind: 'failed',
+      reason: error.message,
+      isTransient: error instanceof DiskError && error.code !== 'corrupt'
+    }
   }
 }
 
 /** The record as the write buffer or the cache has it. Undefined if they do not know it. */
-export function copyInMemory({ overlay, sides }: NodeContext, { bucket, key }: RecordName): StoredCopy | undefined {
-  const known = overlay.get(bucket, key, recordText(bucket, key))
+export function copyInMemory({ writeBuffer, sides }: NodeContext, { bucket, key }: RecordName): StoredCopy | undefined {
+  const known = writeBuffer.get(bucket, key, recordText(bucket, key))
   if (known === undefined) return undefined
   if (known.value === undefined) return { kind: 'absent' }
   return { kind: 'record', record: encodeValueRecord(sides.dataKey(bucket, key), known.value) }
@@ -111,7 +115,7 @@ export function copyInMemory({ overlay, sides }: NodeContext, { bucket, key }: R
 /**
  * The damaged record, restored from the first of `copies` that has its bytes. They may be of any age, or no records.
  */
-export function restored(
+export function restoreRecord(
   storageKey: Uint8Array,
   { head, checksums }: Remains,
   copies: ReadonlyArray<Uint8Array | undefined>

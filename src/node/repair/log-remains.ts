@@ -1,5 +1,5 @@
 /** Restores a damaged record of a log from the entries that other members have, which may be damaged too. */
-import { checksumOf, encodeWithChecksum } from '../../core/disk-format/index.js'
+import { computeChecksum, encodeWithChecksum } from '../../core/disk-format/index.js'
 import { writeLogEntries } from '../../../protocols/replication/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
 
@@ -9,7 +9,7 @@ const BLOCK_BYTES = 256
  * Limits on the number and total size of the block combinations to try. Each matches the checksum by chance once in
  * 2^32.
  */
-const MIXTURES = { countMax: 256, bytesMax: 256 * 1024 * 1024 }
+const COMBINATIONS = { countMax: 256, bytesMax: 256 * 1024 * 1024 }
 
 /** The entries that one member has sent. */
 export interface ReceivedLog {
@@ -38,7 +38,7 @@ interface Difference {
   readonly choices: readonly Buffer[]
 }
 
-function differencesOf(versions: readonly Buffer[], sizeBytes: number): Difference[] {
+function findDifferences(versions: readonly Buffer[], sizeBytes: number): Difference[] {
   const differences: Difference[] = []
   for (let from = 4; from < sizeBytes; from += BLOCK_BYTES) {
     const to = Math.min(from + BLOCK_BYTES, sizeBytes)
@@ -56,7 +56,7 @@ function differencesOf(versions: readonly Buffer[], sizeBytes: number): Differen
  * the record's own checksum decides.
  * @param logs for each member, its entries from the record's first index on
  */
-export function restoredLogRecord(
+export function restoreLogRecord(
   key: Uint8Array,
   remains: Uint8Array,
   logs: Iterable<ReceivedLog>
@@ -73,16 +73,16 @@ export function restoredLogRecord(
   }
   if (others.length === 0) return undefined
   // Entries that were written together are usually one record on all members, and each may be damaged elsewhere.
-  const differences = differencesOf([...others, own], own.length)
+  const differences = findDifferences([...others, own], own.length)
   const count = differences.reduce((product, { choices }) => product * choices.length, 1)
   const mixed = Buffer.from(own)
-  for (let number = 0; number < Math.min(count, MIXTURES.countMax, MIXTURES.bytesMax / own.length); number++) {
+  for (let number = 0; number < Math.min(count, COMBINATIONS.countMax, COMBINATIONS.bytesMax / own.length); number++) {
     let rest = number
     for (const { from, to, choices } of differences) {
       choices[rest % choices.length]?.copy(mixed, from, from, to)
       rest = Math.floor(rest / choices.length)
     }
-    if (checksumOf(key, mixed) === own.readUInt32BE(0)) return mixed
+    if (computeChecksum(key, mixed) === own.readUInt32BE(0)) return mixed
   }
   return undefined
 }

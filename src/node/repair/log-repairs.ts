@@ -1,14 +1,14 @@
 import { DecodeError, SYSTEM_PARTITION, toLogIndex } from '../../base/index.js'
 import type { LogIndex, MemberId, PartitionId, PeerId } from '../../base/index.js'
 import { partitionById } from '../../core/cluster-map/index.js'
-import { checksumOf, encodeWithChecksum, logKey } from '../../core/disk-format/index.js'
+import { computeChecksum, encodeWithChecksum, logKey } from '../../core/disk-format/index.js'
 import type { LogRepairMessage } from '../../../protocols/kv/index.js'
 import { decodeLogEntries, writeLogEntries } from '../../../protocols/replication/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
 import { DiskError } from '../../ports/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Replica } from '../replicas/replica.js'
-import { restoredLogRecord } from './log-remains.js'
+import { restoreLogRecord } from './log-remains.js'
 import type { ReceivedLog } from './log-remains.js'
 
 /** The time between two attempts doubles from the first to the second value, in ms. */
@@ -29,7 +29,7 @@ interface Attempt {
  * Restores the damaged log of a replica that no master replaces (`DESIGN.md`, "Entries that only logs have"), and
  * responds to the members that do the same.
  */
-export class LogRepairs {
+export class LogRepairer {
   /** No timer is needed: a node runs a turn at least once a second. */
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
@@ -59,11 +59,11 @@ export class LogRepairs {
       const waitMs = Math.min(RETRY_MS.max, Math.max(RETRY_MS.min, 2 * (before?.waitMs ?? 0)))
       const logs = new Map(members.map((member) => [member, { entries: [], isIntact: true }]))
       this.#attempts.set(replica, { first, logs, waitMs, dueMs: nowMs + waitMs })
-      for (const member of members) this.#ask(member, partition, first)
+      for (const member of members) this.#request(member, partition, first)
     }
   }
 
-  #ask(member: MemberId, partition: PartitionId, index: LogIndex): void {
+  #request(member: MemberId, partition: PartitionId, index: LogIndex): void {
     const peer = this.#node.cluster.peerOf(member)
     if (peer !== undefined) this.#node.outbox.kv(peer, { kind: 'entries-request', partition, index })
   }
@@ -75,7 +75,7 @@ export class LogRepairs {
     const [member, replica] = [cluster.memberOf(from), replicas.get(partition)]
     if (member === undefined || replica === undefined) return
     if (message.kind === 'entries-reply')
-      return this.#received(replica, member, { entries: entriesIn(message.entries), isIntact: message.isIntact })
+      return this.#onEntries(replica, member, { entries: entriesIn(message.entries), isIntact: message.isIntact })
     let bytes = 0
     const found = this.#entriesFrom(replica, message.index)
     if (found === undefined) return
@@ -100,14 +100,14 @@ export class LogRepairs {
         .filter((entry) => entry.index >= index && entry.index <= last)
         .slice(0, REPLY.countMax)
       if (record === undefined || entries.length === 0) return undefined
-      return { entries, isIntact: checksumOf(key, record) === Buffer.from(record.subarray(0, 4)).readUInt32BE() }
+      return { entries, isIntact: computeChecksum(key, record) === Buffer.from(record.subarray(0, 4)).readUInt32BE() }
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       return undefined
     }
   }
 
-  #received(replica: Replica, member: MemberId, { entries, isIntact }: ReceivedLog): void {
+  #onEntries(replica: Replica, member: MemberId, { entries, isIntact }: ReceivedLog): void {
     const { commit, log, replicas } = this.#node
     const { partition, damagedBoot } = replica
     const attempt = this.#attempts.get(replica)
@@ -120,11 +120,11 @@ export class LogRepairs {
     for (const entry of entries) known.push(entry)
     received.isIntact &&= isIntact
     const key = logKey(partition, attempt.first)
-    const record = restoredLogRecord(key, remains, attempt.logs.values())
+    const record = restoreLogRecord(key, remains, attempt.logs.values())
     if (record === undefined) {
       // An entry takes at least four bytes besides its payload.
       if (known.reduce((sum, { payload }) => sum + payload.length + 4, 0) < remains.length)
-        this.#ask(member, partition, toLogIndex(attempt.first + known.length))
+        this.#request(member, partition, toLogIndex(attempt.first + known.length))
       return
     }
     attempt.dueMs = Infinity
@@ -132,7 +132,7 @@ export class LogRepairs {
     commit.afterUrgentFlush(() => {
       if (replicas.get(partition) !== replica || replica.damagedBoot !== damagedBoot) return
       log.info('a damaged record of a log was repaired', { partition, index: attempt.first })
-      replicas.reopen(replica, damagedBoot.mended(record))
+      replicas.reopen(replica, damagedBoot.withRepairedRecord(record))
       this.#lookAtMs = 0
     })
   }

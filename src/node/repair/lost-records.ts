@@ -22,7 +22,7 @@ export interface LostRecord extends RecordName {
 }
 
 /** The records that this process has found to be lost, by their `recordText`. */
-export class LostRecords {
+export class LostRecordRegistry {
   readonly #node: ClusterContext
   readonly #records = new Map<string, LostRecord & { checkedMs: number }>()
   readonly #replaced = new Map<string, { readonly hole: Uint8Array; readonly untilMs: number }>()
@@ -65,7 +65,7 @@ export class LostRecords {
     for (const [text, lost] of this.#records) {
       const { bucket, key } = lost
       if (bucket < first || bucket > last) continue
-      let isGone = holderOf(node, bucket) === undefined || node.overlay.get(bucket, key, text) !== undefined
+      let isGone = holderOf(node, bucket) === undefined || node.writeBuffer.get(bucket, key, text) !== undefined
       if (!isGone && node.turn.nowMs >= lost.checkedMs + CHECK_EVERY_MS) {
         lost.checkedMs = node.turn.nowMs
         const copy = readCopy(node, lost, true)

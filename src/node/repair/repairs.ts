@@ -1,25 +1,19 @@
 import { MIB } from '../../base/index.js'
 import type { Bucket, BucketRange, MemberId, PeerId } from '../../base/index.js'
 import { memberById, partitionAt } from '../../core/cluster-map/index.js'
-import {
-  describeKey,
-  dividedValueRecord,
-  isHole,
-  LARGE_VALUE_BYTES,
-  parseDataKey
-} from '../../core/disk-format/index.js'
+import { describeKey, splitValueRecord, isHole, LARGE_VALUE_BYTES, parseDataKey } from '../../core/disk-format/index.js'
 import { recordText } from '../../core/kv/index.js'
 import { RECORD_KEY_SIZE_BYTES_MAX, REPAIR_RECORD_COUNT_MAX } from '../../../protocols/kv/index.js'
 import type { ReplicaRecord, RepairMessage } from '../../../protocols/kv/index.js'
-import type { Fetched, Finder, RecordName, RecordRepairs, RepairOutcome } from '../context/record-repairs.js'
+import type { FetchResult, DamageSource, RecordName, RecordRepairs, RepairOutcome } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import { canBeRefilled } from '../replicas/refills.js'
-import { answerFor, holderOf, meaningOf } from './answers.js'
-import type { Meaning, PresentDamage } from './answers.js'
-import { copyInMemory, headOf, holeFor, isWhole, readCopy, remainsOf, restored } from './copies.js'
+import { canResync } from '../replicas/refills.js'
+import { buildRecordResponse, holderOf, classifyResponse } from './answers.js'
+import type { ResponseClass, PresentDamage } from './answers.js'
+import { copyInMemory, headOf, holeFor, isIntactRecord, readCopy, extractRemains, restoreRecord } from './copies.js'
 import type { Remains } from './copies.js'
-import { LostRecords } from './lost-records.js'
-import { makeStandIns } from './stand-ins.js'
+import { LostRecordRegistry } from './lost-records.js'
+import { createPlaceholders } from './stand-ins.js'
 
 /** The maximum number of record repairs without a waiter. For further damaged records, only the buckets are marked. */
 const OPEN_MAX = 4096
@@ -53,7 +47,7 @@ const LOG_EVERY_MS = 10_000
  */
 interface Waiter {
   readonly remains: Remains | undefined
-  readonly done: (fetched: Fetched) => void
+  readonly done: (fetched: FetchResult) => void
   /** The deadline. Set in the next step, because the time of a call between turns is not known. */
   untilMs: number | undefined
 }
@@ -62,7 +56,7 @@ interface Waiter {
 interface Job extends RecordName {
   readonly text: string
   readonly reason: string
-  readonly finder: Finder
+  readonly finder: DamageSource
   waiters: Waiter[]
   /** Whether the replica has stopped at an entry that needs this record. */
   blocksReplay: boolean
@@ -91,27 +85,27 @@ interface Attempt {
   readonly unmatched: Uint8Array[]
 }
 
-const OVERWRITTEN: Fetched = { kind: 'overwritten' }
+const OVERWRITTEN: FetchResult = { kind: 'overwritten' }
 
 /** Replaces damaged records with good copies from the other members of their groups (`DESIGN.md`). */
-export class Repairs implements RecordRepairs {
+export class RecordRepairer implements RecordRepairs {
   readonly counts = { found: 0, repaired: 0, fetchedBytes: 0, lost: 0 }
   readonly overflowed = new Set<Bucket>()
   nextDeadlineMs = Infinity
   readonly #node: ClusterContext
   /** The repairs in progress, by `recordText`, oldest first. */
   readonly #jobs = new Map<string, Job>()
-  readonly #lost: LostRecords
+  readonly #lost: LostRecordRegistry
   readonly #loggedMs = new Map<string, number>()
   readonly #startedMs: number
   #stepAtMs = 0
   #nextId: number
-  #isMakingStandIns = false
-  #answered = { untilMs: 0, bytes: 0 }
+  #isCreatingPlaceholders = false
+  #responseBudget = { untilMs: 0, bytes: 0 }
 
   constructor(node: ClusterContext) {
     this.#node = node
-    this.#lost = new LostRecords(node)
+    this.#lost = new LostRecordRegistry(node)
     this.#startedMs = node.turn.nowMs
     this.#nextId = (node.boot.generation % 2 ** 20) * 2 ** 32 // Ids include the generation, so that responses to an earlier process are ignored.
   }
@@ -120,18 +114,18 @@ export class Repairs implements RecordRepairs {
     return this.#jobs.size > 0
   }
 
-  found(bucket: Bucket, key: Uint8Array, reason: string, finder: Finder): void {
+  reportDamage(bucket: Bucket, key: Uint8Array, reason: string, finder: DamageSource): void {
     const text = recordText(bucket, key)
-    this.#node.overlay.forgetSize(text) // as in `#look`; another member may finish its repair first
+    this.#node.writeBuffer.forgetSize(text) // as in `#refreshDamage`; another member may finish its repair first
     if (this.#jobs.size < OPEN_MAX || this.#jobs.has(text)) this.#open({ bucket, key }, reason, finder)
     else this.overflowed.add(bucket)
   }
 
   readonly fetch: RecordRepairs['fetch'] = (damage, finder, done) => {
-    this.#wait(this.#open(parseDataKey(damage.key), damage.reason, finder), remainsOf(damage), done)
+    this.#wait(this.#open(parseDataKey(damage.key), damage.reason, finder), extractRemains(damage), done)
   }
 
-  repair(record: RecordName, reason: string, finder: Finder, done: (outcome: RepairOutcome) => void): void {
+  repair(record: RecordName, reason: string, finder: DamageSource, done: (outcome: RepairOutcome) => void): void {
     const job = this.#open(record, reason, finder)
     job.blocksReplay ||= finder === 'write' && holderOf(this.#node, job.bucket)?.serves === false
     this.#wait(job, undefined, (fetched) => {
@@ -149,14 +143,14 @@ export class Repairs implements RecordRepairs {
     return this.#lost.list(buckets)
   }
 
-  rescanned(bucket: Bucket): void {
+  markRescanned(bucket: Bucket): void {
     this.overflowed.delete(bucket)
     // A file may have been put back.
     for (const { key } of this.#lost.list({ first: bucket, last: bucket }))
       this.#open({ bucket, key }, 'it was lost', 'scrub')
   }
 
-  #open({ bucket, key }: RecordName, reason: string, finder: Finder): Job {
+  #open({ bucket, key }: RecordName, reason: string, finder: DamageSource): Job {
     const text = recordText(bucket, key)
     let job = this.#jobs.get(text)
     if (job !== undefined) return job
@@ -202,11 +196,11 @@ export class Repairs implements RecordRepairs {
     const due: Job[] = []
     for (const job of Array.from(this.#jobs.values())) {
       if (job.waiters.length > 0) this.#endWaits(job, nowMs)
-      for (const [member, answer] of job.ahead) {
-        awaitedBytes += answer.record?.length ?? 0
-        if ((job.damage?.replica.group.appliedIndex ?? Infinity) < (answer.position?.index ?? 0)) continue
+      for (const [member, response] of job.ahead) {
+        awaitedBytes += response.record?.length ?? 0
+        if ((job.damage?.replica.group.appliedIndex ?? Infinity) < (response.position?.index ?? 0)) continue
         job.ahead.delete(member)
-        this.#judge(job, member, answer, job.attempt)
+        this.#evaluate(job, member, response, job.attempt)
       }
       if (job.stage !== 'requesting' || this.#jobs.get(job.text) !== job) continue
       if (nowMs >= job.dueMs) due.push(job)
@@ -214,7 +208,7 @@ export class Repairs implements RecordRepairs {
         awaitedBytes += sizeOf(job)
     }
     if (awaitedBytes < AWAITED_BYTES_MAX) this.#begin(due, nowMs)
-    this.#makeStandIns()
+    this.#createPlaceholders()
     let nextMs = Infinity
     for (const { stage, dueMs, waiters, ahead } of this.#jobs.values()) {
       if (stage === 'requesting') nextMs = Math.min(nextMs, ahead.size > 0 ? 0 : dueMs)
@@ -225,7 +219,7 @@ export class Repairs implements RecordRepairs {
 
   #endWaits(job: Job, nowMs: number): void {
     const reason = `${job.reason}; no other node has sent a good copy yet`
-    this.#tell(job, (waiter) => {
+    this.#notifyWaiters(job, (waiter) => {
       waiter.untilMs ??= nowMs + (waiter.remains === undefined ? WAIT_MS.present : WAIT_MS.frozen)
       return nowMs >= waiter.untilMs ? { kind: 'unknown', reason } : undefined
     })
@@ -245,7 +239,7 @@ export class Repairs implements RecordRepairs {
     ]
     for (const job of ordered.slice(0, REPAIR_RECORD_COUNT_MAX)) {
       if (bytes >= STEP_BYTES) break
-      const needsMembers = this.#tryHere(job, nowMs)
+      const needsMembers = this.#tryLocally(job, nowMs)
       bytes += sizeOf(job)
       if (needsMembers)
         for (const peer of this.#attempt(job, id, nowMs))
@@ -255,12 +249,12 @@ export class Repairs implements RecordRepairs {
   }
 
   /** Tries to repair the record from this node's memory and disk. @returns whether the members have to be queried */
-  #tryHere(job: Job, nowMs: number): boolean {
+  #tryLocally(job: Job, nowMs: number): boolean {
     const node = this.#node
     const onDisk = readCopy(node, job)
-    if (onDisk.kind === 'failed') return this.#giveUp(job, onDisk.reason)
+    if (onDisk.kind === 'failed') return this.#abort(job, onDisk.reason)
     const isKnown = job.damage !== undefined
-    this.#look(job, onDisk.kind === 'damaged' ? onDisk.remains : undefined)
+    this.#refreshDamage(job, onDisk.kind === 'damaged' ? onDisk.remains : undefined)
     const { damage } = job
     const lost = this.#lost.get(job.text)
     const isLost = damage !== undefined && lost?.ids.includes(damage.remains.id) === true
@@ -271,8 +265,8 @@ export class Repairs implements RecordRepairs {
     }
     const own = [copyInMemory(node, job), onDisk].map((copy) => (copy?.kind === 'record' ? copy.record : undefined))
     if (this.#take(job, own)) return false
-    if (isLost && nowMs < lost.atMs + LOST_FRESH_MS) this.#tellLost(job, lost.ids, lost.hole)
-    else if (job.key.length > RECORD_KEY_SIZE_BYTES_MAX) return this.#giveUp(job, job.reason)
+    if (isLost && nowMs < lost.atMs + LOST_FRESH_MS) this.#notifyLost(job, lost.ids, lost.hole)
+    else if (job.key.length > RECORD_KEY_SIZE_BYTES_MAX) return this.#abort(job, job.reason)
     else return true
     return false
   }
@@ -281,14 +275,18 @@ export class Repairs implements RecordRepairs {
    * Updates the job from the record's current state on disk. A record that an applied write has replaced needs no
    * repair.
    */
-  #look(job: Job, remains: Remains | undefined): void {
+  #refreshDamage(job: Job, remains: Remains | undefined): void {
     const replica = holderOf(this.#node, job.bucket)
-    if (remains === undefined || replica?.isRepairable !== true || this.#node.overlay.isWritten(job.bucket, job.key)) {
+    if (
+      remains === undefined ||
+      replica?.isRepairable !== true ||
+      this.#node.writeBuffer.isWritten(job.bucket, job.key)
+    ) {
       job.damage = undefined
       return
     }
     // The record may become a hole of size 0. Every replica must then subtract that size when it is overwritten.
-    this.#node.overlay.forgetSize(job.text)
+    this.#node.writeBuffer.forgetSize(job.text)
     const { sliceVersion } = replica.machine
     const before = job.damage
     const isSame =
@@ -302,18 +300,18 @@ export class Repairs implements RecordRepairs {
   }
 
   /** Checks the disk again, without reading a large value. @returns the damage if it is still the same */
-  #confirmed(job: Job): PresentDamage | undefined {
+  #confirmDamage(job: Job): PresentDamage | undefined {
     const before = job.damage
     if (before === undefined) return undefined
     const copy = readCopy(this.#node, job, true)
     const remains = copy.kind === 'damaged' && copy.remains.id === before.remains.id ? before.remains : undefined
-    this.#look(job, remains)
+    this.#refreshDamage(job, remains)
     if (remains === undefined) job.attempt = undefined
-    if (job.attempt === undefined) this.#hurry(job)
+    if (job.attempt === undefined) this.#expedite(job)
     return job.damage
   }
 
-  #hurry(job: Job): void {
+  #expedite(job: Job): void {
     job.dueMs = 0
     this.#wake()
   }
@@ -336,8 +334,8 @@ export class Repairs implements RecordRepairs {
     const present = members.filter((member) => health.isPresent(member))
     // One member is nearly always enough. A replica that has stopped cannot wait for a second attempt.
     const isFirst = job.attemptCount === 0 && present.length > 1 && job.damage?.sinceIndex !== undefined
-    const asked = isFirst ? [present[id % present.length] as MemberId] : present
-    const silent = new Set(isFirst ? asked : members)
+    const queried = isFirst ? [present[id % present.length] as MemberId] : present
+    const silent = new Set(isFirst ? queried : members)
     job.attempt = {
       id,
       atMs: nowMs,
@@ -349,56 +347,59 @@ export class Repairs implements RecordRepairs {
     }
     job.dueMs = nowMs + Math.min(RETRY_MS.max, RETRY_MS.min * 2 ** job.attemptCount++)
     this.#conclude(job)
-    return asked.map((member) => cluster.peerOf(member) as PeerId)
+    return queried.map((member) => cluster.peerOf(member) as PeerId)
   }
 
   /** Handles a message of a peer. Only members get responses, and only theirs are believed. */
   step(from: PeerId, message: RepairMessage, nowMs: number): void {
     const member = this.#node.cluster.memberOf(from)
     if (member === undefined) return
-    if (message.kind === 'records-request') return this.#answer(from, message, nowMs)
-    for (const answer of message.records) {
-      this.counts.fetchedBytes += bytesOf(answer)
-      const job = this.#jobs.get(recordText(answer.bucket, answer.key))
-      if (job?.bucket === answer.bucket)
-        this.#judge(job, member, answer, job.attempt?.id === message.id ? job.attempt : undefined)
+    if (message.kind === 'records-request') return this.#respond(from, message, nowMs)
+    for (const response of message.records) {
+      this.counts.fetchedBytes += bytesOf(response)
+      const job = this.#jobs.get(recordText(response.bucket, response.key))
+      if (job?.bucket === response.bucket)
+        this.#evaluate(job, member, response, job.attempt?.id === message.id ? job.attempt : undefined)
     }
   }
 
   /** Records that are left out of the reply are requested again. */
-  #answer(to: PeerId, { id, records }: RepairMessage & { readonly kind: 'records-request' }, nowMs: number): void {
-    if (nowMs >= this.#answered.untilMs) this.#answered = { untilMs: nowMs + STEP_EVERY_MS, bytes: 0 }
-    const bytesMax = Math.min(this.#answered.bytes + REPLY_BYTES, 4 * REPLY_BYTES)
+  #respond(to: PeerId, { id, records }: RepairMessage & { readonly kind: 'records-request' }, nowMs: number): void {
+    if (nowMs >= this.#responseBudget.untilMs) this.#responseBudget = { untilMs: nowMs + STEP_EVERY_MS, bytes: 0 }
+    const bytesMax = Math.min(this.#responseBudget.bytes + REPLY_BYTES, 4 * REPLY_BYTES)
     const copies: ReplicaRecord[] = []
     for (const name of records) {
-      if (this.#answered.bytes >= bytesMax) break
+      if (this.#responseBudget.bytes >= bytesMax) break
       // While a good copy is being written, the disk still has the outdated record.
       const text = recordText(name.bucket, name.key)
-      const answer =
-        this.#jobs.get(text)?.stage === 'writing' ? undefined : answerFor(this.#node, name, this.#lost.holeOf(text))
-      this.#answered.bytes += LARGE_VALUE_BYTES + (answer === undefined ? 0 : bytesOf(answer))
-      if (answer !== undefined) copies.push(answer)
+      const response =
+        this.#jobs.get(text)?.stage === 'writing'
+          ? undefined
+          : buildRecordResponse(this.#node, name, this.#lost.holeOf(text))
+      this.#responseBudget.bytes += LARGE_VALUE_BYTES + (response === undefined ? 0 : bytesOf(response))
+      if (response !== undefined) copies.push(response)
     }
     if (copies.length > 0) this.#node.outbox.kv(to, { kind: 'records-reply', id, records: copies }, 'values')
   }
 
   /** @param attempt undefined for a late response, which may bring a good copy, but does not show that there is none */
-  #judge(job: Job, member: MemberId, answer: ReplicaRecord, attempt: Attempt | undefined): void {
+  #evaluate(job: Job, member: MemberId, response: ReplicaRecord, attempt: Attempt | undefined): void {
     if (job.stage !== 'requesting' || this.#jobs.get(job.text) !== job) return
-    const damage = this.#confirmed(job)
-    const { record, older, isAbsent } = answer
+    const damage = this.#confirmDamage(job)
+    const { record, older, isAbsent } = response
     if (this.#take(job, [record, older])) return
     const storageKey = this.#storageKey(job)
-    const meaning: Meaning = damage === undefined ? 'none' : meaningOf(storageKey, member, answer, damage)
+    const meaning: ResponseClass =
+      damage === undefined ? 'none' : classifyResponse(storageKey, member, response, damage)
     if (meaning === 'same' && isAbsent) {
-      this.#giveUp(job, `${job.reason}; another replica has no such key, so the key itself is damaged`)
+      this.#abort(job, `${job.reason}; another replica has no such key, so the key itself is damaged`)
       return
     }
-    if (meaning === 'same' && record !== undefined && isWhole(storageKey, record))
+    if (meaning === 'same' && record !== undefined && isIntactRecord(storageKey, record))
       return this.#write(job, Buffer.from(record))
     // The bytes are copied, so that they do not keep the frame in memory.
     if (meaning === 'ahead' && !job.ahead.has(member)) {
-      job.ahead.set(member, { ...answer, key: job.key, record: record && Buffer.from(record), older: undefined })
+      job.ahead.set(member, { ...response, key: job.key, record: record && Buffer.from(record), older: undefined })
       this.#wake()
     }
     if (attempt === undefined || attempt !== job.attempt) return
@@ -407,7 +408,7 @@ export class Repairs implements RecordRepairs {
       attempt.hole = Buffer.from(record)
     if (damage !== undefined && damage.remains.head === undefined)
       for (const copy of [record, older])
-        if (copy && isWhole(storageKey, copy)) attempt.unmatched.push(Buffer.from(copy))
+        if (copy && isIntactRecord(storageKey, copy)) attempt.unmatched.push(Buffer.from(copy))
     const isUnclear = meaning === 'unclear' && this.#node.turn.nowMs < job.beganMs + UNCLEAR_MS
     if (meaning === 'ahead' || meaning === 'later' || isUnclear) attempt.undecided.add(member)
     else attempt.undecided.delete(member)
@@ -417,10 +418,10 @@ export class Repairs implements RecordRepairs {
   /** Restores the record from a matching copy, if any. @returns whether no further request is needed */
   #take(job: Job, copies: ReadonlyArray<Uint8Array | undefined>): boolean {
     const storageKey = this.#storageKey(job)
-    const present = job.damage && restored(storageKey, job.damage.remains, copies)
-    this.#tell(job, ({ remains }) => {
+    const present = job.damage && restoreRecord(storageKey, job.damage.remains, copies)
+    this.#notifyWaiters(job, ({ remains }) => {
       if (remains === undefined) return job.damage === undefined ? OVERWRITTEN : undefined
-      const record = remains.id === job.damage?.remains.id ? undefined : restored(storageKey, remains, copies)
+      const record = remains.id === job.damage?.remains.id ? undefined : restoreRecord(storageKey, remains, copies)
       return record && { kind: 'record', record }
     })
     if (present !== undefined) this.#write(job, present)
@@ -433,33 +434,33 @@ export class Repairs implements RecordRepairs {
   #conclude(job: Job): void {
     const { attempt, damage } = job
     if (attempt === undefined || attempt.silent.size > 0) return
-    if (!attempt.isComplete) return this.#hurry(job)
+    if (!attempt.isComplete) return this.#expedite(job)
     if (damage === undefined) return this.#close(job, () => OVERWRITTEN)
     // No master can resync the only voter. With a hole it can apply a set or delete, like a node without members.
     const isHeadless = damage.remains.head === undefined && damage.remains.hole === undefined
     const needsHole =
-      job.blocksReplay && isHeadless && damage.sinceIndex === undefined && !canBeRefilled(damage.replica.group)
+      job.blocksReplay && isHeadless && damage.sinceIndex === undefined && !canResync(damage.replica.group)
     if (attempt.undecided.size > 0 && !needsHole) {
       job.dueMs = Math.min(job.dueMs, attempt.atMs + UNDECIDED_RETRY_MS * 2 ** job.attemptCount)
       this.#wake()
       // A replica that has stopped cannot catch up, so it should not wait for that.
       const unknown = { kind: 'unknown', reason: job.reason } as const
       if (damage.sinceIndex === undefined)
-        this.#tell(job, ({ remains }) => (remains === undefined ? unknown : undefined))
+        this.#notifyWaiters(job, ({ remains }) => (remains === undefined ? unknown : undefined))
       return
     }
     const { remains } = damage
     const hole = holeFor(this.#storageKey(job), remains)
     if (remains.head === undefined && attempt.hole !== undefined) {
       const key = this.#storageKey(job)
-      const withHead = remainsOf({ key, bytes: attempt.hole, reason: '' })
-      this.#write(job, restored(key, withHead, attempt.unmatched) ?? attempt.hole)
+      const withHead = extractRemains({ key, bytes: attempt.hole, reason: '' })
+      this.#write(job, restoreRecord(key, withHead, attempt.unmatched) ?? attempt.hole)
     }
     // A record with a head stays as it is, so that a missing file can be put back.
     else if (hole !== undefined) {
       const ids = this.#lost.get(job.text)?.ids ?? [remains.id]
       this.#noteLost(job, ids, hole)
-      this.#tellLost(job, ids, hole)
+      this.#notifyLost(job, ids, hole)
     } else {
       job.stage = 'needs-stand-in'
       this.#wake()
@@ -467,24 +468,24 @@ export class Repairs implements RecordRepairs {
   }
 
   /** Creates placeholders for lost records that have no head, one bucket at a time. */
-  #makeStandIns(): void {
-    if (this.#isMakingStandIns) return
+  #createPlaceholders(): void {
+    if (this.#isCreatingPlaceholders) return
     const waiting = [...this.#jobs.values()].filter(({ stage }) => stage === 'needs-stand-in')
     const bucket = waiting[0]?.bucket
     if (bucket === undefined) return
     const jobs = waiting.filter((job) => job.bucket === bucket)
-    this.#isMakingStandIns = true
+    this.#isCreatingPlaceholders = true
     const keys = jobs.map(({ key }) => key)
-    makeStandIns(this.#node, bucket, keys, (records) => {
-      this.#isMakingStandIns = false
+    createPlaceholders(this.#node, bucket, keys, (records) => {
+      this.#isCreatingPlaceholders = false
       for (const [at, job] of jobs.entries()) {
         job.stage = 'requesting'
         const record = records?.[at]
-        if (record !== undefined && this.#confirmed(job) !== undefined && job.attempt !== undefined)
+        if (record !== undefined && this.#confirmDamage(job) !== undefined && job.attempt !== undefined)
           this.#write(job, record)
       }
       this.#wake()
-      this.#makeStandIns()
+      this.#createPlaceholders()
     })
   }
 
@@ -497,19 +498,19 @@ export class Repairs implements RecordRepairs {
     const isLost = (job.attempt?.undecided.size ?? 0) === 0
     job.stage = 'writing'
     job.ahead.clear()
-    commit.putParts(storageKey, isHole(record) ? [record] : dividedValueRecord(storageKey, record, LARGE_VALUE_BYTES))
+    commit.putParts(storageKey, isHole(record) ? [record] : splitValueRecord(storageKey, record, LARGE_VALUE_BYTES))
     commit.afterUrgentFlush(() => {
       const copy = readCopy(this.#node, job)
       if (copy.kind === 'damaged' && copy.remains.id === id && copy.remains.hole === undefined)
-        return void this.#giveUp(job, `${job.reason}; it is still damaged after it was written again`)
+        return void this.#abort(job, `${job.reason}; it is still damaged after it was written again`)
       if (isHole(record)) {
-        if (isLost) this.#noteLost(job, [remainsOf({ key: storageKey, bytes: record, reason: '' }).id, id], record)
+        if (isLost) this.#noteLost(job, [extractRemains({ key: storageKey, bytes: record, reason: '' }).id, id], record)
       } else {
         this.counts.repaired++
         this.#lost.delete(job.text)
         this.#log('info', 'a damaged record was repaired', job)
       }
-      const fetched: Fetched = isHole(record) ? { kind: 'lost', hole: record } : { kind: 'record', record }
+      const fetched: FetchResult = isHole(record) ? { kind: 'lost', hole: record } : { kind: 'record', record }
       // A write can replace a hole, so waiting writes retry.
       this.#close(job, ({ remains }) => (remains?.id === id ? fetched : OVERWRITTEN))
     })
@@ -523,26 +524,26 @@ export class Repairs implements RecordRepairs {
     this.#lost.set(job.text, { bucket: job.bucket, key: job.key, ids, hole, atMs: this.#node.turn.nowMs })
   }
 
-  #tellLost(job: Job, ids: readonly string[], hole: Uint8Array): void {
+  #notifyLost(job: Job, ids: readonly string[], hole: Uint8Array): void {
     this.#close(job, ({ remains }) =>
       remains === undefined || ids.includes(remains.id) ? { kind: 'lost', hole } : OVERWRITTEN
     )
   }
 
   /** Aborts the repair: the damage is not limited to one record, so the replica needs a resync. */
-  #giveUp(job: Job, reason: string): false {
+  #abort(job: Job, reason: string): false {
     holderOf(this.#node, job.bucket)?.readFailed(reason)
     this.#close(job, () => ({ kind: 'unknown', reason }))
     return false
   }
 
-  #close(job: Job, resultFor: (waiter: Waiter) => Fetched): void {
+  #close(job: Job, resultFor: (waiter: Waiter) => FetchResult): void {
     this.#jobs.delete(job.text)
-    this.#tell(job, resultFor)
+    this.#notifyWaiters(job, resultFor)
   }
 
   /** Calls back the waiters for which there is a result. They may call this class again. */
-  #tell(job: Job, resultFor: (waiter: Waiter) => Fetched | undefined): void {
+  #notifyWaiters(job: Job, resultFor: (waiter: Waiter) => FetchResult | undefined): void {
     const results = job.waiters.map((waiter) => ({ waiter, result: resultFor(waiter) }))
     job.waiters = results.flatMap(({ waiter, result }) => (result === undefined ? [waiter] : []))
     for (const { waiter, result } of results) if (result !== undefined) waiter.done(result)

@@ -2,7 +2,7 @@
 import { DecodeError, keyText, toRevision } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { encodeHole, encodeValueRecord } from '../../core/disk-format/index.js'
-import { EXPIRY_ORDER_END, expiryRecordKey, isExpiryRecord, parseRecordKey } from '../../core/kv/index.js'
+import { EXPIRY_INDEX_END, expiryRecordKey, isExpiryRecord, parseRecordKey } from '../../core/kv/index.js'
 import type { ParsedRecordKey } from '../../core/kv/index.js'
 import { withExpiry } from '../../../protocols/kv/index.js'
 import type { NodeContext } from '../context/node-context.js'
@@ -16,7 +16,7 @@ const PAGE = { countMax: 2048, bytesMax: 256 * 1024 }
  * its hole is removed in time, and together with its entry there.
  * @param done gets the placeholders in the order of `keys`, in a later turn, or undefined if the index cannot be read
  */
-export function makeStandIns(
+export function createPlaceholders(
   node: NodeContext,
   bucket: Bucket,
   keys: readonly Uint8Array[],
@@ -25,27 +25,32 @@ export function makeStandIns(
   const expiries = new Map<string, number | undefined>(keys.map((key) => [keyText(key), undefined]))
   const readFrom = (from: Uint8Array): void => {
     node.ranges.read(
-      () => [{ bucket, from, to: EXPIRY_ORDER_END, reverse: false, givesDamage: true, ...PAGE }],
+      () => [{ bucket, from, to: EXPIRY_INDEX_END, reverse: false, givesDamage: true, ...PAGE }],
       (outcome) => {
         const result = outcome.kind === 'read' ? outcome.results[0] : undefined
         if (result === undefined) return done(undefined)
         for (const { key } of result.records) {
-          const entry = orderEntryOf(key)
+          const entry = parseExpiryKey(key)
           if (entry !== undefined && expiries.has(keyText(entry.record)))
             expiries.set(keyText(entry.record), entry.expiresAtMs)
         }
         if (result.rest !== undefined) readFrom(result.rest.from)
-        else done(keys.map((key) => standIn(node, bucket, key, expiries.get(keyText(key)))))
+        else done(keys.map((key) => createPlaceholder(node, bucket, key, expiries.get(keyText(key)))))
       }
     )
   }
   readFrom(expiryRecordKey(0))
 }
 
-function standIn(node: NodeContext, bucket: Bucket, key: Uint8Array, expiresAtMs: number | undefined): Uint8Array {
+function createPlaceholder(
+  node: NodeContext,
+  bucket: Bucket,
+  key: Uint8Array,
+  expiresAtMs: number | undefined
+): Uint8Array {
   const storageKey = node.sides.dataKey(bucket, key)
   const revision = toRevision(0)
-  const entry = orderEntryOf(key)
+  const entry = parseExpiryKey(key)
   if (entry === undefined)
     return encodeHole(storageKey, withExpiry({ revision, sizeBytes: 0, checksum: 0 }, expiresAtMs))
   // An entry of the expiry index holds only the size of another record, so it can be written anew.
@@ -63,7 +68,7 @@ function standIn(node: NodeContext, bucket: Bucket, key: Uint8Array, expiresAtMs
 }
 
 /** Parses a key of the expiry index. Undefined for any other key, including a damaged one. */
-function orderEntryOf(key: Uint8Array): (ParsedRecordKey & { readonly kind: 'expiry' }) | undefined {
+function parseExpiryKey(key: Uint8Array): (ParsedRecordKey & { readonly kind: 'expiry' }) | undefined {
   try {
     const parsed = isExpiryRecord(key) ? parseRecordKey(key) : undefined
     return parsed?.kind === 'expiry' ? parsed : undefined

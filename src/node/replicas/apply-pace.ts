@@ -1,4 +1,4 @@
-import type { ValueOverlay } from '../../core/kv/index.js'
+import type { WriteBuffer } from '../../core/kv/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
 import type { GroupView } from '../../core/replication/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
@@ -18,11 +18,11 @@ const OWN_BYTES_MIN = 256 * 1024
 /** So many entries are applied between two checks, or one once the node has reached its limit. */
 const STEP_ENTRIES = 4
 /** Smaller states are not throttled, because they have little to rewrite. */
-const PACED_STATE_BYTES_MIN = 256 * 1024
+const THROTTLED_STATE_BYTES_MIN = 256 * 1024
 /** Entries that wait take memory too. The replicas that wait have at most this many bytes of log in memory together. */
 const WAITING_LOG_BYTES_MAX = 64 * 1024 * 1024
 
-interface PacedReplica extends ScheduledReplica {
+interface ThrottledReplica extends ScheduledReplica {
   readonly group: GroupView
   readonly machine: Machine
 }
@@ -32,26 +32,26 @@ interface PacedReplica extends ScheduledReplica {
  * expiry writes the whole value again. A master limits that when it proposes (`WriteAdmission`), but a slave that was
  * offline gets thousands of such entries in one message.
  */
-export class ApplyPace {
+export class ApplyThrottle {
   readonly #commit: GroupCommit
-  readonly #overlay: ValueOverlay
-  readonly #replicas: { touched(replica: ScheduledReplica): void }
-  readonly #waiting = new Set<PacedReplica>()
+  readonly #writeBuffer: WriteBuffer
+  readonly #replicas: { schedule(replica: ScheduledReplica): void }
+  readonly #waiting = new Set<ThrottledReplica>()
   /** Bytes rewritten since the last pause: by all slaves, and by each. */
   #rewrittenBytes = 0
-  #ownBytes = new WeakMap<PacedReplica, number>()
+  #ownBytes = new WeakMap<ThrottledReplica, number>()
 
-  constructor(commit: GroupCommit, overlay: ValueOverlay, replicas: { touched(replica: ScheduledReplica): void }) {
+  constructor(commit: GroupCommit, writeBuffer: WriteBuffer, replicas: { schedule(replica: ScheduledReplica): void }) {
     this.#commit = commit
-    this.#overlay = overlay
+    this.#writeBuffer = writeBuffer
     this.#replicas = replicas
   }
 
   /** How many entries the replica may apply now. If none, it is scheduled again once the disk has caught up. */
-  allowance(replica: PacedReplica): number {
+  allowance(replica: ThrottledReplica): number {
     const { group, machine } = replica
     if (!group.hasUnapplied || group.role === 'leader' || machine.slice === undefined) return Infinity
-    if (machine.storedBytes < PACED_STATE_BYTES_MIN) return Infinity
+    if (machine.storedBytes < THROTTLED_STATE_BYTES_MIN) return Infinity
     if (this.#rewrittenBytes < REWRITTEN_BYTES_MAX) return STEP_ENTRIES
     if ((this.#ownBytes.get(replica) ?? 0) < OWN_BYTES_MIN) return 1
     if (this.#waiting.size === 0)
@@ -63,12 +63,12 @@ export class ApplyPace {
   }
 
   /** Calls `apply`, and counts what it writes beyond the bytes of its entries. */
-  measure(replica: PacedReplica, entries: readonly LogEntry[], apply: () => void): void {
-    let expectedBytes = this.#overlay.writtenBytes
+  measure(replica: ThrottledReplica, entries: readonly LogEntry[], apply: () => void): void {
+    let expectedBytes = this.#writeBuffer.writtenBytes
     apply()
     if (replica.group.role === 'leader') return
     for (const { payload } of entries) expectedBytes += payload.length
-    const bytes = this.#overlay.writtenBytes - expectedBytes
+    const bytes = this.#writeBuffer.writtenBytes - expectedBytes
     if (bytes <= 0) return
     this.#rewrittenBytes += bytes
     this.#ownBytes.set(replica, (this.#ownBytes.get(replica) ?? 0) + bytes)
@@ -77,7 +77,7 @@ export class ApplyPace {
   #resume(): void {
     this.#rewrittenBytes = 0
     this.#ownBytes = new WeakMap()
-    for (const replica of this.#waiting) this.#replicas.touched(replica)
+    for (const replica of this.#waiting) this.#replicas.schedule(replica)
     this.#waiting.clear()
   }
 }

@@ -4,7 +4,7 @@ import type { AppliedCommand } from '../../core/kv/index.js'
 import { failed } from './pending-request.js'
 import type { RequestResult, PendingWrite } from './pending-request.js'
 
-const ASKED_AGAIN = failed(
+const SUPERSEDED_BY_RETRY = failed(
   'mastership_lost',
   'the same write was sent again, and the response goes to the later request'
 )
@@ -15,7 +15,7 @@ const LATE = failed('mastership_lost', 'the deadline passed before a quorum had 
  * request waits for each command. A write stays here until it is settled. This happens when its result arrives, the
  * same command is sent again, its deadline passes, or this replica stops being the partition's master.
  */
-export class AwaitedResults {
+export class ProposalTracker {
   /**
    * Replaced whenever it is empty: each table that an old Map has discarded keeps its writes alive until the next full
    * garbage collection.
@@ -47,7 +47,7 @@ export class AwaitedResults {
     const earlier = works.get(work.sequence)
     assert(earlier !== work, 'a write is proposed again only after it was settled')
     works.set(work.sequence, work)
-    earlier?.settle(ASKED_AGAIN)
+    earlier?.settle(SUPERSEDED_BY_RETRY)
   }
 
   /**

@@ -7,7 +7,7 @@ import type { Bucket, BucketRange, PartitionId } from '../../base/index.js'
  * until this node has applied that split too. If an old replica still has the buckets, the new one waits until the old
  * one's data is deleted.
  */
-export class BucketOwners {
+export class BucketOwnerTable {
   readonly #owners = new Array<PartitionId | undefined>(BUCKET_COUNT).fill(undefined)
 
   /** Gives a partition exactly these buckets, and takes away any others that it had. */

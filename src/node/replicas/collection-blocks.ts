@@ -1,7 +1,7 @@
 /** The master's side of a block of collections (`src/core/kv/BLOCKS.md`, "Collections"). */
 import { keyText, textHash, toRevision } from '../../base/index.js'
 import { crc32 } from '../../core/disk-format/index.js'
-import { blockObstacle, encodeFirstResult, IDEMPOTENCY_BYTES_MAX } from '../../core/kv/index.js'
+import { checkBlockPreconditions, encodeFirstResult, IDEMPOTENCY_BYTES_MAX } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { bytesOf, writeParts } from '../../core/programs/index.js'
 import type { Keyspace } from '../../core/programs/index.js'
@@ -55,9 +55,14 @@ export function runBlock(
   }
 ): { readonly output: ProgramOutput | 'disk-full'; readonly slot?: Effects['slot'] } {
   const { machine, keys, revision } = state
-  const now = { timeMs: keys.moment.timeMs(), idempotencyBytes: machine.counts.idempotencyBytes }
-  const obstacle = blockObstacle(block, machine.idempotencyRecord(program.bucket, block), now, IDEMPOTENCY_BYTES_MAX)
-  if (obstacle !== undefined) return { output: resultOutput(obstacle) }
+  const now = { timeMs: keys.clock.timeMs(), idempotencyBytes: machine.counts.idempotencyBytes }
+  const blocker = checkBlockPreconditions(
+    block,
+    machine.idempotencyRecord(program.bucket, block),
+    now,
+    IDEMPOTENCY_BYTES_MAX
+  )
+  if (blocker !== undefined) return { output: resultOutput(blocker) }
   if (state.freeSpace !== 'ample') return { output: 'disk-full' }
   const done = writeParts(block, keys, (key) => unfinishedName(program, block, key))
   const { hasAdded, hasRemoved } = keys.stepCost

@@ -4,7 +4,7 @@ import type { GroupCommit } from '../persistence/group-commit.js'
 import type { Replica } from './replica.js'
 
 /** Tells all Raft groups on this node how much free space its disk has, and logs a message when that changes. */
-export class FreeSpaceReports {
+export class FreeSpaceReporter {
   readonly #commit: GroupCommit
   readonly #log: Logger
   /** The free space on this node's disk, as last reported to the groups. */
@@ -26,7 +26,7 @@ export class FreeSpaceReports {
    * Call this repeatedly while the disk is low on space: each call makes the Raft leaders on this node try again to
    * transfer their leadership.
    */
-  tell(replicas: readonly Replica[], nowMs: number): void {
+  report(replicas: readonly Replica[], nowMs: number): void {
     const { freeSpace } = this.#commit
     if (freeSpace === 'ample' && this.#freeSpace === 'ample') return
     for (const replica of replicas) replica.setFreeSpace(freeSpace, nowMs)

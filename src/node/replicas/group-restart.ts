@@ -38,16 +38,21 @@ export interface GroupRestart {
  * owned these keys before a split or merge, the keys are taken from those replicas. Otherwise the state is empty
  * @returns the replica's boot state
  */
-export function restartedKeys(commit: GroupCommit, id: PartitionId, state: KvState, restart: GroupRestart): KeysBoot {
-  const boot = restarted(commit, id, restart)
-  return { ...boot, ...storedKeys(commit, id, state, boot.group.logStart) }
+export function restartKvPartition(
+  commit: GroupCommit,
+  id: PartitionId,
+  state: KvState,
+  restart: GroupRestart
+): KeysBoot {
+  const boot = restartGroup(commit, id, restart)
+  return { ...boot, ...storeInheritedState(commit, id, state, boot.group.logStart) }
 }
 
 /**
  * Stores the sessions and metadata of a key-value state that a partition takes over from another partition.
  * @returns the corresponding fields of the replica's boot state
  */
-export function storedKeys(
+export function storeInheritedState(
   commit: GroupCommit,
   id: PartitionId,
   state: KvState,
@@ -70,12 +75,12 @@ export function storedKeys(
  * machine's `store`.
  * @returns the replica's boot state
  */
-export const restartedMap = (commit: GroupCommit, map: ClusterMap, restart: GroupRestart): PartitionBoot => ({
-  ...restarted(commit, SYSTEM_PARTITION, restart),
+export const restartSystemPartition = (commit: GroupCommit, map: ClusterMap, restart: GroupRestart): PartitionBoot => ({
+  ...restartGroup(commit, SYSTEM_PARTITION, restart),
   map
 })
 
-function restarted(
+function restartGroup(
   commit: GroupCommit,
   id: PartitionId,
   { self, term, before = emptyPartition }: GroupRestart
@@ -92,12 +97,12 @@ function restarted(
 }
 
 /** Merges partial states into one state with exactly these buckets. Buckets that no part covers are empty. */
-export function joined(range: BucketRange, pieces: readonly KvState[]): KvState {
-  const [head] = pieces
+export function mergeStates(range: BucketRange, states: readonly KvState[]): KvState {
+  const [head] = states
   const start = head?.slice.range.first ?? range.last + 1
   if (head !== undefined && start === range.first) {
     head.seal(undefined)
-    head.extend(pieces.slice(1), range.last)
+    head.extend(states.slice(1), range.last)
     return head
   }
   const state = new KvState({
@@ -106,6 +111,6 @@ export function joined(range: BucketRange, pieces: readonly KvState[]): KvState 
     sessions: [],
     bucketOf
   })
-  state.extend(pieces, range.last)
+  state.extend(states, range.last)
   return state
 }

@@ -17,7 +17,7 @@ const RESULT_BYTES = 24
 export const clientNumberOf = ({ name, isAdmin }: Holder): number => 2 * crc32(Buffer.from(name)) + (isAdmin ? 1 : 0)
 
 /**
- * Keeps the last part of a partition's budget for idempotency keys for clients that hold little of it, like a `Budget`.
+ * Keeps the last part of a partition's budget for idempotency keys for clients that hold little of it, like a `ResourceBudget`.
  * Records do not say which client they belong to, so the master counts what it has let each client put into that part.
  * A new master begins at 0.
  */

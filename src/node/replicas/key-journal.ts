@@ -1,6 +1,6 @@
 import { keyText } from '../../base/index.js'
 import { isValueRecord, parseRecordKey } from '../../core/kv/index.js'
-import type { AppliedBlock, KvWrite, OverlayObserver } from '../../core/kv/index.js'
+import type { AppliedBlock, KvWrite, WriteBufferObserver } from '../../core/kv/index.js'
 import type { Journal } from '../../core/programs/index.js'
 import type { ByteString } from '../../../protocols/kv/index.js'
 
@@ -12,7 +12,7 @@ const ENTRY_OVERHEAD_BYTES = 72
  * The keys that this node's replicas have recently written, in the databases whose keys programs have listed
  * (`src/core/programs/DESIGN.md`, "Listings"). Other databases cost nothing.
  */
-export class KeyJournal implements Journal, OverlayObserver {
+export class KeyJournal implements Journal, WriteBufferObserver {
   readonly #id: string
   /** The tracked databases, each with the position of its latest mark. */
   readonly #tracked = new Map<number, number>()
@@ -42,7 +42,7 @@ export class KeyJournal implements Journal, OverlayObserver {
       .map(({ key }) => key)
   }
 
-  written({ key }: KvWrite): void {
+  onWrite({ key }: KvWrite): void {
     if (this.#tracked.size === 0 || !isValueRecord(key)) return
     const record = parseRecordKey(key)
     if (record.kind !== 'value' || !this.#tracked.has(record.database)) return
@@ -51,8 +51,8 @@ export class KeyJournal implements Journal, OverlayObserver {
     if (this.#sizeBytes > SIZE_BYTES_MAX) this.#drop(this.#entries.length >> 1)
   }
 
-  blockWritten(block: AppliedBlock): void {
-    if (this.#tracked.size > 0) block.forEachWrite((write) => this.written(write))
+  onBlockWrite(block: AppliedBlock): void {
+    if (this.#tracked.size > 0) block.forEachWrite((write) => this.onWrite(write))
   }
 
   /** Invalidates all marks. Skips a position, so that a mark at the very end is invalid too. */

@@ -15,7 +15,7 @@ const SHORT_BYTES_PER_SECOND = 1000 * 1024
  * holds: its logs can exceed their budget while slaves catch up, and all other nodes can forward writes to
  * it. With fewer writes, the slaves catch up sooner, and the logs shrink again.
  */
-export class LargeWrites {
+export class LargeWriteThrottle {
   readonly #memory: MemoryGauge | undefined
   readonly #rate = new TokenBucket({ perSecond: SHORT_BYTES_PER_SECOND, burst: 0 })
 

@@ -6,7 +6,7 @@ import type { PendingRead, QueueServices } from './pending-request.js'
  * would be wrong: after a failover to a master with a slower clock, the key would be back. So the master logs its time
  * first, once for all waiting reads, and then the reads are retried.
  */
-export class LateReads {
+export class ExpiryReadBarrier {
   readonly #services: QueueServices
   readonly #readAgain: (work: PendingRead) => void
   #waiting: PendingRead[] = []
@@ -35,13 +35,12 @@ export class LateReads {
     this.#services.logTime(
       first.bucket,
       reads.reduce((least, { deadlineMs }) => Math.min(least, deadlineMs), Infinity),
-      (problem) => {
+      (error) => {
         this.#isLogging = false
         for (const work of reads) {
-          work.isTimeLogged = problem === undefined
-          if (problem === undefined) this.#readAgain(work)
-          else
-            work.settle(failed('misrouted', `the key has just ended, and the master has not logged that: ${problem}`))
+          work.isTimeLogged = error === undefined
+          if (error === undefined) this.#readAgain(work)
+          else work.settle(failed('misrouted', `the key has just ended, and the master has not logged that: ${error}`))
         }
         this.#log()
       }

@@ -13,7 +13,7 @@ export const OVERDRAFT_SHARE = 0.5
 export class LogBudget {
   readonly #tuning: LogTuning
   readonly #replicas: { readonly all: readonly unknown[]; readonly logBytes: number }
-  /** For each lagging slave, the time at which it last made progress in any partition. `LogPace` maintains it. */
+  /** For each lagging slave, the time at which it last made progress in any partition. `LogThrottle` maintains it. */
   readonly slaveProgressMs = new Map<MemberId, number>()
 
   constructor(tuning: LogTuning, replicas: { readonly all: readonly unknown[]; readonly logBytes: number }) {

@@ -49,7 +49,7 @@ export interface NeededLog {
  * immediately afterwards, and so on indefinitely. Entries that slaves need are dropped only if the log reaches its
  * maximum size in spite of this.
  */
-export class LogPace {
+export class LogThrottle {
   readonly #snapshots = new Map<MemberId, SnapshotProgress>()
   readonly #slaveProgressMs: Map<MemberId, number>
   /** A number that changes whenever the slaves make progress. Undefined until they are first seen to lag. */

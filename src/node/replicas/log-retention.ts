@@ -1,9 +1,9 @@
 import { toLogIndex } from '../../base/index.js'
 import type { LogIndex, MemberId } from '../../base/index.js'
 import type { ReplicationGroup } from '../../core/replication/index.js'
-import type { LogRecords } from '../persistence/log-records.js'
+import type { RaftLogStore } from '../persistence/log-records.js'
 import type { LogBudget } from './log-budget.js'
-import { LogPace } from './log-pace.js'
+import { LogThrottle } from './log-pace.js'
 import type { SnapshotProgress } from './log-pace.js'
 
 /**
@@ -20,18 +20,18 @@ const URGENT_LOG_FACTOR = 2
  */
 export class LogRetention {
   readonly #budget: LogBudget
-  readonly #records: LogRecords
-  readonly #pace: LogPace
+  readonly #records: RaftLogStore
+  readonly #throttle: LogThrottle
   /**
    * The size limit of the entries that slaves still need. Undefined if responsive slaves need no more than the log
    * keeps anyway.
    */
   #neededBytesMax: number | undefined
 
-  constructor(budget: LogBudget, records: LogRecords) {
+  constructor(budget: LogBudget, records: RaftLogStore) {
     this.#budget = budget
     this.#records = records
-    this.#pace = new LogPace(budget.slaveProgressMs)
+    this.#throttle = new LogThrottle(budget.slaveProgressMs)
   }
 
   /**
@@ -49,20 +49,20 @@ export class LogRetention {
 
   /** Writes were appended to the log. */
   proposed(): void {
-    this.#pace.proposed()
+    this.#throttle.proposed()
   }
 
   /** Whether clients' next writes have to wait for slaves that are catching up. */
   holdsWrites(group: Pick<ReplicationGroup, 'neededIndex' | 'neededBy'>, nowMs: number): boolean {
     const bytesMax = this.#neededBytesMax
     if (bytesMax === undefined) {
-      this.#pace.lagEnded()
+      this.#throttle.lagEnded()
       return false
     }
     const { neededIndex, neededBy: slave } = group
     return (
       slave !== undefined &&
-      this.#pace.holds({ bytes: this.#records.bytesAfter(neededIndex), bytesMax, neededIndex, slave }, nowMs)
+      this.#throttle.holds({ bytes: this.#records.bytesAfter(neededIndex), bytesMax, neededIndex, slave }, nowMs)
     )
   }
 
@@ -72,11 +72,11 @@ export class LogRetention {
    * this slave
    */
   beginSnapshot(to: MemberId, sizeBytes: number): SnapshotProgress | undefined {
-    return this.#pace.begin(to, sizeBytes)
+    return this.#throttle.begin(to, sizeBytes)
   }
 
   endSnapshot(to: MemberId): void {
-    this.#pace.end(to)
+    this.#throttle.end(to)
   }
 
   /**
@@ -86,7 +86,7 @@ export class LogRetention {
    */
   compactable(
     applied: LogIndex,
-    group: Pick<ReplicationGroup, 'firstIndex' | 'neededIndex' | 'isSendingSnapshot' | 'isNeededByAnswering'>
+    group: Pick<ReplicationGroup, 'firstIndex' | 'neededIndex' | 'isSendingSnapshot' | 'isNeededByResponsiveFollower'>
   ): LogIndex | undefined {
     const bytesMaxBefore = this.#neededBytesMax ?? 0
     this.#neededBytesMax = undefined
@@ -97,16 +97,16 @@ export class LogRetention {
     // receiving a snapshot would need the whole state again.
     const { neededIndex, isSendingSnapshot } = group
     if (neededIndex < upTo) {
-      const isAnswering = group.isNeededByAnswering(upTo)
+      const isResponsive = group.isNeededByResponsiveFollower(upTo)
       const keptBytes = isSendingSnapshot ? SNAPSHOT_LOG_FACTOR * shareBytes : shareBytes
       const bytesMax = Math.max(this.#records.bytes + this.#budget.remainingBytes, keptBytes)
       // All logs count on the same free space, so the limit can fall suddenly. While clients are slowed down, a
       // responsive slave gets one more share, or as much as the overdraft of all logs allows.
       const fits =
         this.#records.bytesAfter(neededIndex) <
-        (isAnswering ? Math.max(bytesMax, bytesMaxBefore) + shareBytes : bytesMax)
-      if (fits || (isAnswering && this.#budget.allowsOverdraft)) {
-        if (isAnswering || isSendingSnapshot) this.#neededBytesMax = bytesMax
+        (isResponsive ? Math.max(bytesMax, bytesMaxBefore) + shareBytes : bytesMax)
+      if (fits || (isResponsive && this.#budget.allowsOverdraft)) {
+        if (isResponsive || isSendingSnapshot) this.#neededBytesMax = bytesMax
         upTo = neededIndex
       } else upTo = this.#leaving(keptBytes, applied)
     }

@@ -65,7 +65,7 @@ export interface PendingWrite {
 /** A replica whose state is new enough for a linearizable read. `RequestQueue` implements this interface. */
 export interface ReadableReplica {
   readonly machine: Pick<KvMachine, 'owns' | 'read'>
-  mayHaveEnded(expiresAtMs: number | undefined): boolean
+  mayHaveExpired(expiresAtMs: number | undefined): boolean
   countRead(bytes: number): void
 }
 
@@ -80,7 +80,7 @@ export interface PendingRead {
    * itself.
    */
   readKeys?(replica: ReadableReplica): void
-  /** Whether the master has logged its time for this read (`LateReads`). */
+  /** Whether the master has logged its time for this read (`ExpiryReadBarrier`). */
   isTimeLogged?: boolean
   readonly deadlineMs: number
   settle(result: RequestResult): void
@@ -161,7 +161,7 @@ export interface QueueServices {
   /**
    * Makes a master log its time. `done` gets undefined once the entry is committed, or else the reason why it was not.
    */
-  logTime(bucket: Bucket, deadlineMs: number, done: (problem: string | undefined) => void): void
-  /** See `Queries.answer`. */
-  answerQuery(partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void
+  logTime(bucket: Bucket, deadlineMs: number, done: (error: string | undefined) => void): void
+  /** See `QueryExecutor.respond`. */
+  serveQuery(partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void
 }

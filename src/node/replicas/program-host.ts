@@ -1,6 +1,6 @@
 import { Prng } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
-import { ProgramCounts } from '../../core/programs/index.js'
+import { ProgramCounters } from '../../core/programs/index.js'
 import type { Host } from '../../core/programs/index.js'
 import { isMissingInput } from './wave.js'
 
@@ -14,7 +14,7 @@ export function newProgramHost(
   return {
     random: new Prng(seed),
     ...parts,
-    counts: new ProgramCounts(),
+    counts: new ProgramCounters(),
     onDefect(error) {
       if (isMissingInput(error)) throw error
       // Log only at powers of two, because a client can repeat its command.

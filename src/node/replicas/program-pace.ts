@@ -4,9 +4,9 @@ const TURN_WORK_MAX = 30_000
 const LONG_WORK = 60_000
 
 /** Shares this node's event loop between the programs of all its partitions and everything else, such as heartbeats. */
-export class ProgramPace {
+export class ProgramThrottle {
   /** No program runs before this time. */
-  restsUntilMs = 0
+  pausedUntilMs = 0
   #spent = 0
 
   /** How much work programs may still begin in this turn. */
@@ -17,7 +17,7 @@ export class ProgramPace {
   spend(work: number, nowMs: number): void {
     this.#spent += work
     // `nowMs` is from before the work.
-    if (this.#spent > LONG_WORK) this.restsUntilMs = nowMs + (2 * this.#spent) / 1000
+    if (this.#spent > LONG_WORK) this.pausedUntilMs = nowMs + (2 * this.#spent) / 1000
   }
 
   /** @returns whether programs may be waiting for another turn */

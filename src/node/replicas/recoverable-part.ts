@@ -1,8 +1,8 @@
 /** Determines which parts of logged writes a recovery can apply when they need lost values (`KvMachine.leavesOut`). */
 import { toRevision } from '../../base/index.js'
 import type { Bucket, Revision } from '../../base/index.js'
-import { placeOf, treeRecordKey, writeBucket } from '../../core/kv/index.js'
-import type { Counts, Repeatable, StoredValue } from '../../core/kv/index.js'
+import { locateKey, treeRecordKey, writeBucket } from '../../core/kv/index.js'
+import type { PartitionCounters, RetryableWrite, StoredValue } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { countRevisions } from '../../../protocols/kv/index.js'
 import type { Effects, LoggedWrite, Patch } from '../../../protocols/kv/index.js'
@@ -11,9 +11,9 @@ import { repeatableOf } from './write-needs.js'
 
 /** A state machine, as a recovery uses it. `KvMachine` implements it. */
 export interface RecoveringMachine {
-  readonly counts: Counts
+  readonly counts: PartitionCounters
   readonly revision: Revision
-  readonly leavesOut: ((needed: UnreadableRecord, write: Repeatable | Effects) => boolean) | undefined
+  readonly leavesOut: ((needed: UnreadableRecord, write: RetryableWrite | Effects) => boolean) | undefined
   owns(bucket: Bucket): boolean
   prepare(bucket: Bucket, write: LoggedWrite): void
   peekRecord(bucket: Bucket, record: Uint8Array): StoredValue | undefined
@@ -64,7 +64,7 @@ function applicable(effects: Effects, machine: RecoveringMachine): Effects {
   // A batch may replace a lost key, and then patch it.
   const written = new Set<string>()
   const keys = effects.keys.filter(({ key, patch }) => {
-    const { record, text } = placeOf(machine.counts, bucket, database, key)
+    const { record, text } = locateKey(machine.counts, bucket, database, key)
     if (!written.has(text) && fits(record, patch)) written.add(text)
     return written.has(text)
   })

@@ -4,7 +4,7 @@ import { dataKey, describeKey, installingKey } from '../../core/disk-format/inde
 import type { KvState } from '../../core/kv/index.js'
 import { isRecoveryTerm } from '../../core/replication/index.js'
 import type { ClusterMap, GroupRecovery, MapPartition } from '../../../protocols/cluster/index.js'
-import { joined, restartedKeys } from './group-restart.js'
+import { mergeStates, restartKvPartition } from './group-restart.js'
 import type { KvMachine } from './kv-machine.js'
 import type { Replica } from './replica.js'
 import type { SplitAndMergeParts } from './split-and-merge.js'
@@ -19,7 +19,7 @@ import type { SplitAndMergeParts } from './split-and-merge.js'
  * it as done. If a partition cannot continue yet, it is tried again after a replica's data has been deleted, or after a
  * split has created a replica (`ReplicaSet.start`).
  */
-export class RecoveredGroups {
+export class QuorumLossRecovery {
   readonly #parts: SplitAndMergeParts
   #self: MemberId | undefined
   /**
@@ -28,7 +28,7 @@ export class RecoveredGroups {
    */
   readonly #outdated = new Set<Replica>()
   /** Outdated replicas that have just given up some of their hash buckets to a recovered partition. */
-  #givers: Replica[] = []
+  #donors: Replica[] = []
   /** The machines whose `leavesOut` is set. */
   readonly #leavingOut = new Map<Replica, KvMachine>()
 
@@ -60,9 +60,9 @@ export class RecoveredGroups {
       if (placed.recovery !== undefined) this.#recover(map, placed, placed.recovery, nowMs)
     // The replicas that gave up buckets match no state that their groups ever had. So they are deleted, and this node
     // gets snapshots instead.
-    for (const giver of this.#givers)
-      if (this.#parts.replicas.get(giver.partition) === giver) this.#parts.replicas.retire(giver, giver.group.lastIndex)
-    this.#givers = []
+    for (const donor of this.#donors)
+      if (this.#parts.replicas.get(donor.partition) === donor) this.#parts.replicas.retire(donor, donor.group.lastIndex)
+    this.#donors = []
     this.#endLeavingOut(({ isReadable }) => isReadable)
   }
 
@@ -76,7 +76,7 @@ export class RecoveredGroups {
     const { replicas, commit, log } = this.#parts
     log.error('a recovery continues from a replica with a damaged log, so some of the newest writes may be missing', {
       partition: replica.partition,
-      intactUpTo: salvage.whole.index,
+      intactUpTo: salvage.intact.index,
       reason: replica.failure
     })
     for (const key of salvage.staleKeys) commit.delete(key)
@@ -173,7 +173,7 @@ export class RecoveredGroups {
   bucketConflict(replica: Replica, { last }: BucketRange): string | undefined {
     this.#outdated.delete(replica)
     if ((replica.machine.slice?.range.last ?? 0) <= last) return undefined
-    // The keys that the snapshot lacks are kept as they are applied, so a slave that has paused (`ApplyPace`) has to
+    // The keys that the snapshot lacks are kept as they are applied, so a slave that has paused (`ApplyThrottle`) has to
     // finish first.
     if (replica.serves && replica.group.hasUnapplied)
       return `the replica of partition ${replica.partition} here is still applying its log`
@@ -185,10 +185,10 @@ export class RecoveredGroups {
   /** Applies and stores the rest of a replica's log. @returns whether its state is still complete, and can be read */
   #settle(replica: Replica): boolean {
     const machine = this.#parts.replicas.queue(replica.partition)?.machine
-    if (machine !== undefined) machine.isLastCopy = true
+    if (machine !== undefined) machine.isLastReplica = true
     this.#leaveOutLost(replica)
     replica.settle()
-    if (machine !== undefined) machine.isLastCopy = false
+    if (machine !== undefined) machine.isLastReplica = false
     return replica.isReadable
   }
 
@@ -211,22 +211,22 @@ export class RecoveredGroups {
     const sources = this.#sources(map, id, range)
     // The partition's data is being deleted, or a split is just creating it.
     if (sources === undefined || (replica === undefined && buckets.at(range.first) === id)) return
-    const pieces = sources.map((source) => this.#take(source, range))
+    const states = sources.map((source) => this.#take(source, range))
     if (replica !== undefined) {
-      replicas.queue(id)?.machine.continueWith(range.last, pieces)
+      replicas.queue(id)?.machine.continueWith(range.last, states)
       replica.recover(term, nowMs)
       // If a snapshot was going to replace the replica's old state, that state is now kept.
       commit.delete(installingKey(id))
       return
     }
-    if (pieces.length === 0)
+    if (states.length === 0)
       log.warn('no replica of a partition is left: it starts again, without keys', { partition: id })
     else
       log.warn('no replica of a partition is left: it continues from replicas that are older than a split or merge', {
         partition: id,
         from: sources.map(({ partition }) => partition).join()
       })
-    const boot = restartedKeys(commit, id, joined(range, pieces), { self: member, term, before })
+    const boot = restartKvPartition(commit, id, mergeStates(range, states), { self: member, term, before })
     buckets.claim(id, range)
     commit.afterUrgentFlush(() => {
       replicas.openSplitOff(id, boot, undefined)
@@ -268,12 +268,12 @@ export class RecoveredGroups {
     const machine = replicas.queue(source.partition)?.machine
     if (machine === undefined) throw new Error('a replica with buckets has a state machine')
     machine.endAt(last)
-    const isWhole = machine.slice.range.first >= first
-    const piece = isWhole ? machine.state : machine.splitFrom(first)
+    const isComplete = machine.slice.range.first >= first
+    const state = isComplete ? machine.state : machine.splitFrom(first)
     source.storeAll()
-    if (isWhole) replicas.retireWithoutBuckets(source)
-    else if (this.#outdated.has(source)) this.#givers.push(source)
-    return piece
+    if (isComplete) replicas.retireWithoutBuckets(source)
+    else if (this.#outdated.has(source)) this.#donors.push(source)
+    return state
   }
 
   /** Deletes a replica without a state. When that is done, the recovery is tried again. */

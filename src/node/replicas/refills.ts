@@ -20,13 +20,13 @@ const REREAD_DELAY_MS_MAX = 5000
 const FORGET_MS = 60 * 60_000
 
 /** Decides when a replica that cannot read its state may get a new one. The delay grows with each failure. */
-export class Refills {
+export class ResyncBackoff {
   readonly #backoff = new Backoff((count) => DELAYS_MS[Math.min(count, DELAYS_MS.length) - 1] as number)
   #failedMs = -Infinity
   #repaired = { text: '', atMs: -Infinity }
 
   /** False if the replica has just resumed after a repair of the same record, which shows that repairs do not help. */
-  mayGoOnAfter({ bucket, key }: RecordName, nowMs: number): boolean {
+  mayResumeAfter({ bucket, key }: RecordName, nowMs: number): boolean {
     const before = this.#repaired
     this.#repaired = { text: recordText(bucket, key), atMs: nowMs }
     return this.#repaired.text !== before.text || nowMs >= before.atMs + REREAD_EVERY_MS
@@ -36,7 +36,7 @@ export class Refills {
   begin(nowMs: number): void {
     if (nowMs - this.#failedMs >= FORGET_MS) this.#backoff.reset()
     this.#failedMs = nowMs
-    this.#backoff.failed(nowMs)
+    this.#backoff.recordFailure(nowMs)
   }
 
   isDue(nowMs: number): boolean {
@@ -63,7 +63,7 @@ export class Refills {
 }
 
 /** Whether another replica of a group can be the master, and can send this one a new state. */
-export function canBeRefilled({
+export function canResync({
   role,
   isVoter,
   configuration: { voters },

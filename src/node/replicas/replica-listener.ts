@@ -3,7 +3,7 @@ export interface ReplicaListener {
   /** The reads that were requested with `id` may now be served from the applied state. */
   readReady(id: number): void
   /** The reads that were requested with `id` were not confirmed, and have to be requested again. */
-  readRefused(id: number): void
+  readRejected(id: number): void
   /**
    * This replica is no longer the master. Any of its proposed writes that are not yet applied may or may
    * not take effect.
@@ -25,7 +25,7 @@ export interface ReplicaListener {
  */
 export const noRequestsListener: ReplicaListener = {
   readReady() {},
-  readRefused() {},
+  readRejected() {},
   mastershipLost() {},
   stopped() {},
   retired() {}

@@ -14,9 +14,9 @@ export interface ScheduledReplica {
    * Called when another node's heartbeat wakes this replica's quiescent Raft group (one that is idle and sends no
    * heartbeats of its own).
    */
-  woken(wakeUp: WakeUp, nowMs: number): void
+  wake(wakeUp: WakeUp, nowMs: number): void
   /** Stores records and sends messages. @returns whether committed entries have to be applied */
-  carryOut(): boolean
+  executeEffects(): boolean
   apply(): void
 }
 
@@ -44,7 +44,7 @@ export class ReplicaSchedule {
     this.liveness = new NodeLiveness(tuning, random)
   }
 
-  /** Notes that a replica has something to do. `carryOut` and `apply` do that work at the end of this turn. */
+  /** Notes that a replica has something to do. `executeEffects` and `apply` do that work at the end of this turn. */
   touch(replica: ScheduledReplica): void {
     this.#touched.add(replica)
     this.activity++
@@ -61,7 +61,7 @@ export class ReplicaSchedule {
 
   /** The connection to a member closed. */
   memberDisconnected(member: MemberId, nowMs: number): void {
-    this.liveness.disconnected(member)
+    this.liveness.onDisconnected(member)
     this.#applyLiveness(nowMs)
   }
 
@@ -74,13 +74,13 @@ export class ReplicaSchedule {
   #applyLiveness(nowMs: number): void {
     const { heartbeats, wakeUps } = this.liveness.takeEffects()
     for (const { to, heartbeat } of heartbeats) this.#events.sendToMember(to, heartbeat)
-    for (const wakeUp of wakeUps) this.#replicas.get(wakeUp.partition)?.woken(wakeUp, nowMs)
+    for (const wakeUp of wakeUps) this.#replicas.get(wakeUp.partition)?.wake(wakeUp, nowMs)
   }
 
   /** Stores the records and sends the messages of all groups that had something to do. */
-  carryOut(): void {
+  executeEffects(): void {
     for (const replica of this.#touched) {
-      if (replica.carryOut()) continue
+      if (replica.executeEffects()) continue
       this.#touched.delete(replica)
       this.#due.plan(replica)
     }

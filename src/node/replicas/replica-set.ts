@@ -10,7 +10,7 @@ import {
   recordRanges
 } from '../../core/disk-format/index.js'
 import { bucketRange } from '../../core/placement/index.js'
-import { SendWindows } from '../../core/replication/index.js'
+import { SendWindowTable } from '../../core/replication/index.js'
 import type { Fitness, GroupOptions } from '../../core/replication/index.js'
 import type { ClusterMap, MapCommand, MapPartition, SettingRequest } from '../../../protocols/cluster/index.js'
 import { encodeMapEntry } from '../../../protocols/cluster/index.js'
@@ -19,19 +19,19 @@ import type { DiskUse, NodeTuning } from '../../ports/index.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
 import { emptyPartition } from '../persistence/boot.js'
-import { restartedMap } from './group-restart.js'
+import { restartSystemPartition } from './group-restart.js'
 import { groupTuningOf } from './group-tuning.js'
 import { LogBudget } from './log-budget.js'
-import { ApplyPace } from './apply-pace.js'
-import { BucketOwners } from './bucket-owners.js'
+import { ApplyThrottle } from './apply-pace.js'
+import { BucketOwnerTable } from './bucket-owners.js'
 import type { MapListener } from './map-machine.js'
 import type { QueueServices } from './pending-request.js'
-import { RecoveredGroups } from './recovered-groups.js'
+import { QuorumLossRecovery } from './recovered-groups.js'
 import type { ReplicaOwner, ReplicaParts, StoredKeys } from './replica.js'
-import { RetiredReplicas } from './retired-replicas.js'
+import { RetiredReplicaCleaner } from './retired-replicas.js'
 import { KvMachine } from './kv-machine.js'
 import type { KvMachineParts, ResultListener } from './kv-machine.js'
-import { LogRecords } from '../persistence/log-records.js'
+import { RaftLogStore } from '../persistence/log-records.js'
 import type { Machine } from './machine.js'
 import { MapMachine } from './map-machine.js'
 import type { RequestQueue } from './request-queue.js'
@@ -41,14 +41,14 @@ import { noRequestsListener } from './replica-listener.js'
 import type { ReplicaListener } from './replica-listener.js'
 import { ReplicaSchedule } from './replica-schedule.js'
 import type { ScheduledReplica } from './replica-schedule.js'
-import { FreeSpaceReports } from './free-space-reports.js'
-import { forgetState, SplitAndMerge } from './split-and-merge.js'
+import { FreeSpaceReporter } from './free-space-reports.js'
+import { forgetState, SplitMergeHandler } from './split-and-merge.js'
 import type { ReplicaRegistry } from './split-and-merge.js'
 import type { SystemPartition } from './system-partition.js'
 import { WriteBackScheduler } from './write-back-scheduler.js'
 
 /** The epoch (version number) of a cluster's first map. */
-const FOUNDING_EPOCH = 1
+const INITIAL_EPOCH = 1
 /** How often to check whether the replica of a partition that was merged into another is still needed, in ms. */
 const SWEEP_AGAIN_MS = 1000
 
@@ -80,14 +80,14 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   readonly #owner: MapListener
   readonly #options: ReplicaSetOptions
   readonly queues: RequestQueues
-  readonly windows = new SendWindows()
+  readonly windows = new SendWindowTable()
   readonly masterships = { won: 0, lost: 0 }
-  readonly #owners = new BucketOwners()
-  readonly retired: RetiredReplicas
-  readonly #splitAndMerge: SplitAndMerge
-  readonly recoveredGroups: RecoveredGroups
+  readonly #owners = new BucketOwnerTable()
+  readonly retired: RetiredReplicaCleaner
+  readonly #splitAndMerge: SplitMergeHandler
+  readonly quorumLossRecovery: QuorumLossRecovery
   readonly #schedule: ReplicaSchedule
-  readonly #freeSpaceReports: FreeSpaceReports
+  readonly #freeSpaceReporter: FreeSpaceReporter
   readonly #replicaParts: ReplicaParts
   readonly #machineParts: KvMachineParts
   #replicas: Replica[] = []
@@ -126,7 +126,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     options: ReplicaSetOptions,
     random: Prng
   ) {
-    const { commit, disk, events, sides, overlay, filters, log } = node
+    const { commit, disk, events, sides, writeBuffer, filters, log } = node
     const { tuning } = options
     const buckets = this.#owners
     this.#node = node
@@ -134,7 +134,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#options = options
     this.queues = new RequestQueues(owner, commit, node.memory, tuning)
     this.#schedule = new ReplicaSchedule(this, events, tuning, random)
-    this.#freeSpaceReports = new FreeSpaceReports(commit, log)
+    this.#freeSpaceReporter = new FreeSpaceReporter(commit, log)
     const budget = new LogBudget(tuning, this)
     this.#replicaParts = {
       replicas: this,
@@ -144,7 +144,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       windows: this.windows,
       budget,
       writeBacks: new WriteBackScheduler(tuning, budget, disk.batchBytesMax),
-      pace: new ApplyPace(commit, overlay, this),
+      throttle: new ApplyThrottle(commit, writeBuffer, this),
       commit,
       log,
       random
@@ -153,14 +153,14 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       this.map !== undefined &&
       this.#self !== undefined &&
       partitionById(this.map, partition)?.replicas.includes(this.#self) === true
-    this.retired = new RetiredReplicas(node, buckets, isPlacedHere)
+    this.retired = new RetiredReplicaCleaner(node, buckets, isPlacedHere)
     const changing = { replicas: this, buckets, retired: this.retired, events, commit, log }
-    this.#splitAndMerge = new SplitAndMerge(changing)
-    this.recoveredGroups = new RecoveredGroups(changing)
-    this.#machineParts = { commit, disk, sides, overlay, filters, results: owner, neighbours: this.#splitAndMerge }
+    this.#splitAndMerge = new SplitMergeHandler(changing)
+    this.quorumLossRecovery = new QuorumLossRecovery(changing)
+    this.#machineParts = { commit, disk, sides, writeBuffer, filters, results: owner, neighbours: this.#splitAndMerge }
   }
 
-  touched(replica: ScheduledReplica): void {
+  schedule(replica: ScheduledReplica): void {
     this.#schedule.touch(replica)
   }
 
@@ -168,9 +168,9 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#isStartDue = true
   }
 
-  resliced(): void {
+  onSliceChanged(): void {
     this.#isStartDue = true
-    this.#node.events.resliced()
+    this.#node.events.onSliceChanged()
   }
 
   get all(): readonly Replica[] {
@@ -213,14 +213,14 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       const placed = partitionById(map, partition)
       // A replica that never stored a state still has its original buckets. If its records are damaged, its buckets are
       // taken from the map.
-      const guessed = boot.failure === undefined ? foundingRange(map, partition) : placed?.range
+      const guessed = boot.failure === undefined ? initialRange(map, partition) : placed?.range
       const buckets = boot.slice?.range ?? guessed ?? placed?.range
       if (buckets !== undefined)
         this.#openKeys(partition, { ...boot, slice: boot.slice ?? emptySlice(buckets) }, placed, nowMs)
     }
     this.#boots.clear()
-    this.recoveredGroups.recover(map, self, nowMs)
-    for (const placed of map.partitions) if (placed.replicas.includes(self)) this.#startNewcomer(map, placed, nowMs)
+    this.quorumLossRecovery.recover(map, self, nowMs)
+    for (const placed of map.partitions) if (placed.replicas.includes(self)) this.#startNewReplica(map, placed, nowMs)
     this.#sweep(map)
   }
 
@@ -251,21 +251,21 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * the map places it elsewhere, because the group may need the vote. If an earlier replica here was removed by the
    * group, no new one is created.
    */
-  voteWanted(partition: PartitionId, nowMs: number): void {
+  onVoteRequest(partition: PartitionId, nowMs: number): void {
     const placed = this.map === undefined ? undefined : partitionById(this.map, partition)
     if (this.map !== undefined && placed !== undefined && this.retired.get(partition) === undefined)
-      this.#startNewcomer(this.map, placed, nowMs)
+      this.#startNewReplica(this.map, placed, nowMs)
   }
 
   /** Creates a replica that is missing here, if its buckets are free. */
-  #startNewcomer(map: ClusterMap, placed: MapPartition, nowMs: number): void {
+  #startNewReplica(map: ClusterMap, placed: MapPartition, nowMs: number): void {
     if (
       this.#byPartition.has(placed.id) ||
       !this.retired.isClear(placed.id) ||
       this.#owners.others(placed.range).size > 0
     )
       return
-    this.#openKeys(placed.id, this.#newcomer(map, placed), placed, nowMs)
+    this.#openKeys(placed.id, this.#newReplicaBoot(map, placed), placed, nowMs)
   }
 
   /**
@@ -279,7 +279,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     for (const [partition, boot] of found) {
       if (!boot.isRetired) continue
       found.delete(partition)
-      this.retired.found(partition, boot)
+      this.retired.resumeDeletion(partition, boot)
     }
     return found
   }
@@ -290,9 +290,9 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * snapshot: the group may have begun with keys from a split, or its log may contain splits and merges that must not
    * be executed again.
    */
-  #newcomer(map: ClusterMap, { id, range }: MapPartition): KeysBoot {
+  #newReplicaBoot(map: ClusterMap, { id, range }: MapPartition): KeysBoot {
     const boot = { ...(this.retired.get(id) ?? emptyPartition), isRetired: false, slice: emptySlice(range) }
-    if (map.partitionIdMax < map.initialPartitionCount && foundingRange(map, id)?.last === range.last) return boot
+    if (map.partitionIdMax < map.initialPartitionCount && initialRange(map, id)?.last === range.last) return boot
     const { logStart } = boot.group
     // A damaged replica may have had more buckets than its records show.
     const remains = this.#replicas.some(({ isDamaged }) => isDamaged) && { hasRemains: true as const }
@@ -330,7 +330,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const slice = boot.slice ?? machine.slice
     if (slice === undefined) this.#system = this.#openSystem(map, boot, this.#nowMs)
     else this.#openKeys(partition, { ...boot, slice }, partitionById(map, partition), this.#nowMs)
-    this.resliced()
+    this.onSliceChanged()
   }
 
   openSplitOff(partition: PartitionId, boot: KeysBoot, initialLeader: MemberId | undefined): void {
@@ -375,11 +375,11 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
             group.appliedIndex < group.lastIndex
         )
       // If the replicas that now have these buckets are permanently lost, this one may be the last copy of its keys
-      // (`RecoveredGroups`).
+      // (`QuorumLossRecovery`).
       if (
         mayBeAbsorbed ||
         !this.#node.events.isMajorityPresent(placed.replicas) ||
-        (this.#self !== undefined && this.recoveredGroups.isPending(placed, this.#self))
+        (this.#self !== undefined && this.quorumLossRecovery.isPending(placed, this.#self))
       ) {
         this.#sweepAtMs = this.#nowMs + SWEEP_AGAIN_MS
         continue
@@ -405,7 +405,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Like `retire`, but keeps the keys that belong to other groups now (`SplitAndMerge.keepForOthers`).
+   * Like `retire`, but keeps the keys that belong to other groups now (`SplitMergeHandler.keepForOthers`).
    * @returns false if the replica has to stay for now
    */
   retireKeepingOthers(replica: Replica, retiredIndex: LogIndex): boolean {
@@ -440,7 +440,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * Otherwise returns undefined.
    */
   bucketConflict(replica: Replica, range: BucketRange): string | undefined {
-    return this.recoveredGroups.bucketConflict(replica, range) ?? this.#splitAndMerge.bucketConflict(replica, range)
+    return this.quorumLossRecovery.bucketConflict(replica, range) ?? this.#splitAndMerge.bucketConflict(replica, range)
   }
 
   /**
@@ -450,7 +450,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#splitAndMerge.freeBuckets(replica.partition, range)
   }
 
-  /** See `SplitAndMerge.keepSplitOff`. */
+  /** See `SplitMergeHandler.keepSplitOff`. */
   keepSplitOff(replica: Replica, last: Bucket, keys: StoredKeys): readonly BucketRange[] {
     return this.#splitAndMerge.keepSplitOff(replica.partition, last, keys)
   }
@@ -464,7 +464,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#boots?.delete(SYSTEM_PARTITION)
     if (this.#byPartition.has(SYSTEM_PARTITION) || !this.retired.isClear(SYSTEM_PARTITION)) return
     if (this.#mapRestartTerm !== undefined) {
-      const boot = restartedMap(this.#node.commit, map, {
+      const boot = restartSystemPartition(this.#node.commit, map, {
         self,
         term: this.#mapRestartTerm,
         before: this.retired.get(SYSTEM_PARTITION)
@@ -489,7 +489,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const { commit } = this.#node
     const machine = new MapMachine(commit, boot.map ?? map, boot.group.appliedIndex, this.#owner)
     const isNew = boot.map === undefined && !boot.group.installing && boot.failure === undefined
-    const isStateless = isNew && map.epoch !== FOUNDING_EPOCH
+    const isStateless = isNew && map.epoch !== INITIAL_EPOCH
     const { logStart } = emptyPartition.group
     if (isStateless)
       commit.put(installingKey(SYSTEM_PARTITION), encodeInstalling(SYSTEM_PARTITION, { ...logStart, range: undefined }))
@@ -522,10 +522,10 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       voters: initialVoters ?? [toMemberId(self + 1)],
       learners: []
     }
-    this.retired.returned(partition)
+    this.retired.onRecreated(partition)
     if (boot.group.configuration === undefined && boot.failure === undefined)
       commit.put(logStartKey(partition), encodeLogStart(partition, { ...boot.group.logStart, configuration }))
-    const records = new LogRecords(partition, commit, boot.records, {
+    const records = new RaftLogStore(partition, commit, boot.records, {
       hardState: boot.group.hardState,
       logStart: { ...boot.group.logStart, configuration }
     })
@@ -555,7 +555,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     )
     if (boot.failure !== undefined) replica.stopDamaged(boot.failure, boot.damaged)
     else if (this.#fitness !== 'fit') replica.setFitness(this.#fitness, nowMs)
-    this.#freeSpaceReports.started(replica, nowMs)
+    this.#freeSpaceReporter.started(replica, nowMs)
     this.#replicas.push(replica)
     this.#byPartition.set(partition, replica)
     return replica
@@ -595,12 +595,12 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   expire(nowMs: number): void {
-    this.#freeSpaceReports.tell(this.#replicas, nowMs)
+    this.#freeSpaceReporter.report(this.#replicas, nowMs)
     this.queues.expire(nowMs)
   }
 
-  carryOut(): void {
-    this.#schedule.carryOut()
+  executeEffects(): void {
+    this.#schedule.executeEffects()
   }
 
   apply(): void {
@@ -635,7 +635,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /** Transfers the leadership of every partition that this node leads to a slave that has caught up. */
-  handOver(nowMs: number): void {
+  transferLeadership(nowMs: number): void {
     for (const replica of this.#replicas) replica.transfer(undefined, nowMs)
   }
 
@@ -680,14 +680,14 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * Counts of work in progress: waiting requests, request queues that are handled in every turn, and waiting read
    * indexes.
    */
-  get underWay(): Readonly<Record<string, number>> {
+  get inFlight(): Readonly<Record<string, number>> {
     let reads = 0
     for (const { group } of this.#replicas) reads += group.readCount
-    return { ...this.queues.underWay, readIndexes: reads }
+    return { ...this.queues.inFlight, readIndexes: reads }
   }
 
   /** Whether this node is the master of a partition that another replica could take over. */
-  get canHandOver(): boolean {
+  get canTransferLeadership(): boolean {
     return this.#replicas.some((replica) => replica.isMaster && replica.voterCount > 1)
   }
 
@@ -706,5 +706,5 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
 /**
  * The buckets that a partition had when the cluster was bootstrapped, or undefined if the partition was created later.
  */
-const foundingRange = ({ initialPartitionCount }: ClusterMap, partition: PartitionId): BucketRange | undefined =>
+const initialRange = ({ initialPartitionCount }: ClusterMap, partition: PartitionId): BucketRange | undefined =>
   partition < initialPartitionCount ? bucketRange(partition, initialPartitionCount) : undefined

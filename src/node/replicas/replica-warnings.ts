@@ -4,7 +4,7 @@ import type { Logger, PartitionId } from '../../base/index.js'
 const WARN_EVERY_MS = 60_000
 
 /** Rate-limits the logging of replica errors that can recur with every request or heartbeat. */
-export class ReplicaWarnings {
+export class ReplicaWarningLogger {
   readonly #log: Logger
   readonly #partition: PartitionId
   #unreadableAtMs = -Infinity

@@ -9,7 +9,7 @@ import type {
   GroupOptions,
   GroupView,
   NodeLiveness,
-  SendWindows,
+  SendWindowTable,
   WakeUp
 } from '../../core/replication/index.js'
 import type { EntryKind, HardState, LogEntry, ReplicationMessage } from '../../../protocols/replication/index.js'
@@ -20,19 +20,19 @@ import type { RecordRepairs } from '../context/record-repairs.js'
 import type { NodeEvents } from '../context/node-events.js'
 import type { DamagedBoot } from '../persistence/partition-boot.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
-import type { ApplyPace } from './apply-pace.js'
+import type { ApplyThrottle } from './apply-pace.js'
 import type { LogBudget } from './log-budget.js'
 import type { SnapshotProgress } from './log-pace.js'
 import { LogRetention } from './log-retention.js'
-import { logBytesOf, releasesEntries, type LogRecords, type LogRecordSpan } from '../persistence/log-records.js'
+import { logBytesOf, releasesEntries, type RaftLogStore, type LogRecordSpan } from '../persistence/log-records.js'
 import type { AppliedPosition, Machine } from './machine.js'
 import type { ScheduledReplica } from './replica-schedule.js'
 import { UndecodableEntry } from './undecodable-entry.js'
-import { canBeRefilled, Refills, REREAD_EVERY_MS } from './refills.js'
+import { canResync, ResyncBackoff, REREAD_EVERY_MS } from './refills.js'
 import type { ReplicaListener } from './replica-listener.js'
-import { ReplicaWarnings } from './replica-warnings.js'
+import { ReplicaWarningLogger } from './replica-warnings.js'
 import { UnreadableRecord } from './stored-values.js'
-import { UnstoredState } from './unstored-state.js'
+import { WriteBackTimer } from './unstored-state.js'
 import type { WriteBack } from './write-back.js'
 import type { WriteBackScheduler } from './write-back-scheduler.js'
 
@@ -42,7 +42,7 @@ export interface ReplicaOwner {
    * The replica was given an input: its effects have to be executed in this turn of the main loop, and its deadline may
    * have changed.
    */
-  touched(replica: ScheduledReplica): void
+  schedule(replica: ScheduledReplica): void
   /**
    * Calls `ReplicaSet.start` again in the next turn. The recovery of a group that lost its quorum may have to wait for
    * a replica on this node; `start` retries such recoveries.
@@ -64,9 +64,9 @@ export interface ReplicaParts {
   readonly node: Pick<NodeContext, 'memory' | 'repairs' | 'turn'>
   readonly events: NodeEvents
   readonly liveness: NodeLiveness
-  readonly windows: SendWindows
+  readonly windows: SendWindowTable
   readonly budget: LogBudget
-  readonly pace: ApplyPace
+  readonly throttle: ApplyThrottle
   readonly writeBacks: WriteBackScheduler
   readonly commit: GroupCommit
   readonly log: Logger
@@ -93,7 +93,7 @@ export class Replica {
   readonly #group: ReplicationGroup
   readonly #parts: ReplicaParts
   readonly #listener: ReplicaListener
-  readonly #records: LogRecords
+  readonly #records: RaftLogStore
   /** The disk batch that contains the newest records of the group. */
   #recordsBatch: BatchNumber
   /** The index of the last applied entry whose changes are durable in the stored state. */
@@ -108,7 +108,7 @@ export class Replica {
   #hasStoppedWithKeys = false
   /** Responds to other members in place of `#group` if the replica's records are damaged. */
   #damaged: DamagedReplica | undefined
-  readonly #refills = new Refills()
+  readonly #resyncBackoff = new ResyncBackoff()
   readonly #retention: LogRetention
   readonly #silenceMsMax: number
   /**
@@ -125,10 +125,10 @@ export class Replica {
   #heldIndex: LogIndex | undefined
   /** Whether the buckets have nothing, or only a part of a snapshot. */
   #isBlank: boolean
-  readonly #warnings: ReplicaWarnings
+  readonly #warnings: ReplicaWarningLogger
   /** Effects that have been through `#persistAndSend`, but whose committed entries are not applied yet. */
   #unapplied: GroupEffects | undefined
-  readonly #unstored: UnstoredState
+  readonly #unstored: WriteBackTimer
   /** The write-back in progress. `#unstored` has only the entries after its index. */
   #frozen: { readonly writeBack: WriteBack; readonly index: LogIndex; readonly storedBytes: number } | undefined
   /** The disk batch that contains the newest stored state. */
@@ -140,7 +140,7 @@ export class Replica {
     parts: ReplicaParts,
     listener: ReplicaListener,
     machine: Machine,
-    records: LogRecords,
+    records: RaftLogStore,
     storeDelayMs: number,
     options: GroupOptions,
     boot: GroupBoot & { readonly hasRemains?: boolean | undefined },
@@ -150,21 +150,21 @@ export class Replica {
     this.machine = machine
     this.#parts = parts
     this.#listener = listener
-    this.#warnings = new ReplicaWarnings(parts.log, options.partition)
+    this.#warnings = new ReplicaWarningLogger(parts.log, options.partition)
     this.#records = records
     this.#retention = new LogRetention(parts.budget, records)
-    this.#unstored = new UnstoredState(options.partition, options.self, storeDelayMs)
+    this.#unstored = new WriteBackTimer(options.partition, options.self, storeDelayMs)
     this.#silenceMsMax = options.electionTimeoutMsMax
     this.#nowMs = this.ledAtMs = nowMs
     this.#recordsBatch = parts.commit.durable
     this.#stateBatch = parts.commit.durable
     this.#durableApplied = boot.appliedIndex
-    // Keys but no log: they came from a local replica that missed a split (`SplitAndMerge.keepSplitOff`). Setting
+    // Keys but no log: they came from a local replica that missed a split (`SplitMergeHandler.keepSplitOff`). Setting
     // `#heldIndex` keeps them readable.
     if (boot.installing && machine.keyCount > 0) this.#heldIndex = boot.appliedIndex
     this.#isBlank = boot.installing && boot.hasRemains !== true && machine.keyCount === 0
     this.#group = new ReplicationGroup(options, boot, parts.random, nowMs, parts.liveness, parts.windows)
-    parts.replicas.touched(this)
+    parts.replicas.schedule(this)
   }
 
   /**
@@ -172,7 +172,7 @@ export class Replica {
    * effects to execute.
    */
   #touch(): ReplicationGroup {
-    this.#parts.replicas.touched(this)
+    this.#parts.replicas.schedule(this)
     return this.#group
   }
 
@@ -255,10 +255,10 @@ export class Replica {
     this.#nowMs = nowMs
     if (this.#group.isInstalling) this.#group.setLogFull(this.#retention.isFull)
     if (this.#failure === undefined) this.#touch().step(from, message, nowMs)
-    const answer = this.#damaged?.step(from, message)
-    if (answer === undefined) return
+    const response = this.#damaged?.step(from, message)
+    if (response === undefined) return
     this.ledAtMs = nowMs
-    this.#parts.events.sendToMember(from, answer)
+    this.#parts.events.sendToMember(from, response)
   }
 
   tick(nowMs: number): void {
@@ -273,8 +273,8 @@ export class Replica {
    * Ends quiescence, in which an idle group relies on its nodes' heartbeats. Called when another member wakes the group
    * or falls silent.
    */
-  woken(wakeUp: WakeUp, nowMs: number): void {
-    if (this.#failure === undefined) this.#touch().woken(wakeUp, nowMs)
+  wake(wakeUp: WakeUp, nowMs: number): void {
+    if (this.#failure === undefined) this.#touch().onWoken(wakeUp, nowMs)
   }
 
   propose(kind: EntryKind, payload: Uint8Array, mayLag = false): ReturnType<ReplicationGroup['propose']> {
@@ -336,9 +336,9 @@ export class Replica {
   }
 
   /** Queries members to learn whether the group has removed this replica. */
-  askIfRemoved(members: readonly MemberId[], nowMs: number): void {
-    if (this.#failure === undefined) this.#touch().askIfRemoved(members, nowMs)
-    for (const { to, message } of this.#damaged?.askIfRemoved(members) ?? [])
+  queryRemoval(members: readonly MemberId[], nowMs: number): void {
+    if (this.#failure === undefined) this.#touch().queryRemoval(members, nowMs)
+    for (const { to, message } of this.#damaged?.queryRemoval(members) ?? [])
       this.#parts.events.sendToMember(to, message)
   }
 
@@ -353,11 +353,11 @@ export class Replica {
   }
 
   memberDisconnected(member: MemberId, nowMs: number): void {
-    if (this.#failure === undefined) this.#touch().memberDisconnected(member, nowMs)
+    if (this.#failure === undefined) this.#touch().onMemberDisconnected(member, nowMs)
   }
 
   memberConnected(member: MemberId, nowMs: number): void {
-    if (this.#failure === undefined) this.#touch().memberConnected(member, nowMs)
+    if (this.#failure === undefined) this.#touch().onMemberConnected(member, nowMs)
   }
 
   /**
@@ -382,7 +382,7 @@ export class Replica {
 
   snapshotSent(to: MemberId, ok: boolean, nowMs: number): void {
     this.#retention.endSnapshot(to)
-    if (this.#failure === undefined) this.#touch().snapshotSent(to, ok, nowMs)
+    if (this.#failure === undefined) this.#touch().onSnapshotSent(to, ok, nowMs)
   }
 
   /**
@@ -393,7 +393,7 @@ export class Replica {
     return (
       this.#failure === undefined &&
       this.#repair === undefined &&
-      this.#refills.accepts(nowMs, this.#retention.isFull) &&
+      this.#resyncBackoff.accepts(nowMs, this.#retention.isFull) &&
       this.#touch().offerSnapshot(from, header, nowMs, keepsState)
     )
   }
@@ -402,8 +402,8 @@ export class Replica {
    * Abandons the old state in favour of a complete snapshot.
    * @returns false if the snapshot is no longer needed, so the old state stays
    */
-  giveUpState(header: SnapshotHeader, nowMs: number): boolean {
-    if (this.#failure !== undefined || !this.#touch().giveUpState(header, nowMs)) return false
+  abandonState(header: SnapshotHeader, nowMs: number): boolean {
+    if (this.#failure !== undefined || !this.#touch().discardStateForSnapshot(header, nowMs)) return false
     this.forgetState()
     return true
   }
@@ -417,8 +417,8 @@ export class Replica {
     this.#isBlank = true
   }
 
-  snapshotInstalled(header: Parameters<ReplicationGroup['snapshotInstalled']>[0], nowMs: number): void {
-    this.#touch().snapshotInstalled(header, nowMs)
+  snapshotInstalled(header: Parameters<ReplicationGroup['onSnapshotInstalled']>[0], nowMs: number): void {
+    this.#touch().onSnapshotInstalled(header, nowMs)
     this.#isBlank = false
     this.#storeState({ index: header.lastIndex, term: header.lastTerm })
   }
@@ -428,7 +428,7 @@ export class Replica {
    * it.
    */
   snapshotFailed(): void {
-    if (this.#failure === undefined) this.#parts.replicas.touched(this)
+    if (this.#failure === undefined) this.#parts.replicas.schedule(this)
   }
 
   /**
@@ -507,14 +507,14 @@ export class Replica {
    * the disk write has started. They can wait, because no other node depends on them being applied.
    * @returns whether `apply` has something to do
    */
-  carryOut(): boolean {
+  executeEffects(): boolean {
     while (
       this.#failure === undefined &&
       this.#unapplied === undefined &&
-      (this.#group.hasEffects || (this.#group.hasUnapplied && this.#parts.pace.allowance(this) > 0))
+      (this.#group.hasEffects || (this.#group.hasUnapplied && this.#parts.throttle.allowance(this) > 0))
     ) {
       this.#guard(() => {
-        const effects = this.#group.takeEffects(this.#parts.pace.allowance(this))
+        const effects = this.#group.takeEffects(this.#parts.throttle.allowance(this))
         this.#persistAndSend(effects)
         if (effects.committed.length > 0) this.#unapplied = effects
         else this.#settle(effects)
@@ -532,7 +532,7 @@ export class Replica {
         this.#guard(() => {
           this.#settle(effects)
         })
-    } while (this.carryOut())
+    } while (this.executeEffects())
   }
 
   #guard(work: () => void): void {
@@ -565,7 +565,7 @@ export class Replica {
       this.#recordsBatch = commit.gathering
       const { token } = persist
       const persisted = (): void => {
-        if (this.#failure === undefined) this.#touch().persisted(token)
+        if (this.#failure === undefined) this.#touch().onPersisted(token)
       }
       if (isUrgent) commit.afterUrgentFlush(persisted)
       else commit.afterNextFlush(persisted)
@@ -583,16 +583,16 @@ export class Replica {
     if (effects.steppedDown) this.#listener.mastershipLost()
     if (effects.steppedDown || effects.becameLeader) noteMastership(this.#parts, this, effects)
     if (effects.committed.length > 0)
-      this.#parts.pace.measure(this, effects.committed, () => {
+      this.#parts.throttle.measure(this, effects.committed, () => {
         this.#apply(effects.committed)
       })
     for (const id of effects.readsReady) {
       if (this.serves) this.#listener.readReady(id)
-      else this.#listener.readRefused(id) // an entry that was just applied has invalidated the state
+      else this.#listener.readRejected(id) // an entry that was just applied has invalidated the state
     }
-    for (const id of effects.readsRefused) this.#listener.readRefused(id)
+    for (const id of effects.readsRejected) this.#listener.readRejected(id)
     if (effects.snapshotsWanted.length > 0) this.#unstored.expedite()
-    for (const to of effects.snapshotsWanted) this.#parts.events.snapshotWanted(this.partition, to)
+    for (const to of effects.snapshotsWanted) this.#parts.events.requestSnapshot(this.partition, to)
     this.#warnings.anomaly(effects.anomalies.at(0), this.#nowMs)
   }
 
@@ -707,7 +707,7 @@ export class Replica {
     this.#parts.commit.afterNextFlush(() => {
       this.#durableApplied = index
       // Report shrinking only once the state is durable, because snapshots are read from the disk.
-      if (this.#failure === undefined && hasShrunk) this.#touch().stateShrank(this.#nowMs)
+      if (this.#failure === undefined && hasShrunk) this.#touch().onStateShrank(this.#nowMs)
       if (this.#failure === undefined && !this.#group.isInstalling) this.#compact()
     })
   }
@@ -717,7 +717,7 @@ export class Replica {
    * be the master. Otherwise the requests that meet the damage fail.
    */
   readFailed(reason: string): void {
-    if (canBeRefilled(this.#group)) this.#failState(reason)
+    if (canResync(this.#group)) this.#failState(reason)
     else this.#warnings.unreadableValue(reason, this.#nowMs)
   }
 
@@ -732,17 +732,17 @@ export class Replica {
    */
   #failState(reason: string): void {
     if (this.#failure !== undefined || this.#group.isInstalling) return
-    this.#wantRefill(reason)
+    this.#requestResync(reason)
     this.#discardState()
   }
 
-  #wantRefill(reason: string): void {
+  #requestResync(reason: string): void {
     this.#repair = undefined
     this.#parts.log.error('a replica cannot read its state, and gets a new one from its master', {
       partition: this.partition,
       reason
     })
-    this.#refills.begin(this.#nowMs)
+    this.#resyncBackoff.begin(this.#nowMs)
   }
 
   /**
@@ -758,8 +758,8 @@ export class Replica {
       this.repairs.repair(record, record.message, 'write', ({ kind }) => {
         if (this.#failure !== undefined || this.#repair !== 'awaited') return
         this.#nowMs = this.#parts.node.turn.nowMs
-        if (kind !== 'changed' || !this.#refills.mayGoOnAfter(record, this.#nowMs))
-          return this.#wantRefill(record.message)
+        if (kind !== 'changed' || !this.#resyncBackoff.mayResumeAfter(record, this.#nowMs))
+          return this.#requestResync(record.message)
         this.#repair = 'done'
         this.#rereadAtMs = this.#nowMs
         this.#touch()
@@ -781,7 +781,7 @@ export class Replica {
     const isRepaired = this.#repair === 'done'
     if (this.#repair === 'awaited' || this.#stateBatch > this.#parts.commit.durable) return
     this.#repair = undefined
-    if (!isRepaired && (isLed || !this.#refills.mayReread(this.#nowMs))) return
+    if (!isRepaired && (isLed || !this.#resyncBackoff.mayReread(this.#nowMs))) return
     let appliedIndex: LogIndex
     try {
       appliedIndex = this.machine.reread()

@@ -3,15 +3,15 @@ import type { AppliedCommand } from '../../core/kv/index.js'
 import { typeOfTag, withExpiry } from '../../../protocols/kv/index.js'
 import type { CommitDelay } from './commit-delay.js'
 import type { KvMachine } from './kv-machine.js'
-import type { LargeWrites } from './large-writes.js'
-import { LateReads } from './late-reads.js'
+import type { LargeWriteThrottle } from './large-writes.js'
+import { ExpiryReadBarrier } from './late-reads.js'
 import { PartitionClock } from './partition-clock.js'
 import type { Replica } from './replica.js'
 import type { ReplicaListener } from './replica-listener.js'
 import { awaitRepair, failed, MOVED } from './pending-request.js'
 import type { PendingRead, PendingWrite, QueueServices, ReadMoment, RequestResult } from './pending-request.js'
-import type { ProgramPace } from './program-pace.js'
-import type { SpareTime } from './spare-time.js'
+import type { ProgramThrottle } from './program-pace.js'
+import type { BackgroundThrottle } from './spare-time.js'
 import { WriteProposer } from './write-proposer.js'
 
 const NO_STATE = 'this replica is being installed or has stopped'
@@ -34,10 +34,10 @@ const READ_AGE_MS_MAX = 5000
  */
 const SCAN_OVERDUE_MS_MAX = 1500
 
-/** Reads that share one read index, which was requested at `askedMs`. */
+/** Reads that share one read index, which was requested at `requestedMs`. */
 interface ReadBatch {
   readonly id: number
-  readonly askedMs: number
+  readonly requestedMs: number
   reads: readonly PendingRead[]
 }
 
@@ -62,10 +62,10 @@ export interface RequestQueueOwner {
    * each value they return.
    */
   readBudgetBytes: number
-  readonly largeWrites: Pick<LargeWrites, 'admits'>
+  readonly largeWrites: Pick<LargeWriteThrottle, 'admits'>
   readonly commitDelay: Pick<CommitDelay, 'addBatched'>
-  readonly spareTime: SpareTime
-  readonly programPace: ProgramPace
+  readonly backgroundThrottle: BackgroundThrottle
+  readonly programThrottle: ProgramThrottle
   readonly services: QueueServices
   /** Set by a queue that has taken a read after this turn's reads were submitted. */
   wantsTurn: boolean
@@ -83,7 +83,7 @@ export interface RequestQueueOwner {
 export class RequestQueue implements ReplicaListener {
   readonly machine: KvMachine
   readonly clock: PartitionClock
-  readonly #late: LateReads
+  readonly #expiryBarrier: ExpiryReadBarrier
   #replica: Replica | undefined
   readonly #owner: RequestQueueOwner
   readonly #writes: WriteProposer
@@ -110,7 +110,7 @@ export class RequestQueue implements ReplicaListener {
     this.machine = machine
     this.clock = new PartitionClock(owner.services.time)
     this.#writes = new WriteProposer(this, owner)
-    this.#late = new LateReads(owner.services, (work) => {
+    this.#expiryBarrier = new ExpiryReadBarrier(owner.services, (work) => {
       this.read(work)
       owner.wantsTurn = true
     })
@@ -178,7 +178,7 @@ export class RequestQueue implements ReplicaListener {
 
   /** See `WriteProposer.releaseBlocks`. */
   releaseBlocks(nowMs: number): boolean {
-    return this.#writes.releaseBlocks(this.#owner.spareTime, nowMs)
+    return this.#writes.releaseBlocks(this.#owner.backgroundThrottle, nowMs)
   }
 
   /** The number of writes that `submitWrites` would propose. */
@@ -236,7 +236,7 @@ export class RequestQueue implements ReplicaListener {
    */
   readLocal(work: PendingRead, nowMs: number): void {
     if (!this.replica.serves || this.isNew(nowMs)) work.settle(failed('misrouted', NO_STATE))
-    else if (this.#owner.readBudgetBytes > 0) this.#answer(work, { isLocal: true, ageMsMax: this.ageMsMax(nowMs) })
+    else if (this.#owner.readBudgetBytes > 0) this.#serve(work, { isLocal: true, ageMsMax: this.ageMsMax(nowMs) })
     else this.#postpone(work, undefined)
   }
 
@@ -249,14 +249,14 @@ export class RequestQueue implements ReplicaListener {
    * Serves as many postponed reads as this turn has capacity for. A linearizable read needs a new read index if, while
    * it was postponed, the replica's state was replaced by one with a lower applied index.
    */
-  answerPostponed(nowMs: number): void {
+  servePostponed(nowMs: number): void {
     while (this.#owner.readBudgetBytes > 0) {
       const read = this.#postponed.shift()
       if (read === undefined) return
       if (read.work.deadlineMs <= nowMs)
         read.work.settle(failed('read_timeout', 'too many large values were being read'))
       else if (read.appliedIndex === undefined) this.readLocal(read.work, nowMs)
-      else if (this.replica.group.appliedIndex >= read.appliedIndex) this.#answer(read.work, LINEARIZABLE)
+      else if (this.replica.group.appliedIndex >= read.appliedIndex) this.#serve(read.work, LINEARIZABLE)
       else this.#reads.push(read.work)
     }
   }
@@ -299,7 +299,7 @@ export class RequestQueue implements ReplicaListener {
       return
     }
     const id = this.#nextReadId++
-    this.#pendingReads.push({ id, askedMs: nowMs, reads })
+    this.#pendingReads.push({ id, requestedMs: nowMs, reads })
     replica.read(id, nowMs)
   }
 
@@ -307,7 +307,7 @@ export class RequestQueue implements ReplicaListener {
   applied(result: AppliedCommand): void {
     const { kind } = result.result
     if (kind === 'set' || kind === 'committed' || kind === 'delete' || kind === 'conflict' || kind === 'program')
-      this.#owner.spareTime.requestCount++
+      this.#owner.backgroundThrottle.requestCount++
     else if (kind === 'block' && this.replica.isMaster) this.#owner.wantsTurn = true // waiting blocks may now be released
     this.#writes.applied(result)
   }
@@ -323,9 +323,13 @@ export class RequestQueue implements ReplicaListener {
    */
   expire(nowMs: number): void {
     for (const pending of this.#pendingReads.slice()) {
-      if (nowMs >= pending.askedMs + READ_WAIT_MS_MAX && !this.replica.isMaster && this.replica.master !== undefined) {
+      if (
+        nowMs >= pending.requestedMs + READ_WAIT_MS_MAX &&
+        !this.replica.isMaster &&
+        this.replica.master !== undefined
+      ) {
         this.#lateReadMs = nowMs
-        this.readRefused(pending.id, 'this replica does not keep up')
+        this.readRejected(pending.id, 'this replica does not keep up')
         continue
       }
       pending.reads = pending.reads.filter((work) => {
@@ -340,12 +344,12 @@ export class RequestQueue implements ReplicaListener {
 
   readReady(id: number): void {
     for (const work of this.#takeReads(id)) {
-      if (this.#owner.readBudgetBytes > 0) this.#answer(work, LINEARIZABLE)
+      if (this.#owner.readBudgetBytes > 0) this.#serve(work, LINEARIZABLE)
       else this.#postpone(work, this.replica.group.appliedIndex)
     }
   }
 
-  readRefused(id: number, reason = 'the mastership changed before the read was confirmed'): void {
+  readRejected(id: number, reason = 'the mastership changed before the read was confirmed'): void {
     for (const work of this.#takeReads(id)) work.settle(failed('not_master', reason, this.replica.master))
   }
 
@@ -372,7 +376,7 @@ export class RequestQueue implements ReplicaListener {
     this.#settleAll(failed('misrouted', 'the replica has moved to another node'))
   }
 
-  #settleAll(answer: RequestResult): void {
+  #settleAll(response: RequestResult): void {
     const reads = [
       ...this.#reads,
       ...this.#postponed.splice(0).map(({ work }) => work),
@@ -381,9 +385,9 @@ export class RequestQueue implements ReplicaListener {
     const writes = this.#writes.takeWaiting()
     this.#reads = []
     this.#pendingReads = []
-    for (const work of reads) work.settle(answer)
-    for (const work of writes) work.settle(answer)
-    this.#writes.programs.settleAll(answer)
+    for (const work of reads) work.settle(response)
+    for (const work of writes) work.settle(response)
+    this.#writes.programs.settleAll(response)
     this.mastershipLost()
   }
 
@@ -405,13 +409,13 @@ export class RequestQueue implements ReplicaListener {
    * @returns whether the read is delayed
    */
   waitsForTime(work: PendingRead, expiresAtMs: number | undefined): boolean {
-    if (work.isTimeLogged === true || !this.mayHaveEnded(expiresAtMs)) return false
-    this.#late.add(work)
+    if (work.isTimeLogged === true || !this.mayHaveExpired(expiresAtMs)) return false
+    this.#expiryBarrier.add(work)
     return true
   }
 
   /** Whether a key that has not expired by the log may have expired by the clock. */
-  mayHaveEnded(expiresAtMs: number | undefined): boolean {
+  mayHaveExpired(expiresAtMs: number | undefined): boolean {
     if (expiresAtMs === undefined || expiresAtMs <= this.machine.counts.timeMs) return false
     return !this.#owner.services.time.isKnown || expiresAtMs <= this.timeMs
   }
@@ -419,12 +423,12 @@ export class RequestQueue implements ReplicaListener {
   /**
    * `waitsForTime` for a page of a linearizable scan. A page has keys that are long overdue if the partition had no
    * master for a while.
-   * @param firstEndMs the earliest expiry in the page, or Infinity. The log may have passed it while the disk was read
+   * @param firstExpiryMs the earliest expiry in the page, or Infinity. The log may have passed it while the disk was read
    */
-  pageWaitsForTime(work: PendingRead, firstEndMs: number): boolean {
-    if (firstEndMs === Infinity || work.isTimeLogged === true) return false
-    if (this.#owner.services.time.isKnown && firstEndMs + SCAN_OVERDUE_MS_MAX > this.timeMs) return false
-    this.#late.add(work)
+  pageWaitsForTime(work: PendingRead, firstExpiryMs: number): boolean {
+    if (firstExpiryMs === Infinity || work.isTimeLogged === true) return false
+    if (this.#owner.services.time.isKnown && firstExpiryMs + SCAN_OVERDUE_MS_MAX > this.timeMs) return false
+    this.#expiryBarrier.add(work)
     return true
   }
 
@@ -434,13 +438,13 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /** Whether programs are paused, so that the event loop can handle heartbeats. */
-  get isResting(): boolean {
-    return this.#owner.services.nowMs < this.#owner.programPace.restsUntilMs
+  get isPaused(): boolean {
+    return this.#owner.services.nowMs < this.#owner.programThrottle.pausedUntilMs
   }
 
   /** Charges the work of read-only scripts to the program throttle. */
   countScripts(work: number): void {
-    this.#owner.programPace.spend(work, this.#owner.services.nowMs)
+    this.#owner.programThrottle.spend(work, this.#owner.services.nowMs)
   }
 
   /** Charges the values of a response to this turn's byte budget for reads. */
@@ -449,9 +453,9 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /** Serves a read. While it waited for its read index, its key may have moved to another partition. */
-  #answer(work: PendingRead, moment: ReadMoment): void {
+  #serve(work: PendingRead, moment: ReadMoment): void {
     if (work.query === undefined || work.query.kind === 'transaction' || work.query.kind === 'program')
-      this.#owner.spareTime.requestCount++
+      this.#owner.backgroundThrottle.requestCount++
     if (!this.replica.serves) {
       // the previous read has found the state to be damaged
       work.settle(failed('misrouted', NO_STATE))
@@ -464,7 +468,7 @@ export class RequestQueue implements ReplicaListener {
     try {
       if (work.readKeys !== undefined) work.readKeys(this)
       else if (work.query === undefined) this.#get(work, moment)
-      else this.#owner.services.answerQuery(this.machine.partition, work, work.query, moment)
+      else this.#owner.services.serveQuery(this.machine.partition, work, work.query, moment)
     } catch (error) {
       awaitRepair(work, error, this.replica, () => {
         const { nowMs } = this.#owner.services

@@ -4,14 +4,14 @@ import type { Fitness } from '../../core/replication/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { KvMachine } from './kv-machine.js'
 import { CommitDelay } from './commit-delay.js'
-import { LargeWrites } from './large-writes.js'
+import { LargeWriteThrottle } from './large-writes.js'
 import type { QueueServices } from './pending-request.js'
-import { ProgramPace } from './program-pace.js'
+import { ProgramThrottle } from './program-pace.js'
 import { RequestQueue } from './request-queue.js'
 import type { RequestQueueOwner } from './request-queue.js'
-import { SpareTime } from './spare-time.js'
+import { BackgroundThrottle } from './spare-time.js'
 
-/** Milliseconds between two checks of writes that are held back while slaves catch up (`LogPace`), and of blocks. */
+/** Milliseconds between two checks of writes that are held back while slaves catch up (`LogThrottle`), and of blocks. */
 const HELD_CHECK_MS = 20
 /**
  * Milliseconds between two checks for proposed writes whose deadline has passed. The checks can be rare, because they
@@ -28,9 +28,9 @@ export class RequestQueues implements RequestQueueOwner {
   fitness: Fitness = 'fit'
   readBudgetBytes: number
   wantsTurn = false
-  readonly spareTime = new SpareTime()
-  readonly programPace = new ProgramPace()
-  readonly largeWrites: LargeWrites
+  readonly backgroundThrottle = new BackgroundThrottle()
+  readonly programThrottle = new ProgramThrottle()
+  readonly largeWrites: LargeWriteThrottle
   readonly services: QueueServices
   readonly #turnReadBytesMax: number
   readonly #commit: GroupCommit
@@ -56,7 +56,7 @@ export class RequestQueues implements RequestQueueOwner {
     this.#turnReadBytesMax = turnReadBytesMax
     this.services = services
     this.#commit = commit
-    this.largeWrites = new LargeWrites(memory)
+    this.largeWrites = new LargeWriteThrottle(memory)
     this.commitDelay = new CommitDelay(commitDelayMsMax)
   }
 
@@ -144,7 +144,7 @@ export class RequestQueues implements RequestQueueOwner {
   beginTurn(nowMs: number): void {
     if (!this.#wasFull) return
     for (const queue of this.#busy) {
-      queue.answerPostponed(nowMs)
+      queue.servePostponed(nowMs)
       if (this.readBudgetBytes > 0) continue
       this.#busy.delete(queue)
       this.#busy.add(queue)
@@ -158,7 +158,7 @@ export class RequestQueues implements RequestQueueOwner {
     this.readBudgetBytes = this.#turnReadBytesMax
     const hasDrained = this.#draining.some((queue) => !queue.isDraining)
     if (this.#draining.length > 0) this.#draining = []
-    const wantsTurn = this.programPace.endTurn() || hasDrained || this.#wasFull || this.wantsTurn
+    const wantsTurn = this.programThrottle.endTurn() || hasDrained || this.#wasFull || this.wantsTurn
     this.wantsTurn = false
     return wantsTurn
   }
@@ -172,7 +172,7 @@ export class RequestQueues implements RequestQueueOwner {
 
   /** Settles requests whose deadline has passed. */
   expire(nowMs: number): void {
-    this.spareTime.tick(nowMs)
+    this.backgroundThrottle.tick(nowMs)
     for (const queue of this.#busy) queue.expire(nowMs)
     if (nowMs < this.#expireProposedAtMs) return
     this.#expireProposedAtMs = nowMs + EXPIRE_PROPOSED_EVERY_MS
@@ -183,7 +183,7 @@ export class RequestQueues implements RequestQueueOwner {
    * The number of requests that wait in this node's queues, and the number of queues that are busy and so are visited
    * in every turn.
    */
-  get underWay(): Readonly<Record<string, number>> {
+  get inFlight(): Readonly<Record<string, number>> {
     let work = 0
     for (const queue of this.#queues.values()) work += queue.workCount
     return { partitionWork: work, partitionsBusy: this.#busy.size }

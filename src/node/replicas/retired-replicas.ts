@@ -5,7 +5,7 @@ import type { KeyRange } from '../../ports/index.js'
 import type { NodeContext } from '../context/node-context.js'
 import type { PartitionBoot } from '../persistence/boot.js'
 import { emptyPartition } from '../persistence/boot.js'
-import type { BucketOwners } from './bucket-owners.js'
+import type { BucketOwnerTable } from './bucket-owners.js'
 import { stateRanges } from '../persistence/state-ranges.js'
 
 /**
@@ -13,9 +13,9 @@ import { stateRanges } from '../persistence/state-ranges.js'
  * hash buckets until that is done. Three things are kept, because a new replica of the same partition needs them to
  * vote correctly: the term, the vote, and the log index up to which the removed replica may have acknowledged entries.
  */
-export class RetiredReplicas {
+export class RetiredReplicaCleaner {
   readonly #node: NodeContext
-  readonly #buckets: BucketOwners
+  readonly #buckets: BucketOwnerTable
   /**
    * Whether the cluster map places a replica of the partition on this node. If so, a new replica is waiting for the
    * retired one's data to be deleted, so the deletion runs without pauses.
@@ -27,7 +27,7 @@ export class RetiredReplicas {
    */
   readonly #clearing = new Map<PartitionId, number>()
 
-  constructor(node: NodeContext, buckets: BucketOwners, isPlacedHere: (partition: PartitionId) => boolean) {
+  constructor(node: NodeContext, buckets: BucketOwnerTable, isPlacedHere: (partition: PartitionId) => boolean) {
     this.#node = node
     this.#buckets = buckets
     this.#isPlacedHere = isPlacedHere
@@ -50,7 +50,7 @@ export class RetiredReplicas {
   }
 
   /** Called at startup for a replica that an earlier process retired: its data may still be on the disk. */
-  found(partition: PartitionId, boot: PartitionBoot): void {
+  resumeDeletion(partition: PartitionId, boot: PartitionBoot): void {
     this.#kept.set(partition, boot)
     this.#beginClearing(partition)
     this.#clear(partition, boot.slice?.range)
@@ -75,7 +75,7 @@ export class RetiredReplicas {
   }
 
   /** This node has a new replica of the partition. */
-  returned(partition: PartitionId): void {
+  onRecreated(partition: PartitionId): void {
     this.#kept.delete(partition)
   }
 
@@ -107,7 +107,7 @@ export class RetiredReplicas {
    * another partition. They are therefore removed from the retirement record; otherwise a restart would clear them
    * again and delete the new owner's data.
    */
-  #cleared(partition: PartitionId): void {
+  #onCleared(partition: PartitionId): void {
     const runningCount = (this.#clearing.get(partition) as number) - 1
     if (runningCount > 0) {
       this.#clearing.set(partition, runningCount)
@@ -130,11 +130,11 @@ export class RetiredReplicas {
    */
   clearRanges(partition: PartitionId, [range, ...rest]: readonly KeyRange[]): void {
     if (range === undefined) {
-      this.#cleared(partition)
+      this.#onCleared(partition)
       return
     }
     const { effects } = this.#node
-    effects.ask({
+    effects.emit({
       kind: 'clear-range',
       range,
       completion: { kind: 'retired-range-cleared', partition, rest },

@@ -11,7 +11,7 @@ const SHARE_MIN = 1 / 3
 const BUSY_KEY_COUNT = 256
 const QUIET_KEY_COUNT = 65_536
 /** The longest pause after a step, in ms. */
-const REST_MS_MAX = 400
+const PAUSE_MS_MAX = 400
 /** A step counts as over after this many ms, so that a partition without a quorum does not hold up the others. */
 const STEP_MS_MAX = 1000
 
@@ -27,13 +27,13 @@ interface Step {
  * work pauses after each step. A pause is a multiple of the step's duration, so the share of time holds on any
  * hardware. Times are monotonic, in ms. Throttled work retries in a later turn.
  */
-export class SpareTime {
+export class BackgroundThrottle {
   /** Incremented for each client write that a local replica applies, and each read of keys that one serves. */
   requestCount = 0
   #perSecond = 0
   #atMs = -Infinity
   #steps: Step[] = []
-  #restsUntilMs = -Infinity
+  #pausedUntilMs = -Infinity
 
   /** How many keys all steps in progress may have together. */
   get keyCountMax(): number {
@@ -47,7 +47,7 @@ export class SpareTime {
    */
   freeKeyCount(nowMs: number): number {
     this.tick(nowMs)
-    if (nowMs < this.#restsUntilMs) return 0
+    if (nowMs < this.#pausedUntilMs) return 0
     return Math.max(0, this.keyCountMax - this.#steps.reduce((sum, { keyCount }) => sum + keyCount, 0))
   }
 
@@ -69,8 +69,8 @@ export class SpareTime {
     this.#steps = this.#steps.filter(({ beganMs, isOver }) => {
       if (nowMs < beganMs + STEP_MS_MAX && !isOver()) return true
       // Rounded down, so that a nearly idle node does not pause at all.
-      const restMs = Math.floor(Math.min(REST_MS_MAX, (nowMs - beganMs) * (1 / share - 1)))
-      this.#restsUntilMs = Math.max(this.#restsUntilMs, nowMs + restMs)
+      const pauseMs = Math.floor(Math.min(PAUSE_MS_MAX, (nowMs - beganMs) * (1 / share - 1)))
+      this.#pausedUntilMs = Math.max(this.#pausedUntilMs, nowMs + pauseMs)
       return false
     })
   }

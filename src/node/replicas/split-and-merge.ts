@@ -19,9 +19,9 @@ import { encodeHardState } from '../../../protocols/replication/index.js'
 import type { NodeEvents } from '../context/node-events.js'
 import { emptyPartition } from '../persistence/boot.js'
 import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
-import type { BucketOwners } from './bucket-owners.js'
-import { joined, storedKeys } from './group-restart.js'
-import type { RetiredReplicas } from './retired-replicas.js'
+import type { BucketOwnerTable } from './bucket-owners.js'
+import { mergeStates, storeInheritedState } from './group-restart.js'
+import type { RetiredReplicaCleaner } from './retired-replicas.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { AbsorbCommand, KvMachine, Neighbours, SplitCommand } from './kv-machine.js'
 import type { AppliedPosition } from './machine.js'
@@ -63,14 +63,14 @@ export interface ReplicaRegistry {
    * A local replica's buckets have changed, or its partition was sealed (closed to requests before a merge) or
    * unsealed.
    */
-  resliced(): void
+  onSliceChanged(): void
 }
 
 /** The parts of the node that splits and merges need. */
 export interface SplitAndMergeParts {
   readonly replicas: ReplicaRegistry
-  readonly buckets: BucketOwners
-  readonly retired: RetiredReplicas
+  readonly buckets: BucketOwnerTable
+  readonly retired: RetiredReplicaCleaner
   readonly events: NodeEvents
   readonly commit: GroupCommit
   readonly log: Logger
@@ -81,7 +81,7 @@ export interface SplitAndMergeParts {
  * fixed parts of the key space) move to another partition in the same disk batch that records the split, merge or
  * snapshot.
  */
-export class SplitAndMerge implements Neighbours {
+export class SplitMergeHandler implements Neighbours {
   readonly #parts: SplitAndMergeParts
   /**
    * Replicas whose state another replica has absorbed. Their records are deleted in the disk batch in which the
@@ -93,9 +93,9 @@ export class SplitAndMerge implements Neighbours {
     this.#parts = parts
   }
 
-  resliced({ partition, slice }: KvMachine): void {
+  onSliceChanged({ partition, slice }: KvMachine): void {
     this.#parts.buckets.claim(partition, slice.range)
-    this.#parts.replicas.resliced()
+    this.#parts.replicas.onSliceChanged()
   }
 
   maySplitOff(right: PartitionId): boolean {
@@ -137,7 +137,7 @@ export class SplitAndMerge implements Neighbours {
     const hardState = { term: FIRST_TERM, vote: master, commitIndex: FIRST_POSITION.index }
     commit.put(hardStateKey(right), withChecksum(hardStateKey(right), encodeHardState(hardState)))
     commit.put(logStartKey(right), encodeLogStart(right, { ...FIRST_POSITION, configuration }))
-    const keys = storedKeys(commit, right, state, FIRST_POSITION)
+    const keys = storeInheritedState(commit, right, state, FIRST_POSITION)
     const group = {
       ...emptyPartition.group,
       hardState,
@@ -288,7 +288,7 @@ export class SplitAndMerge implements Neighbours {
     if (!isKept) return 'rest'
     const { state } = machine
     replicas.retireWithoutBuckets(replica)
-    this.#keep(absorbing.id, joined({ first, last: state.slice.range.last }, [state]), keys)
+    this.#keep(absorbing.id, mergeStates({ first, last: state.slice.range.last }, [state]), keys)
     return 'done'
   }
 
@@ -300,7 +300,7 @@ export class SplitAndMerge implements Neighbours {
     const { logStart } = before.group
     const remains = keys === 'remains' && { hasRemains: true as const }
     commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range, ...remains }))
-    const stored = remains ? { ...remains, slice: emptySlice(range) } : storedKeys(commit, id, state, logStart)
+    const stored = remains ? { ...remains, slice: emptySlice(range) } : storeInheritedState(commit, id, state, logStart)
     const group = { ...before.group, installing: true }
     replicas.openSplitOff(id, { ...before, ...stored, group, isRetired: false }, undefined)
     return range

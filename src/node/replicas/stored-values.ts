@@ -1,16 +1,16 @@
 /** Reads single records of a state from the disk, without looking at the write buffer. */
 import { DecodeError } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
-import { decodeRecordHead, decodeValueRecord, isHole } from '../../core/disk-format/index.js'
+import { decodeRecordHeader, decodeValueRecord, isHole } from '../../core/disk-format/index.js'
 import { UnloadedValue } from '../../core/kv/index.js'
 import type { StoredValue } from '../../core/kv/index.js'
 import { DamageError } from '../../ports/index.js'
 import type { DiskReader } from '../../ports/index.js'
-import type { BucketSides } from '../persistence/bucket-sides.js'
+import type { BucketDoubleBuffer } from '../persistence/bucket-sides.js'
 
 interface Source {
   readonly disk: DiskReader
-  readonly sides: BucketSides
+  readonly sides: BucketDoubleBuffer
 }
 
 /** One record of a state is damaged, or is a hole. Its bytes may come from another replica (`RecordRepairs`). */
@@ -54,8 +54,8 @@ export function peekStored(source: Source, bucket: Bucket, key: Uint8Array): Sto
     if (found instanceof Uint8Array && !isHole(found)) return decodeValueRecord(storageKey, found)
     const head =
       found instanceof Uint8Array
-        ? decodeRecordHead(storageKey, found)
-        : decodeRecordHead(storageKey, found.head, found.restBytes)
+        ? decodeRecordHeader(storageKey, found)
+        : decodeRecordHeader(storageKey, found.head, found.restBytes)
     return new UnloadedValue(head, head.sizeBytes, () => readStored(source, bucket, key))
   } catch (error) {
     throw named(error, bucket, key)

@@ -24,10 +24,10 @@ const END_STEP_MS = 10
 export const READY: RequestResult = { kind: 'query', result: { kind: 'wait', isReady: true }, ageMsMax: 0 }
 
 /** Makes the origin resend the query. The command regains its queue position. */
-const ASK_AGAIN = failed('misrouted', 'this node has not followed an offer in time')
+const RESEND_QUERY = failed('misrouted', 'this node has not followed an offer in time')
 
 /** The blocked commands of one key, in the order of their arrival. */
-interface Line {
+interface WaitQueue {
   readonly name: string
   readonly bucket: Bucket
   readonly database: number
@@ -45,7 +45,7 @@ interface Waiter {
   readonly query: WaitQuery
   readonly arrivedMs: number
   readonly endMs: number
-  readonly lines: Line[]
+  readonly queues: WaitQueue[]
 }
 
 /** A notification to a blocked command that its key has an element for it. */
@@ -53,7 +53,7 @@ interface Offer {
   readonly bucket: Bucket
   /** A renewed offer has no queue, and may have no waiter. */
   readonly waiter: Waiter | undefined
-  readonly line: Line | undefined
+  readonly queue: WaitQueue | undefined
   /** False if the command was away. A claim that arrives then was sent before this offer. */
   readonly isSent: boolean
   /** A renewed offer travels in a log entry, and does not expire before that is committed. */
@@ -64,8 +64,8 @@ interface Offer {
 }
 
 /** The elements available at a wait queue's key. */
-interface Stock {
-  readonly line: Line
+interface KeySupply {
+  readonly queue: WaitQueue
   readonly entry: NonNullable<ReturnType<Keyspace['peek']>>
   /** The number of elements that are not offered yet. */
   left: number
@@ -89,23 +89,23 @@ function writtenNames({ operation }: PendingWrite): string[] {
 const isBefore = (left: Waiter, right: Waiter): boolean =>
   left.query.peer === right.query.peer ? left.query.ticket < right.query.ticket : left.arrivedMs <= right.arrivedMs
 
-const suits = ({ query }: Waiter, { entry }: Stock): boolean =>
+const suits = ({ query }: Waiter, { entry }: KeySupply): boolean =>
   typeOfTag(query.typeTag) === entry.type && entry.revision > (query.after ?? 0)
 
 /** The commands that these keys may be able to serve, ordered so that none overtakes an earlier one. */
-function candidatesOf(stocks: readonly Stock[]): Waiter[] {
-  const total = stocks.reduce((sum, { left }) => sum + left, 0)
+function orderCandidates(supplies: readonly KeySupply[]): Waiter[] {
+  const total = supplies.reduce((sum, { left }) => sum + left, 0)
   const found = new Set<Waiter>()
-  for (const stock of stocks) {
+  for (const supply of supplies) {
     let takerCount = 0
-    for (const waiter of stock.line.waiters) {
-      if (!suits(waiter, stock)) continue
+    for (const waiter of supply.queue.waiters) {
+      if (!suits(waiter, supply)) continue
       found.add(waiter)
       if (waiter.query.after === undefined && ++takerCount >= total) break
     }
   }
   const waiters = [...found]
-  if (waiters.every(({ lines }) => lines.length === 1)) return waiters
+  if (waiters.every(({ queues }) => queues.length === 1)) return waiters
   return waiters.sort((left, right) => Number(isBefore(right, left)) - Number(isBefore(left, right)))
 }
 
@@ -113,7 +113,7 @@ function candidatesOf(stocks: readonly Stock[]): Waiter[] {
  * The blocked commands that wait at one partition's master (`DESIGN.md`, "Blocking commands"). None of this is
  * replicated, and none of it decides a result: it only says when a command is tried.
  */
-export class Waiters {
+export class BlockedCommandTable {
   /** A lower bound on the time at which the next wait or offer expires. */
   nextDeadlineMs = Infinity
   /** The programs that have yielded to blocked commands. */
@@ -121,11 +121,11 @@ export class Waiters {
   /** The other writes that have yielded to blocked commands, each with the offer that it waits for. */
   readonly #delayed = new WeakMap<PendingWrite, Offer>()
   readonly #waiters = new Map<string, Waiter>()
-  readonly #lines = new Map<string, Line>()
+  readonly #queues = new Map<string, WaitQueue>()
   /** The open offers, oldest first. */
   readonly #offers = new Map<string, Offer>()
   /** The wait queues whose keys may have elements to offer. */
-  readonly #due = new Set<Line>()
+  readonly #due = new Set<WaitQueue>()
   /** The offer that each of these programs has claimed. */
   readonly #claimed = new WeakMap<PendingWrite, Offer>()
 
@@ -144,7 +144,7 @@ export class Waiters {
   add(work: PendingRead, query: WaitQuery): void {
     const { bucket, deadlineMs } = work
     const endMs = Math.ceil((deadlineMs - query.endsBeforeMs) / END_STEP_MS) * END_STEP_MS
-    this.#enter({ work, bucket, query, arrivedMs: deadlineMs - query.arrivedBeforeMs, endMs, lines: [] })
+    this.#enter({ work, bucket, query, arrivedMs: deadlineMs - query.arrivedBeforeMs, endMs, queues: [] })
   }
 
   /** A claim has found nothing: an earlier one took several elements, or the key was deleted. */
@@ -156,7 +156,7 @@ export class Waiters {
   #keepPlace(waiter: Waiter, untilMs: number): void {
     const { peer, ticket, after } = waiter.query
     if (after !== undefined || this.#waiters.has(ticketOf(peer, ticket))) return
-    this.#enter({ ...waiter, work: undefined, endMs: untilMs, lines: [] })
+    this.#enter({ ...waiter, work: undefined, endMs: untilMs, queues: [] })
   }
 
   #enter(waiter: Waiter): void {
@@ -166,11 +166,11 @@ export class Waiters {
     this.nextDeadlineMs = Math.min(this.nextDeadlineMs, endMs)
     for (const key of new Set(query.keys.map((each) => keyText(each.key)))) {
       const name = nameOf(database, key)
-      const line = this.#lines.get(name) ?? { name, bucket, database, key, waiters: [] }
-      this.#lines.set(name, line)
-      line.waiters.splice(line.waiters.findLastIndex((other) => isBefore(other, waiter)) + 1, 0, waiter)
-      waiter.lines.push(line)
-      this.#due.add(line)
+      const queue = this.#queues.get(name) ?? { name, bucket, database, key, waiters: [] }
+      this.#queues.set(name, queue)
+      queue.waiters.splice(queue.waiters.findLastIndex((other) => isBefore(other, waiter)) + 1, 0, waiter)
+      waiter.queues.push(queue)
+      this.#due.add(queue)
     }
   }
 
@@ -197,7 +197,7 @@ export class Waiters {
     this.#openOffer(ticketOf(claim.peer, ticket), {
       bucket: claim.bucket,
       waiter: this.#claimed.get(claim)?.waiter,
-      line: undefined,
+      queue: undefined,
       isSent: true,
       isUncommitted,
       untilMs: nowMs + RENEWED_OFFER_MS_MAX,
@@ -237,7 +237,7 @@ export class Waiters {
 
   /** Whether a command waits to pop from this key. */
   isAwaited(database: number, key: ByteString): boolean {
-    return this.#lines.get(nameOf(database, key))?.waiters.some(({ query }) => query.after === undefined) === true
+    return this.#queues.get(nameOf(database, key))?.waiters.some(({ query }) => query.after === undefined) === true
   }
 
   /** Whether a plain write or a transaction has to wait, because it would remove an offered element. It waits once. */
@@ -247,7 +247,7 @@ export class Waiters {
     if (offers.length === 0) return false
     const names = writtenNames(work)
     const awaited =
-      this.#delayed.get(work) ?? offers.findLast(({ line }) => line !== undefined && names.includes(line.name))
+      this.#delayed.get(work) ?? offers.findLast(({ queue }) => queue !== undefined && names.includes(queue.name))
     if (awaited === undefined) return false
     this.#delayed.set(work, awaited)
     return offers.includes(awaited)
@@ -255,9 +255,9 @@ export class Waiters {
 
   /** A program has changed a key. @returns whether commands wait for it that had no reason to be woken yet */
   changed(database: number, key: Uint8Array): boolean {
-    const line = this.#lines.size === 0 ? undefined : this.#lines.get(nameOf(database, keyText(key)))
-    if (line === undefined || this.#due.has(line)) return false
-    this.#due.add(line)
+    const queue = this.#queues.size === 0 ? undefined : this.#queues.get(nameOf(database, keyText(key)))
+    if (queue === undefined || this.#due.has(queue)) return false
+    this.#due.add(queue)
     return true
   }
 
@@ -272,44 +272,45 @@ export class Waiters {
     isUnreadable: (error: unknown) => boolean,
     nowMs: number
   ): void {
-    const stocks = new Map<Line, Stock>()
-    for (const line of this.#due) {
-      if (isSkipped(line.bucket)) continue
-      this.#due.delete(line)
+    const supplies = new Map<WaitQueue, KeySupply>()
+    for (const queue of this.#due) {
+      if (isSkipped(queue.bucket)) continue
+      this.#due.delete(queue)
       try {
-        const keys = keyspaceOf(line.bucket, line.database)
-        const entry = keys.peek(line.key)
-        if (entry !== undefined && entry.type !== 'string') stocks.set(line, { line, entry, left: keys.sizeOf(entry) })
+        const keys = keyspaceOf(queue.bucket, queue.database)
+        const entry = keys.peek(queue.key)
+        if (entry !== undefined && entry.type !== 'string')
+          supplies.set(queue, { queue, entry, left: keys.sizeOf(entry) })
       } catch (error) {
         if (!isUnreadable(error)) throw error
-        for (const waiter of line.waiters.slice()) this.#end(waiter, READY)
+        for (const waiter of queue.waiters.slice()) this.#end(waiter, READY)
       }
     }
-    if (stocks.size > 0) this.#serve(stocks, nowMs)
+    if (supplies.size > 0) this.#serve(supplies, nowMs)
   }
 
   /** Serves all queues together, because a command takes from the first of its keys that has something. */
-  #serve(stocks: ReadonlyMap<Line, Stock>, nowMs: number): void {
+  #serve(supplies: ReadonlyMap<WaitQueue, KeySupply>, nowMs: number): void {
     // The buckets in which the next command in the queue is away. Later commands must wait, or they would claim first.
     const paused = new Set<Bucket>()
-    for (const waiter of candidatesOf([...stocks.values()])) {
-      const stock = waiter.lines
-        .map((line) => stocks.get(line))
+    for (const waiter of orderCandidates([...supplies.values()])) {
+      const supply = waiter.queues
+        .map((queue) => supplies.get(queue))
         .find((each) => each !== undefined && each.left > 0 && suits(waiter, each))
-      if (stock === undefined) continue
+      if (supply === undefined) continue
       const { query, bucket, work } = waiter
       if (paused.has(bucket)) {
-        for (const line of waiter.lines) this.#due.add(line)
+        for (const queue of waiter.queues) this.#due.add(queue)
         continue
       }
       if (work === undefined) paused.add(bucket)
       this.#end(waiter, READY)
       if (query.after !== undefined) continue
-      stock.left--
+      supply.left--
       this.#openOffer(ticketOf(query.peer, query.ticket), {
         bucket,
         waiter,
-        line: stock.line,
+        queue: supply.queue,
         isSent: work !== undefined,
         untilMs: nowMs + OFFER_MS_MAX,
         claim: undefined
@@ -337,7 +338,7 @@ export class Waiters {
       }
     }
     for (const waiter of this.#waiters.values()) {
-      if (silent.size > 0 && silent.has(processOf(waiter.query))) this.#end(waiter, ASK_AGAIN)
+      if (silent.size > 0 && silent.has(processOf(waiter.query))) this.#end(waiter, RESEND_QUERY)
       else if (waiter.endMs > nowMs) nextMs = Math.min(nextMs, waiter.endMs)
       else {
         const { work, query } = waiter
@@ -351,32 +352,32 @@ export class Waiters {
   }
 
   /** Rejects all waiters in the selected buckets, and their claims, with this result. */
-  refuse(isRefused: (bucket: Bucket) => boolean, answer: RequestResult): void {
-    for (const waiter of this.#waiters.values()) if (isRefused(waiter.bucket)) this.#end(waiter, answer)
+  reject(isRejected: (bucket: Bucket) => boolean, response: RequestResult): void {
+    for (const waiter of this.#waiters.values()) if (isRejected(waiter.bucket)) this.#end(waiter, response)
     for (const [name, { bucket, claim }] of this.#offers) {
-      if (!isRefused(bucket)) continue
+      if (!isRejected(bucket)) continue
       this.#endOffer(name)
-      claim?.settle(answer)
+      claim?.settle(response)
     }
     if (this.count === 0) this.nextDeadlineMs = Infinity
   }
 
-  #end(waiter: Waiter, answer: RequestResult | undefined): void {
+  #end(waiter: Waiter, response: RequestResult | undefined): void {
     this.#waiters.delete(ticketOf(waiter.query.peer, waiter.query.ticket))
-    for (const line of waiter.lines) {
-      line.waiters.splice(line.waiters.indexOf(waiter), 1)
-      if (line.waiters.length > 0) continue
-      this.#lines.delete(line.name)
-      this.#due.delete(line)
+    for (const queue of waiter.queues) {
+      queue.waiters.splice(queue.waiters.indexOf(waiter), 1)
+      if (queue.waiters.length > 0) continue
+      this.#queues.delete(queue.name)
+      this.#due.delete(queue)
     }
-    if (answer !== undefined) waiter.work?.settle(answer)
+    if (response !== undefined) waiter.work?.settle(response)
   }
 
   /** Closes an offer. Its element may still be there for the next command. */
   #endOffer(name: string): void {
     const offer = this.#offers.get(name)
-    const line = offer?.line && this.#lines.get(offer.line.name)
+    const queue = offer?.queue && this.#queues.get(offer.queue.name)
     this.#offers.delete(name)
-    if (line !== undefined) this.#due.add(line)
+    if (queue !== undefined) this.#due.add(queue)
   }
 }

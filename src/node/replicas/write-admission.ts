@@ -1,6 +1,6 @@
 import type { Bucket } from '../../base/index.js'
 import { DecodeError } from '../../base/index.js'
-import { placeOf, valueBytesOf } from '../../core/kv/index.js'
+import { locateKey, valueBytesOf } from '../../core/kv/index.js'
 import {
   blockKeyCount,
   commandSizeGuess,
@@ -11,10 +11,10 @@ import {
 } from '../../../protocols/kv/index.js'
 import type { CommandResult, KvFailureCode, Transaction } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
-import type { AwaitedResults } from './awaited-results.js'
+import type { ProposalTracker } from './awaited-results.js'
 import { IdempotencyReserve } from './idempotency-reserve.js'
 import type { KvMachine } from './kv-machine.js'
-import type { LargeWrites } from './large-writes.js'
+import type { LargeWriteThrottle } from './large-writes.js'
 import type { PartitionClock, Stamp } from './partition-clock.js'
 import { MOVED } from './pending-request.js'
 import type { PendingWrite, QueueServices } from './pending-request.js'
@@ -50,19 +50,19 @@ export type Admission =
   /** The write has entered the log before. Without a `result`, that entry is not applied yet. */
   | { readonly kind: 'repeat'; readonly result: CommandResult | undefined }
 
-export const refuse = (code: KvFailureCode, reason: string): Admission => ({ kind: 'reject', code, reason })
+export const reject = (code: KvFailureCode, reason: string): Admission => ({ kind: 'reject', code, reason })
 
 export const ADMIT: Admission = { kind: 'admit' }
-export const NO_FREE_SPACE = refuse('disk_full', 'that of the master, or those of most replicas')
-export const LOG_FULL = refuse(
+export const NO_FREE_SPACE = reject('disk_full', 'that of the master, or those of most replicas')
+export const LOG_FULL = reject(
   'overloaded',
   'a slave that the quorum needs is waiting for a snapshot, and its log is full'
 )
-export const NO_TIME = refuse(
+export const NO_TIME = reject(
   'misrouted',
   "the master does not know the time yet: it has heard too few members' clocks"
 )
-export const SHORT_OF_MEMORY = refuse('overloaded', 'the master is short of memory, and takes only a few large values')
+export const SHORT_OF_MEMORY = reject('overloaded', 'the master is short of memory, and takes only a few large values')
 const WAIT_FOR_READS: Admission = { kind: 'wait', reason: 'unapplied transactions touch many large values' }
 const WAIT_FOR_SLAVES: Admission = { kind: 'wait', reason: 'the log keeps entries for a slave that catches up' }
 
@@ -92,10 +92,10 @@ interface Touched {
    * Whether the outcome may depend on the time, because a touched value may have expired since the time was last
    * logged.
    */
-  readonly mayHaveEnded: boolean
+  readonly mayHaveExpired: boolean
 }
 
-const NOTHING_TOUCHED: Touched = { readBytes: 0, keptBytes: 0, mayHaveEnded: false }
+const NOTHING_TOUCHED: Touched = { readBytes: 0, keptBytes: 0, mayHaveExpired: false }
 
 /** The replica that proposes the writes, and its state machine. `RequestQueue` implements this interface. */
 export interface ProposingQueue {
@@ -106,7 +106,7 @@ export interface ProposingQueue {
 
 /** The write limits that all partitions of the node share. */
 export interface WriteLimits {
-  readonly largeWrites: Pick<LargeWrites, 'admits'>
+  readonly largeWrites: Pick<LargeWriteThrottle, 'admits'>
   readonly services: Pick<QueueServices, 'revokedEpoch'>
 }
 
@@ -114,7 +114,7 @@ export interface WriteLimits {
 export class WriteAdmission {
   readonly #queue: ProposingQueue
   readonly #limits: WriteLimits
-  readonly #proposed: Pick<AwaitedResults, 'has'>
+  readonly #proposed: Pick<ProposalTracker, 'has'>
   /** Undefined until this master gets an idempotency key. */
   #reserve: IdempotencyReserve | undefined
   /** Where the log ended when this master first proposed writes. Undefined until then. */
@@ -126,7 +126,7 @@ export class WriteAdmission {
   #reading = { index: 0, bytes: 0 }
 
   /** @param proposed the writes that are in the log and have no result yet */
-  constructor(queue: ProposingQueue, limits: WriteLimits, proposed: Pick<AwaitedResults, 'has'>) {
+  constructor(queue: ProposingQueue, limits: WriteLimits, proposed: Pick<ProposalTracker, 'has'>) {
     this.#queue = queue
     this.#limits = limits
     this.#proposed = proposed
@@ -169,23 +169,23 @@ export class WriteAdmission {
     if (entry.isNew && replica.holdsWrites(nowMs)) return WAIT_FOR_SLAVES
     entry.isNew = false
 
-    const prior = this.priorProblem(work)
+    const prior = this.precheck(work)
     if (prior !== undefined) return prior
     if (!entry.hasFreeSpace && (needsFreeSpace(write) || this.#needsSpaceForKey(work)))
-      return this.#repeatOf(work) ?? NO_FREE_SPACE
-    if (entry.needsFullLog && !this.#shrinksState(work)) return this.#repeatOf(work) ?? LOG_FULL
+      return this.#findDuplicate(work) ?? NO_FREE_SPACE
+    if (entry.needsFullLog && !this.#shrinksState(work)) return this.#findDuplicate(work) ?? LOG_FULL
     const isPrepared = write.op === 'transaction' || replica.voterCount === 1 || replica.repairs.isBusy
-    const error = isPrepared || write.op === 'block' ? this.#readProblem(work, isPrepared) : undefined
-    if (error !== undefined) return this.#repeatOf(work) ?? { kind: 'unreadable', error }
+    const error = isPrepared || write.op === 'block' ? this.#checkReadable(work, isPrepared) : undefined
+    if (error !== undefined) return this.#findDuplicate(work) ?? { kind: 'unreadable', error }
 
     const stored = write.op === 'transaction' ? this.#touchedBy(write.transaction, work.bucket) : NOTHING_TOUCHED
     if (!this.#limits.largeWrites.admits(writeValueBytes(write) + stored.keptBytes, nowMs)) return SHORT_OF_MEMORY
-    if (stored.mayHaveEnded || needsTime(write)) {
+    if (stored.mayHaveExpired || needsTime(write)) {
       entry.stamp ??= clock.stamp(machine.counts.timeMs, nowMs)
       if (entry.stamp === undefined) return NO_TIME
     }
     if (write.op === 'transaction' && !this.#fitsReserve(work, write.transaction, stored, nowMs))
-      return this.#refuseIfNew(
+      return this.#rejectIfNew(
         work,
         'overloaded',
         'the partition keeps as many idempotency keys of this client as it can'
@@ -204,16 +204,16 @@ export class WriteAdmission {
   }
 
   /** The checks that do not depend on a write's content: whether it is a duplicate, is misrouted or is too late. */
-  priorProblem(work: PendingWrite): Admission | undefined {
+  precheck(work: PendingWrite): Admission | undefined {
     const { machine } = this.#queue
     const result = machine.lookup(work.peer, work.generation, work.sequence)
     if (result !== undefined) return { kind: 'repeat', result }
-    if (!machine.owns(work.bucket)) return refuse('misrouted', MOVED)
+    if (!machine.owns(work.bucket)) return reject('misrouted', MOVED)
     if (this.#proposed.has(work)) return { kind: 'repeat', result: undefined }
     if (work.beganMs !== undefined && work.beganMs <= machine.counts.forgottenMs)
       return { kind: 'forgotten', forgottenMs: machine.counts.forgottenMs }
     if (work.epoch < this.#limits.services.revokedEpoch)
-      return refuse('misrouted', 'the node that received the request has not heard of the last revocation yet')
+      return reject('misrouted', 'the node that received the request has not heard of the last revocation yet')
     return undefined
   }
 
@@ -238,14 +238,14 @@ export class WriteAdmission {
     const stored = {
       readBytes: 0,
       keptBytes: 0,
-      mayHaveEnded: replica.group.appliedIndex < (this.#inheritedIndex ?? 0)
+      mayHaveExpired: replica.group.appliedIndex < (this.#inheritedIndex ?? 0)
     }
     const read = (key: Uint8Array, isKept: boolean): void => {
       if (stored.readBytes >= UNAPPLIED_READ_BYTES_MAX) return
-      const { record, text } = placeOf(machine.counts, bucket, database, key)
+      const { record, text } = locateKey(machine.counts, bucket, database, key)
       const found = machine.peekRecord(bucket, record, text)
       const bytes = valueBytesOf(found)
-      if ((found?.expiresAtMs ?? 0) > machine.counts.timeMs) stored.mayHaveEnded = true
+      if ((found?.expiresAtMs ?? 0) > machine.counts.timeMs) stored.mayHaveExpired = true
       stored.readBytes += bytes
       if (isKept) stored.keptBytes += bytes
     }
@@ -299,11 +299,11 @@ export class WriteAdmission {
   }
 
   /** A retry must get the result that its idempotency key has already, even if the log takes no new writes. */
-  #refuseIfNew(work: PendingWrite, code: KvFailureCode, reason: string): Admission {
-    return this.#repeatOf(work) ?? refuse(code, reason)
+  #rejectIfNew(work: PendingWrite, code: KvFailureCode, reason: string): Admission {
+    return this.#findDuplicate(work) ?? reject(code, reason)
   }
 
-  #repeatOf({ bucket, operation }: PendingWrite): Admission | undefined {
+  #findDuplicate({ bucket, operation }: PendingWrite): Admission | undefined {
     try {
       const write = repeatableOf(operation)
       const result = write === undefined ? undefined : this.#queue.machine.firstResult(bucket, write)
@@ -347,7 +347,7 @@ export class WriteAdmission {
    * write needs only a head, which even a lost record has. So it is read only if a repair may be in progress, or if the
    * only voter's disk may fail. The same holds for the keys of a block, but its idempotency slot is always read.
    */
-  #readProblem({ bucket, operation }: PendingWrite, readsKeys: boolean): Error | undefined {
+  #checkReadable({ bucket, operation }: PendingWrite, readsKeys: boolean): Error | undefined {
     try {
       if (operation.op === 'block' && !readsKeys) this.#queue.machine.firstResult(bucket, operation.block)
       else this.#queue.machine.prepare(bucket, operation)

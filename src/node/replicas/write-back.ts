@@ -1,9 +1,9 @@
 import type { Bucket } from '../../base/index.js'
 import { encodeValueRecord, LARGE_VALUE_BYTES, valueRecordParts } from '../../core/disk-format/index.js'
-import type { StoredValue, UnflushedWrite, ValueOverlay } from '../../core/kv/index.js'
-import { PutOfParts } from '../../ports/index.js'
+import type { StoredValue, UnflushedWrite, WriteBuffer } from '../../core/kv/index.js'
+import { MultipartPut } from '../../ports/index.js'
 import type { DiskOperation } from '../../ports/index.js'
-import type { BucketSides } from '../persistence/bucket-sides.js'
+import type { BucketDoubleBuffer } from '../persistence/bucket-sides.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 
 /** The memory of a dirty record besides its key and value. It also stands for the fixed cost of encoding one. */
@@ -11,20 +11,20 @@ export const DIRTY_OVERHEAD_BYTES = 256
 
 interface WriteBackParts {
   readonly commit: GroupCommit
-  readonly sides: BucketSides
-  readonly overlay: ValueOverlay
+  readonly sides: BucketDoubleBuffer
+  readonly writeBuffer: WriteBuffer
 }
 
 /** The disk operation that stores a record, or deletes it if `value` is undefined. */
 export function encodeWrite(
-  sides: BucketSides,
+  sides: BucketDoubleBuffer,
   bucket: Bucket,
   record: Uint8Array,
   value: StoredValue | undefined
 ): DiskOperation {
   const key = sides.dataKey(bucket, record)
   if (value === undefined) return { kind: 'delete', key }
-  if (value.value.length >= LARGE_VALUE_BYTES) return new PutOfParts(key, valueRecordParts(key, value))
+  if (value.value.length >= LARGE_VALUE_BYTES) return new MultipartPut(key, valueRecordParts(key, value))
   return { kind: 'put', key, value: encodeValueRecord(key, value) }
 }
 
@@ -43,7 +43,7 @@ export class WriteBack {
     this.#parts = parts
     this.#writes = writes
     this.#metadata = metadata
-    parts.overlay.freeze(writes)
+    parts.writeBuffer.freeze(writes)
   }
 
   /** The writes that are in no batch yet: all before `commit`, and none after it. */
@@ -71,11 +71,11 @@ export class WriteBack {
 
   /** Encodes the rest, and puts all records into the next disk batch. To be called at most once. */
   commit(): void {
-    const { commit, overlay } = this.#parts
+    const { commit, writeBuffer } = this.#parts
     this.encode(Infinity)
     for (const operation of this.#encoded) commit.add(operation)
     for (const operation of this.#metadata) commit.add(operation)
-    if (this.#writes.length > 0) overlay.store(this.#writes, commit.gathering)
+    if (this.#writes.length > 0) writeBuffer.store(this.#writes, commit.gathering)
     this.#writes = []
     this.#encoded = []
   }

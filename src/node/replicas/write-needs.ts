@@ -1,5 +1,5 @@
 /** The preconditions for logging a write: free disk space and a timestamp. */
-import type { Repeatable } from '../../core/kv/index.js'
+import type { RetryableWrite } from '../../core/kv/index.js'
 import { definitionOf, hasExpiry, hasSlot, SavedKeyCursor } from '../../../protocols/kv/index.js'
 import type { LoggedWrite } from '../../../protocols/kv/index.js'
 
@@ -14,7 +14,7 @@ export function needsFreeSpace(write: LoggedWrite): boolean {
   return write.transaction.operations.some(({ op }) => definitionOf(op).needsFreeSpace)
 }
 
-export const repeatableOf = (write: LoggedWrite): Repeatable | undefined =>
+export const repeatableOf = (write: LoggedWrite): RetryableWrite | undefined =>
   write.op === 'transaction' ? write.transaction : write.op === 'block' ? write.block : undefined
 
 export const hasIdempotencyKey = (write: LoggedWrite): boolean =>

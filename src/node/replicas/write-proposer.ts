@@ -1,15 +1,15 @@
 import type { Generation, PeerId } from '../../base/index.js'
-import { lastingBytes } from '../../base/index.js'
+import { toLongLivedBytes } from '../../base/index.js'
 import type { AppliedCommand } from '../../core/kv/index.js'
-import { blockKeyCount, commandOf, encodeCommandEntry } from '../../../protocols/kv/index.js'
+import { blockKeyCount, createCommand, encodeCommandEntry } from '../../../protocols/kv/index.js'
 import type { Command, CommandEntry } from '../../../protocols/kv/index.js'
-import { AwaitedResults } from './awaited-results.js'
+import { ProposalTracker } from './awaited-results.js'
 import { awaitRepair, failed, MOVED, notMaster } from './pending-request.js'
 import type { PendingWrite, RequestResult } from './pending-request.js'
 import type { Stamp } from './partition-clock.js'
 import { ProgramQueue } from './program-queue.js'
 import type { ProgramLimits, ProgramProposer } from './program-queue.js'
-import type { SpareTime } from './spare-time.js'
+import type { BackgroundThrottle } from './spare-time.js'
 import { WriteAdmission } from './write-admission.js'
 import type { Admission, ProposingQueue } from './write-admission.js'
 
@@ -25,7 +25,7 @@ const ENTRY_BYTES_MAX = 256 * 1024
  * slaves busy, and leaves most of the log's limit for uncommitted bytes to clients.
  */
 const OPEN_BLOCK_BYTES_MAX = 1024 * 1024
-/** For `SpareTime`, this many bytes of a block count as one more key. */
+/** For `BackgroundThrottle`, this many bytes of a block count as one more key. */
 const BYTES_PER_KEY = 64
 
 type WritingQueue = ProposingQueue & { write(work: PendingWrite): void }
@@ -34,19 +34,19 @@ const FORGOTTEN = 'the partition has forgotten the writes of that time'
 
 /**
  * Turns clients' writes to one partition into log entries. Writes wait here until `submit`
- * proposes them, many in one entry. They then wait in `AwaitedResults` until the entry is applied.
+ * proposes them, many in one entry. They then wait in `ProposalTracker` until the entry is applied.
  */
 export class WriteProposer implements ProgramProposer {
   readonly programs: ProgramQueue
   readonly #queue: WritingQueue
   readonly admission: WriteAdmission
-  readonly #pace: ProgramLimits['programPace']
+  readonly #throttle: ProgramLimits['programThrottle']
   #writes: PendingWrite[] = []
   /** Blocks wait here until the background throttle releases them into `#writes`. */
   #blocks: PendingWrite[] = []
   /** Groups of blocks that were released together. Each stays until its last block completes. */
   #steps: Array<{ readonly bytes: number; readonly isOver: () => boolean }> = []
-  readonly proposed = new AwaitedResults()
+  readonly proposed = new ProposalTracker()
   /** The index of the newest entry with a write that needs the time. */
   #timedIndex = 0
 
@@ -54,7 +54,7 @@ export class WriteProposer implements ProgramProposer {
     this.#queue = queue
     this.admission = new WriteAdmission(queue, limits, this.proposed)
     this.programs = new ProgramQueue(queue, limits, this)
-    this.#pace = limits.programPace
+    this.#throttle = limits.programThrottle
   }
 
   /** The number of writes that `submit` would propose. */
@@ -83,7 +83,7 @@ export class WriteProposer implements ProgramProposer {
   /** Whether programs wait until the log is applied. Other writes wait with them, or the log might never drain. */
   get isDraining(): boolean {
     const { programs } = this
-    return programs.dueCount > 0 && (!programs.isDrained || this.#queue.replica.group.isHandingOver)
+    return programs.dueCount > 0 && (!programs.isDrained || this.#queue.replica.group.isTransferringLeadership)
   }
 
   add(work: PendingWrite): void {
@@ -96,10 +96,10 @@ export class WriteProposer implements ProgramProposer {
    * Moves as many blocks to the waiting writes as the throttle allows. A slave releases all, so that they are rejected.
    * @returns whether any block was released
    */
-  releaseBlocks(spareTime: SpareTime, nowMs: number): boolean {
+  releaseBlocks(backgroundThrottle: BackgroundThrottle, nowMs: number): boolean {
     const { isMaster } = this.#queue.replica
     this.#endSteps()
-    const freeCount = isMaster ? spareTime.freeKeyCount(nowMs) : Infinity
+    const freeCount = isMaster ? backgroundThrottle.freeKeyCount(nowMs) : Infinity
     if (freeCount === 0) return false
     const openBytes = this.#steps.reduce((sum, step) => sum + step.bytes, 0)
     let bytes = 0
@@ -109,7 +109,7 @@ export class WriteProposer implements ProgramProposer {
       const { block } = (this.#blocks[0] as PendingWrite).operation as PendingWrite['operation'] & { op: 'block' }
       const count = blockKeyCount(block) + Math.floor(block.keys.length / BYTES_PER_KEY)
       // Only a block that cannot fit into any step may exceed the limit.
-      if (keyCount + count > freeCount && (keyCount > 0 || freeCount < spareTime.keyCountMax)) break
+      if (keyCount + count > freeCount && (keyCount > 0 || freeCount < backgroundThrottle.keyCountMax)) break
       last = this.#blocks.shift() as PendingWrite
       bytes += block.keys.length
       keyCount += count
@@ -120,7 +120,7 @@ export class WriteProposer implements ProgramProposer {
     const work = last
     const step = { bytes, isOver: () => !this.proposed.has(work) && !this.#writes.includes(work) }
     this.#steps.push(step)
-    spareTime.begin(keyCount, nowMs, step.isOver)
+    backgroundThrottle.begin(keyCount, nowMs, step.isOver)
     return true
   }
 
@@ -140,7 +140,7 @@ export class WriteProposer implements ProgramProposer {
     const { replica } = this.#queue
     if (this.programs.dueCount > 0 && replica.isMaster) {
       if (this.holdsWrites(nowMs)) return
-      if (this.#pace.left > 0) this.programs.run(nowMs)
+      if (this.#throttle.left > 0) this.programs.run(nowMs)
     }
     if (this.#writes.length === 0) return
     if (!replica.isMaster) {
@@ -175,7 +175,7 @@ export class WriteProposer implements ProgramProposer {
         this.keepOut(work, admission)
         continue
       }
-      const command = commandOf(work.sequence, work.operation, work.beganMs)
+      const command = createCommand(work.sequence, work.operation, work.beganMs)
       taken.push(work)
       if (known === undefined)
         origins.set(work.peer, { peer: work.peer, generation: work.generation, floor: work.floor, commands: [command] })
@@ -197,11 +197,11 @@ export class WriteProposer implements ProgramProposer {
           return false
         }
         this.#writes.splice(0, used)
-        const answer =
+        const response =
           proposal.reason === 'overloaded'
             ? failed('overloaded', 'too many bytes wait for a quorum')
             : notMaster(replica.master)
-        for (const work of taken) work.settle(answer)
+        for (const work of taken) work.settle(response)
         return true
       }
       for (const work of taken) this.proposed.add(work)
@@ -241,7 +241,7 @@ export class WriteProposer implements ProgramProposer {
     } = this.#queue
     if (needed !== undefined) this.#timedIndex = group.lastIndex + 1
     const isStamped = machine.counts.expiryBytes > 0 || group.appliedIndex < this.#timedIndex
-    return lastingBytes(
+    return toLongLivedBytes(
       encodeCommandEntry(
         isStamped ? { origins, ...(needed ?? clock.stamp(machine.counts.timeMs, nowMs)) } : { origins }
       )
@@ -282,15 +282,15 @@ export class WriteProposer implements ProgramProposer {
   /** Fails the writes in the log whose deadline has passed. */
   expireProposed(nowMs: number): void {
     this.proposed.expire(nowMs)
-    this.programs.noteReign(nowMs)
+    this.programs.checkMastership(nowMs)
     this.#endSteps()
   }
 
   /**
    * Called when the mastership has ended. Gives this result to all writes that are in the log and have no result yet.
    */
-  settleProposed(answer: RequestResult): void {
+  settleProposed(response: RequestResult): void {
     this.admission.mastershipEnded()
-    this.proposed.settleAll(answer)
+    this.proposed.settleAll(response)
   }
 }

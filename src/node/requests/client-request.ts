@@ -10,7 +10,7 @@ import type {
   ReplicaTrace,
   StoreResult
 } from '../../../protocols/kv/index.js'
-import type { Failed, KvAnswer, ProgramAnswer, Requester, StoreOptions } from '../../ports/index.js'
+import type { Failed, KvResponse, ProgramResponse, Requester, StoreOptions } from '../../ports/index.js'
 import type { RequestChannel } from '../connections/outbox.js'
 import { clientNumberOf } from '../replicas/idempotency-reserve.js'
 import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
@@ -22,11 +22,11 @@ import { hasIdempotencyKey } from '../replicas/write-needs.js'
  */
 const DETOUR_AFTER_MS = 1000
 
-export type CommandAnswer = { readonly kind: 'command'; readonly result: StoreResult } | Failed
-export type QueryAnswer<Kind extends Query['kind'] = Query['kind']> =
+export type CommandResponse = { readonly kind: 'command'; readonly result: StoreResult } | Failed
+export type QueryResponse<Kind extends Query['kind'] = Query['kind']> =
   | { readonly kind: 'query'; readonly result: QueryResult & { readonly kind: Kind }; readonly ageMsMax: number }
   | Failed
-export type GatewayAnswer = KvAnswer | CommandAnswer | QueryAnswer | ProgramAnswer
+export type GatewayResponse = KvResponse | CommandResponse | QueryResponse | ProgramResponse
 
 /** Requests with one bucket and timeout that are sent as one write (`DESIGN.md`, "Batched programs"). */
 export interface BatchedPrograms {
@@ -45,7 +45,7 @@ export interface RequestOwner {
   /** The lowest sequence number among the gateway's pending writes. */
   readonly floor: number
   /** A replica on this or another node has responded. */
-  settled(request: ClientRequest, result: RequestResult): void
+  onSettled(request: ClientRequest, result: RequestResult): void
 }
 
 /** Observes how a request is routed. `RequestTracer` implements this interface. */
@@ -53,9 +53,9 @@ export interface Tracer {
   /** The trace from the remote replica's response to the current attempt. */
   remote: ReplicaTrace | undefined
   /** An attempt begins, if there is a replica to try. */
-  routing(): void
-  hopEnded(request: ClientRequest, failure: string | undefined): void
-  finished(request: ClientRequest, failure: string | undefined): void
+  onAttempt(): void
+  onHopEnded(request: ClientRequest, failure: string | undefined): void
+  onFinished(request: ClientRequest, failure: string | undefined): void
 }
 
 export interface RequestOptions extends Pick<StoreOptions, 'timeoutMs' | 'consistency' | 'requester'> {
@@ -83,7 +83,7 @@ export class ClientRequest implements PendingRead, PendingWrite {
   readonly deadlineMs: number
   readonly timeoutMs: number
   readonly sequence: number
-  readonly answer: (answer: GatewayAnswer) => void
+  readonly callback: (callback: GatewayResponse) => void
   /** Set if the client requested tracing. */
   tracer: Tracer | undefined
   requester: Requester | undefined
@@ -105,7 +105,7 @@ export class ClientRequest implements PendingRead, PendingWrite {
   /** The stream on which `target` has first replied that the request is not pending there, if it has. */
   absentOn: RequestChannel | undefined
   sentAtMs = 0
-  /** The time at which the forwarded request is overdue (`ForwardedRequests.forEachOverdue`). */
+  /** The time at which the forwarded request is overdue (`ForwardedRequestTracker.forEachOverdue`). */
   resendAtMs = 0
   /**
    * While a forwarded read has no response, this node checks from time to time whether large values are still arriving
@@ -142,14 +142,14 @@ export class ClientRequest implements PendingRead, PendingWrite {
   via: PeerId | undefined
   /** The time at which the request is sent through another node if no master has been found by then. */
   detourAtMs: number
-  /** The request's neighbours in a linked list of `Deadlines`. See `Timed`. */
+  /** The request's neighbours in a linked list of `DeadlineQueue`. See `Timed`. */
   earlier: ClientRequest | undefined
   later: ClientRequest | undefined
 
   constructor(
     gateway: RequestOwner,
     content: RequestContent,
-    init: Pick<ClientRequest, 'partition' | 'deadlineMs' | 'timeoutMs' | 'sequence' | 'answer'>
+    init: Pick<ClientRequest, 'partition' | 'deadlineMs' | 'timeoutMs' | 'sequence' | 'callback'>
   ) {
     this.#gateway = gateway
     this.key = content.key
@@ -161,7 +161,7 @@ export class ClientRequest implements PendingRead, PendingWrite {
     this.deadlineMs = init.deadlineMs
     this.timeoutMs = init.timeoutMs
     this.sequence = init.sequence
-    this.answer = init.answer
+    this.callback = init.callback
     this.detourAtMs = init.deadlineMs - init.timeoutMs + DETOUR_AFTER_MS
   }
 
@@ -208,12 +208,15 @@ export class ClientRequest implements PendingRead, PendingWrite {
   }
 
   settle(result: RequestResult): void {
-    this.#gateway.settled(this, result)
+    this.#gateway.onSettled(this, result)
   }
 }
 
 /** Converts a replica's result into the response for the client. */
-export function toAnswer(result: Exclude<RequestResult, { kind: 'failed' }>, request: ClientRequest): GatewayAnswer {
+export function toResponse(
+  result: Exclude<RequestResult, { kind: 'failed' }>,
+  request: ClientRequest
+): GatewayResponse {
   switch (result.kind) {
     case 'value':
       return withExpiry(
@@ -225,11 +228,11 @@ export function toAnswer(result: Exclude<RequestResult, { kind: 'failed' }>, req
     case 'missing':
       return { kind: 'missing', ageMsMax: result.ageMsMax }
     case 'result':
-      return commandAnswer(result.result, request)
+      return commandResponse(result.result, request)
   }
 }
 
-function commandAnswer(result: CommandResult, request: ClientRequest): GatewayAnswer {
+function commandResponse(result: CommandResult, request: ClientRequest): GatewayResponse {
   switch (result.kind) {
     case 'set':
       return { kind: 'set', revision: toRevision(result.revision) }
@@ -249,7 +252,7 @@ function commandAnswer(result: CommandResult, request: ClientRequest): GatewayAn
 }
 
 /** Whether the kind of a response fits the request. A correct peer sends no other. */
-export function answers(response: RequestResult, { write, query }: ClientRequest): boolean {
+export function matchesRequest(response: RequestResult, { write, query }: ClientRequest): boolean {
   switch (response.kind) {
     case 'failed':
       return true

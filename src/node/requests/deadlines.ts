@@ -2,7 +2,7 @@
 export interface Timed<Item> {
   readonly deadlineMs: number
   readonly timeoutMs: number
-  /** The item's neighbours in its list. Only `Deadlines` uses them. */
+  /** The item's neighbours in its list. Only `DeadlineQueue` uses them. */
   earlier: Item | undefined
   later: Item | undefined
 }
@@ -12,7 +12,7 @@ export interface Timed<Item> {
  * the order of their deadlines. So there is one list for each timeout in use, and new requests are appended to it. The
  * lists are linked through the requests themselves, which needs no hashing and no allocation.
  */
-export class Deadlines<Item extends Timed<Item>> {
+export class DeadlineQueue<Item extends Timed<Item>> {
   readonly #lists = new Map<number, { first: Item; last: Item }>()
 
   add(item: Item): void {

@@ -1,25 +1,25 @@
 import type { Scheduler } from '../../ports/index.js'
-import type { Answered, Asked, RequestMeter } from './request-meter.js'
+import type { CompletedRequest, MeteredRequest, RequestMeter } from './request-meter.js'
 
 /**
  * Defers responses to clients to the end of the turn: each response is a system call, and disk and network work should
  * start first.
  */
-export class DeferredAnswers {
+export class DeferredResponseQueue {
   /** The requests of the current turn are timed from here. */
   arrivedMs = 0
   readonly #meter: RequestMeter
-  #answers: Array<Answered & { readonly tell: (answer: never) => void }> = []
+  #responses: Array<CompletedRequest & { readonly callback: (response: never) => void }> = []
 
   constructor(meter: RequestMeter) {
     this.#meter = meter
   }
 
-  /** Wraps `tell` so that it receives the response to `asked` at the end of the turn. */
-  deferred<Answer>(tell: (answer: Answer) => void, asked: Asked): (answer: Answer) => void {
+  /** Wraps `callback` so that it receives the response to `request` at the end of the turn. */
+  defer<Result>(callback: (response: Result) => void, request: MeteredRequest): (response: Result) => void {
     const { arrivedMs } = this
-    return (answer) => {
-      this.#answers.push({ tell, answer, asked, arrivedMs })
+    return (response) => {
+      this.#responses.push({ callback, response, request, arrivedMs })
     }
   }
 
@@ -28,12 +28,12 @@ export class DeferredAnswers {
     { scheduler, stopwatch }: { readonly scheduler: Scheduler; readonly stopwatch?: () => number },
     nowMs: number
   ): void {
-    if (this.#answers.length === 0) return
-    const answers = this.#answers
-    this.#answers = []
-    this.#meter.record(answers, stopwatch?.() ?? nowMs)
+    if (this.#responses.length === 0) return
+    const responses = this.#responses
+    this.#responses = []
+    this.#meter.record(responses, stopwatch?.() ?? nowMs)
     scheduler.whenSent(() => {
-      for (const { tell, answer } of answers) tell(answer as never)
+      for (const { callback, response } of responses) callback(response as never)
     })
   }
 }

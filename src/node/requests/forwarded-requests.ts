@@ -31,11 +31,11 @@ const READ_CHECK_MS = RESEND_AFTER_MS / 2
  * A scan may wait for other scans and for the disk. So each attempt waits this many ms longer than the one before, and
  * is not retried needlessly.
  */
-const SCAN_PATIENCE_MS = 1000
+const SCAN_BACKOFF_MS = 1000
 /**
  * Caps a scan's backoff, because rejected attempts count too, and there are hundreds while a partition has no master.
  */
-const SCAN_PATIENCE_MS_MAX = 5000
+const SCAN_BACKOFF_MS_MAX = 5000
 /**
  * The most bytes that can arrive before a response with a large value is complete: its sender's queue, and the frame
  * that was being sent.
@@ -83,7 +83,7 @@ export interface ReplicaLocations {
 /**
  * The requests that this node has sent to other nodes and that have no response yet, by message id (`DESIGN.md`, "Retries").
  */
-export class ForwardedRequests {
+export class ForwardedRequestTracker {
   /** In the order in which they were sent. */
   #requests = new Map<number, ClientRequest>()
   #addedSinceCopy = 0
@@ -132,7 +132,7 @@ export class ForwardedRequests {
     request.resendAtMs =
       nowMs + (fetchesValues(request) ? READ_CHECK_MS : RESEND_AFTER_MS) + Math.floor(bytes / RESEND_BYTES_PER_MS)
     if (request.query?.kind === 'scan')
-      request.resendAtMs += Math.min(SCAN_PATIENCE_MS_MAX, request.attempts * SCAN_PATIENCE_MS)
+      request.resendAtMs += Math.min(SCAN_BACKOFF_MS_MAX, request.attempts * SCAN_BACKOFF_MS)
     request.arrived = undefined
     request.absentOn = undefined
     this.#requests.set(id, request)

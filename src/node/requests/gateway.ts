@@ -3,7 +3,7 @@ import type { Bucket, Generation, KvErrorDetail, PartitionId, PeerId } from '../
 import { partitionAt } from '../../core/cluster-map/index.js'
 import type { AppliedCommand } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { commandOf, TIME_MS_MAX } from '../../../protocols/kv/index.js'
+import { createCommand, TIME_MS_MAX } from '../../../protocols/kv/index.js'
 import type {
   Consistency,
   KvRequestMessage,
@@ -13,26 +13,26 @@ import type {
   Query,
   WriteOperation
 } from '../../../protocols/kv/index.js'
-import { Budget, limitWithin, RESOURCES, sessionKeptMsOf, readableKey } from '../../ports/index.js'
-import type { AnswerCallback, ProgramAnswer, Requester } from '../../ports/index.js'
+import { ResourceBudget, limitWithin, RESOURCES, sessionKeptMsOf, readableKey } from '../../ports/index.js'
+import type { ResponseCallback, ProgramResponse, Requester } from '../../ports/index.js'
 import type { RequestChannel } from '../connections/outbox.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import { answers, ClientRequest, toAnswer } from './client-request.js'
+import { matchesRequest, ClientRequest, toResponse } from './client-request.js'
 import type {
-  CommandAnswer,
-  GatewayAnswer,
-  QueryAnswer,
+  CommandResponse,
+  GatewayResponse,
+  QueryResponse,
   BatchedPrograms,
   RequestContent,
   RequestOptions,
   RequestOwner
 } from './client-request.js'
-import { Deadlines } from './deadlines.js'
-import { ForwardedRequests } from './forwarded-requests.js'
+import { DeadlineQueue } from './deadlines.js'
+import { ForwardedRequestTracker } from './forwarded-requests.js'
 import type { ReplicaLocations } from './forwarded-requests.js'
-import { RequestBatches } from './request-batches.js'
+import { RequestBatchPolicy } from './request-batches.js'
 import { SequenceWindow } from './sequence-window.js'
-import { UnroutedRequests } from './unrouted-requests.js'
+import { UnroutedRequestQueue } from './unrouted-requests.js'
 import { IDS_PER_GENERATION, NO_KEY } from '../replicas/pending-request.js'
 import type { RequestResult } from '../replicas/pending-request.js'
 
@@ -78,15 +78,15 @@ interface GatewayOptions {
  * sequence number through all attempts, so that it is applied at most once (`src/core/kv/DESIGN.md`, "At most once").
  */
 export class Gateway implements RequestOwner {
-  readonly batches: RequestBatches
+  readonly batches: RequestBatchPolicy
   readonly #node: ClusterContext
   readonly #locations: ReplicaLocations
   readonly #options: GatewayOptions
-  readonly #deadlines = new Deadlines<ClientRequest>()
+  readonly #deadlines = new DeadlineQueue<ClientRequest>()
   readonly #writes = new SequenceWindow<ClientRequest>()
-  readonly #forwarded: ForwardedRequests
+  readonly #forwarded: ForwardedRequestTracker
   /** Each client's quota of waiting requests. One call of a client may make many: a batch, a scan or a count. */
-  readonly #shares: Budget
+  readonly #shares: ResourceBudget
   /** For each partition without a replica here, the peer that last served a request or was named as the master. */
   readonly #hints = new Map<PartitionId, PeerId>()
   /**
@@ -102,14 +102,14 @@ export class Gateway implements RequestOwner {
   readonly #unreached = new Set<PeerId>()
   /** Requests that have to be routed in the next turn. */
   #idle: ClientRequest[] = []
-  readonly #unrouted: UnroutedRequests<ClientRequest>
+  readonly #unrouted: UnroutedRequestQueue<ClientRequest>
   #nextId: number
   /** The offset that `#beganMs` adds to the monotonic time. It never decreases. */
   #beganOffsetMs = -Infinity
   #nowMs: number
   #checkAtMs: number
   #waiting = 0
-  #answered = 0
+  #completed = 0
   #failed = 0
   #closed = false
   #rerouted = false
@@ -121,10 +121,10 @@ export class Gateway implements RequestOwner {
     this.#node = node
     this.#locations = locations
     this.#options = options
-    this.#forwarded = new ForwardedRequests(node, locations)
-    this.#shares = new Budget(RESOURCES.routedRequests, limitWithin(options.requestsMax))
-    this.#unrouted = new UnroutedRequests(tuning.unroutedBytesMax)
-    this.batches = new RequestBatches(tuning.commitDelayMsMax)
+    this.#forwarded = new ForwardedRequestTracker(node, locations)
+    this.#shares = new ResourceBudget(RESOURCES.routedRequests, limitWithin(options.requestsMax))
+    this.#unrouted = new UnroutedRequestQueue(tuning.unroutedBytesMax)
+    this.batches = new RequestBatchPolicy(tuning.commitDelayMsMax)
     this.#nowMs = nowMs
     this.#checkAtMs = nowMs
     this.#nextId = (options.generation % ID_GENERATIONS) * IDS_PER_GENERATION + 1
@@ -149,7 +149,7 @@ export class Gateway implements RequestOwner {
   }
 
   get counts(): { waiting: number; succeeded: number; failed: number } {
-    return { waiting: this.#waiting, succeeded: this.#answered, failed: this.#failed }
+    return { waiting: this.#waiting, succeeded: this.#completed, failed: this.#failed }
   }
 
   get unroutedBytes(): number {
@@ -157,7 +157,7 @@ export class Gateway implements RequestOwner {
   }
 
   /** How many requests are in progress, by stage. */
-  get underWay(): Readonly<Record<string, number>> {
+  get inFlight(): Readonly<Record<string, number>> {
     return {
       requests: this.#waiting,
       requestsToRoute: this.#idle.length + this.batches.waitingCount + this.#unrouted.count,
@@ -189,9 +189,9 @@ export class Gateway implements RequestOwner {
     return this.#nextId++
   }
 
-  /** Counts reads that `NearbyReads` has served. */
-  answeredNearby(count: number): void {
-    this.#answered += count
+  /** Counts reads that `LocalReadBatch` has served. */
+  countNearbyReads(count: number): void {
+    this.#completed += count
   }
 
   /** Rejects new requests from now on; those in progress continue. */
@@ -202,22 +202,22 @@ export class Gateway implements RequestOwner {
   get(
     key: Uint8Array,
     options: RequestOptions & { readonly consistency: Consistency },
-    answer: AnswerCallback,
+    callback: ResponseCallback,
     nowMs: number
   ): void {
     this.#admit(
       { key, bucket: bucketOf(key), write: undefined, query: undefined, consistency: options.consistency },
       options,
-      answer,
+      callback,
       nowMs
     )
   }
 
-  write(operation: WriteOperation, options: RequestOptions, answer: AnswerCallback, nowMs: number): void {
+  write(operation: WriteOperation, options: RequestOptions, callback: ResponseCallback, nowMs: number): void {
     this.#admit(
       { key: NO_KEY, bucket: bucketOf(operation.key), write: operation, query: undefined, consistency: 'linearizable' },
       options,
-      answer,
+      callback,
       nowMs
     )
   }
@@ -230,10 +230,10 @@ export class Gateway implements RequestOwner {
     bucket: Bucket,
     write: Exclude<LoggedWrite, WriteOperation>,
     options: RequestOptions,
-    answer: (answer: CommandAnswer) => void,
+    callback: (response: CommandResponse) => void,
     nowMs: number
   ): void {
-    this.#admit({ key: NO_KEY, bucket, write, query: undefined, consistency: 'linearizable' }, options, answer, nowMs)
+    this.#admit({ key: NO_KEY, bucket, write, query: undefined, consistency: 'linearizable' }, options, callback, nowMs)
     this.#rerouted = true
   }
 
@@ -241,18 +241,18 @@ export class Gateway implements RequestOwner {
    * Sends a query to a replica of the partition that has `bucket`. May be called at any point of a turn.
    * @returns the request, for `withdraw`, unless it was rejected at once
    */
-  query<Asked extends Query>(
+  query<Request extends Query>(
     bucket: Bucket,
-    query: Asked,
+    query: Request,
     options: RequestOptions,
-    answer: (answer: QueryAnswer<Asked['kind']>) => void,
+    callback: (response: QueryResponse<Request['kind']>) => void,
     nowMs: number
   ): ClientRequest | undefined {
     this.#rerouted = true
     return this.#admit(
       { key: NO_KEY, bucket, write: undefined, query, consistency: options.consistency ?? 'linearizable' },
       options,
-      answer,
+      callback,
       nowMs
     )
   }
@@ -269,7 +269,7 @@ export class Gateway implements RequestOwner {
   hold(
     program: Program,
     options: RequestOptions,
-    callback: (result: CommandAnswer | ProgramAnswer) => void,
+    callback: (result: CommandResponse | ProgramResponse) => void,
     nowMs: number
   ): ClientRequest | undefined {
     const write = { op: 'program', program } as const
@@ -296,12 +296,12 @@ export class Gateway implements RequestOwner {
   }
 
   /** Ends a held request with its part of a batch's result, unless it has ended. */
-  complete(request: ClientRequest, result: ProgramAnswer): void {
+  complete(request: ClientRequest, result: ProgramResponse): void {
     if (request.stage !== 'done') this.#finish(request, result)
   }
 
   /** Sends held requests as one write. `callback` has to `complete` or `release` each of them. */
-  sendBatch(batch: BatchedPrograms, callback: (result: CommandAnswer) => void, nowMs: number): void {
+  sendBatch(batch: BatchedPrograms, callback: (result: CommandResponse) => void, nowMs: number): void {
     const { key, bucket, query, consistency, timeoutMs } = batch.members[0] as ClientRequest
     const request = this.#admit(
       { key, bucket, write: batch.build(), query, consistency },
@@ -319,36 +319,38 @@ export class Gateway implements RequestOwner {
    * @returns false if none is left
    */
   #pruneBatch(request: ClientRequest, batch: BatchedPrograms): boolean {
-    const liveCount = batch.members.filter((member) => member.stage !== 'done' && !this.#hasLapsed(member)).length
-    if (liveCount === 0) this.#giveUp(request, 'all requests of the batch ended')
+    const liveCount = batch.members.filter(
+      (member) => member.stage !== 'done' && !this.#dropIfInvalidated(member)
+    ).length
+    if (liveCount === 0) this.#abort(request, 'all requests of the batch ended')
     else if (liveCount < batch.members.length) request.write = batch.build()
     return liveCount > 0
   }
 
-  /** @param tell is only called with a failure, or with the kind of response that fits the request (`answers`) */
+  /** @param callback is only called with a failure, or with the kind of response that fits the request (`matchesRequest`) */
   #admit(
     content: RequestContent,
     { timeoutMs, tracer, requester }: RequestOptions,
-    tell: (answer: never) => void,
+    callback: (response: never) => void,
     nowMs: number
   ): ClientRequest | undefined {
-    const answer = tell as (answer: GatewayAnswer) => void
+    const respond = callback as (response: GatewayResponse) => void
     const { bucket, write } = content
     const partition = this.#partitionAt(bucket)
-    const refusal = this.#refusal(partition, requester)
-    if (refusal !== undefined) {
+    const rejection = this.#checkAdmission(partition, requester)
+    if (rejection !== undefined) {
       this.#failed++
-      answer({ kind: 'failed', detail: refusal })
+      respond({ kind: 'failed', detail: rejection })
       return undefined
     }
     if (partition === undefined) {
       this.#failed++
-      answer({ kind: 'failed', detail: { code: 'not_ready', reason: 'it has not found its cluster yet' } })
+      respond({ kind: 'failed', detail: { code: 'not_ready', reason: 'it has not found its cluster yet' } })
       return undefined
     }
     const deadlineMs = nowMs + timeoutMs
     const sequence = write === undefined ? 0 : this.#writes.next
-    const request = new ClientRequest(this, content, { partition, deadlineMs, timeoutMs, sequence, answer })
+    const request = new ClientRequest(this, content, { partition, deadlineMs, timeoutMs, sequence, callback: respond })
     request.tracer = tracer
     request.requester = requester
     if (write !== undefined) this.#writes.open(request)
@@ -377,13 +379,13 @@ export class Gateway implements RequestOwner {
     return map === undefined ? undefined : partitionAt(map, bucket).id
   }
 
-  #refusal(partition: PartitionId | undefined, requester: Requester | undefined): KvErrorDetail | undefined {
+  #checkAdmission(partition: PartitionId | undefined, requester: Requester | undefined): KvErrorDetail | undefined {
     if (this.#closed) return { code: 'stopping' }
     const { requestsMax } = this.#options
     const isFull =
       this.#waiting >= requestsMax || (requester !== undefined && !this.#shares.hasCapacity(requester.client, 1))
     if (isFull) return { code: 'overloaded', reason: `${this.#waiting} requests are waiting`, retryAfterSeconds: 1 }
-    if (partition === undefined || !this.#unrouted.refuses(partition, requestsMax)) return undefined
+    if (partition === undefined || !this.#unrouted.rejects(partition, requestsMax)) return undefined
     return {
       code: 'overloaded',
       reason: `${this.#unrouted.count} requests wait for a master already`,
@@ -399,7 +401,7 @@ export class Gateway implements RequestOwner {
     this.#nowMs = nowMs
     this.#rerouted = false
     this.#deadlines.expire(nowMs, (request) => {
-      this.#giveUp(request, 'the deadline passed')
+      this.#abort(request, 'the deadline passed')
     })
     this.#resend(nowMs)
     this.batches.take(this.#idle, nowMs)
@@ -409,9 +411,9 @@ export class Gateway implements RequestOwner {
     const idle = waiting.length === 0 ? this.#idle : [...waiting, ...this.#idle]
     this.#idle = []
     for (const request of idle) {
-      if (request.stage !== 'idle' || this.#hasLapsed(request)) continue
+      if (request.stage !== 'idle' || this.#dropIfInvalidated(request)) continue
       if (request.programBatch !== undefined && !this.#pruneBatch(request, request.programBatch)) continue
-      if (request.retryAtMs > nowMs || !this.#routed(request, nowMs)) this.#unrouted.add(request, nowMs)
+      if (request.retryAtMs > nowMs || !this.#tryRoute(request, nowMs)) this.#unrouted.add(request, nowMs)
     }
   }
 
@@ -425,12 +427,12 @@ export class Gateway implements RequestOwner {
       for (const member of request.programBatch.members) this.#dropIfLeft(member, hasFailed)
     if (request.stage !== 'idle' || request.requester?.hasLeft?.() !== true) return
     const ageMs = this.#nowMs - (request.deadlineMs - request.timeoutMs)
-    if (hasFailed || ageMs >= LEFT_AGE_MS_MAX) this.#giveUp(request, 'the client closed its connection')
+    if (hasFailed || ageMs >= LEFT_AGE_MS_MAX) this.#abort(request, 'the client closed its connection')
   }
 
   /** Checks a request's client against the current map, and fails the request if its credential is no longer valid. */
-  #hasLapsed(request: ClientRequest): boolean {
-    const detail = request.requester?.lapse?.()
+  #dropIfInvalidated(request: ClientRequest): boolean {
+    const detail = request.requester?.invalidation?.()
     request.epoch = this.#node.cluster.epoch
     if (detail === undefined) return false
     const mayHaveWritten = request.write !== undefined && (request.batchedIn ?? request).uncertain
@@ -447,10 +449,10 @@ export class Gateway implements RequestOwner {
    * Passes a request to a replica on this node or to another node.
    * @returns false if no replica can be tried now and the request has to wait
    */
-  #routed(request: ClientRequest, nowMs: number): boolean {
+  #tryRoute(request: ClientRequest, nowMs: number): boolean {
     request.partition = this.#partitionAt(request.bucket) ?? request.partition
     request.isHeldBack = false
-    request.tracer?.routing()
+    request.tracer?.onAttempt()
     const queue = this.#node.replicas.queueAt(request.bucket)
     // Two kinds of request bypass the replica on this node and go to other nodes. (1) All requests, while the replica
     // is not a member of its Raft group yet and so does not know the master. (2) Reads with consistency `local`, while
@@ -468,7 +470,7 @@ export class Gateway implements RequestOwner {
           queue.readLocal(request, nowMs)
           return true
         }
-        if (queue.replica.master === undefined) return this.#detoured(request, nowMs)
+        if (queue.replica.master === undefined) return this.#tryDetour(request, nowMs)
         const needsMaster = (request.isWait && !queue.replica.isMaster) || queue.sendsReadsToMaster(nowMs)
         const elsewhere = needsMaster ? this.#node.cluster.peerOf(queue.replica.master) : undefined
         if (elsewhere !== undefined) return this.#forward(request, elsewhere, nowMs)
@@ -484,7 +486,7 @@ export class Gateway implements RequestOwner {
       }
       const master = queue.replica.master
       const peer = master === undefined ? undefined : this.#node.cluster.peerOf(master)
-      if (peer === undefined || peer === this.self) return this.#detoured(request, nowMs)
+      if (peer === undefined || peer === this.self) return this.#tryDetour(request, nowMs)
       return this.#forward(request, peer, nowMs)
     }
     const { via } = request
@@ -500,7 +502,7 @@ export class Gateway implements RequestOwner {
    * replica. Once that has worked, later requests do not wait.
    * @returns whether the request was sent
    */
-  #detoured(request: ClientRequest, nowMs: number): boolean {
+  #tryDetour(request: ClientRequest, nowMs: number): boolean {
     const known = this.#detours.get(request.partition)
     if (known === undefined && nowMs < request.detourAtMs) return false
     const peers = this.#locations.peersOf(request.partition).filter((peer) => this.#node.transport.isConnected(peer))
@@ -572,7 +574,7 @@ export class Gateway implements RequestOwner {
       op: 'write',
       generation: this.generation,
       floor: this.floor,
-      command: commandOf(sequence, write, request.beganMs),
+      command: createCommand(sequence, write, request.beganMs),
       isBatched: request.isBatched,
       origin
     } as const
@@ -603,14 +605,14 @@ export class Gateway implements RequestOwner {
    */
   #abandon(request: ClientRequest, reason: string): void {
     this.#forwarded.delete(request)
-    if (!request.wasSent && request.target !== undefined) this.#missed(request.target)
+    if (!request.wasSent && request.target !== undefined) this.#markUnreached(request.target)
     request.uncertain = true
     if (request.isDetour) this.#detours.delete(request.partition)
-    this.#again(request, reason)
+    this.#retry(request, reason)
   }
 
-  #again(request: ClientRequest, reason: string, retryAtMs = 0): void {
-    request.tracer?.hopEnded(request, reason)
+  #retry(request: ClientRequest, reason: string, retryAtMs = 0): void {
+    request.tracer?.onHopEnded(request, reason)
     request.stage = 'idle'
     request.lastReason = reason
     request.retryAtMs = retryAtMs
@@ -623,7 +625,7 @@ export class Gateway implements RequestOwner {
     this.#idle.push(request)
   }
 
-  #missed(peer: PeerId): void {
+  #markUnreached(peer: PeerId): void {
     if (this.#unreached.size >= UNREACHED_MAX) this.#unreached.clear()
     this.#unreached.add(peer)
   }
@@ -632,39 +634,40 @@ export class Gateway implements RequestOwner {
   response(from: PeerId, response: KvResponseMessage): void {
     const request = this.#forwarded.get(response.id)
     // The request was completed in the meantime, or was never sent to this peer.
-    if (request === undefined || request.target !== from || !answers(response, request)) return
+    if (request === undefined || request.target !== from || !matchesRequest(response, request)) return
     this.#forwarded.delete(request)
     if (response.kind !== 'failed') remember(this.#hints, request.partition, from)
     if (request.isDetour && response.kind === 'failed') this.#detours.delete(request.partition)
     else if (request.isDetour) remember(this.#detours, request.partition, from)
     if (request.tracer !== undefined) request.tracer.remote = response.trace
-    this.settled(request, response)
+    this.onSettled(request, response)
   }
 
   /** A replica on this or another node has responded. */
-  settled(request: ClientRequest, result: RequestResult): void {
+  onSettled(request: ClientRequest, result: RequestResult): void {
     if (request.stage === 'done') return
-    if (result.kind === 'failed') this.#refused(request, result)
-    else if (request.write !== undefined || !this.#hasLapsed(request)) this.#finish(request, toAnswer(result, request))
+    if (result.kind === 'failed') this.#onRejected(request, result)
+    else if (request.write !== undefined || !this.#dropIfInvalidated(request))
+      this.#finish(request, toResponse(result, request))
   }
 
-  #refused(request: ClientRequest, result: RequestResult & { kind: 'failed' }): void {
+  #onRejected(request: ClientRequest, result: RequestResult & { kind: 'failed' }): void {
     const { code, reason, master } = result
     const isWrite = request.write !== undefined
-    const mayAnswer = !request.uncertain
+    const mayRespond = !request.uncertain
     if (result.forgottenMs !== undefined && request.beganMs !== undefined)
-      return this.#forgotten(request, result.forgottenMs, reason)
+      return this.#onSessionForgotten(request, result.forgottenMs, reason)
     switch (code) {
       case 'not_master':
       case 'misrouted': {
         const peer = master === undefined ? undefined : this.#node.cluster.peerOf(master)
         if (peer !== undefined && this.#unreached.has(peer) && isWrite && !request.isDetour) {
           request.via = request.target
-          this.#again(request, reason)
+          this.#retry(request, reason)
         } else if (peer !== undefined && peer !== request.target && peer !== this.self) {
           remember(this.#hints, request.partition, peer)
           request.attempts = 0
-          this.#again(
+          this.#retry(
             request,
             reason,
             ++request.redirects % REDIRECTS_AT_ONCE_MAX === 0 ? this.#nowMs + RETRY_DELAY_MS : 0
@@ -674,46 +677,46 @@ export class Gateway implements RequestOwner {
           // After a failed detour, the next detour waits `DETOUR_EVERY_MS`. If this node's replica hears of a master
           // during that wait, the request is sent directly to that master.
           if (request.isDetour) request.detourAtMs = this.#nowMs + DETOUR_EVERY_MS
-          this.#again(request, reason, this.#nowMs + RETRY_DELAY_MS)
+          this.#retry(request, reason, this.#nowMs + RETRY_DELAY_MS)
         }
         return
       }
       case 'mastership_lost':
         if (isWrite) request.uncertain = true
         this.#hints.delete(request.partition)
-        this.#again(request, reason, this.#nowMs + RETRY_DELAY_MS)
+        this.#retry(request, reason, this.#nowMs + RETRY_DELAY_MS)
         return
       case 'stopping':
       case 'storage_failed':
         this.#hints.delete(request.partition)
-        if (this.#locations.peersOf(request.partition).length === 0 && mayAnswer) {
+        if (this.#locations.peersOf(request.partition).length === 0 && mayRespond) {
           this.#finish(request, { kind: 'failed', detail: { code: 'storage_failed', reason } })
         } else {
-          this.#again(request, reason, this.#nowMs + RETRY_DELAY_MS)
+          this.#retry(request, reason, this.#nowMs + RETRY_DELAY_MS)
         }
         return
       case 'overloaded':
-        if (mayAnswer)
+        if (mayRespond)
           this.#finish(request, { kind: 'failed', detail: { code: 'overloaded', reason, retryAfterSeconds: 1 } })
-        else this.#again(request, reason, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
+        else this.#retry(request, reason, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
         return
       case 'disk_full': {
         const { memoryBytesMax } = this.#node.disk
         const budget =
           memoryBytesMax === undefined || this.#node.options.hasNoReplicas === true ? {} : { memoryBytesMax }
-        if (mayAnswer) this.#finish(request, { kind: 'failed', detail: { code: 'disk_full', reason, ...budget } })
-        else this.#again(request, reason, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
+        if (mayRespond) this.#finish(request, { kind: 'failed', detail: { code: 'disk_full', reason, ...budget } })
+        else this.#retry(request, reason, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
         return
       }
       case 'value_lost':
-        if (mayAnswer || !isWrite) this.#finish(request, { kind: 'failed', detail: { code, key: reason } })
-        else this.#again(request, `the value of ${reason} is lost`, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
+        if (mayRespond || !isWrite) this.#finish(request, { kind: 'failed', detail: { code, key: reason } })
+        else this.#retry(request, `the value of ${reason} is lost`, this.#nowMs + OVERLOAD_RETRY_DELAY_MS)
         return
       case 'wrong_type':
         this.#finish(request, { kind: 'failed', detail: { code, key: readableKey(request.key), type: reason } })
         return
       case 'read_timeout':
-        this.#again(request, reason)
+        this.#retry(request, reason)
     }
   }
 
@@ -721,12 +724,12 @@ export class Gateway implements RequestOwner {
    * Handles a write that began so early that the master cannot tell whether it was applied. Unless an attempt may have
    * reached a log, the write begins anew.
    */
-  #forgotten(request: ClientRequest, forgottenMs: number, reason: string): void {
+  #onSessionForgotten(request: ClientRequest, forgottenMs: number, reason: string): void {
     const masterMs = forgottenMs + sessionKeptMsOf(this.#node.options.tuning)
     this.#beganOffsetMs = Math.max(this.#beganOffsetMs, masterMs - this.#nowMs)
     if (request.uncertain) return this.#finish(request, { kind: 'failed', detail: { code: 'write_unknown', reason } })
     request.beganMs = this.#beganMs(this.#nowMs)
-    this.#again(request, reason)
+    this.#retry(request, reason)
   }
 
   /**
@@ -739,12 +742,12 @@ export class Gateway implements RequestOwner {
       request === undefined ||
       request.stage === 'done' ||
       result.result.kind === 'misrouted' ||
-      !answers({ kind: 'result', result: result.result }, request)
+      !matchesRequest({ kind: 'result', result: result.result }, request)
     )
       return
     // Only the master's response has its trace.
     if (request.tracer !== undefined && request.stage === 'forwarded') return
-    this.#finish(request, toAnswer({ kind: 'result', result: result.result }, request))
+    this.#finish(request, toResponse({ kind: 'result', result: result.result }, request))
   }
 
   /** A connection was lost: requests that were sent over it are routed again. */
@@ -764,15 +767,15 @@ export class Gateway implements RequestOwner {
 
   /** A dial failed, so the requests that waited for this connection were never sent. */
   unreachable(peer: PeerId): void {
-    if (!this.#node.transport.isConnected(peer)) this.#missed(peer)
+    if (!this.#node.transport.isConnected(peer)) this.#markUnreached(peer)
     for (const request of this.#forwarded.all()) {
       if (request.target !== peer || request.wasSent) continue
       this.#forwarded.delete(request)
-      this.#again(request, 'the replica cannot be reached', this.#nowMs + RETRY_DELAY_MS)
+      this.#retry(request, 'the replica cannot be reached', this.#nowMs + RETRY_DELAY_MS)
     }
   }
 
-  #giveUp(request: ClientRequest, cause: string): void {
+  #abort(request: ClientRequest, cause: string): void {
     const { partition, lastReason: reason, stage, uncertain } = request.batchedIn ?? request
     if (request.write === undefined) {
       const detail: KvErrorDetail =
@@ -799,9 +802,9 @@ export class Gateway implements RequestOwner {
     }
   }
 
-  #finish(request: ClientRequest, answer: GatewayAnswer): void {
+  #finish(request: ClientRequest, response: GatewayResponse): void {
     if (request.stage === 'forwarded') this.#forwarded.delete(request)
-    request.tracer?.finished(request, answer.kind === 'failed' ? answer.detail.code : undefined)
+    request.tracer?.onFinished(request, response.kind === 'failed' ? response.detail.code : undefined)
     request.stage = 'done'
     this.batches.finish(request, this.#node.turn.nowMs)
     this.#deadlines.remove(request)
@@ -809,10 +812,10 @@ export class Gateway implements RequestOwner {
     this.#waiting--
     if (request.requester !== undefined) this.#shares.release(request.requester.client, 1)
     if (request.programBatch === undefined) {
-      if (answer.kind === 'failed') this.#failed++
-      else this.#answered++
+      if (response.kind === 'failed') this.#failed++
+      else this.#completed++
     }
-    request.answer(answer)
+    request.callback(response)
   }
 }
 

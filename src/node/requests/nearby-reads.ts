@@ -11,25 +11,25 @@ import type { Gateway } from './gateway.js'
  * One call of `NodeApi.getNearby`. The keys of one partition wait at its replica as a single read. Nothing is forwarded
  * or tried again.
  */
-export class NearbyReads {
+export class LocalReadBatch {
   readonly request: NearbyRequest
   readonly buckets: Bucket[] = []
   readonly values: NearbyValue[] = []
   /** The bytes of the values that were read. */
   readBytes = 0
-  readonly #answer: (values: readonly NearbyValue[]) => void
+  readonly #callback: (values: readonly NearbyValue[]) => void
   readonly #gateway: Gateway
   #openCount = 0
 
-  constructor(request: NearbyRequest, gateway: Gateway, answer: (values: readonly NearbyValue[]) => void) {
+  constructor(request: NearbyRequest, gateway: Gateway, callback: (values: readonly NearbyValue[]) => void) {
     this.request = request
     this.#gateway = gateway
-    this.#answer = answer
+    this.#callback = callback
   }
 
   begin(replicas: ReplicaSet, nowMs: number): void {
     const { database, keys, timeoutMs } = this.request
-    const groups = new Map<RequestQueue, Group>()
+    const groups = new Map<RequestQueue, PartitionRead>()
     for (const key of keys) {
       const bucket = bucketOf(key, database)
       const queue = replicas.queueAt(bucket)
@@ -38,19 +38,19 @@ export class NearbyReads {
       if (queue === undefined) continue
       const group = groups.get(queue)
       if (group !== undefined) group.places.push(at)
-      else if (isReadable(queue, nowMs)) groups.set(queue, new Group(this, at, nowMs + timeoutMs))
+      else if (isReadable(queue, nowMs)) groups.set(queue, new PartitionRead(this, at, nowMs + timeoutMs))
     }
     this.#openCount = groups.size
-    if (groups.size === 0) this.#answer(this.values)
+    if (groups.size === 0) this.#callback(this.values)
     for (const [queue, group] of groups) queue.read(group)
   }
 
   ended(readCount: number): void {
-    this.#gateway.answeredNearby(readCount)
+    this.#gateway.countNearbyReads(readCount)
     if (--this.#openCount > 0) return
     // If the client's permissions have been revoked meanwhile, all keys are left out, and the regular path rejects
     // them.
-    this.#answer(this.request.requester?.lapse?.() === undefined ? this.values : this.values.fill(undefined))
+    this.#callback(this.request.requester?.invalidation?.() === undefined ? this.values : this.values.fill(undefined))
   }
 }
 
@@ -60,15 +60,15 @@ function isReadable(queue: RequestQueue, nowMs: number): boolean {
   return replica.serves && replica.group.isMember && replica.master !== undefined && !queue.sendsReadsToMaster(nowMs)
 }
 
-class Group implements PendingRead {
+class PartitionRead implements PendingRead {
   readonly key = NO_KEY
   readonly bucket: Bucket
   readonly deadlineMs: number
   /** The indexes of this partition's keys in the request. */
   readonly places: number[]
-  readonly #reads: NearbyReads
+  readonly #reads: LocalReadBatch
 
-  constructor(reads: NearbyReads, first: number, deadlineMs: number) {
+  constructor(reads: LocalReadBatch, first: number, deadlineMs: number) {
     this.#reads = reads
     this.places = [first]
     this.bucket = reads.buckets[first] as Bucket
@@ -90,7 +90,7 @@ class Group implements PendingRead {
       if (reads.readBytes >= bytesMax || !machine.owns(bucket)) break
       const stored = machine.read(bucket, keys[at] as Uint8Array, database)
       reads.readBytes += stored?.value.length ?? 0
-      if (stored?.typeTag !== undefined || queue.mayHaveEnded(stored?.expiresAtMs)) break
+      if (stored?.typeTag !== undefined || queue.mayHaveExpired(stored?.expiresAtMs)) break
       values[at] = stored ?? null
       readCount++
     }

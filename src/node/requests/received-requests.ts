@@ -4,13 +4,13 @@ import { transactionBucket, writeBucket } from '../../core/kv/index.js'
 import { bucketOf } from '../../core/placement/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { HeldQuery, KvRequestMessage, KvResponseMessage, PlaceQuery } from '../../../protocols/kv/index.js'
-import type { Calls } from '../calls/calls.js'
-import { PeerRequests } from '../calls/peer-requests.js'
-import { RequestLimits } from '../connections/request-limits.js'
+import type { RpcDispatcher } from '../calls/calls.js'
+import { PeerRequestTable } from '../calls/peer-requests.js'
+import { PeerRateLimiter } from '../connections/request-limits.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Gateway } from './gateway.js'
-import { traceOf } from './request-tracer.js'
-import { WaitingIds } from './waiting-ids.js'
+import { buildTrace } from './request-tracer.js'
+import { PendingRequestIds } from './waiting-ids.js'
 import { failed, NO_KEY } from '../replicas/pending-request.js'
 import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
 
@@ -20,21 +20,21 @@ import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pendi
  */
 const REMOTE_REQUESTS_FACTOR = 4
 
-/** The keys of the numeric cursors that this node has made. `NumberedPlaces` implements it. */
-interface Places {
+/** The keys of the numeric cursors that this node has made. `ScanCursorTable` implements it. */
+interface CursorLookup {
   keyOf(query: PlaceQuery): Uint8Array | undefined
 }
 
-/** The exports that this node holds for backups. `HeldExports` implements it. */
-interface Held {
-  answer(query: HeldQuery, settle: (result: RequestResult) => void): void
+/** The exports that this node holds for backups. `ExportRegistry` implements it. */
+interface ExportSource {
+  respond(query: HeldQuery, settle: (result: RequestResult) => void): void
 }
 
 /** Serves the requests that other nodes forward to the replicas on this node. */
-export class ReceivedRequests {
+export class PeerRequestHandler {
   readonly #node: ClusterContext
-  readonly #places: Places
-  readonly #held: Held
+  readonly #scanCursors: CursorLookup
+  readonly #held: ExportSource
   /** How many forwarded requests may wait at once; further ones are rejected. */
   readonly requestsMax: number
   /**
@@ -42,28 +42,28 @@ export class ReceivedRequests {
    * (the process that received it from a client) and its sequence number. So the write is applied only once, even if it
    * reaches the master several times and through several nodes.
    */
-  readonly #relayed: PeerRequests
+  readonly #relayed: PeerRequestTable
   /**
    * Limits how often misrouted requests make this node send its cluster map. This rate limiter is separate, so that
    * misrouted requests do not use up a peer's allowance for other requests.
    */
-  readonly #mapComparisons: RequestLimits
-  readonly #waiting = new WaitingIds()
+  readonly #mapComparisons: PeerRateLimiter
+  readonly #waiting = new PendingRequestIds()
 
-  constructor(node: ClusterContext, calls: Calls, gateway: Gateway, places: Places, held: Held) {
+  constructor(node: ClusterContext, calls: RpcDispatcher, gateway: Gateway, places: CursorLookup, held: ExportSource) {
     this.#node = node
-    this.#places = places
+    this.#scanCursors = places
     this.#held = held
     this.requestsMax = REMOTE_REQUESTS_FACTOR * node.options.tuning.requestsMax
-    this.#relayed = new PeerRequests(calls, gateway, Infinity)
-    this.#mapComparisons = new RequestLimits(node.cluster)
+    this.#relayed = new PeerRequestTable(calls, gateway, Infinity)
+    this.#mapComparisons = new PeerRateLimiter(node.cluster)
   }
 
   /**
    * Aborts relayed writes that the master has not responded to in time. If `master` is given, that peer can no longer
    * be reached, and all writes that were relayed to it are aborted too. Any of them might still be applied later.
    */
-  giveUp(nowMs: number, master?: PeerId): void {
+  abortRelayed(nowMs: number, master?: PeerId): void {
     this.#relayed.tick(nowMs, ({ peer }) => peer === master)
   }
 
@@ -92,7 +92,7 @@ export class ReceivedRequests {
       this.#waiting.remove(slot)
       this.#node.outbox.kv(from, {
         kind: 'response',
-        response: request.isTraced === true ? this.#traced(request, result, nowMs) : toResponse(id, result)
+        response: request.isTraced === true ? this.#withTrace(request, result, nowMs) : toResponse(id, result)
       })
     }
     if (this.waiting > this.requestsMax) {
@@ -100,10 +100,10 @@ export class ReceivedRequests {
       return
     }
     if (request.op === 'query' && request.query.kind === 'place') {
-      settle({ kind: 'query', result: { kind: 'place', after: this.#places.keyOf(request.query) }, ageMsMax: 0 })
+      settle({ kind: 'query', result: { kind: 'place', after: this.#scanCursors.keyOf(request.query) }, ageMsMax: 0 })
       return
     }
-    if (request.op === 'query' && request.query.kind === 'held') return this.#held.answer(request.query, settle)
+    if (request.op === 'query' && request.query.kind === 'held') return this.#held.respond(request.query, settle)
     const bucket = requestBucket(request)
     if (bucket === undefined) {
       settle(failed('misrouted', 'no partition takes this transaction'))
@@ -171,18 +171,18 @@ export class ReceivedRequests {
     const attempt = (id: number): void => {
       this.#node.outbox.kv(master, { kind: 'request', request: { ...request, id, epoch } })
     }
-    const giveUp = (): void =>
+    const abort = (): void =>
       settle(failed('mastership_lost', 'the master did not respond to the node that forwarded the write'))
-    this.#relayed.open({ peer: master, deadlineMs, attempt, giveUp, settle }, this.#node.turn.nowMs)
+    this.#relayed.open({ peer: master, deadlineMs, attempt, abort, settle }, this.#node.turn.nowMs)
   }
 
   /** The response with its trace. The result of a relayed write already has that of the master. */
-  #traced(request: KvRequestMessage, result: RequestResult, arrivedMs: number): KvResponseMessage {
+  #withTrace(request: KvRequestMessage, result: RequestResult, arrivedMs: number): KvResponseMessage {
     const response = toResponse(request.id, result)
     const bucket = requestBucket(request)
     const replica = bucket === undefined ? undefined : this.#node.replicas.queueAt(bucket)?.replica
     if (replica === undefined || response.trace !== undefined) return response
-    return { ...response, trace: traceOf(replica, request.op === 'write', this.#node.turn.nowMs - arrivedMs) }
+    return { ...response, trace: buildTrace(replica, request.op === 'write', this.#node.turn.nowMs - arrivedMs) }
   }
 }
 

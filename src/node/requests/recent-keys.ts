@@ -25,7 +25,7 @@ interface Load {
   maxMs: number
 }
 
-class Period {
+class KeyStatsPeriod {
   readonly number: number
   counts = new Map<string, number>()
   readonly slow = new Map<string, Slow>()
@@ -59,9 +59,9 @@ function addLoad(loads: Map<Bucket, Load>, bucket: Bucket, count: number, totalM
 }
 
 /** The hottest and the slowest keys and buckets of this node's clients in the last two minutes. */
-export class RecentKeys {
+export class HotKeyTracker {
   readonly #startedMs: number
-  #period = new Period(0)
+  #period = new KeyStatsPeriod(0)
   #periods = [this.#period]
   #nowMs: number
 
@@ -74,7 +74,7 @@ export class RecentKeys {
     this.#nowMs = nowMs
     const number = Math.floor((nowMs - this.#startedMs) / PERIOD_MS)
     if (number <= this.#period.number) return
-    this.#period = new Period(number)
+    this.#period = new KeyStatsPeriod(number)
     this.#periods = [...this.#periods.filter((period) => period.number > number - PERIOD_COUNT), this.#period]
   }
 
@@ -84,7 +84,7 @@ export class RecentKeys {
   }
 
   /** Records a request that was sampled out of `weight` requests. */
-  sampled(database: number, key: Uint8Array, ms: number, weight: number): void {
+  recordSample(database: number, key: Uint8Array, ms: number, weight: number): void {
     const period = this.#period
     const id = keyId(database, key)
     const count = period.counts.get(id)
@@ -97,7 +97,7 @@ export class RecentKeys {
   }
 
   /** Records a request that may be among the slowest. */
-  slow(database: number, key: Uint8Array, ms: number, isWrite: boolean): void {
+  recordSlow(database: number, key: Uint8Array, ms: number, isWrite: boolean): void {
     const period = this.#period
     const id = keyId(database, key)
     if (ms <= (period.slow.get(id)?.ms ?? period.slowFloorMs)) return

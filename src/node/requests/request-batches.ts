@@ -7,7 +7,7 @@ import { RoutingBatcher } from './routing-batcher.js'
 const STREAK_LENGTH_MIN = 256
 
 /** Detects that all requests involve the same master. They then share frames without being batched. */
-class MasterStreak {
+class SingleMasterDetector {
   #master: PeerId | MemberId | undefined
   #length = STREAK_LENGTH_MIN
 
@@ -23,12 +23,12 @@ class MasterStreak {
 }
 
 /** Decides which of a gateway's requests are routed in batches. Reads never wait for writes. */
-export class RequestBatches {
+export class RequestBatchPolicy {
   readonly #isEnabled: boolean
   readonly #reads = new RoutingBatcher<ClientRequest>(0)
   readonly #writes: RoutingBatcher<ClientRequest>
-  readonly #readStreak = new MasterStreak()
-  readonly #writeStreak = new MasterStreak()
+  readonly #readStreak = new SingleMasterDetector()
+  readonly #writeStreak = new SingleMasterDetector()
 
   /** @param commitDelayMsMax see `NodeTuning`; 0 turns batches off */
   constructor(commitDelayMsMax: number) {

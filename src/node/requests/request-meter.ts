@@ -7,18 +7,18 @@ import { definitionOf } from '../../../protocols/kv/index.js'
 import type { Operation, Transaction } from '../../../protocols/kv/index.js'
 import { KEY_BYTES_MAX, REQUEST_KINDS, REQUEST_OUTCOMES } from '../../ports/index.js'
 import type {
-  BlockAnswer,
+  BlockResponse,
   Failed,
   NearbyRequest,
   NearbyValue,
   NodeInput,
-  ProgramAnswer,
+  ProgramResponse,
   ProgramRequest,
   RequestKind,
   RequestOutcome,
   StoreCall
 } from '../../ports/index.js'
-import { RecentKeys } from './recent-keys.js'
+import { HotKeyTracker } from './recent-keys.js'
 
 /** Rates cover the current second and this many before it. */
 const RATE_SECONDS = 3
@@ -29,18 +29,18 @@ const RATE_SECONDS = 3
 const SAMPLES_PER_SECOND = 250
 
 /** A client's request, as the node has received it. */
-export type Asked =
+export type MeteredRequest =
   | Extract<NodeInput, { readonly kind: 'get' | 'get-nearby' | 'write' }>
-  | Extract<StoreCall, { readonly answer: unknown }>
+  | Extract<StoreCall, { readonly respond: unknown }>
 
-export interface Answered {
-  readonly asked: Asked
+export interface CompletedRequest {
+  readonly request: MeteredRequest
   readonly arrivedMs: number
-  readonly answer: unknown
+  readonly response: unknown
 }
 
 /** The requests of one kind since the start. */
-class Tally {
+class RequestTally {
   readonly kind: RequestKind
   readonly isWrite: boolean
   /** Request counts by outcome, in the order of `REQUEST_OUTCOMES`. */
@@ -53,7 +53,7 @@ class Tally {
   }
 }
 
-class Second {
+class PerSecondStats {
   readonly number: number
   readonly reads = new Histogram(LATENCY_BOUNDS_MS)
   readonly writes = new Histogram(LATENCY_BOUNDS_MS)
@@ -83,9 +83,9 @@ const FAILURES: Partial<Record<KvErrorCode, RequestOutcome>> = {
   internal: 'unknown'
 }
 
-function outcomeOf(answer: unknown): number {
-  const { kind } = answer as { readonly kind: string }
-  if (kind === 'failed') return REQUEST_OUTCOMES.indexOf(FAILURES[(answer as Failed).detail.code] ?? 'invalid')
+function outcomeOf(response: unknown): number {
+  const { kind } = response as { readonly kind: string }
+  if (kind === 'failed') return REQUEST_OUTCOMES.indexOf(FAILURES[(response as Failed).detail.code] ?? 'invalid')
   return kind === 'conflict' || kind === 'late' ? CONFLICT : kind === 'invalid' ? INVALID : OK
 }
 
@@ -100,13 +100,13 @@ const withoutLastZeros = ({ counts }: Histogram): number[] =>
 export class RequestMeter {
   /** The keys of all blocks completed since startup, counted by outcome. */
   readonly blockKeys = { written: 0, kept: 0, expired: 0, deleted: 0 }
-  readonly #tallies = Object.fromEntries(REQUEST_KINDS.map((kind) => [kind, new Tally(kind)])) as Readonly<
-    Record<RequestKind, Tally>
+  readonly #tallies = Object.fromEntries(REQUEST_KINDS.map((kind) => [kind, new RequestTally(kind)])) as Readonly<
+    Record<RequestKind, RequestTally>
   >
-  readonly #keys: RecentKeys
+  readonly #keys: HotKeyTracker
   readonly #random: Prng
   readonly #startedMs: number
-  #second = new Second(0)
+  #second = new PerSecondStats(0)
   #seconds = [this.#second]
   #countBefore = 0
   /** The next sample is the last of `#gap` keys, of which `#untilSample` are still to come. */
@@ -122,42 +122,42 @@ export class RequestMeter {
   constructor(random: Prng, nowMs: number) {
     this.#random = random
     this.#startedMs = nowMs
-    this.#keys = new RecentKeys(nowMs)
+    this.#keys = new HotKeyTracker(nowMs)
   }
 
   /** The totals for each kind of request since startup. */
-  get tallies(): ReadonlyArray<Pick<Tally, 'kind' | 'outcomes' | 'latencyMs'>> {
+  get tallies(): ReadonlyArray<Pick<RequestTally, 'kind' | 'outcomes' | 'latencyMs'>> {
     return Object.values(this.#tallies)
   }
 
   /** Counts the responses of one turn, which leave at `nowMs`. */
-  record(answers: readonly Answered[], nowMs: number): void {
+  record(responses: readonly CompletedRequest[], nowMs: number): void {
     this.#advance(nowMs)
     const tallies = this.#tallies
     const slowest = this.#slowest
     slowest.ms = this.#keys.slowFloorMs
-    for (const { asked, arrivedMs, answer } of answers) {
+    for (const { request, arrivedMs, response } of responses) {
       const ms = nowMs - arrivedMs
-      if (ms !== this.#ms) this.#place = this.#second.reads.placeOf((this.#ms = ms))
-      this.#outcome = outcomeOf(answer)
-      if ('call' in asked) {
-        if (asked.call === 'transact') this.#transaction(asked.transaction)
-        else if (asked.call === 'run') this.#program(asked.request, answer as ProgramAnswer)
-        else if (asked.call === 'run-blocking') this.#blocking(answer as ProgramAnswer)
-        else if (asked.call === 'block') this.#block(answer as BlockAnswer)
-        else this.#count(tallies[asked.call === 'export' ? 'scan' : asked.call], 1) // a page of a backup is much like one of a scan
-      } else if (asked.kind === 'write') this.#key(this.#tallyOf(asked.operation.op), 0, asked.operation.key)
-      else if (asked.kind === 'get') this.#key(tallies.get, 0, asked.key)
-      else this.#nearby(asked.request, answer as readonly NearbyValue[])
+      if (ms !== this.#ms) this.#place = this.#second.reads.bucketIndexOf((this.#ms = ms))
+      this.#outcome = outcomeOf(response)
+      if ('call' in request) {
+        if (request.call === 'transact') this.#transaction(request.transaction)
+        else if (request.call === 'run') this.#program(request.request, response as ProgramResponse)
+        else if (request.call === 'run-blocking') this.#blocking(response as ProgramResponse)
+        else if (request.call === 'block') this.#block(response as BlockResponse)
+        else this.#count(tallies[request.call === 'export' ? 'scan' : request.call], 1) // a page of a backup is much like one of a scan
+      } else if (request.kind === 'write') this.#key(this.#tallyOf(request.operation.op), 0, request.operation.key)
+      else if (request.kind === 'get') this.#key(tallies.get, 0, request.key)
+      else this.#nearby(request.request, response as readonly NearbyValue[])
     }
-    if (slowest.key !== undefined) this.#keys.slow(slowest.database, slowest.key, slowest.ms, slowest.isWrite)
+    if (slowest.key !== undefined) this.#keys.recordSlow(slowest.database, slowest.key, slowest.ms, slowest.isWrite)
     slowest.key = undefined
   }
 
   /** The part of `activity` that is cheap to get. */
   rates(nowMs: number): Pick<NodeActivity, 'ratesMs' | 'failures' | 'reads' | 'writes'> {
     this.#advance(nowMs)
-    const sum = new Second(0)
+    const sum = new PerSecondStats(0)
     for (const { reads, writes, failures } of this.#seconds) {
       sum.reads.addCounts(reads.counts)
       sum.writes.addCounts(writes.counts)
@@ -176,13 +176,13 @@ export class RequestMeter {
     const number = Math.floor((nowMs - this.#startedMs) / 1000)
     if (number <= this.#second.number) return
     this.#countBefore = number === this.#second.number + 1 ? this.#second.count : 0
-    this.#second = new Second(number)
+    this.#second = new PerSecondStats(number)
     this.#seconds = [...this.#seconds.filter((second) => second.number >= number - RATE_SECONDS), this.#second]
     // Reset the sampling gap: one chosen under load would miss the first requests of a quiet period.
     if (this.#countBefore < SAMPLES_PER_SECOND) this.#gap = this.#untilSample = 1
   }
 
-  #tallyOf(op: Operation['op']): Tally {
+  #tallyOf(op: Operation['op']): RequestTally {
     const tallies = this.#tallies
     if (op === 'set') return tallies.set
     if (op === 'delete') return tallies.delete
@@ -202,10 +202,10 @@ export class RequestMeter {
    * Counts a program's steps, each under its first key. If the program stopped early, the remaining steps are counted
    * when they are resent.
    */
-  #program({ database, steps }: ProgramRequest, answer: ProgramAnswer): void {
+  #program({ database, steps }: ProgramRequest, response: ProgramResponse): void {
     const tally = this.#tallies[hasWrites(steps) ? 'program' : 'read_program']
-    if (answer.kind === 'failed') return this.#count(tally, steps.length)
-    for (const [at, reply] of answer.replies.entries()) {
+    if (response.kind === 'failed') return this.#count(tally, steps.length)
+    for (const [at, reply] of response.replies.entries()) {
       const { commands, isTransaction } = steps[at] as ProgramRequest['steps'][number]
       this.#outcome = reply.startsWith('-') ? INVALID : isTransaction && /^(\*-|_)/.test(reply) ? CONFLICT : OK
       this.#count(tally, 1)
@@ -213,26 +213,26 @@ export class RequestMeter {
       if (this.#untilSample > 1 && this.#ms <= this.#slowest.ms) this.#untilSample--
       else {
         const [key] = keysOfCommand(commands[0] ?? [])
-        if (key !== undefined && this.#outcome !== INVALID) this.#look(tally.isWrite, database, bytesOf(key))
+        if (key !== undefined && this.#outcome !== INVALID) this.#sampleKey(tally.isWrite, database, bytesOf(key))
       }
     }
   }
 
   /** Counts a blocking command. Its wait does not count as latency, nor a client's disconnect as a failure. */
-  #blocking(answer: ProgramAnswer): void {
-    if (answer.kind === 'failed' && answer.detail.code === 'stopping') return
+  #blocking(response: ProgramResponse): void {
+    if (response.kind === 'failed' && response.detail.code === 'stopping') return
     const { outcomes } = this.#tallies.blocking
-    const outcome = answer.kind === 'ran' && answer.replies[0]?.startsWith('-') === true ? INVALID : this.#outcome
+    const outcome = response.kind === 'ran' && response.replies[0]?.startsWith('-') === true ? INVALID : this.#outcome
     outcomes[outcome] = (outcomes[outcome] as number) + 1
   }
 
   /** Blocks are throttled, so their latency is left out of the recent figures, which say how clients are served. */
-  #block(answer: BlockAnswer): void {
+  #block(response: BlockResponse): void {
     const { outcomes, latencyMs } = this.#tallies.block
     outcomes[this.#outcome] = (outcomes[this.#outcome] as number) + 1
     latencyMs.add(this.#ms, 1, this.#place)
-    if (answer.kind === 'block')
-      for (const name of ['written', 'kept', 'expired', 'deleted'] as const) this.blockKeys[name] += answer[name]
+    if (response.kind === 'block')
+      for (const name of ['written', 'kept', 'expired', 'deleted'] as const) this.blockKeys[name] += response[name]
   }
 
   /** Counts local reads. A key that was left out is retried on the regular path, and counted then. */
@@ -240,18 +240,18 @@ export class RequestMeter {
     let count = 0
     for (let at = 0; at < values.length; at++) {
       if (values[at] === undefined) continue
-      if (count++ === 0 || this.#untilSample === 1) this.#look(false, database, keys[at] as Uint8Array)
+      if (count++ === 0 || this.#untilSample === 1) this.#sampleKey(false, database, keys[at] as Uint8Array)
       else this.#untilSample--
     }
     this.#count(this.#tallies.get, count)
   }
 
-  #key(tally: Tally, database: number, key: Uint8Array): void {
+  #key(tally: RequestTally, database: number, key: Uint8Array): void {
     this.#count(tally, 1)
-    if (this.#outcome !== INVALID) this.#look(tally.isWrite, database, key)
+    if (this.#outcome !== INVALID) this.#sampleKey(tally.isWrite, database, key)
   }
 
-  #count({ outcomes, latencyMs, isWrite }: Tally, times: number): void {
+  #count({ outcomes, latencyMs, isWrite }: RequestTally, times: number): void {
     const second = this.#second
     outcomes[this.#outcome] = (outcomes[this.#outcome] as number) + times
     latencyMs.add(this.#ms, times, this.#place)
@@ -261,7 +261,7 @@ export class RequestMeter {
     if (this.#outcome >= OVERLOADED) second.failures += times
   }
 
-  #look(isWrite: boolean, database: number, key: Uint8Array): void {
+  #sampleKey(isWrite: boolean, database: number, key: Uint8Array): void {
     if (key.length > KEY_BYTES_MAX) return // a program that embeds the node may pass any key
     const slowest = this.#slowest
     if (this.#ms > slowest.ms) {
@@ -271,7 +271,7 @@ export class RequestMeter {
       slowest.isWrite = isWrite
     }
     if (--this.#untilSample > 0) return
-    this.#keys.sampled(database, key, this.#ms, this.#gap)
+    this.#keys.recordSample(database, key, this.#ms, this.#gap)
     // The gaps are random, because a fixed one would always sample the same key of a client that cycles through a few.
     const meanGap = Math.max(1, Math.floor(Math.max(this.#countBefore, this.#second.count) / SAMPLES_PER_SECOND))
     this.#gap = this.#untilSample = 1 + this.#random.below(2 * meanGap - 1)

@@ -10,7 +10,7 @@ import type { ClientRequest, Tracer } from './client-request.js'
 const HOP_COUNT_MAX = 8
 
 /** Builds a replica's trace when it responds to a request that has been at its node for `ms`. */
-export function traceOf({ group }: Pick<Replica, 'group'>, isWrite: boolean, ms: number): ReplicaTrace {
+export function buildTrace({ group }: Pick<Replica, 'group'>, isWrite: boolean, ms: number): ReplicaTrace {
   const { term, leader, commitIndex, durableIndex, followers, configuration } = group
   // An acknowledged write is committed, so a log that reaches the commit index has it.
   const holders =
@@ -32,22 +32,22 @@ export function traceOf({ group }: Pick<Replica, 'group'>, isWrite: boolean, ms:
  */
 export class RequestTracer implements Tracer {
   readonly #node: ClusterContext
-  readonly #tell: (trace: RequestTrace) => void
+  readonly #callback: (trace: RequestTrace) => void
   readonly #hops: RequestHop[] = []
   #routedAtMs = 0
   remote: ReplicaTrace | undefined
 
-  constructor(node: ClusterContext, tell: (trace: RequestTrace) => void) {
+  constructor(node: ClusterContext, callback: (trace: RequestTrace) => void) {
     this.#node = node
-    this.#tell = tell
+    this.#callback = callback
   }
 
-  routing(): void {
+  onAttempt(): void {
     this.#routedAtMs = this.#node.turn.nowMs
     this.remote = undefined
   }
 
-  hopEnded({ stage, target }: ClientRequest, failure: string | undefined): void {
+  onHopEnded({ stage, target }: ClientRequest, failure: string | undefined): void {
     if (stage === 'idle') return
     const { cluster, turn } = this.#node
     const member = stage === 'forwarded' && target !== undefined ? cluster.memberOf(target) : cluster.selfMember
@@ -55,13 +55,13 @@ export class RequestTracer implements Tracer {
     if (this.#hops.length > HOP_COUNT_MAX) this.#hops.shift()
   }
 
-  finished(request: ClientRequest, failure: string | undefined): void {
-    this.hopEnded(request, failure)
+  onFinished(request: ClientRequest, failure: string | undefined): void {
+    this.onHopEnded(request, failure)
     const { cluster, replicas, turn } = this.#node
     const here =
       request.stage === 'local' && failure === undefined ? replicas.queueAt(request.bucket)?.replica : undefined
     const said =
-      here === undefined ? this.remote : traceOf(here, request.write !== undefined, turn.nowMs - this.#routedAtMs)
+      here === undefined ? this.remote : buildTrace(here, request.write !== undefined, turn.nowMs - this.#routedAtMs)
     const replica = said && {
       ms: said.micros / 1000,
       term: said.term,
@@ -69,7 +69,7 @@ export class RequestTracer implements Tracer {
       acknowledgements: said.acknowledgements,
       voters: said.voters
     }
-    this.#tell({ node: this.#nameOf(cluster.selfMember), partition: request.partition, hops: this.#hops, replica })
+    this.#callback({ node: this.#nameOf(cluster.selfMember), partition: request.partition, hops: this.#hops, replica })
   }
 
   #nameOf(member: MemberId | undefined): string {

@@ -31,7 +31,7 @@ export interface Unrouted {
 }
 
 /** Requests that no replica can take at the moment. Usually their partitions have no master. */
-export class UnroutedRequests<Request extends Unrouted> {
+export class UnroutedRequestQueue<Request extends Unrouted> {
   readonly #bytesMax: number
   #requests: Request[] = []
   #bytes = 0
@@ -85,11 +85,11 @@ export class UnroutedRequests<Request extends Unrouted> {
 
   /**
    * Whether a new request for this partition has to be rejected.
-   * @param placeCount how many requests the node accepts at once
+   * @param requestsMax how many requests the node accepts at once
    */
-  refuses(partition: PartitionId, placeCount: number): boolean {
+  rejects(partition: PartitionId, requestsMax: number): boolean {
     return (
-      (this.#requests.length >= SHARE_MAX * placeCount || this.#bytes >= this.#bytesMax) &&
+      (this.#requests.length >= SHARE_MAX * requestsMax || this.#bytes >= this.#bytesMax) &&
       this.#partitions.has(partition)
     )
   }

@@ -5,34 +5,34 @@ import type { PeerId } from '../../base/index.js'
  * are rare. So these are arrays whose elements are reused, which needs no hashing. They are as long as the most
  * requests that have waited at once.
  */
-export class WaitingIds {
+export class PendingRequestIds {
   /** The sender of each request. Undefined at a free index. */
   readonly #peers: Array<PeerId | undefined> = []
   readonly #ids: number[] = []
-  readonly #freeSlots: number[] = []
+  readonly #freeIndexes: number[] = []
 
   get count(): number {
-    return this.#ids.length - this.#freeSlots.length
+    return this.#ids.length - this.#freeIndexes.length
   }
 
   /** @returns the array index, which has to be passed to `remove` once */
   add(peer: PeerId, id: number): number {
-    const slot = this.#freeSlots.pop() ?? this.#ids.length
-    this.#peers[slot] = peer
-    this.#ids[slot] = id
-    return slot
+    const index = this.#freeIndexes.pop() ?? this.#ids.length
+    this.#peers[index] = peer
+    this.#ids[index] = id
+    return index
   }
 
-  remove(slot: number): void {
-    this.#peers[slot] = undefined
-    this.#freeSlots.push(slot)
+  remove(index: number): void {
+    this.#peers[index] = undefined
+    this.#freeIndexes.push(index)
   }
 
   /** Returns the `ids` that belong to no pending request of the peer. */
   absent(peer: PeerId, ids: readonly number[]): number[] {
     const absent = new Set(ids)
-    for (let slot = 0; slot < this.#ids.length; slot++)
-      if (this.#peers[slot] === peer) absent.delete(this.#ids[slot] as number)
+    for (let index = 0; index < this.#ids.length; index++)
+      if (this.#peers[index] === peer) absent.delete(this.#ids[index] as number)
     return [...absent]
   }
 }

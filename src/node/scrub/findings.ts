@@ -5,22 +5,22 @@ import { SCRUB_FINDING_COUNT_MAX, SCRUB_RECORD_SIZE_BYTES_MAX } from '../../../p
 import type { ScrubFinding, ScrubProgress } from '../../../protocols/cluster/index.js'
 import type { NodeContext } from '../context/node-context.js'
 import { DAMAGED, DIFFERS, OWN_RECORDS } from './ledger.js'
-import type { Ledger } from './ledger.js'
+import type { ScrubLedger } from './ledger.js'
 
 const LOST = 'no replica has a good copy'
 /** A reason is cut to this many characters, so that the longest list fits into a frame. */
 const REASON_LENGTH_MAX = 160
 
 /** The most recent findings of this process's scrubber, for `gokeydb scrub`. */
-export class Findings {
+export class ScrubFindingLog {
   readonly #node: NodeContext
-  readonly #ledger: Ledger
+  readonly #ledger: ScrubLedger
   /** The findings, oldest first. */
   readonly #found = new Map<string, { readonly finding: ScrubFinding; readonly atMs: number }>()
   /** How many findings were dropped for lack of room, and when the newest of them was found. */
   #dropped = { count: 0, atMs: -Infinity }
 
-  constructor(node: NodeContext, ledger: Ledger) {
+  constructor(node: NodeContext, ledger: ScrubLedger) {
     this.#node = node
     this.#ledger = ledger
   }
@@ -29,7 +29,7 @@ export class Findings {
   add({ kind, state, bucket, record, reason }: ScrubFinding): void {
     const name = nameOf(kind, bucket, record) + (bucket === undefined ? reason : '')
     this.#found.delete(name)
-    if (state === 'lost') return // `Repairs` tracks lost records
+    if (state === 'lost') return // `RecordRepairer` tracks lost records
     // The key is copied, because it is a view of all that was read with it.
     const key = record && Uint8Array.from(record.subarray(0, SCRUB_RECORD_SIZE_BYTES_MAX))
     const finding = { kind, state, bucket, record: key, reason: reason.slice(0, REASON_LENGTH_MAX) }

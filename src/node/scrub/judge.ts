@@ -4,7 +4,7 @@ import type { CompareVerdict, CompareVote, CompareWanted } from '../../../protoc
 import { encodeCommandEntry } from '../../../protocols/kv/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
-import { decodeHashes, NO_VOTE, OUTCOME, outcomesOf, sourcesFor } from './verdict.js'
+import { decodeHashes, NO_VOTE, OUTCOME, computeOutcomes, findResyncSources } from './verdict.js'
 
 /**
  * A replica sends a keep-alive every second while it reads. After this many ms of silence, the comparison stops waiting
@@ -12,7 +12,7 @@ import { decodeHashes, NO_VOTE, OUTCOME, outcomesOf, sourcesFor } from './verdic
  */
 const SILENCE_MS = 3000
 /** A comparison waits for a slow replica for at most this many ms, plus three times what the fastest replica took. */
-const PATIENCE_MS = 30_000
+const SLOW_REPLICA_TIMEOUT_MS = 30_000
 /** A comparison is kept for this many ms after its last message, so that a late vote is still evaluated. */
 const KEPT_MS = 30_000
 /** The maximum number of tracked comparisons. Beyond it, the least recently active one is evicted. */
@@ -29,7 +29,7 @@ export const textOf = ({ partition, term, index }: ComparisonId): string => `${p
 
 interface Comparison {
   readonly bucketCount: number
-  readonly isWhole: boolean
+  readonly coversPartition: boolean
   readonly voters: readonly MemberId[]
   readonly beganMs: number
   readonly votes: Map<MemberId, readonly string[]>
@@ -42,7 +42,7 @@ interface Comparison {
  * The master's side of a consistency check: logs comparisons, collects the replicas' hashes, and sends each replica its
  * result.
  */
-export class Judge {
+export class ConsistencyChecker {
   readonly #node: ClusterContext
   /** The comparisons, least recently active first. */
   readonly #comparisons = new Map<string, Comparison>()
@@ -53,7 +53,7 @@ export class Judge {
   }
 
   /** Logs a comparison, unless the replica that wants it has yet to see the last one, which may be the same. */
-  wanted({ partition, range, appliedIndex, isExpedited }: Omit<CompareWanted, 'kind'>, nowMs: number): void {
+  onCompareWanted({ partition, range, appliedIndex, isExpedited }: Omit<CompareWanted, 'kind'>, nowMs: number): void {
     const queue = this.#node.replicas.queue(partition)
     if (queue === undefined) return
     const { replica } = queue
@@ -69,7 +69,7 @@ export class Judge {
   begin(id: ComparisonId, { replica, machine: { counts } }: RequestQueue, range: BucketRange, nowMs: number): void {
     this.#comparisons.set(textOf(id), {
       bucketCount: range.last - range.first + 1,
-      isWhole: range.first === counts.first && range.last === counts.last,
+      coversPartition: range.first === counts.first && range.last === counts.last,
       voters: replica.group.configuration.voters,
       beganMs: nowMs,
       votes: new Map(),
@@ -108,7 +108,7 @@ export class Judge {
     const isNews = hashes.length === comparison.bucketCount && !comparison.votes.has(member)
     if (isNews) comparison.votes.set(member, hashes)
     if (isNews && comparison.waitsUntilMs === Infinity && hashes.some((hash) => hash !== NO_VOTE))
-      comparison.waitsUntilMs = nowMs + PATIENCE_MS + 3 * (nowMs - comparison.beganMs)
+      comparison.waitsUntilMs = nowMs + SLOW_REPLICA_TIMEOUT_MS + 3 * (nowMs - comparison.beganMs)
     return (isNews ? [...comparison.votes.keys()] : [member]).map((each) => [
       each,
       { ...empty, ...this.#verdictFor(each, comparison, nowMs) }
@@ -117,18 +117,19 @@ export class Judge {
 
   #verdictFor(
     member: MemberId,
-    { votes, voters, isWhole, heardMs, beganMs, waitsUntilMs }: Comparison,
+    { votes, voters, coversPartition, heardMs, beganMs, waitsUntilMs }: Comparison,
     nowMs: number
   ): Pick<CompareVerdict, 'state'> & Partial<CompareVerdict> {
     const own = votes.get(member)
     if (own === undefined) return { state: 'pending' }
-    const outcomes = outcomesOf(member, votes, voters)
+    const outcomes = computeOutcomes(member, votes, voters)
     const isAwaited = (voter: MemberId): boolean =>
       !votes.has(voter) && this.#node.health.isPresent(voter) && nowMs < (heardMs.get(voter) ?? beganMs) + SILENCE_MS
     // No further vote can change a majority, so a slow replica does not hold up those that agree.
     const isSettled = outcomes.every((outcome, at) => outcome === OUTCOME.agreed || own[at] === NO_VOTE)
     if (!isSettled && nowMs < waitsUntilMs && voters.some(isAwaited)) return { state: 'pending' }
-    const sources = isWhole && outcomes.includes(OUTCOME.outvoted) ? sourcesFor(member, votes, voters) : []
+    const sources =
+      coversPartition && outcomes.includes(OUTCOME.outvoted) ? findResyncSources(member, votes, voters) : []
     return { state: 'given', outcomes: Uint8Array.from(outcomes), sources: sources.slice(0, SCRUB_SOURCE_COUNT_MAX) }
   }
 }

@@ -24,7 +24,7 @@ const STORE_EVERY_MS = 5000
  * For each bucket, when this node last read it, and what was wrong with it. Times are monotonic. Only the record on
  * disk has wall-clock times, because no other clock survives a restart.
  */
-export class Ledger {
+export class ScrubLedger {
   readonly #node: NodeContext
   /** When each bucket was last scrubbed. NaN for a bucket without a replica on this node. */
   readonly #readMs = new Float64Array(SCRUB_MARK_COUNT).fill(NaN)
@@ -68,7 +68,7 @@ export class Ledger {
   }
 
   /** The buckets in the range that have one of these flags. */
-  having(flags: number, { first, last }: BucketRange): number[] {
+  bucketsWith(flags: number, { first, last }: BucketRange): number[] {
     const found: number[] = []
     for (let at: number = first; at <= last; at++) if (this.has(at, flags)) found.push(at)
     return found
@@ -84,14 +84,14 @@ export class Ledger {
   }
 
   /** Records a bucket of a new replica. It was verified during the transfer, so its scrub period begins now. */
-  arrived(at: number): void {
+  recordArrival(at: number): void {
     this.#readMs[at] = this.#node.turn.nowMs
     this.#flags[at] = (this.#flags[at] as number) | UNREAD
     if (this.#node.options.tuning.scrubIntervalMs > 0) this.storeSoon()
   }
 
   /** Records that a bucket was scrubbed. @param beganMs when the scanned state was frozen */
-  read(at: number, beganMs: number): void {
+  recordRead(at: number, beganMs: number): void {
     if (!(this.readMs(at) > beganMs)) this.#readMs[at] = beganMs
     this.set(at, UNREAD, 0)
     this.storeSoon()

@@ -12,18 +12,18 @@ export interface RecordOwners extends Pick<ClusterContext, 'cluster' | 'commit' 
  * Writes a damaged record outside the buckets again from memory, or drops it if the node can do without it.
  * @returns false if neither is possible
  */
-export function mendRecord(parts: RecordOwners, key: Uint8Array, reason: string): boolean {
+export function repairMetadataRecord(parts: RecordOwners, key: Uint8Array, reason: string): boolean {
   const { commit, watches } = parts
   commit.afterUrgentFlush(() => {})
   if (key[0] === KEY_PREFIX.historyChanges && key.length === historyChangesKey(0).length) {
     watches.dropChunk(sequenceOf(key), reason)
     return true
   }
-  const meta = parsed(key)
-  return meta !== undefined && mendMeta(parts, meta, key, reason)
+  const meta = tryParseKey(key)
+  return meta !== undefined && repairMeta(parts, meta, key, reason)
 }
 
-function mendMeta(parts: RecordOwners, meta: MetaKey, key: Uint8Array, reason: string): boolean {
+function repairMeta(parts: RecordOwners, meta: MetaKey, key: Uint8Array, reason: string): boolean {
   const { cluster, commit, events, replicas, sides, watches } = parts
   switch (meta.kind) {
     case 'node':
@@ -37,7 +37,7 @@ function mendMeta(parts: RecordOwners, meta: MetaKey, key: Uint8Array, reason: s
       return true
     case 'peer':
       commit.delete(key) // deleted first, in case the peer is no longer known
-      events.memberMarked(meta.peer)
+      events.onMemberMarked(meta.peer)
       return true
     case 'watched':
       commit.delete(key) // the record is rewritten while there are watches
@@ -66,7 +66,7 @@ function mendMeta(parts: RecordOwners, meta: MetaKey, key: Uint8Array, reason: s
 }
 
 /** Parses a metadata key. Undefined if the key itself is damaged. */
-function parsed(key: Uint8Array): MetaKey | undefined {
+function tryParseKey(key: Uint8Array): MetaKey | undefined {
   try {
     return parseMetaKey(key)
   } catch (error) {

@@ -4,24 +4,24 @@ import type { KeyRange, RangeEntry } from '../../ports/index.js'
 import type { NodeContext } from '../context/node-context.js'
 import { rangeAfter } from '../persistence/range-reader.js'
 import { COST, STEP_COST } from './pace.js'
-import type { Stepping } from './pace.js'
+import type { SteppedScan } from './pace.js'
 
-/** The callbacks of an `OwnWalk`. `Scrubber` implements this interface. */
-export interface OwnWalkOwner {
+/** The callbacks of an `MetadataScan`. `Scrubber` implements this interface. */
+export interface MetadataScanOwner {
   read(sizeBytes: number): void
   /** @param key a storage key, or undefined if a whole range cannot be read */
-  ownDamaged(key: Uint8Array | undefined, reason: string): void
+  onMetadataDamage(key: Uint8Array | undefined, reason: string): void
 }
 
 /** Verifies the checksums of all records that are in no bucket: votes, logs, sessions, the map and the history. */
-export class OwnWalk implements Stepping {
+export class MetadataScan implements SteppedScan {
   readonly isExpedited = false
   readonly beganMs: number
   readonly #node: NodeContext
-  readonly #owner: OwnWalkOwner
+  readonly #owner: MetadataScanOwner
   readonly #ranges: KeyRange[] = [metaRange(), historyChangesRange()]
 
-  constructor(node: NodeContext, owner: OwnWalkOwner) {
+  constructor(node: NodeContext, owner: MetadataScanOwner) {
     this.#node = node
     this.#owner = owner
     this.beganMs = node.turn.nowMs
@@ -39,7 +39,7 @@ export class OwnWalk implements Stepping {
       () => [read],
       (outcome) => {
         if (outcome.kind === 'failed' && !outcome.isDamage) return done(STEP_COST)
-        if (outcome.kind === 'failed') this.#owner.ownDamaged(undefined, outcome.reason)
+        if (outcome.kind === 'failed') this.#owner.onMetadataDamage(undefined, outcome.reason)
         const { entries = [], isExhausted = true } = (outcome.kind === 'read' ? outcome.results[0] : undefined) ?? {}
         const last = entries.at(-1)
         if (isExhausted) this.#ranges.shift()
@@ -47,8 +47,8 @@ export class OwnWalk implements Stepping {
         let sizeBytes = 0
         for (const entry of entries) {
           sizeBytes += entry.key.length + entry.value.length
-          const problem = problemOf(entry)
-          if (problem !== undefined) this.#owner.ownDamaged(entry.key, problem)
+          const error = validateEntry(entry)
+          if (error !== undefined) this.#owner.onMetadataDamage(entry.key, error)
         }
         this.#owner.read(sizeBytes)
         done(COST.read + sizeBytes + entries.length * COST.record)
@@ -57,7 +57,7 @@ export class OwnWalk implements Stepping {
   }
 }
 
-function problemOf({ key, value, damage }: RangeEntry): string | undefined {
+function validateEntry({ key, value, damage }: RangeEntry): string | undefined {
   if (damage !== undefined || key[0] === KEY_PREFIX.checkpoint) return damage?.reason
   try {
     verifiedPayload(key, value)

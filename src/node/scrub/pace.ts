@@ -17,10 +17,10 @@ export const STEP_COST = 256 * KIB
  * limit.
  */
 const WITHOUT_CLIENTS_FACTOR = 4
-const HURRIED_FACTOR = 32
+const URGENT_FACTOR = 32
 
 /** A scan that runs in throttled steps. */
-export interface Stepping {
+export interface SteppedScan {
   readonly isExpedited: boolean
   /** False once the scan has ended or was aborted. */
   readonly isOpen: boolean
@@ -29,43 +29,43 @@ export interface Stepping {
 }
 
 /** Throttles the scrub: runs the steps of a node's scans one at a time, round-robin, urgent scans first. */
-export class Pace {
+export class ScrubThrottle {
   /** Whether all scans count as urgent. */
   isExpedited = false
   hasClients = false
-  #readings: Stepping[] = []
+  #scans: SteppedScan[] = []
   readonly #besideClients: TokenBucket
   readonly #withoutClients: TokenBucket
-  readonly #hurried: TokenBucket
+  readonly #urgent: TokenBucket
   #isStepping = false
   #stepAtMs = -Infinity
 
   constructor(perSecond: number) {
     this.#besideClients = new TokenBucket({ perSecond, burst: STEP_COST })
     this.#withoutClients = new TokenBucket({ perSecond: WITHOUT_CLIENTS_FACTOR * perSecond, burst: STEP_COST })
-    this.#hurried = new TokenBucket({ perSecond: HURRIED_FACTOR * perSecond, burst: 2 * STEP_COST })
+    this.#urgent = new TokenBucket({ perSecond: URGENT_FACTOR * perSecond, burst: 2 * STEP_COST })
   }
 
   get count(): number {
-    return this.#readings.length
+    return this.#scans.length
   }
 
   get nextDeadlineMs(): number {
-    return this.#isStepping || this.#readings.length === 0 ? Infinity : this.#stepAtMs
+    return this.#isStepping || this.#scans.length === 0 ? Infinity : this.#stepAtMs
   }
 
-  add(reading: Stepping, nowMs: number): void {
-    this.#readings.push(reading)
+  add(reading: SteppedScan, nowMs: number): void {
+    this.#scans.push(reading)
     this.#stepAtMs = nowMs
   }
 
   tick(nowMs: number): void {
     if (nowMs < this.nextDeadlineMs) return
-    this.#readings = this.#readings.filter(({ isOpen }) => isOpen)
-    const reading = this.#readings.find(({ isExpedited }) => isExpedited) ?? this.#readings[0]
+    this.#scans = this.#scans.filter(({ isOpen }) => isOpen)
+    const reading = this.#scans.find(({ isExpedited }) => isExpedited) ?? this.#scans[0]
     if (reading === undefined) return
     const isExpedited = reading.isExpedited || this.isExpedited
-    const [busy, quiet] = isExpedited ? [this.#hurried, undefined] : [this.#besideClients, this.#withoutClients]
+    const [busy, quiet] = isExpedited ? [this.#urgent, undefined] : [this.#besideClients, this.#withoutClients]
     const limit = this.hasClients ? busy : quiet
     this.#stepAtMs = nowMs + Math.max(0, Math.ceil(1000 * (limit?.waitSeconds(0, nowMs) ?? 0)))
     if (this.#stepAtMs > nowMs) return
@@ -73,7 +73,7 @@ export class Pace {
     reading.step((cost) => {
       this.#isStepping = false
       limit?.spend(cost, nowMs)
-      this.#readings = [...this.#readings.filter((other) => other !== reading), reading]
+      this.#scans = [...this.#scans.filter((other) => other !== reading), reading]
     })
   }
 }

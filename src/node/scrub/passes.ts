@@ -3,72 +3,72 @@ import type { CompareVerdict, CompareVote, ForwardableMessage } from '../../../p
 import type { Comparing } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
 import { FROM_MEMBERS } from '../calls/calls.js'
-import type { Calls } from '../calls/calls.js'
+import type { RpcDispatcher } from '../calls/calls.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { AppliedPosition } from '../replicas/machine.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
-import { isComparable, Judge, textOf } from './judge.js'
+import { isComparable, ConsistencyChecker, textOf } from './judge.js'
 import type { ComparisonId } from './judge.js'
-import type { Pace } from './pace.js'
+import type { ScrubThrottle } from './pace.js'
 import { encodeHashes, NO_VOTE } from './verdict.js'
-import { Walk } from './walk.js'
-import type { Reading, WalkOwner } from './walk.js'
+import { BucketScan } from './walk.js'
+import type { BucketScanResult, BucketScanOwner } from './walk.js'
 
 /** How often a replica sends its vote, or says that it is still reading, in ms. */
 const VOTE_EVERY_MS = 1000
 /** A replica that has read its buckets stops waiting for the verdict after this many ms without a response. */
-const ANSWER_MS_MAX = 4000
+const RESPONSE_MS_MAX = 4000
 /**
  * A node with this many passes takes no part in further comparisons, because each keeps a read view open. Its buckets
  * stay due, so it requests their comparison later.
  */
 const PASSES_MAX = 16
 
-/** The callbacks of `Passes`. `Scrubber` implements this interface. */
-export interface PassListener extends Omit<WalkOwner, 'walked'> {
+/** The callbacks of `ScrubPassRunner`. `Scrubber` implements this interface. */
+export interface PassListener extends Omit<BucketScanOwner, 'onScanned'> {
   /** Called when a scan has read all its buckets. */
-  walked(walk: Walk): void
+  onScanned(scan: BucketScan): void
   /** @param verdict the result of the comparison, or undefined for a local scan without one */
-  judged(walk: Walk, verdict: CompareVerdict | undefined): void
+  onVerdict(scan: BucketScan, verdict: CompareVerdict | undefined): void
   /** A pass is over, with or without a result. */
-  ended(): void
+  onPassEnded(): void
 }
 
 /** A bucket scan, and the comparison that it is for, if any. */
 interface Pass {
-  readonly walk: Walk
-  readonly comparison: (ComparisonId & { readonly judge: MemberId }) | undefined
-  readonly done: ((readings: readonly Reading[] | undefined) => void) | undefined
-  answeredMs: number
+  readonly scan: BucketScan
+  readonly comparison: (ComparisonId & { readonly master: MemberId }) | undefined
+  readonly done: ((readings: readonly BucketScanResult[] | undefined) => void) | undefined
+  respondedMs: number
 }
 
 /**
  * Runs the scrub passes of this node's replicas. Each scans its buckets and, in a comparison, sends its hashes until
  * the master returns a verdict.
  */
-export class Passes implements WalkOwner {
-  readonly judge: Judge
+export class ScrubPassRunner implements BucketScanOwner {
+  readonly master: ConsistencyChecker
   readonly #node: ClusterContext
-  readonly #calls: Calls
-  readonly #pace: Pace
+  readonly #calls: RpcDispatcher
+  readonly #throttle: ScrubThrottle
   readonly #listener: PassListener
   readonly #open = new Set<Pass>()
   #voteAtMs = 0
 
-  constructor(node: ClusterContext, calls: Calls, pace: Pace, listener: PassListener) {
+  constructor(node: ClusterContext, calls: RpcDispatcher, throttle: ScrubThrottle, listener: PassListener) {
     this.#node = node
     this.#calls = calls
-    this.#pace = pace
+    this.#throttle = throttle
     this.#listener = listener
-    this.judge = new Judge(node)
+    this.master = new ConsistencyChecker(node)
     const memberOf = (peer: PeerId): MemberId | undefined => node.cluster.memberOf(peer)
-    calls.on('compare-wanted', FROM_MEMBERS, (wanted, _from, nowMs) => this.judge.wanted(wanted, nowMs))
+    calls.on('compare-wanted', FROM_MEMBERS, (wanted, _from, nowMs) => this.master.onCompareWanted(wanted, nowMs))
     calls.on('compare-vote', FROM_MEMBERS, (vote, from) => this.#takeVote(memberOf(from), vote))
     calls.on('compare-verdict', FROM_MEMBERS, (verdict, from) => this.#takeVerdict(memberOf(from), verdict))
   }
 
-  get walks(): Walk[] {
-    return [...this.#open].map(({ walk }) => walk)
+  get scans(): BucketScan[] {
+    return [...this.#open].map(({ scan }) => scan)
   }
 
   get nextDeadlineMs(): number {
@@ -76,20 +76,20 @@ export class Passes implements WalkOwner {
   }
 
   /** Requests a comparison from a replica's master, which may be on this node. */
-  ask({ replica }: RequestQueue, { range, isExpedited }: Comparing): void {
+  requestComparison({ replica }: RequestQueue, { range, isExpedited }: Comparing): void {
     const { partition, master, group } = replica
     const wanted = { kind: 'compare-wanted', partition, range, appliedIndex: group.appliedIndex, isExpedited } as const
-    if (replica.isMaster) this.judge.wanted(wanted, this.#node.turn.nowMs)
+    if (replica.isMaster) this.master.onCompareWanted(wanted, this.#node.turn.nowMs)
     else if (master !== undefined) this.#send(master, wanted)
   }
 
   /** A replica is applying the entry of a comparison, and has applied nothing after it. */
   compare(queue: RequestQueue, { term, index }: AppliedPosition, { range, isExpedited }: Comparing): void {
-    const { partition, master: judge, group, isMaster } = queue.replica
+    const { partition, master, group, isMaster } = queue.replica
     // The master of an earlier term may be gone, and the entry may be days old.
-    if (term !== group.term || judge === undefined || !isComparable(queue, range)) return
-    const comparison = { partition, term, index, judge }
-    if (isMaster) this.judge.begin(comparison, queue, range, this.#node.turn.nowMs)
+    if (term !== group.term || master === undefined || !isComparable(queue, range)) return
+    const comparison = { partition, term, index, master }
+    if (isMaster) this.master.begin(comparison, queue, range, this.#node.turn.nowMs)
     const pass = this.#open.size < PASSES_MAX ? this.#begin(queue, range, isExpedited, { comparison }) : undefined
     if (pass === undefined) this.#vote(comparison, new Array<string>(range.last - range.first + 1).fill(NO_VOTE))
   }
@@ -110,18 +110,18 @@ export class Passes implements WalkOwner {
     { comparison, done }: Partial<Pass>
   ): Pass | undefined {
     const { repairs, turn } = this.#node
-    let walk: Walk
+    let scan: BucketScan
     try {
-      walk = new Walk(this.#node, this, queue, range, isExpedited)
+      scan = new BucketScan(this.#node, this, queue, range, isExpedited)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       return undefined
     }
-    for (const { bucket } of walk.readings) repairs.rescanned(bucket)
+    for (const { bucket } of scan.readings) repairs.markRescanned(bucket)
     if (this.#open.size === 0) this.#voteAtMs = turn.nowMs + VOTE_EVERY_MS
-    const pass = { walk, comparison, done, answeredMs: turn.nowMs }
+    const pass = { scan, comparison, done, respondedMs: turn.nowMs }
     this.#open.add(pass)
-    this.#pace.add(walk, turn.nowMs)
+    this.#throttle.add(scan, turn.nowMs)
     return pass
   }
 
@@ -129,16 +129,16 @@ export class Passes implements WalkOwner {
     this.#listener.read(sizeBytes)
   }
 
-  damaged(bucket: Bucket, record: Uint8Array, reason: string, fault: Reading['fault']): void {
-    this.#listener.damaged(bucket, record, reason, fault)
+  onDamage(bucket: Bucket, record: Uint8Array, reason: string, fault: BucketScanResult['fault']): void {
+    this.#listener.onDamage(bucket, record, reason, fault)
   }
 
-  walked(walk: Walk): void {
-    const pass = [...this.#open].find((each) => each.walk === walk) as Pass
-    this.#listener.walked(walk)
-    pass.answeredMs = this.#node.turn.nowMs
-    if (pass.comparison !== undefined) return this.#vote(pass.comparison, votesOf(walk))
-    this.#listener.judged(walk, undefined)
+  onScanned(scan: BucketScan): void {
+    const pass = [...this.#open].find((each) => each.scan === scan) as Pass
+    this.#listener.onScanned(scan)
+    pass.respondedMs = this.#node.turn.nowMs
+    if (pass.comparison !== undefined) return this.#vote(pass.comparison, votesOf(scan))
+    this.#listener.onVerdict(scan, undefined)
     this.#end(pass)
   }
 
@@ -146,22 +146,22 @@ export class Passes implements WalkOwner {
     if (nowMs < this.nextDeadlineMs) return
     this.#voteAtMs = nowMs + VOTE_EVERY_MS
     for (const pass of this.#open) {
-      const { walk, comparison, answeredMs } = pass
-      if (!walk.isCurrent) walk.interrupt()
-      if (walk.state === 'interrupted' || (!walk.isOpen && nowMs >= answeredMs + ANSWER_MS_MAX)) this.#end(pass)
-      else if (comparison !== undefined) this.#vote(comparison, walk.isOpen ? undefined : votesOf(walk))
+      const { scan, comparison, respondedMs } = pass
+      if (!scan.isCurrent) scan.interrupt()
+      if (scan.state === 'interrupted' || (!scan.isOpen && nowMs >= respondedMs + RESPONSE_MS_MAX)) this.#end(pass)
+      else if (comparison !== undefined) this.#vote(comparison, scan.isOpen ? undefined : votesOf(scan))
     }
   }
 
-  #vote({ judge, ...id }: NonNullable<Pass['comparison']>, hashes: readonly string[] | undefined): void {
+  #vote({ master, ...id }: NonNullable<Pass['comparison']>, hashes: readonly string[] | undefined): void {
     const vote = { kind: 'compare-vote', ...id, hashes: hashes && encodeHashes(hashes) } as const
-    if (judge === this.#node.cluster.selfMember) this.#takeVote(judge, vote)
-    else this.#send(judge, vote)
+    if (master === this.#node.cluster.selfMember) this.#takeVote(master, vote)
+    else this.#send(master, vote)
   }
 
   #takeVote(from: MemberId | undefined, vote: CompareVote): void {
     if (from === undefined) return
-    for (const [member, verdict] of this.judge.vote(from, vote, this.#node.turn.nowMs)) {
+    for (const [member, verdict] of this.master.vote(from, vote, this.#node.turn.nowMs)) {
       if (member === this.#node.cluster.selfMember) this.#takeVerdict(member, verdict)
       else this.#send(member, verdict)
     }
@@ -170,24 +170,24 @@ export class Passes implements WalkOwner {
   #takeVerdict(from: MemberId | undefined, verdict: CompareVerdict): void {
     const pass = [...this.#open].find(
       ({ comparison }) =>
-        comparison !== undefined && comparison.judge === from && textOf(comparison) === textOf(verdict)
+        comparison !== undefined && comparison.master === from && textOf(comparison) === textOf(verdict)
     )
     if (pass === undefined) return
-    const { walk } = pass
-    pass.answeredMs = this.#node.turn.nowMs
+    const { scan } = pass
+    pass.respondedMs = this.#node.turn.nowMs
     if (verdict.state === 'pending') return
     // A verdict is about the state that was read, and says nothing about one that has replaced it.
-    if (walk.state === 'walked' && walk.isCurrent && verdict.outcomes.length === walk.readings.length)
-      this.#listener.judged(walk, verdict)
+    if (scan.state === 'walked' && scan.isCurrent && verdict.outcomes.length === scan.readings.length)
+      this.#listener.onVerdict(scan, verdict)
     this.#end(pass)
   }
 
   #end(pass: Pass): void {
-    const { walk } = pass
+    const { scan } = pass
     this.#open.delete(pass)
-    walk.interrupt()
-    this.#listener.ended()
-    pass.done?.(walk.state === 'walked' ? walk.readings : undefined)
+    scan.interrupt()
+    this.#listener.onPassEnded()
+    pass.done?.(scan.state === 'walked' ? scan.readings : undefined)
   }
 
   #send(to: MemberId, message: ForwardableMessage): void {
@@ -196,4 +196,4 @@ export class Passes implements WalkOwner {
   }
 }
 
-const votesOf = ({ readings }: Walk): string[] => readings.map(({ vote }) => vote)
+const votesOf = ({ readings }: BucketScan): string[] => readings.map(({ vote }) => vote)

@@ -5,9 +5,9 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 import type { KvMachine } from '../replicas/kv-machine.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 import { DAMAGED, DIFFERS, OUTVOTED, UNCOMPARED, UNREAD } from './ledger.js'
-import type { Ledger } from './ledger.js'
+import type { ScrubLedger } from './ledger.js'
 import { COST } from './pace.js'
-import type { Passes } from './passes.js'
+import type { ScrubPassRunner } from './passes.js'
 
 /** One pass covers about this much work, or one bucket. With more, read views stay open for longer. */
 const PASS_COST = 4 * 1024 * 1024
@@ -17,9 +17,9 @@ const PASS_COST = 4 * 1024 * 1024
  */
 const PASSES_WANTED = 2
 /** A request for a comparison counts as a pass for this many ms, and is repeated after twice as many. */
-const ASKING_MS = 500
+const REQUEST_PENDING_MS = 500
 /** If no comparison begins within this many ms, which is enough for an election, a replica reads by itself. */
-const PATIENCE_MS = 5000
+const COMPARISON_TIMEOUT_MS = 5000
 /** A replica whose request for a comparison timed out waits this many ms before it retries with the same master. */
 const ALONE_MS = 60_000
 
@@ -27,19 +27,19 @@ const ALONE_MS = 60_000
 interface Wait {
   readonly term: number
   readonly sinceMs: number
-  askedMs: number
+  requestedMs: number
 }
 
 /** Decides which buckets of this node are read next, and whether with the other replicas or alone. */
-export class Planner {
+export class ScrubPlanner {
   /** While `gokeydb scrub` runs: every bucket that was last read before this time is due. */
-  hurriedSinceMs: number | undefined
+  urgentSinceMs: number | undefined
   readonly #node: ClusterContext
-  readonly #ledger: Ledger
-  readonly #passes: Passes
+  readonly #ledger: ScrubLedger
+  readonly #passes: ScrubPassRunner
   #waits = new Map<RequestQueue, Wait>()
 
-  constructor(node: ClusterContext, ledger: Ledger, passes: Passes) {
+  constructor(node: ClusterContext, ledger: ScrubLedger, passes: ScrubPassRunner) {
     this.#node = node
     this.#ledger = ledger
     this.#passes = passes
@@ -50,13 +50,13 @@ export class Planner {
   }
 
   /** A comparison has begun in this replica. */
-  served(queue: RequestQueue): void {
+  onComparisonStarted(queue: RequestQueue): void {
     this.#waits.delete(queue)
   }
 
   /** Whether the bucket's period is over, or `gokeydb scrub` has yet to read it. */
   isOld(at: number): boolean {
-    const sinceMs = this.hurriedSinceMs
+    const sinceMs = this.urgentSinceMs
     const { turn, options } = this.#node
     const readMs = this.#ledger.readMs(at)
     if (sinceMs !== undefined && this.#ledger.holds(at) && (readMs < sinceMs || this.#ledger.has(at, UNREAD)))
@@ -71,7 +71,7 @@ export class Planner {
   needs(): (at: number, queue: RequestQueue) => 'read' | 'compared' | undefined {
     const { repairs, turn } = this.#node
     const ledger = this.#ledger
-    // While `Repairs` knows all damage of a bucket, a scan would find nothing new.
+    // While `RecordRepairer` knows all damage of a bucket, a scan would find nothing new.
     const known = new Set([...repairs.openIn(ALL_BUCKETS), ...repairs.lostIn(ALL_BUCKETS).map(({ bucket }) => bucket)])
     for (const bucket of repairs.overflowed) known.delete(bucket)
     return (at, { replica }) => {
@@ -83,13 +83,13 @@ export class Planner {
 
   /** Begins what is due, the buckets that have waited longest first. */
   plan(nowMs: number): void {
-    const { walks } = this.#passes
-    let room = PASSES_WANTED - walks.length
-    for (const { askedMs } of this.#waits.values()) if (nowMs < askedMs + ASKING_MS) room--
+    const { scans } = this.#passes
+    let room = PASSES_WANTED - scans.length
+    for (const { requestedMs } of this.#waits.values()) if (nowMs < requestedMs + REQUEST_PENDING_MS) room--
     if (room <= 0) return
     const needs = this.needs()
     const needOf = (at: number, queue: RequestQueue): ReturnType<typeof needs> =>
-      walks.some(({ range }) => at >= range.first && at <= range.last) ? undefined : needs(at, queue)
+      scans.some(({ range }) => at >= range.first && at <= range.last) ? undefined : needs(at, queue)
     const ageOf = (at: number): number =>
       this.#ledger.has(at, DAMAGED | DIFFERS) ? Infinity : -this.#ledger.readMs(at)
     const firsts = new Map<RequestQueue, number>()
@@ -109,7 +109,7 @@ export class Planner {
   /** @returns false if the replica just keeps waiting */
   #begin(queue: RequestQueue, range: BucketRange, mayReadAlone: boolean, nowMs: number): boolean {
     const { replica, machine } = queue
-    const isExpedited = this.hurriedSinceMs !== undefined
+    const isExpedited = this.urgentSinceMs !== undefined
     const { voters, learners } = replica.group.configuration
     if (replica.isMaster && voters.length + learners.length === 1) return this.#passes.readAlone(queue, range, false)
     const { term } = replica.group
@@ -118,20 +118,21 @@ export class Planner {
       wait === undefined ||
       (replica.master !== undefined && (term !== wait.term || nowMs >= wait.sinceMs + ALONE_MS))
     )
-      this.#waits.set(queue, (wait = { term, sinceMs: nowMs, askedMs: -Infinity }))
-    if (nowMs >= wait.sinceMs + PATIENCE_MS) return mayReadAlone && this.#passes.readAlone(queue, range, false)
-    if (replica.master === undefined || nowMs < wait.askedMs + 2 * ASKING_MS) return false
-    wait.askedMs = nowMs
+      this.#waits.set(queue, (wait = { term, sinceMs: nowMs, requestedMs: -Infinity }))
+    if (nowMs >= wait.sinceMs + COMPARISON_TIMEOUT_MS)
+      return mayReadAlone && this.#passes.readAlone(queue, range, false)
+    if (replica.master === undefined || nowMs < wait.requestedMs + 2 * REQUEST_PENDING_MS) return false
+    wait.requestedMs = nowMs
     // Only a comparison of the whole partition can tell whose replica may replace an outvoted one.
     const isOutvoted = this.#ledger.has(range.first, OUTVOTED)
-    const whole = { first: machine.counts.first, last: machine.counts.last }
-    this.#passes.ask(queue, isOutvoted ? { range: whole, isExpedited: true } : { range, isExpedited })
+    const fullRange = { first: machine.counts.first, last: machine.counts.last }
+    this.#passes.requestComparison(queue, isOutvoted ? { range: fullRange, isExpedited: true } : { range, isExpedited })
     return true
   }
 
   /** Whether a replica's request for a comparison has timed out, so that it scrubs without one. */
   isAlone(queue: RequestQueue): boolean {
-    return this.#node.turn.nowMs >= (this.#waits.get(queue)?.sinceMs ?? Infinity) + PATIENCE_MS
+    return this.#node.turn.nowMs >= (this.#waits.get(queue)?.sinceMs ?? Infinity) + COMPARISON_TIMEOUT_MS
   }
 }
 

@@ -3,54 +3,54 @@ import type { MemberId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import { parseRecordKey } from '../../core/kv/index.js'
 import type { ClusterMap, ScrubFinding, ScrubProgress } from '../../../protocols/cluster/index.js'
-import type { ScrubAnswer, ScrubbedMember, ScrubFindingReport } from '../../ports/index.js'
-import type { Calls } from '../calls/calls.js'
-import { MembersQuestion } from '../calls/members-question.js'
-import { idsFrom } from '../calls/open-calls.js'
+import type { ScrubResponse, ScrubbedMember, ScrubFindingReport } from '../../ports/index.js'
+import type { RpcDispatcher } from '../calls/calls.js'
+import { BroadcastRpc } from '../calls/members-question.js'
+import { createIdGenerator } from '../calls/open-calls.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Scrubber } from './scrubber.js'
 
 /** How long one call waits for the members' replies, and how often it retries, in ms. */
 const POLL_MS_MAX = 1000
-const ASK_EVERY_MS = 400
+const RETRY_EVERY_MS = 400
 
 /**
  * Serves `gokeydb scrub`. A run is named by the cluster's time at its start. The serving node keeps no state for the
  * run, so the client can continue at any other node.
  */
-export class ScrubRuns {
+export class ScrubRunService {
   readonly #node: ClusterContext
   readonly #scrubber: Scrubber
-  readonly #question: MembersQuestion<'scrub'>
+  readonly #rpc: BroadcastRpc<'scrub'>
   #lastRun = 0
 
-  constructor(node: ClusterContext, calls: Calls, scrubber: Scrubber) {
+  constructor(node: ClusterContext, calls: RpcDispatcher, scrubber: Scrubber) {
     this.#node = node
     this.#scrubber = scrubber
-    this.#question = new MembersQuestion(node, calls, 'scrub', {
+    this.#rpc = new BroadcastRpc(node, calls, 'scrub', {
       from: 'members',
       cost: 'own',
-      nextId: idsFrom(new Prng(`${node.options.seed}/scrub`).uint32() + 1),
-      everyMs: ASK_EVERY_MS,
-      pace: 'at-once',
-      answer: ({ run, ageMs }, _from, reply, nowMs) => reply({ progress: scrubber.hurry(run, ageMs, nowMs) })
+      nextId: createIdGenerator(new Prng(`${node.options.seed}/scrub`).uint32() + 1),
+      everyMs: RETRY_EVERY_MS,
+      startMode: 'at-once',
+      callback: ({ run, ageMs }, _from, reply, nowMs) => reply({ progress: scrubber.expedite(run, ageMs, nowMs) })
     })
   }
 
   /** Begins a run, or continues `given`. Responds within a second with the progress of each member. */
-  ask(given: number | undefined, nowMs: number, answer: (answer: ScrubAnswer) => void): void {
+  request(given: number | undefined, nowMs: number, callback: (response: ScrubResponse) => void): void {
     const { cluster, time, health } = this.#node
     const { map, selfMember } = cluster
     if (map === undefined)
-      return answer({ kind: 'failed', detail: { code: 'not_ready', reason: 'it has not found its cluster yet' } })
+      return callback({ kind: 'failed', detail: { code: 'not_ready', reason: 'it has not found its cluster yet' } })
     if (selfMember === undefined) {
       const reason = 'this node holds no replicas; send the request to one that does'
-      return answer({ kind: 'failed', detail: { code: 'bad_request', field: 'address', reason } })
+      return callback({ kind: 'failed', detail: { code: 'bad_request', field: 'address', reason } })
     }
     const timeMs = time.timeMs(nowMs)
     const run = given ?? (this.#lastRun = Math.max(timeMs, this.#lastRun + 1))
     const request = { run, ageMs: Math.max(0, timeMs - run) }
-    const replies = new Map<MemberId, ScrubProgress>([[selfMember, this.#scrubber.hurry(run, request.ageMs, nowMs)]])
+    const replies = new Map<MemberId, ScrubProgress>([[selfMember, this.#scrubber.expedite(run, request.ageMs, nowMs)]])
     const members = map.members.filter(({ peer }) => peer !== undefined)
     const awaited = new Set(members.map(({ id }) => id).filter((id) => id !== selfMember && health.isPresent(id)))
     const reportOf = ({ id, name }: (typeof members)[number]): ScrubbedMember => {
@@ -62,7 +62,7 @@ export class ScrubRuns {
         progress: { ...progress, findings: progress.findings.map((finding) => findingReport(map, finding)) }
       }
     }
-    this.#question.ask(
+    this.#rpc.request(
       {
         deadlineMs: nowMs + POLL_MS_MAX,
         awaited,
@@ -70,7 +70,7 @@ export class ScrubRuns {
           for (const member of awaited) send(member, request)
         },
         take: (member, { progress }) => replies.set(member, progress),
-        end: () => answer({ kind: 'scrub', run, members: members.map(reportOf) })
+        end: () => callback({ kind: 'scrub', run, members: members.map(reportOf) })
       },
       nowMs
     )

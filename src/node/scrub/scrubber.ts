@@ -4,21 +4,21 @@ import { ALL_BUCKETS } from '../../core/disk-format/index.js'
 import type { CompareVerdict, ScrubProgress } from '../../../protocols/cluster/index.js'
 import type { Comparing } from '../../../protocols/kv/index.js'
 import type { ScrubHealth } from '../../ports/index.js'
-import type { Calls } from '../calls/calls.js'
+import type { RpcDispatcher } from '../calls/calls.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { AppliedPosition } from '../replicas/machine.js'
-import { canBeRefilled } from '../replicas/refills.js'
+import { canResync } from '../replicas/refills.js'
 import type { Replica } from '../replicas/replica.js'
-import { Findings } from './findings.js'
-import { DAMAGED, DIFFERS, Ledger, OUTVOTED, OWN_RECORDS, UNCOMPARED, UNREAD } from './ledger.js'
-import { OwnWalk } from './own-walk.js'
-import type { OwnWalkOwner } from './own-walk.js'
-import { Pace } from './pace.js'
-import { Passes } from './passes.js'
+import { ScrubFindingLog } from './findings.js'
+import { DAMAGED, DIFFERS, ScrubLedger, OUTVOTED, OWN_RECORDS, UNCOMPARED, UNREAD } from './ledger.js'
+import { MetadataScan } from './own-walk.js'
+import type { MetadataScanOwner } from './own-walk.js'
+import { ScrubThrottle } from './pace.js'
+import { ScrubPassRunner } from './passes.js'
 import type { PassListener } from './passes.js'
-import { bytesIn, Planner } from './planner.js'
+import { bytesIn, ScrubPlanner } from './planner.js'
 import { MISCOUNTED, NO_VOTE, OUTCOME } from './verdict.js'
-import type { Reading, Walk } from './walk.js'
+import type { BucketScanResult, BucketScan } from './walk.js'
 
 /** How often the scrubber looks for new replicas, new damage and due buckets, in ms. */
 const LOOK_EVERY_MS = 1000
@@ -27,15 +27,15 @@ const DAMAGE_RETRY_MS = 10_000
 /** After how many ms a comparison that could not decide is repeated, if the period is not shorter. */
 const COMPARE_RETRY_MS = 10 * 60_000
 /** An outvoted replica waits this many ms for a master that may resync it. Then it has the replicas compared again. */
-const REFILL_WAIT_MS = 30_000
+const RESYNC_WAIT_MS = 30_000
 /** A new run is coalesced with an unfinished one whose client has polled within this many ms. */
-const JOIN_MS = 5000
+const COALESCE_MS = 5000
 const RUNS_MAX = 16
 
 /**
  * - `intact`: every record was read, or has been repaired.
  * - `lost`: the same, except for records of which no member has a good copy.
- * - `damaged`: a record is not repaired yet, a bucket cannot be read, or its records contradict its count.
+ * - `onDamage`: a record is not repaired yet, a bucket cannot be read, or its records contradict its count.
  * - `interrupted`: the replica has no usable state, or was split, merged or replaced meanwhile. Retry later.
  */
 export type Verified = 'intact' | 'lost' | 'damaged' | 'interrupted'
@@ -48,50 +48,50 @@ export interface ScrubHost {
    * Writes a damaged record outside the buckets again from memory, or drops it.
    * @returns false if neither is possible
    */
-  mend(key: Uint8Array, reason: string): boolean
+  repair(key: Uint8Array, reason: string): boolean
 }
 
 /** An outvoted replica, and the members from which it may resync. */
-interface Refill {
-  readonly walk: Walk
+interface PendingResync {
+  readonly scan: BucketScan
   readonly sources: readonly MemberId[]
   readonly untilMs: number
 }
 
 /** Verifies the checksums of all data on this node, and compares the data with the other replicas (`DESIGN.md`). */
-export class Scrubber implements PassListener, OwnWalkOwner {
+export class Scrubber implements PassListener, MetadataScanOwner {
   readonly #node: ClusterContext
   readonly #host: ScrubHost
-  readonly #ledger: Ledger
-  readonly #pace: Pace
-  readonly #passes: Passes
-  readonly #planner: Planner
-  readonly #findings: Findings
+  readonly #ledger: ScrubLedger
+  readonly #throttle: ScrubThrottle
+  readonly #passes: ScrubPassRunner
+  readonly #planner: ScrubPlanner
+  readonly #findings: ScrubFindingLog
   readonly #counts = { readBytes: 0, differences: 0, resyncs: 0, rewritten: 0 }
-  readonly #refills = new Map<Replica, Refill>()
+  readonly #resyncs = new Map<Replica, PendingResync>()
   /** The buckets whose damage was repaired, and which are being read a second time, so that they have a vote. */
   readonly #rereading = new Set<Bucket>()
   /** For the last runs of `gokeydb scrub`: when each began. */
   readonly #runs = new Map<number, number>()
-  #askedMs = -Infinity
-  #ownWalk: OwnWalk | undefined
+  #requestedMs = -Infinity
+  #metadataScan: MetadataScan | undefined
   /** The damage outside the buckets that the last scan could not repair. */
   #ownDamage: string | undefined
   /** Like `#ownDamage`, for the scan in progress. */
   #newOwnDamage: string | undefined
   #isVerifyingFiles = false
-  #fileProblem: string | undefined
+  #fileError: string | undefined
   #lookAtMs = 0
   #isPlanDue = false
 
-  constructor(node: ClusterContext, calls: Calls, host: ScrubHost) {
+  constructor(node: ClusterContext, calls: RpcDispatcher, host: ScrubHost) {
     this.#node = node
     this.#host = host
-    this.#pace = new Pace(node.options.tuning.scrubBytesPerSecond)
-    this.#ledger = new Ledger(node)
-    this.#passes = new Passes(node, calls, this.#pace, this)
-    this.#planner = new Planner(node, this.#ledger, this.#passes)
-    this.#findings = new Findings(node, this.#ledger)
+    this.#throttle = new ScrubThrottle(node.options.tuning.scrubBytesPerSecond)
+    this.#ledger = new ScrubLedger(node)
+    this.#passes = new ScrubPassRunner(node, calls, this.#throttle, this)
+    this.#planner = new ScrubPlanner(node, this.#ledger, this.#passes)
+    this.#findings = new ScrubFindingLog(node, this.#ledger)
   }
 
   /**
@@ -108,7 +108,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
 
   /** Whether one of these buckets is among the `damagedBuckets` or `differingBuckets` of `health`. */
   hasFaultIn(buckets: BucketRange): boolean {
-    return this.#ledger.having(DAMAGED | DIFFERS, buckets).length > 0
+    return this.#ledger.bucketsWith(DAMAGED | DIFFERS, buckets).length > 0
   }
 
   /** Whether the next start may fail, so that no replica here can be counted on. */
@@ -118,8 +118,8 @@ export class Scrubber implements PassListener, OwnWalkOwner {
 
   /** Whether a master is outvoted, and so must not send its state to a member that has or can get a better one. */
   withholds({ machine: { slice }, group }: Replica, to: MemberId): boolean {
-    if (slice === undefined || this.#ledger.having(OUTVOTED, slice.range).length === 0) return false
-    return group.configuration.voters.includes(to) || canBeRefilled(group)
+    if (slice === undefined || this.#ledger.bucketsWith(OUTVOTED, slice.range).length === 0) return false
+    return group.configuration.voters.includes(to) || canResync(group)
   }
 
   health(): ScrubHealth {
@@ -131,8 +131,8 @@ export class Scrubber implements PassListener, OwnWalkOwner {
       ageMs: Math.round(Math.max(0, ...serving.map((at) => turn.nowMs - ledger.readMs(at)))),
       bucketCount: serving.length,
       dueCount: serving.filter((at) => this.#planner.isOld(at)).length,
-      damagedBuckets: ledger.having(DAMAGED, ALL_BUCKETS),
-      differingBuckets: ledger.having(DIFFERS, ALL_BUCKETS),
+      damagedBuckets: ledger.bucketsWith(DAMAGED, ALL_BUCKETS),
+      differingBuckets: ledger.bucketsWith(DIFFERS, ALL_BUCKETS),
       ...(this.#ownDamage !== undefined && { ownDamage: this.#ownDamage }),
       counts: { ...this.#counts }
     }
@@ -142,11 +142,11 @@ export class Scrubber implements PassListener, OwnWalkOwner {
    * Expedites the scrub of everything that was not read since a run of `gokeydb scrub` began, and returns the progress.
    * @param ageMs the time since the run began
    */
-  hurry(run: number, ageMs: number, nowMs: number): ScrubProgress {
+  expedite(run: number, ageMs: number, nowMs: number): ScrubProgress {
     this.#updateLedger()
     let sinceMs = this.#runs.get(run)
     if (sinceMs === undefined) {
-      sinceMs = nowMs < this.#askedMs + JOIN_MS ? this.#planner.hurriedSinceMs : undefined
+      sinceMs = nowMs < this.#requestedMs + COALESCE_MS ? this.#planner.urgentSinceMs : undefined
       if (sinceMs === undefined) {
         this.#ledger.retryMs.fill(-Infinity)
         this.#findings.beginRun()
@@ -155,11 +155,11 @@ export class Scrubber implements PassListener, OwnWalkOwner {
       for (const oldest of this.#runs.keys()) if (this.#runs.size > RUNS_MAX) this.#runs.delete(oldest)
       this.#lookAtMs = nowMs
     }
-    this.#askedMs = nowMs
+    this.#requestedMs = nowMs
     const left = this.#left(sinceMs)
-    if (left.leftCount > 0) this.#setHurry(Math.max(sinceMs, this.#planner.hurriedSinceMs ?? sinceMs))
-    else if (this.#planner.hurriedSinceMs === sinceMs) this.#setHurry(undefined)
-    const countOf = (flag: number): number => this.#ledger.having(flag, ALL_BUCKETS).length
+    if (left.leftCount > 0) this.#setUrgent(Math.max(sinceMs, this.#planner.urgentSinceMs ?? sinceMs))
+    else if (this.#planner.urgentSinceMs === sinceMs) this.#setUrgent(undefined)
+    const countOf = (flag: number): number => this.#ledger.bucketsWith(flag, ALL_BUCKETS).length
     return {
       ...left,
       readBytes: this.#counts.readBytes,
@@ -170,9 +170,9 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     }
   }
 
-  #setHurry(sinceMs: number | undefined): void {
-    this.#planner.hurriedSinceMs = sinceMs
-    this.#pace.isExpedited = sinceMs !== undefined
+  #setUrgent(sinceMs: number | undefined): void {
+    this.#planner.urgentSinceMs = sinceMs
+    this.#throttle.isExpedited = sinceMs !== undefined
   }
 
   /** The remaining work of a run on this node, including new comparisons of the buckets that it has found faulty. */
@@ -188,13 +188,13 @@ export class Scrubber implements PassListener, OwnWalkOwner {
       left.totalBytes += sizeBytes
       const isFollowedUp =
         this.#ledger.has(at, DAMAGED | DIFFERS | UNCOMPARED) &&
-        (this.#refills.has(replica) || (needs(at, queue) !== undefined && !this.#planner.isAlone(queue)))
+        (this.#resyncs.has(replica) || (needs(at, queue) !== undefined && !this.#planner.isAlone(queue)))
       if (replica.serves && !isUnread(at) && !isFollowedUp) continue
       left.leftBytes += sizeBytes
       left.leftCount++
       if (!replica.serves) left.waitingCount++
     }
-    for (const { readBytes } of this.#passes.walks) left.leftBytes -= readBytes
+    for (const { readBytes } of this.#passes.scans) left.leftBytes -= readBytes
     return { ...left, totalBytes: Math.round(left.totalBytes), leftBytes: Math.max(0, Math.round(left.leftBytes)) }
   }
 
@@ -202,7 +202,7 @@ export class Scrubber implements PassListener, OwnWalkOwner {
   compare(partition: PartitionId, position: AppliedPosition, comparing: Comparing): void {
     const queue = this.#node.replicas.queue(partition)
     if (queue === undefined) return
-    this.#planner.served(queue)
+    this.#planner.onComparisonStarted(queue)
     this.#passes.compare(queue, position, comparing)
   }
 
@@ -217,21 +217,21 @@ export class Scrubber implements PassListener, OwnWalkOwner {
    */
   get nextDeadlineMs(): number {
     if (this.#node.replicas.map === undefined) return Infinity
-    const isAtWork = this.#planner.isWaiting || this.#pace.isExpedited || this.#refills.size > 0
-    return Math.min(this.#pace.nextDeadlineMs, this.#passes.nextDeadlineMs, isAtWork ? this.#lookAtMs : Infinity)
+    const isAtWork = this.#planner.isWaiting || this.#throttle.isExpedited || this.#resyncs.size > 0
+    return Math.min(this.#throttle.nextDeadlineMs, this.#passes.nextDeadlineMs, isAtWork ? this.#lookAtMs : Infinity)
   }
 
   tick(nowMs: number): void {
     if (this.#node.replicas.map === undefined) return // the replicas have not started yet
     this.#passes.tick(nowMs)
-    if (this.#ownWalk?.isOpen === false && !this.#isVerifyingFiles) this.#endOwnWalk(this.#ownWalk)
+    if (this.#metadataScan?.isOpen === false && !this.#isVerifyingFiles) this.#endMetadataScan(this.#metadataScan)
     if (nowMs >= this.#lookAtMs) this.#look(nowMs)
     if (this.#isPlanDue) {
       this.#isPlanDue = false
-      for (const [replica, refill] of this.#refills) this.#refill(replica, refill, nowMs)
+      for (const [replica, resync] of this.#resyncs) this.#resync(replica, resync, nowMs)
       this.#planner.plan(nowMs)
     }
-    this.#pace.tick(nowMs)
+    this.#throttle.tick(nowMs)
     this.#ledger.tick(nowMs)
   }
 
@@ -239,37 +239,37 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     this.#lookAtMs = nowMs + LOOK_EVERY_MS
     this.#isPlanDue = true
     this.#updateLedger()
-    this.#passes.judge.forgetOld(nowMs)
-    const { hurriedSinceMs } = this.#planner
-    if (hurriedSinceMs !== undefined) {
-      const { leftCount, waitingCount } = this.#left(hurriedSinceMs)
-      if (leftCount === waitingCount && nowMs >= this.#askedMs + JOIN_MS) this.#setHurry(undefined)
+    this.#passes.master.forgetOld(nowMs)
+    const { urgentSinceMs } = this.#planner
+    if (urgentSinceMs !== undefined) {
+      const { leftCount, waitingCount } = this.#left(urgentSinceMs)
+      if (leftCount === waitingCount && nowMs >= this.#requestedMs + COALESCE_MS) this.#setUrgent(undefined)
     }
-    if (this.#ownWalk === undefined && this.#planner.isOld(OWN_RECORDS)) {
+    if (this.#metadataScan === undefined && this.#planner.isOld(OWN_RECORDS)) {
       this.#newOwnDamage = undefined
       this.#isVerifyingFiles = this.#node.disk.verifyFiles !== undefined
-      this.#node.disk.verifyFiles?.((problem) => {
+      this.#node.disk.verifyFiles?.((error) => {
         this.#isVerifyingFiles = false
-        this.#fileProblem = problem
+        this.#fileError = error
         this.#node.scheduler.requestTurn()
       })
-      this.#pace.add((this.#ownWalk = new OwnWalk(this.#node, this)), nowMs)
+      this.#throttle.add((this.#metadataScan = new MetadataScan(this.#node, this)), nowMs)
     }
-    if (this.#pace.count > 0 || this.#pace.isExpedited) this.#pace.hasClients = this.#host.hasClients(nowMs)
+    if (this.#throttle.count > 0 || this.#throttle.isExpedited) this.#throttle.hasClients = this.#host.hasClients(nowMs)
   }
 
   /** Notes the replicas that have arrived or gone, and the damage that others have found. */
   #updateLedger(): void {
     const { replicas, repairs } = this.#node
     const ledger = this.#ledger
-    if (!ledger.holds(OWN_RECORDS)) ledger.arrived(OWN_RECORDS)
+    if (!ledger.holds(OWN_RECORDS)) ledger.recordArrival(OWN_RECORDS)
     if (replicas.map === undefined) return
     for (const at of repairs.openIn(ALL_BUCKETS)) ledger.set(at, DAMAGED, DAMAGED)
     for (const { bucket } of repairs.lostIn(ALL_BUCKETS)) ledger.set(bucket, DAMAGED, DAMAGED)
     for (const at of BUCKETS) {
       const replica = replicas.queueAt(at)?.replica
       if (replica === undefined) ledger.forget(at)
-      else if (replica.serves && !ledger.holds(at)) ledger.arrived(at)
+      else if (replica.serves && !ledger.holds(at)) ledger.recordArrival(at)
     }
   }
 
@@ -277,12 +277,12 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     this.#counts.readBytes += sizeBytes
   }
 
-  damaged(bucket: Bucket, record: Uint8Array, reason: string, fault: Reading['fault']): void {
+  onDamage(bucket: Bucket, record: Uint8Array, reason: string, fault: BucketScanResult['fault']): void {
     const state = fault === 'repaired' || fault === 'lost' ? fault : 'open'
     this.#findings.add({ kind: 'damaged', state, bucket, record, reason })
   }
 
-  walked({ readings, queue }: Walk): void {
+  onScanned({ readings, queue }: BucketScan): void {
     for (const { bucket, fault, reason } of readings) {
       this.#ledger.set(bucket, DAMAGED, fault === 'none' ? 0 : DAMAGED)
       if (fault === 'unreadable')
@@ -292,13 +292,13 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     if (unreadable !== undefined) queue.replica.readFailed(unreadable.reason)
   }
 
-  judged(walk: Walk, verdict: CompareVerdict | undefined): void {
+  onVerdict(scan: BucketScan, verdict: CompareVerdict | undefined): void {
     const { turn, options, log } = this.#node
-    const { replica } = walk.queue
+    const { replica } = scan.queue
     const ledger = this.#ledger
     const retryMs = (ms: number): number => turn.nowMs + Math.min(ms, options.tuning.scrubIntervalMs || ms)
     const differing: Bucket[] = []
-    for (const [at, reading] of walk.readings.entries()) {
+    for (const [at, reading] of scan.readings.entries()) {
       const { bucket, fault, vote } = reading
       const outcome = verdict?.outcomes[at] ?? outcomeAlone(vote, replica)
       // The others may have had no vote because they were repairing the bucket, so a second comparison follows at once.
@@ -310,11 +310,11 @@ export class Scrubber implements PassListener, OwnWalkOwner {
         continue
       }
       this.#rereading.delete(bucket)
-      ledger.read(bucket, walk.beganMs)
+      ledger.recordRead(bucket, scan.beganMs)
       const isFinal =
         verdict === undefined
           ? replica.voterCount === 1
-          : !isSoonCompared && (walk.isWhole || outcome !== OUTCOME.outvoted)
+          : !isSoonCompared && (scan.coversPartition || outcome !== OUTCOME.outvoted)
       if (fault !== 'none')
         ledger.retryMs[bucket] = retryMs(ledger.has(bucket, DIFFERS) ? COMPARE_RETRY_MS : DAMAGE_RETRY_MS)
       else ledger.retryMs[bucket] = isFinal && outcome !== OUTCOME.agreed ? retryMs(COMPARE_RETRY_MS) : -Infinity
@@ -325,11 +325,11 @@ export class Scrubber implements PassListener, OwnWalkOwner {
         buckets: differing.slice(0, 16).join(' ')
       })
     if (verdict !== undefined && verdict.sources.length > 0)
-      this.#refills.set(replica, { walk, sources: verdict.sources, untilMs: turn.nowMs + REFILL_WAIT_MS })
+      this.#resyncs.set(replica, { scan, sources: verdict.sources, untilMs: turn.nowMs + RESYNC_WAIT_MS })
   }
 
   /** Records a bucket's outcome in the ledger. @returns whether the bucket is newly found to differ */
-  #note({ bucket, vote, reason: miscount }: Reading, outcome: number, isVerdict: boolean): boolean {
+  #note({ bucket, vote, reason: miscount }: BucketScanResult, outcome: number, isVerdict: boolean): boolean {
     const ledger = this.#ledger
     if (outcome === OUTCOME.uncompared && vote !== NO_VOTE) ledger.set(bucket, UNCOMPARED, UNCOMPARED)
     if (outcome === OUTCOME.uncompared && vote === NO_VOTE) ledger.set(bucket, UNCOMPARED, 0)
@@ -339,10 +339,10 @@ export class Scrubber implements PassListener, OwnWalkOwner {
     const isOutvoted = outcome === OUTCOME.outvoted
     // Only agreement ends `OUTVOTED`. A later comparison may be undecided just because one of the majority is away.
     ledger.set(bucket, isVerdict ? UNCOMPARED : 0, isOutvoted ? DIFFERS | OUTVOTED : DIFFERS)
-    const judgement = isOutvoted
+    const description = isOutvoted
       ? 'a majority of the replicas agrees on something else'
       : 'no majority of the replicas agrees'
-    const reason = vote === MISCOUNTED ? miscount : judgement
+    const reason = vote === MISCOUNTED ? miscount : description
     this.#findings.add({ kind: 'differing', state: 'open', bucket, record: undefined, reason })
     this.#counts.differences += Number(isNews)
     return isNews
@@ -352,40 +352,40 @@ export class Scrubber implements PassListener, OwnWalkOwner {
    * Resyncs an outvoted replica as soon as its master is one of the sources. An outvoted master transfers leadership
    * first.
    */
-  #refill(replica: Replica, { walk, sources, untilMs }: Refill, nowMs: number): void {
+  #resync(replica: Replica, { scan, sources, untilMs }: PendingResync, nowMs: number): void {
     const { master } = replica
-    if (walk.isCurrent && nowMs < untilMs && !sources.some((source) => source === master)) {
+    if (scan.isCurrent && nowMs < untilMs && !sources.some((source) => source === master)) {
       if (replica.isMaster) sources.some((source) => replica.transfer(source, nowMs))
       return
     }
-    this.#refills.delete(replica)
-    for (const { bucket } of walk.readings) this.#ledger.retryMs[bucket] = -Infinity
-    if (!walk.isCurrent || nowMs >= untilMs) return
+    this.#resyncs.delete(replica)
+    for (const { bucket } of scan.readings) this.#ledger.retryMs[bucket] = -Infinity
+    if (!scan.isCurrent || nowMs >= untilMs) return
     this.#counts.resyncs++
     replica.replaceState('a majority of the replicas has another state')
   }
 
-  ended(): void {
+  onPassEnded(): void {
     this.#isPlanDue = true
   }
 
-  ownDamaged(key: Uint8Array | undefined, reason: string): void {
-    const isMended = key !== undefined && this.#host.mend(key, reason)
-    if (isMended) this.#counts.rewritten++
+  onMetadataDamage(key: Uint8Array | undefined, reason: string): void {
+    const isRepaired = key !== undefined && this.#host.repair(key, reason)
+    if (isRepaired) this.#counts.rewritten++
     else this.#ownDamage = this.#newOwnDamage = reason
     this.#ledger.storeSoon()
-    const state = isMended ? 'repaired' : 'open'
+    const state = isRepaired ? 'repaired' : 'open'
     this.#findings.add({ kind: 'damaged', state, bucket: undefined, record: undefined, reason })
-    if (isMended) this.#node.log.warn('a damaged record of this node is written again or dropped', { reason })
+    if (isRepaired) this.#node.log.warn('a damaged record of this node is written again or dropped', { reason })
     else this.#node.log.error('a record of this node is damaged, and the node may not start again', { reason })
   }
 
-  #endOwnWalk({ beganMs }: OwnWalk): void {
-    this.#ownWalk = undefined
-    if (this.#fileProblem !== undefined) this.ownDamaged(undefined, this.#fileProblem)
+  #endMetadataScan({ beganMs }: MetadataScan): void {
+    this.#metadataScan = undefined
+    if (this.#fileError !== undefined) this.onMetadataDamage(undefined, this.#fileError)
     this.#ownDamage = this.#newOwnDamage
     this.#ledger.set(OWN_RECORDS, DAMAGED, this.#ownDamage === undefined ? 0 : DAMAGED)
-    this.#ledger.read(OWN_RECORDS, beganMs)
+    this.#ledger.recordRead(OWN_RECORDS, beganMs)
   }
 }
 
@@ -397,7 +397,7 @@ function outcomeAlone(vote: string, { voterCount, group }: Replica): number {
   return vote !== NO_VOTE && voterCount === 1 && group.isVoter ? OUTCOME.agreed : OUTCOME.uncompared
 }
 
-function verifiedOf(readings: readonly Reading[] | undefined): Verified {
+function verifiedOf(readings: readonly BucketScanResult[] | undefined): Verified {
   if (readings === undefined) return 'interrupted'
   if (readings.some(({ fault, vote }) => fault === 'open' || fault === 'unreadable' || vote === MISCOUNTED))
     return 'damaged'

@@ -33,7 +33,7 @@ const isHash = (vote: string | undefined): vote is string =>
  * The outcome of each bucket for a member that has voted. A majority is counted over all `voters`, including silent
  * ones.
  */
-export function outcomesOf(member: MemberId, votes: Votes, voters: readonly MemberId[]): number[] {
+export function computeOutcomes(member: MemberId, votes: Votes, voters: readonly MemberId[]): number[] {
   return (votes.get(member) ?? []).map((own, at) => {
     if (own === NO_VOTE) return OUTCOME.uncompared
     const cast = voters.map((voter) => votes.get(voter)?.[at]).filter(isHash)
@@ -49,12 +49,12 @@ export function outcomesOf(member: MemberId, votes: Votes, voters: readonly Memb
  * the two could read it, as with a lost value.
  * @param votes on all buckets of the partition
  */
-export function sourcesFor(member: MemberId, votes: Votes, voters: readonly MemberId[]): MemberId[] {
+export function findResyncSources(member: MemberId, votes: Votes, voters: readonly MemberId[]): MemberId[] {
   return voters.filter(
     (voter) =>
       voter !== member &&
       votes.has(voter) &&
-      outcomesOf(voter, votes, voters).every(
+      computeOutcomes(voter, votes, voters).every(
         (outcome, at) =>
           outcome === OUTCOME.agreed || [voter, member].every((each) => votes.get(each)?.[at] === NO_VOTE)
       )

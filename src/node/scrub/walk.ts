@@ -3,13 +3,13 @@ import type { Bucket, BucketRange, Hasher } from '../../base/index.js'
 import { isValueRecord } from '../../core/kv/index.js'
 import type { KeyRange } from '../../ports/index.js'
 import type { NodeContext } from '../context/node-context.js'
-import type { Fetched } from '../context/record-repairs.js'
+import type { FetchResult } from '../context/record-repairs.js'
 import type { BucketRead, BucketRecord, BucketResult, FrozenState } from '../persistence/range-reader.js'
 import type { KvMachine } from '../replicas/kv-machine.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 import { finishHash, hashRecords } from './bucket-hash.js'
 import { COST, SMALL_BUCKET_COST, STEP_COST } from './pace.js'
-import type { Stepping } from './pace.js'
+import type { SteppedScan } from './pace.js'
 import { MISCOUNTED, NO_VOTE } from './verdict.js'
 
 /** All record keys (`src/core/kv/record-keys.ts`). */
@@ -26,10 +26,10 @@ const FAULT_BY_FETCHED = {
   overwritten: 'repaired',
   lost: 'lost',
   unknown: 'open'
-} as const satisfies Record<Fetched['kind'], Fault>
+} as const satisfies Record<FetchResult['kind'], Fault>
 
 /** The scan result for one bucket. */
-export interface Reading {
+export interface BucketScanResult {
   readonly bucket: Bucket
   /** The number of keys that the replica had counted. */
   readonly keyCount: number
@@ -42,29 +42,29 @@ export interface Reading {
   vote: string
 }
 
-/** The callbacks of a `Walk`. `Scrubber` implements this interface. */
-export interface WalkOwner {
+/** The callbacks of a `BucketScan`. `Scrubber` implements this interface. */
+export interface BucketScanOwner {
   /** Some bytes of keys and values were read. */
   read(sizeBytes: number): void
-  /** Called when `Repairs` has a result for a damaged record. */
-  damaged(bucket: Bucket, record: Uint8Array, reason: string, fault: Fault): void
+  /** Called when `RecordRepairer` has a result for a damaged record. */
+  onDamage(bucket: Bucket, record: Uint8Array, reason: string, fault: Fault): void
   /** Called when the scan has read all its buckets. */
-  walked(walk: Walk): void
+  onScanned(scan: BucketScan): void
 }
 
 /** Scans a point-in-time view of some buckets of a replica: verifies, counts and hashes their records. */
-export class Walk implements Stepping {
+export class BucketScan implements SteppedScan {
   readonly queue: RequestQueue
   readonly range: BucketRange
   readonly isExpedited: boolean
   readonly beganMs: number
-  readonly readings: readonly Reading[]
+  readonly readings: readonly BucketScanResult[]
   /** Whether the scan covers all buckets of the partition. */
-  readonly isWhole: boolean
+  readonly coversPartition: boolean
   state: 'reading' | 'walked' | 'interrupted' = 'reading'
   readBytes = 0
   readonly #node: NodeContext
-  readonly #owner: WalkOwner
+  readonly #owner: BucketScanOwner
   readonly #frozen: FrozenState
   readonly #sliceVersion: number
   /** The bucket that is being read: its place in `readings`, what is left of it, and what was found so far. */
@@ -77,7 +77,13 @@ export class Walk implements Stepping {
   #owedCost: number = COST.entry
 
   /** @throws {DiskError} */
-  constructor(node: NodeContext, owner: WalkOwner, queue: RequestQueue, range: BucketRange, isExpedited: boolean) {
+  constructor(
+    node: NodeContext,
+    owner: BucketScanOwner,
+    queue: RequestQueue,
+    range: BucketRange,
+    isExpedited: boolean
+  ) {
     const { machine } = queue
     this.#node = node
     this.#owner = owner
@@ -85,8 +91,8 @@ export class Walk implements Stepping {
     this.range = range
     this.isExpedited = isExpedited
     this.beganMs = node.turn.nowMs
-    this.readings = readingsOf(machine, range)
-    this.isWhole = range.first === machine.counts.first && range.last === machine.counts.last
+    this.readings = createBucketResults(machine, range)
+    this.coversPartition = range.first === machine.counts.first && range.last === machine.counts.last
     this.#sliceVersion = machine.sliceVersion
     this.#hasher = node.newHasher()
     this.#frozen = node.ranges.freeze(range)
@@ -121,7 +127,7 @@ export class Walk implements Stepping {
       if (!this.isCurrent) this.interrupt()
       if (this.isOpen && this.#at === this.readings.length) {
         this.#end('walked')
-        this.#owner.walked(this)
+        this.#owner.onScanned(this)
       }
       done(cost)
     }
@@ -130,12 +136,12 @@ export class Walk implements Stepping {
       (outcome) => {
         if (!this.isCurrent || (outcome.kind === 'failed' && !outcome.isDamage)) this.interrupt()
         if (!this.isOpen) return finishOne()
-        if (outcome.kind === 'failed') this.#failed(reads.length, outcome.reason)
+        if (outcome.kind === 'failed') this.#onReadFailed(reads.length, outcome.reason)
         const results = outcome.kind === 'read' ? outcome.results : []
         for (const { records } of results) cost += sizeOf(records) + records.length * COST.record
         for (const result of results) {
-          const reading = this.readings[this.#at] as Reading
-          for (const record of result.records) if (this.#hasRepaired(reading, record, finishOne)) awaitedCount++
+          const reading = this.readings[this.#at] as BucketScanResult
+          for (const record of result.records) if (this.#repairIfDamaged(reading, record, finishOne)) awaitedCount++
           this.#take(reading, result)
           if (result.rest !== undefined) break
         }
@@ -162,18 +168,18 @@ export class Walk implements Stepping {
   }
 
   /** Starts a repair if the record is damaged. @returns whether it is damaged, in which case `done` is called later */
-  #hasRepaired(reading: Reading, { key, damage }: BucketRecord, done: () => void): boolean {
+  #repairIfDamaged(reading: BucketScanResult, { key, damage }: BucketRecord, done: () => void): boolean {
     if (damage === undefined) return false
     worsen(reading, 'repaired')
     this.#node.repairs.fetch(damage, 'scrub', ({ kind }) => {
       worsen(reading, FAULT_BY_FETCHED[kind])
-      this.#owner.damaged(reading.bucket, key, damage.reason, FAULT_BY_FETCHED[kind])
+      this.#owner.onDamage(reading.bucket, key, damage.reason, FAULT_BY_FETCHED[kind])
       done()
     })
     return true
   }
 
-  #take(reading: Reading, { records, rest }: BucketResult): void {
+  #take(reading: BucketScanResult, { records, rest }: BucketResult): void {
     const sizeBytes = sizeOf(records)
     this.readBytes += sizeBytes
     this.#owner.read(sizeBytes)
@@ -192,12 +198,12 @@ export class Walk implements Stepping {
     this.#nextBucket()
   }
 
-  #failed(readCount: number, reason: string): void {
+  #onReadFailed(readCount: number, reason: string): void {
     if (readCount > 1) {
       this.#singlyUntil = this.#at + readCount
       return
     }
-    Object.assign(this.readings[this.#at] as Reading, { fault: 'unreadable', reason })
+    Object.assign(this.readings[this.#at] as BucketScanResult, { fault: 'unreadable', reason })
     this.#nextBucket()
   }
 
@@ -209,7 +215,7 @@ export class Walk implements Stepping {
   }
 }
 
-function worsen(reading: Reading, fault: Fault): void {
+function worsen(reading: BucketScanResult, fault: Fault): void {
   if (FAULTS.indexOf(fault) > FAULTS.indexOf(reading.fault)) reading.fault = fault
 }
 
@@ -220,8 +226,8 @@ const sizeOf = (records: readonly BucketRecord[]): number =>
  * The hashed metadata determines later results, so replicas that differ in it would diverge. Partition-wide metadata
  * goes with the first bucket. Sizes are left out, because a split only estimates them.
  */
-function readingsOf({ counts, revision }: KvMachine, { first, last }: BucketRange): Reading[] {
-  const readings = Array.from({ length: last - first + 1 }, (_, at): Reading => {
+function createBucketResults({ counts, revision }: KvMachine, { first, last }: BucketRange): BucketScanResult[] {
+  const readings = Array.from({ length: last - first + 1 }, (_, at): BucketScanResult => {
     const bucket = toBucket(first + at)
     const facts = at === 0 ? `${revision} ${counts.timeMs} ${counts.forgottenMs}` : ''
     return { bucket, keyCount: counts.keyCountIn(bucket), facts, fault: 'none', reason: '', vote: NO_VOTE }

@@ -1,12 +1,12 @@
-import { assert, DecodeError, lastingBytes, SYSTEM_PARTITION, toBucket } from '../../base/index.js'
+import { assert, DecodeError, toLongLivedBytes, SYSTEM_PARTITION, toBucket } from '../../base/index.js'
 import type { BucketRange, PeerId } from '../../base/index.js'
 import {
-  decodeRecordHead,
+  decodeRecordHeader,
   decodeValueRecord,
   encodeInstalling,
   encodeValueRecord,
   installingKey,
-  dividedValueRecord,
+  splitValueRecord,
   isDataKey,
   isHole,
   LARGE_VALUE_BYTES,
@@ -50,7 +50,7 @@ const BATCH_BYTES = 1024 * 1024
  * the disk writes the other.
  */
 const UNSTORED_BYTES_MAX = 2 * BATCH_BYTES
-/** At most this many holes of a snapshot are reported to `Repairs`. The next scrub finds the others. */
+/** At most this many holes of a snapshot are reported to `RecordRepairer`. The next scrub finds the others. */
 const HOLES_MAX = 10_000
 
 type SnapshotSlice = NonNullable<SnapshotHeader['slice']>
@@ -66,7 +66,7 @@ interface Install {
   header: SnapshotHeader | undefined
   replica: Replica | undefined
   /**
-   * The hash buckets of the draft, which is the new state while it is written beside the old one (`BucketSides`).
+   * The hash buckets of the draft, which is the new state while it is written beside the old one (`BucketDoubleBuffer`).
    * Undefined if the old state was deleted first, or if the draft has not begun yet.
    */
   draft: BucketRange | undefined
@@ -87,7 +87,7 @@ interface Install {
 /**
  * Installs the states of partitions from snapshot streams. A replica that has an old state continues to use it while
  * the new one is written beside it. Once the new state is complete, it replaces the old one in one disk batch
- * (`BucketSides`).
+ * (`BucketDoubleBuffer`).
  *
  * If there is no old state, or no free space for both, the steps are: store a marker, delete what is there, write the
  * records of the new state, and complete it in one disk batch that also removes the marker. Until then, the replica
@@ -127,10 +127,10 @@ export class SnapshotReceiver {
    * A peer has opened a snapshot stream. Only members are accepted. Otherwise non-members could take all permits, and
    * slaves would get no snapshots.
    */
-  opened(stream: number, peer: PeerId): void {
+  onOpened(stream: number, peer: PeerId): void {
     const { cluster, effects } = this.#node
     if (!cluster.isAccepted(peer) || cluster.memberOf(peer) === undefined) {
-      effects.ask({ kind: 'snapshot-close', stream, error: 'the sender is not a member here' })
+      effects.emit({ kind: 'snapshot-close', stream, error: 'the sender is not a member here' })
       return
     }
     if (this.#installs.size >= this.#installsMax) {
@@ -152,7 +152,7 @@ export class SnapshotReceiver {
       gatheredBytes: 0,
       isPaused: false
     })
-    effects.ask({ kind: 'snapshot-next', stream })
+    effects.emit({ kind: 'snapshot-next', stream })
   }
 
   frame(stream: number, payload: Uint8Array, nowMs: number): void {
@@ -173,19 +173,19 @@ export class SnapshotReceiver {
     }
   }
 
-  closed(stream: number, error: string | undefined): void {
+  onClosed(stream: number, error: string | undefined): void {
     this.#waiting = this.#waiting.filter((waiting) => waiting.stream !== stream)
     const install = this.#installs.get(stream)
     if (install === undefined || install.phase === 'finishing') return
     const reason = error ?? 'it ended early'
     // The sender has closed its end, and waits for a response.
-    if (error === undefined) this.#node.effects.ask({ kind: 'snapshot-close', stream, error: reason })
+    if (error === undefined) this.#node.effects.emit({ kind: 'snapshot-close', stream, error: reason })
     if (install.phase === 'clearing') install.phase = 'abandoned'
     else this.#forget(install, reason)
   }
 
   /** Takes the next step of an installation. Does nothing if the installation has ended in the meantime. */
-  completed(completion: InstallCompletion, nowMs: number): void {
+  onCompleted(completion: InstallCompletion, nowMs: number): void {
     const install = this.#installs.get(completion.stream)
     if (install === undefined) return
     const { header, replica } = install
@@ -239,7 +239,7 @@ export class SnapshotReceiver {
     const crowded =
       slice === undefined
         ? undefined
-        : (this.#writerOf(slice.range) ?? this.#node.replicas.bucketConflict(replica, slice.range))
+        : (this.#checkOverlap(slice.range) ?? this.#node.replicas.bucketConflict(replica, slice.range))
     if (crowded !== undefined) throw new DecodeError(crowded)
     const hasOldState = slice !== undefined && replica.hasState && replica.machine.revision > 0
     install.freeBytes = this.#freeBytes
@@ -252,7 +252,7 @@ export class SnapshotReceiver {
         `the disk of this node has no room for the ${slice.sizeBytes} bytes of partition ${header.partition}`
       )
     // The old replica may have the last good copy of a value that the sender has not tried to read yet.
-    const mustStay = header.isVerified !== true && (hasOldState || this.#copiesIn(slice?.range).length > 0)
+    const mustStay = header.isVerified !== true && (hasOldState || this.#replicasIn(slice?.range).length > 0)
     const { storedKeys } = replica
     if (!keepsState && storedKeys === 'state') replica.store() // see `#replaceOld`
     if (!replica.offerSnapshot(member, header, keepsState || mustStay, nowMs))
@@ -298,7 +298,7 @@ export class SnapshotReceiver {
   }
 
   /** The replicas with keys in these buckets. Some may be other partitions', if this node has missed a merge. */
-  #copiesIn(range: BucketRange | undefined): Replica[] {
+  #replicasIn(range: BucketRange | undefined): Replica[] {
     return this.#node.replicas.all.filter((other) => {
       const first = other.machine.slice?.range.first
       const isInside = range !== undefined && first !== undefined && first >= range.first && first <= range.last
@@ -322,7 +322,7 @@ export class SnapshotReceiver {
   #lacksFreeSpace({ machine: { storedBytes }, serves }: Replica, { range, sizeBytes }: SnapshotSlice): boolean {
     // The size of a damaged replica's remains is unknown, and they may be what fills the disk. The next attempt checks
     // the space without them.
-    if (this.#copiesIn(range).some(({ storedKeys, hasState }) => storedKeys === 'remains' && !hasState)) return false
+    if (this.#replicasIn(range).some(({ storedKeys, hasState }) => storedKeys === 'remains' && !hasState)) return false
     return (
       sizeBytes >
       Math.max(this.#alwaysFitsBytes, this.#freeBytes + (serves ? REPLACED_SHARE * storedBytes : storedBytes))
@@ -336,7 +336,7 @@ export class SnapshotReceiver {
       this.#forget(install, 'it ended while an earlier one was being deleted')
       return
     }
-    const draft = joined(replica, range)
+    const draft = coveringRange(replica, range)
     if (!sides.isFree(draft)) {
       sides.afterNextDeletion(() => {
         this.#inNextTurn({ kind: 'leftovers-cleared', stream: install.stream })
@@ -360,7 +360,7 @@ export class SnapshotReceiver {
   #next(install: Install): void {
     const { commit } = this.#node
     const isSmall = (install.header?.slice?.sizeBytes ?? 0) <= this.#alwaysFitsBytes
-    if (isSmall || commit.freeBytes > 0) this.#node.effects.ask({ kind: 'snapshot-next', stream: install.stream })
+    if (isSmall || commit.freeBytes > 0) this.#node.effects.emit({ kind: 'snapshot-next', stream: install.stream })
     else this.#inNextTurn({ kind: 'disk-filled', stream: install.stream })
   }
 
@@ -375,7 +375,7 @@ export class SnapshotReceiver {
   }
 
   /** Returns an error message if another snapshot is being written to some of these buckets, otherwise undefined. */
-  #writerOf({ first, last }: BucketRange): string | undefined {
+  #checkOverlap({ first, last }: BucketRange): string | undefined {
     for (const { replica } of this.#installs.values()) {
       const range = replica?.machine.slice?.range
       if (range !== undefined && range.first <= last && range.last >= first)
@@ -406,7 +406,7 @@ export class SnapshotReceiver {
     }
     const completion = { kind: 'old-range-cleared', stream: install.stream, at } as const
     // urgent: until the new state is complete, the partition has one replica fewer.
-    this.#node.effects.ask({ kind: 'clear-range', range, completion, isAwaited: () => true })
+    this.#node.effects.emit({ kind: 'clear-range', range, completion, isAwaited: () => true })
   }
 
   #records(install: Install, frame: SnapshotFrame & { kind: 'records' }): void {
@@ -416,16 +416,16 @@ export class SnapshotReceiver {
     // keep the frame's large values too.
     const hasLarge = frame.records.some(({ value }) => value.length >= LARGE_VALUE_BYTES)
     for (const { key, value } of hasLarge
-      ? frame.records.map((record) => ({ key: lastingBytes(record.key), value: lastingBytes(record.value) }))
+      ? frame.records.map((record) => ({ key: toLongLivedBytes(record.key), value: toLongLivedBytes(record.value) }))
       : frame.records) {
       install.replica?.machine.installRecord(key, value)
       // Data records and the system partition's record are stored now. All other records are client sessions, stored
       // once the state is complete.
       if (isDataKey(key)) {
-        const record = isHole(value) ? this.#filled(install, key, value) : value
+        const record = isHole(value) ? this.#fillHole(install, key, value) : value
         commit.putParts(
           sides.keyOf(key, install.draft !== undefined),
-          isHole(record) ? [record] : dividedValueRecord(key, record, LARGE_VALUE_BYTES)
+          isHole(record) ? [record] : splitValueRecord(key, record, LARGE_VALUE_BYTES)
         )
       } else if (install.replica?.partition === SYSTEM_PARTITION) commit.put(key, value)
       bytes += key.length + value.length
@@ -447,16 +447,16 @@ export class SnapshotReceiver {
    * The record that a hole stands for, if the old state has its value. Otherwise the hole. The old state can have it if
    * this node was unreachable when the sender requested it.
    */
-  #filled(install: Install, key: Uint8Array, hole: Uint8Array): Uint8Array {
+  #fillHole(install: Install, key: Uint8Array, hole: Uint8Array): Uint8Array {
     const { disk, sides } = this.#node
-    const head = decodeRecordHead(key, hole)
+    const head = decodeRecordHeader(key, hole)
     try {
       const old = install.draft === undefined ? undefined : disk.get(sides.keyOf(key, false))
       const stored = old && decodeValueRecord(key, old)
       // The expiry may have changed since the old state, without a new revision.
       const record =
         stored?.revision === head.revision ? encodeValueRecord(key, { ...head, value: stored.value }) : undefined
-      if (record !== undefined && decodeRecordHead(key, record).checksum === head.checksum) return record
+      if (record !== undefined && decodeRecordHeader(key, record).checksum === head.checksum) return record
     } catch (error) {
       if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
     }
@@ -513,9 +513,9 @@ export class SnapshotReceiver {
     commit.delete(installingKey(header.partition))
     commit.afterUrgentFlush(() => {
       this.#end(install)
-      effects.ask({ kind: 'snapshot-close', stream: install.stream, error: undefined })
+      effects.emit({ kind: 'snapshot-close', stream: install.stream, error: undefined })
       for (const { bucket, key } of install.holes)
-        this.#node.repairs.found(bucket, key, 'a snapshot came without this value', 'snapshot')
+        this.#node.repairs.reportDamage(bucket, key, 'a snapshot came without this value', 'snapshot')
       this.#node.log.info('installed a snapshot', {
         partition: header.partition,
         lastIndex: header.lastIndex,
@@ -531,7 +531,7 @@ export class SnapshotReceiver {
   #replaceOld(install: Install, draft: BucketRange, header: SnapshotHeader, replica: Replica, nowMs: number): void {
     const { replicas, sides } = this.#node
     const range = header.slice?.range ?? draft
-    const both = joined(replica, range)
+    const both = coveringRange(replica, range)
     const crowded =
       both.last > draft.last
         ? `partition ${replica.partition} has got other buckets meanwhile`
@@ -540,7 +540,7 @@ export class SnapshotReceiver {
     const { storedKeys } = replica
     // `keepSplitOff` below keeps some of the old keys, so their latest values must be on the disk.
     if (storedKeys === 'state') replica.store()
-    if (!replica.giveUpState(header, nowMs))
+    if (!replica.abandonState(header, nowMs))
       throw new DecodeError(
         `partition ${replica.partition} does not need the snapshot as of ${header.lastIndex} any more`
       )
@@ -550,14 +550,14 @@ export class SnapshotReceiver {
   }
 
   #fail(install: Install, reason: string): void {
-    this.#node.effects.ask({ kind: 'snapshot-close', stream: install.stream, error: reason })
+    this.#node.effects.emit({ kind: 'snapshot-close', stream: install.stream, error: reason })
     this.#forget(install, reason)
   }
 
   #end({ stream }: Install): void {
     this.#installs.delete(stream)
     // Streams that find no free permit wait again, in the same order.
-    for (const next of this.#waiting.splice(0)) this.opened(next.stream, next.peer)
+    for (const next of this.#waiting.splice(0)) this.onOpened(next.stream, next.peer)
   }
 
   #forget(install: Install, reason: string): void {
@@ -581,6 +581,6 @@ export class SnapshotReceiver {
  * The range that covers the buckets of a replica's old state and of its new one. Both states begin with the same
  * bucket.
  */
-function joined({ machine: { slice } }: Replica, { first, last }: BucketRange): BucketRange {
+function coveringRange({ machine: { slice } }: Replica, { first, last }: BucketRange): BucketRange {
   return { first, last: toBucket(Math.max(last, slice?.range.last ?? last)) }
 }

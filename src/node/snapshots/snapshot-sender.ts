@@ -19,15 +19,15 @@ import type { SnapshotHeader, SnapshotRecord } from '../../../protocols/snapshot
 import { DiskError, snapshotLimits } from '../../ports/index.js'
 import type { Damage, DiskEntry, RangeEntry, ReadView, SnapshotFrames } from '../../ports/index.js'
 import { isMember } from '../../core/replication/index.js'
-import { FETCHED_TOGETHER_MAX, fetchAll, unfetchedReason } from '../context/record-repairs.js'
-import type { Fetched, RecordRepairs } from '../context/record-repairs.js'
+import { FETCHED_TOGETHER_MAX, fetchAll, describeFetchFailure } from '../context/record-repairs.js'
+import type { FetchResult, RecordRepairs } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import { watchFilling } from '../persistence/filling-disk.js'
+import { monitorFreeSpace } from '../persistence/filling-disk.js'
 import type { Replica } from '../replicas/replica.js'
 import type { SnapshotProgress } from '../replicas/log-pace.js'
 import { stateRanges } from '../persistence/state-ranges.js'
 import type { Scrubber } from '../scrub/scrubber.js'
-import type { VerifiedCopies } from './verified-copies.js'
+import type { ReplicaVerifier } from './verified-copies.js'
 
 /**
  * Approximate limits of one frame. A single record with a 1 MiB value may exceed them. Larger frames cost less per
@@ -48,10 +48,10 @@ const READ_BYTES_TARGET = 128 * 1024
  * is opened when the first frame is requested. So if a stream never begins, no read view stays open.
  * A damaged record is fetched from another member, and is sent as a hole only if its value is lost.
  * @param configurationAt returns the group's configuration as of a log index
- * @param problem returns why the rest of the snapshot must not be sent, or undefined if it may be sent
+ * @param error returns why the rest of the snapshot must not be sent, or undefined if it may be sent
  * @param unreadable called with the reason if the state on this disk is damaged beyond single records, so that it
  * cannot be sent to any replica
- * @throws {DiskError | DecodeError} while iterating. An `Error` is thrown if `problem` returns a reason, or if
+ * @throws {DiskError | DecodeError} while iterating. An `Error` is thrown if `error` returns a reason, or if
  * a damaged record cannot be fetched now.
  */
 export async function* snapshotFrames(
@@ -59,7 +59,7 @@ export async function* snapshotFrames(
   repairs: Pick<RecordRepairs, 'fetch'>,
   from: Pick<SnapshotHeader, 'clusterId' | 'partition' | 'term' | 'isVerified'>,
   configurationAt: (index: LogIndex) => LoggedConfiguration,
-  problem: () => string | undefined = () => undefined,
+  error: () => string | undefined = () => undefined,
   unreadable: (reason: string) => void = () => {}
 ): SnapshotFrames {
   const disk = open()
@@ -99,11 +99,11 @@ export async function* snapshotFrames(
       sides === undefined ? ALL_FRONT : decodeSides(sides)
     )) {
       for await (const entries of disk.range(range, READ_BYTES_TARGET, true)) {
-        const reason = problem()
+        const reason = error()
         if (reason !== undefined) throw new Error(reason)
         const damages = entries.map(damageOf)
         const unfetched = damages.filter((damage) => damage !== undefined)
-        let fetched: Fetched[] = []
+        let fetched: FetchResult[] = []
         for (const [at, found] of entries.entries()) {
           if (damages[at] !== undefined && fetched.length === 0)
             yield (resume) => {
@@ -112,7 +112,7 @@ export async function* snapshotFrames(
                 resume()
               })
             }
-          const entry = damages[at] === undefined ? found : replaced(found, fetched.shift() as Fetched)
+          const entry = damages[at] === undefined ? found : toReplacement(found, fetched.shift() as FetchResult)
           if (isDataKey(entry.key) && isValueRecord(parseDataKey(entry.key).key)) keyCount++
           const size = entry.key.length + entry.value.length
           if (records.length === FRAME_RECORDS_MAX || (records.length > 0 && bytes + size > FRAME_BYTES_TARGET)) {
@@ -156,14 +156,14 @@ function damageOf({ key, value, damage }: RangeEntry): Damage | undefined {
 }
 
 /** @throws {Error} if the snapshot has to begin again later */
-function replaced({ key }: DiskEntry, fetched: Fetched): DiskEntry {
+function toReplacement({ key }: DiskEntry, fetched: FetchResult): DiskEntry {
   if (fetched.kind === 'record') return { key, value: fetched.record }
   if (fetched.kind === 'lost') return { key, value: fetched.hole }
-  throw new Error(unfetchedReason(fetched))
+  throw new Error(describeFetchFailure(fetched))
 }
 
 /** Passes the frames of a snapshot on, and counts their bytes in `progress`. */
-export async function* counted(frames: SnapshotFrames, progress: SnapshotProgress): SnapshotFrames {
+export async function* countFrames(frames: SnapshotFrames, progress: SnapshotProgress): SnapshotFrames {
   for await (const frame of frames) {
     if (typeof frame !== 'function') progress.sentBytes += frame.length
     yield frame
@@ -187,7 +187,7 @@ interface Transfer {
 /** Sends snapshots to slaves that need entries which are no longer in the master's log. */
 export class SnapshotSender {
   readonly #node: ClusterContext
-  readonly #verified: VerifiedCopies
+  readonly #verified: ReplicaVerifier
   /** The members that each partition's state is being sent to. */
   readonly #receivers = new Map<PartitionId, Set<MemberId>>()
   /** For each member, the partitions whose snapshots are waiting because all permits for that member are in use. */
@@ -197,7 +197,7 @@ export class SnapshotSender {
   #lastTransfer = 0
   readonly #scrubber: Pick<Scrubber, 'withholds'>
 
-  constructor(node: ClusterContext, verified: VerifiedCopies, scrubber: Pick<Scrubber, 'withholds'>) {
+  constructor(node: ClusterContext, verified: ReplicaVerifier, scrubber: Pick<Scrubber, 'withholds'>) {
     this.#scrubber = scrubber
     this.#node = node
     this.#verified = verified
@@ -220,7 +220,7 @@ export class SnapshotSender {
       )
       return
     }
-    if (peer === undefined || this.#mustWait(replica, to) || this.#isLastOldCopy(replica, to)) {
+    if (peer === undefined || this.#mustWait(replica, to) || this.#isLastOldReplica(replica, to)) {
       // `peer` is undefined if no node has joined under this member's name yet. Report a failure, so that the Raft
       // group soon requests the snapshot again.
       replica.snapshotSent(to, false, turn.nowMs)
@@ -234,8 +234,8 @@ export class SnapshotSender {
     this.#receivers.set(partition, receivers.add(to))
     const transfer = ++this.#lastTransfer
     this.#transfers.set(transfer, { replica, to, peer, onDelivered: this.#verified.beginSnapshot(replica, to) })
-    const isDiskFilling = watchFilling(commit)
-    const problem = (): string | undefined => {
+    const isDiskFilling = monitorFreeSpace(commit)
+    const error = (): string | undefined => {
       if (replica.failure !== undefined || !isMember(replica.group.configuration, to))
         return 'its receiver was removed from the group'
       return isDiskFilling() ? "this node's disk is getting full" : undefined
@@ -243,24 +243,24 @@ export class SnapshotSender {
     const frames = snapshotFrames(
       () => disk.readView(),
       repairs,
-      { clusterId, partition, term: replica.group.term, ...(this.#verified.isWhole(replica) && { isVerified: true }) },
+      { clusterId, partition, term: replica.group.term, ...(this.#verified.isIntact(replica) && { isVerified: true }) },
       (index) => replica.group.configurationAt(index),
-      problem,
+      error,
       (reason) => {
         turn.input({ kind: 'work-done', completion: { kind: 'snapshot-unreadable', partition, reason } })
       }
     )
-    effects.ask({
+    effects.emit({
       kind: 'send-snapshot',
       peer,
       transfer,
-      frames: counted(frames, progress),
+      frames: countFrames(frames, progress),
       isUrgent: () => replica.isSnapshotUrgent
     })
   }
 
   /** Called when the transfer of a snapshot has ended. @param error undefined if the receiver has the whole snapshot */
-  sent(transfer: number, error: string | undefined, nowMs: number): void {
+  onSent(transfer: number, error: string | undefined, nowMs: number): void {
     const ended = this.#transfers.get(transfer)
     if (ended === undefined) return
     this.#transfers.delete(transfer)
@@ -320,9 +320,9 @@ export class SnapshotSender {
    * space for two replicas deletes its old replica before it receives the new one. If all followers deleted their
    * replicas at the same time, and this node were then lost, no replica would be left.
    */
-  #isLastOldCopy({ partition, group: { followers } }: Replica, to: MemberId): boolean {
+  #isLastOldReplica({ partition, group: { followers } }: Replica, to: MemberId): boolean {
     const receivers = this.#receivers.get(partition)
     if (receivers === undefined || receivers.has(to)) return false
-    return followers.every(({ member, hasOldCopy, isCaughtUp }) => (member === to ? hasOldCopy : !isCaughtUp))
+    return followers.every(({ member, hasOldState, isCaughtUp }) => (member === to ? hasOldState : !isCaughtUp))
   }
 }

@@ -14,22 +14,22 @@ const RETRY_MS = 5000
 interface Verification {
   /** Undefined while the replica is being read. */
   endedMs: number | undefined
-  isWhole: boolean
+  isIntact: boolean
   /** Whether a deletion has become due since the reading began. */
   isOutdated: boolean
-  onWhole: (() => void) | undefined
+  onIntact: (() => void) | undefined
 }
 
 /**
  * Lets a master make sure that its own replica is intact, before another replica is deleted (`DESIGN.md`, "The last intact replica"). Reading the replica repairs it, from the other replica if need be. A lost value does not count as
  * damage: the other replica does not have it either.
  */
-export class VerifiedCopies {
+export class ReplicaVerifier {
   readonly #node: ClusterContext
   readonly #scrubber: Pick<Scrubber, 'verify'>
   readonly #last = new WeakMap<Replica, Verification>()
   /**
-   * The members that have received a complete snapshot which began after the last `outdate`, each with the snapshot's
+   * The members that have received a complete snapshot which began after the last `invalidate`, each with the snapshot's
    * term.
    */
   readonly #sent = new WeakMap<Replica, Map<MemberId, Term>>()
@@ -40,7 +40,7 @@ export class VerifiedCopies {
   }
 
   /** Called when another deletion becomes due. A verification or snapshot that began earlier does not allow it. */
-  outdate(replica: Replica): void {
+  invalidate(replica: Replica): void {
     this.#sent.delete(replica)
     const last = this.#last.get(replica)
     if (last !== undefined) last.isOutdated = true
@@ -62,34 +62,34 @@ export class VerifiedCopies {
   }
 
   /** Whether the replica has just been verified as intact. */
-  isWhole(replica: Replica): boolean {
+  isIntact(replica: Replica): boolean {
     const last = this.#last.get(replica)
-    return last?.isWhole === true && !last.isOutdated && this.#node.turn.nowMs < (last.endedMs ?? 0) + VALID_MS
+    return last?.isIntact === true && !last.isOutdated && this.#node.turn.nowMs < (last.endedMs ?? 0) + VALID_MS
   }
 
   /**
-   * Like `isWhole`, but also starts a verification if needed. The caller polls until the result is true.
-   * @param onWhole called if that verification succeeds, in place of any earlier callback
+   * Like `isIntact`, but also starts a verification if needed. The caller polls until the result is true.
+   * @param onIntact called if that verification succeeds, in place of any earlier callback
    */
-  ensure(replica: Replica, onWhole?: () => void): boolean {
+  ensure(replica: Replica, onIntact?: () => void): boolean {
     const { repairs, turn, log } = this.#node
     const { partition, machine } = replica
     const range = machine.slice?.range
-    if (range === undefined || this.isWhole(replica)) return true
+    if (range === undefined || this.isIntact(replica)) return true
     const last = this.#last.get(replica)
     if (last !== undefined && last.endedMs === undefined) {
-      last.onWhole = onWhole ?? last.onWhole
+      last.onIntact = onIntact ?? last.onIntact
       return false
     }
-    const isRepeated = last?.isWhole === false
+    const isRepeated = last?.isIntact === false
     if (isRepeated && (turn.nowMs < (last.endedMs ?? 0) + RETRY_MS || repairs.openIn(range).length > 0)) return false
-    const verification: Verification = { endedMs: undefined, isWhole: false, isOutdated: false, onWhole }
+    const verification: Verification = { endedMs: undefined, isIntact: false, isOutdated: false, onIntact }
     this.#last.set(replica, verification)
     log.info('a master verifies its replica before another one is deleted', { partition })
     this.#scrubber.verify(partition, (outcome) => {
       verification.endedMs = turn.nowMs
-      verification.isWhole = outcome === 'intact' || outcome === 'lost'
-      if (verification.isWhole) verification.onWhole?.()
+      verification.isIntact = outcome === 'intact' || outcome === 'lost'
+      if (verification.isIntact) verification.onIntact?.()
       else if (outcome === 'interrupted') this.#last.delete(replica)
       else {
         log.warn('a replica is not deleted yet, because that of its master is damaged', { partition })

@@ -13,7 +13,7 @@ import { keyId, largest, WINDOW_MS } from '../requests/recent-keys.js'
 const KEY_COUNT_MAX = 128
 const PARTITION_COUNT_MAX = 20
 
-interface Told {
+interface NodeActivityReply {
   readonly name: string
   readonly activity: NodeActivity
 }
@@ -28,19 +28,19 @@ export function activityReport(
   map: ClusterMap,
   nodes: ReadonlyArray<{ readonly name: string; readonly activity: NodeActivity | undefined }>
 ): ActivityReport {
-  const told = nodes.filter((node): node is Told => node.activity !== undefined)
+  const replies = nodes.filter((node): node is NodeActivityReply => node.activity !== undefined)
   return {
-    total: ratesOf(told.map(({ activity }) => activity)),
-    nodes: nodes.map(({ name, activity }) => ({ name, rates: activity && ratesOf([activity]) })),
+    total: computeRates(replies.map(({ activity }) => activity)),
+    nodes: nodes.map(({ name, activity }) => ({ name, rates: activity && computeRates([activity]) })),
     windowSeconds: WINDOW_MS / 1000,
-    hotKeys: hotKeysOf(map, told),
-    slowKeys: slowKeysOf(map, told),
-    ...partitionsOf(map, told)
+    hotKeys: findHotKeys(map, replies),
+    slowKeys: findSlowKeys(map, replies),
+    ...partitionsOf(map, replies)
   }
 }
 
 /** Quantiles cannot be averaged, so the histograms are added. */
-export function ratesOf(
+export function computeRates(
   activities: ReadonlyArray<Pick<NodeActivity, 'ratesMs' | 'failures' | 'reads' | 'writes'>>
 ): Rates {
   const [reads, writes] = [new Histogram(LATENCY_BOUNDS_MS), new Histogram(LATENCY_BOUNDS_MS)]
@@ -70,9 +70,9 @@ const placed = (map: ClusterMap, { database, key }: Omit<PlacedKey, 'partition'>
   partition: partitionAt(map, bucketOf(key, database)).position
 })
 
-function hotKeysOf(map: ClusterMap, told: readonly Told[]): ActivityReport['hotKeys'] {
+function findHotKeys(map: ClusterMap, replies: readonly NodeActivityReply[]): ActivityReport['hotKeys'] {
   const keys = new Map<string, { readonly database: number; readonly key: Uint8Array; readonly rate: number }>()
-  for (const { activity } of told) {
+  for (const { activity } of replies) {
     for (const { database, key, count } of activity.hotKeys) {
       const id = keyId(database, key)
       keys.set(id, { database, key, rate: (keys.get(id)?.rate ?? 0) + perSecond(count, activity.windowMs) })
@@ -85,9 +85,9 @@ function hotKeysOf(map: ClusterMap, told: readonly Told[]): ActivityReport['hotK
 }
 
 /** A key is listed once, with its slowest request. */
-function slowKeysOf(map: ClusterMap, told: readonly Told[]): ActivityReport['slowKeys'] {
+function findSlowKeys(map: ClusterMap, replies: readonly NodeActivityReply[]): ActivityReport['slowKeys'] {
   const keys = new Map<string, { readonly node: string; readonly slow: NodeActivity['slowKeys'][number] }>()
-  for (const { name: node, activity } of told) {
+  for (const { name: node, activity } of replies) {
     for (const slow of activity.slowKeys) {
       const id = keyId(slow.database, slow.key)
       if (slow.micros > (keys.get(id)?.slow.micros ?? -1)) keys.set(id, { node, slow })
@@ -104,13 +104,13 @@ function slowKeysOf(map: ClusterMap, told: readonly Told[]): ActivityReport['slo
 
 function partitionsOf(
   map: ClusterMap,
-  told: readonly Told[]
+  replies: readonly NodeActivityReply[]
 ): Pick<ActivityReport, 'hotPartitions' | 'slowPartitions'> {
   const sums = new Map<
     number,
     { readonly partition: number; rate: number; count: number; micros: number; maxMicros: number }
   >()
-  for (const { activity } of told) {
+  for (const { activity } of replies) {
     for (const { bucket, count, meanMicros, maxMicros } of activity.loads) {
       if (count === 0) continue
       const partition = partitionAt(map, bucket).position

@@ -2,13 +2,13 @@ import { Prng } from '../../base/index.js'
 import type { MemberId } from '../../base/index.js'
 import type { NodeActivity } from '../../../protocols/cluster/index.js'
 import type { ActivityCallback, ActivityReport } from '../../ports/index.js'
-import type { Calls } from '../calls/calls.js'
-import { MembersQuestion } from '../calls/members-question.js'
-import { idsFrom } from '../calls/open-calls.js'
+import type { RpcDispatcher } from '../calls/calls.js'
+import { BroadcastRpc } from '../calls/members-question.js'
+import { createIdGenerator } from '../calls/open-calls.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { RequestMeter } from '../requests/request-meter.js'
 import { activityReport } from './activity-report.js'
-import { membersToAsk } from './survey.js'
+import { selectMembersToSurvey } from './survey.js'
 
 /**
  * A round of requests begins at most this often, in ms; other clients get the last report. A client that polls every
@@ -33,7 +33,7 @@ export class ActivitySurvey {
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
   readonly #meter: RequestMeter
-  readonly #question: MembersQuestion<'activity'>
+  readonly #rpc: BroadcastRpc<'activity'>
   readonly #replies = new Map<MemberId, { readonly activity: NodeActivity; readonly atMs: number }>()
   /**
    * Members that have not responded to their last request. They are queried again but not waited for, so a dead or
@@ -46,19 +46,19 @@ export class ActivitySurvey {
   #id: number | undefined
   #beganMs = -Infinity
 
-  constructor(node: ClusterContext, calls: Calls, meter: RequestMeter) {
+  constructor(node: ClusterContext, calls: RpcDispatcher, meter: RequestMeter) {
     this.#node = node
     this.#meter = meter
-    this.#question = new MembersQuestion(node, calls, 'activity', {
+    this.#rpc = new BroadcastRpc(node, calls, 'activity', {
       from: 'trusted',
       cost: 'own',
-      nextId: idsFrom(new Prng(`${node.options.seed}/activity`).uint32() + 1),
+      nextId: createIdGenerator(new Prng(`${node.options.seed}/activity`).uint32() + 1),
       everyMs: Infinity,
-      pace: 'at-once',
-      answer: (_request, _from, reply, nowMs) => {
+      startMode: 'at-once',
+      callback: (_request, _from, reply, nowMs) => {
         if (node.cluster.map !== undefined) reply({ activity: meter.activity(node.cluster.map, nowMs) })
       },
-      takeLate: (member, { id, activity }, nowMs) => {
+      onLateReply: (member, { id, activity }, nowMs) => {
         if (id === this.#id) this.#take(member, activity, nowMs)
       }
     })
@@ -69,21 +69,21 @@ export class ActivitySurvey {
     return this.#clients.length
   }
 
-  /** @param answer called once, after `ROUND_MS_MAX` at the latest */
-  ask(nowMs: number, answer: ActivityCallback): void {
+  /** @param callback called once, after `ROUND_MS_MAX` at the latest */
+  request(nowMs: number, callback: ActivityCallback): void {
     const { map } = this.#node.cluster
-    if (map === undefined) return answer(undefined)
-    if (this.#clients.length >= CLIENTS_MAX) return answer((this.#report ??= this.#newReport(nowMs)))
-    if (this.#clients.length === 0 && nowMs < this.#beganMs + ROUND_EVERY_MS) return answer(this.#report)
-    if (this.#clients.push(answer) > 1) return
+    if (map === undefined) return callback(undefined)
+    if (this.#clients.length >= CLIENTS_MAX) return callback((this.#report ??= this.#newReport(nowMs)))
+    if (this.#clients.length === 0 && nowMs < this.#beganMs + ROUND_EVERY_MS) return callback(this.#report)
+    if (this.#clients.push(callback) > 1) return
     this.#beganMs = nowMs
     const awaited = new Set<MemberId>()
-    this.#id = this.#question.ask(
+    this.#id = this.#rpc.request(
       {
         deadlineMs: nowMs + ROUND_MS_MAX,
         awaited,
         attempt: (send) => {
-          for (const member of membersToAsk(this.#node, 'members', map)) {
+          for (const member of selectMembersToSurvey(this.#node, 'members', map)) {
             if (!send(member, {})) continue
             if (!this.#silent.has(member)) awaited.add(member)
             this.#silent.add(member)
@@ -111,7 +111,7 @@ export class ActivitySurvey {
     const clients = this.#clients
     this.#clients = []
     this.#report = this.#newReport(nowMs)
-    for (const answer of clients) answer(this.#report)
+    for (const respond of clients) respond(this.#report)
   }
 
   #newReport(nowMs: number): ActivityReport | undefined {

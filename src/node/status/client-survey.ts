@@ -3,21 +3,21 @@ import type { MemberId } from '../../base/index.js'
 import { NAMED_CLIENT_OVERHEAD_BYTES, NAMED_CLIENTS_SIZE_BYTES_MAX } from '../../../protocols/cluster/index.js'
 import type { NamedClient } from '../../../protocols/cluster/index.js'
 import type { NamedClientsReport } from '../../ports/index.js'
-import type { Calls } from '../calls/calls.js'
-import { MembersQuestion } from '../calls/members-question.js'
-import { idsFrom } from '../calls/open-calls.js'
+import type { RpcDispatcher } from '../calls/calls.js'
+import { BroadcastRpc } from '../calls/members-question.js'
+import { createIdGenerator } from '../calls/open-calls.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import { membersToAsk } from './survey.js'
+import { selectMembersToSurvey } from './survey.js'
 
 /** A round begins at most this often, in ms, so that no client can fill the links between nodes. */
 const ROUND_EVERY_MS = 50
 /** How long a round waits for replies, and how often it retries, in ms. */
 const ROUND_MS_MAX = 1000
-const ASK_EVERY_MS = 250
+const RETRY_EVERY_MS = 250
 /** The replies of one round have this many bytes together. Each member gets an equal share. */
 const ROUND_BYTES_MAX = 4 * 1024 * 1024
 
-type Tell = (report: NamedClientsReport) => void
+type ClientsCallback = (report: NamedClientsReport) => void
 
 /**
  * Queries the other members for their Redis connections that have a name, and serves their queries (`DESIGN.md`, "Named
@@ -25,22 +25,22 @@ type Tell = (report: NamedClientsReport) => void
  */
 export class ClientSurvey {
   readonly #node: ClusterContext
-  readonly #question: MembersQuestion<'clients'>
+  readonly #rpc: BroadcastRpc<'clients'>
   /** The callers that wait for the next round. A Redis connection has at most one. */
-  #waiting: Tell[] = []
+  #waiting: ClientsCallback[] = []
   /** The earliest start of the next round. Infinity while a round is in progress. */
   #nextRoundMs = -Infinity
 
   /** @param own `NodePorts.namedClients` */
-  constructor(node: ClusterContext, calls: Calls, own: () => Iterable<NamedClient> = () => []) {
+  constructor(node: ClusterContext, calls: RpcDispatcher, own: () => Iterable<NamedClient> = () => []) {
     this.#node = node
-    this.#question = new MembersQuestion(node, calls, 'clients', {
+    this.#rpc = new BroadcastRpc(node, calls, 'clients', {
       from: 'trusted',
       cost: 'own',
-      nextId: idsFrom(new Prng(`${node.options.seed}/clients`).uint32() + 1),
-      everyMs: ASK_EVERY_MS,
-      pace: 'at-once',
-      answer: ({ bytesMax }, _from, reply) => reply({ clients: firstOf(own(), bytesMax) })
+      nextId: createIdGenerator(new Prng(`${node.options.seed}/clients`).uint32() + 1),
+      everyMs: RETRY_EVERY_MS,
+      startMode: 'at-once',
+      callback: ({ bytesMax }, _from, reply) => reply({ clients: firstOf(own(), bytesMax) })
     })
     calls.addTicks(this)
   }
@@ -49,9 +49,9 @@ export class ClientSurvey {
     return this.#waiting.length === 0 ? Infinity : this.#nextRoundMs
   }
 
-  /** @param tell receives the members' replies from a round that begins after this call */
-  ask(nowMs: number, tell: Tell): void {
-    this.#waiting.push(tell)
+  /** @param callback receives the members' replies from a round that begins after this call */
+  request(nowMs: number, callback: ClientsCallback): void {
+    this.#waiting.push(callback)
     this.tick(nowMs)
   }
 
@@ -62,19 +62,19 @@ export class ClientSurvey {
     const callers = this.#waiting
     this.#waiting = []
     this.#nextRoundMs = Infinity
-    const awaited = new Set(map && membersToAsk(this.#node, 'members', map))
+    const awaited = new Set(map && selectMembersToSurvey(this.#node, 'members', map))
     const bytesMax = Math.min(NAMED_CLIENTS_SIZE_BYTES_MAX, Math.floor(ROUND_BYTES_MAX / awaited.size))
     const replies = new Map<MemberId, readonly NamedClient[]>()
     const end = (): void => {
       this.#nextRoundMs = nowMs + ROUND_EVERY_MS
       const members = (map?.members ?? []).map(({ id, name }) => ({ name, clients: replies.get(id) ?? [] }))
-      for (const tell of callers) tell({ ownName: options.name, members })
+      for (const callback of callers) callback({ ownName: options.name, members })
     }
-    this.#question.ask(
+    this.#rpc.request(
       {
         deadlineMs: nowMs + ROUND_MS_MAX,
         awaited,
-        isGivenUp: (member) => !health.isPresent(member) && !health.isHanging(member),
+        shouldStopWaiting: (member) => !health.isPresent(member) && !health.isHanging(member),
         attempt: (send) => {
           for (const member of awaited) if (!send(member, { bytesMax })) awaited.delete(member)
         },

@@ -4,7 +4,7 @@ import { memberById, preferredZoneOf, rolesOf, zonesOf } from '../../core/cluste
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterState, GroupState, MasterNews, MemberState } from '../../ports/index.js'
-import type { Findings } from './survey.js'
+import type { SurveyResults } from './survey.js'
 import { hasData } from '../coordinator/master-reports.js'
 import { relayedLinks } from './reports.js'
 import type { NodeView } from './reports.js'
@@ -14,7 +14,7 @@ const NONE: readonly never[] = []
 /**
  * Makes a node's `ClusterState`, and returns the same object for as long as nothing that it was made from has changed.
  */
-export class ClusterStates {
+export class ClusterStateCache {
   #state: ClusterState | undefined
   readonly #inputs: unknown[] = []
 
@@ -30,9 +30,9 @@ export class ClusterStates {
     const mayLead = possibleMasters(view, map)
     const relayed = relayedLinks(view)
     const otherClusters = view.otherClusters.all
-    const withoutCopies = view.cluster.withoutCopies().map(({ hello }) => hello.name)
-    if (options.hasNoReplicas === true) withoutCopies.push(options.name)
-    if (!this.#hasChanged(view, map, JSON.stringify([members, mayLead, relayed, otherClusters, withoutCopies])))
+    const withoutReplicas = view.cluster.membersWithoutReplicas().map(({ hello }) => hello.name)
+    if (options.hasNoReplicas === true) withoutReplicas.push(options.name)
+    if (!this.#hasChanged(view, map, JSON.stringify([members, mayLead, relayed, otherClusters, withoutReplicas])))
       return this.#state
     const groupOf = groupStates(view, map, new Set(mayLead))
     this.#state = {
@@ -40,7 +40,7 @@ export class ClusterStates {
       members,
       relayed,
       otherClusters,
-      ...(withoutCopies.length === 0 ? {} : { withoutCopies: withoutCopies.sort() }),
+      ...(withoutReplicas.length === 0 ? {} : { withoutReplicas: withoutReplicas.sort() }),
       partitions: map.partitions.map((partition) => {
         const { id, range, replicas } = partition
         // A plan may want a new partition elsewhere before its first report has come.
@@ -140,7 +140,7 @@ const isSplitOff = ({ plan }: ClusterMap, { range }: MapPartition): boolean =>
  * Whether a learner has all data. A desired voter is promoted as soon as it has caught up, so it counts only after its
  * promotion.
  */
-export const isFilledLearner = (
+export const isCaughtUpLearner = (
   member: MemberId,
   desired: readonly MemberId[],
   report: GroupPlacement | undefined
@@ -179,7 +179,7 @@ function groupStates(
       own?.master === undefined && selfMember !== undefined && report?.unavailable?.includes(selfMember) === true
     const master = own === undefined || isLedElsewhere ? report?.master : own.master
     const { voters, learners } = own?.group.configuration ?? report ?? rolesOf(presumed)
-    const holders = [...voters, ...learners.filter((member) => isFilledLearner(member, desired, report))]
+    const holders = [...voters, ...learners.filter((member) => isCaughtUpLearner(member, desired, report))]
     return {
       master: master !== undefined && mayLead.has(master) ? nameOf(master) : undefined,
       term: own?.group.term ?? report?.term,
@@ -199,7 +199,7 @@ function groupStates(
 }
 
 /** The masters that a survey has found. */
-export function masterNews({ cluster: { map } }: NodeView, findings: Findings): MasterNews[] {
+export function masterNews({ cluster: { map } }: NodeView, findings: SurveyResults): MasterNews[] {
   if (map === undefined) return []
   const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? `member ${member}`
   return map.partitions.flatMap(({ id }) => {

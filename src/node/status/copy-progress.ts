@@ -9,7 +9,7 @@ import type { SnapshotReceiver } from '../snapshots/snapshot-receiver.js'
 const SAMPLE_EVERY_MS = 1000
 
 /** Tracks the progress of replica transfers to or from this node, and for how long they have stalled. */
-export class CopyProgress {
+export class ReplicaTransferProgress {
   /** No timer is needed: a node runs a turn at least once a second. */
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
@@ -51,7 +51,7 @@ export class CopyProgress {
       this.#mark = ''
       return undefined
     }
-    const mark = [done, this.#snapshots.advancedBytes, this.#rebalancer.missingCopies].join()
+    const mark = [done, this.#snapshots.advancedBytes, this.#rebalancer.underReplicatedCount].join()
     if (mark !== this.#mark) this.#advancedMs = nowMs
     this.#mark = mark
     const total = isLeaving ? placed : Math.max(placed, evenShare(map))

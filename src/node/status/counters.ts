@@ -6,7 +6,7 @@ import type { NodeView } from './reports.js'
  * Collects the node's counters and gauges. To add one, add a field to `Counters` (`src/ports/counters.ts`) and fill it
  * in here. Keep the count itself in the component where the event happens, as `Gateway.counts` does.
  */
-export function countersOf(view: NodeView): Counters {
+export function collectCounters(view: NodeView): Counters {
   const { cluster, commit, replicas } = view
   return {
     requests: view.gateway.counts,

@@ -4,7 +4,7 @@ import { partitionAt } from '../../core/cluster-map/index.js'
 import type { ReplicaFaults } from '../../../protocols/cluster/index.js'
 import type { IntegrityReport, ScrubHealth } from '../../ports/index.js'
 import type { RecordName } from '../context/record-repairs.js'
-import type { PlacementReports } from '../coordinator/placement-reports.js'
+import type { PlacementReporter } from '../coordinator/placement-reports.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Scrubber } from '../scrub/scrubber.js'
 
@@ -17,16 +17,16 @@ export const hasFaults = ({ damaged, lost, differing }: ReplicaFaults): boolean 
   damaged.length + lost.length + differing.length > 0
 
 /** Sums up what the scrubber and the repairs know about this node's replicas, and tells the others of their faults. */
-export class Integrity {
+export class IntegrityReporter {
   /** No timer is needed: a node runs a turn at least once a second. */
   readonly nextDeadlineMs = Infinity
   readonly #node: ClusterContext
   readonly #scrubber: Scrubber
-  readonly #reports: PlacementReports
+  readonly #reports: PlacementReporter
   #reportAtMs = -Infinity
   #hadFaults = false
 
-  constructor(node: ClusterContext, scrubber: Scrubber, reports: PlacementReports) {
+  constructor(node: ClusterContext, scrubber: Scrubber, reports: PlacementReporter) {
     this.#node = node
     this.#scrubber = scrubber
     this.#reports = reports
@@ -45,7 +45,7 @@ export class Integrity {
     const faults = this.faults()
     if (cluster.selfMember === undefined || !(hasFaults(faults) || this.#hadFaults)) return
     this.#hadFaults = hasFaults(faults)
-    health.faults.heard(cluster.selfMember, faults, nowMs)
+    health.faults.recordReport(cluster.selfMember, faults, nowMs)
     this.#reports.sendFaults(faults)
   }
 
@@ -68,18 +68,18 @@ export class Integrity {
    * Like `faults`, plus the voters that wait for a resync. Those need no report, because their masters report them. But
    * a master learns of them a moment later.
    */
-  faultsWithRefills(): ReplicaFaults {
+  faultsWithResyncs(): ReplicaFaults {
     const { cluster, replicas } = this.#node
     const faults = this.faults()
     // A new node has lost nothing. It is still getting its replicas.
-    const refilled = (cluster.isJoining ? [] : (cluster.map?.partitions ?? [])).flatMap(({ id }) => {
+    const resyncing = (cluster.isJoining ? [] : (cluster.map?.partitions ?? [])).flatMap(({ id }) => {
       const replica = replicas.get(id)
       if (replica?.serves !== false) return []
       // A replica that moves back here is a voter by the group's first configuration, but has lost nothing either.
       const { isVoter, isInstalling, mayVote } = replica.group
       return isVoter && (mayVote || !isInstalling) ? id : []
     })
-    return { ...faults, damaged: [...new Set([...faults.damaged, ...refilled])] }
+    return { ...faults, damaged: [...new Set([...faults.damaged, ...resyncing])] }
   }
 
   report(): IntegrityReport {

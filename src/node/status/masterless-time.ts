@@ -13,7 +13,7 @@ const CHECK_EVERY_MS = 1000
  * Measures for how long this node has had no partition whose master it can reach. The check runs periodically, because
  * the result must not depend on how often clients request it.
  */
-export class MasterlessTime {
+export class MasterlessTimer {
   /** Undefined while this node can reach a master, and -Infinity if it never could. */
   #sinceMs: number | undefined = -Infinity
   #checkAtMs = 0

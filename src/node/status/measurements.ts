@@ -1,26 +1,26 @@
-import type { ProgramCounts } from '../../core/programs/index.js'
+import type { ProgramCounters } from '../../core/programs/index.js'
 import type { GossipMeasurement, Measurements, QueueUse, ReplicaMeasurement } from '../../ports/index.js'
-import { ratesOf } from './activity-report.js'
-import type { Queries } from '../operations/queries.js'
+import { computeRates } from './activity-report.js'
+import type { QueryExecutor } from '../operations/queries.js'
 import type { PubSub } from '../pubsub/pubsub.js'
 import { OVERDRAFT_SHARE } from '../replicas/log-budget.js'
-import type { ReceivedRequests } from '../requests/received-requests.js'
+import type { PeerRequestHandler } from '../requests/received-requests.js'
 import type { RequestMeter } from '../requests/request-meter.js'
 import { roleOf } from './reports.js'
 import type { NodeView } from './reports.js'
 
 interface MeasuredParts {
   readonly meter: RequestMeter
-  readonly receivedRequests: ReceivedRequests
-  readonly queries: Queries
+  readonly receivedRequests: PeerRequestHandler
+  readonly queries: QueryExecutor
   readonly pubsub: PubSub
-  readonly programHost: { readonly counts: ProgramCounts }
+  readonly programHost: { readonly counts: ProgramCounters }
   readonly store: { readonly blocked: { readonly count: number } }
   readonly fitnessMonitor: { readonly fitness: string }
 }
 
 /** The figures for `/metrics` and Redis' `INFO` that `/status` does not have. */
-export function measurementsOf(
+export function collectMeasurements(
   view: NodeView,
   { meter, receivedRequests, queries, pubsub, programHost, store, fitnessMonitor }: MeasuredParts
 ): Measurements {
@@ -42,13 +42,13 @@ export function measurementsOf(
     pubsub: pubsub.measurement,
     programs: programHost.counts,
     blockedCommands: store.blocked.count,
-    rates: () => ratesOf([meter.rates(nowMs)]),
+    rates: () => computeRates([meter.rates(nowMs)]),
     replicas: () => replicasOf(view),
     gossip: () => gossipOf(view)
   }
 }
 
-function queuesOf({ options: { tuning }, gateway, logBytes }: NodeView, received: ReceivedRequests): QueueUse[] {
+function queuesOf({ options: { tuning }, gateway, logBytes }: NodeView, received: PeerRequestHandler): QueueUse[] {
   return [
     { name: 'requests', unit: 'items', used: gateway.counts.waiting, limit: tuning.requestsMax },
     { name: 'requests_of_other_nodes', unit: 'items', used: received.waiting, limit: received.requestsMax },
@@ -82,7 +82,7 @@ function replicasOf({ cluster: { map }, replicas }: NodeView): ReplicaMeasuremen
       // A new master knows nothing of a slave that has not responded yet, and would report the whole log as its lag.
       lagEntries: Math.max(0, ...voters.map(({ matchIndex }) => (matchIndex === 0 ? 0 : commitIndex - matchIndex))),
       slavesBehind: voters.filter(({ isCaughtUp }) => !isCaughtUp).length,
-      slavesFilling: followers.filter(({ isBeingFilled }) => isBeingFilled).length
+      slavesFilling: followers.filter(({ isReceivingSnapshot }) => isReceivingSnapshot).length
     })
   }
   return found

@@ -34,7 +34,7 @@ export function readinessReport(view: NodeView): ReadinessReport {
       detail: map === undefined ? cluster.situation : `cluster ${map.clusterId}, epoch ${map.epoch}`
     },
     // Without a map, this check would only repeat the first one.
-    ...(map === undefined ? [] : [{ name: 'admitted', ...admission(view) }]),
+    ...(map === undefined ? [] : [{ name: 'admitted', ...checkAdmission(view) }]),
     {
       name: 'identity',
       ok: cluster.isRecognised,
@@ -87,7 +87,9 @@ export function readinessReport(view: NodeView): ReadinessReport {
           {
             name: 'redundancy',
             ok: false,
-            detail: isPlacedOnlyByOwnFile(view) ? olderFileText(view) : newcomerText(view.rebalancer.missingCopies)
+            detail: isPlacedOnlyByOwnFile(view)
+              ? olderFileText(view)
+              : joiningText(view.rebalancer.underReplicatedCount)
           }
         ]
       : []),
@@ -137,7 +139,7 @@ function unrecognisedText({ cluster: { map, notices, selfMember }, peerManager }
 }
 
 /** The admission check. A member without replicas counts as admitted for as long as it is connected. */
-export function admission(view: NodeView): { readonly ok: boolean; readonly detail: string } {
+export function checkAdmission(view: NodeView): { readonly ok: boolean; readonly detail: string } {
   const { cluster, options } = view
   if (options.hasNoReplicas === true)
     return cluster.isWelcome
@@ -185,7 +187,7 @@ function lostVoterText({ cluster: { map, notices }, options: { name }, health }:
   )
 }
 
-export const newcomerText = (missing: number | undefined): string =>
+export const joiningText = (missing: number | undefined): string =>
   missing === undefined || missing === 0
     ? 'this node is new, and waits until the coordinator reports that no replicas are missing'
     : `this node is new, and the cluster is still creating missing replicas (of ${missing} ${missing === 1 ? 'partition' : 'partitions'}; the cluster map counts as one): if another node was replaced now, data could be lost with it`
@@ -204,11 +206,11 @@ function olderFileText({ cluster: { map, selfMember }, peerManager }: NodeView):
 /** The differences between the cluster and the configuration file that this node was started with. */
 function fileNotes(view: NodeView): readonly string[] {
   const {
-    rebalancer: { fileRefusal },
+    rebalancer: { fileRejection },
     options: { origin },
     cluster: { map }
   } = view
-  if (fileRefusal !== undefined) return [`the cluster does not follow the changed file: ${fileRefusal}`]
+  if (fileRejection !== undefined) return [`the cluster does not follow the changed file: ${fileRejection}`]
   if (origin.kind !== 'named' || map === undefined || runningPlan(map) !== undefined) return []
   if (isPlacedOnlyByOwnFile(view)) return [olderFileText(view)]
   if (map.partitions.length === origin.partitions) return []

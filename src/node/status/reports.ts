@@ -14,9 +14,9 @@ import type { MemberHealth } from '../peers/member-health.js'
 import type { BootState } from '../persistence/boot.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { ClusterTime } from '../cluster/cluster-time.js'
-import type { OtherClusters } from '../peers/other-clusters.js'
+import type { DuplicateClusterDetector } from '../peers/other-clusters.js'
 import type { PeerManager } from '../peers/peer-manager.js'
-import type { Routes } from '../peers/routes.js'
+import type { RelayManager } from '../peers/routes.js'
 import type { Gateway } from '../requests/gateway.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { Replica } from '../replicas/replica.js'
@@ -24,8 +24,8 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { Rebalancer } from '../coordinator/rebalancer.js'
 import { masterlessCount } from '../coordinator/tolerance.js'
 import type { MastersView, ToleranceView } from '../coordinator/tolerance.js'
-import type { CopyProgress } from './copy-progress.js'
-import type { Integrity } from './integrity.js'
+import type { ReplicaTransferProgress } from './copy-progress.js'
+import type { IntegrityReporter } from './integrity.js'
 
 /** Everything that a report may use. */
 export interface NodeView {
@@ -38,11 +38,11 @@ export interface NodeView {
   readonly gateway: Gateway
   readonly commit: GroupCommit
   readonly health: MemberHealth
-  readonly routes: Routes
-  readonly otherClusters: OtherClusters
+  readonly routes: RelayManager
+  readonly otherClusters: DuplicateClusterDetector
   readonly rebalancer: Rebalancer
-  readonly copyProgress: CopyProgress
-  readonly integrity: Integrity
+  readonly transferProgress: ReplicaTransferProgress
+  readonly integrity: IntegrityReporter
   readonly unstoredBytes: number
   readonly rangeReadBytes: number
   readonly logBytes: number
@@ -56,7 +56,7 @@ export interface NodeView {
   readonly nowMs: number
   /**
    * Measures how long this node has known of no master for any partition, in ms. Implemented by
-   * `MasterlessTime`.
+   * `MasterlessTimer`.
    */
   readonly masterlessTime: { measure(view: NodeView): number }
   counts(): NodeCounts
@@ -80,7 +80,7 @@ const mastersView = (view: NodeView): Omit<ToleranceView, 'isFaulty'> & MastersV
 
 /** This node's own faults count at once, and those of the others once they are reported. */
 export function toleranceView(view: NodeView): ToleranceView {
-  const { damaged, lost, differing } = view.integrity.faultsWithRefills()
+  const { damaged, lost, differing } = view.integrity.faultsWithResyncs()
   const own = new Set([...damaged, ...lost, ...differing])
   return {
     ...mastersView(view),
@@ -140,7 +140,7 @@ export function memberReports(view: NodeView): MemberReport[] {
       ...(record.peer === options.peer && options.hasNoReplicas === true ? { hasNoReplicas: true } : {})
     })
   }
-  for (const { peer, hello, sinceMs } of cluster.withoutCopies()) {
+  for (const { peer, hello, sinceMs } of cluster.membersWithoutReplicas()) {
     const { name, generation, multiaddrs, http } = hello
     reports.set(peer, {
       name,

@@ -12,28 +12,28 @@ import {
 import type { ClusterMap, SettingRequest } from '../../../protocols/cluster/index.js'
 import type { NodeOptions, RequestReport, SettingsReport } from '../../ports/index.js'
 import { configuredSettings } from '../cluster/founding-setup.js'
-import type { SettingsAnswer } from '../coordinator/settings-service.js'
+import type { SettingsResponse } from '../coordinator/settings-service.js'
 
 /**
  * The cluster's settings (number of partitions, placement) and who requested each value, as `GET /v1/cluster/config`
  * returns them.
- * @param answer a reply from the coordinator (the leader of the Raft group that replicates the cluster map) that lists
+ * @param response a reply from the coordinator (the leader of the Raft group that replicates the cluster map) that lists
  * who requested which value. If undefined, the values come from this node's copy of the map, and their origins are
  * unknown
  */
 export function settingsReport(
   map: ClusterMap,
   { name, origin }: Pick<NodeOptions, 'name' | 'origin'>,
-  answer: SettingsAnswer | undefined
+  response: SettingsResponse | undefined
 ): SettingsReport {
-  const requests = answer?.requests ?? []
+  const requests = response?.requests ?? []
   const shape = namedShapeOf(map)
   const configured = configuredSettings(origin)
   const file = configured && fullValuesOf(fileShapeOf(configured.partitionCount, configured.placement))
   return {
     node: name,
-    epoch: answer?.epoch ?? map.epoch,
-    confirmed: answer !== undefined,
+    epoch: response?.epoch ?? map.epoch,
+    confirmed: response !== undefined,
     changing: runningPlan(map) !== undefined,
     settings: SETTING_NAMES.map((setting) => {
       const followed = followedRequest(requests, setting)

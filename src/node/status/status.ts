@@ -2,8 +2,8 @@ import { SYSTEM_PARTITION } from '../../base/index.js'
 import { isClosed, memberById } from '../../core/cluster-map/index.js'
 import type { StatusReport } from '../../ports/index.js'
 import { KEY_BYTES_MAX, TIMEOUT_MS_MAX, VALUE_BYTES_MAX } from '../../ports/index.js'
-import { countersOf } from './counters.js'
-import { admission, readinessReport } from './readiness.js'
+import { collectCounters } from './counters.js'
+import { checkAdmission, readinessReport } from './readiness.js'
 import { failureTolerance, zoneTolerance } from '../coordinator/tolerance.js'
 import { toleranceView } from './reports.js'
 import type { NodeView } from './reports.js'
@@ -14,7 +14,7 @@ export function statusReport(view: NodeView): StatusReport {
   const readiness = readinessReport(view)
   const tolerance = toleranceView(view)
   const zones = zoneTolerance(tolerance, () => view.rebalancer.reportedZones(view.nowMs))
-  const replicaTransfer = view.copyProgress.report(view.nowMs)
+  const replicaTransfer = view.transferProgress.report(view.nowMs)
   return {
     name: options.name,
     peer: options.peer,
@@ -30,7 +30,7 @@ export function statusReport(view: NodeView): StatusReport {
     uptimeMs: Math.round(view.nowMs - view.startedMs),
     multiaddrs: view.multiaddrs(),
     http: options.http,
-    admitted: admission(view).ok,
+    admitted: checkAdmission(view).ok,
     needsInvites: isClosed(cluster.map),
     ready: readiness.ready,
     reasons: readiness.checks.filter((check) => !check.ok).map((check) => `${check.name}: ${check.detail}`),
@@ -41,7 +41,7 @@ export function statusReport(view: NodeView): StatusReport {
       requestsMax: options.tuning.requestsMax,
       memoryBytes: options.memoryBytes
     },
-    ...countersOf(view),
+    ...collectCounters(view),
     failureTolerance: failureTolerance(tolerance),
     ...(replicaTransfer === undefined ? {} : { replicaTransfer }),
     ...(zones.length === 0 ? {} : { zones })

@@ -1,11 +1,11 @@
 import { Prng } from '../../base/index.js'
 import type { MemberId, PartitionId, Term } from '../../base/index.js'
 import type { ClusterMap, MasteredPartition, NodeCondition } from '../../../protocols/cluster/index.js'
-import type { Answered, Calls } from '../calls/calls.js'
-import { MembersQuestion } from '../calls/members-question.js'
-import { idsFrom } from '../calls/open-calls.js'
+import type { RpcReply, RpcDispatcher } from '../calls/calls.js'
+import { BroadcastRpc } from '../calls/members-question.js'
+import { createIdGenerator } from '../calls/open-calls.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { PlacementReports } from '../coordinator/placement-reports.js'
+import type { PlacementReporter } from '../coordinator/placement-reports.js'
 
 /**
  * How long a survey (a round of requests to the other members) waits for replies, in ms. This is long enough to connect
@@ -16,7 +16,7 @@ export const SURVEY_MS_MAX = 1000
  * How often silent members are queried again, in ms. A request is lost if it overtakes a handshake, or if a relaying
  * member cannot pass it on.
  */
-const ASK_EVERY_MS = 250
+const RETRY_EVERY_MS = 250
 /**
  * The most connections that one survey opens in a cluster without a full mesh. Each costs 10 to 40 ms of CPU time,
  * which delays requests. Members beyond this limit are not queried. The connections stay open for at least a minute, so
@@ -28,11 +28,11 @@ export const SURVEY_DIALS_MAX = 16
 export type SurveySubject = 'members' | 'partitions' | 'masters' | 'liveness'
 
 /** A node's response to a survey. */
-export type SurveyAnswer = Answered<'survey'>
+export type SurveyResponse = RpcReply<'survey'>
 
 /** Describes this node. `LocalApi` implements it. */
 export interface SurveySource {
-  surveyAnswer(wantsReported: boolean): SurveyAnswer
+  surveyResponse(wantsReported: boolean): SurveyResponse
 }
 
 /** The statement that a member is the master of a partition in a term. */
@@ -47,7 +47,7 @@ export interface MasterClaim {
  * The collected responses of a survey. Its size is bounded: one entry per member and one per partition, however much
  * the members send.
  */
-export class Findings {
+export class SurveyResults {
   /** The members that were queried and have not responded. */
   readonly silent = new Set<MemberId>()
   readonly conditions = new Map<MemberId, NodeCondition>()
@@ -65,7 +65,7 @@ export class Findings {
     return this.#claims.get(partition)
   }
 
-  add(member: MemberId, { condition, mastered, reported }: SurveyAnswer): void {
+  add(member: MemberId, { condition, mastered, reported }: SurveyResponse): void {
     this.silent.delete(member)
     this.conditions.set(member, condition)
     for (const confirmed of mastered)
@@ -91,25 +91,25 @@ export function betterClaim(first: MasterClaim | undefined, second: MasterClaim 
  * Polls the other members for their status when a client wants a report, and serves their queries (`DESIGN.md`,
  * "Reports on the whole cluster"). Nothing is sent or kept while no client waits.
  */
-export class Surveys {
+export class MemberSurveyor {
   readonly #node: ClusterContext
-  readonly #reports: PlacementReports
+  readonly #reports: PlacementReporter
   readonly #source: SurveySource
-  readonly #question: MembersQuestion<'survey'>
+  readonly #rpc: BroadcastRpc<'survey'>
   /** The clients that wait for each running survey. */
-  readonly #running = new Map<SurveySubject, Array<(findings: Findings) => void>>()
+  readonly #running = new Map<SurveySubject, Array<(findings: SurveyResults) => void>>()
 
-  constructor(node: ClusterContext, calls: Calls, reports: PlacementReports, source: SurveySource) {
+  constructor(node: ClusterContext, calls: RpcDispatcher, reports: PlacementReporter, source: SurveySource) {
     this.#node = node
     this.#reports = reports
     this.#source = source
-    this.#question = new MembersQuestion(node, calls, 'survey', {
+    this.#rpc = new BroadcastRpc(node, calls, 'survey', {
       from: 'trusted',
       cost: 'own',
-      nextId: idsFrom(new Prng(`${node.options.seed}/surveys`).uint32()),
-      everyMs: ASK_EVERY_MS,
-      pace: 'at-tick',
-      answer: ({ wantsReported }, _from, reply) => reply(source.surveyAnswer(wantsReported))
+      nextId: createIdGenerator(new Prng(`${node.options.seed}/surveys`).uint32()),
+      everyMs: RETRY_EVERY_MS,
+      startMode: 'at-tick',
+      callback: ({ wantsReported }, _from, reply) => reply(source.surveyResponse(wantsReported))
     })
   }
 
@@ -122,29 +122,31 @@ export class Surveys {
 
   /**
    * Begins a survey, or shares the one that is running on the same subject. All its callers get the same findings.
-   * @param answer called once, when all members have responded, or after `SURVEY_MS_MAX` at the latest
+   * @param callback called once, when all members have responded, or after `SURVEY_MS_MAX` at the latest
    * @param isWanted limits the members that a new survey queries
    */
-  ask(
+  request(
     subject: SurveySubject,
     nowMs: number,
-    answer: (findings: Findings) => void,
+    callback: (findings: SurveyResults) => void,
     isWanted: (member: MemberId) => boolean = () => true
   ): void {
     const { cluster, health } = this.#node
     const running = this.#running.get(subject)
-    if (running !== undefined) return void running.push(answer)
-    const clients = [answer]
+    if (running !== undefined) return void running.push(callback)
+    const clients = [callback]
     this.#running.set(subject, clients)
-    const findings = new Findings(cluster.map)
-    for (const member of cluster.map === undefined ? [] : membersToAsk(this.#node, subject, cluster.map, isWanted))
+    const findings = new SurveyResults(cluster.map)
+    for (const member of cluster.map === undefined
+      ? []
+      : selectMembersToSurvey(this.#node, subject, cluster.map, isWanted))
       findings.silent.add(member)
-    this.#question.ask(
+    this.#rpc.request(
       {
         deadlineMs: nowMs + SURVEY_MS_MAX,
         awaited: findings.silent,
         // A survey of masters is needed most when a member has just failed, so it does not wait for that member.
-        isGivenUp: (member) => subject === 'masters' && (!health.isPresent(member) || health.isSuspect(member)),
+        shouldStopWaiting: (member) => subject === 'masters' && (!health.isPresent(member) || health.isSuspect(member)),
         attempt: (send) => {
           const lacksReports = subject !== 'members' && !this.#reports.isListener
           for (const member of findings.silent)
@@ -153,7 +155,7 @@ export class Surveys {
         take: (member, reply) => findings.add(member, reply),
         end: () => {
           this.#running.delete(subject)
-          if (cluster.selfMember !== undefined) findings.add(cluster.selfMember, this.#source.surveyAnswer(false))
+          if (cluster.selfMember !== undefined) findings.add(cluster.selfMember, this.#source.surveyResponse(false))
           for (const client of clients) client(findings)
         }
       },
@@ -166,7 +168,7 @@ export class Surveys {
  * Lists the voters of the system partition (the cluster map's Raft group) first, because they know all masters. Members
  * later in the list may be omitted because of `SURVEY_DIALS_MAX`.
  */
-export function membersToAsk(
+export function selectMembersToSurvey(
   { cluster, health }: ClusterContext,
   subject: SurveySubject,
   map: ClusterMap,

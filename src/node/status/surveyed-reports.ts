@@ -9,10 +9,10 @@ import type {
 } from '../../../protocols/cluster/index.js'
 import type { MasterState, SurveyedMember, SurveyedPartition } from '../../ports/index.js'
 import { betterClaim } from './survey.js'
-import type { Findings, MasterClaim, SurveyAnswer } from './survey.js'
-import { isFilledLearner } from './cluster-state.js'
+import type { SurveyResults, MasterClaim, SurveyResponse } from './survey.js'
+import { isCaughtUpLearner } from './cluster-state.js'
 import { hasFaults } from './integrity.js'
-import { newcomerText, readinessReport } from './readiness.js'
+import { joiningText, readinessReport } from './readiness.js'
 import { memberReports, partitionReports } from './reports.js'
 import type { NodeView } from './reports.js'
 
@@ -20,7 +20,7 @@ import type { NodeView } from './reports.js'
  * This node's response to a survey, in which a node queries the other members about their condition and the partitions
  * that they are master of.
  */
-export function surveyAnswer(view: NodeView, wantsReported: boolean): SurveyAnswer {
+export function surveyResponse(view: NodeView, wantsReported: boolean): SurveyResponse {
   const mastered: MasteredPartition[] = []
   const reported: ReportedMaster[] = []
   for (const { id: partition, replicas: desired } of view.cluster.map?.partitions ?? []) {
@@ -39,7 +39,7 @@ export function surveyAnswer(view: NodeView, wantsReported: boolean): SurveyAnsw
     const report = wantsReported ? view.rebalancer.reports.of(partition) : undefined
     if (report === undefined) continue
     const arriving = desired.filter(
-      (member) => !report.voters.includes(member) && !isFilledLearner(member, desired, report)
+      (member) => !report.voters.includes(member) && !isCaughtUpLearner(member, desired, report)
     )
     reported.push({
       partition,
@@ -54,13 +54,13 @@ export function surveyAnswer(view: NodeView, wantsReported: boolean): SurveyAnsw
 function ownCondition(view: NodeView): NodeCondition {
   const { options, cluster, commit, peerManager, nowMs } = view
   const { ready, checks } = readinessReport(view)
-  const replicaTransfer = view.copyProgress.report(nowMs)
-  const faults = view.integrity.faultsWithRefills()
+  const replicaTransfer = view.transferProgress.report(nowMs)
+  const faults = view.integrity.faultsWithResyncs()
   const { intervalMs, ageMs, found, repaired, lostValues, differingBuckets, hasOwnDamage } = view.integrity.report()
   return {
     version: options.version,
     isReady: ready,
-    ...(!ready && checks.every(({ ok, detail }) => ok || detail === newcomerText(view.rebalancer.missingCopies))
+    ...(!ready && checks.every(({ ok, detail }) => ok || detail === joiningText(view.rebalancer.underReplicatedCount))
       ? { isNew: true }
       : {}),
     ...(view.stopping || view.rebalancer.client.isRequestingExit ? { isStopping: true } : {}),
@@ -78,7 +78,7 @@ function ownCondition(view: NodeView): NodeCondition {
 }
 
 /** The reports of `memberReports`, with what each member has said about itself. */
-export function surveyedMembers(view: NodeView, { conditions, silent }: Findings): SurveyedMember[] {
+export function surveyedMembers(view: NodeView, { conditions, silent }: SurveyResults): SurveyedMember[] {
   const { cluster, peerManager, nowMs } = view
   // `cannotReach` lists only running members. A member counts as running if it responded to this survey, or responds to
   // indirect probes.
@@ -89,8 +89,8 @@ export function surveyedMembers(view: NodeView, { conditions, silent }: Findings
   )
   return memberReports(view).map((report) => {
     const member = report.memberId === undefined ? undefined : toMemberId(report.memberId)
-    const told = member === undefined ? undefined : conditions.get(member)
-    const condition = told ?? (report.self ? ownCondition(view) : undefined)
+    const replies = member === undefined ? undefined : conditions.get(member)
+    const condition = replies ?? (report.self ? ownCondition(view) : undefined)
     const isSilent = member !== undefined && silent.has(member)
     return {
       ...report,
@@ -110,7 +110,7 @@ export function surveyedMembers(view: NodeView, { conditions, silent }: Findings
 }
 
 /** The reports of `partitionReports`, with the masters that the survey has found. */
-export function surveyedPartitions(view: NodeView, findings: Findings): SurveyedPartition[] {
+export function surveyedPartitions(view: NodeView, findings: SurveyResults): SurveyedPartition[] {
   const { map } = view.cluster
   if (map === undefined) return []
   const nameOf = (member: MemberId): string | undefined => memberById(map, member)?.name
@@ -138,7 +138,7 @@ export function surveyedPartitions(view: NodeView, findings: Findings): Surveyed
  * The newest claim about who is a partition's master. Undefined if there is none, or if the supposed master is gone or
  * denies being master.
  */
-function standingClaim(view: NodeView, findings: Findings, partition: PartitionId): MasterClaim | undefined {
+function standingClaim(view: NodeView, findings: SurveyResults, partition: PartitionId): MasterClaim | undefined {
   const claim = ownClaims(view, partition).reduce(betterClaim, findings.claimOf(partition))
   if (claim === undefined || claim.confirmed !== undefined) return claim
   return findings.conditions.has(claim.master) || !view.peerManager.isPresent(claim.master) ? undefined : claim
@@ -165,7 +165,7 @@ function ownClaims({ cluster, replicas, rebalancer, gateway }: NodeView, partiti
 function masterStateOf(
   claim: MasterClaim | undefined,
   { replicas }: MapPartition,
-  { conditions }: Findings
+  { conditions }: SurveyResults
 ): MasterState {
   if (claim !== undefined) return claim.confirmed === undefined ? 'unconfirmed' : 'confirmed'
   return replicas.every((member) => conditions.has(member)) ? 'none' : 'unknown'

@@ -2,12 +2,12 @@ import { toRevision } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import type { ChangeSpan } from '../../../protocols/kv/index.js'
 import { deliver } from './delivery.js'
-import type { Heads } from './heads.js'
+import type { HeadRevisionReader } from './heads.js'
 import type { LiveFeed } from './live-feed.js'
 import { encodePosition, Position } from './position.js'
 import type { Timeline } from './position.js'
-import type { PresentState } from './present-state.js'
-import type { Pull, Pulls } from './pulls.js'
+import type { CurrentStateReader } from './present-state.js'
+import type { HistoryPull, HistoryClient } from './pulls.js'
 import { rangeOf } from './ranges.js'
 import { TargetIndex } from './targets.js'
 import type { Watch, WatchOwner } from './watch.js'
@@ -31,20 +31,20 @@ interface CatchUp {
   readonly position: Position
   readonly index: TargetIndex<Watch>
   /** Reads the current state after a reset. Undefined at other times. */
-  state: PresentState | undefined
+  state: CurrentStateReader | undefined
   /**
    * After a reset, once the state is read: the position from which on all keys that it left out have been delivered.
    */
   currentAt: Position | undefined
-  pull: Pull | undefined
+  pull: HistoryPull | undefined
   /** A bucket whose earlier changes have to come before the span that was last pulled. */
-  laggard: Bucket | undefined
+  laggingBucket: Bucket | undefined
 }
 
-export interface CatchUpsParts {
+export interface CatchUpSchedulerParts {
   readonly feed: LiveFeed
-  readonly pulls: Pulls
-  readonly heads: Heads
+  readonly pulls: HistoryClient
+  readonly heads: HeadRevisionReader
   readonly owner: WatchOwner & { readonly timeline: Timeline }
   /** Calls back within a turn. */
   soon(work: () => void): void
@@ -55,8 +55,8 @@ export interface CatchUpsParts {
  * consumes. It also takes the feed's changes for the partitions in which it has caught up, so that it catches up in one
  * after the other. At equal positions, it joins the feed.
  */
-export class CatchUps {
-  readonly #parts: CatchUpsParts
+export class CatchUpScheduler {
+  readonly #parts: CatchUpSchedulerParts
   readonly #readsMax: number
   /**
    * While more bytes than this wait for the node's readers, the rest of a span is not queued, but pulled again. At
@@ -71,7 +71,7 @@ export class CatchUps {
   readonly #reading = new Set<CatchUp>()
 
   /** @param queuesBytesMax `NodeTuning.watchQueuesBytesMax` */
-  constructor(parts: CatchUpsParts, queuesBytesMax: number) {
+  constructor(parts: CatchUpSchedulerParts, queuesBytesMax: number) {
     this.#parts = parts
     this.#readsMax = Math.max(1, Math.floor(queuesBytesMax / READ_BYTES))
     this.#crowdedBytes = queuesBytesMax / 2
@@ -81,7 +81,7 @@ export class CatchUps {
    * The watch continues from `position`, of which it makes a copy.
    * @param state the state to deliver first, after a reset
    */
-  add(watch: Watch, position: Position, state?: PresentState): void {
+  add(watch: Watch, position: Position, state?: CurrentStateReader): void {
     watch.stage = state === undefined ? 'catching-up' : 'resetting'
     if (this.#joins(watch, position)) return
     const own = new Position(watch.scope, (bucket) => position.at(bucket))
@@ -92,7 +92,7 @@ export class CatchUps {
       state,
       currentAt: undefined,
       pull: undefined,
-      laggard: undefined
+      laggingBucket: undefined
     }
     catchUp.index.add(watch)
     this.#all.set(watch, catchUp)
@@ -115,13 +115,13 @@ export class CatchUps {
   }
 
   /** The watch's reader has taken events. */
-  resumed(watch: Watch): void {
+  onResumed(watch: Watch): void {
     const catchUp = this.#all.get(watch)
     if (catchUp !== undefined) this.#due.add(catchUp)
   }
 
   /** The live feed has advanced by this span. */
-  overhear(span: ChangeSpan): void {
+  onFeedSpan(span: ChangeSpan): void {
     for (const catchUp of this.#all.values()) {
       if (catchUp.state !== undefined || !hasCapacity(catchUp.watch) || !catchUp.watch.scope.overlaps(span.range))
         continue
@@ -179,7 +179,7 @@ export class CatchUps {
     if (currentAt !== undefined && !position.isBehind(currentAt)) {
       catchUp.currentAt = undefined
       watch.stage = 'catching-up'
-      watch.tell({ kind: 'current', position: encodePosition(position, watch.scope, this.#parts.owner.timeline) })
+      watch.send({ kind: 'current', position: encodePosition(position, watch.scope, this.#parts.owner.timeline) })
     }
     return this.#joins(watch, position)
   }
@@ -205,7 +205,7 @@ export class CatchUps {
   #pull(catchUp: CatchUp): void {
     const { feed, pulls, owner } = this.#parts
     const { watch, position } = catchUp
-    let bucket = catchUp.laggard
+    let bucket = catchUp.laggingBucket
     for (const each of bucket === undefined ? watch.scope.buckets : []) {
       if (
         position.at(each) < feed.position.at(each) &&
@@ -221,21 +221,21 @@ export class CatchUps {
         catchUp.pull = undefined
         this.#endRead(catchUp)
         if (result.kind === 'span')
-          catchUp.laggard = result.span.upTo > result.span.after ? this.#take(catchUp, result.span) : undefined
+          catchUp.laggingBucket = result.span.upTo > result.span.after ? this.#take(catchUp, result.span) : undefined
         else if (result.kind === 'gone') owner.reset(watch)
         else owner.end(watch, result.detail)
       }
     )
   }
 
-  #readPage(catchUp: CatchUp, state: PresentState): void {
+  #readPage(catchUp: CatchUp, state: CurrentStateReader): void {
     const { watch } = catchUp
     this.#reading.add(catchUp)
     state.next((page) => {
       this.#parts.soon(() => {
         if (!this.#endRead(catchUp)) return
         if (page.kind === 'failed') this.#parts.owner.end(watch, page.detail)
-        else if (page.changes.length > 0) watch.tell({ kind: 'changes', changes: page.changes, position: undefined })
+        else if (page.changes.length > 0) watch.send({ kind: 'changes', changes: page.changes, position: undefined })
         if (page.kind === 'page' && state.isComplete) this.#stateRead(catchUp)
       })
     })
@@ -244,7 +244,7 @@ export class CatchUps {
   #stateRead(catchUp: CatchUp): void {
     const { watch } = catchUp
     catchUp.state = undefined
-    this.#parts.heads.ask(watch.scope, (head) => {
+    this.#parts.heads.request(watch.scope, (head) => {
       if (this.#all.get(watch) !== catchUp) return
       if (!(head instanceof Position)) {
         this.#parts.owner.end(watch, head)

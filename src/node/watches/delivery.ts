@@ -4,9 +4,9 @@ import { collectionTypeOf } from '../../../protocols/kv/index.js'
 import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
 import type { KeyChange } from '../../ports/index.js'
 import { encodeShortPosition, UNKNOWN } from './position.js'
-import type { Position, Scope, Timeline } from './position.js'
+import type { Position, BucketScope, Timeline } from './position.js'
 import { hasBucket } from './ranges.js'
-import { Parcel } from './reader-queue.js'
+import { SharedEvent } from './reader-queue.js'
 import type { TargetIndex } from './targets.js'
 import type { Watch } from './watch.js'
 
@@ -35,12 +35,12 @@ export function deliver(
     if (found.every((sets) => sets.length === 0)) continue
     if (shouldStop?.() === true) return
     audience.position.raise(range, revision)
-    const parcels = new Parcels(event, audience.position, timeline)
+    const sharedEvents = new SharedEventFactory(event, audience.position, timeline)
     if (event.length === 1) {
-      for (const watches of found[0] ?? []) for (const watch of watches) watch.queue.push(parcels.whole(watch))
+      for (const watches of found[0] ?? []) for (const watch of watches) watch.queue.push(sharedEvents.complete(watch))
     } else {
       for (const [watch, own] of changesByWatch(event, found))
-        watch.queue.push(own.length === event.length ? parcels.whole(watch) : parcels.part(watch, own))
+        watch.queue.push(own.length === event.length ? sharedEvents.complete(watch) : sharedEvents.part(watch, own))
     }
   }
   audience.position.raise(range, upTo)
@@ -86,19 +86,19 @@ function changesByWatch(
  */
 interface Shared {
   readonly position: string | undefined
-  plain?: Parcel
-  withPrevious?: Parcel
+  plain?: SharedEvent
+  withPrevious?: SharedEvent
 }
 
 /**
  * Builds the shared objects of one event. All watches get the same object for a change, so that an endpoint such as
  * HTTP can encode it once.
  */
-class Parcels {
+class SharedEventFactory {
   readonly #event: readonly Change[]
   readonly #position: Position
   readonly #timeline: Timeline
-  readonly #byScope = new Map<Scope, Shared>()
+  readonly #byScope = new Map<BucketScope, Shared>()
   readonly #plain = new Map<Change, KeyChange>()
   readonly #withPrevious = new Map<Change, KeyChange>()
 
@@ -108,14 +108,14 @@ class Parcels {
     this.#timeline = timeline
   }
 
-  whole(watch: Watch): Parcel {
+  complete(watch: Watch): SharedEvent {
     const shared = this.#shared(watch)
     if (watch.withPrevious) return (shared.withPrevious ??= this.part(watch, this.#event))
     return (shared.plain ??= this.part(watch, this.#event))
   }
 
-  part(watch: Watch, changes: readonly Change[]): Parcel {
-    return new Parcel({
+  part(watch: Watch, changes: readonly Change[]): SharedEvent {
+    return new SharedEvent({
       kind: 'changes',
       changes: changes.map((change) => this.#keyChange(change, watch)),
       position: this.#shared(watch).position

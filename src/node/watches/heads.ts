@@ -4,10 +4,10 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { QueryResult } from '../../../protocols/kv/index.js'
 import type { Failed } from '../../ports/index.js'
 import { Position, UNKNOWN } from './position.js'
-import type { Scope } from './position.js'
+import type { BucketScope } from './position.js'
 
 /** The buckets of a partition, and its newest revision. */
-export type HeadAnswer = Extract<QueryResult, { readonly kind: 'head' }> | Failed
+export type HeadResponse = Extract<QueryResult, { readonly kind: 'head' }> | Failed
 
 export type HeadCallback = (head: Position | KvErrorDetail) => void
 
@@ -24,19 +24,19 @@ interface Round {
  * Finds the current revisions of a watch's buckets, by a linearizable read in each partition. Watches share reads, but
  * only reads that begin after their request.
  */
-export class Heads {
-  readonly #read: (bucket: Bucket, done: (answer: HeadAnswer) => void) => void
+export class HeadRevisionReader {
+  readonly #read: (bucket: Bucket, done: (response: HeadResponse) => void) => void
   /** At most one round is in progress for a scope. Watches that arrive meanwhile wait for the next one. */
-  readonly #rounds = new Map<Scope, Round>()
-  readonly #waiting = new Map<Scope, HeadCallback[]>()
+  readonly #rounds = new Map<BucketScope, Round>()
+  readonly #waiting = new Map<BucketScope, HeadCallback[]>()
   #isDue = false
 
   /** @param read reads the head of a bucket's partition, and calls back in a later turn */
-  constructor(read: (bucket: Bucket, done: (answer: HeadAnswer) => void) => void) {
+  constructor(read: (bucket: Bucket, done: (response: HeadResponse) => void) => void) {
     this.#read = read
   }
 
-  ask(scope: Scope, done: HeadCallback): void {
+  request(scope: BucketScope, done: HeadCallback): void {
     const waiting = this.#waiting.get(scope)
     if (waiting === undefined) this.#waiting.set(scope, [done])
     else waiting.push(done)
@@ -72,8 +72,8 @@ export class Heads {
       }
     }
     for (const { bucket, rounds } of reads.values())
-      this.#read(bucket, (answer) => {
-        for (const round of rounds) this.#answered(round, answer)
+      this.#read(bucket, (response) => {
+        for (const round of rounds) this.#onResponse(round, response)
       })
   }
 
@@ -82,19 +82,19 @@ export class Heads {
    * position never lies before a clear in some of the clear's buckets and after it in others: the reader would lose the
    * keys that it has got for the latter.
    */
-  #answered(round: Round, answer: HeadAnswer): void {
+  #onResponse(round: Round, response: HeadResponse): void {
     const { position, widths } = round
     const { scope } = position
-    if (answer.kind === 'failed') round.failure ??= answer.detail
+    if (response.kind === 'failed') round.failure ??= response.detail
     else {
-      const width = answer.range.last - answer.range.first + 1
+      const width = response.range.last - response.range.first + 1
       for (const bucket of scope.buckets.slice(
-        scope.indexFrom(answer.range.first),
-        scope.indexFrom(answer.range.last + 1)
+        scope.indexFrom(response.range.first),
+        scope.indexFrom(response.range.last + 1)
       )) {
         if (width < (widths.get(bucket) ?? 0)) continue
         widths.set(bucket, width)
-        position.set(bucket, answer.revision)
+        position.set(bucket, response.revision)
       }
     }
     if (--round.openCount > 0) return

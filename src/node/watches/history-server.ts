@@ -1,9 +1,9 @@
 import type { BucketRange, PartitionId, PeerId } from '../../base/index.js'
 import { recoveryCountOf } from '../../core/cluster-map/index.js'
 import { spanBytes } from '../../../protocols/kv/index.js'
-import type { ChangeSpan, PullAnswer, PullRejection, PullRequest } from '../../../protocols/kv/index.js'
+import type { ChangeSpan, PullResponse, PullRejection, PullRequest } from '../../../protocols/kv/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { History } from './history.js'
+import type { ChangeHistory } from './history.js'
 import { contains, overlaps } from './ranges.js'
 import type { WatchedBuckets } from './watched-buckets.js'
 
@@ -40,10 +40,10 @@ interface WaitingPull {
 /** Records what this node's replicas apply, and serves the pulls of all nodes, this one included. */
 export class HistoryServer {
   readonly #node: ClusterContext
-  readonly #history: History
+  readonly #history: ChangeHistory
   readonly #watched: WatchedBuckets
   /** Sends a response to a node, which may be this one. */
-  readonly #transmit: (to: PeerId, answer: PullAnswer) => void
+  readonly #transmit: (to: PeerId, response: PullResponse) => void
   readonly #masterlessMs: number
   /** Pulls that are examined in this turn, and pulls that wait for a change. */
   #ready: WaitingPull[] = []
@@ -53,9 +53,9 @@ export class HistoryServer {
 
   constructor(
     node: ClusterContext,
-    history: History,
+    history: ChangeHistory,
     watched: WatchedBuckets,
-    send: (to: PeerId, answer: PullAnswer) => void
+    send: (to: PeerId, response: PullResponse) => void
   ) {
     this.#masterlessMs = Math.max(MASTERLESS_MS, 3 * node.options.tuning.electionTimeoutMsMin)
     this.#node = node
@@ -102,7 +102,7 @@ export class HistoryServer {
   }
 
   /** Serves the pulls that are ready. To be called in every turn, after entries have been applied. */
-  answer(nowMs: number): void {
+  respond(nowMs: number): void {
     if (nowMs >= this.#checkAtMs) {
       this.#ready = this.#ready.concat(this.#waiting)
       this.#waiting = []

@@ -14,7 +14,7 @@ import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
 import type { DiskUse } from '../../ports/index.js'
 import type { NodeContext } from '../context/node-context.js'
-import type { HistoryBoot } from '../persistence/history-boot.js'
+import type { WatchHistoryLoader } from '../persistence/history-boot.js'
 import { hasBucket, isSameRange } from './ranges.js'
 
 /**
@@ -54,7 +54,7 @@ interface Chunk extends HistoryLabel {
  * whatever happens to the replica afterwards. So chunks may overlap, there may be gaps, and splits, snapshots, moves
  * and restarts need no care. Only a recovery voids them.
  */
-export class History {
+export class ChangeHistory {
   readonly #node: NodeContext
   readonly #bytesMax: number
   /**
@@ -72,7 +72,7 @@ export class History {
   /** Numbers of chunks that are still to be deleted from the disk. */
   readonly #obsolete: number[]
 
-  constructor(node: NodeContext, boot: HistoryBoot) {
+  constructor(node: NodeContext, boot: WatchHistoryLoader) {
     const { tuning } = node.options
     const [labels, damaged] = [boot.labels.splice(0), boot.damaged.splice(0)]
     this.#node = node
@@ -224,12 +224,12 @@ export class History {
       const at = this.#chunks.findLastIndex(follows)
       if (at < 0) return undefined
       const span = this.#load(this.#chunks[at] as Chunk)
-      if (span !== undefined) return this.#extended(rest(span, after), at + 1)
+      if (span !== undefined) return this.#extend(rest(span, after), at + 1)
     }
   }
 
   /** Appends the chunks that continue a span, so that a watch does not need a round trip for each small one. */
-  #extended(span: ChangeSpan, from: number): ChangeSpan {
+  #extend(span: ChangeSpan, from: number): ChangeSpan {
     const changes = [...span.changes]
     let { upTo } = span
     let bytes = spanBytes(span)

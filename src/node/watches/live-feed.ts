@@ -4,8 +4,8 @@ import { partitionAt } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ChangeSpan } from '../../../protocols/kv/index.js'
 import { EVERY_BUCKET, Position, UNKNOWN } from './position.js'
-import type { Scope } from './position.js'
-import type { Pull, PullResult, Pulls } from './pulls.js'
+import type { BucketScope } from './position.js'
+import type { HistoryPull, PullResult, HistoryClient } from './pulls.js'
 import { contains, rangeOf } from './ranges.js'
 import { TargetIndex } from './targets.js'
 import type { Watch } from './watch.js'
@@ -13,20 +13,20 @@ import type { Watch } from './watch.js'
 /** Buckets that are believed to be one partition, and the pull that waits for their next changes. */
 interface Lane {
   readonly range: BucketRange
-  pull: Pull | undefined
+  pull: HistoryPull | undefined
 }
 
-/** Receives the live feed's events. `Watches` implements this interface. */
+/** Receives the live feed's events. `WatchManager` implements this interface. */
 export interface LiveFeedOwner {
   /** These buckets are being watched, so their history has to be kept. */
-  watching(range: BucketRange): void
+  markWatched(range: BucketRange): void
   /** The next changes have arrived. The owner has to deliver them, which advances the feed's position. */
-  arrived(span: ChangeSpan): void
+  onSpan(span: ChangeSpan): void
   /**
    * The feed cannot continue in these buckets. The owner has to make all their watches leave.
    * @param detail undefined if the changes are gone
    */
-  interrupted(range: BucketRange, detail: KvErrorDetail | undefined): void
+  onInterrupted(range: BucketRange, detail: KvErrorDetail | undefined): void
 }
 
 /**
@@ -38,21 +38,21 @@ export class LiveFeed {
   readonly position = new Position(EVERY_BUCKET)
   /** The watches whose position is that of the feed. */
   readonly index = new TargetIndex<Watch>()
-  readonly #pulls: Pulls
+  readonly #pulls: HistoryClient
   readonly #owner: LiveFeedOwner
-  readonly #watchCounts = new Map<Scope, number>()
+  readonly #watchCounts = new Map<BucketScope, number>()
   readonly #scopeCounts = new Uint32Array(BUCKET_COUNT)
   /** The lanes, whose bucket ranges are disjoint. */
   readonly #lanes = new Set<Lane>()
   #isPlanned = true
 
-  constructor(pulls: Pulls, owner: LiveFeedOwner) {
+  constructor(pulls: HistoryClient, owner: LiveFeedOwner) {
     this.#pulls = pulls
     this.#owner = owner
   }
 
   /** Follows the buckets of one more watch. Those that are not followed yet begin at `head`. */
-  follow(scope: Scope, head: Position): void {
+  follow(scope: BucketScope, head: Position): void {
     const count = this.#watchCounts.get(scope) ?? 0
     this.#watchCounts.set(scope, count + 1)
     if (count > 0) return
@@ -60,7 +60,7 @@ export class LiveFeed {
     this.#isPlanned = false
   }
 
-  unfollow(scope: Scope): void {
+  unfollow(scope: BucketScope): void {
     const count = (this.#watchCounts.get(scope) ?? 1) - 1
     if (count > 0) {
       this.#watchCounts.set(scope, count)
@@ -75,9 +75,9 @@ export class LiveFeed {
   }
 
   /** The buckets for which the feed has no replica with a live master at the moment. */
-  get troubled(): BucketRange[] {
+  get unavailable(): BucketRange[] {
     return [...this.#lanes].flatMap(({ pull }) =>
-      pull === undefined || pull.troubledSinceMs === Infinity ? [] : pull.wanted.range
+      pull === undefined || pull.unavailableSinceMs === Infinity ? [] : pull.wanted.range
     )
   }
 
@@ -122,7 +122,7 @@ export class LiveFeed {
     const bucket = this.position.lowest(lane.range)
     if (bucket === undefined) return
     this.#lanes.add(lane)
-    this.#owner.watching(lane.range)
+    this.#owner.markWatched(lane.range)
     this.#pull(lane, bucket, lane.range)
   }
 
@@ -130,7 +130,7 @@ export class LiveFeed {
     const after = toRevision(this.position.at(bucket))
     lane.pull = this.#pulls.start({ bucket, after, range }, (result) => {
       lane.pull = undefined
-      if (result.kind === 'span') this.#pulled(lane, result.span, range === lane.range)
+      if (result.kind === 'span') this.#onPulled(lane, result.span, range === lane.range)
       else this.#failed(lane, result, this.position.at(bucket) === after ? range : undefined)
     })
   }
@@ -139,22 +139,22 @@ export class LiveFeed {
   #failed(lane: Lane, result: Exclude<PullResult, { readonly kind: 'span' }>, range: BucketRange | undefined): void {
     this.#close(lane)
     this.#isPlanned = false
-    if (range !== undefined) this.#owner.interrupted(range, result.kind === 'gone' ? undefined : result.detail)
+    if (range !== undefined) this.#owner.onInterrupted(range, result.kind === 'gone' ? undefined : result.detail)
   }
 
-  #pulled(lane: Lane, span: ChangeSpan, isOwn: boolean): void {
+  #onPulled(lane: Lane, span: ChangeSpan, isOwn: boolean): void {
     if (span.upTo > span.after) {
       // After a merge, the other half may have earlier changes left. They come first, or the merged partition's changes
       // would be out of order.
-      const laggard = this.position.lowest(span.range)
-      if (laggard !== undefined && this.position.at(laggard) < span.after) {
-        this.#pull(lane, laggard, rangeOf(laggard, laggard))
+      const laggingBucket = this.position.lowest(span.range)
+      if (laggingBucket !== undefined && this.position.at(laggingBucket) < span.after) {
+        this.#pull(lane, laggingBucket, rangeOf(laggingBucket, laggingBucket))
         return
       }
-      this.#owner.arrived(span)
+      this.#owner.onSpan(span)
     }
     this.#close(lane)
-    if (isOwn) this.#redraw(lane.range, span.range)
+    if (isOwn) this.#rebuildLanes(lane.range, span.range)
     else this.#open(lane.range.first, lane.range.last)
   }
 
@@ -162,7 +162,7 @@ export class LiveFeed {
    * Replaces a lane with those that the partition's buckets call for: after a split there are more, and after a merge
    * fewer.
    */
-  #redraw(lane: BucketRange, partition: BucketRange): void {
+  #rebuildLanes(lane: BucketRange, partition: BucketRange): void {
     let [first, last] = [Math.max(lane.first, partition.first), Math.min(lane.last, partition.last)]
     for (const other of contains(lane, partition) ? [] : this.#lanes) {
       if (!contains(partition, other.range)) continue

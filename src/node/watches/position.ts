@@ -13,7 +13,7 @@ const SHOWN_LENGTH_MAX = 60
 export const UNKNOWN = -1
 
 /** A set of buckets. Watches with the same buckets share one, and so the texts of their positions. */
-export class Scope {
+export class BucketScope {
   /** In ascending order. */
   readonly buckets: readonly Bucket[]
   /** 0 if there are no gaps between the buckets, and otherwise a hash of them. */
@@ -43,14 +43,14 @@ export class Scope {
   }
 }
 
-export const EVERY_BUCKET = new Scope(Array.from({ length: BUCKET_COUNT }, (_, bucket) => toBucket(bucket)))
+export const EVERY_BUCKET = new BucketScope(Array.from({ length: BUCKET_COUNT }, (_, bucket) => toBucket(bucket)))
 
 /** A revision, or `UNKNOWN`, for each bucket of a scope. */
 export class Position {
-  readonly scope: Scope
+  readonly scope: BucketScope
   readonly #revisions: number[]
 
-  constructor(scope: Scope, revisionOf: (bucket: Bucket) => number = () => UNKNOWN) {
+  constructor(scope: BucketScope, revisionOf: (bucket: Bucket) => number = () => UNKNOWN) {
     this.scope = scope
     this.#revisions = scope.buckets.map((bucket) => revisionOf(bucket))
   }
@@ -111,18 +111,23 @@ const checkOf = (bytes: Uint8Array): number => crc32(bytes) & 0xffff
  * of the scope. A checksum detects a typo or truncation. The count of recoveries comes first because it is small, so
  * that the text begins with a letter, and not with a `-` as flags do.
  */
-export const encodePosition = (position: Position, scope: Scope, timeline: Timeline): string =>
-  toText(written(position, scope, timeline, Infinity))
+export const encodePosition = (position: Position, scope: BucketScope, timeline: Timeline): string =>
+  toText(writePosition(position, scope, timeline, Infinity))
 
 /** Like `encodePosition`, but undefined if the text is too long to come with every event. */
-export function encodeShortPosition(position: Position, scope: Scope, timeline: Timeline): string | undefined {
+export function encodeShortPosition(position: Position, scope: BucketScope, timeline: Timeline): string | undefined {
   const bytesMax = (SHORT_LENGTH_MAX * 3) / 4 - 2
-  const writer = written(position, scope, timeline, bytesMax)
+  const writer = writePosition(position, scope, timeline, bytesMax)
   return writer.length > bytesMax ? undefined : toText(writer)
 }
 
 /** Encodes a position. Stops as soon as it has written more than `bytesMax`. */
-function written(position: Position, scope: Scope, { clusterId, recoveryCount }: Timeline, bytesMax: number): Writer {
+function writePosition(
+  position: Position,
+  scope: BucketScope,
+  { clusterId, recoveryCount }: Timeline,
+  bytesMax: number
+): Writer {
   const writer = new Writer(64).varint(recoveryCount).varint(clusterTag(clusterId)).varint(scope.gapsHash)
   const { buckets } = scope
   for (let index = 0, next = 0; index < buckets.length && writer.length <= bytesMax;) {
@@ -152,30 +157,34 @@ function toText(writer: Writer): string {
  * Reads `WatchRequest.since`.
  * @returns `void` if a recovery has happened since, so that the position means nothing any more
  */
-export function decodePosition(text: string, scope: Scope, timeline: Timeline): Position | 'void' | KvErrorDetail {
-  const refuse = (reason: string): KvErrorDetail => ({
+export function decodePosition(
+  text: string,
+  scope: BucketScope,
+  timeline: Timeline
+): Position | 'void' | KvErrorDetail {
+  const reject = (reason: string): KvErrorDetail => ({
     code: 'bad_request',
     field: 'since',
     reason: `${JSON.stringify(text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}…` : text)} ${reason}`
   })
   if (/^\d{1,15}$/.test(text)) {
     if (scope.buckets.length === 1) return new Position(scope, () => Number(text))
-    return refuse(
+    return reject(
       'is a revision, which will do only if all keys share a {tag} or a database above 0; use the position of an event'
     )
   }
   try {
     const reader = checkedReader(text)
     const [recoveryCount, cluster, gapsHash] = [reader.varint(), reader.varint(), reader.varint()]
-    if (cluster !== clusterTag(timeline.clusterId)) return refuse('is a position of another cluster')
+    if (cluster !== clusterTag(timeline.clusterId)) return reject('is a position of another cluster')
     const position = readRanges(reader, scope)
     const isComplete = scope.buckets.every((bucket) => position.at(bucket) !== UNKNOWN)
     if (!isComplete || (gapsHash !== 0 && gapsHash !== scope.gapsHash))
-      return refuse('is the position of a watch of other keys')
+      return reject('is the position of a watch of other keys')
     return recoveryCount === timeline.recoveryCount ? position : 'void'
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
-    return refuse('is not a position; use that of an event unchanged, or "start"')
+    return reject('is not a position; use that of an event unchanged, or "start"')
   }
 }
 
@@ -189,7 +198,7 @@ function checkedReader(text: string): Reader {
   return new Reader(bytes, 0, bytes.length - 2)
 }
 
-function readRanges(reader: Reader, scope: Scope): Position {
+function readRanges(reader: Reader, scope: BucketScope): Position {
   const position = new Position(scope)
   for (let next = 0; reader.remaining > 0;) {
     const first = next + reader.varint()

@@ -2,7 +2,7 @@ import { bucketOf } from '../../core/placement/index.js'
 import { foundCollection, foundKey } from '../../../protocols/kv/index.js'
 import type { Failed, KeyChange, ScannedKey, StoreApi, StoreOptions } from '../../ports/index.js'
 import type { Position } from './position.js'
-import { GIVE_UP_MS } from './pulls.js'
+import { PULL_TIMEOUT_MS } from './pulls.js'
 import type { Target } from './targets.js'
 import type { Watch } from './watch.js'
 
@@ -16,7 +16,7 @@ export type StatePage = { readonly kind: 'page'; readonly changes: readonly KeyC
  * after `start` are left out: their changes follow. That way a reader never sees a key's revision go back, and no
  * change twice.
  */
-export class PresentState {
+export class CurrentStateReader {
   readonly #store: Pick<StoreApi, 'scan' | 'transact'>
   readonly #targets: readonly Target[]
   readonly #options: StoreOptions
@@ -31,7 +31,7 @@ export class PresentState {
   ) {
     this.#store = store
     this.#targets = targets
-    this.#options = { timeoutMs: GIVE_UP_MS, requester }
+    this.#options = { timeoutMs: PULL_TIMEOUT_MS, requester }
     this.#start = start
   }
 
@@ -64,18 +64,18 @@ export class PresentState {
         limit: PAGE_KEYS_MAX,
         cursor: this.#cursor
       } as const
-      this.#store.scan(request, this.#options, (answer) => {
-        if (answer.kind === 'failed') done(answer)
-        else found(answer.keys, answer.cursor)
+      this.#store.scan(request, this.#options, (response) => {
+        if (response.kind === 'failed') done(response)
+        else found(response.keys, response.cursor)
       })
       return
     }
     this.#store.transact(
       { database, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' },
       this.#options,
-      (answer) => {
-        const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
-        if (answer.kind === 'failed') done(answer)
+      (response) => {
+        const result = response.kind === 'committed' ? response.results?.[0] : undefined
+        if (response.kind === 'failed') done(response)
         else if (result?.kind === 'value')
           found([foundKey(key, result.revision, result.value, result.expiresAtMs)], undefined)
         else if (result?.kind === 'collection')

@@ -6,7 +6,7 @@ const OBJECT_BYTES = 256
 const PLACE_BYTES = 16
 
 /** An event for one reader or for many. If it has to wait in several queues, it is in memory once. */
-export class Parcel {
+export class SharedEvent {
   event: WatchEvent
   /** The event's size in memory. 0 until the event is first queued. */
   bytes = 0
@@ -58,7 +58,7 @@ export interface QueuedBytes {
 export class ReaderQueue {
   readonly reader: WatchReader
   readonly #all: QueuedBytes
-  #parcels: Parcel[] = []
+  #sharedEvents: SharedEvent[] = []
   #isBlocked = false
   #bytes = 0
   /** Bytes that were added since `keepLatest` ran. */
@@ -80,7 +80,7 @@ export class ReaderQueue {
    * Like `bytes`, without the first event. One event alone may have 7 MiB, and does not show that the reader is slow.
    */
   get backlogBytes(): number {
-    return this.#bytes - (this.#parcels[0]?.bytes ?? 0)
+    return this.#bytes - (this.#sharedEvents[0]?.bytes ?? 0)
   }
 
   /** Bytes that wait for all readers of the node. */
@@ -93,14 +93,14 @@ export class ReaderQueue {
     return this.#isBlocked
   }
 
-  push(parcel: Parcel): void {
+  push(sharedEvent: SharedEvent): void {
     if (!this.#isBlocked) {
-      this.#hand(parcel.event)
+      this.#hand(sharedEvent.event)
       return
     }
-    if (parcel.event.kind === 'mark' && this.#parcels.at(-1)?.event.kind === 'mark')
-      this.#release(this.#parcels.pop() as Parcel)
-    this.#parcels.push(this.#hold(parcel))
+    if (sharedEvent.event.kind === 'mark' && this.#sharedEvents.at(-1)?.event.kind === 'mark')
+      this.#release(this.#sharedEvents.pop() as SharedEvent)
+    this.#sharedEvents.push(this.#hold(sharedEvent))
   }
 
   #hand(event: WatchEvent): void {
@@ -112,19 +112,19 @@ export class ReaderQueue {
   resume(): void {
     this.#isBlocked = false
     let count = 0
-    for (const parcel of this.#parcels) {
+    for (const sharedEvent of this.#sharedEvents) {
       if (this.#isBlocked) break
       count++
-      this.#release(parcel)
-      this.#hand(parcel.event)
+      this.#release(sharedEvent)
+      this.#hand(sharedEvent.event)
     }
-    this.#parcels.splice(0, count)
+    this.#sharedEvents.splice(0, count)
   }
 
   /** Drops the waiting events. */
   clear(): void {
-    for (const parcel of this.#parcels) this.#release(parcel)
-    this.#parcels = []
+    for (const sharedEvent of this.#sharedEvents) this.#release(sharedEvent)
+    this.#sharedEvents = []
   }
 
   /**
@@ -136,34 +136,35 @@ export class ReaderQueue {
     const seen = new Set<string>()
     const isLatest = ({ kind, database, key }: KeyChange): boolean =>
       kind === 'cleared' || seen.size < seen.add(`${database} ${keyText(key)}`).size
-    const kept: Parcel[] = []
-    for (const parcel of this.#parcels.toReversed()) {
-      const { event } = parcel
+    const kept: SharedEvent[] = []
+    for (const sharedEvent of this.#sharedEvents.toReversed()) {
+      const { event } = sharedEvent
       if (event.kind === 'current') seen.clear() // the state has to be complete by then
       const changes = event.kind === 'changes' ? event.changes.toReversed().filter(isLatest).toReversed() : []
       if (event.kind !== 'changes' || changes.length === event.changes.length) {
-        kept.push(parcel)
+        kept.push(sharedEvent)
         continue
       }
-      this.#release(parcel)
-      if (changes.length > 0) kept.push(this.#hold(new Parcel({ kind: 'changes', changes, position: event.position })))
+      this.#release(sharedEvent)
+      if (changes.length > 0)
+        kept.push(this.#hold(new SharedEvent({ kind: 'changes', changes, position: event.position })))
     }
-    this.#parcels = kept.toReversed()
+    this.#sharedEvents = kept.toReversed()
     this.#newBytes = 0
   }
 
-  #hold(parcel: Parcel): Parcel {
-    if (parcel.bytes === 0) parcel.pack()
-    this.#all.total += PLACE_BYTES + (parcel.queueCount++ === 0 ? parcel.bytes : 0)
+  #hold(sharedEvent: SharedEvent): SharedEvent {
+    if (sharedEvent.bytes === 0) sharedEvent.pack()
+    this.#all.total += PLACE_BYTES + (sharedEvent.queueCount++ === 0 ? sharedEvent.bytes : 0)
     if (this.#bytes === 0) this.#all.readers.add(this.reader)
-    this.#bytes += parcel.bytes
-    this.#newBytes += parcel.bytes
-    return parcel
+    this.#bytes += sharedEvent.bytes
+    this.#newBytes += sharedEvent.bytes
+    return sharedEvent
   }
 
-  #release(parcel: Parcel): void {
-    this.#all.total -= PLACE_BYTES + (--parcel.queueCount === 0 ? parcel.bytes : 0)
-    this.#bytes -= parcel.bytes
+  #release(sharedEvent: SharedEvent): void {
+    this.#all.total -= PLACE_BYTES + (--sharedEvent.queueCount === 0 ? sharedEvent.bytes : 0)
+    this.#bytes -= sharedEvent.bytes
     if (this.#bytes === 0) this.#all.readers.delete(this.reader)
   }
 }

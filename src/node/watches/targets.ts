@@ -19,7 +19,7 @@ export interface Target {
 }
 
 /** Why these targets cannot be watched, or undefined if they can. */
-export function targetsProblem(targets: readonly WatchTarget[]): KvErrorDetail | undefined {
+export function validateTargets(targets: readonly WatchTarget[]): KvErrorDetail | undefined {
   if (targets.length === 0 || targets.length > WATCH_TARGET_COUNT_MAX) {
     return {
       code: 'bad_request',

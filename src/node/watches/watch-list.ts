@@ -1,10 +1,10 @@
 import type { Bucket, KvErrorDetail } from '../../base/index.js'
-import { Budget, limitWithin, ownHolder, RESOURCES } from '../../ports/index.js'
+import { ResourceBudget, limitWithin, ownHolder, RESOURCES } from '../../ports/index.js'
 import type { WatchReader, WatchRequest } from '../../ports/index.js'
-import { EVERY_BUCKET, Scope } from './position.js'
+import { EVERY_BUCKET, BucketScope } from './position.js'
 import { ReaderQueue } from './reader-queue.js'
 import type { QueuedBytes } from './reader-queue.js'
-import { distinctTargets, targetsProblem } from './targets.js'
+import { distinctTargets, validateTargets } from './targets.js'
 import type { Target } from './targets.js'
 import { Watch } from './watch.js'
 
@@ -14,7 +14,7 @@ const TARGET_BYTES = 512
 
 /** The watches with the same buckets. They get their marks together. */
 export interface WatchGroup {
-  readonly scope: Scope
+  readonly scope: BucketScope
   readonly watches: Set<Watch>
   markAtMs: number
 }
@@ -24,12 +24,12 @@ export class WatchList {
   readonly queued: QueuedBytes = { total: 0, readers: new Set() }
   readonly #byReader = new Map<WatchReader, Watch>()
   readonly #groups = new Map<string, WatchGroup>()
-  readonly #bytes: Budget
+  readonly #bytes: ResourceBudget
   readonly #own = ownHolder()
 
   /** @param bytesMax `NodeTuning.watchesBytesMax` */
   constructor(bytesMax: number) {
-    this.#bytes = new Budget(RESOURCES.watchBytes, limitWithin(bytesMax))
+    this.#bytes = new ResourceBudget(RESOURCES.watchBytes, limitWithin(bytesMax))
   }
 
   get size(): number {
@@ -50,7 +50,7 @@ export class WatchList {
   }
 
   /** The oldest watch with these buckets. */
-  oldestWith(scope: Scope): Watch | undefined {
+  oldestWith(scope: BucketScope): Watch | undefined {
     const [oldest] = this.#groups.get(nameOf(scope))?.watches ?? []
     return oldest
   }
@@ -61,8 +61,8 @@ export class WatchList {
 
   /** Adds a watch, or says why it is rejected. @param markAtMs when its first regular mark is due at the latest */
   add(request: WatchRequest, reader: WatchReader, markAtMs: number): Watch | KvErrorDetail {
-    const problem = targetsProblem(request.targets)
-    if (problem !== undefined) return problem
+    const error = validateTargets(request.targets)
+    if (error !== undefined) return error
     const targets = distinctTargets(request.targets)
     if (!this.#bytes.take(request.requester?.client ?? this.#own, bytesOf(targets)))
       return { code: 'overloaded', reason: `it has ${this.size} watches`, retryAfterSeconds: 1 }
@@ -86,13 +86,14 @@ export class WatchList {
 
 const bytesOf = (targets: readonly Target[]): number =>
   targets.reduce((bytes, { text }) => bytes + TARGET_BYTES + text.length, WATCH_BYTES)
-const nameOf = ({ buckets }: Scope): string => (buckets.length === EVERY_BUCKET.buckets.length ? 'all' : buckets.join())
+const nameOf = ({ buckets }: BucketScope): string =>
+  buckets.length === EVERY_BUCKET.buckets.length ? 'all' : buckets.join()
 
-function scopeOf(targets: readonly Target[]): Scope {
+function scopeOf(targets: readonly Target[]): BucketScope {
   const buckets = new Set<Bucket>()
   for (const { bucket } of targets) {
     if (bucket === undefined) return EVERY_BUCKET
     buckets.add(bucket)
   }
-  return new Scope([...buckets].toSorted((one, other) => one - other))
+  return new BucketScope([...buckets].toSorted((one, other) => one - other))
 }

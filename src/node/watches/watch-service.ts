@@ -1,20 +1,20 @@
 import type { Bucket, BucketRange, KvErrorDetail, PartitionId, PeerId } from '../../base/index.js'
 import { partitionAt, recoveryCountOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
-import type { ChangeSpan, PullAnswer, WatchMessage } from '../../../protocols/kv/index.js'
-import { refuseCall, storeApiOf } from '../../ports/index.js'
+import type { ChangeSpan, PullResponse, WatchMessage } from '../../../protocols/kv/index.js'
+import { rejectCall, createStoreApi } from '../../ports/index.js'
 import type { DiskUse, StoreCall } from '../../ports/index.js'
 import type { OwnWatches } from '../operations/watched-keys.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ReplicaLocations } from '../requests/forwarded-requests.js'
 import type { Gateway } from '../requests/gateway.js'
 import type { ChangeListener } from '../replicas/change-listener.js'
-import type { HeadAnswer } from './heads.js'
-import { History } from './history.js'
+import type { HeadResponse } from './heads.js'
+import { ChangeHistory } from './history.js'
 import { HistoryServer } from './history-server.js'
-import { GIVE_UP_MS, Pulls } from './pulls.js'
+import { PULL_TIMEOUT_MS, HistoryClient } from './pulls.js'
 import { WatchedBuckets } from './watched-buckets.js'
-import { Watches } from './watches.js'
+import { WatchManager } from './watches.js'
 
 export type WatchCall = Extract<StoreCall, { readonly reader: unknown }>
 
@@ -27,10 +27,10 @@ export class WatchService implements ChangeListener, OwnWatches {
   readonly #locations: ReplicaLocations
   readonly #gateway: Gateway
   readonly #watched: WatchedBuckets
-  readonly #history: History
+  readonly #history: ChangeHistory
   readonly #server: HistoryServer
-  readonly #pulls: Pulls
-  readonly #watches: Watches
+  readonly #pulls: HistoryClient
+  readonly #watches: WatchManager
   /**
    * Queued calls and responses. They are handled at the end of a turn, because readers may take long, and other nodes
    * should not wait for that.
@@ -52,21 +52,21 @@ export class WatchService implements ChangeListener, OwnWatches {
     this.#locations = locations
     this.#gateway = gateway
     this.#watched = new WatchedBuckets(node, boot.watched, turn.nowMs)
-    this.#history = new History(node, boot)
+    this.#history = new ChangeHistory(node, boot)
     this.#history.keepOnly(({ range }) => this.#watched.has(range))
     this.#server = new HistoryServer(node, this.#history, this.#watched, send)
-    this.#pulls = new Pulls(node, locations, gateway, send)
-    this.#watches = new Watches(
+    this.#pulls = new HistoryClient(node, locations, gateway, send)
+    this.#watches = new WatchManager(
       {
         pulls: this.#pulls,
-        store: storeApiOf((call) => {
+        store: createStoreApi((call) => {
           turn.input({ kind: 'store', call })
         }),
         readHead: (bucket, done) => {
           this.#readHead(bucket, done)
         },
-        watching: (range) => {
-          this.#watching(range)
+        markWatched: (range) => {
+          this.#markWatched(range)
         },
         soon: (work) => {
           this.#soon(work)
@@ -76,11 +76,11 @@ export class WatchService implements ChangeListener, OwnWatches {
     )
   }
 
-  get underWay(): Readonly<Record<string, number>> {
+  get inFlight(): Readonly<Record<string, number>> {
     return { watches: this.#watches.count, pulls: this.#pulls.count, pullsOfOthers: this.#server.pullCount }
   }
 
-  /** See `History.dropChunk`. */
+  /** See `ChangeHistory.dropChunk`. */
   dropChunk(sequence: number, reason: string): void {
     this.#history.dropChunk(sequence, reason)
   }
@@ -89,7 +89,7 @@ export class WatchService implements ChangeListener, OwnWatches {
     return this.#history.diskUse
   }
 
-  targets(): ReturnType<Watches['targets']> {
+  targets(): ReturnType<WatchManager['targets']> {
     return this.#watches.targets()
   }
 
@@ -107,7 +107,7 @@ export class WatchService implements ChangeListener, OwnWatches {
   }
 
   /** The buckets of some replica have changed. */
-  resliced(): void {
+  onSliceChanged(): void {
     this.#server.wakeAll()
   }
 
@@ -126,13 +126,13 @@ export class WatchService implements ChangeListener, OwnWatches {
         else this.#watches.cancel(call.reader)
         return
       }
-      const refusal = this.#refusal()
-      if (refusal === undefined) this.#watches.start(call.request, call.reader, this.#node.turn.nowMs, isOwn)
-      else refuseCall(call, refusal)
+      const rejection = this.#checkAdmission()
+      if (rejection === undefined) this.#watches.start(call.request, call.reader, this.#node.turn.nowMs, isOwn)
+      else rejectCall(call, rejection)
     })
   }
 
-  #refusal(): KvErrorDetail | undefined {
+  #checkAdmission(): KvErrorDetail | undefined {
     if (this.#node.turn.isStopping) return { code: 'stopping' }
     return this.#map === undefined ? { code: 'not_ready', reason: 'it has not found its cluster yet' } : undefined
   }
@@ -141,25 +141,25 @@ export class WatchService implements ChangeListener, OwnWatches {
   step(from: PeerId, message: WatchMessage): void {
     const { nowMs } = this.#node.turn
     if (message.kind === 'pull') this.#server.pull(from, message, nowMs)
-    else if (message.kind === 'keep-history') this.#watched.heard(message.watched, nowMs)
-    else this.#answered(from, message)
+    else if (message.kind === 'keep-history') this.#watched.merge(message.watched, nowMs)
+    else this.#onResponse(from, message)
   }
 
-  #answered(from: PeerId, answer: PullAnswer): void {
+  #onResponse(from: PeerId, response: PullResponse): void {
     this.#work.push(() => {
-      this.#pulls.answered(from, answer)
+      this.#pulls.onResponse(from, response)
     })
   }
 
-  accepted(peer: PeerId): void {
-    this.#watched.tell(peer, this.#node.turn.nowMs)
+  onPeerAccepted(peer: PeerId): void {
+    this.#watched.send(peer, this.#node.turn.nowMs)
   }
 
   /** The connection to a peer was lost, or could not be opened. */
-  lost(peer: PeerId): void {
+  onPeerLost(peer: PeerId): void {
     if (this.#pulls.count > 0)
       this.#work.push(() => {
-        this.#pulls.lost(peer)
+        this.#pulls.onPeerLost(peer)
       })
   }
 
@@ -168,26 +168,26 @@ export class WatchService implements ChangeListener, OwnWatches {
     this.#node.scheduler.requestTurn()
   }
 
-  #watching(range: BucketRange): void {
+  #markWatched(range: BucketRange): void {
     const map = this.#map
     if (map !== undefined && this.#watched.renew(range, this.#node.turn.nowMs))
-      this.#watched.spread(this.#locations.peersOf(partitionAt(map, range.first).id))
+      this.#watched.broadcast(this.#locations.peersOf(partitionAt(map, range.first).id))
   }
 
   /**
    * The replicas hear that they have to keep history before they get the read, so that their history begins no later
    * than the head.
    */
-  #readHead(bucket: Bucket, done: (answer: HeadAnswer) => void): void {
+  #readHead(bucket: Bucket, done: (response: HeadResponse) => void): void {
     const { turn } = this.#node
-    if (this.#map !== undefined) this.#watching(partitionAt(this.#map, bucket).range)
+    if (this.#map !== undefined) this.#markWatched(partitionAt(this.#map, bucket).range)
     this.#gateway.query(
       bucket,
       { kind: 'head' },
-      { consistency: 'linearizable', timeoutMs: GIVE_UP_MS },
-      (answer) => {
+      { consistency: 'linearizable', timeoutMs: PULL_TIMEOUT_MS },
+      (response) => {
         this.#soon(() => {
-          done(answer.kind === 'failed' ? answer : answer.result)
+          done(response.kind === 'failed' ? response : response.result)
         })
       },
       turn.nowMs
@@ -220,7 +220,7 @@ export class WatchService implements ChangeListener, OwnWatches {
   #endTurn(nowMs: number): void {
     const { outbox, scheduler, turn } = this.#node
     this.#followMap()
-    this.#server.answer(nowMs)
+    this.#server.respond(nowMs)
     outbox.flush()
     this.#pulls.tick(nowMs)
     if (this.#work.length > 0) {

@@ -1,22 +1,22 @@
 import type { KvErrorDetail } from '../../base/index.js'
 import type { Requester, WatchEvent, WatchRequest } from '../../ports/index.js'
-import type { Scope } from './position.js'
-import { Parcel } from './reader-queue.js'
+import type { BucketScope } from './position.js'
+import { SharedEvent } from './reader-queue.js'
 import type { ReaderQueue } from './reader-queue.js'
 import type { Target } from './targets.js'
 
 /** One call of `StoreApi.watch`. */
 export class Watch {
   readonly targets: readonly Target[]
-  readonly scope: Scope
+  readonly scope: BucketScope
   readonly withPrevious: boolean
   readonly latestOnly: boolean
   readonly requester: Requester | undefined
   readonly queue: ReaderQueue
   /**
-   * - `starting`: it waits for the current revisions of its buckets (`Heads`).
-   * - `resetting`: between `reset` and `current`, in `CatchUps`. Its events have no positions.
-   * - `catching-up`: it has a position of its own, in `CatchUps`.
+   * - `starting`: it waits for the current revisions of its buckets (`HeadRevisionReader`).
+   * - `resetting`: between `reset` and `current`, in `CatchUpScheduler`. Its events have no positions.
+   * - `catching-up`: it has a position of its own, in `CatchUpScheduler`.
    * - `live`: its position is that of the `LiveFeed`.
    */
   stage: 'starting' | 'resetting' | 'catching-up' | 'live' | 'ended' = 'starting'
@@ -28,7 +28,7 @@ export class Watch {
   constructor(
     { withPrevious, latestOnly, requester }: WatchRequest,
     targets: readonly Target[],
-    scope: Scope,
+    scope: BucketScope,
     queue: ReaderQueue
   ) {
     this.targets = targets
@@ -39,12 +39,12 @@ export class Watch {
     this.queue = queue
   }
 
-  tell(event: WatchEvent): void {
-    this.queue.push(new Parcel(event))
+  send(event: WatchEvent): void {
+    this.queue.push(new SharedEvent(event))
   }
 }
 
-/** Is notified when a watch cannot continue. `Watches` implements this interface. */
+/** Is notified when a watch cannot continue. `WatchManager` implements this interface. */
 export interface WatchOwner {
   /** The changes that the watch needs next are gone. */
   reset(watch: Watch): void

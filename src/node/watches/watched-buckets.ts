@@ -23,14 +23,14 @@ export class WatchedBuckets {
   #isAnyWatched = false
   #storeAtMs = Infinity
   /** Whether a watch of this node has extended a retention time, and the peers do not know yet. */
-  #isUntold = false
+  #needsBroadcast = false
   /** Peers that have to be told even if they are not connected. */
   readonly #dialled = new Set<PeerId>()
 
   /** @param stored what the previous process left. The time for which the node was down does not count */
   constructor(node: ClusterContext, stored: readonly WatchedRange[], nowMs: number) {
     this.#node = node
-    this.heard(stored, nowMs)
+    this.merge(stored, nowMs)
   }
 
   get isEmpty(): boolean {
@@ -48,20 +48,20 @@ export class WatchedBuckets {
   renew(range: BucketRange, nowMs: number): boolean {
     for (let bucket: number = range.first; bucket <= range.last; bucket++) {
       if ((this.#untilMs[bucket] as number) >= nowMs + KEPT_MS) continue
-      this.heard([{ range, forMs: KEPT_MS + RENEW_EVERY_MS }], nowMs)
+      this.merge([{ range, forMs: KEPT_MS + RENEW_EVERY_MS }], nowMs)
       return true
     }
     return false
   }
 
   /** Makes the next `tick` tell all connected peers, and `replicas` too. */
-  spread(replicas: readonly PeerId[]): void {
-    this.#isUntold = true
+  broadcast(replicas: readonly PeerId[]): void {
+    this.#needsBroadcast = true
     for (const peer of replicas) this.#dialled.add(peer)
   }
 
   /** Merges the watched ranges that another node has reported. */
-  heard(watched: readonly WatchedRange[], nowMs: number): void {
+  merge(watched: readonly WatchedRange[], nowMs: number): void {
     for (const { range, forMs } of watched) {
       const untilMs = nowMs + Math.min(forMs, KEPT_MS + RENEW_EVERY_MS)
       for (let bucket: number = range.first; bucket <= range.last; bucket++) {
@@ -75,18 +75,18 @@ export class WatchedBuckets {
   }
 
   /** Tells a peer what is watched. */
-  tell(peer: PeerId, nowMs: number): void {
+  send(peer: PeerId, nowMs: number): void {
     if (this.#isAnyWatched) this.#node.outbox.kv(peer, { kind: 'keep-history', watched: this.#ranges(nowMs) })
   }
 
   get nextDeadlineMs(): number {
-    return this.#isUntold ? 0 : this.#storeAtMs
+    return this.#needsBroadcast ? 0 : this.#storeAtMs
   }
 
   /** @returns whether some buckets have ceased to be watched */
   tick(nowMs: number): boolean {
     const { commit, cluster, outbox } = this.#node
-    if (this.#isUntold) {
+    if (this.#needsBroadcast) {
       const watched = this.#ranges(nowMs)
       for (const peer of new Set([
         ...cluster.connectedPeers.filter((each) => cluster.isAccepted(each)),
@@ -94,7 +94,7 @@ export class WatchedBuckets {
       ]))
         outbox.kv(peer, { kind: 'keep-history', watched })
       this.#dialled.clear()
-      this.#isUntold = false
+      this.#needsBroadcast = false
     }
     if (nowMs < this.#storeAtMs) return false
     const hasEnded = this.#untilMs.some((untilMs) => untilMs !== -Infinity && untilMs <= nowMs)

@@ -3,17 +3,17 @@ import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ChangeSpan } from '../../../protocols/kv/index.js'
 import type { NodeTuning, StoreApi, WatchReader, WatchRequest } from '../../ports/index.js'
-import { CatchUps } from './catch-ups.js'
+import { CatchUpScheduler } from './catch-ups.js'
 import { deliver } from './delivery.js'
-import { Heads } from './heads.js'
-import type { HeadAnswer } from './heads.js'
+import { HeadRevisionReader } from './heads.js'
+import type { HeadResponse } from './heads.js'
 import { LiveFeed } from './live-feed.js'
 import type { LiveFeedOwner } from './live-feed.js'
 import { decodePosition, encodePosition, Position } from './position.js'
-import type { Scope, Timeline } from './position.js'
-import { PresentState } from './present-state.js'
-import type { Pulls } from './pulls.js'
-import { Parcel } from './reader-queue.js'
+import type { BucketScope, Timeline } from './position.js'
+import { CurrentStateReader } from './present-state.js'
+import type { HistoryClient } from './pulls.js'
+import { SharedEvent } from './reader-queue.js'
 import type { Target } from './targets.js'
 import { Watch } from './watch.js'
 import type { WatchOwner } from './watch.js'
@@ -32,40 +32,40 @@ const CHECK_EVERY_MS = 1000
  */
 const QUEUE_BYTES_MAX = 4 * MIB
 
-export interface WatchesParts {
-  readonly pulls: Pulls
+export interface WatchManagerParts {
+  readonly pulls: HistoryClient
   readonly store: Pick<StoreApi, 'scan' | 'transact'>
   /** Reads the head of a bucket's partition, and calls back within a later turn. */
-  readHead(bucket: Bucket, done: (answer: HeadAnswer) => void): void
+  readHead(bucket: Bucket, done: (response: HeadResponse) => void): void
   /** These buckets are being watched, so their history has to be kept. */
-  watching(range: BucketRange): void
+  markWatched(range: BucketRange): void
   /** Calls back within a turn. */
   soon(work: () => void): void
 }
 
 /** The watches of this node's clients, from their start to their end. `DESIGN.md` has their stages. */
-export class Watches implements LiveFeedOwner, WatchOwner {
-  readonly #parts: WatchesParts
+export class WatchManager implements LiveFeedOwner, WatchOwner {
+  readonly #parts: WatchManagerParts
   readonly #queuesBytesMax: number
   readonly #list: WatchList
-  readonly #heads: Heads
+  readonly #heads: HeadRevisionReader
   readonly #feed: LiveFeed
-  readonly #catchUps: CatchUps
+  readonly #catchUps: CatchUpScheduler
   #timeline: Timeline | undefined
   #checkAtMs = Infinity
 
   constructor(
-    parts: WatchesParts,
+    parts: WatchManagerParts,
     { watchQueuesBytesMax, watchesBytesMax }: Pick<NodeTuning, 'watchQueuesBytesMax' | 'watchesBytesMax'>
   ) {
     this.#parts = parts
     this.#queuesBytesMax = watchQueuesBytesMax
     this.#list = new WatchList(watchesBytesMax)
-    this.#heads = new Heads((bucket, done) => {
+    this.#heads = new HeadRevisionReader((bucket, done) => {
       parts.readHead(bucket, done)
     })
     this.#feed = new LiveFeed(parts.pulls, this)
-    this.#catchUps = new CatchUps(
+    this.#catchUps = new CatchUpScheduler(
       {
         feed: this.#feed,
         pulls: parts.pulls,
@@ -134,7 +134,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   /** Calls back once the current revisions of the watch's buckets are known, and the live feed follows them. */
   #withHead(watch: Watch, next: (head: Position) => void): void {
     const startCount = ++watch.startCount
-    this.#heads.ask(watch.scope, (head) => {
+    this.#heads.request(watch.scope, (head) => {
       if (watch.startCount !== startCount) return
       if (head instanceof Position) {
         this.#feed.follow(watch.scope, head)
@@ -154,7 +154,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
       this.#beginWithState(watch, head) // the position was never reached: the cluster was restored from a backup
       return
     }
-    watch.tell({ kind: 'mark', position: encodePosition(from, scope, this.timeline) })
+    watch.send({ kind: 'mark', position: encodePosition(from, scope, this.timeline) })
     this.#catchUps.add(watch, from)
   }
 
@@ -164,16 +164,16 @@ export class Watches implements LiveFeedOwner, WatchOwner {
    * later one of the same log. That cannot be if there is only one bucket, or if a watch of the same buckets is at the
    * feed's position. Partitions cannot be told from revisions: two may have merged since the read.
    */
-  #beginning(scope: Scope, head: Position): Position {
+  #beginning(scope: BucketScope, head: Position): Position {
     const isEven = scope.buckets.length === 1 || this.#list.oldestWith(scope)?.stage === 'live'
     return isEven ? new Position(scope, (bucket) => Math.max(head.at(bucket), this.#feed.position.at(bucket))) : head
   }
 
   #beginWithState(watch: Watch, head: Position): void {
     watch.queue.clear()
-    watch.tell({ kind: 'reset' })
+    watch.send({ kind: 'reset' })
     if (watch.skipsState) this.#begin(watch, head, undefined)
-    else this.#catchUps.add(watch, head, new PresentState(this.#parts.store, watch, head))
+    else this.#catchUps.add(watch, head, new CurrentStateReader(this.#parts.store, watch, head))
   }
 
   reset(watch: Watch): void {
@@ -207,7 +207,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
     if (watch === undefined) return
     if (watch.latestOnly) watch.queue.keepLatest()
     watch.queue.resume()
-    this.#catchUps.resumed(watch)
+    this.#catchUps.onResumed(watch)
   }
 
   #remove(watch: Watch): void {
@@ -229,23 +229,23 @@ export class Watches implements LiveFeedOwner, WatchOwner {
     return watch.stage === 'catching-up' ? this.#catchUps.positionOf(watch) : undefined
   }
 
-  watching(range: BucketRange): void {
-    this.#parts.watching(range)
+  markWatched(range: BucketRange): void {
+    this.#parts.markWatched(range)
   }
 
-  arrived(span: ChangeSpan): void {
-    if (this.#list.queued.total > QUEUE_BYTES_MAX) this.#relieve()
+  onSpan(span: ChangeSpan): void {
+    if (this.#list.queued.total > QUEUE_BYTES_MAX) this.#enforceQueueLimits()
     const { position } = this.#feed
     const lowest = position.lowest(span.range)
     if (lowest !== undefined && position.at(lowest) < span.upTo) deliver(span, this.#feed, this.timeline)
-    this.#catchUps.overhear(span)
+    this.#catchUps.onFeedSpan(span)
   }
 
   /**
    * Keeps the queues of slow readers within their limits. A watch with `latestOnly` leaves the live feed instead, and
    * catches up later.
    */
-  #relieve(): void {
+  #enforceQueueLimits(): void {
     const { queued } = this.#list
     const isOver = queued.total > this.#queuesBytesMax
     const slow = this.#list
@@ -263,7 +263,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
     }
   }
 
-  interrupted(range: BucketRange, detail: KvErrorDetail | undefined): void {
+  onInterrupted(range: BucketRange, detail: KvErrorDetail | undefined): void {
     for (const watch of this.#list.all()) {
       if (watch.stage === 'starting' || !watch.scope.overlaps(range)) continue
       if (detail === undefined) this.reset(watch)
@@ -273,24 +273,24 @@ export class Watches implements LiveFeedOwner, WatchOwner {
 
   /** To be called in every turn, after the other methods. */
   step(map: ClusterMap, nowMs: number): void {
-    if (this.#list.queued.total > this.#queuesBytesMax) this.#relieve()
+    if (this.#list.queued.total > this.#queuesBytesMax) this.#enforceQueueLimits()
     this.#catchUps.step()
     this.#feed.plan(map)
     this.#heads.send(map)
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = this.#list.size === 0 ? Infinity : nowMs + CHECK_EVERY_MS
-    const { troubled } = this.#feed
+    const { unavailable } = this.#feed
     for (const group of this.#list.groups()) {
-      if (nowMs < group.markAtMs || troubled.some((range) => group.scope.overlaps(range))) continue
+      if (nowMs < group.markAtMs || unavailable.some((range) => group.scope.overlaps(range))) continue
       group.markAtMs = nowMs + MARK_EVERY_MS
       this.#mark(group)
     }
   }
 
   #mark({ scope, watches }: WatchGroup): void {
-    const markAt = (position: Position): Parcel =>
-      new Parcel({ kind: 'mark', position: encodePosition(position, scope, this.timeline) })
-    let shared: Parcel | undefined
+    const markAt = (position: Position): SharedEvent =>
+      new SharedEvent({ kind: 'mark', position: encodePosition(position, scope, this.timeline) })
+    let shared: SharedEvent | undefined
     for (const watch of watches) {
       const position = this.#positionOf(watch)
       if (position !== undefined)

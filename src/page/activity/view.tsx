@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import type { ActiveKey, Activity, Json, Latency } from '../../overview/index.js'
 import { hashFor, live, useStore } from '../api/index.js'
 import { fromJson, keyText } from '../keys/bytes.js'
-import { Badge, Button, Card, counted, formatCount, formatMs, Problem, Table } from '../parts/index.js'
+import { Badge, Button, Card, pluralize, formatCount, formatMs, ErrorNotice, Table } from '../parts/index.js'
 import { Traffic } from './traffic.js'
 import { useActivity } from './use-activity.js'
 
@@ -17,11 +17,11 @@ export function ActivityView(): JSX.Element {
   /** The user can pause the lists, to have them read out or to click a key. */
   const [paused, setPaused] = useState<Report>()
   const [isLong, setIsLong] = useState(false)
-  const whole = paused ?? activity.data
-  const report = whole === undefined || isLong ? whole : shortened(whole)
+  const fullReport = paused ?? activity.data
+  const report = fullReport === undefined || isLong ? fullReport : shortenReport(fullReport)
   return (
     <>
-      {hasContact && <Problem error={activity.error} />}
+      {hasContact && <ErrorNotice error={activity.error} />}
       <Traffic activity={activity} />
       {report !== undefined && (
         <>
@@ -35,7 +35,7 @@ export function ActivityView(): JSX.Element {
             </Button>
             <Button
               onClick={() => {
-                setPaused(paused === undefined ? whole : undefined)
+                setPaused(paused === undefined ? fullReport : undefined)
               }}
             >
               {paused === undefined ? 'Pause the lists' : 'Resume the lists'}
@@ -54,7 +54,7 @@ export function ActivityView(): JSX.Element {
   )
 }
 
-function shortened(report: Report): Report {
+function shortenReport(report: Report): Report {
   const top = <Row,>(rows: readonly Row[]): Row[] => rows.slice(0, SHORT_LIST_COUNT)
   return {
     ...report,
@@ -67,7 +67,7 @@ function shortened(report: Report): Report {
 
 const IDLE = 'No requests in this time.'
 const spanOf = ({ windowSeconds }: Report): string =>
-  `last ${windowSeconds < 120 ? counted(Math.round(windowSeconds), 'second') : counted(Math.round(windowSeconds / 60), 'minute')}`
+  `last ${windowSeconds < 120 ? pluralize(Math.round(windowSeconds), 'second') : pluralize(Math.round(windowSeconds / 60), 'minute')}`
 const remark = (text: string): JSX.Element => <small class="muted">{text}</small>
 const idOf = ({ db, key, keyEncoding }: Json<ActiveKey>): string => `${db} ${keyEncoding} ${key}`
 

@@ -10,10 +10,10 @@ import {
   DurationField,
   FormDialog,
   Notice,
-  Problem,
+  ErrorNotice,
   Table,
   announce,
-  counted,
+  pluralize,
   formatDate,
   parseDuration
 } from '../parts/index.js'
@@ -91,7 +91,7 @@ export function Invites(): JSX.Element {
   )
   return (
     <Card title="Invites" actions={actions}>
-      <Problem error={error} />
+      <ErrorNotice error={error} />
       {data !== undefined && (
         <p class="muted">
           {data.required
@@ -104,7 +104,7 @@ export function Invites(): JSX.Element {
       )}
       {data !== undefined && data.revoked.length > 0 && (
         <details>
-          <summary>{counted(data.revoked.length, 'revoked node')}</summary>
+          <summary>{pluralize(data.revoked.length, 'revoked node')}</summary>
           <ul>
             {data.revoked.map((peer) => (
               <li class="mono">{peer}</li>
@@ -137,7 +137,7 @@ export function Invites(): JSX.Element {
       {doing === 'cancel' && (
         <Confirm
           title="Cancel all unused invites?"
-          action={`Cancel ${counted(unusedCount, 'invite')}`}
+          action={`Cancel ${pluralize(unusedCount, 'invite')}`}
           onClose={end}
           onConfirm={() => cancel(true)}
         >

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Json, OverviewMember } from '../../overview/index.js'
 import { live, requestJson, useStore } from '../api/index.js'
-import { Badge, Button, Card, type Column, Confirm, Notice, Table, announce, counted } from '../parts/index.js'
+import { Badge, Button, Card, type Column, Confirm, Notice, Table, announce, pluralize } from '../parts/index.js'
 
 type Member = Json<OverviewMember>
 
@@ -22,16 +22,16 @@ function State({ member: { health, leaving, revoked } }: { readonly member: Memb
 /** The member list, with buttons to start or cancel a leave. */
 export function Members(): JSX.Element {
   const { overview } = useStore(live)
-  const [chosen, setAsked] = useState<Member>()
+  const [chosen, setChosen] = useState<Member>()
   // What Leave does depends on the member's health when it is confirmed. Only the action, leave or stay, is fixed when
   // the dialog opens.
-  const asked = chosen && {
+  const target = chosen && {
     ...chosen,
     ...overview?.members.find(({ name }) => name === chosen.name),
     leaving: chosen.leaving
   }
   const end = (): void => {
-    setAsked(undefined)
+    setChosen(undefined)
   }
   const change = async ({ name: member, health }: Member, to: 'leave' | 'stay'): Promise<void> => {
     await requestJson(`/v1/cluster/${to}`, { method: 'POST', query: { member } })
@@ -56,7 +56,7 @@ export function Members(): JSX.Element {
           <Button
             aria-label={`Let ${member.name} ${member.leaving ? 'stay' : 'leave'}`}
             onClick={() => {
-              setAsked(member)
+              setChosen(member)
             }}
           >
             {member.leaving ? 'Stay' : 'Leave'}
@@ -73,41 +73,41 @@ export function Members(): JSX.Element {
         keyOf={({ name }) => name}
         empty="Reading…"
       />
-      {asked?.leaving === false && (
+      {target?.leaving === false && (
         <Confirm
-          title={`Let ${asked.name} leave the cluster?`}
+          title={`Let ${target.name} leave the cluster?`}
           action="Leave"
           onClose={end}
-          onConfirm={() => change(asked, 'leave')}
+          onConfirm={() => change(target, 'leave')}
         >
-          {asked.health === 'alive' ? (
+          {target.health === 'alive' ? (
             <p>
-              {asked.replicas > 0 &&
-                `It hands its ${counted(asked.replicas, 'replica')} over to other nodes first. Until then you can let it stay. `}
+              {target.replicas > 0 &&
+                `It hands its ${pluralize(target.replicas, 'replica')} over to other nodes first. Until then you can let it stay. `}
               A node that has left stops permanently.
             </p>
           ) : (
             <Notice tone="warning">
               <p>
-                {asked.name} does not respond, so it counts as permanently lost. Its replicas are rebuilt from the other
-                members; if the configuration file places them, on a new node of the same name.
+                {target.name} does not respond, so it counts as permanently lost. Its replicas are rebuilt from the
+                other members; if the configuration file places them, on a new node of the same name.
               </p>
             </Notice>
           )}
-          {asked.self && (
+          {target.self && (
             <Notice tone="warning">
-              <p>This page comes from {asked.name}. Afterwards, open it at another node.</p>
+              <p>This page comes from {target.name}. Afterwards, open it at another node.</p>
             </Notice>
           )}
         </Confirm>
       )}
-      {asked?.leaving === true && (
+      {target?.leaving === true && (
         <Confirm
-          title={`Let ${asked.name} stay?`}
+          title={`Let ${target.name} stay?`}
           action="Stay"
           kind="primary"
           onClose={end}
-          onConfirm={() => change(asked, 'stay')}
+          onConfirm={() => change(target, 'stay')}
         >
           <p>It remains a member, and can get replicas again.</p>
         </Confirm>

@@ -10,10 +10,10 @@ import {
   type Column,
   Field,
   Notice,
-  Problem,
+  ErrorNotice,
   Table,
   announce,
-  counted,
+  pluralize,
   formatBytes,
   formatCount
 } from '../parts/index.js'
@@ -87,14 +87,14 @@ function ScaleForm({ now, onStarted }: { readonly now: number; readonly onStarte
   }
   const start = async (): Promise<void> => {
     await requestJson('/v1/cluster/scale', { method: 'POST', query: { partitions } })
-    announce(`Scaling to ${counted(partitions, 'partition')}.`)
+    announce(`Scaling to ${pluralize(partitions, 'partition')}.`)
     setTried(undefined)
     onStarted()
   }
   const proposed = tried?.partitions.to === partitions ? tried : undefined
   return (
     <>
-      <p class="muted">The cluster has {counted(now, 'partition')}, and stays in service while that changes.</p>
+      <p class="muted">The cluster has {pluralize(now, 'partition')}, and stays in service while that changes.</p>
       <form class="row admin-scale-form" onSubmit={dryRun}>
         <Field label="Partitions">
           {(control) => (
@@ -120,7 +120,7 @@ function ScaleForm({ now, onStarted }: { readonly now: number; readonly onStarte
       </form>
       <div role="status">{proposed !== undefined && <Summary plan={proposed} />}</div>
       {proposed !== undefined && <Steps steps={proposed.left} />}
-      <Problem error={error} />
+      <ErrorNotice error={error} />
       {proposed !== undefined && (
         <div class="row end">
           <Button
@@ -130,7 +130,7 @@ function ScaleForm({ now, onStarted }: { readonly now: number; readonly onStarte
               run(start)
             }}
           >
-            Scale to {counted(partitions, 'partition')}
+            Scale to {pluralize(partitions, 'partition')}
           </Button>
         </div>
       )}
@@ -140,12 +140,12 @@ function ScaleForm({ now, onStarted }: { readonly now: number; readonly onStarte
 
 function Summary({ plan: { steps, bytes, left, waitingFor } }: { readonly plan: Json<PlanReport> }): JSX.Element {
   const kinds = KINDS.map((kind) => [left.filter((step) => step.kind === kind).length, kind] as const).flatMap(
-    ([count, kind]) => (count === 0 ? [] : counted(count, kind))
+    ([count, kind]) => (count === 0 ? [] : pluralize(count, kind))
   )
   return (
     <Notice tone={waitingFor === '' ? 'info' : 'warning'}>
       <p>
-        It would take <b>{counted(steps.total, 'step')}</b> ({kinds.join(', ')}), and transfer{' '}
+        It would take <b>{pluralize(steps.total, 'step')}</b> ({kinds.join(', ')}), and transfer{' '}
         <b>{bytes.total === 0 ? 'no data' : `about ${formatBytes(bytes.total)}`}</b>.
       </p>
       {waitingFor !== '' && <p>The plan would have to wait: {waitingFor}.</p>}
@@ -159,7 +159,7 @@ function Steps({ steps }: { readonly steps: readonly PlanStep[] }): JSX.Element 
     <div class="admin-steps">
       <Table label="Steps of the dry run" columns={COLUMNS} rows={shown} keyOf={(step) => shown.indexOf(step)} />
       {steps.length > shown.length && (
-        <small class="muted">and {counted(steps.length - shown.length, 'more step')}</small>
+        <small class="muted">and {pluralize(steps.length - shown.length, 'more step')}</small>
       )}
     </div>
   )

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { type Rights, requestJson, useJson } from '../api/index.js'
+import { type TokenPermissions, requestJson, useJson } from '../api/index.js'
 import {
   Badge,
   Button,
@@ -11,7 +11,7 @@ import {
   Field,
   FormDialog,
   Notice,
-  Problem,
+  ErrorNotice,
   Table,
   announce,
   formatDate,
@@ -20,7 +20,7 @@ import {
 import { SecretDialog } from './secret.js'
 import { type TokenForm, tokenRequest } from './token-request.js'
 
-interface Token extends Rights {
+interface Token extends TokenPermissions {
   readonly scripts: boolean
   readonly createdAt: number
   readonly expiresAt: number | null
@@ -128,7 +128,7 @@ export function Tokens({ ownName }: { readonly ownName: string }): JSX.Element {
         </Button>
       }
     >
-      <Problem error={error} />
+      <ErrorNotice error={error} />
       {data !== undefined && (
         <Table
           label="Tokens"

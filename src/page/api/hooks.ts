@@ -1,9 +1,9 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { pause } from './pause.js'
 import { type ApiError, asApiError, requestJson } from './requests.js'
-import { Store, useStore } from './store.js'
+import { ObservableValue, useStore } from './store.js'
 
-export const isVisible = new Store(!document.hidden)
+export const isVisible = new ObservableValue(!document.hidden)
 document.addEventListener('visibilitychange', () => {
   isVisible.set(!document.hidden)
 })
@@ -27,9 +27,9 @@ export function useWhileVisible(work: (signal: AbortSignal) => Promise<void>, in
   }, [isShown, ...inputs])
 }
 
-export interface Loaded<Answer> {
+export interface Loaded<Body> {
   /** The last response. It stays if a later request fails. */
-  readonly data: Answer | undefined
+  readonly data: Body | undefined
   readonly error: ApiError | undefined
   readonly reload: () => void
 }
@@ -38,14 +38,14 @@ export interface Loaded<Answer> {
  * Fetches JSON, and again `everyMs` after each response. An undefined `path` fetches nothing. A permission error is not
  * retried.
  */
-export function useJson<Answer>(path: string | undefined, everyMs = Infinity): Loaded<Answer> {
-  const [state, setState] = useState<{ path?: string; data?: Answer | undefined; error?: ApiError }>({})
+export function useJson<Body>(path: string | undefined, everyMs = Infinity): Loaded<Body> {
+  const [state, setState] = useState<{ path?: string; data?: Body | undefined; error?: ApiError }>({})
   const [round, setRound] = useState(0)
   useWhileVisible(
     async (signal) => {
       while (path !== undefined && !signal.aborted) {
         try {
-          setState({ path, data: await requestJson<Answer>(path, { signal }) })
+          setState({ path, data: await requestJson<Body>(path, { signal }) })
         } catch (thrown) {
           if (signal.aborted) return
           const error = asApiError(thrown)

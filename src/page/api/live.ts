@@ -5,7 +5,7 @@ import { readEvents } from './events.js'
 import { isVisible, useWhileVisible } from './hooks.js'
 import { pause } from './pause.js'
 import { ApiError, asApiError, requestJson, unreachable } from './requests.js'
-import { Store, useStore } from './store.js'
+import { ObservableValue, useStore } from './store.js'
 
 /** The web UI's cluster state. Views read it with `useStore(live)`; the shell keeps the one stream that feeds it. */
 export interface Live {
@@ -20,7 +20,7 @@ export interface Live {
   readonly isAfterGap?: boolean
 }
 
-export const live = new Store<Live>({ overview: undefined, error: undefined })
+export const live = new ObservableValue<Live>({ overview: undefined, error: undefined })
 
 const RETRY_MS = 1000
 /**
@@ -30,7 +30,7 @@ const RETRY_MS = 1000
 const SILENCE_MS_MAX = 4000
 
 /** A hidden tab has no stream, so it polls at this interval to keep its title and icon current. */
-const GLANCE_EVERY_MS = 10_000
+const HIDDEN_POLL_MS = 10_000
 
 let heardAtMs = 0
 
@@ -40,7 +40,7 @@ export function useLiveOverview(secret: string | undefined): void {
       while (!signal.aborted) {
         const error = await follow(signal)
         if (signal.aborted) return
-        failed(error)
+        onFailure(error)
         if (error.status === 401) return
         await pause(RETRY_MS, signal)
       }
@@ -50,22 +50,22 @@ export function useLiveOverview(secret: string | undefined): void {
   const isShown = useStore(isVisible)
   useEffect(() => {
     const abort = new AbortController()
-    if (!isShown) void glance(abort.signal)
+    if (!isShown) void pollOverview(abort.signal)
     return () => {
       abort.abort()
     }
   }, [isShown, secret])
 }
 
-function failed(error: ApiError): void {
+function onFailure(error: ApiError): void {
   live.set({ overview: error.status === 401 ? undefined : live.value.overview, error, heardAtMs })
 }
 
-async function glance(signal: AbortSignal): Promise<void> {
+async function pollOverview(signal: AbortSignal): Promise<void> {
   for (
-    await pause(GLANCE_EVERY_MS, signal);
+    await pause(HIDDEN_POLL_MS, signal);
     !signal.aborted && live.value.error?.status !== 401;
-    await pause(GLANCE_EVERY_MS, signal)
+    await pause(HIDDEN_POLL_MS, signal)
   ) {
     try {
       live.set({
@@ -75,7 +75,7 @@ async function glance(signal: AbortSignal): Promise<void> {
       })
       heardAtMs = Date.now()
     } catch (thrown) {
-      if (!signal.aborted) failed(asApiError(thrown))
+      if (!signal.aborted) onFailure(asApiError(thrown))
     }
   }
 }

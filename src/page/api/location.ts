@@ -1,6 +1,6 @@
-import { Store, useStore } from './store.js'
+import { ObservableValue, useStore } from './store.js'
 
-const hash = new Store(location.hash)
+const hash = new ObservableValue(location.hash)
 addEventListener('hashchange', () => {
   hash.set(location.hash)
 })

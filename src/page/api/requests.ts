@@ -1,4 +1,4 @@
-import { refusal, token } from './session.js'
+import { authError, token } from './session.js'
 
 /** An error from the node's API. Without a response, `status` is 0 and `code` is `unreachable`. */
 export class ApiError extends Error {
@@ -74,17 +74,17 @@ export async function request(
     clearTimeout(timer)
   }
   if (response.ok) return response
-  const error = await errorIn(response)
+  const error = await parseError(response)
   if (error.status === 401 && secret === token.value && headers?.['Authorization'] === undefined)
-    refusal.set(error.message)
+    authError.set(error.message)
   throw error
 }
 
 /** Like `request`, and parses the response as JSON. */
-export async function requestJson<Answer>(path: string, options: RequestOptions = {}): Promise<Answer> {
+export async function requestJson<Body>(path: string, options: RequestOptions = {}): Promise<Body> {
   const response = await request(path, { ...options, headers: { Accept: 'application/json', ...options.headers } })
   try {
-    return (await response.json()) as Answer
+    return (await response.json()) as Body
   } catch {
     throw unreachable(options.isRead === true ? 'GET' : (options.method ?? 'GET'))
   }
@@ -97,7 +97,7 @@ export const unreachable = (method: string): ApiError =>
         outcome: 'unknown'
       })
 
-async function errorIn(response: Response): Promise<ApiError> {
+async function parseError(response: Response): Promise<ApiError> {
   const body = (await response.json().catch(() => undefined)) as { error?: Record<string, unknown> } | undefined
   const { code, message } = body?.error ?? {}
   if (typeof code === 'string' && typeof message === 'string')

@@ -1,5 +1,5 @@
 /** `GET /v1/rights`: what the user's token allows. */
-export interface Rights {
+export interface TokenPermissions {
   readonly name: string
   readonly admin: boolean
   /** Keys, and prefixes with `*` at their end. */

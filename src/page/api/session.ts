@@ -1,17 +1,17 @@
-import { Store } from './store.js'
+import { ObservableValue } from './store.js'
 
 /** A value in the browser's storage. If the user has blocked that, the value lasts until the next reload. */
-export function storedText(area: 'sessionStorage' | 'localStorage', name: string): Store<string | undefined> {
+export function storedText(area: 'sessionStorage' | 'localStorage', name: string): ObservableValue<string | undefined> {
   try {
     const storage = window[area]
-    const store = new Store(storage.getItem(name) ?? undefined)
+    const store = new ObservableValue(storage.getItem(name) ?? undefined)
     store.subscribe(() => {
       if (store.value === undefined) storage.removeItem(name)
       else storage.setItem(name, store.value)
     })
     return store
   } catch {
-    return new Store<string | undefined>(undefined)
+    return new ObservableValue<string | undefined>(undefined)
   }
 }
 
@@ -19,14 +19,14 @@ export function storedText(area: 'sessionStorage' | 'localStorage', name: string
 export const token = storedText('sessionStorage', 'gokeydb.token')
 
 /** The node's error message while it responds with 401. The shell then shows the sign-in form in place of the view. */
-export const refusal = new Store<string | undefined>(undefined)
+export const authError = new ObservableValue<string | undefined>(undefined)
 
 /** Whether the dialog for another token is open. */
-export const isSigningIn = new Store(false)
+export const isSigningIn = new ObservableValue(false)
 
 /** Undefined signs out. Either way the view is built anew, so nothing stays that the former token has read. */
 export function changeToken(secret: string | undefined): void {
   token.set(secret)
-  refusal.set(undefined)
+  authError.set(undefined)
   isSigningIn.set(false)
 }

@@ -1,7 +1,7 @@
 import { useLayoutEffect, useState } from 'preact/hooks'
 
 /** A value that lives outside the components, and renders those that use it again when it changes. */
-export class Store<Value> {
+export class ObservableValue<Value> {
   #value: Value
   readonly #listeners = new Set<() => void>()
 
@@ -28,7 +28,7 @@ export class Store<Value> {
   }
 }
 
-export function useStore<Value>(store: Store<Value>): Value {
+export function useStore<Value>(store: ObservableValue<Value>): Value {
   const [, setSeen] = useState({ value: store.value })
   useLayoutEffect(() => {
     const update = (): void => {

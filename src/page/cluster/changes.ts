@@ -1,5 +1,5 @@
 import type { Json, Overview, OverviewMember, OverviewPartition } from '../../overview/index.js'
-import { agreeing, counted, listed, partitionsText } from '../../overview/words.js'
+import { pluralize, formatQuantity, formatList, partitionsText } from '../../overview/words.js'
 
 type Seen = Json<Overview>
 type Partition = Json<OverviewPartition>
@@ -20,7 +20,7 @@ const LINES_PER_KIND_MAX = 3
 export function changesBetween(before: Seen, after: Seen): Change[] {
   if (before.partitions.length === 0 || after.partitions.length === 0) return [] // a node that knows no cluster yet
   const plan = planChanges(before.plan, after.plan)
-  const isBeginning = isUnderWay(after.plan)
+  const isBeginning = isInProgress(after.plan)
   return [
     ...(isBeginning ? plan : []),
     ...memberChanges(before.members, after.members),
@@ -29,7 +29,7 @@ export function changesBetween(before: Seen, after: Seen): Change[] {
   ]
 }
 
-export const isUnderWay = (plan: Seen['plan'] | undefined): boolean =>
+export const isInProgress = (plan: Seen['plan'] | undefined): boolean =>
   plan?.state === 'running' || plan?.state === 'cancelling'
 
 function planChanges(before: Seen['plan'], after: Seen['plan']): Change[] {
@@ -37,7 +37,7 @@ function planChanges(before: Seen['plan'], after: Seen['plan']): Change[] {
   const name =
     after.from === after.to
       ? 'The plan to move replicas'
-      : `Scaling from ${after.from} to ${counted(after.to, 'partition')}`
+      : `Scaling from ${after.from} to ${formatQuantity(after.to, 'partition')}`
   switch (after.state) {
     case 'running':
       return [{ tone: 'info', text: `${name} has begun`, places: [] }]
@@ -53,7 +53,7 @@ function planChanges(before: Seen['plan'], after: Seen['plan']): Change[] {
 }
 
 /** The text of each member event, in singular and plural. */
-const MEMBER_NEWS = {
+const MEMBER_EVENTS = {
   joined: ['ok', 'has joined', 'have joined'],
   alive: ['ok', 'is back', 'are back'],
   suspect: ['warning', 'does not respond', 'do not respond'],
@@ -64,9 +64,9 @@ const MEMBER_NEWS = {
   staying: ['info', 'stays', 'stay'],
   removed: ['info', 'is no longer a member', 'are no longer members']
 } as const
-type News = keyof typeof MEMBER_NEWS
+type MemberEvent = keyof typeof MEMBER_EVENTS
 
-function newsOf(before: Member | undefined, after: Member | undefined): News | undefined {
+function detectMemberEvent(before: Member | undefined, after: Member | undefined): MemberEvent | undefined {
   if (after === undefined) return 'removed'
   if (after.revoked) return before?.revoked === true ? undefined : 'revoked'
   if (after.health === 'unknown') return undefined
@@ -83,9 +83,9 @@ function memberChanges(before: readonly Member[], after: readonly Member[]): Cha
     new Map(members.toReversed().map((member) => [member.name, member]))
   const [was, is] = [byName(before), byName(after)]
   const names = [...new Set([...after, ...before].map(({ name }) => name))]
-  return [...grouped(names, (name) => newsOf(was.get(name), is.get(name)))].map(([news, group]) => {
-    const [tone, one, many] = MEMBER_NEWS[news]
-    return { tone, text: `${listed(group)} ${agreeing(group, one, many)}`, places: [] }
+  return [...groupBy(names, (name) => detectMemberEvent(was.get(name), is.get(name)))].map(([news, group]) => {
+    const [tone, one, many] = MEMBER_EVENTS[news]
+    return { tone, text: `${formatList(group)} ${pluralize(group, one, many)}`, places: [] }
   })
 }
 
@@ -102,7 +102,7 @@ const holdersOf = ({ master, slaves }: Partition): readonly string[] => (master 
  */
 const isReported = (...partitions: Partition[]): boolean => partitions.every(({ term }) => term !== null)
 const without = (names: readonly string[], others: readonly string[]): string | undefined =>
-  listed(names.filter((name) => !others.includes(name))) || undefined
+  formatList(names.filter((name) => !others.includes(name))) || undefined
 
 /**
  * A leadership transfer also leaves a partition without a master for a moment. That is a fault only if one of these
@@ -127,7 +127,7 @@ function partitionChanges(before: Seen, after: Seen): Change[] {
     nodeOf: (pair: Pair) => string | undefined,
     words: (node: string, partitions: string) => string
   ): Change[] => {
-    const groups = grouped(kept, nodeOf)
+    const groups = groupBy(kept, nodeOf)
     const lines: Array<[string, Pair[]]> =
       groups.size > LINES_PER_KIND_MAX ? [[`${groups.size} nodes`, [...groups.values()].flat()]] : [...groups]
     return lines.map(([node, group]) => ({
@@ -199,7 +199,7 @@ const reshaped = (group: readonly Pair[], words: (group: readonly Pair[]) => str
   group.length === 0 ? [] : [{ tone: 'info', text: words(group), places: group.map(({ is }) => is.buckets) }]
 
 /** Leaves out the items without a key. */
-function grouped<Item, Key>(items: readonly Item[], keyOf: (item: Item) => Key | undefined): Map<Key, Item[]> {
+function groupBy<Item, Key>(items: readonly Item[], keyOf: (item: Item) => Key | undefined): Map<Key, Item[]> {
   const groups = new Map<Key, Item[]>()
   for (const item of items) {
     const key = keyOf(item)

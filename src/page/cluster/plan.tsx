@@ -10,11 +10,11 @@ import {
   Card,
   type Column,
   Confirm,
-  counted,
+  pluralize,
   formatBytes,
   formatDuration,
   Notice,
-  Problem,
+  ErrorNotice,
   Table
 } from '../parts/index.js'
 
@@ -36,13 +36,13 @@ export function RunningPlan({
   readonly plan: NonNullable<Json<Overview>['plan']>
 }): JSX.Element {
   const { data, error } = useJson<Json<PlanReport>>('/v1/cluster/plan', POLL_MS)
-  const [isAsking, setIsAsking] = useState(false)
+  const [isConfirming, setIsConfirming] = useState(false)
   const title =
     state === 'cancelling'
-      ? `Going back to ${counted(from, 'partition')}`
+      ? `Going back to ${pluralize(from, 'partition')}`
       : from === to
         ? 'Moving replicas'
-        : `Scaling from ${from} to ${counted(to, 'partition')}`
+        : `Scaling from ${from} to ${pluralize(to, 'partition')}`
   const cancel = async (): Promise<void> => {
     await request('/v1/cluster/cancel', { method: 'POST' })
     announce('The plan is being reverted.')
@@ -55,7 +55,7 @@ export function RunningPlan({
         state === 'running' && (
           <Button
             onClick={() => {
-              setIsAsking(true)
+              setIsConfirming(true)
             }}
           >
             Cancel the plan
@@ -64,19 +64,19 @@ export function RunningPlan({
       }
     >
       {data === undefined ? <progress aria-label="Progress of the plan" /> : <Progress plan={data} />}
-      <Problem error={error} />
-      {isAsking && (
+      <ErrorNotice error={error} />
+      {isConfirming && (
         <Confirm
           title="Cancel the plan?"
           action="Cancel and revert"
           onConfirm={cancel}
           onClose={() => {
-            setIsAsking(false)
+            setIsConfirming(false)
           }}
         >
           <p>
-            The steps that are done are reverted, until the cluster has {counted(from, 'partition')} as before. Keys can
-            be read and written all the while.
+            The steps that are done are reverted, until the cluster has {pluralize(from, 'partition')} as before. Keys
+            can be read and written all the while.
           </p>
         </Confirm>
       )}
@@ -94,8 +94,8 @@ function Progress({
   const shares = [steps, bytes].filter(({ total }) => total > 0).map(({ done, total }) => Math.min(1, done / total))
   const share = shares.reduce((sum, each) => sum + each / shares.length, 0)
   const deadlineMs = stages.find(({ state }) => state === 'running')?.deadlineMs ?? undefined
-  const [isWhole, setIsWhole] = useState(false)
-  const next = (isWhole ? left : left.slice(0, STEP_COUNT_MAX)).map((step, at) => ({ ...step, at }))
+  const [isExpanded, setIsExpanded] = useState(false)
+  const next = (isExpanded ? left : left.slice(0, STEP_COUNT_MAX)).map((step, at) => ({ ...step, at }))
   return (
     <>
       <progress aria-label="Progress of the plan" value={share} />
@@ -103,7 +103,7 @@ function Progress({
         <p>
           <strong>{Math.floor(share * 100)} %</strong>{' '}
           <span class="muted">
-            {steps.done} of {counted(steps.total, 'step')}
+            {steps.done} of {pluralize(steps.total, 'step')}
             {bytes.total > 0 && `, ${formatBytes(bytes.done)} of ${formatBytes(bytes.total)}`}
           </span>
         </p>
@@ -135,10 +135,10 @@ function Progress({
         <Button
           kind="quiet"
           onClick={() => {
-            setIsWhole(!isWhole)
+            setIsExpanded(!isExpanded)
           }}
         >
-          {isWhole ? 'Show only the next steps' : `Show all ${counted(left.length, 'remaining step')}`}
+          {isExpanded ? 'Show only the next steps' : `Show all ${pluralize(left.length, 'remaining step')}`}
         </Button>
       )}
     </>

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact'
-import { live, Store, useStore } from '../api/index.js'
+import { live, ObservableValue, useStore } from '../api/index.js'
 import { Card, formatTime, StatusIcon } from '../parts/index.js'
 import { type Change, changesBetween } from './changes.js'
 
@@ -14,7 +14,7 @@ export interface SeenChange extends Change {
 const KEPT_COUNT_MAX = 100
 
 /** Recent changes, newest first. They are collected in every view. */
-export const recent = new Store<readonly SeenChange[]>([])
+export const recent = new ObservableValue<readonly SeenChange[]>([])
 
 let last = live.value.overview
 let count = 0

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Json, Overview, OverviewPartition } from '../../overview/index.js'
-import { listed } from '../../overview/words.js'
+import { formatList } from '../../overview/words.js'
 import { useStore } from '../api/index.js'
 import { formatCount } from '../parts/index.js'
 import { colourOf } from './colours.js'
@@ -59,7 +59,7 @@ export function Ring({ overview, chosenNode }: RingProps): JSX.Element {
   const { partitions } = overview
   const [position, setPosition] = useState<number>()
   const chosen = position === undefined ? undefined : partitions[Math.min(position, partitions.length - 1)]
-  const bands = useMemo(() => bandsOf(overview, chosenNode), [overview, chosenNode])
+  const bands = useMemo(() => renderBands(overview, chosenNode), [overview, chosenNode])
   const point = ({ currentTarget, clientX, clientY }: PointerEvent): void => {
     const { left, top, width } = (currentTarget as Element).getBoundingClientRect()
     const [x, y] = [clientX - left - width / 2, clientY - top - width / 2]
@@ -125,34 +125,34 @@ interface Layer {
   readonly role: Role
   readonly name: string
   /** By band: 0 for masters, and from 1 for slaves. */
-  readonly pieces: Buckets[][]
+  readonly segments: Buckets[][]
 }
 
 /** One path for each layer, so that 1,024 partitions need no more elements than 16. */
-function bandsOf({ partitions, members }: Json<Overview>, chosenNode: string | undefined): JSX.Element {
+function renderBands({ partitions, members }: Json<Overview>, chosenNode: string | undefined): JSX.Element {
   const alive = new Set(members.filter(({ health }) => health === 'alive').map(({ name }) => name))
   const isDense = partitions.length > COLOURED_COUNT_MAX
   const layers = new Map<string, Layer>()
   const add = (role: Role, node: string, band: number, buckets: Buckets): void => {
     const name = isDense && node !== chosenNode ? '' : node
-    const layer = layers.get(`${role} ${name}`) ?? { role, name, pieces: [] }
+    const layer = layers.get(`${role} ${name}`) ?? { role, name, segments: [] }
     layers.set(`${role} ${name}`, layer)
-    const pieces = (layer.pieces[band] ??= [])
-    const before = pieces.at(-1)
+    const segments = (layer.segments[band] ??= [])
+    const before = segments.at(-1)
     if (isDense && before?.last === buckets.first - 1)
-      pieces[pieces.length - 1] = { first: before.first, last: buckets.last }
-    else pieces.push(buckets)
+      segments[segments.length - 1] = { first: before.first, last: buckets.last }
+    else segments.push(buckets)
   }
   for (const { buckets, master, slaves, arriving } of partitions) {
     add(master === null ? 'masterless' : 'master', master ?? '', 0, buckets)
     for (const [index, name] of slaves.entries()) add(alive.has(name) ? 'slave' : 'down', name, 1 + index, buckets)
     for (const [index, name] of arriving.entries()) add('arriving', name, 1 + slaves.length + index, buckets)
   }
-  const slaveCount = Math.max(...[...layers.values()].map(({ pieces }) => pieces.length)) - 1
-  const shapeOf = ({ pieces }: Layer): string =>
-    pieces
+  const slaveCount = Math.max(...[...layers.values()].map(({ segments }) => segments.length)) - 1
+  const shapeOf = ({ segments }: Layer): string =>
+    segments
       .flatMap((each, band) =>
-        each.map((piece) => sector(piece, band === 0 ? MASTER_BAND : slaveBand(band - 1, slaveCount), !isDense))
+        each.map((segment) => sector(segment, band === 0 ? MASTER_BAND : slaveBand(band - 1, slaveCount), !isDense))
       )
       .join('')
   return (
@@ -233,8 +233,8 @@ function linesOf({ partition, master, slaves, arriving, term }: Partition): stri
   return [
     `Partition ${partition}`,
     master === null ? 'no master' : `master ${master}`,
-    ...(slaves.length === 0 ? [] : [`${slaves.length === 1 ? 'slave' : 'slaves'} ${listed(slaves)}`]),
-    ...(arriving.length === 0 ? [] : [`transferring to ${listed(arriving)}`]),
+    ...(slaves.length === 0 ? [] : [`${slaves.length === 1 ? 'slave' : 'slaves'} ${formatList(slaves)}`]),
+    ...(arriving.length === 0 ? [] : [`transferring to ${formatList(arriving)}`]),
     ...(term === null ? [] : [`term ${term}`])
   ]
 }

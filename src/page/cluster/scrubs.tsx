@@ -5,7 +5,7 @@ import { byName } from './colours.js'
 
 type Row = NonNullable<OverviewMember['scrub']> & { readonly name: string }
 
-const alarming = (count: number): JSX.Element | string =>
+const highlightCount = (count: number): JSX.Element | string =>
   count === 0 ? '0' : <Badge tone="critical">{formatCount(count)}</Badge>
 
 const COLUMNS: Array<Column<Row>> = [
@@ -16,8 +16,8 @@ const COLUMNS: Array<Column<Row>> = [
   },
   { title: 'Found', cell: ({ found }) => formatCount(found), isNumber: true },
   { title: 'Repaired', cell: ({ repaired }) => formatCount(repaired), isNumber: true },
-  { title: 'Lost', cell: ({ lostValues }) => alarming(lostValues), isNumber: true },
-  { title: 'Differing', cell: ({ differingBuckets }) => alarming(differingBuckets), isNumber: true }
+  { title: 'Lost', cell: ({ lostValues }) => highlightCount(lostValues), isNumber: true },
+  { title: 'Differing', cell: ({ differingBuckets }) => highlightCount(differingBuckets), isNumber: true }
 ]
 
 /** When each node has last read its data, and what damage it has met. */

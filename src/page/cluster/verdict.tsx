@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import type { Health, Json, Overview } from '../../overview/index.js'
-import { counted, StatusIcon } from '../parts/index.js'
+import { pluralize, StatusIcon } from '../parts/index.js'
 
 const HEADLINES = {
   ok: 'Healthy',
@@ -15,7 +15,7 @@ const withCommands = (text: string): Array<string | JSX.Element> =>
   text.split(/"(gokeydb [^"]*)"/).map((part, index) => (index % 2 === 0 ? part : <code>{part}</code>))
 
 /** Shows the cluster's health, any findings, and what happens next. A stale status is marked as such. */
-export function Verdict({
+export function HealthSummary({
   health: { status, summary, findings },
   members = [],
   isStale
@@ -51,7 +51,7 @@ export function Verdict({
                 <label key={name} class="cluster-transfer">
                   <progress value={replicaTransfer.done} max={replicaTransfer.total} />
                   <small class="muted">
-                    {name}: {replicaTransfer.done} of {counted(replicaTransfer.total, 'partition')}
+                    {name}: {replicaTransfer.done} of {pluralize(replicaTransfer.total, 'partition')}
                   </small>
                 </label>
               )

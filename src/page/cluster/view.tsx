@@ -4,14 +4,14 @@ import { Traffic } from '../activity/traffic.js'
 import { useActivity } from '../activity/use-activity.js'
 import { live, useStore } from '../api/index.js'
 import { useKeptFocus } from '../parts/index.js'
-import { isUnderWay } from './changes.js'
+import { isInProgress } from './changes.js'
 import { byName, colourOf } from './colours.js'
 import { Nodes } from './nodes.js'
 import { Partitions } from './partitions.js'
 import { RunningPlan } from './plan.js'
 import { RecentChanges } from './recent.js'
 import { Scrubs } from './scrubs.js'
-import { Verdict } from './verdict.js'
+import { HealthSummary } from './verdict.js'
 
 export function ClusterView(): JSX.Element | null {
   const { overview, error } = useStore(live)
@@ -23,14 +23,16 @@ export function ClusterView(): JSX.Element | null {
   const chosenNode = names.find((name) => name === wantedNode)
   return (
     <>
-      <Verdict health={overview.health} members={overview.members} isStale={isStale} />
+      <HealthSummary health={overview.health} members={overview.members} isStale={isStale} />
       {overview.partitions.length > 0 && (
         <div class={isStale ? 'stack cluster-stale' : 'stack'}>
           <CurrentTraffic />
           <div class="cluster-columns">
             <Partitions overview={overview} chosenNode={chosenNode} />
             <Cards>
-              {overview.plan !== null && isUnderWay(overview.plan) && !isStale && <RunningPlan plan={overview.plan} />}
+              {overview.plan !== null && isInProgress(overview.plan) && !isStale && (
+                <RunningPlan plan={overview.plan} />
+              )}
               <Nodes overview={overview} chosenNode={chosenNode} onChoose={setWantedNode} />
               <RecentChanges />
             </Cards>

@@ -54,7 +54,7 @@ export const slice = (bytes: Bytes, from: number, to?: number): Bytes => bytes.s
 export const hexOf = (byte: string): string => byte.charCodeAt(0).toString(16).padStart(2, '0')
 
 /** For a URL's query. `encodeURIComponent` would take the bytes for text, and encode them again. */
-export const percentEncoded = (bytes: Bytes): string => bytes.replace(/[^\w.~-]/g, (byte) => `%${hexOf(byte)}`)
+export const percentEncode = (bytes: Bytes): string => bytes.replace(/[^\w.~-]/g, (byte) => `%${hexOf(byte)}`)
 
 /** The first key after all those that begin with `prefix`. Undefined if there is none. */
 export function afterPrefix(prefix: Bytes): Bytes | undefined {

@@ -1,14 +1,14 @@
 import type { JSX } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type ApiError, asApiError } from '../api/index.js'
-import { announce, Button, type Column, Confirm, Dialog, Problem, Table } from '../parts/index.js'
+import { announce, Button, type Column, Confirm, Dialog, ErrorNotice, Table } from '../parts/index.js'
 import { type Bytes, keyText, NO_BYTES, parseKey, slice } from './bytes.js'
 import type { Command, Element, Elements, Kind, Reply } from './collections.js'
-import type { Database, Stored } from './database.js'
+import type { DatabaseClient, Stored } from './database.js'
 import { BytesField, unlessConflict, ValueForm } from './edit-key.js'
-import { coalesced } from './tasks.js'
+import { coalesce } from './tasks.js'
 import { ValueView } from './value.js'
-import { formatsOf } from './values.js'
+import { detectFormats } from './values.js'
 
 const PAGE_ELEMENT_COUNT = 50
 /** A cell shows this many characters, and this many fields of a stream's entry. */
@@ -21,7 +21,7 @@ function shortText(bytes: Bytes): string {
 }
 
 interface Props {
-  readonly database: Database
+  readonly database: DatabaseClient
   readonly name: Bytes
   readonly kind: Kind
   /** The key's state. Each read creates a new object, which reloads the elements. */
@@ -70,7 +70,7 @@ function useElements(props: Props, wanted: Wanted): { loaded?: Loaded; error?: A
   latest.current = { props, wanted }
   const reload = useMemo(
     () =>
-      coalesced(async () => {
+      coalesce(async () => {
         try {
           setState({ loaded: await load(latest.current.props, latest.current.wanted) })
         } catch (thrown) {
@@ -91,7 +91,7 @@ export function CollectionView(props: Props): JSX.Element {
   const [wanted, setWanted] = useState(FIRST_PAGE)
   const { loaded, error } = useElements(props, wanted)
   const [doing, setDoing] = useState<{ what: 'add' | 'edit' | 'remove'; element: Element; revision: number }>()
-  const [whole, setWhole] = useState<Bytes>()
+  const [fullValue, setFullValue] = useState<Bytes>()
   const begin = (what: 'add' | 'edit' | 'remove', element: Element) => (): void => {
     setDoing({ what, element, revision: loaded?.revision ?? 0 })
   }
@@ -134,7 +134,7 @@ export function CollectionView(props: Props): JSX.Element {
     )
 
   const [nameTitle, valueTitle] = kind.columns
-  const cell = (bytes: Bytes): JSX.Element => <Cell bytes={bytes} onShow={setWhole} />
+  const cell = (bytes: Bytes): JSX.Element => <Cell bytes={bytes} onShow={setFullValue} />
   const columns: Array<Column<Element>> = [
     ...(nameTitle === undefined ? [] : [{ title: nameTitle, cell: (element: Element) => cell(element.name) }]),
     {
@@ -172,7 +172,7 @@ export function CollectionView(props: Props): JSX.Element {
           </div>
         )}
       </div>
-      <Problem error={error} />
+      <ErrorNotice error={error} />
       {loaded !== undefined && (
         <div class="keys-elements">
           <Table
@@ -198,11 +198,11 @@ export function CollectionView(props: Props): JSX.Element {
           </p>
         </Confirm>
       )}
-      {whole !== undefined && (
-        <Dialog title="The complete value" onClose={() => setWhole(undefined)}>
-          <ValueView value={whole} label="Value" />
+      {fullValue !== undefined && (
+        <Dialog title="The complete value" onClose={() => setFullValue(undefined)}>
+          <ValueView value={fullValue} label="Value" />
           <div class="row end">
-            <Button onClick={() => setWhole(undefined)}>Close</Button>
+            <Button onClick={() => setFullValue(undefined)}>Close</Button>
           </div>
         </Dialog>
       )}
@@ -313,7 +313,7 @@ function ElementForm({ kind: { nameLabel, noun }, element, isNew, onSave, onCanc
   return (
     <ValueForm
       value={element.value}
-      format={formatsOf(element.value)[0]}
+      format={detectFormats(element.value)[0]}
       head={() => head}
       isBlocked={false}
       onSave={(value) => onSave({ name: parseKey(text), value })}

@@ -51,7 +51,7 @@ const pairs = (flat: Reply): Element[] =>
   (flat as Bytes[]).flatMap((name, at, all) => (at % 2 === 0 ? named(name, all[at + 1] ?? null) : []))
 const ifFound = (isFound: boolean, element: Element): Elements => ({ elements: isFound ? [element] : [] })
 
-const scanned =
+const scanQuery =
   (elementsOf: (reply: Reply) => Element[]) =>
   (reply: Reply): Elements => {
     const [cursor, found] = reply as [string, Reply]
@@ -59,7 +59,7 @@ const scanned =
   }
 
 /** Builds a page from a range query that requested `count` + 1 elements to detect a next page. */
-const ranged = (elements: Element[], count: number, placeOf: (next: Element) => string | number): Elements => ({
+const toPage = (elements: Element[], count: number, placeOf: (next: Element) => string | number): Elements => ({
   elements: elements.slice(0, count),
   next: elements[count] && String(placeOf(elements[count]))
 })
@@ -82,7 +82,7 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     nameLabel: 'Field',
     findLabel: 'Find a field',
     counter: 'HLEN',
-    page: (key, place, count) => [['HSCAN', key, place, 'COUNT', count], scanned(pairs)],
+    page: (key, place, count) => [['HSCAN', key, place, 'COUNT', count], scanQuery(pairs)],
     find: (key, field) => [['HGET', key, field], (value) => ifFound(value !== null, named(field, value))],
     add: (key, { name, value }) => ['HSETNX', key, name, value],
     change: (key, { name }, { value }) => [['HSET', key, name, value]],
@@ -98,7 +98,7 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     page: (key, place, count) => [
       ['LRANGE', key, place, Number(place) + count],
       (values) =>
-        ranged(
+        toPage(
           (values as Bytes[]).map((value, at) => named(Number(place) + at, value)),
           count,
           ({ name }) => name
@@ -124,7 +124,7 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     counter: 'SCARD',
     page: (key, place, count) => [
       ['SSCAN', key, place, 'COUNT', count],
-      scanned((members) => (members as Bytes[]).map((member) => named('', member)))
+      scanQuery((members) => (members as Bytes[]).map((member) => named('', member)))
     ],
     find: (key, member) => [['SISMEMBER', key, member], (count) => ifFound(count === 1, named('', member))],
     add: (key, { value }) => ['SADD', key, value],
@@ -144,7 +144,7 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     page: (key, place, count) => [
       ['ZRANGE', key, place, Number(place) + count, 'WITHSCORES'],
       (flat) =>
-        ranged(
+        toPage(
           pairs(flat).map(({ name, value }) => named(value, name)),
           count,
           () => Number(place) + count
@@ -167,7 +167,7 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     counter: 'XLEN',
     page: (key, place, count) => [
       ['XRANGE', key, place, '+', 'COUNT', count + 1],
-      (reply) => ranged(entries(reply), count, ({ name }) => name)
+      (reply) => toPage(entries(reply), count, ({ name }) => name)
     ],
     find: (key, id) => [['XRANGE', key, id, id, 'COUNT', 100], (reply) => ({ elements: entries(reply) })],
     add: (key, { name, value }) => ['XADD', key, '*', name, value],

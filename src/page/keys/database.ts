@@ -3,7 +3,7 @@
  * `..`.
  */
 import { readEvents, requestJson } from '../api/index.js'
-import { type Bytes, fromJson, fromText, percentEncoded } from './bytes.js'
+import { type Bytes, fromJson, fromText, percentEncode } from './bytes.js'
 import type { CollectionType, Command, Reply } from './collections.js'
 import type { Change, Scan } from './key-tree.js'
 import type { Watch } from './live-changes.js'
@@ -55,10 +55,10 @@ const checkOf = (key: Bytes, revision: number | 'any'): object => ({
 })
 
 /** @throws the first error in the reply */
-function replyOf(json: ReplyJson): Reply {
+function decodeReply(json: ReplyJson): Reply {
   if (json === null || typeof json === 'number') return json
   if (typeof json === 'string') return fromText(json)
-  if (Array.isArray(json)) return json.map(replyOf)
+  if (Array.isArray(json)) return json.map(decodeReply)
   if ('error' in json) throw new Error(json.error.replace(/^(?:ERR|LIMIT) /, ''))
   return fromJson(json.base64, 'base64')
 }
@@ -67,7 +67,7 @@ function replyOf(json: ReplyJson): Reply {
  * The HTTP client for one database. Every method throws an `ApiError`. A change that is given a revision throws
  * `condition_failed` if the key has another; 0 stands for a missing key.
  */
-export class Database {
+export class DatabaseClient {
   readonly number: number
 
   constructor(number: number) {
@@ -75,7 +75,7 @@ export class Database {
   }
 
   readonly scan: Scan = async ({ prefix, from, limit }, signal) => {
-    const path = `/v1/kv?db=${this.number}&values=false&limit=${limit}&prefix=${percentEncoded(prefix)}&from=${percentEncoded(from)}`
+    const path = `/v1/kv?db=${this.number}&values=false&limit=${limit}&prefix=${percentEncode(prefix)}&from=${percentEncode(from)}`
     let page = await requestJson<Page>(path, { signal })
     // A page that runs out of time, as among very many expired keys, can be empty.
     while (page.keys.length === 0 && page.cursor !== undefined)
@@ -108,7 +108,7 @@ export class Database {
         commands: commands.map(([name, ...args]) => [name, ...args.map((arg) => ({ base64: btoa(String(arg)) }))])
       }
     })
-    return replies.map(replyOf)
+    return replies.map(decodeReply)
   }
 
   /** Without `ttlSeconds`, the key keeps its expiry. */
@@ -131,7 +131,7 @@ export class Database {
     onCount: (count: number, isComplete: boolean) => void,
     signal: AbortSignal
   ): Promise<void> {
-    const path = `/v1/kv?db=${this.number}&values=false&order=any&limit=${PAGE_KEY_COUNT_MAX}&prefix=${percentEncoded(prefix)}`
+    const path = `/v1/kv?db=${this.number}&values=false&order=any&limit=${PAGE_KEY_COUNT_MAX}&prefix=${percentEncode(prefix)}`
     let count = 0
     let cursor: string | undefined
     do {
@@ -143,12 +143,12 @@ export class Database {
 
   /** Returns how many keys were deleted. */
   async deletePrefix(prefix: Bytes): Promise<number> {
-    const path = `/v1/kv?db=${this.number}&timeout=${TIMEOUT_MS_MAX}&prefix=${percentEncoded(prefix)}`
+    const path = `/v1/kv?db=${this.number}&timeout=${TIMEOUT_MS_MAX}&prefix=${percentEncode(prefix)}`
     return (await requestJson<{ deleted: number }>(path, { method: 'DELETE', waitMs: TIMEOUT_MS_MAX })).deleted
   }
 
   watch(scopes: readonly Scope[]): Watch {
-    const path = `/v1/watch?db=${this.number}&latest=1${scopes.map(({ kind, bytes }) => `&${kind}=${percentEncoded(bytes)}`).join('')}`
+    const path = `/v1/watch?db=${this.number}&latest=1${scopes.map(({ kind, bytes }) => `&${kind}=${percentEncode(bytes)}`).join('')}`
     return (onChanges, signal) =>
       readEvents(path, { signal }, (events) => {
         for (const { event = 'message', data } of events) {

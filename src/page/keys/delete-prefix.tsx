@@ -1,16 +1,16 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { type ApiError, asApiError, pause, useAction } from '../api/index.js'
-import { Button, Dialog, Field, Notice, Problem, announce, counted } from '../parts/index.js'
+import { Button, Dialog, Field, Notice, ErrorNotice, announce, pluralize } from '../parts/index.js'
 import { type Bytes, KEY_BYTES_MAX, keyText, parseKey } from './bytes.js'
-import type { Database } from './database.js'
+import type { DatabaseClient } from './database.js'
 
 /** Once this many keys are counted, the user need not wait for the full count. */
 const ENOUGH_KEY_COUNT = 100_000
 const TYPING_MS = 300
 
 interface Props {
-  readonly database: Database
+  readonly database: DatabaseClient
   readonly prefix: Bytes
   readonly mayWrite: (prefix: Bytes) => boolean
   /** Is also called after an error, because some keys may be gone. */
@@ -25,14 +25,14 @@ export function DeletePrefix({ database, prefix: proposed, mayWrite, onChanged, 
   const [counting, setCounting] = useState<{ prefix: Bytes; count?: number; isComplete?: boolean; error?: ApiError }>()
   const { isBusy, error, run } = useAction()
   const prefix = parseKey(text)
-  const problem =
+  const reason =
     prefix.length > KEY_BYTES_MAX
       ? `No key has more than ${KEY_BYTES_MAX} bytes.`
       : prefix === '' || mayWrite(prefix)
         ? undefined
         : 'Your token may not write all keys with this prefix.'
   useEffect(() => {
-    if (prefix === '' || problem !== undefined || isBusy) return undefined
+    if (prefix === '' || reason !== undefined || isBusy) return undefined
     const abort = new AbortController()
     const { signal } = abort
     setCounting(undefined)
@@ -56,10 +56,10 @@ export function DeletePrefix({ database, prefix: proposed, mayWrite, onChanged, 
   const { count, isComplete = false, error: countError } = counting?.prefix === prefix ? counting : {}
   const amount =
     count !== undefined && count > 0 && (isComplete || count >= ENOUGH_KEY_COUNT)
-      ? `${isComplete ? '' : 'at least '}${counted(count, 'key')}`
+      ? `${isComplete ? '' : 'at least '}${pluralize(count, 'key')}`
       : undefined
   const remove = async (): Promise<void> => {
-    announce(`Deleted ${counted(await database.deletePrefix(prefix).finally(onChanged), 'key')}.`)
+    announce(`Deleted ${pluralize(await database.deletePrefix(prefix).finally(onChanged), 'key')}.`)
     onClose()
   }
   return (
@@ -67,7 +67,7 @@ export function DeletePrefix({ database, prefix: proposed, mayWrite, onChanged, 
       <Field
         label="Prefix"
         hint="Every key that begins with exactly these characters; * is no wildcard."
-        problem={problem}
+        error={reason}
       >
         {(control) => (
           <input
@@ -85,13 +85,13 @@ export function DeletePrefix({ database, prefix: proposed, mayWrite, onChanged, 
         )}
       </Field>
       <div role="status">
-        {prefix !== '' && problem === undefined && countError === undefined && (
+        {prefix !== '' && reason === undefined && countError === undefined && (
           <Notice tone={amount === undefined ? 'info' : 'warning'}>
             {isBusy ? (
               <p>Deleting… This continues if you close the dialog.</p>
             ) : !isComplete ? (
               <p>
-                Counting… <span aria-hidden="true">{counted(count ?? 0, 'key')} so far</span>
+                Counting… <span aria-hidden="true">{pluralize(count ?? 0, 'key')} so far</span>
               </p>
             ) : count === 0 ? (
               <p>No key has this prefix.</p>
@@ -103,7 +103,7 @@ export function DeletePrefix({ database, prefix: proposed, mayWrite, onChanged, 
           </Notice>
         )}
       </div>
-      <Problem error={countError ?? error} />
+      <ErrorNotice error={countError ?? error} />
       <div class="row end">
         {countError !== undefined && (
           <Button

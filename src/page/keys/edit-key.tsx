@@ -2,10 +2,10 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { asApiError, useAction } from '../api/index.js'
-import { Button, DurationField, Field, Notice, Problem, announce, parseDuration } from '../parts/index.js'
+import { Button, DurationField, Field, Notice, ErrorNotice, announce, parseDuration } from '../parts/index.js'
 import { type Bytes, KEY_BYTES_MAX, NO_BYTES, keyText, parseKey } from './bytes.js'
 import { type CollectionType, KINDS } from './collections.js'
-import type { Database, Stored } from './database.js'
+import type { DatabaseClient, Stored } from './database.js'
 import { mayLeave, useUnsaved } from './unsaved.js'
 import { ValueEditor, contentOf, readContent } from './value-editor.js'
 import { ValueView } from './value.js'
@@ -46,8 +46,8 @@ export function ValueForm({ value, format, expiryHint, head, isBlocked, onSave, 
   useUnsaved(read.value !== original)
   const submit = (event: Event): void => {
     event.preventDefault()
-    const { value, problem } = read
-    if (value === undefined || problem !== undefined) form.current?.querySelector('textarea')?.focus()
+    const { value, error } = read
+    if (value === undefined || error !== undefined) form.current?.querySelector('textarea')?.focus()
     else if (!isBlocked) run(() => onSave(value, parseDuration(expiry)))
   }
   return (
@@ -64,7 +64,7 @@ export function ValueForm({ value, format, expiryHint, head, isBlocked, onSave, 
       {expiryHint !== undefined && (
         <DurationField label="Expires after" hint={expiryHint} value={expiry} onChange={setExpiry} />
       )}
-      <Problem error={error} />
+      <ErrorNotice error={error} />
       <div class="row end">
         <Button
           onClick={() => {
@@ -110,7 +110,7 @@ export function BytesField({ label, text, onChange }: BytesProps): JSX.Element {
 }
 
 interface EditProps {
-  readonly database: Database
+  readonly database: DatabaseClient
   readonly name: Bytes
   /** The key when the edit began, and as it is now. */
   readonly began: Stored
@@ -175,7 +175,7 @@ export function EditKey({ database, name, began, stored, format, refresh, onEnd 
 }
 
 interface NewProps {
-  readonly database: Database
+  readonly database: DatabaseClient
   /** The initial text of the new key's name. */
   readonly prefix: Bytes
   readonly mayWrite: (key: Bytes) => boolean
@@ -186,7 +186,7 @@ interface NewProps {
 
 export function NewKey({ database, prefix, mayWrite, onSaved, onOpen, onCancel }: NewProps): JSX.Element {
   const [text, setText] = useState(keyText(prefix))
-  const [refused, setRefused] = useState<{ key: Bytes; why: string; exists?: boolean }>()
+  const [rejected, setRejected] = useState<{ key: Bytes; why: string; exists?: boolean }>()
   const [type, setType] = useState<CollectionType | 'string'>('string')
   const [name, setName] = useState('')
   const key = parseKey(text)
@@ -198,10 +198,10 @@ export function NewKey({ database, prefix, mayWrite, onSaved, onOpen, onCancel }
   }
   const save = async (value: Bytes, ttlSeconds: number | undefined): Promise<void> => {
     if (key.length > KEY_BYTES_MAX)
-      return setRefused({ key, why: `This key has ${key.length} bytes, and a key can have at most ${KEY_BYTES_MAX}.` })
-    if (!mayWrite(key)) return setRefused({ key, why: 'Your token may not write this key.' })
+      return setRejected({ key, why: `This key has ${key.length} bytes, and a key can have at most ${KEY_BYTES_MAX}.` })
+    if (!mayWrite(key)) return setRejected({ key, why: 'Your token may not write this key.' })
     const isSaved = (await database.read(key)) === undefined && (await unlessConflict(create(value, ttlSeconds)))
-    if (!isSaved) return setRefused({ key, why: 'This key exists already, and was left as it is.', exists: true })
+    if (!isSaved) return setRejected({ key, why: 'This key exists already, and was left as it is.', exists: true })
     announce(`Saved ${keyText(key)}.`)
     onSaved(key)
   }
@@ -219,10 +219,10 @@ export function NewKey({ database, prefix, mayWrite, onSaved, onOpen, onCancel }
         )}
       </Field>
       {kind?.nameLabel !== undefined && <BytesField label={kind.nameLabel} text={name} onChange={setName} />}
-      {refused?.key === key && (
+      {rejected?.key === key && (
         <Notice tone="critical">
-          <p>{refused.why}</p>
-          {refused.exists === true && (
+          <p>{rejected.why}</p>
+          {rejected.exists === true && (
             <Button
               onClick={() => {
                 onOpen(key)

@@ -1,13 +1,13 @@
 /** The controls that choose which keys the tree shows. */
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { Rights } from '../api/index.js'
+import type { TokenPermissions } from '../api/index.js'
 import { Button, Field } from '../parts/index.js'
 import { type Bytes, KEY_BYTES_MAX, NO_BYTES, keyText, parseKey } from './bytes.js'
 import { scopesOf } from './rights.js'
 
 /** The state of the keys view that is kept in the URL. */
-export interface Place {
+export interface KeysLocation {
   readonly db: number
   readonly prefix: Bytes
   readonly separators: string
@@ -26,29 +26,32 @@ const SEPARATORS = new Map([
   ['', 'nothing']
 ])
 
-const databaseIn = (text: string): number | undefined =>
+const parseDatabase = (text: string): number | undefined =>
   /^\d{1,5}$/.test(text) && Number(text) <= DATABASE_MAX ? Number(text) : undefined
 
 /** Parses the URL's parameters. Missing ones default to the first that the token may read. */
-export function placeIn(parameters: URLSearchParams, rights: Rights): Place {
+export function parseLocation(parameters: URLSearchParams, permissions: TokenPermissions): KeysLocation {
   const bytesIn = (name: string): Bytes | undefined =>
     parameters.has(name) ? (parseKey(parameters.get(name) ?? '').slice(0, KEY_BYTES_MAX) as Bytes) : undefined
-  const [widest = NO_BYTES] = scopesOf(rights, 'read')
+  const [widest = NO_BYTES] = scopesOf(permissions, 'read')
     .flatMap(({ kind, bytes }) => (kind === 'prefix' ? bytes : []))
     .sort((a, b) => a.length - b.length)
   const separators = parameters.get('folders') ?? DEFAULT_SEPARATORS
   const key = bytesIn('key')
   return {
-    db: databaseIn(parameters.get('db') ?? '') ?? rights.db[0] ?? 0,
+    db: parseDatabase(parameters.get('db') ?? '') ?? permissions.db[0] ?? 0,
     prefix: bytesIn('prefix') ?? widest,
     separators: SEPARATORS.has(separators) ? separators : DEFAULT_SEPARATORS,
     key: key === '' ? undefined : key
   }
 }
 
-/** The inverse of `placeIn`. Omits default values. */
-export function parametersFor({ db, prefix, separators, key }: Place, rights: Rights): Record<string, string> {
-  const usual = placeIn(new URLSearchParams(), rights)
+/** The inverse of `parseLocation`. Omits default values. */
+export function parametersFor(
+  { db, prefix, separators, key }: KeysLocation,
+  permissions: TokenPermissions
+): Record<string, string> {
+  const usual = parseLocation(new URLSearchParams(), permissions)
   return {
     ...((db !== 0 || usual.db !== 0) && { db: String(db) }),
     ...(prefix !== usual.prefix && { prefix: keyText(prefix) }),
@@ -58,7 +61,7 @@ export function parametersFor({ db, prefix, separators, key }: Place, rights: Ri
 }
 
 /** Debounces a text input. The text follows `shown` if that changes from outside. */
-function useTyped(
+function useDebouncedInput(
   shown: string,
   means: (text: string) => string,
   take: (text: string) => void
@@ -89,29 +92,29 @@ function useTyped(
 
 export function Finder({
   place,
-  rights,
+  permissions,
   go
 }: {
-  readonly place: Place
-  readonly rights: Rights
-  readonly go: (to: Partial<Place>) => void
+  readonly place: KeysLocation
+  readonly permissions: TokenPermissions
+  readonly go: (to: Partial<KeysLocation>) => void
 }): JSX.Element {
-  const db = useTyped(
+  const db = useDebouncedInput(
     String(place.db),
-    (text) => String(databaseIn(text) ?? place.db),
+    (text) => String(parseDatabase(text) ?? place.db),
     (text) => {
-      go({ db: databaseIn(text) ?? place.db, key: undefined })
+      go({ db: parseDatabase(text) ?? place.db, key: undefined })
     }
   )
-  const prefix = useTyped(
+  const prefix = useDebouncedInput(
     keyText(place.prefix),
     (text) => keyText(parseKey(text)),
     (text) => {
       go({ prefix: parseKey(text) })
     }
   )
-  const scopes = scopesOf(rights, 'read')
-  const databases = [...new Set([...rights.db, place.db])]
+  const scopes = scopesOf(permissions, 'read')
+  const databases = [...new Set([...permissions.db, place.db])]
   return (
     <div class="card keys-finder" role="search">
       <div class="keys-finder-fields">
@@ -129,9 +132,9 @@ export function Finder({
             />
           )}
         </Field>
-        <Field label="Database" problem={databaseIn(db.value) === undefined ? '0 to 65,535' : undefined}>
+        <Field label="Database" error={parseDatabase(db.value) === undefined ? '0 to 65,535' : undefined}>
           {(control) =>
-            rights.db.length === 0 ? (
+            permissions.db.length === 0 ? (
               <input {...control} {...db} type="number" min={0} max={DATABASE_MAX} />
             ) : (
               <select
@@ -166,7 +169,7 @@ export function Finder({
       </div>
       {!scopes.some(({ kind, bytes }) => kind === 'prefix' && bytes === '') && (
         <div class="row keys-scopes">
-          <span class="muted">The token {rights.name} may read</span>
+          <span class="muted">The token {permissions.name} may read</span>
           {scopes.map(({ kind, bytes }) => (
             <Button
               onClick={() => {

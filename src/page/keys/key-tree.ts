@@ -1,6 +1,6 @@
 /** The keys of one database as a tree of folders, of which only the open ones are read, and of each only one page. */
 import { type Bytes, KEY_BYTES_MAX, afterPrefix, slice } from './bytes.js'
-import { coalesced, withOwnSignal } from './tasks.js'
+import { coalesce, withOwnSignal } from './tasks.js'
 
 export interface ListedKey {
   readonly key: Bytes
@@ -115,7 +115,7 @@ export class KeyTree {
    */
   readonly #journals = new Set<Change[]>()
   /** Folders that have lost a key, perhaps their last, and the folders that they are in. */
-  readonly #doubtful = new Map<Bytes, Folder>()
+  readonly #possiblyEmpty = new Map<Bytes, Folder>()
   #isStopped = false
 
   /**
@@ -144,7 +144,7 @@ export class KeyTree {
   }
 
   /** Reads all open folders again. An error becomes a row. */
-  readonly refresh = coalesced(async () => {
+  readonly refresh = coalesce(async () => {
     for (const folder of [this.#root, ...this.#open.values()])
       if (!this.#isStopped && this.#folderAt(folder.prefix) === folder) await this.#read(folder)
   })
@@ -203,8 +203,8 @@ export class KeyTree {
 
   /** Finds out whether folders that have lost keys are empty now, for a few of them. @throws what the scan throws */
   async dropEmptyFolders(): Promise<void> {
-    for (const [prefix, parent] of [...this.#doubtful].slice(0, PROBE_COUNT_MAX)) {
-      this.#doubtful.delete(prefix)
+    for (const [prefix, parent] of [...this.#possiblyEmpty].slice(0, PROBE_COUNT_MAX)) {
+      this.#possiblyEmpty.delete(prefix)
       await this.#scanAndUse({ prefix, from: prefix, limit: 1 }, parent.reading.signal, ({ keys }) => {
         if (keys.length === 0) parent.remove(prefix)
       })
@@ -228,8 +228,8 @@ export class KeyTree {
       folder.reading.abort()
       this.#open.delete(prefix)
     }
-    for (const [prefix, parent] of this.#doubtful)
-      if (this.#folderAt(parent.prefix) !== parent || !parent.has(prefix)) this.#doubtful.delete(prefix)
+    for (const [prefix, parent] of this.#possiblyEmpty)
+      if (this.#folderAt(parent.prefix) !== parent || !parent.has(prefix)) this.#possiblyEmpty.delete(prefix)
   }
 
   /** The entry of the folder that is this key, or has it. */
@@ -310,7 +310,8 @@ export class KeyTree {
       if (!folder.has(entry.key)) return
       if (change.kind === 'set') folder.put({ ...entry, isChanged: true })
       else if (!entry.isFolder) folder.remove(entry.key)
-      else if (this.#doubtful.size < PAGE_ENTRY_COUNT * OPEN_FOLDER_COUNT_MAX) this.#doubtful.set(entry.key, folder)
+      else if (this.#possiblyEmpty.size < PAGE_ENTRY_COUNT * OPEN_FOLDER_COUNT_MAX)
+        this.#possiblyEmpty.set(entry.key, folder)
       folder = entry.isFolder ? this.#open.get(entry.key) : undefined
     }
   }

@@ -15,7 +15,7 @@ export type Watch = (
   signal: AbortSignal
 ) => Promise<void>
 
-export interface Follower {
+export interface ChangeListener {
   /** Is called for each event, so it must be quick. */
   apply: (changes: readonly Change[]) => void
   /** Reads all that is shown again. It must not reject. */
@@ -49,19 +49,19 @@ const PAUSE_FACTOR = 4
  */
 export async function followChanges(
   watch: Watch,
-  follower: Follower,
+  listener: ChangeListener,
   signal: AbortSignal,
   options = DEFAULTS
 ): Promise<void> {
-  follower.onLiveness('connecting')
+  listener.onLiveness('connecting')
   while (!signal.aborted) {
-    const liveness = await withOwnSignal(signal, (own) => watchOnce(watch, follower, own, options))
+    const liveness = await withOwnSignal(signal, (own) => watchOnce(watch, listener, own, options))
     if (signal.aborted) return
-    follower.onLiveness(liveness)
+    listener.onLiveness(liveness)
     const endMs = performance.now() + (liveness === 'flooded' ? options.floodMs : 0)
     do {
       const beganMs = performance.now()
-      await follower.refresh()
+      await listener.refresh()
       await pause(Math.max(options.pauseMs, PAUSE_FACTOR * (performance.now() - beganMs)), signal)
     } while (performance.now() < endMs && !signal.aborted)
   }
@@ -69,7 +69,7 @@ export async function followChanges(
 
 async function watchOnce(
   watch: Watch,
-  follower: Follower,
+  listener: ChangeListener,
   abort: AbortController,
   options: LiveOptions
 ): Promise<'flooded' | 'broken'> {
@@ -77,14 +77,14 @@ async function watchOnce(
   let second: { readonly endMs: number; changeCount: number; sizeBytes: number } | undefined
   const onChanges = (changes: readonly Change[], sizeBytes: number): void => {
     if (signal.aborted) return
-    if (second === undefined) follower.onLiveness('live')
-    if (second === undefined || changes.some(({ kind }) => kind === 'cleared')) void follower.refresh()
+    if (second === undefined) listener.onLiveness('live')
+    if (second === undefined || changes.some(({ kind }) => kind === 'cleared')) void listener.refresh()
     if (second === undefined || performance.now() > second.endMs)
       second = { endMs: performance.now() + 1000, changeCount: 0, sizeBytes: 0 }
     second.changeCount += changes.length
     second.sizeBytes += sizeBytes
     if (second.changeCount > options.changeCountMax || second.sizeBytes > options.sizeBytesMax) abort.abort()
-    else follower.apply(changes)
+    else listener.apply(changes)
   }
   // The error is not shown, because the following reload reports it if it persists.
   await Promise.allSettled([watch(onChanges, signal)])

@@ -13,19 +13,19 @@ import {
   formatDuration,
   FormDialog,
   parseDuration,
-  Problem
+  ErrorNotice
 } from '../parts/index.js'
 import { type Bytes, keyText, toArray } from './bytes.js'
 import { CollectionView } from './collection.js'
 import { KINDS } from './collections.js'
-import type { Database, Stored } from './database.js'
+import type { DatabaseClient, Stored } from './database.js'
 import { EditKey, unlessConflict } from './edit-key.js'
 import type { OpenKey } from './use-keys.js'
 import { ValueView } from './value.js'
 import type { Format } from './values.js'
 
 interface Props {
-  readonly database: Database
+  readonly database: DatabaseClient
   readonly open: OpenKey
   readonly mayWrite: boolean
   readonly refresh: () => Promise<void>
@@ -98,7 +98,7 @@ export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEd
     )
   return (
     <>
-      <Problem error={error} />
+      <ErrorNotice error={error} />
       {stored !== undefined && <Facts stored={stored} mayWrite={mayWrite} onExpired={open.reread} />}
       {doing?.kind === 'edit' ? (
         <EditKey

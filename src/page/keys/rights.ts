@@ -2,7 +2,7 @@
  * What the user's token allows, so that the web UI offers only that. The node enforces the permissions
  * (`src/server/access/principal.ts`).
  */
-import type { Rights } from '../api/index.js'
+import type { TokenPermissions } from '../api/index.js'
 import { type Bytes, fromText } from './bytes.js'
 
 /** One key, or all keys with a prefix. */
@@ -11,8 +11,8 @@ export interface Scope {
   readonly bytes: Bytes
 }
 
-export function scopesOf({ admin, read, write }: Rights, right: 'read' | 'write'): Scope[] {
-  const patterns = admin ? ['*'] : right === 'read' ? new Set([...write, ...read]) : write
+export function scopesOf({ admin, read, write }: TokenPermissions, permission: 'read' | 'write'): Scope[] {
+  const patterns = admin ? ['*'] : permission === 'read' ? new Set([...write, ...read]) : write
   return [...patterns].map((pattern) =>
     pattern.endsWith('*')
       ? { kind: 'prefix', bytes: fromText(pattern.slice(0, -1)) }
@@ -20,9 +20,14 @@ export function scopesOf({ admin, read, write }: Rights, right: 'read' | 'write'
   )
 }
 
-export function allows(rights: Rights, right: 'read' | 'write', db: number, { kind, bytes }: Scope): boolean {
-  if (rights.db.length > 0 && !rights.db.includes(db)) return false
-  return scopesOf(rights, right).some((scope) =>
+export function allows(
+  permissions: TokenPermissions,
+  permission: 'read' | 'write',
+  db: number,
+  { kind, bytes }: Scope
+): boolean {
+  if (permissions.db.length > 0 && !permissions.db.includes(db)) return false
+  return scopesOf(permissions, permission).some((scope) =>
     scope.kind === 'prefix' ? bytes.startsWith(scope.bytes) : kind === 'key' && bytes === scope.bytes
   )
 }

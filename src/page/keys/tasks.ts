@@ -2,7 +2,7 @@
  * Runs `work`, which must not reject, one at a time. Any number of calls during a run cause one more run.
  * The promise of a call is resolved by a run that began after the call.
  */
-export function coalesced(work: () => Promise<void>): () => Promise<void> {
+export function coalesce(work: () => Promise<void>): () => Promise<void> {
   let last = Promise.resolve()
   let waiting: Promise<void> | undefined
   return () =>

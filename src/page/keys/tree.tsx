@@ -1,7 +1,7 @@
 import type { JSX, Ref } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
 import { asApiError, useStore } from '../api/index.js'
-import { Problem } from '../parts/index.js'
+import { ErrorNotice } from '../parts/index.js'
 import { type Bytes, keyText } from './bytes.js'
 import { PAGE_ENTRY_COUNT, type Row, rowId } from './key-tree.js'
 import type { Listing } from './use-keys.js'
@@ -70,7 +70,9 @@ export function Tree({
   const onKeyDown = (event: KeyboardEvent): void => {
     const row = rows[index]
     const wanted =
-      row === undefined || event.ctrlKey || event.metaKey || event.altKey ? undefined : answerTo(event.key, rows, row)
+      row === undefined || event.ctrlKey || event.metaKey || event.altKey
+        ? undefined
+        : actionForKey(event.key, rows, row)
     if (row === undefined || wanted === undefined) return
     event.preventDefault()
     if (wanted === 'use') use(row, event.key === 'Enter')
@@ -79,7 +81,7 @@ export function Tree({
   const failed = rows.find((row) => row.kind === 'failed')
   return (
     <>
-      {failed?.kind === 'failed' && <Problem error={asApiError(failed.error)} />}
+      {failed?.kind === 'failed' && <ErrorNotice error={asApiError(failed.error)} />}
       {rows.length === 0 && <p class="empty">{empty}</p>}
       <ul
         ref={treeRef}
@@ -109,7 +111,7 @@ export function Tree({
 }
 
 /** What a key of the keyboard does: use the row, move to the row with this index, or nothing. */
-function answerTo(key: string, rows: readonly Row[], row: Row): 'use' | number | undefined {
+function actionForKey(key: string, rows: readonly Row[], row: Row): 'use' | number | undefined {
   const index = rows.indexOf(row)
   const isOpen = row.kind === 'folder' && row.isOpen
   switch (key) {

@@ -1,12 +1,12 @@
 /** The state of the keys view: the tree and the open key, and what keeps both current. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import { type ApiError, Store, asApiError, pause, useWhileVisible } from '../api/index.js'
+import { type ApiError, ObservableValue, asApiError, pause, useWhileVisible } from '../api/index.js'
 import type { Bytes } from './bytes.js'
-import type { Database, Stored } from './database.js'
+import type { DatabaseClient, Stored } from './database.js'
 import { type Change, KeyTree, type Row } from './key-tree.js'
 import { type Liveness, followChanges } from './live-changes.js'
 import type { Scope } from './rights.js'
-import { coalesced } from './tasks.js'
+import { coalesce } from './tasks.js'
 
 /** Changes are drawn together, this often. */
 const DRAW_MS = 200
@@ -16,18 +16,22 @@ const REREAD_MS = 10_000
 
 export interface Listing {
   readonly tree: KeyTree
-  readonly rows: Store<readonly Row[]>
+  readonly rows: ObservableValue<readonly Row[]>
 }
 
 export interface OpenKey {
   readonly key: Bytes
   /** `stored` is undefined if the key is missing, and stays as it was after an error. */
-  readonly state: Store<{ readonly isRead: boolean; readonly stored?: Stored | undefined; readonly error?: ApiError }>
+  readonly state: ObservableValue<{
+    readonly isRead: boolean
+    readonly stored?: Stored | undefined
+    readonly error?: ApiError
+  }>
   readonly reread: () => Promise<void>
 }
 
 interface Shown {
-  readonly database: Database
+  readonly database: DatabaseClient
   /** Undefined if the token may not list the prefix. */
   readonly prefix: Bytes | undefined
   readonly separators: string
@@ -35,8 +39,8 @@ interface Shown {
   readonly isPaused: boolean
 }
 
-function listingOf(database: Database, prefix: Bytes, separators: string): Listing {
-  const rows = new Store<readonly Row[]>([])
+function createListing(database: DatabaseClient, prefix: Bytes, separators: string): Listing {
+  const rows = new ObservableValue<readonly Row[]>([])
   const tree: KeyTree = new KeyTree({
     scan: database.scan,
     prefix,
@@ -49,9 +53,9 @@ function listingOf(database: Database, prefix: Bytes, separators: string): Listi
   return { tree, rows }
 }
 
-function openKeyOf(database: Database, key: Bytes): OpenKey {
-  const state: OpenKey['state'] = new Store<OpenKey['state']['value']>({ isRead: false })
-  const reread = coalesced(async () => {
+function createOpenKey(database: DatabaseClient, key: Bytes): OpenKey {
+  const state: OpenKey['state'] = new ObservableValue<OpenKey['state']['value']>({ isRead: false })
+  const reread = coalesce(async () => {
     try {
       state.set({ isRead: true, stored: await database.read(key) })
     } catch (thrown) {
@@ -68,10 +72,10 @@ export function useKeys({ database, prefix, separators, key, isPaused }: Shown):
   refresh: () => Promise<void>
 } {
   const listing = useMemo(
-    () => (prefix === undefined ? undefined : listingOf(database, prefix, separators)),
+    () => (prefix === undefined ? undefined : createListing(database, prefix, separators)),
     [database, prefix, separators]
   )
-  const open = useMemo(() => (key === undefined ? undefined : openKeyOf(database, key)), [database, key])
+  const open = useMemo(() => (key === undefined ? undefined : createOpenKey(database, key)), [database, key])
   const [liveness, onLiveness] = useState<Liveness>('connecting')
   // The watch outlives a change of the open key, so its callbacks look here.
   const now = useMemo(() => ({ listing, open, isTreeStale: false, isKeyStale: false }), [])

@@ -8,18 +8,18 @@ import {
   type Format,
   HEX_EDIT_BYTES_MAX,
   compactJson,
-  draftOf,
-  formatsOf,
-  indentedJson,
+  createDraft,
+  detectFormats,
+  indentJson,
   readDraft,
-  sizeProblem
+  validateSize
 } from './values.js'
 
 /** The editor's content: a draft, or raw bytes that no format can edit. */
 export type Content = Draft | { readonly format?: undefined; readonly value: Bytes }
 
 export const contentOf = (value: Bytes, format: Format): Content =>
-  draftOf(value, format) ?? draftOf(value, 'hex') ?? { value }
+  createDraft(value, format) ?? createDraft(value, 'hex') ?? { value }
 
 export const readContent = (content: Content): ReturnType<typeof readDraft> =>
   content.format === undefined ? content : readDraft(content)
@@ -31,33 +31,33 @@ interface EditorProps {
   readonly onChange: (content: Content) => void
 }
 
-export function ValueEditor({ content, read: { value, problem }, onChange }: EditorProps): JSX.Element {
+export function ValueEditor({ content, read: { value, error }, onChange }: EditorProps): JSX.Element {
   const fileInput = useRef<HTMLInputElement>(null)
-  const [refusal, setRefusal] = useState<string>()
+  const [rejection, setRejection] = useState<string>()
   const possible = useMemo((): Format[] => {
     if (value === undefined) return ['hex']
     return [
-      ...(draftOf(value, 'text') === undefined ? [] : (['text', 'json'] as const)),
+      ...(createDraft(value, 'text') === undefined ? [] : (['text', 'json'] as const)),
       ...(value.length > HEX_EDIT_BYTES_MAX ? [] : (['hex'] as const))
     ]
   }, [value])
   const change = (next: Content): void => {
-    setRefusal(undefined)
+    setRejection(undefined)
     onChange(next)
   }
   const upload = async (input: HTMLInputElement): Promise<void> => {
     const file = input.files?.[0]
     input.value = '' // so that the same file can be chosen again
     if (file === undefined) return
-    if (sizeProblem(file.size) !== undefined)
-      return setRefusal(`${file.name} was not loaded. ${sizeProblem(file.size)}`)
+    if (validateSize(file.size) !== undefined)
+      return setRejection(`${file.name} was not loaded. ${validateSize(file.size)}`)
     const bytes = fromArray(new Uint8Array(await file.arrayBuffer()))
-    change(contentOf(bytes, formatsOf(bytes)[0]))
+    change(contentOf(bytes, detectFormats(bytes)[0]))
   }
   const rewrite = (how: (json: string) => string | undefined) => (): void => {
-    if (content.format !== 'json' || problem !== undefined) return
+    if (content.format !== 'json' || error !== undefined) return
     const text = how(content.text)
-    if (text === undefined) setRefusal('With indentation, the value would have more than 1 MiB.')
+    if (text === undefined) setRejection('With indentation, the value would have more than 1 MiB.')
     else change({ ...content, text })
   }
   return (
@@ -72,12 +72,12 @@ export function ValueEditor({ content, read: { value, problem }, onChange }: Edi
         />
         <div class="row">
           {content.format === 'json' && (
-            <Button kind="quiet" isBusy={problem !== undefined} onClick={rewrite(indentedJson)}>
+            <Button kind="quiet" isBusy={error !== undefined} onClick={rewrite(indentJson)}>
               Indent
             </Button>
           )}
           {content.format === 'json' && (
-            <Button kind="quiet" isBusy={problem !== undefined} onClick={rewrite(compactJson)}>
+            <Button kind="quiet" isBusy={error !== undefined} onClick={rewrite(compactJson)}>
               Compact
             </Button>
           )}
@@ -95,15 +95,15 @@ export function ValueEditor({ content, read: { value, problem }, onChange }: Edi
             hidden
             onChange={(event) => {
               upload(event.currentTarget).catch((thrown: unknown) => {
-                setRefusal(`The file was not loaded: ${String(thrown)}`)
+                setRejection(`The file was not loaded: ${String(thrown)}`)
               })
             }}
           />
         </div>
       </div>
-      {refusal !== undefined && (
+      {rejection !== undefined && (
         <p class="field-error" role="alert">
-          {refusal}
+          {rejection}
         </p>
       )}
       {content.format === undefined ? (
@@ -112,7 +112,7 @@ export function ValueEditor({ content, read: { value, problem }, onChange }: Edi
           them, upload a file.
         </p>
       ) : (
-        <Field label="Value" hint={value === undefined ? undefined : formatBytes(value.length)} problem={problem}>
+        <Field label="Value" hint={value === undefined ? undefined : formatBytes(value.length)} error={error}>
           {(control) => (
             <textarea
               {...control}

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { useId, useMemo, useState } from 'preact/hooks'
 import { Button, formatBytes } from '../parts/index.js'
 import { type Bytes, slice } from './bytes.js'
-import { type Format, formatsOf, hexDump, indentedTokens, readableText } from './values.js'
+import { type Format, detectFormats, hexDump, indentedTokens, readableText } from './values.js'
 
 const FORMAT_NAMES: Readonly<Record<Format, string>> = { text: 'Text', json: 'JSON', hex: 'Hex' }
 /** How much is shown at first, in characters or for hex in bytes. Each "Show more" makes it four times as much. */
@@ -52,7 +52,7 @@ export function ValueView({
   readonly label: string
   readonly actions?: (format: Format) => JSX.Element
 }): JSX.Element {
-  const possible = useMemo(() => formatsOf(value), [value])
+  const possible = useMemo(() => detectFormats(value), [value])
   const [chosen, setChosen] = useState<Format>()
   const [factor, setFactor] = useState(1)
   const format = chosen !== undefined && possible.includes(chosen) ? chosen : possible[0]

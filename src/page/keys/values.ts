@@ -22,7 +22,7 @@ export function readableText(value: Bytes): string | undefined {
 }
 
 /** What is wrong and where, in the words of the browser's parser. Undefined for valid JSON. */
-export function jsonProblem(text: string): string | undefined {
+export function validateJson(text: string): string | undefined {
   try {
     JSON.parse(text)
     return undefined
@@ -32,10 +32,10 @@ export function jsonProblem(text: string): string | undefined {
 }
 
 /** The formats in which a value can be shown, the most likely first. */
-export function formatsOf(value: Bytes): [Format, ...Format[]] {
+export function detectFormats(value: Bytes): [Format, ...Format[]] {
   const text = readableText(value)
   if (text === undefined) return ['hex']
-  if (jsonProblem(text) !== undefined) return ['text', 'hex']
+  if (validateJson(text) !== undefined) return ['text', 'hex']
   return /^\s*[[{]/.test(text) ? ['json', 'text', 'hex'] : ['text', 'json', 'hex']
 }
 
@@ -69,7 +69,7 @@ export function* indentedTokens(json: string): Generator<string> {
 }
 
 /** Undefined if the result would be too large for a value. */
-export function indentedJson(json: string): string | undefined {
+export function indentJson(json: string): string | undefined {
   let text = ''
   for (const token of indentedTokens(json)) if ((text += token).length > VALUE_BYTES_MAX) return undefined
   return text
@@ -90,7 +90,7 @@ export const hexDump = (value: Bytes, rowBytes = ROW_BYTES): string =>
     .join('\n')
 
 /** Undefined if the value cannot be edited in this format. It need not be valid JSON yet. */
-export function draftOf(value: Bytes, format: Format): Draft | undefined {
+export function createDraft(value: Bytes, format: Format): Draft | undefined {
   if (format === 'hex')
     return value.length > HEX_EDIT_BYTES_MAX
       ? undefined
@@ -104,28 +104,27 @@ export function draftOf(value: Bytes, format: Format): Draft | undefined {
 }
 
 /** The bytes of a draft, and why they must not be saved, if so. There are none if the hex cannot be read. */
-export function readDraft({ format, text, lineBreak }: Draft): { readonly value?: Bytes; readonly problem?: string } {
+export function readDraft({ format, text, lineBreak }: Draft): { readonly value?: Bytes; readonly error?: string } {
   if (format === 'hex') {
     const wrong = /[^\s0-9a-f]/iu.exec(text)
     if (wrong !== null)
-      return { problem: `"${wrong[0]}" in line ${text.slice(0, wrong.index).split('\n').length} is not a hex digit.` }
-    if (text.split(/\s+/).some((digits) => digits.length % 2 === 1))
-      return { problem: 'Each byte needs two hex digits.' }
-    return withSizeProblem(
+      return { error: `"${wrong[0]}" in line ${text.slice(0, wrong.index).split('\n').length} is not a hex digit.` }
+    if (text.split(/\s+/).some((digits) => digits.length % 2 === 1)) return { error: 'Each byte needs two hex digits.' }
+    return withSizeError(
       text.replace(/\s+/g, '').replace(/../g, (pair) => String.fromCharCode(parseInt(pair, 16))) as Bytes
     )
   }
   const value = fromText(text.replaceAll('\n', lineBreak))
-  const problem = format === 'json' ? jsonProblem(text) : undefined
-  return problem === undefined ? withSizeProblem(value) : { value, problem: `This is not valid JSON: ${problem}` }
+  const error = format === 'json' ? validateJson(text) : undefined
+  return error === undefined ? withSizeError(value) : { value, error: `This is not valid JSON: ${error}` }
 }
 
-export const sizeProblem = (sizeBytes: number): string | undefined =>
+export const validateSize = (sizeBytes: number): string | undefined =>
   sizeBytes > VALUE_BYTES_MAX
     ? `This has ${sizeBytes.toLocaleString('en')} bytes, and a value can have at most 1 MiB (1,048,576 bytes).`
     : undefined
 
-function withSizeProblem(value: Bytes): { readonly value: Bytes; readonly problem?: string } {
-  const problem = sizeProblem(value.length)
-  return problem === undefined ? { value } : { value, problem }
+function withSizeError(value: Bytes): { readonly value: Bytes; readonly error?: string } {
+  const error = validateSize(value.length)
+  return error === undefined ? { value } : { value, error }
 }

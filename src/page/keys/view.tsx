@@ -1,12 +1,22 @@
 import type { ComponentChildren, JSX, Ref, RefObject } from 'preact'
 import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { type Rights, hashFor, useJson, useLocation } from '../api/index.js'
-import { Badge, Button, Card, Notice, Problem, type Tone, counted, formatBytes, useKeptFocus } from '../parts/index.js'
+import { type TokenPermissions, hashFor, useJson, useLocation } from '../api/index.js'
+import {
+  Badge,
+  Button,
+  Card,
+  Notice,
+  ErrorNotice,
+  type Tone,
+  pluralize,
+  formatBytes,
+  useKeptFocus
+} from '../parts/index.js'
 import { type Bytes, NO_BYTES, keyText } from './bytes.js'
-import { Database } from './database.js'
+import { DatabaseClient } from './database.js'
 import { DeletePrefix } from './delete-prefix.js'
 import { NewKey } from './edit-key.js'
-import { Finder, type Place, parametersFor, placeIn } from './finder.js'
+import { Finder, type KeysLocation, parametersFor, parseLocation } from './finder.js'
 import type { Liveness } from './live-changes.js'
 import { OpenKeyView } from './open-key.js'
 import { type Scope, allows, scopesOf } from './rights.js'
@@ -24,18 +34,18 @@ const LIVENESS: Readonly<Record<Liveness | 'paused', readonly [Tone, string]>> =
 const TOTALS_MS = 5000
 
 export function KeysView(): JSX.Element {
-  const { data: rights, error } = useJson<Rights>('/v1/rights', 30_000)
-  return rights === undefined ? <Problem error={error} /> : <Keys rights={rights} />
+  const { data: permissions, error } = useJson<TokenPermissions>('/v1/rights', 30_000)
+  return permissions === undefined ? <ErrorNotice error={error} /> : <Keys permissions={permissions} />
 }
 
-function Keys({ rights }: { readonly rights: Rights }): JSX.Element {
-  const place = placeIn(useLocation().parameters, rights)
+function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.Element {
+  const place = parseLocation(useLocation().parameters, permissions)
   const { db, prefix, separators, key } = place
-  const database = useMemo(() => new Database(db), [db])
+  const database = useMemo(() => new DatabaseClient(db), [db])
   const may =
     (right: 'read' | 'write', kind: Scope['kind']) =>
     (bytes: Bytes): boolean =>
-      allows(rights, right, db, { kind, bytes })
+      allows(permissions, right, db, { kind, bytes })
   const [isPaused, setPaused] = useState(false)
   const [doing, setDoing] = useState<'new' | 'delete'>()
   useLayoutEffect(() => {
@@ -64,13 +74,13 @@ function Keys({ rights }: { readonly rights: Rights }): JSX.Element {
   const folder = useMemo(() => ({ prefix }), [db, prefix, separators])
   const { treeRef, headingRef, focus } = useFocus(key, doing === 'new')
 
-  const show = (to: Partial<Place>): void => {
-    const hash = hashFor('keys', parametersFor({ ...place, ...to }, rights))
+  const show = (to: Partial<KeysLocation>): void => {
+    const hash = hashFor('keys', parametersFor({ ...place, ...to }, permissions))
     if (!('key' in to)) return location.replace(hash) // typing a prefix adds no history entry
     setDoing(undefined)
     location.hash = hash
   }
-  const go = (to: Partial<Place>): void => {
+  const go = (to: Partial<KeysLocation>): void => {
     if (!('key' in to) || (to.key === key && to.db === undefined && doing !== 'new') || mayLeave()) show(to)
   }
   const close = (): void => {
@@ -90,7 +100,7 @@ function Keys({ rights }: { readonly rights: Rights }): JSX.Element {
   const hasPanel = doing === 'new' || key !== undefined
   return (
     <div ref={useKeptFocus()} class={`keys-view ${hasPanel ? 'keys-with-panel' : ''}`}>
-      <Finder place={place} rights={rights} go={go} />
+      <Finder place={place} permissions={permissions} go={go} />
       <Card
         title={`Database ${db}`}
         class="keys-list"
@@ -107,7 +117,7 @@ function Keys({ rights }: { readonly rights: Rights }): JSX.Element {
       >
         {mayCount && (
           <small class="muted keys-totals">
-            {totals !== undefined && `${counted(totals.keys, 'key')}, ${formatBytes(totals.bytes)}`}
+            {totals !== undefined && `${pluralize(totals.keys, 'key')}, ${formatBytes(totals.bytes)}`}
           </small>
         )}
         {listing === undefined ? (
@@ -129,7 +139,7 @@ function Keys({ rights }: { readonly rights: Rights }): JSX.Element {
             onOpenKey={openKey}
           />
         )}
-        {scopesOf(rights, 'write').length > 0 && (
+        {scopesOf(permissions, 'write').length > 0 && (
           <div class="row keys-between">
             <Button
               onClick={() => {

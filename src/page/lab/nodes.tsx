@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import type { FaultKind, LabReport } from '../../client/lab/index.js'
 import { type ApiError, live, useStore } from '../api/index.js'
 import { colourOf } from '../cluster/colours.js'
-import { Badge, Button, Card, counted, Problem } from '../parts/index.js'
+import { Badge, Button, Card, pluralize, ErrorNotice } from '../parts/index.js'
 import type { LabProps } from './use-lab.js'
 import { FAULTS, STATES } from './words.js'
 
@@ -51,7 +51,7 @@ export function Nodes({ error, ...props }: LabProps & { readonly error: ApiError
           <Node key={each.name} {...props} {...each} seconds={seconds} />
         ))}
       </ul>
-      <Problem error={error} />
+      <ErrorNotice error={error} />
       <small class="muted">
         An isolated node loses all traffic with the others, while clients still reach it. This page talks only to {node}
         , so a kill or a freeze of {node} ends by itself after {ownFaultSeconds} seconds.
@@ -75,7 +75,7 @@ function Node({
   const notes = [
     ...(dueAtMs === null || isAway ? [] : [`${Math.max(1, Math.ceil((dueAtMs - report.nowMs) / 1000))} s more`]),
     ...((state === 'running' || state === 'by_hand') && masters > 0
-      ? [`master of ${counted(masters, 'partition')}`]
+      ? [`master of ${pluralize(masters, 'partition')}`]
       : []),
     ...(name === report.node ? ['serves this page'] : [])
   ]

@@ -1,9 +1,9 @@
 import type { JSX } from 'preact'
 import type { CheckReport, ViolationKind } from '../../client/lab/index.js'
-import { Badge, Button, Card, counted, formatCount, Notice, StatusIcon } from '../parts/index.js'
+import { Badge, Button, Card, pluralize, formatCount, Notice, StatusIcon } from '../parts/index.js'
 import type { LabProps } from './use-lab.js'
 
-interface PromiseRow {
+interface GuaranteeRow {
   readonly kind: ViolationKind
   readonly title: string
   /** The counter of passed checks of this guarantee, and its label. */
@@ -11,7 +11,7 @@ interface PromiseRow {
   readonly what: string
 }
 
-const PROMISES: readonly PromiseRow[] = [
+const GUARANTEES: readonly GuaranteeRow[] = [
   { kind: 'lost', title: 'No acknowledged write is lost', evidence: 'foundAgain', what: 'found again' },
   { kind: 'stale', title: 'No read is stale', evidence: 'reads', what: 'checked' },
   { kind: 'phantom', title: 'A rejected write never appears', evidence: 'stayedAbsent', what: 'still absent' }
@@ -22,7 +22,7 @@ const OUTCOMES = [
   ['unknown', 'Outcome unknown']
 ] as const
 
-export function Promises({ report: { check }, isAway, send }: LabProps): JSX.Element {
+export function Guarantees({ report: { check }, isAway, send }: LabProps): JSX.Element {
   const state = check?.state ?? 'stopped'
   const toggle = (): void => {
     send(
@@ -47,8 +47,8 @@ export function Promises({ report: { check }, isAway, send }: LabProps): JSX.Ele
         ))}
       </dl>
       <ul class="lab-promises">
-        {PROMISES.map((row) => (
-          <PromiseItem row={row} check={check} />
+        {GUARANTEES.map((row) => (
+          <GuaranteeItem row={row} check={check} />
         ))}
       </ul>
       {check !== null && check.examples.length > 0 && (
@@ -71,23 +71,23 @@ export function Promises({ report: { check }, isAway, send }: LabProps): JSX.Ele
         you leave this view.
         {check !== null &&
           check.unverified > 0 &&
-          ` ${counted(check.unverified, 'write')} could not be read back in time.`}
+          ` ${pluralize(check.unverified, 'write')} could not be read back in time.`}
       </small>
     </Card>
   )
 }
 
 /** A guarantee is shown as holding only once it has been tested. */
-function PromiseItem({
+function GuaranteeItem({
   row: { kind, title, evidence, what },
   check
 }: {
-  readonly row: PromiseRow
+  readonly row: GuaranteeRow
   readonly check: CheckReport | null
 }): JSX.Element {
   const [brokenCount, testedCount] = [check?.violations[kind] ?? 0, check?.[evidence] ?? 0]
   const tone = brokenCount > 0 ? 'critical' : testedCount > 0 ? 'ok' : 'info'
-  const word = { critical: `broken ${counted(brokenCount, 'time')}`, ok: 'holds', info: 'not tested yet' }[tone]
+  const word = { critical: `broken ${pluralize(brokenCount, 'time')}`, ok: 'holds', info: 'not tested yet' }[tone]
   const isDeferred = kind === 'phantom' && check?.state === 'running' && check.rejected > 0
   return (
     <li>

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import type { Fault } from '../../client/lab/index.js'
 import { request, useAction } from '../api/index.js'
 import { colourOf } from '../cluster/colours.js'
-import { announce, Button, Card, type Column, download, formatMs, Problem, Table } from '../parts/index.js'
+import { announce, Button, Card, type Column, download, formatMs, ErrorNotice, Table } from '../parts/index.js'
 import { Command } from './command.js'
 import type { LabProps } from './use-lab.js'
 import { FAULTS, STATES } from './words.js'
@@ -79,7 +79,7 @@ export function Timeline({ report: { faults, nowMs, scenarioError }, isAway, sen
         keyOf={({ node, atMs }) => `${node} ${atMs}`}
         empty="Start the check, and then kill, freeze or isolate a node."
       />
-      <Problem error={saving.error} />
+      <ErrorNotice error={saving.error} />
       {faults.length > 0 && (
         <>
           <small class="muted">

@@ -48,10 +48,10 @@ export function useLab(): LabState {
     while (!signal.aborted) {
       const before = changeCount.current
       try {
-        const answer = await requestJson<LabStatus>('/v1/lab', { signal })
-        if (before === changeCount.current) setStatus(answer) // otherwise the poll may predate the change
+        const response = await requestJson<LabStatus>('/v1/lab', { signal })
+        if (before === changeCount.current) setStatus(response) // otherwise the poll may predate the change
         setPollError(undefined)
-        if (!answer.available) return
+        if (!response.available) return
       } catch (thrown) {
         if (signal.aborted) return
         setPollError(asApiError(thrown))

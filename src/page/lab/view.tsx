@@ -4,18 +4,18 @@ import { live, useStore } from '../api/index.js'
 import { isSigningIn } from '../api/session.js'
 import { byName, colourOf } from '../cluster/colours.js'
 import { Ring } from '../cluster/ring.js'
-import { Verdict } from '../cluster/verdict.js'
-import { Button, Card, Problem } from '../parts/index.js'
+import { HealthSummary } from '../cluster/verdict.js'
+import { Button, Card, ErrorNotice } from '../parts/index.js'
 import { Command } from './command.js'
 import { Nodes } from './nodes.js'
-import { Promises } from './promises.js'
+import { Guarantees } from './promises.js'
 import { Timeline } from './timeline.js'
 import { useLab } from './use-lab.js'
 
 export function LabView(): JSX.Element {
   const { status, pollError, sendError, send } = useLab()
   if (status === undefined)
-    return pollError === undefined ? <p class="empty">Connecting…</p> : <Problem error={pollError} />
+    return pollError === undefined ? <p class="empty">Connecting…</p> : <ErrorNotice error={pollError} />
   if (!status.available) return <NoLab needsAdmin={status.reason === 'needs_admin'} />
   // Assigns colours in the same order as the cluster view.
   for (const name of status.nodes.map((node) => node.name).sort(byName)) colourOf(name)
@@ -27,7 +27,7 @@ export function LabView(): JSX.Element {
       <div class="lab-columns">
         <Nodes {...props} error={sendError ?? (pollError?.code === 'unreachable' ? undefined : pollError)} />
         <Cluster report={status} isDown={isDown} />
-        <Promises {...props} />
+        <Guarantees {...props} />
       </div>
       <Timeline {...props} />
     </>
@@ -55,7 +55,7 @@ function Cluster({ report: { node }, isDown }: { readonly report: LabReport; rea
         </p>
       ) : (
         overview !== undefined && (
-          <Verdict
+          <HealthSummary
             health={{
               ...overview.health,
               findings: overview.health.findings.map((finding) => ({ ...finding, next: '' }))

@@ -20,20 +20,20 @@ interface FieldProps {
   readonly label: string
   readonly hint?: string | undefined
   /** What is wrong with the input. It replaces the hint. */
-  readonly problem?: string | undefined
+  readonly error?: string | undefined
   /** Makes the control, which has to take these attributes: `{(control) => <input {...control} />}`. */
   readonly children: (control: { id: string; 'aria-describedby': string; 'aria-invalid': boolean }) => JSX.Element
 }
 
 /** A label, an input, select or textarea, and a hint. */
-export function Field({ label, hint, problem, children }: FieldProps): JSX.Element {
+export function Field({ label, hint, error, children }: FieldProps): JSX.Element {
   const id = useId()
   return (
     <div class="field">
       <label for={id}>{label}</label>
-      {children({ id, 'aria-describedby': `${id}-hint`, 'aria-invalid': problem !== undefined })}
-      <small id={`${id}-hint`} class={problem === undefined ? 'muted' : 'field-error'}>
-        {problem ?? hint}
+      {children({ id, 'aria-describedby': `${id}-hint`, 'aria-invalid': error !== undefined })}
+      <small id={`${id}-hint`} class={error === undefined ? 'muted' : 'field-error'}>
+        {error ?? hint}
       </small>
     </div>
   )

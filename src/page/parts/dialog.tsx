@@ -2,7 +2,7 @@ import type { ComponentChildren, JSX } from 'preact'
 import { useId, useLayoutEffect, useRef } from 'preact/hooks'
 import { useAction } from '../api/index.js'
 import { Button } from './controls.js'
-import { Problem } from './notice.js'
+import { ErrorNotice } from './notice.js'
 
 interface DialogProps {
   readonly title: string
@@ -48,7 +48,7 @@ export function Confirm({ title, action, kind = 'danger', onConfirm, onClose, ch
   return (
     <Dialog title={title} onClose={onClose}>
       {children}
-      <Problem error={error} />
+      <ErrorNotice error={error} />
       <div class="row end">
         <Button onClick={onClose}>Go back</Button>
         <Button
@@ -85,7 +85,7 @@ export function FormDialog({ title, action, onSubmit, onClose, children }: FormD
         }}
       >
         {children}
-        <Problem error={error} />
+        <ErrorNotice error={error} />
         <div class="row end">
           <Button onClick={onClose}>Go back</Button>
           <Button kind="primary" type="submit" isBusy={isBusy}>

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { Field } from './controls.js'
 import { formatDuration, parseDuration } from './times.js'
 
-const PROBLEM = 'Write a time above 0, such as 30s, 10m, 2h or 7d.'
+const ERROR = 'Write a time above 0, such as 30s, 10m, 2h or 7d.'
 
 interface Props {
   readonly label: string
@@ -15,18 +15,18 @@ interface Props {
 /** A duration input. Its form can be submitted only if the input is empty or `parseDuration` accepts it. */
 export function DurationField({ label, hint, value, onChange }: Props): JSX.Element {
   const seconds = parseDuration(value)
-  const problem = seconds === undefined && value.trim() !== '' ? PROBLEM : undefined
+  const error = seconds === undefined && value.trim() !== '' ? ERROR : undefined
   return (
     <Field
       label={label}
       hint={seconds === undefined ? hint : `${formatDuration(1000 * seconds)} from now.`}
-      problem={problem}
+      error={error}
     >
       {(control) => (
         <input
           {...control}
           ref={(input) => {
-            input?.setCustomValidity(problem ?? '')
+            input?.setCustomValidity(error ?? '')
           }}
           placeholder="30s, 10m, 2h, 7d"
           autocomplete="off"

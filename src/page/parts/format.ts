@@ -1,12 +1,13 @@
-const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
+const integer = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
 const short = new Intl.NumberFormat('en', { maximumSignificantDigits: 2 })
 const clock = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
 
 /** `12,345`, and `0.25` for what is below 10. */
-export const formatCount = (count: number): string => (count < 10 ? short : whole).format(count)
+export const formatCount = (count: number): string => (count < 10 ? short : integer).format(count)
 
 /** `1 key`, `2 keys` */
-export const counted = (count: number, noun: string): string => `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
+export const pluralize = (count: number, noun: string): string =>
+  `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
 
 export const formatMs = (ms: number): string => (ms < 1000 ? `${formatCount(ms)} ms` : `${formatCount(ms / 1000)} s`)
 

@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact'
-import { type ApiError, Store, useStore } from '../api/index.js'
+import { type ApiError, ObservableValue, useStore } from '../api/index.js'
 import { isSigningIn } from '../api/session.js'
 import { Button } from './controls.js'
 
@@ -21,7 +21,7 @@ export function Notice({
 }
 
 /** Shows the node's error message, if any. If the token lacks a permission, it offers to sign in with another. */
-export function Problem({ error }: { readonly error: ApiError | undefined }): JSX.Element | null {
+export function ErrorNotice({ error }: { readonly error: ApiError | undefined }): JSX.Element | null {
   if (error === undefined) return null
   return (
     <Notice tone="critical">
@@ -40,7 +40,7 @@ export function Problem({ error }: { readonly error: ApiError | undefined }): JS
 }
 
 const TOAST_MS = 5000
-const toast = new Store<{ readonly text: string } | undefined>(undefined)
+const toast = new ObservableValue<{ readonly text: string } | undefined>(undefined)
 
 /** Says that something was done: at the foot of the window for some seconds, and to screen readers. */
 export function announce(text: string): void {

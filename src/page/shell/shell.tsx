@@ -2,8 +2,8 @@ import type { JSX } from 'preact'
 import { useEffect, useErrorBoundary, useRef } from 'preact/hooks'
 import { asApiError, hashFor, useLocation, useStore } from '../api/index.js'
 import { useLiveOverview } from '../api/live.js'
-import { changeToken, isSigningIn, refusal, token } from '../api/session.js'
-import { Button, Card, Dialog, Notice, Problem } from '../parts/index.js'
+import { changeToken, isSigningIn, authError, token } from '../api/session.js'
+import { Button, Card, Dialog, Notice, ErrorNotice } from '../parts/index.js'
 import { Announcements } from '../parts/notice.js'
 import { ContactNotice, HealthMark } from './connection.js'
 import { SignIn } from './sign-in.js'
@@ -15,7 +15,7 @@ export function Shell(): JSX.Element {
   const { view: name } = useLocation()
   const view = VIEWS.find((each) => each.name === name) ?? VIEWS[0]
   const secret = useStore(token)
-  const refused = useStore(refusal)
+  const rejected = useStore(authError)
   const heading = useRef<HTMLHeadingElement>(null)
   const key = `${view.name} ${secret}`
   const shown = useRef(key)
@@ -23,7 +23,7 @@ export function Shell(): JSX.Element {
   useEffect(() => {
     // Focusing the heading tells a screen reader that the view has changed. The sign-in form keeps the focus for as
     // long as it is shown.
-    if (shown.current !== key && refused === undefined) heading.current?.focus()
+    if (shown.current !== key && rejected === undefined) heading.current?.focus()
     shown.current = key
   }, [key])
   const closeSignIn = (): void => {
@@ -65,13 +65,13 @@ export function Shell(): JSX.Element {
           {view.title}
         </h1>
         <ContactNotice />
-        {refused === undefined ? (
-          <Guarded key={key} view={view} />
+        {rejected === undefined ? (
+          <ViewErrorBoundary key={key} view={view} />
         ) : (
           <Card title="Sign in" class="sign-in">
             {secret !== undefined && (
               <Notice tone="warning">
-                <p class="sentence">{refused}</p>
+                <p class="sentence">{rejected}</p>
               </Notice>
             )}
             <SignIn />
@@ -89,13 +89,13 @@ export function Shell(): JSX.Element {
 }
 
 /** A bug in one view leaves the others usable. */
-function Guarded({ view: { Content } }: { readonly view: View }): JSX.Element {
+function ViewErrorBoundary({ view: { Content } }: { readonly view: View }): JSX.Element {
   const [thrown] = useErrorBoundary((error) => {
     reportError(error)
   }) as [unknown, unknown]
   return thrown === undefined ? (
     <Content />
   ) : (
-    <Problem error={asApiError(`This view has failed; reload the page. ${asApiError(thrown).message}`)} />
+    <ErrorNotice error={asApiError(`This view has failed; reload the page. ${asApiError(thrown).message}`)} />
   )
 }

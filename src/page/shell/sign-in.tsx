@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { request, useAction } from '../api/index.js'
 import { changeToken } from '../api/session.js'
-import { Button, Field, Notice, Problem } from '../parts/index.js'
+import { Button, Field, Notice, ErrorNotice } from '../parts/index.js'
 
 /** The sign-in form. Stores a token only after the node has accepted it. */
 export function SignIn({ onCancel }: { readonly onCancel?: () => void }): JSX.Element {
@@ -46,7 +46,7 @@ export function SignIn({ onCancel }: { readonly onCancel?: () => void }): JSX.El
       {!isSecureContext && (
         <Notice tone="warning">This connection has no TLS, so others on the network can read the token.</Notice>
       )}
-      <Problem error={error} />
+      <ErrorNotice error={error} />
       <div class="row end">
         {onCancel !== undefined && <Button onClick={onCancel}>Go back</Button>}
         <Button kind="primary" type="submit" isBusy={isBusy}>

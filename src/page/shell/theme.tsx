@@ -1,12 +1,12 @@
 import type { JSX } from 'preact'
-import { Store, useStore } from '../api/index.js'
+import { ObservableValue, useStore } from '../api/index.js'
 import { storedText } from '../api/session.js'
 import { Button } from '../parts/index.js'
 
 const system = matchMedia('(prefers-color-scheme: dark)')
 /** The user's theme, or undefined to follow the system's. */
 const chosen = storedText('localStorage', 'gokeydb.theme')
-const isDark = new Store(false)
+const isDark = new ObservableValue(false)
 
 function apply(): void {
   isDark.set(chosen.value === undefined ? system.matches : chosen.value === 'dark')

@@ -27,7 +27,7 @@ const bucketFor = (perSecond: number | undefined): TokenBucket | undefined =>
  * Tracks one client's usage of this node, over all its connections and both protocols. A client is a token, or else an
  * address.
  */
-export class Client implements Holder {
+export class ClientUsage implements Holder {
   /** For messages: `the token web`, `the address 10.0.0.7`. */
   readonly name: string
   /** Whether the principal that was last admitted for this client is an administrator. */
@@ -52,10 +52,9 @@ export class Client implements Holder {
    */
   countRequest(nowMs: number): KvErrorDetail | undefined {
     if (!this.hasRates) return undefined
-    const problem =
-      this.#rateProblem(this.#bytes, 'bytes', nowMs) ?? this.#rateProblem(this.#requests, 'requests', nowMs)
-    if (problem === undefined) this.#requests?.spend(1, nowMs)
-    return problem
+    const error = this.#checkRate(this.#bytes, 'bytes', nowMs) ?? this.#checkRate(this.#requests, 'requests', nowMs)
+    if (error === undefined) this.#requests?.spend(1, nowMs)
+    return error
   }
 
   /** Counts a message that a script has published as a `PUBLISH`. It is committed, so only later requests are rejected. */
@@ -70,7 +69,7 @@ export class Client implements Holder {
   }
 
   /** Whether nothing is lost if this record is dropped. */
-  isAtRest(nowMs: number): boolean {
+  isIdle(nowMs: number): boolean {
     return (
       this.held.every((amount) => amount === 0) &&
       this.#requests?.isFull(nowMs) !== false &&
@@ -78,7 +77,7 @@ export class Client implements Holder {
     )
   }
 
-  #rateProblem(rate: TokenBucket | undefined, unit: 'requests' | 'bytes', nowMs: number): KvErrorDetail | undefined {
+  #checkRate(rate: TokenBucket | undefined, unit: 'requests' | 'bytes', nowMs: number): KvErrorDetail | undefined {
     const seconds = rate?.waitSeconds(1, nowMs) ?? 0
     if (rate === undefined || seconds <= 0) return undefined
     return {

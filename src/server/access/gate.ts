@@ -1,13 +1,13 @@
 import { outcomeByCode } from '../../base/index.js'
 import type { KvErrorCode, KvErrorDetail, Logger, Signatures } from '../../base/index.js'
 import type { NodeApi } from '../../ports/index.js'
-import { certificateProblem, certifiedName } from '../../net/sockets/index.js'
+import { certificateError, certifiedName } from '../../net/sockets/index.js'
 import type { MapToken } from '../../../protocols/cluster/index.js'
 import type { Caller } from './caller.js'
-import { Limits } from './limits.js'
-import { ADMIN_RIGHTS, Principal } from './principal.js'
-import { QuietLog } from './quiet-log.js'
-import { hashOf, isOwnSecret, parseProof, withoutSecrets } from './secrets.js'
+import { ClientLimiter } from './limits.js'
+import { ADMIN_PERMISSIONS, Principal } from './principal.js'
+import { RateLimitedLogger } from './quiet-log.js'
+import { hashSecret, isOwnSecret, parseProof, redactSecrets } from './secrets.js'
 import type { Proof } from './secrets.js'
 
 /**
@@ -37,11 +37,11 @@ const OLD_PROOF = unauthorized(
 )
 const NO_MAP: KvErrorDetail = { code: 'not_ready', reason: 'it belongs to no cluster yet, so it knows no tokens' }
 
-const LOCAL = new Principal('(local)', ADMIN_RIGHTS)
-const INSECURE = new Principal('(insecure)', ADMIN_RIGHTS)
+const LOCAL = new Principal('(local)', ADMIN_PERMISSIONS)
+const INSECURE = new Principal('(insecure)', ADMIN_PERMISSIONS)
 const NO_TOKENS: readonly MapToken[] = []
 
-export interface GateOptions {
+export interface AuthenticatorOptions {
   /**
    * Which clients are administrators without a token: `local` ones (the default), `none` (`network.require_token`), or
    * `all` (`--insecure`).
@@ -52,11 +52,11 @@ export interface GateOptions {
   /** Verifies signatures. If unset, no proof of a member's key is accepted. */
   readonly verify?: Signatures['verify']
   /** If unset, clients have no quota. */
-  readonly limits?: Limits
+  readonly limits?: ClientLimiter
 }
 
 /** The credentials that a request presents. */
-export interface Presented {
+export interface PresentedCredentials {
   readonly secret?: string | undefined
   /** The user name. Only the Redis protocol has one. */
   readonly user?: string | undefined
@@ -65,29 +65,34 @@ export interface Presented {
 }
 
 /** Authenticates clients against the tokens in this node's copy of the cluster map, without contacting other nodes. */
-export class Gate {
-  readonly limits: Limits
+export class Authenticator {
+  readonly limits: ClientLimiter
   /** The rate-limited logger for all lines that clients can trigger. */
-  readonly log: QuietLog
+  readonly log: RateLimitedLogger
   readonly #node: Pick<NodeApi, 'accessList'>
-  readonly #options: Required<Omit<GateOptions, 'limits'>>
+  readonly #options: Required<Omit<AuthenticatorOptions, 'limits'>>
   #tokens = NO_TOKENS
   #byHash = new Map<string, Principal>()
   /** The secrets that were found valid, so that a request costs no hash. At most one for each token. */
   readonly #bySecret = new Map<string, Principal>()
   /** The principals of connections with a certificate. Each becomes invalid when its token or certificate does. */
   readonly #certified = new WeakMap<Caller, Principal>()
-  readonly #lasting = new Set<() => void>()
+  readonly #longLived = new Set<() => void>()
   #timer: NodeJS.Timeout | undefined
 
   constructor(
     node: Pick<NodeApi, 'accessList'>,
     log: Logger,
-    { trusts = 'local', timeMs = () => Infinity, verify = () => false, limits = new Limits() }: GateOptions = {}
+    {
+      trusts = 'local',
+      timeMs = () => Infinity,
+      verify = () => false,
+      limits = new ClientLimiter()
+    }: AuthenticatorOptions = {}
   ) {
     this.limits = limits
     this.#node = node
-    this.log = new QuietLog(log)
+    this.log = new RateLimitedLogger(log)
     this.#options = { trusts, timeMs, verify }
   }
 
@@ -95,39 +100,39 @@ export class Gate {
    * Returns the client's principal, or the reason for rejecting it. A token takes precedence over a certificate. Both
    * apply even where none is required, so that their restrictions can be tested locally.
    */
-  identify(caller: Caller, { secret, user, isForwarded = false }: Presented): Principal | KvErrorDetail {
-    if (secret !== undefined && isOwnSecret(secret)) return this.#holderOf(secret, user)
+  identify(caller: Caller, { secret, user, isForwarded = false }: PresentedCredentials): Principal | KvErrorDetail {
+    if (secret !== undefined && isOwnSecret(secret)) return this.#authenticateSecret(secret, user)
     const name = certifiedName(caller.socket)
-    if (name !== undefined) return this.#named(caller, name)
+    if (name !== undefined) return this.#authenticateCertificate(caller, name)
     const { trusts } = this.#options
     if (trusts === 'local' && caller.isLocal && !isForwarded) return LOCAL
     if (trusts === 'all') return INSECURE
-    const problem = certificateProblem(caller.socket)
-    if (problem !== undefined)
+    const error = certificateError(caller.socket)
+    if (error !== undefined)
       return unauthorized(
-        `the client's certificate is not accepted (${problem}); present a valid one of an authority in network.tls.ca, or a token`
+        `the client's certificate is not accepted (${error}); present a valid one of an authority in network.tls.ca, or a token`
       )
     return secret !== undefined ? UNKNOWN : trusts === 'none' ? ALL_NEED_TOKEN : REMOTE_NEEDS_TOKEN
   }
 
   /** Calls `end` once, soon after the principal has become invalid. @returns a function that cancels this */
-  whenLapsed({ lapse }: Principal, end: (detail: KvErrorDetail) => void): () => void {
-    if (lapse === undefined) return () => {}
+  whenInvalidated({ invalidation }: Principal, end: (detail: KvErrorDetail) => void): () => void {
+    if (invalidation === undefined) return () => {}
     const cancel = (): void => {
-      this.#lasting.delete(check)
-      if (this.#lasting.size > 0) return
+      this.#longLived.delete(check)
+      if (this.#longLived.size > 0) return
       clearInterval(this.#timer)
       this.#timer = undefined
     }
     const check = (): void => {
-      const detail = lapse()
+      const detail = invalidation()
       if (detail === undefined) return
       cancel()
       end(detail)
     }
-    this.#lasting.add(check)
+    this.#longLived.add(check)
     this.#timer ??= setInterval(() => {
-      for (const each of this.#lasting) each()
+      for (const each of this.#longLived) each()
     }, RECHECK_MS).unref()
     return cancel
   }
@@ -142,7 +147,7 @@ export class Gate {
     this.log.write(
       'info',
       'audit',
-      { who, clientAddress: address, act: withoutSecrets(act), outcome },
+      { who, clientAddress: address, act: redactSecrets(act), outcome },
       `${who} ${outcome} ${mayHaveChanged ? act : ''}`
     )
   }
@@ -150,44 +155,47 @@ export class Gate {
   /**
    * Records that a client was rejected. A client without an address has already disconnected, and may have been local.
    */
-  noteRefusal(address: string | undefined): void {
+  recordRejection(address: string | undefined): void {
     if (address !== undefined)
       this.log.warn('a client without a valid token was rejected (docs/reference/security.md)', {
         clientAddress: address
       })
   }
 
-  #holderOf(secret: string, user: string | undefined): Principal | KvErrorDetail {
+  #authenticateSecret(secret: string, user: string | undefined): Principal | KvErrorDetail {
     if (!this.#refresh()) return NO_MAP
     const found = this.#bySecret.get(secret) ?? this.#find(secret)
     if (!(found instanceof Principal)) return found
-    return user !== undefined && user !== 'default' && user !== found.name ? OTHER_USER : (found.lapse?.() ?? found)
+    return user !== undefined && user !== 'default' && user !== found.name
+      ? OTHER_USER
+      : (found.invalidation?.() ?? found)
   }
 
   #find(secret: string): Principal | KvErrorDetail {
     const proof = parseProof(secret)
-    if (proof !== undefined) return this.#prover(proof)
-    const found = this.#byHash.get(hashOf(secret))
+    if (proof !== undefined) return this.#authenticateProof(proof)
+    const found = this.#byHash.get(hashSecret(secret))
     if (found !== undefined) this.#bySecret.set(secret, found)
     return found ?? UNKNOWN
   }
 
-  #named(caller: Caller, name: string): Principal | KvErrorDetail {
+  #authenticateCertificate(caller: Caller, name: string): Principal | KvErrorDetail {
     const known = this.#certified.get(caller)
-    if (known !== undefined && known.lapse?.() === undefined) return known
+    if (known !== undefined && known.invalidation?.() === undefined) return known
     if (!this.#refresh()) return NO_MAP
     const token = this.#tokens.find((each) => each.name === name)
     if (token === undefined) return UNKNOWN_CERTIFICATE
     const found = new Principal(
       name,
       token,
-      () => this.#lapseOf(token) ?? (certifiedName(caller.socket) === undefined ? ENDED_CERTIFICATE : undefined)
+      () =>
+        this.#checkTokenValidity(token) ?? (certifiedName(caller.socket) === undefined ? ENDED_CERTIFICATE : undefined)
     )
     this.#certified.set(caller, found)
-    return found.lapse?.() ?? found
+    return found.invalidation?.() ?? found
   }
 
-  #prover({ peer, signedAtMs, statement, signature }: Proof): Principal | KvErrorDetail {
+  #authenticateProof({ peer, signedAtMs, statement, signature }: Proof): Principal | KvErrorDetail {
     const member = (): { readonly name: string } | undefined => {
       const list = this.#node.accessList()
       return list?.admission?.revoked.includes(peer) === true
@@ -198,7 +206,7 @@ export class Gate {
     const name = member()?.name
     if (!isRecent()) return OLD_PROOF
     if (name === undefined || !this.#options.verify(peer, statement, signature)) return FALSE_PROOF
-    return new Principal(`(key of ${name})`, ADMIN_RIGHTS, () =>
+    return new Principal(`(key of ${name})`, ADMIN_PERMISSIONS, () =>
       member() === undefined ? FALSE_PROOF : isRecent() ? undefined : OLD_PROOF
     )
   }
@@ -215,7 +223,7 @@ export class Gate {
       this.#byHash = new Map(
         tokens.map((token) => [
           token.hash,
-          this.#byHash.get(token.hash) ?? new Principal(token.name, token, () => this.#lapseOf(token))
+          this.#byHash.get(token.hash) ?? new Principal(token.name, token, () => this.#checkTokenValidity(token))
         ])
       )
       this.#bySecret.clear()
@@ -223,7 +231,7 @@ export class Gate {
     return list !== undefined
   }
 
-  #lapseOf({ name, hash, expiresAtMs }: MapToken): KvErrorDetail | undefined {
+  #checkTokenValidity({ name, hash, expiresAtMs }: MapToken): KvErrorDetail | undefined {
     this.#refresh()
     if (!this.#byHash.has(hash)) return UNKNOWN
     return expiresAtMs === undefined || this.#options.timeMs() < expiresAtMs

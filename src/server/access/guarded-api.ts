@@ -1,7 +1,7 @@
 import { DecodeError } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { bytesOf, COMMAND_GROUPS, keysOfCommand, PROGRAM_COMMANDS } from '../../core/programs/index.js'
-import { callMethods, passCall, refuseApiCall, reportMethods, REPORTS, rowOf } from '../../ports/index.js'
+import { callMethods, invokeCall, rejectApiCall, reportMethods, REPORTS, rowOf } from '../../ports/index.js'
 import type {
   ApiCall,
   CallMethods,
@@ -21,7 +21,7 @@ import { definitionOf, SavedKeyCursor } from '../../../protocols/kv/index.js'
 import type { Block, ProgramStep, Transaction } from '../../../protocols/kv/index.js'
 import { guardedPubSub } from './guarded-pubsub.js'
 import type { Principal } from './principal.js'
-import type { TimeSlice } from './time-slice.js'
+import type { TimeSliceScheduler } from './time-slice.js'
 
 /**
  * The estimated cost of a call, in ms. The node does that work in its own turn, where it cannot be attributed to a
@@ -33,52 +33,52 @@ const COST_MS = { operation: 0.01, command: 0.05, watchTarget: 0.01, block: 0.02
 const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
 /** Returns the error for the first key of a transaction that the principal may not access. A check needs `read`. */
-export function transactionProblem(
+export function authorizeTransaction(
   principal: Principal,
   { database, checks, operations }: Transaction
 ): KvErrorDetail | undefined {
-  let problem: KvErrorDetail | undefined
+  let error: KvErrorDetail | undefined
   for (const { op, key } of operations)
-    problem ??= principal.keyProblem(definitionOf(op).isWrite ? 'write' : 'read', database, key)
-  for (const { key } of checks) problem ??= principal.keyProblem('read', database, key)
-  return problem
+    error ??= principal.authorizeKey(definitionOf(op).isWrite ? 'write' : 'read', database, key)
+  for (const { key } of checks) error ??= principal.authorizeKey('read', database, key)
+  return error
 }
 
 /**
  * Returns the error for the first key of these steps that the principal may not access. A script's keys are not known
  * in advance.
  */
-function stepsProblem(
+function authorizeSteps(
   principal: Principal,
   database: number,
   steps: readonly ProgramStep[]
 ): KvErrorDetail | undefined {
-  let problem: KvErrorDetail | undefined
+  let error: KvErrorDetail | undefined
   for (const { commands, checks } of steps) {
-    for (const { key } of checks) problem ??= principal.keyProblem('read', database, key)
+    for (const { key } of checks) error ??= principal.authorizeKey('read', database, key)
     for (const words of commands) {
       const command = PROGRAM_COMMANDS.get(words[0] ?? '')
       if (command === undefined) continue
       if (COMMAND_GROUPS['scripting']?.includes(command) === true)
         return { code: 'bad_request', field: 'commands', reason: 'scripts run only at the Redis port' }
       for (const key of keysOfCommand(words))
-        problem ??= principal.keyProblem(command.isWrite ? 'write' : 'read', database, bytesOf(key))
+        error ??= principal.authorizeKey(command.isWrite ? 'write' : 'read', database, bytesOf(key))
     }
   }
-  return problem
+  return error
 }
 
 /** Returns the error for the first key of a block that the principal may not write. */
-function blockProblem(principal: Principal, { keys }: Block): KvErrorDetail | undefined {
-  let problem: KvErrorDetail | undefined
+function authorizeBlock(principal: Principal, { keys }: Block): KvErrorDetail | undefined {
+  let error: KvErrorDetail | undefined
   try {
-    for (const at = new SavedKeyCursor(keys); !principal.isAdmin && problem === undefined && at.next();)
-      problem = principal.keyProblem('write', at.database, at.key)
+    for (const at = new SavedKeyCursor(keys); !principal.isAdmin && error === undefined && at.next();)
+      error = principal.authorizeKey('write', at.database, at.key)
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
     return { code: 'bad_request', field: 'block', reason: error.message }
   }
-  return problem
+  return error
 }
 
 /**
@@ -90,28 +90,28 @@ export function guardedApi(
   api: NodeApi,
   principal: Principal,
   client: Holder,
-  slice: Pick<TimeSlice, 'charge'>
+  slice: Pick<TimeSliceScheduler, 'charge'>
 ): NodeApi {
-  const { lapse } = principal
-  const requester: Requester = { client, lapse, hasToken: isTokenName(principal.name) }
+  const { invalidation } = principal
+  const requester: Requester = { client, invalidation, hasToken: isTokenName(principal.name) }
   return {
     store: guardedStore(api.store, principal, requester, slice),
     pubsub: guardedPubSub(api.pubsub, principal, requester),
-    get: (key, { timeoutMs, consistency }, answer) => {
-      const problem = lapse?.() ?? principal.keyProblem('read', 0, key)
-      if (problem === undefined) api.get(key, { timeoutMs, consistency, requester }, answer)
-      else answer(failed(problem))
+    get: (key, { timeoutMs, consistency }, callback) => {
+      const error = invalidation?.() ?? principal.authorizeKey('read', 0, key)
+      if (error === undefined) api.get(key, { timeoutMs, consistency, requester }, callback)
+      else callback(failed(error))
     },
-    getNearby: ({ keys }, answer) => {
-      answer(keys.map(() => undefined))
+    getNearby: ({ keys }, callback) => {
+      callback(keys.map(() => undefined))
     },
-    write: (operation, { timeoutMs }, answer) => {
-      const problem = lapse?.() ?? principal.keyProblem('write', 0, operation.key)
-      if (problem === undefined) api.write(operation, { timeoutMs, requester }, answer)
-      else answer(failed(problem))
+    write: (operation, { timeoutMs }, callback) => {
+      const error = invalidation?.() ?? principal.authorizeKey('write', 0, operation.key)
+      if (error === undefined) api.write(operation, { timeoutMs, requester }, callback)
+      else callback(failed(error))
     },
     ...guardedCalls(api, principal, requester, slice),
-    ...reportMethods((name) => (REPORTS[name].right === 'none' ? api : (principal.adminProblem() ?? api)))
+    ...reportMethods((name) => (REPORTS[name].permission === 'none' ? api : (principal.authorizeAdmin() ?? api)))
   }
 }
 
@@ -119,24 +119,24 @@ function guardedCalls(
   api: CallMethods,
   principal: Principal,
   requester: Requester,
-  slice: Pick<TimeSlice, 'charge'>
+  slice: Pick<TimeSliceScheduler, 'charge'>
 ): CallMethods {
   const own = (given: unknown): unknown => (isCallOptions(given) ? { ...given, requester } : given)
   const readableNow = (): ((key: PlacedKey) => boolean) => {
-    const hasLapsed = principal.lapse?.() !== undefined
-    return ({ database, key }) => !hasLapsed && principal.may('read', database, key)
+    const isInvalidated = principal.invalidation?.() !== undefined
+    return ({ database, key }) => !isInvalidated && principal.may('read', database, key)
   }
   return callMethods(<Name extends CallName>(call: ApiCall<Name>) => {
-    const { name, request, answer } = call
-    const { right, costMs, redact } = rowOf(name)
-    const isOpen = (typeof right === 'function' ? right(request) : right) === 'none'
-    const problem = isOpen ? undefined : (principal.lapse?.() ?? principal.adminProblem())
-    if (problem !== undefined) return refuseApiCall(call, problem)
+    const { name, request, respond } = call
+    const { permission, costMs, redact } = rowOf(name)
+    const isOpen = (typeof permission === 'function' ? permission(request) : permission) === 'none'
+    const error = isOpen ? undefined : (principal.invalidation?.() ?? principal.authorizeAdmin())
+    if (error !== undefined) return rejectApiCall(call, error)
     if (costMs !== undefined) slice.charge(costMs)
-    const tell: typeof answer = (found) => {
-      answer(redact === undefined ? found : redact(found, readableNow()))
+    const tell: typeof respond = (found) => {
+      respond(redact === undefined ? found : redact(found, readableNow()))
     }
-    return passCall(api, { name, request: request.map(own) as typeof request, answer: tell })
+    return invokeCall(api, { name, request: request.map(own) as typeof request, respond: tell })
   })
 }
 
@@ -147,7 +147,7 @@ function guardedStore(
   store: StoreApi,
   principal: Principal,
   requester: Requester,
-  slice: Pick<TimeSlice, 'charge'>
+  slice: Pick<TimeSliceScheduler, 'charge'>
 ): StoreApi {
   // Avoids object spread, which takes V8 microseconds if it has to add a field.
   const own = ({ timeoutMs, consistency = 'linearizable', onTrace }: StoreOptions): StoreOptions => ({
@@ -156,67 +156,70 @@ function guardedStore(
     onTrace,
     requester
   })
-  const refuses = (problem: KvErrorDetail | undefined, answer: (failure: Failed) => void): boolean => {
-    const detail = principal.lapse?.() ?? problem
-    if (detail !== undefined) answer(failed(detail))
+  const rejectIfError = (error: KvErrorDetail | undefined, callback: (failure: Failed) => void): boolean => {
+    const detail = principal.invalidation?.() ?? error
+    if (detail !== undefined) callback(failed(detail))
     return detail !== undefined
   }
   return {
-    transact: (transaction, options, answer) => {
-      if (refuses(transactionProblem(principal, transaction), answer)) return
+    transact: (transaction, options, callback) => {
+      if (rejectIfError(authorizeTransaction(principal, transaction), callback)) return
       const { database, idempotencyKey, checks, operations } = transaction
       slice.charge((checks.length + operations.length) * COST_MS.operation)
       store.transact(
         idempotencyKey === undefined
           ? transaction
-          : { ...transaction, idempotencyKey: principal.ownIdempotencyKey(database, idempotencyKey) },
+          : { ...transaction, idempotencyKey: principal.scopeIdempotencyKey(database, idempotencyKey) },
         own(options),
-        answer
+        callback
       )
     },
-    run: (request, options, answer) => {
-      if (refuses(stepsProblem(principal, request.database, request.steps), answer)) return
+    run: (request, options, callback) => {
+      if (rejectIfError(authorizeSteps(principal, request.database, request.steps), callback)) return
       for (const { commands } of request.steps) slice.charge(commands.length * COST_MS.command)
-      store.run(request, own(options), answer)
+      store.run(request, own(options), callback)
     },
-    runBlocking: (request, options, answer) =>
-      refuses(stepsProblem(principal, request.database, [request.step]), answer)
+    runBlocking: (request, options, callback) =>
+      rejectIfError(authorizeSteps(principal, request.database, [request.step]), callback)
         ? () => {}
-        : store.runBlocking(request, own(options), answer),
-    writeBlock: (block, options, answer) => {
-      if (refuses(blockProblem(principal, block), answer)) return
+        : store.runBlocking(request, own(options), callback),
+    writeBlock: (block, options, callback) => {
+      if (rejectIfError(authorizeBlock(principal, block), callback)) return
       slice.charge(COST_MS.block + block.keys.length * COST_MS.blockByte)
-      store.writeBlock({ ...block, slot: principal.ownIdempotencyKey(0, block.slot) }, own(options), answer)
+      store.writeBlock({ ...block, slot: principal.scopeIdempotencyKey(0, block.slot) }, own(options), callback)
     },
-    scan: (request, options, answer) => {
-      if (!refuses(principal.prefixProblem('read', request.database, request.prefix), answer))
-        store.scan(request, own(options), answer)
+    scan: (request, options, callback) => {
+      if (!rejectIfError(principal.authorizePrefix('read', request.database, request.prefix), callback))
+        store.scan(request, own(options), callback)
     },
-    clear: (request, options, answer) => {
+    clear: (request, options, callback) => {
       if (
-        !refuses(
-          principal.prefixProblem('write', request.database, request.database === 'all' ? undefined : request.prefix),
-          answer
+        !rejectIfError(
+          principal.authorizePrefix('write', request.database, request.database === 'all' ? undefined : request.prefix),
+          callback
         )
       )
-        store.clear(request, own(options), answer)
+        store.clear(request, own(options), callback)
     },
-    count: (database, options, answer) => {
-      if (!refuses(principal.prefixProblem('read', database), answer)) store.count(database, own(options), answer)
+    count: (database, options, callback) => {
+      if (!rejectIfError(principal.authorizePrefix('read', database), callback))
+        store.count(database, own(options), callback)
     },
-    export: (request, options, answer) => {
-      if (!refuses(principal.adminProblem(), answer)) store.export(request, own(options), answer)
+    export: (request, options, callback) => {
+      if (!rejectIfError(principal.authorizeAdmin(), callback)) store.export(request, own(options), callback)
     },
     watch: (request, reader) => {
-      let problem: KvErrorDetail | undefined
+      let error: KvErrorDetail | undefined
       for (const { database, kind, key } of request.targets)
-        problem ??=
-          kind === 'key' ? principal.keyProblem('read', database, key) : principal.prefixProblem('read', database, key)
-      const isRefused = refuses(problem, ({ detail }) => {
+        error ??=
+          kind === 'key'
+            ? principal.authorizeKey('read', database, key)
+            : principal.authorizePrefix('read', database, key)
+      const isRejected = rejectIfError(error, ({ detail }) => {
         reader.event({ kind: 'ended', detail, position: undefined })
       })
       slice.charge(request.targets.length * COST_MS.watchTarget)
-      return isRefused
+      return isRejected
         ? { resume: () => {}, cancel: () => {} }
         : store.watch({ ...request, requester }, guardedReader(reader, principal))
     }
@@ -227,13 +230,13 @@ function guardedStore(
  * Checks the token for each event. The node's map has a revocation before any later change is applied, so no such
  * change leaks.
  */
-function guardedReader(reader: WatchReader, { lapse }: Principal): WatchReader {
-  if (lapse === undefined) return reader
+function guardedReader(reader: WatchReader, { invalidation }: Principal): WatchReader {
+  if (invalidation === undefined) return reader
   let hasEnded = false
   return {
     event: (event) => {
       if (hasEnded) return false
-      const detail = lapse()
+      const detail = invalidation()
       hasEnded = detail !== undefined
       return reader.event(detail === undefined ? event : { kind: 'ended', detail, position: undefined })
     }

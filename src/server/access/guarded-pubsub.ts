@@ -13,17 +13,17 @@ const guardedSubscribers = new WeakMap<Subscriber, Subscriber>()
  */
 export function guardedPubSub(pubsub: PubSubApi, principal: Principal, requester: Requester): PubSubApi {
   const isReadable = (topic: Topic): boolean =>
-    (principal.lapse?.() ?? principal.topicProblem('read', topic)) === undefined
+    (principal.invalidation?.() ?? principal.authorizeTopic('read', topic)) === undefined
   return {
     subscribe: (subscriber, topics, done) => {
-      let detail = principal.lapse?.()
-      for (const topic of topics) detail ??= principal.topicProblem('read', topic)
+      let detail = principal.invalidation?.()
+      for (const topic of topics) detail ??= principal.authorizeTopic('read', topic)
       if (detail !== undefined) return done({ kind: 'failed', detail })
       const guarded = guardedSubscribers.get(subscriber) ?? {
         requester,
         deliver: (publication, topic) => subscriber.deliver(publication, topic),
         gap: (cause) => subscriber.gap(cause),
-        ended: (lapse) => subscriber.ended?.(lapse)
+        ended: (invalidation) => subscriber.ended?.(invalidation)
       }
       guardedSubscribers.set(subscriber, guarded)
       pubsub.subscribe(guarded, topics, done)
@@ -31,11 +31,12 @@ export function guardedPubSub(pubsub: PubSubApi, principal: Principal, requester
     unsubscribe: (subscriber, topics, done) => {
       pubsub.unsubscribe(guardedSubscribers.get(subscriber) ?? subscriber, topics, done)
     },
-    publish: (publication, { timeoutMs }, answer) => {
+    publish: (publication, { timeoutMs }, callback) => {
       const detail =
-        principal.lapse?.() ?? principal.topicProblem('write', { kind: publication.kind, name: publication.channel })
-      if (detail === undefined) pubsub.publish(publication, { timeoutMs, requester }, answer)
-      else answer({ kind: 'failed', detail })
+        principal.invalidation?.() ??
+        principal.authorizeTopic('write', { kind: publication.kind, name: publication.channel })
+      if (detail === undefined) pubsub.publish(publication, { timeoutMs, requester }, callback)
+      else callback({ kind: 'failed', detail })
     },
     reportLoss: () => pubsub.reportLoss(),
     subscriberCount: (topic) => (isReadable(topic) ? pubsub.subscriberCount(topic) : 0),
@@ -43,6 +44,6 @@ export function guardedPubSub(pubsub: PubSubApi, principal: Principal, requester
     topicCount: (kind) => pubsub.topicCount(kind),
     notificationFlags: () => pubsub.notificationFlags(),
     setNotificationFlags: (flags) =>
-      principal.lapse?.() ?? principal.adminProblem() ?? pubsub.setNotificationFlags(flags)
+      principal.invalidation?.() ?? principal.authorizeAdmin() ?? pubsub.setNotificationFlags(flags)
   }
 }

@@ -1,9 +1,9 @@
-/** Authentication, authorization and client limits (`DESIGN.md`). HTTP and the Redis port share one `Gate`. */
+/** Authentication, authorization and client limits (`DESIGN.md`). HTTP and the Redis port share one `Authenticator`. */
 export { type Caller, callerOf } from './caller.js'
-export { Client, type ClientQuota } from './client.js'
-export { Gate, type GateOptions, type Presented } from './gate.js'
-export { guardedApi, transactionProblem } from './guarded-api.js'
-export { Limits, NO_CONNECTIONS_LEFT, Slot, SPARE_CONNECTIONS } from './limits.js'
-export { ANONYMOUS, Principal, type Right, type Rights } from './principal.js'
-export { QuietLog } from './quiet-log.js'
-export { isOwnSecret, newSecret, signedProof, withoutSecrets } from './secrets.js'
+export { ClientUsage, type ClientQuota } from './client.js'
+export { Authenticator, type AuthenticatorOptions, type PresentedCredentials } from './gate.js'
+export { guardedApi, authorizeTransaction } from './guarded-api.js'
+export { ClientLimiter, NO_CONNECTIONS_LEFT, ConnectionPermit, SPARE_CONNECTIONS } from './limits.js'
+export { ANONYMOUS, Principal, type Permission, type Permissions } from './principal.js'
+export { RateLimitedLogger } from './quiet-log.js'
+export { isOwnSecret, newSecret, signProof, redactSecrets } from './secrets.js'

@@ -1,15 +1,15 @@
 import { FairQueue } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
-import { Budget, limitWithin, nothingHeld, RESOURCES, TUNING } from '../../ports/index.js'
+import { ResourceBudget, limitWithin, nothingHeld, RESOURCES, TUNING } from '../../ports/index.js'
 import type { QueueUse, Requester, Resource } from '../../ports/index.js'
 import { addressBlockOf } from '../../net/sockets/index.js'
 import type { Caller } from './caller.js'
-import { Client } from './client.js'
+import { ClientUsage } from './client.js'
 import type { ClientQuota } from './client.js'
 import { ANONYMOUS } from './principal.js'
 import type { Principal } from './principal.js'
-import { SharedWork } from './shared-work.js'
-import { TimeSlice } from './time-slice.js'
+import { RequestCoalescer } from './shared-work.js'
+import { TimeSliceScheduler } from './time-slice.js'
 import type { IfLate } from './time-slice.js'
 
 /**
@@ -19,7 +19,7 @@ import type { IfLate } from './time-slice.js'
 export const SPARE_CONNECTIONS = 16
 const REPORT_COUNT_MAX = 1024
 /** The limit on clients' pending coordinator RPCs. Even with the reserve, it leaves the node a few of its 64. */
-const QUESTION_COUNT_MAX = 48
+const COORDINATOR_RPC_COUNT_MAX = 48
 /** Unused client records are swept only once there are at least this many records. */
 const SWEEP_COUNT_MIN = 1024
 
@@ -39,19 +39,19 @@ const NO_TIME_LEFT: KvErrorDetail = {
 const SHOWN_AS = {
   [RESOURCES.connections]: { name: 'client_connections', unit: 'items' },
   [RESOURCES.requests]: { name: 'client_requests', unit: 'items' },
-  [RESOURCES.lastingRequests]: { name: 'http_streams', unit: 'items' },
+  [RESOURCES.longLivedRequests]: { name: 'http_streams', unit: 'items' },
   [RESOURCES.bodyBytes]: { name: 'http_bodies', unit: 'bytes' },
   [RESOURCES.responseBytes]: { name: 'http_responses', unit: 'bytes' },
   [RESOURCES.redisConnections]: { name: 'redis_connections', unit: 'items' },
   [RESOURCES.commandBytes]: { name: 'redis_commands', unit: 'bytes' },
   [RESOURCES.replyBytes]: { name: 'redis_replies', unit: 'bytes' },
   [RESOURCES.reports]: { name: 'client_reports', unit: 'items' },
-  [RESOURCES.questions]: { name: 'coordinator_requests', unit: 'items' }
+  [RESOURCES.peerQueries]: { name: 'coordinator_requests', unit: 'items' }
 } as const satisfies Partial<Record<Resource, Pick<QueueUse, 'name' | 'unit'>>>
 
 type ShownResource = keyof typeof SHOWN_AS
 
-export interface LimitsOptions {
+export interface ClientLimiterOptions {
   readonly quota?: ClientQuota
   /** Connections of all clients, with both protocols. Default: no limit. */
   readonly connectionsMax?: number
@@ -62,42 +62,46 @@ export interface LimitsOptions {
 /**
  * The resource budgets that a node's clients share across protocols, and each client's usage (`DESIGN.md`, "Limits").
  */
-export class Limits {
+export class ClientLimiter {
   readonly quota: ClientQuota
   /** Whether requests or bytes have to be counted. */
   readonly hasRates: boolean
   /** Connections whose client has been admitted. */
-  readonly connections: Budget
+  readonly connections: ResourceBudget
   /**
    * Pending requests on keys. With its reserve, this budget equals the node's own limit, which does not distinguish
    * clients.
    */
-  readonly requests: Budget
+  readonly requests: ResourceBudget
   /** Pending requests for reports, and the coordinator RPCs that they have caused. */
-  readonly reports: Budget
-  readonly questions: Budget
-  readonly slice = new TimeSlice()
-  readonly shared = new SharedWork(this.slice)
+  readonly reports: ResourceBudget
+  readonly coordinatorRpcs: ResourceBudget
+  readonly slice = new TimeSliceScheduler()
+  readonly shared = new RequestCoalescer(this.slice)
   /** Connections whose client has not been admitted, by `addressBlockOf`. */
-  readonly anonymous = new FairQueue<string, Slot>()
+  readonly anonymous = new FairQueue<string, ConnectionPermit>()
   /** Stands for all clients that have not been admitted. */
-  readonly anonymousClient = new Client(ANONYMOUS.name)
-  readonly #budgets = new Map<ShownResource, Budget>()
-  readonly #clients = new Map<string, Client>()
+  readonly anonymousClient = new ClientUsage(ANONYMOUS.name)
+  readonly #budgets = new Map<ShownResource, ResourceBudget>()
+  readonly #clients = new Map<string, ClientUsage>()
   #sweepCount = SWEEP_COUNT_MIN
 
-  constructor({ quota = {}, connectionsMax = Infinity, requestsMax = TUNING.requestsMax.default }: LimitsOptions = {}) {
+  constructor({
+    quota = {},
+    connectionsMax = Infinity,
+    requestsMax = TUNING.requestsMax.default
+  }: ClientLimiterOptions = {}) {
     this.quota = quota
-    this.hasRates = new Client('', quota).hasRates
+    this.hasRates = new ClientUsage('', quota).hasRates
     this.connections = this.newBudget(RESOURCES.connections, connectionsMax + SPARE_CONNECTIONS)
     this.requests = this.newBudget(RESOURCES.requests, limitWithin(requestsMax))
     this.reports = this.newBudget(RESOURCES.reports, REPORT_COUNT_MAX)
-    this.questions = this.newBudget(RESOURCES.questions, QUESTION_COUNT_MAX)
+    this.coordinatorRpcs = this.newBudget(RESOURCES.peerQueries, COORDINATOR_RPC_COUNT_MAX)
   }
 
   /** Creates a budget that is included in `uses`. */
-  newBudget(resource: ShownResource, max: number): Budget {
-    const budget = new Budget(resource, max)
+  newBudget(resource: ShownResource, max: number): ResourceBudget {
+    const budget = new ResourceBudget(resource, max)
     this.#budgets.set(resource, budget)
     return budget
   }
@@ -116,25 +120,25 @@ export class Limits {
    * The record of a client. It is kept while the client holds something or has used some of its rates, so a new
    * connection gains nothing.
    */
-  clientNamed(name: string): Client {
+  getOrAddClient(name: string): ClientUsage {
     const known = this.#clients.get(name)
     if (known !== undefined) return known
     if (this.#clients.size >= this.#sweepCount) {
       const nowMs = performance.now()
-      for (const client of this.#clients.values()) if (client.isAtRest(nowMs)) this.#clients.delete(client.name)
+      for (const client of this.#clients.values()) if (client.isIdle(nowMs)) this.#clients.delete(client.name)
       this.#sweepCount = Math.max(SWEEP_COUNT_MIN, 2 * this.#clients.size)
     }
-    const client = new Client(name, this.quota)
+    const client = new ClientUsage(name, this.quota)
     this.#clients.set(name, client)
     return client
   }
 
   /** Closes the oldest anonymous connection of the address that has most of them. @returns false if there is none */
   evictAnonymous(): boolean {
-    const slot = this.anonymous.oldestOfLongest()
-    slot?.release()
-    slot?.evict()
-    return slot !== undefined
+    const permit = this.anonymous.oldestOfLongest()
+    permit?.release()
+    permit?.evict()
+    return permit !== undefined
   }
 }
 
@@ -142,27 +146,32 @@ export class Limits {
  * A connection's permit, which attributes its resource usage to a client. It is anonymous at first, and then belongs to
  * the client that was last admitted on it.
  */
-export class Slot {
-  client: Client
+export class ConnectionPermit {
+  client: ClientUsage
   /** Identifies the client in the connection's subsequent calls to the node. */
   requester: Requester
   /** Closes the connection at once. Only called while it is anonymous. */
   readonly evict: () => void
-  readonly #limits: Limits
+  readonly #limits: ClientLimiter
   readonly #block: string
-  readonly #protocolConnections: Budget | undefined
+  readonly #protocolConnections: ResourceBudget | undefined
   /** What the connection holds, by `Resource`. It moves with the connection to another client. */
   readonly #held = nothingHeld()
   #principal = ANONYMOUS
   #isReleased = false
 
   /** @param protocolConnections a further limit, for the connections of one protocol */
-  constructor(limits: Limits, { address }: Pick<Caller, 'address'>, evict: () => void, protocolConnections?: Budget) {
+  constructor(
+    limits: ClientLimiter,
+    { address }: Pick<Caller, 'address'>,
+    evict: () => void,
+    protocolConnections?: ResourceBudget
+  ) {
     this.#limits = limits
     this.#block = addressBlockOf(address)
     this.#protocolConnections = protocolConnections
     this.client = limits.anonymousClient
-    this.requester = { client: this.client, lapse: undefined }
+    this.requester = { client: this.client, invalidation: undefined }
     this.evict = evict
     limits.anonymous.add(this.#block, this)
   }
@@ -173,8 +182,8 @@ export class Slot {
   }
 
   /** Whether the token of the client that has the connection is revoked or has expired. */
-  get hasLapsed(): boolean {
-    return this.#principal.lapse?.() !== undefined
+  get isInvalidated(): boolean {
+    return this.#principal.invalidation?.() !== undefined
   }
 
   /**
@@ -183,12 +192,12 @@ export class Slot {
    */
   assign(principal: Principal): KvErrorDetail | undefined {
     if (principal === this.#principal || this.#isReleased) return undefined
-    const client = this.#limits.clientNamed(
-      principal.lapse === undefined ? `the address ${this.#block}` : `the token ${principal.name}`
+    const client = this.#limits.getOrAddClient(
+      principal.invalidation === undefined ? `the address ${this.#block}` : `the token ${principal.name}`
     )
     client.isAdmin = principal.isAdmin
-    const problem = client === this.client ? undefined : this.#connectionProblem(client)
-    if (problem !== undefined) return problem
+    const error = client === this.client ? undefined : this.#checkConnectionLimit(client)
+    if (error !== undefined) return error
     if (this.isAnonymous) {
       this.#limits.anonymous.delete(this.#block, this)
       this.#countConnection(1)
@@ -198,7 +207,7 @@ export class Slot {
       client.held[resource] = (client.held[resource] as number) + amount
     }
     this.client = client
-    this.requester = { client, lapse: principal.lapse }
+    this.requester = { client, invalidation: principal.invalidation }
     this.#principal = principal
     return undefined
   }
@@ -213,7 +222,7 @@ export class Slot {
   }
 
   /** Counts an amount for the connection's client, whether there is capacity or not. A negative one is given back. */
-  hold(budget: Budget, amount: number): void {
+  hold(budget: ResourceBudget, amount: number): void {
     this.#held[budget.resource] = (this.#held[budget.resource] as number) + amount
     budget.add(this.client, amount)
   }
@@ -248,7 +257,7 @@ export class Slot {
     if (this.#protocolConnections !== undefined) this.hold(this.#protocolConnections, count)
   }
 
-  #connectionProblem(client: Client): KvErrorDetail | undefined {
+  #checkConnectionLimit(client: ClientUsage): KvErrorDetail | undefined {
     const {
       connections,
       quota: { connectionsMax = Infinity }

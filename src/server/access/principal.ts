@@ -4,12 +4,12 @@ import type { KvErrorDetail } from '../../base/index.js'
 import { isSentinelEvent, readableKey } from '../../ports/index.js'
 import type { Topic } from '../../ports/index.js'
 import type { MapToken } from '../../../protocols/cluster/index.js'
-import type { ScriptRights } from '../../../protocols/kv/index.js'
+import type { ScriptPermissions } from '../../../protocols/kv/index.js'
 
 /** `write` includes `read`: conditions, increments and `GETSET` would tell a writer the values anyway. */
-export type Right = 'read' | 'write'
+export type Permission = 'read' | 'write'
 
-export type Rights = Pick<MapToken, 'isAdmin' | 'read' | 'write' | 'databases' | 'mayRunScripts'>
+export type Permissions = Pick<MapToken, 'isAdmin' | 'read' | 'write' | 'databases' | 'mayRunScripts'>
 
 interface Pattern {
   readonly bytes: Uint8Array
@@ -41,54 +41,58 @@ export class Principal {
   readonly name: string
   readonly isAdmin: boolean
   /** The permissions as granted, for showing them to the client. */
-  readonly rights: Rights
+  readonly permissions: Permissions
   /**
    * Returns an error once the principal is invalid because its token was revoked or has expired. Undefined if that
    * cannot happen.
    */
-  readonly lapse: (() => KvErrorDetail | undefined) | undefined
+  readonly invalidation: (() => KvErrorDetail | undefined) | undefined
   readonly #readable: readonly Pattern[]
   readonly #writable: readonly Pattern[]
   readonly #databases: readonly number[]
   /** A canonical form of the permissions, equal for all principals that may read and write the same keys. */
-  readonly #rightsText: string
+  readonly #permissionsText: string
 
-  constructor(name: string, rights: Rights, lapse?: () => KvErrorDetail | undefined) {
-    const { isAdmin, read, write, databases, mayRunScripts } = rights
+  constructor(name: string, permissions: Permissions, invalidation?: () => KvErrorDetail | undefined) {
+    const { isAdmin, read, write, databases, mayRunScripts } = permissions
     this.name = name
     this.isAdmin = isAdmin
-    this.rights = { isAdmin, read, write, databases, ...(mayRunScripts && { mayRunScripts }) }
-    this.lapse = lapse
+    this.permissions = { isAdmin, read, write, databases, ...(mayRunScripts && { mayRunScripts }) }
+    this.invalidation = invalidation
     this.#writable = write.map(patternOf)
     this.#readable = [...this.#writable, ...read.map(patternOf)]
     this.#databases = databases
-    this.#rightsText = JSON.stringify([read.toSorted(), write.toSorted()])
+    this.#permissionsText = JSON.stringify([read.toSorted(), write.toSorted()])
   }
 
   /** Whether the principal has this permission for any key at all. */
-  hasRight(right: Right): boolean {
-    return this.isAdmin || (right === 'read' ? this.#readable : this.#writable).length > 0
+  hasPermission(permission: Permission): boolean {
+    return this.isAdmin || (permission === 'read' ? this.#readable : this.#writable).length > 0
   }
 
-  may(right: Right, database: number, key: Uint8Array): boolean {
+  may(permission: Permission, database: number, key: Uint8Array): boolean {
     if (this.isAdmin) return true
-    return this.#holdsIn(database) && this.#hasName(right, key)
+    return this.#coversDatabase(database) && this.#hasName(permission, key)
   }
 
-  keyProblem(right: Right, database: number, key: Uint8Array): KvErrorDetail | undefined {
-    return this.may(right, database, key)
+  authorizeKey(permission: Permission, database: number, key: Uint8Array): KvErrorDetail | undefined {
+    return this.may(permission, database, key)
       ? undefined
-      : this.forbidden(`${right} the key ${readableKey(key)} in database ${database}`)
+      : this.forbidden(`${permission} the key ${readableKey(key)} in database ${database}`)
   }
 
   /**
    * Checks the permission for all keys that begin with `prefix`, whichever exist. One prefix of the token must cover
    * them.
    */
-  prefixProblem(right: Right, database: number | 'all', prefix: Uint8Array = NO_BYTES): KvErrorDetail | undefined {
-    if (this.#coversPrefix(right, database, prefix)) return undefined
+  authorizePrefix(
+    permission: Permission,
+    database: number | 'all',
+    prefix: Uint8Array = NO_BYTES
+  ): KvErrorDetail | undefined {
+    if (this.#coversPrefix(permission, database, prefix)) return undefined
     return this.forbidden(
-      `${right} all keys${prefix.length === 0 ? '' : ` with the prefix ${readableKey(prefix)}`} in ${database === 'all' ? 'all databases' : `database ${database}`}`
+      `${permission} all keys${prefix.length === 0 ? '' : ` with the prefix ${readableKey(prefix)}`} in ${database === 'all' ? 'all databases' : `database ${database}`}`
     )
   }
 
@@ -97,10 +101,10 @@ export class Principal {
    * to no database. A pattern needs the whole prefix before its first special character. Keyspace notifications need
    * permission for the keys that they may name.
    */
-  topicProblem(right: Right, { kind, name }: Topic): KvErrorDetail | undefined {
+  authorizeTopic(permission: Permission, { kind, name }: Topic): KvErrorDetail | undefined {
     if (this.isAdmin) return undefined
     const text = Buffer.from(name.buffer, name.byteOffset, name.length).toString('latin1')
-    if (right === 'write' && isReservedChannel(text))
+    if (permission === 'write' && isReservedChannel(text))
       return this.forbidden(`publish to the reserved channel ${readableKey(name)}`)
     if (isSentinelEvent({ kind, name })) return undefined
     const end = kind === 'pattern' ? text.search(/[*?[\\]/) : -1
@@ -109,16 +113,16 @@ export class Principal {
     const notification = NOTIFICATION.exec(start)
     if (notification !== null) {
       const [database, key] = [Number(notification[2]), fixed.subarray(notification[0].length)]
-      if (notification[1] === 'event') return this.prefixProblem(right, database)
-      return isExact ? this.keyProblem(right, database, key) : this.prefixProblem(right, database, key)
+      if (notification[1] === 'event') return this.authorizePrefix(permission, database)
+      return isExact ? this.authorizeKey(permission, database, key) : this.authorizePrefix(permission, database, key)
     }
-    if (!(isExact ? this.#hasName(right, fixed) : this.#hasPrefix(right, fixed))) {
+    if (!(isExact ? this.#hasName(permission, fixed) : this.#hasPrefix(permission, fixed))) {
       const what = kind === 'pattern' ? 'all channels that match' : 'the channel'
-      return this.forbidden(`${right === 'read' ? 'subscribe' : 'publish'} to ${what} ${readableKey(name)}`)
+      return this.forbidden(`${permission === 'read' ? 'subscribe' : 'publish'} to ${what} ${readableKey(name)}`)
     }
     const reachesNotifications =
       !isExact && NOTIFICATION_STARTS.some((each) => each.startsWith(start) || start.startsWith(each))
-    return reachesNotifications ? this.prefixProblem(right, 'all') : undefined
+    return reachesNotifications ? this.authorizePrefix(permission, 'all') : undefined
   }
 
   /**
@@ -126,32 +130,33 @@ export class Principal {
    * another's request, values included, or block that request. The scope ignores the token's name, so that a retry may
    * use a replacement token.
    */
-  ownIdempotencyKey(database: number, key: Uint8Array): Uint8Array {
+  scopeIdempotencyKey(database: number, key: Uint8Array): Uint8Array {
     return this.#coversPrefix('write', database, NO_BYTES)
       ? key
-      : createHash('sha256').update(this.#rightsText).update(key).digest()
+      : createHash('sha256').update(this.#permissionsText).update(key).digest()
   }
 
   /**
    * Scripts need their own permission: a script can keep a master busy, and a flaw in the interpreter would show it
    * what other scripts have read.
    */
-  scriptProblem(): KvErrorDetail | undefined {
-    return this.isAdmin || this.rights.mayRunScripts === true
+  authorizeScripts(): KvErrorDetail | undefined {
+    return this.isAdmin || this.permissions.mayRunScripts === true
       ? undefined
       : this.forbidden('run scripts; that needs a token made with --scripts')
   }
 
   /** The keys that the principal's scripts may access, for the node that runs them. Undefined if unrestricted. */
-  scriptRights(database: number): ScriptRights | undefined {
+  scriptPermissions(database: number): ScriptPermissions | undefined {
     if (this.isAdmin) return undefined
     const latin1 = (text: string): string => Buffer.from(text).toString('latin1')
-    const granted = (patterns: readonly string[]): string[] => (this.#holdsIn(database) ? patterns.map(latin1) : [])
-    const { read, write } = this.rights
+    const granted = (patterns: readonly string[]): string[] =>
+      this.#coversDatabase(database) ? patterns.map(latin1) : []
+    const { read, write } = this.permissions
     return { who: latin1(this.name), read: granted(read), write: granted(write), publish: write.map(latin1) }
   }
 
-  adminProblem(): KvErrorDetail | undefined {
+  authorizeAdmin(): KvErrorDetail | undefined {
     return this.isAdmin ? undefined : this.forbidden('do what only administrators may')
   }
 
@@ -159,28 +164,28 @@ export class Principal {
     return { code: 'forbidden', who: this.name, what }
   }
 
-  #coversPrefix(right: Right, database: number | 'all', prefix: Uint8Array): boolean {
-    return this.isAdmin || (this.#holdsIn(database) && this.#hasPrefix(right, prefix))
+  #coversPrefix(permission: Permission, database: number | 'all', prefix: Uint8Array): boolean {
+    return this.isAdmin || (this.#coversDatabase(database) && this.#hasPrefix(permission, prefix))
   }
 
-  #hasName(right: Right, name: Uint8Array): boolean {
-    for (const { bytes, isPrefix } of right === 'read' ? this.#readable : this.#writable) {
+  #hasName(permission: Permission, name: Uint8Array): boolean {
+    for (const { bytes, isPrefix } of permission === 'read' ? this.#readable : this.#writable) {
       if ((isPrefix || name.length === bytes.length) && beginsWith(name, bytes)) return true
     }
     return false
   }
 
-  #hasPrefix(right: Right, prefix: Uint8Array): boolean {
-    const patterns = right === 'read' ? this.#readable : this.#writable
+  #hasPrefix(permission: Permission, prefix: Uint8Array): boolean {
+    const patterns = permission === 'read' ? this.#readable : this.#writable
     return patterns.some(({ bytes, isPrefix }) => isPrefix && beginsWith(prefix, bytes))
   }
 
-  #holdsIn(database: number | 'all'): boolean {
+  #coversDatabase(database: number | 'all'): boolean {
     return this.#databases.length === 0 || (database !== 'all' && this.#databases.includes(database))
   }
 }
 
-export const ADMIN_RIGHTS: Rights = { isAdmin: true, read: [], write: [], databases: [] }
+export const ADMIN_PERMISSIONS: Permissions = { isAdmin: true, read: [], write: [], databases: [] }
 
 /** A client that has not been admitted. It has no permissions. */
-export const ANONYMOUS = new Principal('(anonymous)', { ...ADMIN_RIGHTS, isAdmin: false })
+export const ANONYMOUS = new Principal('(anonymous)', { ...ADMIN_PERMISSIONS, isAdmin: false })

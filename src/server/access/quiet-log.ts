@@ -15,7 +15,7 @@ interface Kind {
  * The log for lines that clients cause, so that none of them decides how much is written. Lines beyond the first few of
  * a kind are counted. At the end of the period the last of them is written, with that number as `times`.
  */
-export class QuietLog implements Logger {
+export class RateLimitedLogger implements Logger {
   readonly #log: Logger
   readonly #kinds = new Map<string, Kind>()
   #timer: NodeJS.Timeout | undefined

@@ -18,14 +18,14 @@ const PROOF = /^gkdb_(\w{1,128})\.(\d{1,15})\.([\w-]{86})$/
 export const isOwnSecret = (text: string): boolean => text.includes(PREFIX)
 
 /** Redacts secrets for the log, because people paste tokens in the wrong places. */
-export const withoutSecrets = (text: string): string => text.replace(/gkdb_[\w.-]*/g, `${PREFIX}…`)
+export const redactSecrets = (text: string): string => text.replace(/gkdb_[\w.-]*/g, `${PREFIX}…`)
 
 /** A secret has 256 random bits, so a slow or salted hash would add nothing. */
-export const hashOf = (secret: string): string => createHash('sha256').update(secret).digest('hex')
+export const hashSecret = (secret: string): string => createHash('sha256').update(secret).digest('hex')
 
 export function newSecret(): { readonly secret: string; readonly hash: string } {
   const secret = PREFIX + randomBytes(SECRET_BYTES).toString('base64url')
-  return { secret, hash: hashOf(secret) }
+  return { secret, hash: hashSecret(secret) }
 }
 
 /** The text that a proof signs. Its first line is a domain separator from everything else that a node's key signs. */
@@ -33,7 +33,7 @@ const statementOf = (peer: PeerId, signedAtMs: number): Buffer =>
   Buffer.from(`gokeydb administrator 1\n${peer}\n${signedAtMs}`)
 
 /** Creates the proof that the holder of a node's key presents in place of a token. @param nowMs Unix time in ms */
-export function signedProof(peer: PeerId, signatures: Pick<Signatures, 'sign'>, nowMs: number): string {
+export function signProof(peer: PeerId, signatures: Pick<Signatures, 'sign'>, nowMs: number): string {
   const signedAtMs = Math.round(nowMs)
   return `${PREFIX}${peer}.${signedAtMs}.${Buffer.from(signatures.sign(statementOf(peer, signedAtMs))).toString('base64url')}`
 }

@@ -1,9 +1,9 @@
-import type { TimeSlice } from './time-slice.js'
+import type { TimeSliceScheduler } from './time-slice.js'
 
 /** Returns the result of the work, or throws its error. */
 export type Outcome<Result> = () => Result
 
-/** Schedules a connection's work in time slices. `Slot` implements this interface. */
+/** Schedules a connection's work in time slices. `ConnectionPermit` implements this interface. */
 interface Turns {
   awaitSlice(resume: () => void, ifLate: 'wait'): void
   inTurn(step: () => void): void
@@ -20,28 +20,28 @@ interface Round {
  * turn, and the first to be scheduled begins the work. Later requests form the next round, so no result is older than
  * its request.
  */
-export class SharedWork {
-  readonly #slice: TimeSlice
+export class RequestCoalescer {
+  readonly #slice: TimeSliceScheduler
   /** The rounds whose work has not begun. */
   readonly #gathering = new Map<string, Round>()
 
-  constructor(slice: TimeSlice) {
+  constructor(slice: TimeSliceScheduler) {
     this.#slice = slice
   }
 
   /**
    * @param key the same for all requests that may get the same result
-   * @param answer is called in a turn of this connection
+   * @param callback is called in a turn of this connection
    */
-  ask<Result>(
+  request<Result>(
     turns: Turns,
     key: string,
     compute: () => Result | Promise<Result>,
-    answer: (outcome: Outcome<Result>) => void
+    callback: (outcome: Outcome<Result>) => void
   ): void {
     const round = this.#gathering.get(key) ?? {}
     this.#gathering.set(key, round)
-    const tell = answer as (outcome: Outcome<unknown>) => void
+    const tell = callback as (outcome: Outcome<unknown>) => void
     turns.awaitSlice(() => {
       this.#slice.run(() => {
         if (round.waiting === undefined) this.#begin(key, round, compute)

@@ -39,7 +39,7 @@ interface Waiter {
  * milliseconds. So their time is added up, and when a slice is used up, the rest of the work waits for the next. If
  * that takes too long, requests are rejected (load shedding).
  */
-export class TimeSlice {
+export class TimeSliceScheduler {
   #sliceMs = SLICE_MS.max
   #spentMs = 0
   /** When `run` began the work that is not charged yet. Undefined outside of `run`. */

@@ -1,16 +1,16 @@
-import { type Caller, ANONYMOUS, type Client } from '../access/index.js'
+import { type Caller, ANONYMOUS, type ClientUsage } from '../access/index.js'
 import { AssertionError, type KvErrorDetail } from '../../base/index.js'
 import type { NodeApi, RequestTrace } from '../../ports/index.js'
 import type { Connection } from './connection/connections.js'
 import { errorText, statusByCode } from './answer/error-status.js'
-import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer, awaitLargeAnswer } from './answer/large-answer.js'
+import { LARGE_RESPONSE_BYTES_MIN, type LargeResponse, awaitLargeResponse } from './answer/large-answer.js'
 import { SUBSCRIBE_PATH, WATCH_PATH } from './paths.js'
 import {
   type CommonHeaders,
   type FailOptions,
   type Header,
-  type Reply,
-  answersOverloaded,
+  type Responder,
+  responsesOverloaded,
   bodiesOverloaded,
   errorHeaders,
   jsonHeaders,
@@ -20,7 +20,7 @@ import {
   requestsOverloaded,
   unexpected
 } from './answer/reply.js'
-import type { AnsweredRequest, ArrivingRequest } from './middleware/hooks.js'
+import type { CompletedRequest, ArrivingRequest } from './middleware/hooks.js'
 import type { OrderedRequest } from './connection/request-order.js'
 import type { HeaderName } from './fast/head.js'
 import { serverTiming } from './answer/server-timing.js'
@@ -30,23 +30,23 @@ import type { HttpShared } from './shared.js'
 const CLIENT_GONE = 499
 
 /** A response as a connection sends it. */
-export interface Answer {
+export interface HttpResponse {
   readonly status: number
   readonly common: CommonHeaders
   readonly headers: Header[]
   readonly body: string | Uint8Array
   readonly bodyBytes: number
   /** Undefined if the body is small. */
-  readonly large: LargeAnswer | undefined
+  readonly large: LargeResponse | undefined
 }
 
 /**
  * One request and its response. Only the first attempt to respond has any effect. If the client has already
  * disconnected, nothing is sent. Until the exchange is settled (responded to or abandoned), the request's body counts
  * against the server's memory limit for bodies. The subclasses send the responses: `Exchange` for requests that
- * node:http has read, and `FastExchange` for those that the faster parser in `fast/` has read.
+ * node:http has read, and `FastPathExchange` for those that the faster parser in `fast/` has read.
  */
-export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingRequest, AnsweredRequest {
+export abstract class BaseExchange implements OrderedRequest, Responder, ArrivingRequest, CompletedRequest {
   readonly method: string
   /** The request's path without the query, and with `{key}` or `{db}` in place of a key or a database. */
   readonly path: string
@@ -58,7 +58,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   isBegun = false
   principal = ANONYMOUS
   /** The client whose limits the request counts against. */
-  client: Client
+  client: ClientUsage
   /** The node's API, restricted to the permissions of `principal`. Routes have no other access to the node. */
   api: NodeApi
   act: string | undefined
@@ -71,7 +71,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   onTrace: ((trace: RequestTrace) => void) | undefined
   readonly connection: Connection
   /** Whether the client may not keep this connection. If so, the response closes it. */
-  protected isSurplus = false
+  protected mustClose = false
   readonly #readAtMs: number
   #settled = false
   #holdsRequest = false
@@ -113,8 +113,8 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   /** The request's target, for the log. */
   protected abstract get url(): string
 
-  /** Sends the response after the responses to earlier requests. If `answer` is undefined, there is nothing to send. */
-  protected abstract send(answer: Answer | undefined): void
+  /** Sends the response after the responses to earlier requests. If `response` is undefined, there is nothing to send. */
+  protected abstract send(response: HttpResponse | undefined): void
 
   /** Whether the exchange has a response or was abandoned. */
   get settled(): boolean {
@@ -130,12 +130,12 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   }
 
   countAgainstLimits(hasRate: boolean): KvErrorDetail | undefined {
-    const { slot } = this.connection
-    const problem = slot.assign(this.principal)
-    this.isSurplus = problem !== undefined && slot.isAnonymous
-    if (problem !== undefined) return problem
-    this.client = slot.client
-    return hasRate ? slot.countRequest(this.#readAtMs) : undefined
+    const { permit } = this.connection
+    const error = permit.assign(this.principal)
+    this.mustClose = error !== undefined && permit.isAnonymous
+    if (error !== undefined) return error
+    this.client = permit.client
+    return hasRate ? permit.countRequest(this.#readAtMs) : undefined
   }
 
   addHeaders(...headers: Header[]): void {
@@ -149,11 +149,11 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
         this.onTrace = (trace) => {
           this.#trace = trace
         }
-      const refusal = this.shared.middleware.refusal(this)
-      if (refusal === undefined) work()
-      else this.fail(refusal)
+      const rejection = this.shared.middleware.checkRequest(this)
+      if (rejection === undefined) work()
+      else this.fail(rejection)
     } catch (thrown) {
-      this.#failed(thrown)
+      this.#onException(thrown)
     }
   }
 
@@ -189,7 +189,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
 
   /**
    * Runs `step`, which works on `key`, as soon as it no longer has to wait for an earlier request pipelined on this
-   * connection (`RequestOrder`). A request on keys is rejected instead if too many are waiting.
+   * connection (`PipelineSequencer`). A request on keys is rejected instead if too many are waiting.
    */
   runInOrder(key: Uint8Array | undefined, step: () => void): void {
     if (key !== undefined && !this.#settled) {
@@ -207,12 +207,12 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     try {
       step()
     } catch (thrown) {
-      this.#failed(thrown)
+      this.#onException(thrown)
     }
   }
 
   /** Wraps `give`, which sends the node's response: an exception in it is logged and causes a 500 response. */
-  awaitAnswer<Given>(give: (given: Given) => void): (given: Given) => void {
+  awaitResponse<Given>(give: (given: Given) => void): (given: Given) => void {
     return (given) => {
       this.run(() => {
         give(given)
@@ -249,11 +249,15 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   }
 
   /** Writes the node's response. An exception in `write` is a bug, and is logged and reported as an internal error. */
-  writeAnswer<Form, Given>(write: (reply: Reply, form: Form, given: Given) => void, form: Form, given: Given): void {
+  writeResponse<Form, Given>(
+    write: (reply: Responder, form: Form, given: Given) => void,
+    form: Form,
+    given: Given
+  ): void {
     try {
       write(this, form, given)
     } catch (thrown) {
-      this.#failed(thrown)
+      this.#onException(thrown)
     }
   }
 
@@ -261,31 +265,31 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
    * Whether `succeed` would send a body of this size. Its error says that nothing was changed, so a request that has
    * written has to check first.
    */
-  hasAnswerBudget(sizeBytes: number): boolean {
-    const { answers } = this.shared
-    return sizeBytes < LARGE_ANSWER_BYTES_MIN || answers.held === 0 || answers.hasCapacity(this.client, sizeBytes)
+  hasResponseBudget(sizeBytes: number): boolean {
+    const { responses } = this.shared
+    return sizeBytes < LARGE_RESPONSE_BYTES_MIN || responses.held === 0 || responses.hasCapacity(this.client, sizeBytes)
   }
 
   succeedJson(text: string): void {
     this.succeed(text, this.isSafe ? readJsonHeaders : jsonHeaders)
   }
 
-  /** @param isOwed whether it is sent even beyond the budget for responses */
+  /** @param bypassesBudget whether it is sent even beyond the budget for responses */
   succeed(
     body: string | Uint8Array,
     common: CommonHeaders,
     more: readonly Header[] = [],
     status = 200,
-    isOwed = false
+    bypassesBudget = false
   ): void {
     if (this.#settled) return
     const { connection, shared } = this
     const sizeBytes = typeof body === 'string' ? Buffer.byteLength(body) : body.length
-    let large: LargeAnswer | undefined
-    if (sizeBytes >= LARGE_ANSWER_BYTES_MIN && this.method !== 'HEAD' && !connection.socket.destroyed) {
-      if (isOwed) shared.answers.add(this.client, sizeBytes)
-      else if (!shared.answers.takeOrAll(this.client, sizeBytes)) return this.fail(answersOverloaded)
-      large = awaitLargeAnswer(connection, this.client, sizeBytes, shared)
+    let large: LargeResponse | undefined
+    if (sizeBytes >= LARGE_RESPONSE_BYTES_MIN && this.method !== 'HEAD' && !connection.socket.destroyed) {
+      if (bypassesBudget) shared.responses.add(this.client, sizeBytes)
+      else if (!shared.responses.takeOrAll(this.client, sizeBytes)) return this.fail(responsesOverloaded)
+      large = awaitLargeResponse(connection, this.client, sizeBytes, shared)
     }
     this.outcome = 'done'
     const headers = more.length === 0 ? ['Content-Length', sizeBytes] : [...more, 'Content-Length', sizeBytes]
@@ -326,7 +330,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     return this.#moreHeaders ?? []
   }
 
-  #settle(status: number, responseBytes: number, answer: Answer | undefined): void {
+  #settle(status: number, responseBytes: number, response: HttpResponse | undefined): void {
     if (this.#settled) return
     this.#settled = true
     this.status = this.connection.socket.destroyed ? CLIENT_GONE : status
@@ -334,21 +338,22 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     this.connection.activeAtMs = performance.now()
     this.durationMs = this.connection.activeAtMs - this.#readAtMs
     if (this.onTrace !== undefined) this.addHeaders('Server-Timing', serverTiming(this.#trace, this.durationMs))
-    if (this.#moreHeaders !== undefined) answer?.headers.push(...this.#moreHeaders)
-    this.shared.middleware.answered(this)
+    if (this.#moreHeaders !== undefined) response?.headers.push(...this.#moreHeaders)
+    this.shared.middleware.notifyResponse(this)
     // A streamed response has already counted its own bytes.
-    this.client.countBytes(this.bodyBytes + (answer !== undefined && status < 400 ? responseBytes : 0))
+    this.client.countBytes(this.bodyBytes + (response !== undefined && status < 400 ? responseBytes : 0))
     this.releaseRequest()
     this.releaseBody()
     if (this.#whenSettled !== undefined) for (const cleanUp of this.#whenSettled) cleanUp()
     // Otherwise the former holder of a token could keep all connections: they are not anonymous, and need never be
     // idle.
-    if (this.client === this.shared.gate.limits.anonymousClient && this.connection.slot.hasLapsed) this.isSurplus = true
-    this.send(answer)
+    if (this.client === this.shared.gate.limits.anonymousClient && this.connection.permit.isInvalidated)
+      this.mustClose = true
+    this.send(response)
     this.connection.order.leave(this)
   }
 
-  #failed(thrown: unknown): void {
+  #onException(thrown: unknown): void {
     logUnexpected(this.shared.log, thrown, this.method, this.url)
     if (this.#settled) this.connection.socket.destroy()
     else this.fail(unexpected)

@@ -1,17 +1,17 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { ANONYMOUS } from '../access/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
-import { type Answer, BaseExchange } from './base-exchange.js'
+import { type HttpResponse, BaseExchange } from './base-exchange.js'
 import { readBody } from './request/body.js'
 import type { Connection } from './connection/connections.js'
 import { type HeaderName, PROXY_HEADERS, TERM_HEADERS } from './fast/head.js'
-import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer } from './answer/large-answer.js'
+import { LARGE_RESPONSE_BYTES_MIN, type LargeResponse } from './answer/large-answer.js'
 import { splitPath } from './paths.js'
 import {
   type CommonHeaders,
   type FailOptions,
   type Header,
-  answersOverloaded,
+  responsesOverloaded,
   bodiesOverloaded,
   readJsonHeaders,
   reportsOverloaded
@@ -24,7 +24,7 @@ const DISCARD_BYTES_MAX = 64 * 1024
  * Unauthenticated clients get large responses only while less than this share of the response budget is used, because
  * they could leave them unread.
  */
-const OUTSIDERS_SHARE = 1 / 8
+const ANONYMOUS_SHARE = 1 / 8
 
 /** The bytes of a report, or why there is none. */
 export type ReportBody = Uint8Array | KvErrorDetail
@@ -43,7 +43,7 @@ export class Exchange extends BaseExchange {
    * its body.
    */
   #isContinued = false
-  #isBodyRefused = false
+  #isBodyRejected = false
   #onStreamFail: ((detail: KvErrorDetail) => void) | undefined
   #leaveBodyQueue: (() => void) | undefined
 
@@ -62,14 +62,14 @@ export class Exchange extends BaseExchange {
     // expects `100 Continue`.
     if (request.method !== 'POST' && request.method !== 'PUT') this.continueBody()
     connection.newestRequest = this
-    connection.unansweredCount++
+    connection.pendingCount++
     response.once('close', () => {
-      connection.unansweredCount--
+      connection.pendingCount--
       connection.activeAtMs = performance.now()
-      connection.bytesAnswered = connection.socket.bytesRead
+      connection.bytesReadAtLastResponse = connection.socket.bytesRead
       if (connection.newestRequest === this && this.isComplete) connection.newestRequest = undefined
-      connection.afterAnswer?.()
-      connection.stream?.onAnswered()
+      connection.afterResponse?.()
+      connection.stream?.onResponseSent()
     })
   }
 
@@ -134,7 +134,7 @@ export class Exchange extends BaseExchange {
 
   /** Runs a step in a turn of the request's client, unless the request has ended by then. */
   inTurn(step: () => void): void {
-    this.connection.slot.inTurn(() => {
+    this.connection.permit.inTurn(() => {
       if (!this.settled) this.run(step)
     })
   }
@@ -147,7 +147,7 @@ export class Exchange extends BaseExchange {
   }
 
   /**
-   * Responds with a report that is computed once for all concurrent requests (`SharedWork`).
+   * Responds with a report that is computed once for all concurrent requests (`RequestCoalescer`).
    * @param key names the report, with everything that it depends on
    */
   report(key: string, compute: () => ReportBody | Promise<ReportBody>, common = readJsonHeaders): void {
@@ -158,13 +158,13 @@ export class Exchange extends BaseExchange {
       }
     } = this
     if (!limits.reports.take(client, 1)) return this.fail(reportsOverloaded)
-    limits.shared.ask(
-      this.connection.slot,
+    limits.shared.request(
+      this.connection.permit,
       key,
       compute,
-      this.awaitAnswer((outcome) => {
+      this.awaitResponse((outcome) => {
         limits.reports.release(client, 1)
-        const body = this.principal.lapse?.() ?? outcome()
+        const body = this.principal.invalidation?.() ?? outcome()
         if (body instanceof Uint8Array) this.succeed(body, common)
         else this.fail(body)
       })
@@ -173,15 +173,15 @@ export class Exchange extends BaseExchange {
 
   /** Like `succeed`, for a route that needs no token. */
   succeedForAnyone(body: Uint8Array, common: CommonHeaders, more?: readonly Header[]): void {
-    const { held, max } = this.shared.answers
-    if (this.principal === ANONYMOUS && body.length >= LARGE_ANSWER_BYTES_MIN && held > OUTSIDERS_SHARE * max)
-      this.fail(answersOverloaded)
+    const { held, max } = this.shared.responses
+    if (this.principal === ANONYMOUS && body.length >= LARGE_RESPONSE_BYTES_MIN && held > ANONYMOUS_SHARE * max)
+      this.fail(responsesOverloaded)
     else this.succeed(body, common, more)
   }
 
   /** Responds that the body is too large, and closes the connection instead of reading the rest. */
-  refuseBody(sizeBytesMax: number): void {
-    this.#isBodyRefused = true
+  rejectBody(sizeBytesMax: number): void {
+    this.#isBodyRejected = true
     this.fail({ code: 'body_too_large', sizeBytesMax })
   }
 
@@ -204,12 +204,12 @@ export class Exchange extends BaseExchange {
     else if (!this.settled) this.#onStreamFail(detail)
   }
 
-  protected override send(answer: Answer | undefined): void {
+  protected override send(outgoing: HttpResponse | undefined): void {
     const { connection, response, shared } = this
-    if (answer === undefined || connection.socket.destroyed) return
-    const { status, common, headers, body, large } = answer
+    if (outgoing === undefined || connection.socket.destroyed) return
+    const { status, common, headers, body, large } = outgoing
     const hasUnread = status >= 400 && this.#hasUnread()
-    const isLast = hasUnread || ((shared.stopping || this.isSurplus) && this.isNewest)
+    const isLast = hasUnread || ((shared.stopping || this.mustClose) && this.isNewest)
     connection.closing ||= isLast
     // With its own `Date`, so that the headers have the same order as in all other responses.
     const closing = isLast ? ['Date', new Date().toUTCString(), 'Connection', 'close'] : []
@@ -229,7 +229,7 @@ export class Exchange extends BaseExchange {
     if (headers.expect !== undefined && !this.#isContinued) return true
     const isSmall =
       headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= DISCARD_BYTES_MAX
-    return !isSmall || this.#isBodyRefused
+    return !isSmall || this.#isBodyRejected
   }
 
   /**
@@ -264,7 +264,7 @@ export class Exchange extends BaseExchange {
    * Calls `response.end` only after the whole body was handed to the kernel. After that call node:http treats the
    * connection as idle, so the connection could be closed with part of the body still unsent.
    */
-  #sendLarge(body: string | Uint8Array, { onWriteStart, onFlushed }: LargeAnswer): void {
+  #sendLarge(body: string | Uint8Array, { onWriteStart, onFlushed }: LargeResponse): void {
     const {
       connection: { socket },
       response

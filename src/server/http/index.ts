@@ -1,6 +1,6 @@
 export { statusByCode } from './answer/error-status.js'
 export { type HttpOptions, httpOptionsDefault } from './options.js'
-export { middlewareOf } from './middleware/middleware.js'
-export { WebPages } from './middleware/web-pages.js'
+export { createMiddleware } from './middleware/middleware.js'
+export { CorsGuard } from './middleware/web-pages.js'
 export { HttpServer, createHttpServer } from './server.js'
 export type { NewInvite } from './options.js'

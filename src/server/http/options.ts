@@ -1,7 +1,7 @@
 import { assert } from '../../base/index.js'
 import type { PeerId } from '../../base/index.js'
 import type { LabRelay } from '../../client/lab/index.js'
-import type { Surroundings } from '../metrics/index.js'
+import type { AdapterStats } from '../metrics/index.js'
 import { TUNING } from '../../ports/index.js'
 import type { TlsGate } from '../../net/sockets/index.js'
 
@@ -33,13 +33,13 @@ export interface HttpOptions {
    * have 42 MiB.
    * A quarter as much again may be used for the JSON of repeated listings.
    */
-  readonly answersBytesMax: number
+  readonly responsesBytesMax: number
   /**
    * Milliseconds that a client may take to read a large response. After that, its connection is closed. The connection
    * is also closed if the client reads none of its pending responses for twice this time. Default 30 000: to read 1 MiB
    * in that time, a client needs 280 kbit/s.
    */
-  readonly answerTimeoutMs: number
+  readonly responseTimeoutMs: number
   /**
    * Milliseconds within which a request's headers must arrive; otherwise it gets 408. Default 10 000. Lowering cuts off
    * slow clients earlier.
@@ -87,7 +87,7 @@ export interface HttpOptions {
   /** Set if clients on other machines have to use TLS (`network.tls`). */
   readonly tls?: TlsGate | undefined
   /** The statistics of the disk, the transport and the Redis port, for `/metrics`. */
-  readonly surroundings?: () => Surroundings
+  readonly adapterStats?: () => AdapterStats
   /** Makes the key of an invite. Without it, this server gives out no invites. */
   readonly newInvite?: () => NewInvite
   /** Set if this process has an ipc channel, at whose other end `gokeydb local` may be. */
@@ -107,8 +107,8 @@ export interface NewInvite {
 export const httpOptionsDefault: HttpOptions = {
   connectionsMax: 4096,
   bodiesBytesMax: 64 * 1024 * 1024,
-  answersBytesMax: 64 * 1024 * 1024,
-  answerTimeoutMs: 30_000,
+  responsesBytesMax: 64 * 1024 * 1024,
+  responseTimeoutMs: 30_000,
   headersTimeoutMs: 10_000,
   requestTimeoutMs: 30_000,
   keepAliveTimeoutMs: 600_000,
@@ -122,7 +122,7 @@ export const httpOptionsDefault: HttpOptions = {
 export function assertHttpOptions({
   timeMs: _clock,
   tls: _tls,
-  surroundings: _surroundings,
+  adapterStats: _surroundings,
   newInvite: _newInvite,
   lab: _lab,
   ...options

@@ -2,10 +2,10 @@ import type { IncomingMessage } from 'node:http'
 import type { KvErrorDetail } from '../../base/index.js'
 import { type Route, byPathAndMethod } from './declaration/index.js'
 import type { Exchange } from './exchange.js'
-import type { Need } from './middleware/access-control.js'
+import type { RequiredPermission } from './middleware/access-control.js'
 import { quote } from './request/refusal.js'
 import { routes } from './routes/index.js'
-import { answerReadiness } from './routes/readiness.js'
+import { respondWithReadiness } from './routes/readiness.js'
 
 const byPath = byPathAndMethod(routes)
 
@@ -13,24 +13,24 @@ const byPath = byPathAndMethod(routes)
  * Returns the permission that a request needs. `OPTIONS` runs no route, and neither browsers nor load balancers send a
  * token with it. Even the error for an unknown route needs a token.
  */
-export const needOf = (method: string, path: string): Need =>
+export const requiredPermissionOf = (method: string, path: string): RequiredPermission =>
   method === 'OPTIONS' ? 'nothing' : (byPath.get(path)?.get(method)?.need ?? 'read')
 
 /** Sends a request to its route. */
 export function dispatch(exchange: Exchange): void {
   const { method, path, request } = exchange
   const found = byPath.get(path)?.get(method)
-  const problem = hostProblem(request) ?? writeProblem(exchange, found)
-  if (problem !== undefined) exchange.fail(problem)
+  const error = validateHost(request) ?? validateWriteHeaders(exchange, found)
+  if (error !== undefined) exchange.fail(error)
   else if (found !== undefined) found.serve(exchange)
   // A preflight succeeds even if the path or method is wrong. Browsers hide a preflight's error from the web page, so
   // the error is left to the real request that follows.
   else if (isPreflight(request)) exchange.succeedEmpty([])
-  else answerWithoutRoute(exchange)
+  else respondWithoutRoute(exchange)
 }
 
 /**
- * Whether this is a CORS preflight. The `WebPages` middleware has already rejected preflights from pages that are not
+ * Whether this is a CORS preflight. The `CorsGuard` middleware has already rejected preflights from pages that are not
  * allowed to use this node.
  */
 const isPreflight = ({ method, headers }: IncomingMessage): boolean =>
@@ -46,7 +46,7 @@ const HOST = /^(?:[\w.~%!$&'()*+,;=-]*|\[[0-9a-f:.]+(?:%[\w.~%-]+)?\])(?::\d*)?$
  * Why the `Host` header is rejected (RFC 9112 section 3.2): it is missing, repeated or malformed. Undefined if the
  * header is valid.
  */
-function hostProblem({ headers: { host }, httpVersion, rawHeaders }: IncomingMessage): KvErrorDetail | undefined {
+function validateHost({ headers: { host }, httpVersion, rawHeaders }: IncomingMessage): KvErrorDetail | undefined {
   if (host === undefined) return httpVersion === '1.1' ? badHost('HTTP/1.1 requires this header') : undefined
   if (!HOST.test(host)) return badHost('must be a host name or an IP address, optionally followed by a port')
   let count = 0
@@ -62,7 +62,10 @@ const badHost = (reason: string): KvErrorDetail => ({ code: 'bad_request', field
  * ignored, the last chunk of a file sent in chunks would replace the whole value (RFC 9110 section 14.5). If a
  * condition were ignored, the write would succeed whatever it says (section 13.1).
  */
-function writeProblem({ isSafe, request: { headers } }: Exchange, found: Route | undefined): KvErrorDetail | undefined {
+function validateWriteHeaders(
+  { isSafe, request: { headers } }: Exchange,
+  found: Route | undefined
+): KvErrorDetail | undefined {
   if (isSafe) return undefined
   const unknown = found?.need === 'admin' ? ['Content-Range', 'If-Match', 'If-None-Match'] : ['Content-Range']
   const feature = unknown.find((name) => headers[name.toLowerCase()] !== undefined)
@@ -72,9 +75,9 @@ function writeProblem({ isSafe, request: { headers } }: Exchange, found: Route |
 /** Paths that stand for the server itself. HAProxy and others send `OPTIONS` to them for health checks by default. */
 const serverPaths = ['/', '*']
 
-function answerWithoutRoute(exchange: Exchange): void {
+function respondWithoutRoute(exchange: Exchange): void {
   const { method, path } = exchange
-  if (method === 'OPTIONS' && serverPaths.includes(path)) return answerHealthCheck(exchange)
+  if (method === 'OPTIONS' && serverPaths.includes(path)) return respondToHealthCheck(exchange)
   const byMethod = byPath.get(path)
   if (byMethod === undefined) return exchange.fail({ code: 'route_unknown', method, path: quote(path) })
   if (method === 'OPTIONS') return exchange.succeedEmpty(['Allow', [...byMethod.keys(), method].join(', ')])
@@ -85,7 +88,7 @@ function answerWithoutRoute(exchange: Exchange): void {
  * A health check by `OPTIONS` gets the same result as `/readyz`, because the load balancer sends requests to this node
  * if the check succeeds.
  */
-function answerHealthCheck(exchange: Exchange): void {
+function respondToHealthCheck(exchange: Exchange): void {
   if (exchange.api.readiness().ready) exchange.succeedEmpty(['Allow', 'GET, HEAD, OPTIONS'])
-  else answerReadiness(exchange, '')
+  else respondWithReadiness(exchange, '')
 }

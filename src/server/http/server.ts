@@ -1,27 +1,34 @@
 import { type IncomingMessage, type Server, type ServerResponse, createServer } from 'node:http'
 import { type Socket, createServer as createListener } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { ANONYMOUS, Gate, guardedApi, Limits, QuietLog, SPARE_CONNECTIONS } from '../access/index.js'
+import {
+  ANONYMOUS,
+  Authenticator,
+  guardedApi,
+  ClientLimiter,
+  RateLimitedLogger,
+  SPARE_CONNECTIONS
+} from '../access/index.js'
 import type { Logger } from '../../base/index.js'
 import { type NodeApi, RESERVE_SHARE, RESOURCES } from '../../ports/index.js'
 import { type Destination, type ListenAddress, type OtherProtocol, listen } from '../../net/sockets/index.js'
 import { BodyQueue } from './request/body-queue.js'
-import { Connections } from './connection/connections.js'
+import { ConnectionRegistry } from './connection/connections.js'
 import { Exchange } from './exchange.js'
-import { FastFront } from './fast/front.js'
-import type { HttpStream } from './connection/http-stream.js'
-import { LastingRequests } from './connection/lasting-requests.js'
+import { FastPathServer } from './fast/front.js'
+import type { ThrottledSocketStream } from './connection/http-stream.js'
+import { LongLivedRequestTracker } from './connection/lasting-requests.js'
 import { type HttpOptions, assertHttpOptions } from './options.js'
 import { OverviewFeed } from './routes/overview-feed.js'
-import { dispatch, needOf } from './router.js'
+import { dispatch, requiredPermissionOf } from './router.js'
 import { paths } from './routes/index.js'
 import type { HttpShared } from './shared.js'
-import { answerSocketError, endWithError, EVICTED, plainRefusal } from './connection/socket-errors.js'
+import { respondToSocketError, endWithError, EVICTED, plainRejection } from './connection/socket-errors.js'
 import { AccessControl } from './middleware/access-control.js'
 import { type Middleware, MiddlewareChain } from './middleware/hooks.js'
-import { RequestCounts } from './middleware/request-counts.js'
-import { WebPages } from './middleware/web-pages.js'
-import { PageWriter } from './store/key-list.js'
+import { RequestCounter } from './middleware/request-counts.js'
+import { CorsGuard } from './middleware/web-pages.js'
+import { ScanPageWriter } from './store/key-list.js'
 
 /**
  * A stopping server first closes idle connections. After this many ms, it also closes connections whose last bytes were
@@ -32,13 +39,13 @@ const STRAY_BYTES_MS = 500
  * When its grace period ends, a stopping server responds to all pending requests with an error. It allows this many ms
  * for sending those errors.
  */
-const LAST_ANSWERS_MS = 50
+const LAST_RESPONSES_MS = 50
 /** How often a stopping server looks for idle connections, in ms. */
 const IDLE_CHECK_INTERVAL_MS = 50
 const NOTHING = Buffer.alloc(0)
 
 /** The real socket behind the stream that node:http was given. */
-const socketOf = (stream: Duplex): Socket => (stream as HttpStream).socket
+const socketOf = (stream: Duplex): Socket => (stream as ThrottledSocketStream).socket
 
 /** The HTTP front end of a node (`docs/reference/http.md`). Listens once, stops once. */
 export class HttpServer {
@@ -47,7 +54,7 @@ export class HttpServer {
   /** This server never listens. Connections are handed to it by the fast path. */
   readonly #server: Server
   readonly #shared: HttpShared
-  readonly #front: FastFront
+  readonly #front: FastPathServer
   #stopped: Promise<void> | undefined
   #drainTimer: NodeJS.Timeout | undefined
   /** How many connections were closed because there were too many. */
@@ -59,23 +66,23 @@ export class HttpServer {
     log: Logger,
     middleware: readonly Middleware[],
     other: OtherProtocol | undefined,
-    gate: Gate
+    gate: Authenticator
   ) {
     assertHttpOptions(options)
-    const counts = new RequestCounts(paths)
+    const counts = new RequestCounter(paths)
     const shared: HttpShared = {
       publicApi: guardedApi(api, ANONYMOUS, gate.limits.anonymousClient, gate.limits.slice),
       gate,
       options,
-      log: new QuietLog(log),
+      log: new RateLimitedLogger(log),
       bodies: gate.limits.newBudget(RESOURCES.bodyBytes, options.bodiesBytesMax),
       bodyQueue: options.queuedBodiesBytesMax === undefined ? undefined : new BodyQueue(options.queuedBodiesBytesMax),
-      answers: gate.limits.newBudget(RESOURCES.responseBytes, options.answersBytesMax),
-      pages: new PageWriter(options.answersBytesMax / 4),
-      connections: new Connections(gate.limits),
-      lasting: new LastingRequests(options.connectionsMax, gate),
+      responses: gate.limits.newBudget(RESOURCES.responseBytes, options.responsesBytesMax),
+      pages: new ScanPageWriter(options.responsesBytesMax / 4),
+      connections: new ConnectionRegistry(gate.limits),
+      longLived: new LongLivedRequestTracker(options.connectionsMax, gate),
       overviews: new OverviewFeed(api, () => options.tls?.report(), log),
-      middleware: new MiddlewareChain([...middleware, new AccessControl(gate, api, needOf), counts]),
+      middleware: new MiddlewareChain([...middleware, new AccessControl(gate, api, requiredPermissionOf), counts]),
       counts,
       stopping: false
     }
@@ -93,7 +100,7 @@ export class HttpServer {
     server.maxHeadersCount = 0
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
       const connection = shared.connections.of(socketOf(request.socket))
-      if (connection === undefined || connection.closing || shared.connections.hasGivenUp) return
+      if (connection === undefined || connection.closing || shared.connections.hasAborted) return
       const exchange = new Exchange(request, response, connection, shared)
       exchange.begin(() => {
         exchange.inTurn(() => {
@@ -101,14 +108,14 @@ export class HttpServer {
         })
       })
     }
-    // `FastFront` serves simple reads and writes of keys without node:http, which sees a connection only when
-    // `FastFront` hands it over.
-    this.#front = new FastFront(shared, other, (stream) => server.emit('connection', stream))
+    // `FastPathServer` serves simple reads and writes of keys without node:http, which sees a connection only when
+    // `FastPathServer` hands it over.
+    this.#front = new FastPathServer(shared, other, (stream) => server.emit('connection', stream))
     const destination: Destination = {
       open: (socket, unread) => {
         this.#front.open(shared.connections.open(socket, EVICTED), unread)
       },
-      plainRefusal: (bytes) => plainRefusal(bytes, other)
+      plainRejection: (bytes) => plainRejection(bytes, other)
     }
     // node:http begins to check the timeouts of requests at this event.
     this.#listener.on('listening', () => server.emit('listening'))
@@ -124,7 +131,7 @@ export class HttpServer {
       endWithError(socketOf(stream), { status: 405, field: 'request', reason: 'CONNECT is for proxies' }, shared)
     })
     server.on('clientError', (error, stream) => {
-      answerSocketError(error, socketOf(stream), shared)
+      respondToSocketError(error, socketOf(stream), shared)
     })
     // A connection has been idle for too long. Without this listener, node:http would close it even if a request has
     // arrived but is not read yet.
@@ -151,7 +158,7 @@ export class HttpServer {
   drain(): void {
     clearTimeout(this.#drainTimer)
     this.#shared.stopping = true
-    this.#shared.lasting.finishAll()
+    this.#shared.longLived.finishAll()
   }
 
   /**
@@ -177,15 +184,15 @@ export class HttpServer {
       const server = this.#server
       const { connections } = this.#shared
       let end = setTimeout(() => {
-        connections.giveUp()
+        connections.abortPending()
         end = setTimeout(() => {
           connections.destroyAll()
-        }, LAST_ANSWERS_MS)
+        }, LAST_RESPONSES_MS)
       }, graceMs)
       const idleFromMs = performance.now() + idleMs
       const idle = setInterval(() => {
         const idledMs = performance.now() - idleFromMs
-        this.#shared.lasting.finishAll()
+        this.#shared.longLived.finishAll()
         if (idledMs >= 0) connections.endAllIdle()
         // This also closes connections on which a request has arrived but has not been read yet.
         if (idledMs >= STRAY_BYTES_MS) server.closeIdleConnections()
@@ -224,7 +231,7 @@ export class HttpServer {
         connections.forget(arriving)
         destination.open(passed, unread)
       },
-      plainRefusal: (bytes) => destination.plainRefusal(bytes)
+      plainRejection: (bytes) => destination.plainRejection(bytes)
     })
   }
 
@@ -276,9 +283,9 @@ export function createHttpServer(
   api: NodeApi,
   options: HttpOptions,
   log: Logger,
-  middleware: readonly Middleware[] = [new WebPages([], [])],
+  middleware: readonly Middleware[] = [new CorsGuard([], [])],
   other?: OtherProtocol,
-  gate = new Gate(api, log, { limits: new Limits({ connectionsMax: options.connectionsMax }) })
+  gate = new Authenticator(api, log, { limits: new ClientLimiter({ connectionsMax: options.connectionsMax }) })
 ): HttpServer {
   return new HttpServer(api, options, log, middleware, other, gate)
 }

@@ -3,7 +3,7 @@ import type { Readings } from './readings.js'
 import { TOPICS } from './topics.js'
 
 export { INFO_SECTIONS, type InfoSection } from './info.js'
-export type { Readings, RouteCounts, Surroundings } from './readings.js'
+export type { Readings, RouteCounts, AdapterStats } from './readings.js'
 
 /** Prometheus accepts this format, although it prefers OpenMetrics. */
 export const METRICS_CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
@@ -11,6 +11,6 @@ export const METRICS_CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 /** The body of `GET /metrics`. */
 export async function metricsText(readings: Readings): Promise<string> {
   const families = Object.values(TOPICS).flatMap((familiesOf) => familiesOf(readings))
-  const { registryOf } = await import('./registry.js') // a node that is never scraped does not load prom-client
-  return await registryOf(families).metrics()
+  const { createRegistry } = await import('./registry.js') // a node that is never scraped does not load prom-client
+  return await createRegistry(families).metrics()
 }

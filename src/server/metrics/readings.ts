@@ -12,7 +12,7 @@ export interface RouteCounts {
 }
 
 /** Statistics of a node's adapters and front ends since its start. */
-export interface Surroundings {
+export interface AdapterStats {
   readonly disk?: DiskMeasurement
   /** The connections to other nodes. */
   readonly peers?: Readonly<
@@ -36,7 +36,7 @@ export interface Surroundings {
 }
 
 /** The node's state and counters at the time of a scrape. */
-export interface Readings extends Surroundings {
+export interface Readings extends AdapterStats {
   /** Both are undefined while the node starts. */
   readonly status: StatusReport | undefined
   readonly node: Measurements | undefined

@@ -22,7 +22,7 @@ const NO_LABELS: Labels = {}
  * Its `Histogram` takes only single observations, and not counts that were made elsewhere. So the registry is given
  * what its classes would give it: objects with a method `get`. That also saves hashing the labels of every series.
  */
-export function registryOf(families: readonly Family[]): Registry {
+export function createRegistry(families: readonly Family[]): Registry {
   const registry = new Registry()
   for (const family of families) {
     const { name, help, type, samples } = family

@@ -165,7 +165,7 @@ function http({ routes = new Map() }: Readings): Family[] {
   ]
 }
 
-const isTroubled = ({ role, slavesBehind }: ReplicaMeasurement): boolean =>
+const isUnhealthy = ({ role, slavesBehind }: ReplicaMeasurement): boolean =>
   (role !== 'master' && role !== 'slave') || slavesBehind > 0
 
 function partitions({ status, node }: Readings): Family[] {
@@ -178,7 +178,7 @@ function partitions({ status, node }: Readings): Family[] {
   const byRole = (roles: readonly string[], valueOf: (replica: ReplicaMeasurement) => number): Sample[] =>
     roles.map((role) => [{ role }, sum((replica) => (replica.role === role ? valueOf(replica) : 0))])
   // The selection is stable while all replicas are healthy, so Prometheus gets no new series then.
-  const detailed = [...replicas.filter(isTroubled), ...replicas.filter((replica) => !isTroubled(replica))].slice(
+  const detailed = [...replicas.filter(isUnhealthy), ...replicas.filter((replica) => !isUnhealthy(replica))].slice(
     0,
     DETAILED_REPLICAS_MAX
   )

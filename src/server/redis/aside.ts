@@ -2,7 +2,7 @@
 import { bytesOf, errorReply, fitsArity } from '../../core/programs/index.js'
 import type { Words } from '../../../protocols/kv/index.js'
 import { word } from './commands/arguments.js'
-import type { Exclusive } from './commands/command.js'
+import type { ExclusiveContext } from './commands/command.js'
 import { isMissingCommand, missingFeature, unknownCommandPrefix } from './commands/missing.js'
 import { COMMANDS } from './commands/table.js'
 import { errorOf, failureReply } from './errors.js'
@@ -14,7 +14,7 @@ import { errorOf, failureReply } from './errors.js'
 const FOR_SCRIPTS: ReadonlySet<string> = new Set('scan keys dbsize randomkey info ping echo pubsub command'.split(' '))
 
 /** Gives the command the error that `run` throws, if it does. */
-export function runExclusive(command: Exclusive, run: () => void): void {
+export function runExclusive(command: ExclusiveContext, run: () => void): void {
   try {
     run()
   } catch (thrown) {
@@ -22,22 +22,22 @@ export function runExclusive(command: Exclusive, run: () => void): void {
   }
 }
 
-export function runForScript(words: Words, context: Exclusive): void {
+export function runForScript(words: Words, context: ExclusiveContext): void {
   const [name, ...args] = words.map(bytesOf)
   const command = COMMANDS.get(word(name))
-  const refuse = (text: string): void => context.done(errorReply(text))
+  const reject = (text: string): void => context.done(errorReply(text))
   if (command === undefined) {
     // An unimplemented read command also aborts a script halfway, so it needs the error code that rolls the script
     // back.
     const code = isMissingCommand(word(name)) ? 'UNSUPPORTED' : unknownCommandPrefix(name)
-    return refuse(`${code} Unknown Redis command called from script ${missingFeature(name)}`.trimEnd())
+    return reject(`${code} Unknown Redis command called from script ${missingFeature(name)}`.trimEnd())
   }
   if (command.kind === 'exclusive' && command.isWrite)
-    return refuse('UNSUPPORTED This Redis command is not allowed from script; send it from the client')
+    return reject('UNSUPPORTED This Redis command is not allowed from script; send it from the client')
   if ((command.kind !== 'local' && command.kind !== 'exclusive') || !FOR_SCRIPTS.has(command.name))
-    return refuse('ERR This Redis command is not allowed from script')
+    return reject('ERR This Redis command is not allowed from script')
   if (!fitsArity(command.arity, words.length))
-    return refuse('ERR Wrong number of args calling Redis command from script')
+    return reject('ERR Wrong number of args calling Redis command from script')
   const denial =
     command.need === 'nothing' ? undefined : command.need(context.session.principal, args, context.database)
   if (denial !== undefined) return context.done(failureReply(denial))

@@ -1,13 +1,13 @@
 import type { Socket } from 'node:net'
-import { ANONYMOUS, callerOf, Slot } from '../access/index.js'
-import { Incoming, restOfWriteBytes } from '../../net/sockets/index.js'
+import { ANONYMOUS, callerOf, ConnectionPermit } from '../access/index.js'
+import { SocketReader, restOfWriteBytes } from '../../net/sockets/index.js'
 import { errorReply } from '../../core/programs/index.js'
-import { Dispatcher } from './dispatcher.js'
+import { CommandDispatcher } from './dispatcher.js'
 import { TOO_MANY_CLIENTS } from './errors.js'
 import { BURST_COUNT_MAX } from './execution/get-burst.js'
 import { SET_BURST_COUNT_MAX } from './execution/set-burst.js'
-import { Outbox } from './pubsub/outbox.js'
-import { ReadAhead } from './read-ahead.js'
+import { SubscriberOutbox } from './pubsub/outbox.js'
+import { ReadAheadBuffer } from './read-ahead.js'
 import { ReplyQueue } from './reply-queue.js'
 import type { ReplyListener } from './reply-queue.js'
 import { CommandReader } from './resp/command-reader.js'
@@ -28,7 +28,7 @@ const ALLOWANCE_BYTES = 16 * 1024
  * Until a client is admitted, it has capacity for the longest `HELLO`, and for this many replies. So unauthenticated
  * clients cannot use up the budgets of the others.
  */
-const OUTSIDER_BYTES_MAX = 2048
+const ANONYMOUS_BYTES_MAX = 2048
 const OUTSIDER_COUNT_MAX = 8
 /** How often a command that waits for capacity polls for it, in ms. */
 const RECHECK_MS = 20
@@ -74,10 +74,10 @@ export class Connection implements ReplyListener {
   readonly #server: ServerState
   readonly #session: Session
   readonly #replies: ReplyQueue
-  readonly #dispatcher: Dispatcher
-  readonly #ahead: ReadAhead
+  readonly #dispatcher: CommandDispatcher
+  readonly #ahead: ReadAheadBuffer
   #onGone: (() => void) | undefined
-  readonly #reader = new CommandReader((sizeBytes) => this.#commandProblem(sizeBytes))
+  readonly #reader = new CommandReader((sizeBytes) => this.#checkCommandBudget(sizeBytes))
   /**
    * What this connection has added to the server's counts: bytes of commands that are arriving or queued, or read
    * ahead, and of replies in the socket's buffer.
@@ -91,7 +91,7 @@ export class Connection implements ReplyListener {
   #progress = ''
   #sameCount = 0
   /** When the incoming command began to wait for capacity. Infinity if it is not waiting. */
-  #crampedSinceMs = Infinity
+  #awaitingCapacitySinceMs = Infinity
   /** Whether `#onWaited` is going to be called. */
   #isWaiting = false
   #endPoint: EndPoint | undefined
@@ -113,21 +113,21 @@ export class Connection implements ReplyListener {
     this.#socket = socket
     this.#server = server
     const caller = callerOf(socket)
-    const slot = new Slot(server.gate.limits, caller, this.#onEvicted, server.connections)
+    const permit = new ConnectionPermit(server.gate.limits, caller, this.#onEvicted, server.connections)
     this.#session = new Session(
       ++server.connectionCount,
       `${socket.remoteAddress}:${socket.remotePort}`,
       caller,
-      slot,
-      new Outbox(socket, server.outboxes),
+      permit,
+      new SubscriberOutbox(socket, server.outboxes),
       server
     )
     this.#replies = new ReplyQueue(server, this.#session, this)
-    this.#dispatcher = new Dispatcher(server, this.#session, this.#replies)
-    this.#ahead = new ReadAhead(server.readAhead)
+    this.#dispatcher = new CommandDispatcher(server, this.#session, this.#replies)
+    this.#ahead = new ReadAheadBuffer(server.readAhead)
     server.sessions.add(this.#session)
     socket.setNoDelay(true).setKeepAlive(true, TCP_KEEPALIVE_DELAY_MS).on('end', this.#onEnd).on('close', this.#onClose)
-    void new Incoming(socket, this.#onData)
+    void new SocketReader(socket, this.#onData)
     this.#onData(unread)
   }
 
@@ -171,12 +171,12 @@ export class Connection implements ReplyListener {
     const keepsNewest = this.#isWaiting && this.#session.queued !== undefined
     this.#replies.take(socket.writable ? writer : undefined, nowMs, keepsNewest)
     for (const part of writer.take()) socket.write(part, 'latin1', this.#onWritten)
-    subscriptions.repliesWritten()
+    subscriptions.onRepliesWritten()
     this.#countUnsent()
     this.#replies.budget.wake()
     this.#read(nowMs)
     if (!this.#isClosed || !this.#session.isEnding || this.#replies.length > 0) return
-    this.#session.slot.release()
+    this.#session.permit.release()
     this.#onGone?.()
     this.#onGone = undefined
   }
@@ -193,10 +193,10 @@ export class Connection implements ReplyListener {
   }
 
   /** Stops reading commands, and fails all pending ones now. */
-  giveUp(): void {
+  abortPending(): void {
     this.#end()
     this.#session.presence.abandon()
-    this.#dispatcher.giveUp(STOPPED)
+    this.#dispatcher.abortPending(STOPPED)
   }
 
   destroy(): void {
@@ -223,8 +223,8 @@ export class Connection implements ReplyListener {
   checkWait(nowMs: number): void {
     this.#isHeldUp = this.isDrained && this.#replies.waitedMs(nowMs) >= HELD_UP_MS
     if (!this.#isHeldUp) return
-    // `FLUSHDB` or `KEYS` may take long in a healthy cluster. That counts only if the client leaves late (`#left`).
-    if (!this.#dispatcher.runsAlone) this.#session.presence.heldUp()
+    // `FLUSHDB` or `KEYS` may take long in a healthy cluster. That counts only if the client leaves late (`#onClientLeft`).
+    if (!this.#dispatcher.runsAlone) this.#session.presence.recordDelay()
     if (this.#arrivingSinceMs !== Infinity) this.#arrivingSinceMs = nowMs
     if (this.#isPaused) this.changed()
   }
@@ -248,13 +248,13 @@ export class Connection implements ReplyListener {
 
   readonly #onEnd = (): void => {
     this.#isHalfClosed = true
-    this.#left()
+    this.#onClientLeft()
     this.changed()
   }
 
   readonly #onClose = (hadError: boolean): void => {
     this.#isClosed = true
-    this.#left()
+    this.#onClientLeft()
     this.#server.sessions.delete(this.#session)
     this.#replies.budget.close()
     this.#session.subscriptions.ended()
@@ -267,11 +267,11 @@ export class Connection implements ReplyListener {
    * Handles the client's disconnect. Commands already read continue unless they are delayed, because a client need not
    * wait for its replies.
    */
-  #left(): void {
+  #onClientLeft(): void {
     this.#session.presence.hasLeft = true
     this.#dispatcher.endBlocking()
     this.checkWait(performance.now())
-    if (this.#isHeldUp) this.#session.presence.heldUp()
+    if (this.#isHeldUp) this.#session.presence.recordDelay()
   }
 
   #end(): void {
@@ -343,7 +343,7 @@ export class Connection implements ReplyListener {
     while (!needsInput && !this.#session.isEnding && !this.#isAtEndPoint(false) && this.#mayTakeCommand) {
       if (slice.isOver) {
         this.#isWaiting = true
-        this.#session.slot.awaitSlice(this.#onWaited, 'wait')
+        this.#session.permit.awaitSlice(this.#onWaited, 'wait')
         break
       }
       needsInput = this.#dispatcher.takesBurst ? this.#takeRun(nowMs) : this.#takeCommand(nowMs)
@@ -377,7 +377,7 @@ export class Connection implements ReplyListener {
   #takeCommand(nowMs: number): boolean {
     const input = this.#reader.next()
     if (input !== undefined) this.#take(input, nowMs)
-    else if (this.#isTooLargeForOutsider(this.#reader.unfinishedBytes)) {
+    else if (this.#isTooLargeForAnonymous(this.#reader.unfinishedBytes)) {
       // an inline command, which cannot be skipped
       this.#take({ kind: 'skipped', reason: 'command_too_large', name: '' }, nowMs)
       this.#session.isEnding = true
@@ -397,17 +397,17 @@ export class Connection implements ReplyListener {
     if (principal === ANONYMOUS && (replies.length >= OUTSIDER_COUNT_MAX || !this.isDrained)) return false
     if (
       replies.length >= PIPELINE_COUNT_MAX ||
-      replies.unansweredBytes >= PIPELINE_BYTES_MAX ||
+      replies.pendingBytes >= PIPELINE_BYTES_MAX ||
       !replies.budget.admits(replies.nextOrder, 0)
     )
       return false
-    return replies.unansweredCount === 0 || this.#fitsBudgets(1, 1)
+    return replies.pendingCount === 0 || this.#fitsBudgets(1, 1)
   }
 
   /** Whether the node has capacity for more commands than the one that a connection may always have. */
   readonly #fitsBudgets = (count: number, sizeBytes: number): boolean => {
     const { gate, options, commandBytes } = this.#server
-    const { client } = this.#session.slot
+    const { client } = this.#session.permit
     return (
       gate.limits.requests.hasCapacity(client, count, options.commandsMax) &&
       commandBytes.hasCapacity(client, sizeBytes, commandBytes.max / 2)
@@ -415,7 +415,7 @@ export class Connection implements ReplyListener {
   }
 
   #take(input: Input, nowMs: number): void {
-    this.#crampedSinceMs = Infinity
+    this.#awaitingCapacitySinceMs = Infinity
     const pending = this.#replies.open(nowMs, input.kind === 'command' ? input.sizeBytes : 0)
     if (input.kind === 'command') this.#dispatcher.take(input.args, pending)
     else if (input.kind === 'skipped') this.#dispatcher.skip(input.name, input.reason, pending)
@@ -428,32 +428,32 @@ export class Connection implements ReplyListener {
     this.#countArriving(nowMs)
   }
 
-  #isTooLargeForOutsider(sizeBytes: number): boolean {
+  #isTooLargeForAnonymous(sizeBytes: number): boolean {
     return (
-      sizeBytes > OUTSIDER_BYTES_MAX &&
+      sizeBytes > ANONYMOUS_BYTES_MAX &&
       this.#session.principal === ANONYMOUS &&
-      this.#session.admissionProblem() !== undefined
+      this.#session.checkAdmission() !== undefined
     )
   }
 
-  #commandProblem(sizeBytes: number): ReturnType<CommandBudget> {
-    if (this.#isTooLargeForOutsider(sizeBytes)) return 'command_too_large'
+  #checkCommandBudget(sizeBytes: number): ReturnType<CommandBudget> {
+    if (this.#isTooLargeForAnonymous(sizeBytes)) return 'command_too_large'
     const ownBytes = sizeBytes + this.#session.transactionBytes
     if (ownBytes <= ALLOWANCE_BYTES) return undefined
     const {
       commandBytes,
       options: { commandsBytesMax, timeoutMs }
     } = this.#server
-    if (ownBytes > commandsBytesMax || this.#session.admissionProblem() !== undefined) return 'command_too_large'
-    if (commandBytes.hasCapacity(this.#session.slot.client, ownBytes - this.#arrivingBytes)) return undefined
+    if (ownBytes > commandsBytesMax || this.#session.checkAdmission() !== undefined) return 'command_too_large'
+    if (commandBytes.hasCapacity(this.#session.permit.client, ownBytes - this.#arrivingBytes)) return undefined
     const nowMs = performance.now()
-    this.#crampedSinceMs = Math.min(this.#crampedSinceMs, nowMs)
-    return nowMs - this.#crampedSinceMs < timeoutMs ? 'wait' : 'over_budget'
+    this.#awaitingCapacitySinceMs = Math.min(this.#awaitingCapacitySinceMs, nowMs)
+    return nowMs - this.#awaitingCapacitySinceMs < timeoutMs ? 'wait' : 'over_budget'
   }
 
   #countArriving(nowMs: number): void {
     const bytes = this.#session.isEnding ? 0 : this.#reader.unfinishedBytes + this.#session.transactionBytes
-    this.#session.slot.hold(
+    this.#session.permit.hold(
       this.#server.commandBytes,
       bytes - this.#arrivingBytes + this.#ahead.heldBytes - this.#aheadBytes
     )

@@ -2,17 +2,17 @@ import { TLSSocket } from 'node:tls'
 import type { KvErrorDetail } from '../../base/index.js'
 import { errorReply, fitsArity, isError, isListing } from '../../core/programs/index.js'
 import type { Blocking, ErrorReply } from '../../core/programs/index.js'
-import { keyProblem, VALUE_BYTES_MAX } from '../../ports/index.js'
+import { validateKey, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { STEP_SIZE_BYTES_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { ByteString, OriginReply } from '../../../protocols/kv/index.js'
 import { TOPIC_NAME_BYTES_MAX } from '../../../protocols/pubsub/index.js'
 import { runExclusive, runForScript } from './aside.js'
 import { word } from './commands/arguments.js'
-import type { Args, Command, Context, Exclusive } from './commands/command.js'
-import { isSignIn } from './commands/connection.js'
+import type { Args, Command, Context, ExclusiveContext } from './commands/command.js'
+import { isAuthCommand } from './commands/connection.js'
 import { unknownCommand } from './commands/missing.js'
-import { actionProblem, rightsProblem } from './commands/needs.js'
-import { subscriberProblem } from './commands/pubsub.js'
+import { authorizeAction, authorizeKeys } from './commands/needs.js'
+import { validateSubscriberCommand } from './commands/pubsub.js'
 import { COMMANDS } from './commands/table.js'
 import {
   attempt,
@@ -24,14 +24,14 @@ import {
   notAtomic,
   wrongArity
 } from './errors.js'
-import { actionBytes, plainAction, strayKey, wordsOf } from './execution/action.js'
+import { actionBytes, plainAction, findCrossTagKey, wordsOf } from './execution/action.js'
 import type { Action } from './execution/action.js'
 import { firstKey, stepOf } from './execution/batch.js'
 import type { Job } from './execution/batch.js'
 import { BURST_BYTES_MAX, GetBurst } from './execution/get-burst.js'
 import type { BurstHost } from './execution/get-burst.js'
 import type { CommandStop, JobHost } from './execution/lane.js'
-import { Lanes } from './execution/lanes.js'
+import { LaneScheduler } from './execution/lanes.js'
 import { WINDOW_KEY_COUNT } from './execution/spread.js'
 import { Publisher, publishReply } from './pubsub/publisher.js'
 import type { CommittedMessage } from './pubsub/publisher.js'
@@ -39,15 +39,15 @@ import { NO_REPLY, PendingCommand, QUEUED } from './reply-queue.js'
 import type { ReplyQueue } from './reply-queue.js'
 import { KEPT_ARGUMENT_COUNT_MAX } from './resp/command-reader.js'
 import type { SetRun, SkipReason } from './resp/command-reader.js'
-import { copies } from './resp/copies.js'
+import { copyBuffers } from './resp/copies.js'
 import { elementsOf, programReply } from './resp/outgoing.js'
 import type { Reply } from './resp/outgoing.js'
 import { encodedText, latin1 } from './resp/reply-writer.js'
-import { Addresses } from './sentinel/addresses.js'
+import { NodeAddressResolver } from './sentinel/addresses.js'
 import type { ServerState } from './server-state.js'
-import type { Queued, Session } from './session.js'
+import type { QueuedTransaction, Session } from './session.js'
 
-const ANSWER_TOO_LARGE = errorReply(
+const SCRIPT_REPLY_TOO_LARGE = errorReply(
   'LIMIT the reply is too large for a script or transaction; use SCAN instead of KEYS'
 )
 const GET_WORD = Buffer.from('get')
@@ -78,11 +78,11 @@ const SKIPPED: Readonly<Record<SkipReason, string>> = {
  * Decides what each command of one connection does, in their order: it gets its reply at once, queued for `EXEC`, or
  * passed on to the store.
  */
-export class Dispatcher implements Context, JobHost {
+export class CommandDispatcher implements Context, JobHost {
   readonly session: Session
   readonly server: ServerState
   readonly #replies: ReplyQueue
-  readonly #lanes: Lanes
+  readonly #lanes: LaneScheduler
   readonly #publisher: Publisher
   /** The command that has to run alone. `begin` is undefined once it has begun. */
   #exclusive: { readonly pending: PendingCommand; begin: (() => void) | undefined } | undefined
@@ -98,11 +98,11 @@ export class Dispatcher implements Context, JobHost {
     this.server = server
     this.session = session
     this.#replies = replies
-    this.#lanes = new Lanes(this, replies.budget, server.writes)
+    this.#lanes = new LaneScheduler(this, replies.budget, server.writes)
     this.#publisher = new Publisher(server, session, replies)
     this.#burstHost = {
       budget: replies.budget,
-      divide: (whole, count) => replies.divide(whole, count),
+      divide: (parent, count) => replies.divide(parent, count),
       fallBack: (pending, key, database) => {
         pending.actions = [plainAction({ op: 'get', key })]
         this.#lanes.add(database, pending)
@@ -141,10 +141,10 @@ export class Dispatcher implements Context, JobHost {
     this.#publisher.proceed()
     const exclusive = this.#exclusive
     if (exclusive?.pending.reply !== undefined) this.#exclusive = undefined
-    else if (exclusive?.begin !== undefined && this.#replies.unansweredCount === 1) {
+    else if (exclusive?.begin !== undefined && this.#replies.pendingCount === 1) {
       const { begin } = exclusive
       exclusive.begin = undefined
-      this.session.slot.inTurn(() => {
+      this.session.permit.inTurn(() => {
         begin()
         this.#lanes.start()
       })
@@ -164,19 +164,17 @@ export class Dispatcher implements Context, JobHost {
     )
   }
 
-  /** @param whole the one pending command that represents all the `GET`s */
-  takeGets(keys: readonly Buffer[], whole: PendingCommand): void {
+  /** @param parent the one pending command that represents all the `GET`s */
+  takeGets(keys: readonly Buffer[], parent: PendingCommand): void {
     const { session } = this
-    if (
-      (session.admissionProblem() ?? rightsProblem(session.principal, 'read', session.database, keys)) !== undefined
-    ) {
-      for (const [at, pending] of this.#replies.divide(whole, keys.length).entries())
+    if ((session.checkAdmission() ?? authorizeKeys(session.principal, 'read', session.database, keys)) !== undefined) {
+      for (const [at, pending] of this.#replies.divide(parent, keys.length).entries())
         this.take([GET_WORD, keys[at] as Buffer], pending)
       return
     }
-    whole.name = 'get'
-    whole.store = session.store
-    this.#burst = new GetBurst(this.#burstHost, whole, this.session.database, keys)
+    parent.name = 'get'
+    parent.store = session.store
+    this.#burst = new GetBurst(this.#burstHost, parent, this.session.database, keys)
     this.#burst.begin(this.server.node)
   }
 
@@ -185,7 +183,7 @@ export class Dispatcher implements Context, JobHost {
     const { session } = this
     for (const pending of commands) pending.name = 'set'
     if (
-      (session.admissionProblem() ?? rightsProblem(session.principal, 'write', 0, keys)) === undefined &&
+      (session.checkAdmission() ?? authorizeKeys(session.principal, 'write', 0, keys)) === undefined &&
       this.#lanes.beginSets(keys, values, commands)
     )
       return
@@ -206,21 +204,21 @@ export class Dispatcher implements Context, JobHost {
     if (this.#url === undefined) {
       const { socket } = this.session.caller
       const self = this.server.node.members().find((member) => member.self)
-      const { host, port } = new Addresses(socket, self, this.server.options.clientAddress).own
+      const { host, port } = new NodeAddressResolver(socket, self, this.server.options.clientAddress).own
       this.#url = `${socket instanceof TLSSocket ? 'rediss' : 'redis'}://${host.includes(':') ? `[${host}]` : host}:${port}/1`
     }
     return errorReply(crossSlot(first, second, this.#url))
   }
 
-  answer(job: Job, database: number, { words, mark }: CommandStop, done: (reply: OriginReply) => void): void {
+  runScriptCommand(job: Job, database: number, { words, mark }: CommandStop, done: (reply: OriginReply) => void): void {
     let scope: OriginReply['scope']
     const { session, server } = this
     const { store } = job
     let bytes = 0
     // The job retains the replies to its scripts' commands, so they are charged like its arguments.
     const reserve = (more: number): ErrorReply | undefined => {
-      if ((bytes += more) > TRANSACTION_SIZE_BYTES_MAX) return ANSWER_TOO_LARGE
-      if (!server.commandBytes.hasCapacity(session.slot.client, more)) return errorReply(SKIPPED.over_budget)
+      if ((bytes += more) > TRANSACTION_SIZE_BYTES_MAX) return SCRIPT_REPLY_TOO_LARGE
+      if (!server.commandBytes.hasCapacity(session.permit.client, more)) return errorReply(SKIPPED.over_budget)
       if (job instanceof PendingCommand && job.reply === undefined) job.charge(more)
       return undefined
     }
@@ -236,9 +234,9 @@ export class Dispatcher implements Context, JobHost {
   }
 
   /** Completes all pending commands with this reply. */
-  giveUp(reply: Reply): void {
+  abortPending(reply: Reply): void {
     this.#burst?.divide()
-    this.#replies.giveUp(reply)
+    this.#replies.abortPending(reply)
   }
 
   /** @param words the command's name and arguments */
@@ -247,25 +245,25 @@ export class Dispatcher implements Context, JobHost {
     const { queued } = session
     const command = COMMANDS.get(word(words[0]))
     pending.name = command?.name ?? ''
-    pending.isSignIn = isSignIn(pending.name, words)
+    pending.isAuthCommand = isAuthCommand(pending.name, words)
     if (queued !== undefined && this.#replies.length > 1) queued.isPipelined = true
     const need = command === undefined || command.kind === 'keyed' ? undefined : command.need
     const denial =
       need === 'nothing'
         ? undefined
-        : (session.admissionProblem() ?? need?.(session.principal, words.slice(1), session.database))
+        : (session.checkAdmission() ?? need?.(session.principal, words.slice(1), session.database))
     if (denial !== undefined) {
       const act = denial.code === 'forbidden' ? command?.act?.(words.slice(1), session.database) : undefined
       if (act !== undefined) session.audit(act, denial.code)
       return this.#deny(pending, denial)
     }
     pending.store = session.store // the client may have been admitted only now
-    if (command === undefined) return this.#refuse(pending, unknownCommand(words, queued !== undefined))
-    const excess = session.slot.client.hasRates ? this.#rateProblem(command, words, pending) : undefined
+    if (command === undefined) return this.#reject(pending, unknownCommand(words, queued !== undefined))
+    const excess = session.permit.client.hasRates ? this.#checkRate(command, words, pending) : undefined
     if (excess !== undefined) return this.#deny(pending, excess)
-    if (!fitsArity(command.arity, words.length)) return this.#refuse(pending, wrongArity(command.name))
-    const misplaced = session.isInSubscribedMode ? subscriberProblem(command.name) : undefined
-    if (misplaced !== undefined) return this.#refuse(pending, misplaced)
+    if (!fitsArity(command.arity, words.length)) return this.#reject(pending, wrongArity(command.name))
+    const misplaced = session.isInSubscribedMode ? validateSubscriberCommand(command.name) : undefined
+    if (misplaced !== undefined) return this.#reject(pending, misplaced)
     try {
       if (queued !== undefined && command.kind !== 'control' && command.kind !== 'exec')
         this.#queue(queued, command, words.slice(1), pending)
@@ -278,37 +276,37 @@ export class Dispatcher implements Context, JobHost {
   /** Rejects a command that the reader has skipped. If that was a `WATCH`, the `EXEC` behind it must not succeed. */
   skip(name: string, reason: SkipReason, pending: PendingCommand): void {
     pending.name = COMMANDS.get(name.toLowerCase())?.name ?? ''
-    pending.isSignIn = isSignIn(pending.name, undefined)
-    const denial = this.session.admissionProblem()
+    pending.isAuthCommand = isAuthCommand(pending.name, undefined)
+    const denial = this.session.checkAdmission()
     if (denial !== undefined) return this.#deny(pending, denial)
     if (pending.name === 'watch') this.session.beginWatching().hasFailed = true
-    this.#refuse(pending, SKIPPED[reason])
+    this.#reject(pending, SKIPPED[reason])
   }
 
   /**
    * Checks the client's rate limit. Only commands that reach the store are rejected: dropping a `MULTI` or `SELECT`
    * would change the meaning of later commands.
    */
-  #rateProblem({ kind }: Command, words: Args, pending: PendingCommand): KvErrorDetail | undefined {
+  #checkRate({ kind }: Command, words: Args, pending: PendingCommand): KvErrorDetail | undefined {
     if (kind !== 'keyed' && kind !== 'exclusive' && kind !== 'publish') return undefined
-    const { client } = this.session.slot
-    const problem = client.countRequest(pending.sinceMs)
+    const { client } = this.session.permit
+    const error = client.countRequest(pending.sinceMs)
     pending.isCounted = true
-    if (problem === undefined) client.countBytes(words.reduce((sum, { length }) => sum + length, 0))
-    return problem
+    if (error === undefined) client.countBytes(words.reduce((sum, { length }) => sum + length, 0))
+    return error
   }
 
   /** Rejects a command because its client is not admitted, lacks permission or exceeds its rate limit. */
   #deny(pending: PendingCommand, detail: KvErrorDetail): void {
-    if (detail.code === 'unauthorized') this.server.gate.noteRefusal(this.session.caller.address)
+    if (detail.code === 'unauthorized') this.server.gate.recordRejection(this.session.caller.address)
     if (pending.name === 'watch') this.session.beginWatching().hasFailed = true
-    this.#refuse(pending, failureReply(detail).text)
+    this.#reject(pending, failureReply(detail).text)
   }
 
   /** Why an action is rejected before it is tried. */
-  #actionProblem(action: Action): string | undefined {
-    const denial = actionProblem(this.session.principal, action, this.session.database)
-    return keysProblem(action) ?? (denial && failureReply(denial).text)
+  #validateAction(action: Action): string | undefined {
+    const denial = authorizeAction(this.session.principal, action, this.session.database)
+    return validateKeys(action) ?? (denial && failureReply(denial).text)
   }
 
   #run(command: Command, args: Args, pending: PendingCommand): void {
@@ -335,15 +333,15 @@ export class Dispatcher implements Context, JobHost {
   #runKeyed(command: Command & { readonly kind: 'keyed' }, args: Args, pending: PendingCommand): void {
     const { database } = this.session
     const action = command.action(args, this)
-    const problem = this.#actionProblem(action)
-    if (problem !== undefined) return this.#refuse(pending, problem)
-    const { keys, spread } = action
+    const error = this.#validateAction(action)
+    if (error !== undefined) return this.#reject(pending, error)
+    const { keys, fanOut } = action
     pending.actions = [action]
     if (action.script !== undefined) pending.finish = (reply) => this.#finishScript(pending, reply)
     const blocking = command.row.blocking?.(wordsOf(action).slice(1))
     // A later command could overtake one whose keys enter their lanes little by little, or whose lane is not known.
     if (blocking !== undefined) this.#exclusive = { pending, begin: () => this.#block(blocking, pending) }
-    else if (keys.length === 0 ? database === 0 : keys.length > WINDOW_KEY_COUNT && spread !== undefined)
+    else if (keys.length === 0 ? database === 0 : keys.length > WINDOW_KEY_COUNT && fanOut !== undefined)
       this.#exclusive = { pending, begin: () => this.#lanes.add(database, pending) }
     else this.#lanes.add(database, pending)
   }
@@ -361,7 +359,7 @@ export class Dispatcher implements Context, JobHost {
     const { session } = this
     const { database } = session
     const named = (pending.actions[0] as Action).keys
-    const stray = database === 0 ? strayKey(named) : undefined
+    const stray = database === 0 ? findCrossTagKey(named) : undefined
     if (stray !== undefined) return pending.done(this.crossSlot(named[0] as Uint8Array, stray))
     let instead: Reply | undefined
     const end = (reply: Reply | undefined): void => {
@@ -377,11 +375,10 @@ export class Dispatcher implements Context, JobHost {
     }
     const step = stepOf(database, pending)
     const request = { database, protocol: pending.protocol, step, keys, type, waitMs: timeoutMs }
-    const cancel = pending.store.runBlocking(request, (answer) => {
-      if (answer.kind === 'failed')
-        return end(answer.detail.code === 'stopping' ? instead : failureReply(answer.detail))
-      if (answer.hasOffers) this.#lanes.offered(database, named[0])
-      end(programReply(answer.replies[0] as ByteString))
+    const cancel = pending.store.runBlocking(request, (reply) => {
+      if (reply.kind === 'failed') return end(reply.detail.code === 'stopping' ? instead : failureReply(reply.detail))
+      if (reply.hasOffers) this.#lanes.recordWakeUp(database, named[0])
+      end(programReply(reply.replies[0] as ByteString))
     })
   }
 
@@ -390,7 +387,7 @@ export class Dispatcher implements Context, JobHost {
     this.#exclusive = { pending, begin: () => runExclusive(context, () => command.run(args, context)) }
   }
 
-  #exclusiveOf(pending: PendingCommand, done: Exclusive['done']): Exclusive {
+  #exclusiveOf(pending: PendingCommand, done: ExclusiveContext['done']): ExclusiveContext {
     const { session, server } = this
     const { store } = pending
     return { session, server, store, database: session.database, reserve: (bytes) => pending.reserve(bytes), done }
@@ -400,7 +397,7 @@ export class Dispatcher implements Context, JobHost {
    * As in Redis, a command with wrong options is queued, and has its error in the reply to `EXEC`. One that breaks a
    * limit aborts the transaction.
    */
-  #queue(queued: Queued, command: Command, given: Args, pending: PendingCommand): void {
+  #queue(queued: QueuedTransaction, command: Command, given: Args, pending: PendingCommand): void {
     if (command.name === 'watch') throw new CommandError('ERR WATCH inside MULTI is not allowed')
     if (
       command.kind !== 'keyed' &&
@@ -408,19 +405,19 @@ export class Dispatcher implements Context, JobHost {
       !isListing(command.name) &&
       (command.kind !== 'local' || command.changesConnection === true || command.isCostly?.(given) === true)
     ) {
-      return this.#refuse(pending, NOT_IN_TRANSACTION)
+      return this.#reject(pending, NOT_IN_TRANSACTION)
     }
     if (queued.isAborted) return pending.done(QUEUED)
     if (command.kind !== 'keyed' && ++queued.localCount > LOCAL_COUNT_MAX)
-      return this.#refuse(pending, `LIMIT a transaction may have at most ${LOCAL_COUNT_MAX} commands without keys`)
+      return this.#reject(pending, `LIMIT a transaction may have at most ${LOCAL_COUNT_MAX} commands without keys`)
     if (queued.sizeBytes + pending.sizeBytes > QUEUED_BYTES_MAX)
-      return this.#refuse(pending, `LIMIT a transaction may have at most ${TRANSACTION_SIZE_BYTES_MAX} bytes`)
-    const args = copies(given) // copies do not retain the input chunk
+      return this.#reject(pending, `LIMIT a transaction may have at most ${TRANSACTION_SIZE_BYTES_MAX} bytes`)
+    const args = copyBuffers(given) // copies do not retain the input chunk
     const { session, server } = this
     if (command.kind === 'publish') {
       const publication = command.publication(args)
       if (publication.channel.length > TOPIC_NAME_BYTES_MAX)
-        return this.#refuse(pending, `LIMIT a channel's name may have at most ${TOPIC_NAME_BYTES_MAX} bytes`)
+        return this.#reject(pending, `LIMIT a channel's name may have at most ${TOPIC_NAME_BYTES_MAX} bytes`)
       queued.publications.set(queued.entries.length, publication)
     }
     if (command.kind === 'exclusive' && session.database > 0) {
@@ -434,12 +431,12 @@ export class Dispatcher implements Context, JobHost {
         ? attempt(() => command.action(args, this))
         : () =>
             command.kind === 'local' ? attempt(() => command.reply(args, { session, server, isQueued: true })) : null
-    if (isError(entry) && WRONG_SUBCOMMAND.test(entry.text)) return this.#refuse(pending, entry.text)
-    const problem =
+    if (isError(entry) && WRONG_SUBCOMMAND.test(entry.text)) return this.#reject(pending, entry.text)
+    const error =
       isError(entry) || typeof entry === 'function'
         ? undefined
-        : (this.#actionProblem(entry) ?? this.#addToStep(queued, entry))
-    if (problem !== undefined) return this.#refuse(pending, problem)
+        : (this.#validateAction(entry) ?? this.#addToStep(queued, entry))
+    if (error !== undefined) return this.#reject(pending, error)
     queued.entries.push(isError(entry) ? () => entry : entry)
     queued.sizeBytes += pending.sizeBytes
     const script = isError(entry) || typeof entry === 'function' ? undefined : entry.script
@@ -454,14 +451,14 @@ export class Dispatcher implements Context, JobHost {
    * Finds a transaction that cannot be atomic before `EXEC` does, because phpredis does not raise an error of `EXEC`.
    * @returns the error, if there is one
    */
-  #addToStep(queued: Queued, action: Action): string | undefined {
+  #addToStep(queued: QueuedTransaction, action: Action): string | undefined {
     const { database, watched } = this.session
     if (database === 0) {
       const earlier =
         queued.firstKey === undefined ? Array.from(watched?.checks.values() ?? [], ({ key }) => key) : [queued.firstKey]
       const keys = [...earlier, ...action.keys]
       const first = (queued.firstKey = keys[0])
-      const stray = strayKey(keys)
+      const stray = findCrossTagKey(keys)
       if (first !== undefined && stray !== undefined) queued.abortError = this.crossSlot(first, stray).text
     }
     const count = (queued.stepBytes += actionBytes(action))
@@ -505,7 +502,7 @@ export class Dispatcher implements Context, JobHost {
   }
 
   /** Runs the commands without keys, and publishes all messages in their order. See `PendingCommand.finish`. */
-  #finishExec(queued: Queued, pending: PendingCommand, reply: Reply): Reply | undefined {
+  #finishExec(queued: QueuedTransaction, pending: PendingCommand, reply: Reply): Reply | undefined {
     const { entries, publications, listings, isPipelined } = queued
     // phpredis, which waits for each QUEUED, raises only commands' errors. ioredis pipelines, and raises only EXEC's.
     if (isError(reply) && isPipelined !== true && entries.length > 0) return entries.map(() => reply)
@@ -542,10 +539,10 @@ export class Dispatcher implements Context, JobHost {
    * Rejects a command without trying it. That counts against its client's rate, and a transaction that lacks it must
    * not be executed.
    */
-  #refuse(pending: PendingCommand, text: string): void {
-    const { queued, slot } = this.session
-    pending.isRefused = true
-    if (!pending.isCounted) slot.client.countRequest(pending.sinceMs)
+  #reject(pending: PendingCommand, text: string): void {
+    const { queued, permit } = this.session
+    pending.isRejected = true
+    if (!pending.isCounted) permit.client.countRequest(pending.sinceMs)
     if (queued !== undefined) {
       queued.isAborted = true
       queued.entries.length = queued.sizeBytes = 0
@@ -567,8 +564,8 @@ export class Dispatcher implements Context, JobHost {
    */
   #fail(pending: PendingCommand, error: ErrorReply): void {
     if (pending.name === 'select') this.session.isEnding = true
-    if (pending.isSignIn) this.session.signInFailed()
-    if (this.session.isSurplus) {
+    if (pending.isAuthCommand) this.session.onAuthFailed()
+    if (this.session.isOverConnectionLimit) {
       this.session.isEnding = true
       this.server.rejectedCount++
     }
@@ -576,10 +573,10 @@ export class Dispatcher implements Context, JobHost {
   }
 }
 
-function keysProblem({ keys }: Action): string | undefined {
+function validateKeys({ keys }: Action): string | undefined {
   for (const key of keys) {
-    const problem = keyProblem(key)
-    if (problem !== undefined) return failureReply(problem).text
+    const error = validateKey(key)
+    if (error !== undefined) return failureReply(error).text
   }
   return undefined
 }

@@ -24,7 +24,7 @@ export function attempt<Result>(work: () => Result): Result | ErrorReply {
 export { CommandError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../../core/programs/index.js'
 
 export const WRONG_TYPE_REPLY = errorReply(WRONG_TYPE)
-export const ANSWER_LOST = errorReply(
+export const REPLY_LOST = errorReply(
   'REPLYLOST the command was executed, but its reply could not be kept; do not send it again'
 )
 export const tryAgain = (reason: string): ErrorReply => errorReply(`TRYAGAIN ${reason}; nothing was changed`)
@@ -34,7 +34,7 @@ export const REPLY_TOO_LARGE = errorReply(
 )
 
 /** Whether an error leaves open that a command has changed something. */
-export const mayHaveChanged = (error: ErrorReply): boolean => error === ANSWER_LOST || error.text.startsWith('UNKNOWN')
+export const mayHaveChanged = (error: ErrorReply): boolean => error === REPLY_LOST || error.text.startsWith('UNKNOWN')
 
 /** Whether an error comes from the state of the cluster, so that the next command is likely to get it too. */
 export const isTransient = (error: ErrorReply): boolean => /^(?:TRYAGAIN|BUSY|MISCONF|UNKNOWN)/.test(error.text)
@@ -118,7 +118,7 @@ const PREFIXES: {
   export_gone: 'INTERNAL'
 }
 
-/** The failure of a write that is not sent to the store, because its client has left (`Presence`). */
+/** The failure of a write that is not sent to the store, because its client has left (`ClientDisconnectTracker`). */
 export const CLIENT_LEFT: KvErrorDetail = { code: 'stopping' }
 const DROPPED = tryAgain('the client closed its side of the connection while the command had to wait')
 

@@ -1,5 +1,5 @@
 import type { ScriptEngine } from '../../core/programs/index.js'
-import type { Surroundings } from '../metrics/index.js'
+import type { AdapterStats } from '../metrics/index.js'
 import { REDIS_TIMEOUT_MS_DEFAULT } from '../../ports/index.js'
 import type { NodeApi } from '../../ports/index.js'
 import type { Address } from './sentinel/addresses.js'
@@ -23,7 +23,7 @@ export interface RedisNode extends Pick<
   /** The node's estimate of the cluster's time, as Unix time in ms. */
   timeMs(): number
   /** The statistics of the disk and the transport, for `INFO`. */
-  surroundings?(): Surroundings
+  adapterStats?(): AdapterStats
 }
 
 /** Limits and times of the Redis port. Start from `redisOptionsDefault`. */
@@ -36,7 +36,7 @@ export interface RedisOptions {
   readonly clientAddress: Address | undefined
   /**
    * The connection limit. Further connections get an error at their first command, and are closed, unless their client
-   * has few (`Budget`). HTTP shares the node's limit.
+   * has few (`ResourceBudget`). HTTP shares the node's limit.
    */
   readonly connectionsMax: number
   /**

@@ -1,4 +1,4 @@
-import { copies } from './resp/copies.js'
+import { copyBuffers } from './resp/copies.js'
 
 /** What each chunk is assumed to take in memory besides its bytes. */
 const CHUNK_OVERHEAD_BYTES = 256
@@ -14,7 +14,7 @@ export interface ReadAheadBudget {
  * such as redis-py, write a whole pipeline before they read. If their socket were paused then, both sides would wait
  * for each other. Commands are often far smaller than their replies.
  */
-export class ReadAhead {
+export class ReadAheadBuffer {
   heldBytes = 0
   readonly #budget: ReadAheadBudget
   readonly #chunks: Buffer[] = []
@@ -28,7 +28,7 @@ export class ReadAhead {
   }
 
   add(chunk: Buffer): void {
-    this.#chunks.push(...copies([chunk]))
+    this.#chunks.push(...copyBuffers([chunk]))
     this.#hold(chunk.length + CHUNK_OVERHEAD_BYTES)
   }
 

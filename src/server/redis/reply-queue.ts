@@ -6,10 +6,10 @@ import type { ErrorReply, Protocol } from '../../core/programs/index.js'
 import type { StepCheck } from '../../../protocols/kv/index.js'
 import { NO_CAPACITY_FOR_REPLY, REPLY_TOO_LARGE } from './errors.js'
 import type { Action } from './execution/action.js'
-import type { PatientStore } from './execution/patient-store.js'
+import type { RetryingStore } from './execution/patient-store.js'
 import { ReplyBudget } from './execution/reply-budget.js'
 import type { ReplyOrder } from './execution/reply-budget.js'
-import type { WholeJob } from './execution/spread.js'
+import type { CompositeJob } from './execution/spread.js'
 import { EncodedReply, replyBytes } from './resp/outgoing.js'
 import type { Reply } from './resp/outgoing.js'
 import type { ReplyWriter } from './resp/reply-writer.js'
@@ -24,28 +24,28 @@ export const NO_REPLY = new EncodedReply('')
 const NO_ACTIONS: readonly Action[] = []
 
 /** A command from when it is read until its reply is sent. If it is a job, the dispatcher fills in the job's fields. */
-export class PendingCommand implements WholeJob {
+export class PendingCommand implements CompositeJob {
   readonly order: number
   readonly sinceMs: number
   /** The memory that the command takes until it has its reply. */
   sizeBytes: number
-  store: PatientStore
+  store: RetryingStore
   name = ''
   /** Whether the command is an `AUTH`, or a `HELLO` with one. */
-  isSignIn = false
+  isAuthCommand = false
   /** Whether the command has been counted against its client's rate. */
   isCounted = false
   /** Whether the command was rejected without being attempted. */
-  isRefused = false
+  isRejected = false
   /** Whether this is a blocking command, whose long wait is intended. */
   isBlocking = false
   protocol: Protocol = 2
   actions = NO_ACTIONS
   watched: readonly StepCheck[] | undefined
-  foundKey: WholeJob['foundKey']
-  answers: WholeJob['answers']
-  relistCount: WholeJob['relistCount']
-  messages: WholeJob['messages']
+  foundKey: CompositeJob['foundKey']
+  replies: CompositeJob['replies']
+  relistCount: CompositeJob['relistCount']
+  messages: CompositeJob['messages']
   hasMessages = false
   /** See `ReplyQueue.deferQueued`. */
   owesQueued = false
@@ -57,7 +57,7 @@ export class PendingCommand implements WholeJob {
   heldBytes = 0
   readonly #queue: ReplyQueue
 
-  constructor(queue: ReplyQueue, store: PatientStore, order: number, sinceMs: number, sizeBytes: number) {
+  constructor(queue: ReplyQueue, store: RetryingStore, order: number, sinceMs: number, sizeBytes: number) {
     this.#queue = queue
     this.store = store
     this.order = order
@@ -86,8 +86,8 @@ export class PendingCommand implements WholeJob {
   }
 
   keep(part: Reply): Reply {
-    const refusal = this.reserve(replyBytes(part), true)
-    return refusal === undefined || isError(part) ? part : refusal
+    const rejection = this.reserve(replyBytes(part), true)
+    return rejection === undefined || isError(part) ? part : rejection
   }
 
   done(given: Reply): void {
@@ -96,18 +96,18 @@ export class PendingCommand implements WholeJob {
     this.finish = undefined
     const reply = finish === undefined ? given : finish(given)
     if (reply === undefined) return
-    this.answer(reply)
+    this.setReply(reply)
     // The command may wait behind a slow one, and its arguments are no longer counted.
     this.actions = NO_ACTIONS
-    this.watched = this.answers = this.messages = undefined
+    this.watched = this.replies = this.messages = undefined
   }
 
   /** Gives the command its reply, whether its job has ended or not. */
-  answer(reply: Reply): void {
+  setReply(reply: Reply): void {
     // The listings in a transaction have counted only their own bytes.
     if (this.heldBytes > 0 && this.watched !== undefined) this.reserve(replyBytes(reply) - this.heldBytes, true)
     this.reply = this.heldBytes > 0 ? reply : this.keep(reply)
-    this.#queue.answered(this)
+    this.#queue.recordReply(this)
   }
 }
 
@@ -122,8 +122,8 @@ export interface ReplyListener {
 export class ReplyQueue implements ReplyOrder {
   readonly budget: ReplyBudget
   /** How many commands have no reply yet, and their bytes. */
-  unansweredCount = 0
-  unansweredBytes = 0
+  pendingCount = 0
+  pendingBytes = 0
   readonly #server: ServerState
   readonly #session: Session
   readonly #listener: ReplyListener
@@ -136,7 +136,7 @@ export class ReplyQueue implements ReplyOrder {
     this.#server = server
     this.#session = session
     this.#listener = listener
-    this.budget = new ReplyBudget(server.replies, session.slot, server.options.timeoutMs, this)
+    this.budget = new ReplyBudget(server.replies, session.permit, server.options.timeoutMs, this)
   }
 
   get length(): number {
@@ -149,7 +149,7 @@ export class ReplyQueue implements ReplyOrder {
   }
 
   /** The oldest of the chosen commands that has no reply. */
-  firstUnanswered(isChosen: (command: PendingCommand) => boolean): PendingCommand | undefined {
+  firstPending(isChosen: (command: PendingCommand) => boolean): PendingCommand | undefined {
     return this.#commands.find((command) => command.reply === undefined && isChosen(command))
   }
 
@@ -180,16 +180,16 @@ export class ReplyQueue implements ReplyOrder {
    * Divides the newest command, which has stood for `count` commands and has no reply yet. It becomes the first of
    * them.
    */
-  divide(whole: PendingCommand, count: number): PendingCommand[] {
-    assert(whole === this.#commands.at(-1), 'no command is taken behind one that may be divided')
-    const shareBytes = Math.floor(whole.sizeBytes / count)
-    whole.charge(-shareBytes * (count - 1))
+  divide(parent: PendingCommand, count: number): PendingCommand[] {
+    assert(parent === this.#commands.at(-1), 'no command is taken behind one that may be divided')
+    const shareBytes = Math.floor(parent.sizeBytes / count)
+    parent.charge(-shareBytes * (count - 1))
     return Array.from({ length: count }, (_, at) =>
-      at === 0 ? whole : Object.assign(this.open(whole.sinceMs, shareBytes, 0), { name: whole.name })
+      at === 0 ? parent : Object.assign(this.open(parent.sinceMs, shareBytes, 0), { name: parent.name })
     )
   }
 
-  answered({ sizeBytes }: PendingCommand): void {
+  recordReply({ sizeBytes }: PendingCommand): void {
     this.count(-1, -sizeBytes)
     this.#listener.changed()
   }
@@ -219,10 +219,10 @@ export class ReplyQueue implements ReplyOrder {
       if (command.owesQueued) writer?.add(isError(reply) ? reply : QUEUED, protocol)
       writer?.add(reply, protocol)
       this.budget.hold(-heldBytes)
-      if (!isError(reply)) this.#session.slot.client.countBytes(heldBytes)
+      if (!isError(reply)) this.#session.permit.client.countBytes(heldBytes)
       if (accessLog !== undefined) this.#logAccess(accessLog, command, reply, nowMs - sinceMs)
       if (nowMs - sinceMs >= SLOW_MS && name !== '' && !command.isBlocking)
-        this.#server.noteSlow(name, nowMs - sinceMs, this.#session)
+        this.#server.recordSlowCommand(name, nowMs - sinceMs, this.#session)
     }
     if (count === 0) return
     this.#commands.splice(0, count)
@@ -233,8 +233,8 @@ export class ReplyQueue implements ReplyOrder {
    * Of an error only the code is logged, because its text may quote arguments. Lines that no client rate limit bounds
    * are aggregated.
    */
-  #logAccess(log: Logger, { name: command, isRefused, isCounted }: PendingCommand, reply: Reply, ms: number): void {
-    const { principal, caller, slot } = this.#session
+  #logAccess(log: Logger, { name: command, isRejected, isCounted }: PendingCommand, reply: Reply, ms: number): void {
+    const { principal, caller, permit } = this.#session
     const outcome = isError(reply) ? reply.text.split(' ', 1)[0] : 'done'
     const fields = {
       command,
@@ -243,21 +243,21 @@ export class ReplyQueue implements ReplyOrder {
       outcome,
       durationMs: Math.round(ms * 1000) / 1000
     }
-    if (principal === ANONYMOUS || isRefused || (slot.client.hasRates && !isCounted))
+    if (principal === ANONYMOUS || isRejected || (permit.client.hasRates && !isCounted))
       this.#server.gate.log.write('info', 'redis command', fields, `${principal.name} ${outcome}`)
     else log.info('redis command', fields)
   }
 
   /** Completes all pending commands with this reply. */
-  giveUp(reply: Reply): void {
-    for (const command of this.#commands) if (command.reply === undefined) command.answer(reply)
+  abortPending(reply: Reply): void {
+    for (const command of this.#commands) if (command.reply === undefined) command.setReply(reply)
   }
 
   /** Changes the number of commands without a reply, and their bytes. */
   count(commands: number, bytes: number): void {
-    this.unansweredCount += commands
-    this.unansweredBytes += bytes
-    this.#session.slot.hold(this.#server.gate.limits.requests, commands)
-    this.#session.slot.hold(this.#server.commandBytes, bytes)
+    this.pendingCount += commands
+    this.pendingBytes += bytes
+    this.#session.permit.hold(this.#server.gate.limits.requests, commands)
+    this.#session.permit.hold(this.#server.commandBytes, bytes)
   }
 }

@@ -1,14 +1,14 @@
-import type { Gate } from '../access/index.js'
+import type { Authenticator } from '../access/index.js'
 import type { Logger } from '../../base/index.js'
 import { RESOURCES } from '../../ports/index.js'
-import type { Budget } from '../../ports/index.js'
+import type { ResourceBudget } from '../../ports/index.js'
 import { WriteBudget } from './execution/write-window.js'
 import type { RedisNode, RedisOptions } from './options.js'
-import { Outboxes } from './pubsub/outbox.js'
+import { OutboxManager } from './pubsub/outbox.js'
 import type { ReadAheadBudget } from './read-ahead.js'
 import type { Reply } from './resp/outgoing.js'
 import { ScriptCache } from './script-cache.js'
-import { Outlooks } from './sentinel/outlook.js'
+import { ReadinessCache } from './sentinel/outlook.js'
 import type { Session } from './session.js'
 
 /** The Redis version that this port emulates. Clients use it to choose their commands. */
@@ -39,20 +39,20 @@ export interface Unpublished {
 export class ServerState {
   readonly node: RedisNode
   readonly options: RedisOptions
-  readonly gate: Gate
+  readonly gate: Authenticator
   /** Undefined unless each command is logged. */
   readonly accessLog: Logger | undefined
   readonly scripts: ScriptCache
   readonly writes: WriteBudget
   /** Connections whose client has been admitted. */
-  readonly connections: Budget
+  readonly connections: ResourceBudget
   /** The bytes of commands that have no reply yet, or are arriving or queued. */
-  readonly commandBytes: Budget
+  readonly commandBytes: ResourceBudget
   /** The bytes of replies that are neither sent nor dropped. */
-  readonly replies: Budget
+  readonly replies: ResourceBudget
   readonly readAhead: ReadAheadBudget
-  readonly outboxes: Outboxes
-  readonly outlooks: Outlooks
+  readonly outboxes: OutboxManager
+  readonly readinessCache: ReadinessCache
   readonly sessions = new Set<Session>()
   /** Committed commands that still have messages to publish, in commit order. */
   readonly unpublished = new Set<Unpublished>()
@@ -72,23 +72,23 @@ export class ServerState {
   commandCount = 0
   #slowCount = 0
 
-  constructor(node: RedisNode, options: RedisOptions, gate: Gate, log: Logger) {
+  constructor(node: RedisNode, options: RedisOptions, gate: Authenticator, log: Logger) {
     this.gate = gate
     this.accessLog = options.hasAccessLog ? log : undefined
     this.node = node
     this.options = options
-    this.outlooks = new Outlooks(node)
+    this.readinessCache = new ReadinessCache(node)
     this.scripts = new ScriptCache(SCRIPTS_SHARE * options.commandsBytesMax)
     this.writes = new WriteBudget(options.timeoutMs)
     this.readAhead = { bytesMax: READ_AHEAD_SHARE * options.commandsBytesMax, heldBytes: 0 }
-    this.outboxes = new Outboxes(MESSAGES_SHARE * options.repliesBytesMax, gate)
+    this.outboxes = new OutboxManager(MESSAGES_SHARE * options.repliesBytesMax, gate)
     this.connections = gate.limits.newBudget(RESOURCES.redisConnections, options.connectionsMax)
     this.commandBytes = gate.limits.newBudget(RESOURCES.commandBytes, options.commandsBytesMax)
     this.replies = gate.limits.newBudget(RESOURCES.replyBytes, options.repliesBytesMax)
   }
 
   /** Adds a `SLOWLOG` entry. Only the name is kept: keys and values may be secrets, such as the ids of sessions. */
-  noteSlow(name: string, ms: number, session: Session): void {
+  recordSlowCommand(name: string, ms: number, session: Session): void {
     this.slowCommands.unshift([
       this.#slowCount++,
       Math.floor(this.node.timeMs() / 1000),

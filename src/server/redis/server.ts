@@ -1,6 +1,6 @@
 import { createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
-import { Gate } from '../access/index.js'
+import { Authenticator } from '../access/index.js'
 import type { Logger } from '../../base/index.js'
 import { listen } from '../../net/sockets/index.js'
 import type { Destination, OtherProtocol } from '../../net/sockets/index.js'
@@ -9,7 +9,7 @@ import { clientOf } from './commands/client-list.js'
 import { Connection, STALLED_CHECK_COUNT, WAIT_CHECK_MS } from './connection.js'
 import { beginsCommand, beginsRedis } from './first-bytes.js'
 import type { RedisNode, RedisOptions } from './options.js'
-import { MOVE_CHECK_MS, Mover } from './sentinel/mover.js'
+import { MOVE_CHECK_MS, ClientRedirector } from './sentinel/mover.js'
 import { ServerState } from './server-state.js'
 
 /**
@@ -21,7 +21,7 @@ const PIPELINE_SHARE = 1 / 4
  */
 const LAST_REPLIES_MS = 100
 /** Further rejected clients are disconnected at once: without free file descriptors the database fails. */
-const REFUSED_COUNT_MAX = 16
+const REJECTED_COUNT_MAX = 16
 /** The replies of writes may exceed the budget by as much again, and at least by this many bytes. */
 const OVERDRAFT_BYTES_MIN = 16 * 1024 * 1024
 const NOTHING = Buffer.alloc(0)
@@ -38,9 +38,9 @@ export class RedisServer implements OtherProtocol {
    * so nothing else bounds the commands of clients that keep reconnecting.
    */
   readonly #connections = new Set<Connection>()
-  readonly #mover: Mover
+  readonly #redirector: ClientRedirector
   /** The rejected clients that may still read their error. */
-  #refusedCount = 0
+  #rejectedCount = 0
   #listener: Server | undefined
   #checkTimer: NodeJS.Timeout | undefined
   #moveTimer: NodeJS.Timeout | undefined
@@ -49,14 +49,14 @@ export class RedisServer implements OtherProtocol {
   #onEmpty: (() => void) | undefined
 
   /** @param gate authenticates clients */
-  constructor(node: RedisNode, options: RedisOptions, log: Logger, gate = new Gate(node, log)) {
+  constructor(node: RedisNode, options: RedisOptions, log: Logger, gate = new Authenticator(node, log)) {
     this.#state = new ServerState(node, options, gate, log)
     this.#log = log
-    this.#mover = new Mover(this.#state, this.#connections, log)
+    this.#redirector = new ClientRedirector(this.#state, this.#connections, log)
   }
 
   get connectionCount(): number {
-    return this.#connections.size + this.#refusedCount
+    return this.#connections.size + this.#rejectedCount
   }
 
   /**
@@ -91,7 +91,7 @@ export class RedisServer implements OtherProtocol {
     socket.on('error', () => {}) // 'close' follows
     if (this.#stopped !== undefined) return void socket.destroy()
     if (unread.length > 0 && !beginsCommand(unread))
-      return this.#refuse(socket, 'ERR Protocol error: this is neither HTTP nor the Redis protocol')
+      return this.#reject(socket, 'ERR Protocol error: this is neither HTTP nor the Redis protocol')
     const connection: Connection = new Connection(socket, this.#state, unread, () => {
       this.#forget(connection)
     })
@@ -99,7 +99,7 @@ export class RedisServer implements OtherProtocol {
     this.#checkTimer ??= setInterval(() => {
       this.#closeStalled()
     }, options.stalledMsMax / STALLED_CHECK_COUNT).unref()
-    this.#moveTimer ??= setInterval(() => void this.#mover.check(), MOVE_CHECK_MS).unref()
+    this.#moveTimer ??= setInterval(() => void this.#redirector.check(), MOVE_CHECK_MS).unref()
     this.#waitTimer ??= setInterval(() => {
       const nowMs = performance.now()
       for (const each of this.#connections) each.checkWait(nowMs)
@@ -107,7 +107,7 @@ export class RedisServer implements OtherProtocol {
     }, WAIT_CHECK_MS).unref()
   }
 
-  plainRefusal(): string {
+  plainRejection(): string {
     return '-DENIED this port speaks TLS; connect with rediss:// or redis-cli --tls (only clients on the same machine may do without)\r\n'
   }
 
@@ -134,7 +134,7 @@ export class RedisServer implements OtherProtocol {
   /** To be called when the node has begun to drain: its clients move now, rather than at the next check. */
   drain(): void {
     this.#state.isDraining = true
-    void this.#mover.check()
+    void this.#redirector.check()
   }
 
   /**
@@ -147,17 +147,17 @@ export class RedisServer implements OtherProtocol {
       this.#listener?.close()
       clearInterval(this.#moveTimer)
       if (this.#connections.size === 0) return resolve()
-      const hurry = setTimeout(() => {
+      const pipelineTimer = setTimeout(() => {
         for (const connection of this.#connections) connection.endAt('command')
       }, PIPELINE_SHARE * graceMs)
       let timer = setTimeout(() => {
-        for (const connection of this.#connections) connection.giveUp()
+        for (const connection of this.#connections) connection.abortPending()
         timer = setTimeout(() => {
           for (const connection of this.#connections) connection.destroy()
         }, LAST_REPLIES_MS)
       }, graceMs)
       this.#onEmpty = () => {
-        clearTimeout(hurry)
+        clearTimeout(pipelineTimer)
         clearTimeout(timer)
         resolve()
       }
@@ -166,13 +166,13 @@ export class RedisServer implements OtherProtocol {
     return this.#stopped
   }
 
-  #refuse(socket: Socket, error: string): void {
+  #reject(socket: Socket, error: string): void {
     socket.write(`-${error}\r\n`, 'latin1')
-    if (this.#refusedCount === REFUSED_COUNT_MAX) return void socket.destroy()
-    this.#refusedCount++
+    if (this.#rejectedCount === REJECTED_COUNT_MAX) return void socket.destroy()
+    this.#rejectedCount++
     socket.end()
     setTimeout(() => {
-      this.#refusedCount--
+      this.#rejectedCount--
       socket.destroy()
     }, LAST_REPLIES_MS)
   }
@@ -206,7 +206,7 @@ export class RedisServer implements OtherProtocol {
   #closeStalled(): void {
     const nowMs = performance.now()
     const { outboxes, options } = this.#state
-    for (const outbox of outboxes.behind) outbox.checkPace(nowMs, options.stalledMsMax)
+    for (const outbox of outboxes.behind) outbox.checkBacklog(nowMs, options.stalledMsMax)
     const stalled = [...this.#connections].filter((connection) => connection.isStalled(nowMs))
     if (stalled.length > 0)
       this.#log.warn(

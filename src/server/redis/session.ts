@@ -1,19 +1,19 @@
 import { ANONYMOUS, Principal } from '../access/index.js'
-import type { Caller, Gate, Slot } from '../access/index.js'
+import type { Caller, Authenticator, ConnectionPermit } from '../access/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import type { Protocol } from '../../core/programs/index.js'
 import type { Publication } from '../../ports/index.js'
 import type { StepCheck } from '../../../protocols/kv/index.js'
 import type { Action } from './execution/action.js'
-import { PatientStore } from './execution/patient-store.js'
-import { Presence } from './execution/presence.js'
+import { RetryingStore } from './execution/patient-store.js'
+import { ClientDisconnectTracker } from './execution/presence.js'
 import type { RedisNode, RedisOptions } from './options.js'
-import type { Outbox } from './pubsub/outbox.js'
-import { Subscriptions } from './pubsub/subscriptions.js'
+import type { SubscriberOutbox } from './pubsub/outbox.js'
+import { SubscriptionManager } from './pubsub/subscriptions.js'
 import type { Reply } from './resp/outgoing.js'
 
 /** The commands since `MULTI`. */
-export interface Queued {
+export interface QueuedTransaction {
   /** A function stands for a command that needs no keys. It is called once the transaction is committed. */
   readonly entries: Array<Action | (() => Reply)>
   /** The messages of `PUBLISH`, by their indexes in `entries`. They are published once the transaction is committed. */
@@ -41,7 +41,7 @@ export interface Queued {
 }
 
 /** The keys since `WATCH`. */
-export interface Watched {
+export interface WatchedKeys {
   readonly database: number
   /** By key, in Latin-1. */
   readonly checks: Map<string, StepCheck>
@@ -54,7 +54,7 @@ export interface Watched {
 interface SessionHost {
   readonly node: RedisNode
   readonly options: RedisOptions
-  readonly gate: Gate
+  readonly gate: Authenticator
 }
 
 /** The state of one Redis connection that persists between commands. */
@@ -68,25 +68,25 @@ export class Session {
   inputMs = this.sinceMs
   readonly library = { name: '', version: '' }
   readonly caller: Caller
-  readonly slot: Slot
-  readonly subscriptions: Subscriptions
-  readonly presence = new Presence()
+  readonly permit: ConnectionPermit
+  readonly subscriptions: SubscriptionManager
+  readonly presence = new ClientDisconnectTracker()
   readonly #server: SessionHost
   /** The store for subsequent commands. Earlier ones keep the permissions with which they were sent. */
-  store: PatientStore
+  store: RetryingStore
   /**
    * `ANONYMOUS` until the client is admitted. A client whose token is no longer valid keeps its principal, and does not
    * fall back on what it could do without a token.
    */
   principal = ANONYMOUS
   /** Why the last token was rejected. */
-  #refusal: KvErrorDetail | undefined
+  #rejection: KvErrorDetail | undefined
   #admittedMs = this.sinceMs
   protocol: Protocol = 2
   database: number
   name = ''
-  queued: Queued | undefined
-  watched: Watched | undefined
+  queued: QueuedTransaction | undefined
+  watched: WatchedKeys | undefined
   /**
    * Only while a command blocks. Ends it with this reply, unless it has just found something. Without a reply, the
    * connection ends too.
@@ -95,21 +95,28 @@ export class Session {
   /** No further command is read. The connection is closed after the last reply. */
   isEnding = false
 
-  constructor(id: number, address: string, caller: Caller, slot: Slot, outbox: Outbox, server: SessionHost) {
-    this.subscriptions = new Subscriptions(this, outbox, server.node.pubsub, server.gate)
-    this.slot = slot
+  constructor(
+    id: number,
+    address: string,
+    caller: Caller,
+    permit: ConnectionPermit,
+    outbox: SubscriberOutbox,
+    server: SessionHost
+  ) {
+    this.subscriptions = new SubscriptionManager(this, outbox, server.node.pubsub, server.gate)
+    this.permit = permit
     this.caller = caller
     this.#server = server
-    this.store = new PatientStore(server.node, server.options.timeoutMs, slot.requester, this.presence)
+    this.store = new RetryingStore(server.node, server.options.timeoutMs, permit.requester, this.presence)
     this.id = id
     this.address = address
     this.database = server.options.database
   }
 
   /** Why the client counts as not authenticated, or undefined. A client that needs no `AUTH` is admitted here. */
-  admissionProblem(): KvErrorDetail | undefined {
-    if (this.principal !== ANONYMOUS) return this.principal.lapse?.()
-    const found = this.#refusal ?? this.#server.gate.identify(this.caller, {})
+  checkAdmission(): KvErrorDetail | undefined {
+    if (this.principal !== ANONYMOUS) return this.principal.invalidation?.()
+    const found = this.#rejection ?? this.#server.gate.identify(this.caller, {})
     return found instanceof Principal ? this.admit(found) : found
   }
 
@@ -118,33 +125,38 @@ export class Session {
    * had
    */
   admit(principal: Principal): KvErrorDetail | undefined {
-    const problem = this.slot.assign(principal)
-    this.principal = problem === undefined ? principal : ANONYMOUS
-    this.store = new PatientStore(this.#server.node, this.#server.options.timeoutMs, this.slot.requester, this.presence)
-    if (problem !== undefined) this.#refusal = problem
-    this.subscriptions.rightsChanged()
-    return problem
+    const error = this.permit.assign(principal)
+    this.principal = error === undefined ? principal : ANONYMOUS
+    this.store = new RetryingStore(
+      this.#server.node,
+      this.#server.options.timeoutMs,
+      this.permit.requester,
+      this.presence
+    )
+    if (error !== undefined) this.#rejection = error
+    this.subscriptions.onPermissionsChanged()
+    return error
   }
 
   /** Whether the client was rejected because it has too many connections. */
-  get isSurplus(): boolean {
-    return this.principal === ANONYMOUS && this.#refusal !== undefined && this.#refusal.code !== 'unauthorized'
+  get isOverConnectionLimit(): boolean {
+    return this.principal === ANONYMOUS && this.#rejection !== undefined && this.#rejection.code !== 'unauthorized'
   }
 
   /**
    * Records that the client has presented an invalid token. Commands pipelined after it must not run with the previous
    * permissions, or with those of a client without a token.
    */
-  refuseToken(reason: string): void {
+  rejectToken(reason: string): void {
     this.principal = ANONYMOUS
-    this.#refusal = { code: 'unauthorized', reason }
-    this.subscriptions.rightsChanged()
+    this.#rejection = { code: 'unauthorized', reason }
+    this.subscriptions.onPermissionsChanged()
   }
 
   /** Records that an `AUTH` has failed, for any reason. */
-  signInFailed(): void {
-    if (this.principal !== ANONYMOUS || this.#refusal === undefined)
-      this.refuseToken(
+  onAuthFailed(): void {
+    if (this.principal !== ANONYMOUS || this.#rejection === undefined)
+      this.rejectToken(
         'the last AUTH on this connection was rejected; send one with a valid token, or connect without a password'
       )
   }
@@ -156,7 +168,7 @@ export class Session {
 
   /** For how many ms the client has not been authenticated, as far as calls of this method have seen. */
   anonymousMs(nowMs: number): number {
-    if (this.admissionProblem() === undefined) this.#admittedMs = nowMs
+    if (this.checkAdmission() === undefined) this.#admittedMs = nowMs
     return nowMs - this.#admittedMs
   }
 
@@ -175,7 +187,7 @@ export class Session {
     return this.protocol === 2 && !this.subscriptions.isEmpty
   }
 
-  beginWatching(): Watched {
+  beginWatching(): WatchedKeys {
     return (this.watched ??= { database: this.database, checks: new Map(), sizeBytes: 0, hasFailed: false })
   }
 
@@ -188,7 +200,7 @@ export class Session {
     this.subscriptions.clear()
     this.endTransaction()
     this.principal = ANONYMOUS
-    this.#refusal = undefined
+    this.#rejection = undefined
     this.protocol = 2
     this.database = this.#server.options.database
     this.name = ''

@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import { restore } from '../../../src/client/backup/index.js'
 import { fillCollections, readCollections } from '../../client/backup/collections.js'
-import { keysSent, meddled } from '../../client/backup/helpers.js'
+import { keysSent, runIntercepted } from '../../client/backup/helpers.js'
 import { expect } from '../../harness.js'
 import { NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { RespClient } from '../../server/redis/resp-client.js'
@@ -26,7 +26,7 @@ export async function restoreCollections(count: number): Promise<string> {
       ['RPUSH', 'waiting', ...Array.from({ length: JOB_COUNT }, (_, job) => String(job).padEnd(200))]
     ])
     const worker = keepRunning([
-      (round) => client.ask(round % 3 === 0 ? 'LMOVE active waiting LEFT RIGHT' : 'LMOVE waiting active LEFT RIGHT')
+      (round) => client.call(round % 3 === 0 ? 'LMOVE active waiting LEFT RIGHT' : 'LMOVE waiting active LEFT RIGHT')
     ])
     const command = new NodeProcess(['backup', path, ...urlFlags(cluster.urls)])
     expect.is((await command.exited).code, 0, command.err)
@@ -37,7 +37,7 @@ export async function restoreCollections(count: number): Promise<string> {
     const master = await cluster.masterOf(0)
     const startMs = performance.now()
     let killed: Promise<void> | undefined
-    const { keyCount } = await meddled(
+    const { keyCount } = await runIntercepted(
       cluster.urlsFrom(master),
       async (request, send) => {
         if (keysSent(request).some(({ part }) => part?.number === 2)) killed ??= cluster.kill(master)

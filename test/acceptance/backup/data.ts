@@ -63,7 +63,7 @@ class ContentHash {
   }
 }
 
-/** The expected result of `hashOf` for the keys that `fill` writes. */
+/** The expected result of `hashContents` for the keys that `fill` writes. */
 export function expectedHash(count: number): string {
   const hash = new ContentHash()
   for (let index = 0; index < count; index++) {
@@ -73,7 +73,7 @@ export function expectedHash(count: number): string {
   return hash.text
 }
 
-export async function hashOf(client: Client, isIncluded = (_line: string): boolean => true): Promise<string> {
+export async function hashContents(client: Client, isIncluded = (_line: string): boolean => true): Promise<string> {
   const hash = new ContentHash()
   await scanLines(client, DATABASES, (line) => {
     if (isIncluded(line)) hash.add(line)

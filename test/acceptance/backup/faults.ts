@@ -7,7 +7,7 @@ import { createServer, request as forward } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { backUp, restore } from '../../../src/client/backup/index.js'
-import { decoded } from '../../../src/client/backup/pages.js'
+import { decodePages } from '../../../src/client/backup/pages.js'
 import { BackupReader } from '../../../src/client/backup/reader.js'
 import type { Client } from '../../client/http/test-client.js'
 import { bucketOf } from '../../../src/core/placement/index.js'
@@ -15,9 +15,9 @@ import { expect } from '../../harness.js'
 import { each, eventually, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { urlFlags, withCluster } from '../store/cluster.js'
 import type { Cluster } from '../store/cluster.js'
-import { batch, isLaterPage, meddled } from '../../client/backup/helpers.js'
-import type { Meddler } from '../../client/backup/helpers.js'
-import { expectedHash, fill, hashOf, keepRunning } from './data.js'
+import { batch, isLaterPage, runIntercepted } from '../../client/backup/helpers.js'
+import type { RequestInterceptor } from '../../client/backup/helpers.js'
+import { expectedHash, fill, hashContents, keepRunning } from './data.js'
 
 const KEY_COUNT = 40_000
 /** Enough accounts to fill more than two export pages. */
@@ -39,7 +39,7 @@ const ROWS = [0, 1, 2, 3].map((quarter) =>
  * Transfers preserve the sum of the accounts. Each row is incremented key by key, so at any moment no key is ahead of
  * one before it.
  */
-const writersOf = (client: Client): Array<(round: number) => Promise<unknown>> => [
+const createWriters = (client: Client): Array<(round: number) => Promise<unknown>> => [
   (round) =>
     client.transact({
       database: 0,
@@ -54,11 +54,11 @@ const writersOf = (client: Client): Array<(round: number) => Promise<unknown>> =
   })
 ]
 
-async function checkMoments(path: string, acknowledged: readonly number[]): Promise<number> {
+async function checkPointInTimeConsistency(path: string, acknowledged: readonly number[]): Promise<number> {
   const file = await open(path)
   const reader = new BackupReader({ name: path, file })
   const values = new Map<string, number>()
-  for await (const keys of decoded(reader.pages()))
+  for await (const keys of decodePages(reader.pages()))
     for (const { key, value = [] } of keys)
       values.set(Buffer.from(key).toString(), Number(Buffer.from(value).toString()))
   await file.close()
@@ -86,7 +86,7 @@ async function checkMoments(path: string, acknowledged: readonly number[]): Prom
 }
 
 /** The index of the node whose member id is in an export's id. */
-async function holderOf(cluster: Cluster, path: string): Promise<number> {
+async function findExportHolder(cluster: Cluster, path: string): Promise<number> {
   const memberId = Number(/\.(\d+)\.\d+&/.exec(path)?.[1])
   const { members } = (await json(cluster.urls[0] as string, '/v1/cluster/map')) as {
     members: Array<{ name: string; memberId: number }>
@@ -113,7 +113,7 @@ export function backUpThroughFaults(): Promise<string> {
           }))
         )
     )
-    const writers = keepRunning(writersOf(client))
+    const writers = keepRunning(createWriters(client))
     const lastRounds = (): Promise<number[]> =>
       Promise.all(ROWS.map(async (row) => Number((await client.get(0, row.at(-1) as string))?.value.toString() ?? 0)))
     await eventually('each row was written', async () => Math.min(...(await lastRounds())) > 0)
@@ -131,13 +131,13 @@ export function backUpThroughFaults(): Promise<string> {
       async () => {
         expect.is((await new NodeProcess(['scale', '4', cluster.urls[2] as string]).exited).code, 0)
       },
-      async (asked) => {
-        await cluster.kill(await holderOf(cluster, asked))
+      async (request) => {
+        await cluster.kill(await findExportHolder(cluster, request))
       }
     ]
     // Pages are read concurrently, but the faults are injected sequentially.
     let lastFault: Promise<unknown> = Promise.resolve()
-    const meddler: Meddler = async (request, send) => {
+    const interceptor: RequestInterceptor = async (request, send) => {
       if (!isLaterPage(request)) return await send()
       await (lastFault = lastFault.then(async () => {
         const count = writers.roundCount()
@@ -147,16 +147,16 @@ export function backUpThroughFaults(): Promise<string> {
       return await send()
     }
     const notes: string[] = []
-    await meddled(
+    await runIntercepted(
       cluster.urlsFrom(1),
-      meddler,
+      interceptor,
       (nodes, files, observer) => backUp(nodes, files, { to: path, bases: [], resume: false }, observer),
       notes
     )
     const roundCount = await writers.stop()
     client.close()
     expect.ok(faults.length === 0 && notes.some((note) => note.includes('is read again')), notes.join('\n'))
-    expect.is(await checkMoments(path, acknowledged), 4)
+    expect.is(await checkPointInTimeConsistency(path, acknowledged), 4)
     return `2 partitions became 4, beside ${roundCount} rounds of writes; ${notes.at(-1)}`
   })
 }
@@ -167,8 +167,8 @@ async function killARestore(path: string, url: string): Promise<void> {
   const proxy = createServer((request, response) => {
     if (request.url?.startsWith('/v1/blocks') === true && ++requestCount > PASSED_REQUEST_COUNT) return
     request.pipe(
-      forward(`${url}${request.url}`, { method: request.method, headers: request.headers }, (answer) => {
-        answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers))
+      forward(`${url}${request.url}`, { method: request.method, headers: request.headers }, (reply) => {
+        reply.pipe(response.writeHead(reply.statusCode ?? 0, reply.headers))
       }).on('error', () => response.destroy())
     )
   })
@@ -205,7 +205,7 @@ export function restoreThroughFaults(): Promise<string> {
     expect.match((await run('restore', path)).err, 'has not ended')
     const master = await cluster.masterOf(0)
     let requestCount = 0
-    const { keyCount } = await meddled(
+    const { keyCount } = await runIntercepted(
       cluster.urlsFrom(master),
       async (request, send) => {
         if (request.path.startsWith('/v1/blocks') && ++requestCount === PASSED_REQUEST_COUNT) await cluster.kill(master)
@@ -214,7 +214,7 @@ export function restoreThroughFaults(): Promise<string> {
       (nodes, files, observer) => restore(nodes, files, { paths: [path], replace: true }, observer)
     )
     expect.ok(requestCount > PASSED_REQUEST_COUNT)
-    expect.is(await hashOf(client), expectedHash(KEY_COUNT))
+    expect.is(await hashContents(client), expectedHash(KEY_COUNT))
     expect.is(await client.get(65_535, 'gokeydb:restore'), undefined)
     client.close()
     return `${keyCount} keys in ${requestCount} requests`

@@ -4,7 +4,7 @@
  */
 import { option, parseOptions, UsageError } from '../../support/options.js'
 import { restoreCollections } from './collections.js'
-import { followThePage } from './the-page.js'
+import { followBackupGuide } from './the-page.js'
 import { backUpManyKeys } from './many-keys.js'
 import { backUpThroughFaults, restoreThroughFaults } from './faults.js'
 
@@ -21,7 +21,7 @@ function readChecks(): Array<readonly [claim: string, run: () => Promise<string>
     { allowWords: true }
   )
   const checks = new Map<string, readonly [string, () => Promise<string>]>([
-    ['page', ['the commands of docs/how-to/backup.md work, with TLS and a token', followThePage]],
+    ['page', ['the commands of docs/how-to/backup.md work, with TLS and a token', followBackupGuide]],
     [
       'moment',
       ['each partition is saved at one moment, while nodes are killed and partitions split', backUpThroughFaults]

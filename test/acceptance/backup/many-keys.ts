@@ -4,7 +4,7 @@ import { expect } from '../../harness.js'
 import { NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { Cluster, urlFlags } from '../store/cluster.js'
 import { batch } from '../../client/backup/helpers.js'
-import { expectedHash, fill, hashOf, keepRunning, setItems } from './data.js'
+import { expectedHash, fill, hashContents, keepRunning, setItems } from './data.js'
 
 const MIB = 1024 * 1024
 const SAMPLE_EVERY_MS = 50
@@ -31,7 +31,7 @@ function memoryOf(pid: number): number {
 }
 
 /** Runs a command through one node. Prints its last line, and the peaks of memory in each third of its time. */
-async function measured(args: readonly string[], cluster: Cluster | undefined, keyCount: number): Promise<string> {
+async function runMeasured(args: readonly string[], cluster: Cluster | undefined, keyCount: number): Promise<string> {
   const startMs = performance.now()
   const command = new NodeProcess([...args, ...urlFlags(cluster?.urls.slice(-1) ?? [])])
   const pids = [command.child.pid as number, ...(cluster?.pids ?? [])]
@@ -93,28 +93,28 @@ export async function backUpManyKeys(keyCount: number): Promise<string> {
           ])
       ])
     )
-    times.push(`backup ${await measured(['backup', full], source, keyCount)} beside ${load.roundCount()} writes`)
+    times.push(`backup ${await runMeasured(['backup', full], source, keyCount)} beside ${load.roundCount()} writes`)
     await load.stop()
     await batch(client, 1, [
       { op: 'delete', key: 'key:60' },
       { op: 'persist', key: 'key:0' }
     ])
-    times.push(`incremental ${await measured(['backup', later, '--base', full], source, keyCount)}`)
-    finalHash = await hashOf(client)
+    times.push(`incremental ${await runMeasured(['backup', later, '--base', full], source, keyCount)}`)
+    finalHash = await hashContents(client)
   } finally {
     client.close()
     await source.stop()
   }
-  times.push(`verify ${await measured(['verify', full], undefined, 0)}`)
+  times.push(`verify ${await runMeasured(['verify', full], undefined, 0)}`)
   const target = await Cluster.start(4, 16)
   const reader = target.client()
   try {
-    times.push(`restore ${await measured(['restore', full], target, keyCount)}`)
-    expect.is(await hashOf(reader, (line) => !line.startsWith('0 load:')), expectedHash(keyCount))
+    times.push(`restore ${await runMeasured(['restore', full], target, keyCount)}`)
+    expect.is(await hashContents(reader, (line) => !line.startsWith('0 load:')), expectedHash(keyCount))
     times.push(
-      `restore of both with --replace ${await measured(['restore', full, later, '--replace'], target, keyCount)}`
+      `restore of both with --replace ${await runMeasured(['restore', full, later, '--replace'], target, keyCount)}`
     )
-    expect.is(await hashOf(reader), finalHash)
+    expect.is(await hashContents(reader), finalHash)
   } finally {
     reader.close()
     await target.stop()

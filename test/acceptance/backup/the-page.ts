@@ -8,7 +8,7 @@ import { eventually, MAIN, NodeProcess, temporaryDirectory } from '../../process
  * Runs the first block of docs/how-to/backup.md in a shell, against a node that speaks TLS. Then tests a slow reader,
  * and one that exits early.
  */
-export async function followThePage(): Promise<string> {
+export async function followBackupGuide(): Promise<string> {
   const cwd = temporaryDirectory()
   const env: Record<string, string> = { PATH: process.env['PATH'] ?? '' }
   const shell = async (script: string): Promise<string> => {

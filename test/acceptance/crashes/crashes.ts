@@ -6,8 +6,8 @@ import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { findLost, writeKeys } from '../../support/all-keys.js'
 import { valueOf } from './data.js'
-import { ThreeNodes } from './three-nodes.js'
-import { Ledger } from '../../support/ledger.js'
+import { ThreeNodeCluster } from './three-nodes.js'
+import { WriteLedger } from '../../support/ledger.js'
 import { VALUE_BYTES } from '../../support/requests.js'
 import { median } from '../../support/statistics.js'
 import { nameOf } from '../../support/steady-load.js'
@@ -36,7 +36,7 @@ export interface CrashPlan {
  * A ledger with values of mixed sizes. Values are random throughout, so that the bytes of one write cannot be mistaken
  * for another's.
  */
-class MixedLedger extends Ledger {
+class MixedLedger extends WriteLedger {
   override valueOf(key: number, write: number): string {
     const bytes = key < HOT_KEYS ? (HOT_SIZES[write % HOT_SIZES.length] ?? 0) : VALUE_BYTES
     return `${write}-${key}-${valueOf(write, bytes)}`.slice(0, bytes)
@@ -51,20 +51,20 @@ export async function crash(
   { times, keyCount, readyMsMax }: CrashPlan,
   say: (line: string) => void
 ): Promise<string[]> {
-  const nodes = await ThreeNodes.start(4)
+  const nodes = await ThreeNodeCluster.start(4)
   const ledger = new MixedLedger(keyCount)
-  const problems: string[] = []
+  const errors: string[] = []
   const readyMs: number[] = []
   let total = 0
   const kill = async (): Promise<void> => {
     await nodes.kill()
     for (const { err, exit } of nodes.processes)
       if (err !== '' || exit?.signal !== 'SIGKILL')
-        problems.push(`a node ended with ${JSON.stringify(exit)} and logged: ${err.slice(-2000)}`)
+        errors.push(`a node ended with ${JSON.stringify(exit)} and logged: ${err.slice(-2000)}`)
   }
   await writeKeys(nodes.urls, ledger)
   say(`${keyCount} keys are written`)
-  for (let time = 1; time <= times && problems.length === 0; time++) {
+  for (let time = 1; time <= times && errors.length === 0; time++) {
     const { keys, acknowledged } = await writeUntil(
       sleep(randomInt(LOAD_MS.min, LOAD_MS.max)),
       kill,
@@ -83,7 +83,7 @@ export async function crash(
     readyMs.push(Math.round(performance.now() - begunMs))
     for (const key of ledger.doubtfulKeys) ledger.settle(key, (await getKey(nodes.base, nameOf(key))).body)
     const lost = await findLost(nodes.urls, ledger, time === times ? undefined : [...keys])
-    for (const line of lost) problems.push(`lost by crash ${time}: ${line}`)
+    for (const line of lost) errors.push(`lost by crash ${time}: ${line}`)
     say(
       `crash ${time}: ${acknowledged} writes acknowledged, ${lost.length} lost, ready after ${readyMs.at(-1)} ms, ${nodes.diskMib.toFixed(0)} MiB on a node's disk`
     )
@@ -92,10 +92,10 @@ export async function crash(
   say(
     `${readyMs.length} crashes, ${total} writes acknowledged; ready after ${median(readyMs)} ms (median), ${Math.max(...readyMs)} ms at most`
   )
-  if (total === 0) problems.push('no write was acknowledged')
+  if (total === 0) errors.push('no write was acknowledged')
   const slowCount = readyMs.filter((ms) => ms > readyMsMax).length
-  if (slowCount > 0) problems.push(`${slowCount} starts took more than ${readyMsMax} ms`)
-  return problems
+  if (slowCount > 0) errors.push(`${slowCount} starts took more than ${readyMsMax} ms`)
+  return errors
 }
 
 /**
@@ -106,7 +106,7 @@ async function writeUntil(
   end: Promise<void>,
   kill: () => Promise<void>,
   urls: readonly string[],
-  ledger: Ledger
+  ledger: WriteLedger
 ): Promise<{ keys: Set<number>; acknowledged: number }> {
   const keys = new Set(Array.from({ length: HOT_KEYS }, (_, key) => key))
   let acknowledged = 0
@@ -126,7 +126,7 @@ async function writeUntil(
         () => false
       )
       if (isAcknowledged) acknowledged++
-      else ledger.doubt(key, write)
+      else ledger.markUnknown(key, write)
       ledger.end(key, write, isAcknowledged)
     }
   })

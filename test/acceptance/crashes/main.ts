@@ -11,7 +11,7 @@ await runCheck(USAGE, async (say) => {
     keyCount: option.number('--keys', 20_000, { min: HOT_KEYS }),
     readyMsMax: option.number('--ready-ms', 2000)
   })
-  const problems = await crash(plan, say)
-  for (const problem of problems.slice(0, 20)) say(`not as it should be: ${problem}`)
-  return problems.length === 0
+  const errors = await crash(plan, say)
+  for (const error of errors.slice(0, 20)) say(`not as it should be: ${error}`)
+  return errors.length === 0
 })

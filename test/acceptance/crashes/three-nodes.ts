@@ -8,14 +8,14 @@ const NAMES = ['node1', 'node2', 'node3']
  * How often to check for masters, in ms. More frequent checks would take CPU time that the nodes need
  * for elections.
  */
-const ASK_EVERY_MS = 50
+const POLL_INTERVAL_MS = 50
 const LIMIT_MS = 600_000
 
 /**
  * Three nodes on this machine, each with a replica of every partition. node1 is the preferred master: leadership
  * returns to it.
  */
-export class ThreeNodes {
+export class ThreeNodeCluster {
   readonly #directory = temporaryDirectory()
   readonly #partitions: number
   readonly #port: number
@@ -31,14 +31,14 @@ export class ThreeNodes {
   }
 
   /** Starts three nodes, and waits until node1 is the master of every partition. */
-  static async start(partitions: number): Promise<ThreeNodes> {
-    const nodes = new ThreeNodes(partitions, await freePorts(8))
+  static async start(partitions: number): Promise<ThreeNodeCluster> {
+    const nodes = new ThreeNodeCluster(partitions, await freePorts(8))
     await nodes.start()
     await eventually(
       'node1 masters every partition',
       async () => (await nodes.#mastered(nodes.base)).length === partitions,
       LIMIT_MS,
-      ASK_EVERY_MS
+      POLL_INTERVAL_MS
     )
     return nodes
   }
@@ -89,7 +89,7 @@ export class ThreeNodes {
         )
       },
       LIMIT_MS,
-      ASK_EVERY_MS
+      POLL_INTERVAL_MS
     )
     return performance.now() - begunMs
   }

@@ -1,18 +1,18 @@
 import type { ScrubResult } from '../../../src/cli/output/scrub.js'
 import { eventually } from '../../process/processes.js'
 import { damageValue, pick } from './files.js'
-import { insist } from './keys.js'
+import { requestWithRetry } from './keys.js'
 import type { Round } from './rounds.js'
 
 /**
  * Corrupts large values on all three nodes. Some values stay intact on one or two replicas, and in most rounds some
  * stay intact on none.
  */
-export async function damageAllNodes({ trio, keys, random, describe }: Round): Promise<string> {
-  const { members } = trio
+export async function damageAllNodes({ cluster, keys, random, describe }: Round): Promise<string> {
+  const { members } = cluster
   const state = pick(random, ['stopped', 'running'] as const)
   for (let count = 0; count < 20; count++) await keys.write()
-  for (const member of members) await keys.verifyCopy(member) // all replicas have caught up
+  for (const member of members) await keys.verifyReplica(member) // all replicas have caught up
   const victims = random.shuffle(keys.large)
   const doomed = victims.splice(0, random.below(3))
   const doomedKeys = doomed.map(([key]) => key)
@@ -23,14 +23,15 @@ export async function damageAllNodes({ trio, keys, random, describe }: Round): P
     // One value is corrupted only on this node, and three on all other nodes.
     const [own, ...shared] = victims.slice(4 * at, 4 * at + 4)
     for (const [, value] of own === undefined ? doomed : [own, ...doomed]) damageValue(member.directory, value, random)
-    for (const [, value] of shared) for (const other of trio.others(member)) damageValue(other.directory, value, random)
+    for (const [, value] of shared)
+      for (const other of cluster.others(member)) damageValue(other.directory, value, random)
   }
   if (state === 'stopped') {
     for (const member of members) member.start()
     await Promise.all(members.map((member) => member.process.ready()))
   }
 
-  const scrub = await keys.during(() => trio.command(pick(random, members), 'scrub', '--json'), doomedKeys)
+  const scrub = await keys.during(() => cluster.command(pick(random, members), 'scrub', '--json'), doomedKeys)
   const result = JSON.parse(scrub.out || '{}') as Partial<ScrubResult>
   const lost = (result.lost ?? []).map(({ key = '' }) => key)
   // A running node may still have the intact value in memory.
@@ -41,23 +42,23 @@ export async function damageAllNodes({ trio, keys, random, describe }: Round): P
   for (const member of members) {
     await keys.verify(member, lost)
     for (const key of lost) {
-      const answer = await insist([member], 'GET', `/v1/kv/${key}`)
-      const isReported = answer.body.includes('"value_lost"') && answer.body.includes(key)
-      if (!isReported && (state === 'stopped' || keys.problemOf(key, answer) !== undefined))
-        throw new Error(`through ${member.name}, the lost ${key} is ${answer.status} ${answer.body.slice(0, 200)}`)
+      const response = await requestWithRetry([member], 'GET', `/v1/kv/${key}`)
+      const isReported = response.body.includes('"value_lost"') && response.body.includes(key)
+      if (!isReported && (state === 'stopped' || keys.validateResponse(key, response) !== undefined))
+        throw new Error(`through ${member.name}, the lost ${key} is ${response.status} ${response.body.slice(0, 200)}`)
     }
   }
   if (lost.length > 0)
     await eventually(
       'check tells of the loss',
-      async () => (await trio.command(members[0], 'check')).code !== 0,
+      async () => (await cluster.command(members[0], 'check')).code !== 0,
       10_000
     )
 
   for (const key of lost) await (random.chance(1, 2) ? keys.set(key) : keys.delete(key))
-  const again = await trio.command(members[0], 'scrub')
+  const again = await cluster.command(members[0], 'scrub')
   if (again.code !== 0) throw new Error(`the second scrub ended with ${again.code}: ${again.out}${again.err}`)
-  await trio.untilWell()
-  for (const member of members) await keys.verifyCopy(member)
+  await cluster.waitUntilHealthy()
+  for (const member of members) await keys.verifyReplica(member)
   return lost.length > 0 ? 'reported by key' : 'healed'
 }

@@ -9,7 +9,7 @@ import { prepareWrk } from '../../support/wrk.js'
 import { formatPercent, ratioOfSums } from '../../support/statistics.js'
 import { json } from '../../process/processes.js'
 import { showProgress } from './rounds.js'
-import { Trio } from './trio.js'
+import { DamageTestCluster } from './trio.js'
 
 const SHARE_MIN = 0.95
 /** The scrub period. The first scrub begins one period after bootstrap, and outlasts the measurement. */
@@ -20,15 +20,15 @@ const SLICE_MS = 200
 type Sample = [sets: number, ms: number]
 
 /** A cluster under load. */
-class Loaded {
+class LoadedCluster {
   /** Resolves when the load has ended. */
   readonly ended: Promise<void>
-  readonly #trio: Trio
+  readonly #trio: DamageTestCluster
   #generator: ChildProcess | undefined
 
-  constructor(trio: Trio, seconds: number) {
-    this.#trio = trio
-    const base = trio.members[0].url
+  constructor(cluster: DamageTestCluster, seconds: number) {
+    this.#trio = cluster
+    const base = cluster.members[0].url
     const set = { base, method: 'POST', path: '/set', body: 'key={key}&value={value}' } as const
     const onStart = (generator: ChildProcess): void => void (this.#generator = generator)
     this.ended = prepareWrk(set)({ connections: 64, seconds, onStart }).then(({ failures }) => {
@@ -47,8 +47,8 @@ class Loaded {
   }
 }
 
-async function measure(scrubbing: Trio, plain: Trio): Promise<Sample[]> {
-  const loads = [scrubbing, plain].map((trio) => new Loaded(trio, (PERIOD_MS + MEASURED_MS) / 1000 + 3))
+async function measure(scrubbing: DamageTestCluster, plain: DamageTestCluster): Promise<Sample[]> {
+  const loads = [scrubbing, plain].map((cluster) => new LoadedCluster(cluster, (PERIOD_MS + MEASURED_MS) / 1000 + 3))
   const counts = (): Promise<number[]> => Promise.all(loads.map((load) => load.setCount()))
   await sleep(PERIOD_MS)
   const before = await counts()
@@ -71,14 +71,14 @@ async function measure(scrubbing: Trio, plain: Trio): Promise<Sample[]> {
 }
 
 /** Even clusters of the same build differ in speed, so each pair of clusters counts as one sample. */
-export async function setsBesideScrub(pairCount: number): Promise<string> {
+export async function measureSetsDuringScrub(pairCount: number): Promise<string> {
   const tuning = (periodMs: number): string => `tuning: { scrub_interval_ms: ${periodMs} }\n`
   const [busy, idle]: [Sample[], Sample[]] = [[], []]
   for (let pair = 0; pair < pairCount; pair++) {
     showProgress(pair / pairCount, 'sets beside the scrub')
-    const [one, other] = await Trio.with(
+    const [one, other] = await DamageTestCluster.with(
       1,
-      (plain) => Trio.with(1, (scrubbing) => measure(scrubbing, plain), tuning(PERIOD_MS)),
+      (plain) => DamageTestCluster.with(1, (scrubbing) => measure(scrubbing, plain), tuning(PERIOD_MS)),
       tuning(0)
     )
     busy.push(one as Sample)

@@ -1,12 +1,12 @@
 /** Measures the cost of repairs and scrubs. */
 import { Prng } from '../../../src/base/index.js'
-import { sizeText, tableText } from '../../../src/cli/output/text.js'
+import { formatSize, formatTable } from '../../../src/cli/output/text.js'
 import { each } from '../../process/processes.js'
-import { damageValue, filesOf, flipBit } from './files.js'
-import { insist, randomText } from './keys.js'
-import { outcomeOf } from './one-node.js'
+import { damageValue, listDataFiles, flipBit } from './files.js'
+import { requestWithRetry, randomText } from './keys.js'
+import { classifyOutcome } from './one-node.js'
 import { showProgress } from './rounds.js'
-import { Trio } from './trio.js'
+import { DamageTestCluster } from './trio.js'
 
 const LARGE_COUNT = 1000
 /** Small values per MB of large ones, so that LevelDB's tables hold mostly values, as in production. */
@@ -14,13 +14,13 @@ const SMALL_PER_MEGABYTE = 100
 const SHARE_MAX = 0.01
 
 /** Writes `megabytes` MB of large values, plus 1 % of that in small ones. @returns the first value */
-export async function fill({ members }: Trio, megabytes: number): Promise<string> {
+export async function fill({ members }: DamageTestCluster, megabytes: number): Promise<string> {
   const bytes = Math.min(1_000_000, Math.max(20_000, (megabytes * 1_000_000) / LARGE_COUNT))
   const count = Math.ceil((megabytes * 1_000_000) / bytes)
   const first = randomText(bytes)
   await each([...Array(count).keys()], 4, async (at) => {
     showProgress(at / count, `writing ${megabytes} MB`)
-    await insist(members, 'PUT', `/v1/kv/large-${at}`, at === 0 ? first : randomText(bytes))
+    await requestWithRetry(members, 'PUT', `/v1/kv/large-${at}`, at === 0 ? first : randomText(bytes))
   })
   await each([...Array(megabytes).keys()], 4, async (batch) => {
     const operations = Array.from({ length: SMALL_PER_MEGABYTE }, (_, at) => ({
@@ -28,7 +28,7 @@ export async function fill({ members }: Trio, megabytes: number): Promise<string
       key: `{${batch}}small-${at}`,
       value: randomText(100)
     }))
-    await insist(members, 'POST', '/v1/batch', JSON.stringify({ operations }))
+    await requestWithRetry(members, 'POST', '/v1/batch', JSON.stringify({ operations }))
   })
   showProgress()
   return first
@@ -38,32 +38,32 @@ export async function fill({ members }: Trio, megabytes: number): Promise<string
  * Compares the bytes that a slave receives to repair one flipped bit (including its startup and a scrub) with those for
  * a full resync.
  */
-export const repairCost = (seed: number, megabytes: number, trials: number): Promise<string> =>
-  Trio.with(1, async (trio) => {
+export const measureRepairCost = (seed: number, megabytes: number, trials: number): Promise<string> =>
+  DamageTestCluster.with(1, async (cluster) => {
     const random = new Prng(seed)
-    const [, , member] = trio.members
-    const value = await fill(trio, megabytes)
+    const [, , member] = cluster.members
+    const value = await fill(cluster, megabytes)
     const rows: Array<{ what: string; outcome: string; bytes: number }> = []
     const measure = async (what: string, damage: () => void | Promise<void>): Promise<(typeof rows)[number]> => {
       showProgress(rows.length / (trials + 2), what)
       await member.stop()
       await damage()
       if (member.process.exit !== undefined) member.start()
-      const exits = await trio.heal(member).catch((error: unknown) => {
-        throw Object.assign(error as Error, { details: trio.complaints })
+      const exits = await cluster.heal(member).catch((error: unknown) => {
+        throw Object.assign(error as Error, { details: cluster.recentWarnings })
       })
-      const row = { what, outcome: await outcomeOf(member, exits), bytes: member.peerBytes() }
+      const row = { what, outcome: await classifyOutcome(member, exits), bytes: member.peerBytes() }
       rows.push(row)
       return row
     }
-    await trio.untilWell()
-    const copy = await measure('an empty disk', () => trio.replace(member))
+    await cluster.waitUntilHealthy()
+    const resync = await measure('an empty disk', () => cluster.replace(member))
     const bit = await measure('a bit in a large value', () => damageValue(member.directory, value, random))
-    if ((await insist([member], 'GET', '/v1/kv/large-0?consistency=local')).body !== value)
+    if ((await requestWithRetry([member], 'GET', '/v1/kv/large-0?consistency=local')).body !== value)
       throw new Error('the repaired value is wrong')
     for (let trial = 0; trial < trials; trial++)
       await measure('a bit in a table', () => {
-        const tables = filesOf(member.directory, 'LevelDB table')
+        const tables = listDataFiles(member.directory, 'LevelDB table')
         let at = random.below(tables.reduce((sum, { size }) => sum + size, 0))
         for (const { path, size } of tables) {
           if (at < size) return flipBit(path, at, random)
@@ -71,14 +71,15 @@ export const repairCost = (seed: number, megabytes: number, trials: number): Pro
         }
       })
     showProgress()
-    const shareOf = (bytes: number): string => `${((100 * bytes) / copy.bytes).toFixed(2)} %`
+    const shareOf = (bytes: number): string => `${((100 * bytes) / resync.bytes).toFixed(2)} %`
     console.log(
-      tableText([
+      formatTable([
         ['DAMAGE', 'OUTCOME', 'RECEIVED', 'OF A NEW REPLICA'],
-        ...rows.map(({ what, outcome, bytes }) => [what, outcome, sizeText(bytes), shareOf(bytes)])
+        ...rows.map(({ what, outcome, bytes }) => [what, outcome, formatSize(bytes), shareOf(bytes)])
       ])
     )
-    const figure = `${sizeText(bit.bytes)} against ${sizeText(copy.bytes)}, ${shareOf(bit.bytes)}, with --seed ${seed}`
-    if (bit.outcome !== 'by value' || bit.bytes >= SHARE_MAX * copy.bytes) throw new Error(`${bit.outcome}: ${figure}`)
+    const figure = `${formatSize(bit.bytes)} against ${formatSize(resync.bytes)}, ${shareOf(bit.bytes)}, with --seed ${seed}`
+    if (bit.outcome !== 'by value' || bit.bytes >= SHARE_MAX * resync.bytes)
+      throw new Error(`${bit.outcome}: ${figure}`)
     return figure
   })

@@ -55,7 +55,7 @@ function unlessGone<Result>(use: () => Result): Result | undefined {
   }
 }
 
-export function filesOf(directory: string, wanted?: FileKind): DataFile[] {
+export function listDataFiles(directory: string, wanted?: FileKind): DataFile[] {
   const kinds = Object.keys(FILE_KINDS) as FileKind[]
   return readdirSync(directory, { recursive: true, encoding: 'utf8' })
     .toSorted()
@@ -67,9 +67,9 @@ export function filesOf(directory: string, wanted?: FileKind): DataFile[] {
     })
 }
 
-export const versionsOf = (directory: string): Versions =>
+export const readFileVersions = (directory: string): Versions =>
   new Map(
-    filesOf(directory)
+    listDataFiles(directory)
       .filter(({ size }) => size <= KEPT_BYTES_MAX)
       .flatMap(({ name, path }) => unlessGone(() => [[name, readFileSync(path)] as const]) ?? [])
   )
@@ -106,7 +106,7 @@ function apply({ name, path, size }: DataFile, damage: Damage, older: Versions, 
 export function damageAnyFile(directory: string, older: Versions, random: Prng): { file: DataFile; damage: Damage } {
   const kinds = Object.entries(FILE_KINDS).flatMap(([kind, [, weight]]) => Array<string>(weight).fill(kind))
   for (;;) {
-    const files = filesOf(directory, pick(random, kinds) as FileKind)
+    const files = listDataFiles(directory, pick(random, kinds) as FileKind)
     if (files.length === 0) continue
     const [file, damage] = [pick(random, files), pick(random, DAMAGES)]
     if (unlessGone(() => apply(file, damage, older, random)) === true) return { file, damage }
@@ -126,7 +126,7 @@ export function damageOldSegment(
     random,
     DAMAGES.filter((each) => each !== 'older')
   )
-  const segments = filesOf(directory, 'segment').filter(({ name }) => name.endsWith('.segment'))
+  const segments = listDataFiles(directory, 'segment').filter(({ name }) => name.endsWith('.segment'))
   // The file `acknowledged` begins with the number of the segment that is being written.
   const newest = unlessGone(() => readFileSync(join(directory, 'acknowledged')))
   const isOld = ({ name }: DataFile): boolean =>
@@ -147,7 +147,7 @@ export function damageValue(directory: string, value: string, random: Prng): voi
   const from = random.below(value.length - 32)
   const part = value.slice(from, from + 32)
   let count = 0
-  for (const { path } of filesOf(directory, 'segment'))
+  for (const { path } of listDataFiles(directory, 'segment'))
     unlessGone(() => {
       const bytes = readFileSync(path)
       for (let at = bytes.indexOf(part); at !== -1; at = bytes.indexOf(part, at + 1), count++) flipBit(path, at, random)

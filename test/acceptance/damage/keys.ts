@@ -2,9 +2,9 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Prng } from '../../../src/base/index.js'
 import { LARGE_VALUE_BYTES } from '../../../src/core/disk-format/index.js'
-import { ask, each, eventually, Stop } from '../../process/processes.js'
-import type { HttpAnswer } from '../../process/processes.js'
-import type { Member } from './trio.js'
+import { sendHttp, each, eventually, StopWaitingError } from '../../process/processes.js'
+import type { HttpResponse } from '../../process/processes.js'
+import type { RestartableNode } from './trio.js'
 
 const KEY_COUNT = 160
 const COUNTER_COUNT = 8
@@ -20,35 +20,35 @@ const WRITE_EVERY_MS = 100
 export const randomText = (bytes: number): string => randomBytes(bytes).toString('base64url').slice(0, bytes)
 
 /** Sends a request to the nodes in turn until one responds with success or a non-retryable error. */
-export async function insist(
-  through: readonly Member[],
+export async function requestWithRetry(
+  through: readonly RestartableNode[],
   method: string,
   path: string,
   body?: string,
   headers: Readonly<Record<string, string>> = {}
-): Promise<HttpAnswer> {
-  let answer: HttpAnswer | undefined
+): Promise<HttpResponse> {
+  let response: HttpResponse | undefined
   let turn = 0
   await eventually(`${method} ${path} gets a response`, async () => {
-    answer = await ask((through[turn++ % through.length] as Member).url, method, path, body, headers)
-    if ([429, 503, 504].includes(answer.status)) throw new Error(answer.body)
-    if (method !== 'GET' && answer.status >= 300) throw new Stop(`${method} ${path}: ${answer.body}`)
+    response = await sendHttp((through[turn++ % through.length] as RestartableNode).url, method, path, body, headers)
+    if ([429, 503, 504].includes(response.status)) throw new Error(response.body)
+    if (method !== 'GET' && response.status >= 300) throw new StopWaitingError(`${method} ${path}: ${response.body}`)
     return true
   })
-  return answer as HttpAnswer
+  return response as HttpResponse
 }
 
 /**
  * Writes keys and tracks their expected values. Each write is retried until it is acknowledged, so no outcome stays
  * unknown.
  */
-export class Keys {
-  readonly #members: readonly Member[]
+export class KeyWorkload {
+  readonly #members: readonly RestartableNode[]
   readonly #random: Prng
   /** An undefined value: the key was deleted. */
   readonly #expected = new Map<string, { readonly value: string | undefined; readonly expires: boolean }>()
 
-  constructor(members: readonly Member[], random: Prng) {
+  constructor(members: readonly RestartableNode[], random: Prng) {
     this.#members = members
     this.#random = random
   }
@@ -56,7 +56,7 @@ export class Keys {
   async fill(): Promise<void> {
     for (let at = 0; at < COLD.count; at++) {
       const value = randomText(COLD.bytes)
-      await insist(this.#members, 'PUT', `/v1/kv/cold-${at}`, value)
+      await requestWithRetry(this.#members, 'PUT', `/v1/kv/cold-${at}`, value)
       this.#expected.set(`cold-${at}`, { value, expires: false })
     }
     await each([...Array(KEY_COUNT).keys()], 8, (at) => this.set(`key-${at}`))
@@ -75,12 +75,12 @@ export class Keys {
       random.chance(1, 4) ? random.between(LARGE_VALUE_BYTES, LARGE_BYTES_MAX) : random.between(1, 2000)
     )
     const expires = random.chance(1, 4)
-    await insist(this.#shuffled(), 'PUT', `/v1/kv/${key}${expires ? `?ttl=${TTL}` : ''}`, value)
+    await requestWithRetry(this.#shuffled(), 'PUT', `/v1/kv/${key}${expires ? `?ttl=${TTL}` : ''}`, value)
     this.#expected.set(key, { value, expires })
   }
 
   async delete(key: string): Promise<void> {
-    await insist(this.#shuffled(), 'DELETE', `/v1/kv/${key}`)
+    await requestWithRetry(this.#shuffled(), 'DELETE', `/v1/kv/${key}`)
     this.#expected.set(key, { value: undefined, expires: false })
   }
 
@@ -115,36 +115,36 @@ export class Keys {
   }
 
   /** @throws if a key read through this node differs from its last acknowledged write */
-  async verify(through: Member, except: readonly string[] = []): Promise<void> {
+  async verify(through: RestartableNode, except: readonly string[] = []): Promise<void> {
     const keys = [...this.#expected.keys()].filter((key) => !except.includes(key))
     await each(keys, 8, async (key) => {
-      const problem = this.problemOf(key, await insist([through], 'GET', `/v1/kv/${key}`))
-      if (problem !== undefined) throw new Error(`through ${through.name}, ${problem}`)
+      const error = this.validateResponse(key, await requestWithRetry([through], 'GET', `/v1/kv/${key}`))
+      if (error !== undefined) throw new Error(`through ${through.name}, ${error}`)
     })
   }
 
   /**
    * Like `verify`, but reads the node's local replica, which may lag briefly. The reads must not hit any corruption.
    */
-  async verifyCopy(member: Member): Promise<void> {
+  async verifyReplica(member: RestartableNode): Promise<void> {
     const before = await member.counts()
     await each([...this.#expected.keys()], 8, (key) =>
       eventually(
         `the replica of ${member.name} is right`,
         async () => {
-          const problem = this.problemOf(key, await ask(member.url, 'GET', `/v1/kv/${key}?consistency=local`))
-          if (problem !== undefined) throw new Error(problem)
+          const error = this.validateResponse(key, await sendHttp(member.url, 'GET', `/v1/kv/${key}?consistency=local`))
+          if (error !== undefined) throw new Error(error)
           return true
         },
         10_000
       )
     )
     const after = await member.counts()
-    if (after.found > before.found || after.copies > before.copies)
+    if (after.found > before.found || after.snapshotsReceived > before.snapshotsReceived)
       throw new Error(`"Healthy" was not true: reads have found damage on ${member.name}`)
   }
 
-  problemOf(key: string, { status, body, headers }: HttpAnswer): string | undefined {
+  validateResponse(key: string, { status, body, headers }: HttpResponse): string | undefined {
     const { value, expires = false } = this.#expected.get(key) ?? {}
     if (value === undefined ? status !== 404 : status !== 200 || body !== value)
       return `${key} is ${status} ${body.slice(0, 200)}, but should be ${value?.slice(0, 20) ?? 'missing'}`
@@ -153,10 +153,10 @@ export class Keys {
 
   async #operate(operation: object): Promise<void> {
     const body = JSON.stringify({ operations: [operation] })
-    await insist(this.#shuffled(), 'POST', '/v1/batch', body, { 'idempotency-key': randomUUID() })
+    await requestWithRetry(this.#shuffled(), 'POST', '/v1/batch', body, { 'idempotency-key': randomUUID() })
   }
 
-  #shuffled(): Member[] {
+  #shuffled(): RestartableNode[] {
     return this.#random.shuffle([...this.#members])
   }
 }

@@ -2,10 +2,10 @@ import { randomInt } from 'node:crypto'
 import { option, parseOptions } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import { damageAllNodes } from './all-nodes.js'
-import { setsBesideScrub } from './beside-scrub.js'
-import { repairCost } from './costs.js'
+import { measureSetsDuringScrub } from './beside-scrub.js'
+import { measureRepairCost } from './costs.js'
 import { damageOneNode } from './one-node.js'
-import { playRounds } from './rounds.js'
+import { runRounds } from './rounds.js'
 
 const USAGE = `npm run suite -- damage [CHECK...] [--seed N] [--verbose]    damages the files of three real nodes
   one-node    [--rounds 100]                     any file of one node, which is stopped, killed or running
@@ -30,14 +30,14 @@ await runChecks(USAGE, () => {
     checks: {
       'one-node': [
         'damage to any file of one node heals, or the node stops with the remedy',
-        () => playRounds({ seed, rounds: rounds || 100, isVerbose }, damageOneNode)
+        () => runRounds({ seed, rounds: rounds || 100, isVerbose }, damageOneNode)
       ],
       'all-nodes': [
         'damage to large values on all nodes heals, or is reported by key',
-        () => playRounds({ seed, rounds: rounds || 20, isVerbose }, damageAllNodes)
+        () => runRounds({ seed, rounds: rounds || 20, isVerbose }, damageAllNodes)
       ],
-      repair: ['one wrong bit costs less than 1 % of a new replica', () => repairCost(seed, megabytes, trials)],
-      sets: ['sets beside the background scrub keep 95 % of their rate', () => setsBesideScrub(pairs)]
+      repair: ['one wrong bit costs less than 1 % of a new replica', () => measureRepairCost(seed, megabytes, trials)],
+      sets: ['sets beside the background scrub keep 95 % of their rate', () => measureSetsDuringScrub(pairs)]
     }
   }
 })

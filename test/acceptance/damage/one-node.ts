@@ -1,17 +1,21 @@
-import { damageAnyFile, damageOldSegment, pick, versionsOf } from './files.js'
+import { damageAnyFile, damageOldSegment, pick, readFileVersions } from './files.js'
 import type { Round } from './rounds.js'
-import type { Exit, Member } from './trio.js'
+import type { Exit, RestartableNode } from './trio.js'
 
-const NO_COUNTS = { repaired: 0, corrected: 0, copies: 0 }
+const NO_COUNTS = { repaired: 0, corrected: 0, snapshotsReceived: 0 }
 
 /**
  * Names the most expensive recovery step that was needed. If the node noticed nothing, the corruption hit unused bytes.
  */
-export async function outcomeOf(member: Member, exits: readonly Exit[], before = NO_COUNTS): Promise<string> {
+export async function classifyOutcome(
+  member: RestartableNode,
+  exits: readonly Exit[],
+  before = NO_COUNTS
+): Promise<string> {
   if (exits.includes('crash')) return 'crash'
   if (exits.includes('remedy')) return 'new node'
-  const { repaired, corrected, copies } = await member.counts()
-  if (copies > before.copies) return 'refill'
+  const { repaired, corrected, snapshotsReceived } = await member.counts()
+  if (snapshotsReceived > before.snapshotsReceived) return 'refill'
   if (repaired > before.repaired) return 'by value'
   if (corrected > before.corrected) return 'corrected'
   return exits.length > 0 ? 'restart' : 'no loss'
@@ -21,12 +25,12 @@ export async function outcomeOf(member: Member, exits: readonly Exit[], before =
  * Damages any file of one node, which is stopped, killed or running. `later` marks an outcome that occurred only at the
  * next start.
  */
-export async function damageOneNode({ trio, keys, random, describe }: Round): Promise<string> {
-  const member = pick(random, trio.members)
+export async function damageOneNode({ cluster, keys, random, describe }: Round): Promise<string> {
+  const member = pick(random, cluster.members)
   const state = pick(random, ['stopped', 'killed', 'running'] as const)
   // Corruption in most other files stops a node, so half of the rounds target values that it must fetch from peers.
   const isAtValues = random.chance(1, 2)
-  const older = isAtValues ? new Map<string, Buffer>() : versionsOf(member.directory)
+  const older = isAtValues ? new Map<string, Buffer>() : readFileVersions(member.directory)
   for (let count = 0; count < 20; count++) await keys.write()
   const outcome = await keys.during(async () => {
     if (state === 'stopped') await member.stop()
@@ -37,10 +41,10 @@ export async function damageOneNode({ trio, keys, random, describe }: Round): Pr
     const { file, damage } = atValues ?? damageAnyFile(member.directory, older, random)
     describe(`${atValues ? 'live values' : file.kind}: ${damage}`, `${state} ${member.name}, ${file.name} ${damage}`)
     const heal = async (since = before): Promise<string> => {
-      const exits = await trio.heal(member)
+      const exits = await cluster.heal(member)
       // LevelDB maps its tables into memory, and trusts parts of them.
       if (exits.includes('crash') && file.kind !== 'LevelDB table') throw new Error(`${member.name} has crashed`)
-      return outcomeOf(member, exits, exits.length > 0 ? NO_COUNTS : since)
+      return classifyOutcome(member, exits, exits.length > 0 ? NO_COUNTS : since)
     }
     if (state !== 'running') {
       member.start()
@@ -56,7 +60,7 @@ export async function damageOneNode({ trio, keys, random, describe }: Round): Pr
       throw new Error(`"Healthy" was not true: ${member.name} then refused to start`)
     return later === 'no loss' ? atOnce : `${later} later`
   })
-  await keys.verifyCopy(member)
-  await keys.verify(pick(random, trio.others(member)))
+  await keys.verifyReplica(member)
+  await keys.verify(pick(random, cluster.others(member)))
   return outcome
 }

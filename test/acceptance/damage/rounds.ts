@@ -1,7 +1,7 @@
 import { Prng } from '../../../src/base/index.js'
-import { barText, tableText } from '../../../src/cli/output/text.js'
-import { Keys } from './keys.js'
-import { Trio } from './trio.js'
+import { barText, formatTable } from '../../../src/cli/output/text.js'
+import { KeyWorkload } from './keys.js'
+import { DamageTestCluster } from './trio.js'
 
 export interface Plan {
   readonly seed: number
@@ -11,8 +11,8 @@ export interface Plan {
 }
 
 export interface Round {
-  readonly trio: Trio
-  readonly keys: Keys
+  readonly cluster: DamageTestCluster
+  readonly keys: KeyWorkload
   readonly random: Prng
   /** Records what was damaged: its row in the table, and the details. */
   readonly describe: (row: string, details: string) => void
@@ -28,7 +28,7 @@ function outcomeTable(results: ReadonlyArray<readonly [row: string, outcome: str
   const distinct = (at: 0 | 1): string[] => [...new Set(results.map((result) => result[at]))].toSorted()
   const count = (row: string | undefined, outcome: string): string =>
     String(results.filter((each) => each[0] === (row ?? each[0]) && each[1] === outcome).length || '-')
-  return tableText([
+  return formatTable([
     ['', ...distinct(1)],
     ...[...distinct(0), undefined].map((row) => [row ?? 'all', ...distinct(1).map((outcome) => count(row, outcome))])
   ])
@@ -39,20 +39,20 @@ function outcomeTable(results: ReadonlyArray<readonly [row: string, outcome: str
  * cluster. The seed reproduces the random choices, but not the timing, and so not the contents of the files.
  * @param play returns the outcome, or throws
  */
-export async function playRounds(
+export async function runRounds(
   { seed, rounds, isVerbose }: Plan,
   play: (round: Round) => Promise<string>
 ): Promise<string> {
   const results: Array<readonly [string, string]> = []
   const begunMs = performance.now()
   let failedCount = 0
-  const playOn = async (trio: Trio): Promise<void> => {
-    const keys = new Keys(trio.members, new Prng(`${seed} keys ${results.length}`))
+  const playOn = async (cluster: DamageTestCluster): Promise<void> => {
+    const keys = new KeyWorkload(cluster.members, new Prng(`${seed} keys ${results.length}`))
     await keys.fill()
     // LevelDB writes its first table when it is opened again.
-    await Promise.all(trio.members.map((member) => member.stop()))
-    for (const member of trio.members) member.start()
-    await trio.untilWell()
+    await Promise.all(cluster.members.map((member) => member.stop()))
+    for (const member of cluster.members) member.start()
+    await cluster.waitUntilHealthy()
     while (results.length < rounds) {
       const number = results.length + 1
       const roundBegunMs = performance.now()
@@ -64,17 +64,17 @@ export async function playRounds(
       }
       showProgress(results.length / rounds, `round ${number} of ${rounds}, ${failedCount} failed`)
       try {
-        const outcome = await play({ trio, keys, random: new Prng(`${seed} round ${number}`), describe })
+        const outcome = await play({ cluster, keys, random: new Prng(`${seed} round ${number}`), describe })
         results.push([row, outcome])
         if (isVerbose) say(outcome)
       } catch (error) {
         failedCount++
         results.push([row, 'FAILED'])
-        return say(`FAILED: ${(error as Error).message}\n${trio.complaints}`)
+        return say(`FAILED: ${(error as Error).message}\n${cluster.recentWarnings}`)
       }
     }
   }
-  while (results.length < rounds) await Trio.with(4, playOn)
+  while (results.length < rounds) await DamageTestCluster.with(4, playOn)
   showProgress()
   console.log(outcomeTable(results))
   if (failedCount > 0) throw new Error(`${failedCount} of ${rounds} rounds have failed, with --seed ${seed}`)

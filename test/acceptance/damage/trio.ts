@@ -1,7 +1,15 @@
 import { execFileSync } from 'node:child_process'
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ask, eventually, freePorts, json, NodeProcess, Stop, temporaryDirectory } from '../../process/processes.js'
+import {
+  sendHttp,
+  eventually,
+  freePorts,
+  json,
+  NodeProcess,
+  StopWaitingError,
+  temporaryDirectory
+} from '../../process/processes.js'
 
 /** The timeout for each recovery step, in ms. Long enough to resync a gigabyte. */
 const LIMIT_MS = 120_000
@@ -14,7 +22,7 @@ const REMEDY = 'move the data directory away'
 export type Exit = 'remedy' | 'error' | 'crash'
 
 /** One node, across restarts of its process. */
-export class Member {
+export class RestartableNode {
   readonly name: string
   readonly port: number
   readonly directory: string
@@ -49,21 +57,21 @@ export class Member {
   async counts(): Promise<{
     found: number
     repaired: number
-    copies: number
+    snapshotsReceived: number
     corrected: number
     scrubbedBytes: number
   }> {
-    const { body } = await ask(this.url, 'GET', '/metrics')
+    const { body } = await sendHttp(this.url, 'GET', '/metrics')
     const sum = (series: string): number => {
       const lines = body.split('\n').filter((line) => line.startsWith(`gokeydb_${series}`))
-      if (lines.length === 0) throw new Stop(`/metrics has no ${series}`)
+      if (lines.length === 0) throw new StopWaitingError(`/metrics has no ${series}`)
       return lines.reduce((total, line) => total + Number(line.split(' ').at(-1)), 0)
     }
     return {
       found: sum('damage_found_total'),
       repaired: sum('damage_repaired_total'),
       corrected: this.process.err.split('had a wrong bit, which is corrected').length - 1,
-      copies: sum('snapshots_total{outcome="received"'),
+      snapshotsReceived: sum('snapshots_total{outcome="received"'),
       scrubbedBytes: sum('scrub_read_bytes_total')
     }
   }
@@ -78,8 +86,8 @@ export class Member {
 }
 
 /** Three nodes with a replica of every partition each. node1 is the preferred master. */
-export class Trio {
-  readonly members: readonly [Member, Member, Member]
+export class DamageTestCluster {
+  readonly members: readonly [RestartableNode, RestartableNode, RestartableNode]
   readonly #root = temporaryDirectory()
 
   private constructor(partitions: number, port: number, more: string) {
@@ -93,7 +101,7 @@ storage: { path: ${join(this.#root, 'data')} }
 network: { port: ${port}, p2p_port: ${port + 4}, bind_ip: 127.0.0.1 }
 ${more}`
     )
-    const member = (at: number): Member => new Member(`node${at + 1}`, port + at, this.#root)
+    const member = (at: number): RestartableNode => new RestartableNode(`node${at + 1}`, port + at, this.#root)
     this.members = [member(0), member(1), member(2)]
   }
 
@@ -101,23 +109,30 @@ ${more}`
    * Runs `use` on a new cluster, and removes that afterwards.
    * @param more further sections of the configuration file
    */
-  static async with<Result>(partitions: number, use: (trio: Trio) => Promise<Result>, more = ''): Promise<Result> {
-    const trio = new Trio(partitions, await freePorts(8), more)
+  static async with<Result>(
+    partitions: number,
+    use: (cluster: DamageTestCluster) => Promise<Result>,
+    more = ''
+  ): Promise<Result> {
+    const cluster = new DamageTestCluster(partitions, await freePorts(8), more)
     try {
-      await trio.untilWell()
-      return await use(trio)
+      await cluster.waitUntilHealthy()
+      return await use(cluster)
     } finally {
-      await Promise.all(trio.members.map((member) => member.process.kill()))
-      rmSync(trio.#root, { recursive: true })
+      await Promise.all(cluster.members.map((member) => member.process.kill()))
+      rmSync(cluster.#root, { recursive: true })
     }
   }
 
-  others(member: Member): [Member, Member] {
-    return this.members.filter((each) => each !== member) as [Member, Member]
+  others(member: RestartableNode): [RestartableNode, RestartableNode] {
+    return this.members.filter((each) => each !== member) as [RestartableNode, RestartableNode]
   }
 
   /** Runs a command of `gokeydb` against a node. */
-  async command(through: Member, ...args: string[]): Promise<{ code: number | null; out: string; err: string }> {
+  async command(
+    through: RestartableNode,
+    ...args: string[]
+  ): Promise<{ code: number | null; out: string; err: string }> {
     const command = new NodeProcess([...args, '--url', through.url])
     const timer = setTimeout(() => command.signal('SIGKILL'), LIMIT_MS)
     const { code } = await command.exited
@@ -128,18 +143,18 @@ ${more}`
   /**
    * Waits until every node reports the status for which `gokeydb check` prints "All is well", or until `unless` holds.
    */
-  async untilWell(unless = (): boolean => false): Promise<void> {
-    const isWell = async (): Promise<boolean> => {
+  async waitUntilHealthy(unless = (): boolean => false): Promise<void> {
+    const isHealthy = async (): Promise<boolean> => {
       if (unless()) return true
       for (const { name, url, process } of this.members) {
-        if (process.exit !== undefined) throw new Stop(`${name} has ended: ${process.err.slice(-1500)}`)
+        if (process.exit !== undefined) throw new StopWaitingError(`${name} has ended: ${process.err.slice(-1500)}`)
         const health = (await json(url, '/v1/health')) as { summary?: string }
         if (!/^Healthy.*any 1 node may fail/.test(health.summary ?? ''))
           throw new Error(`${name}: ${JSON.stringify(health)}`)
       }
       return true
     }
-    await eventually('the cluster is healthy', isWell, LIMIT_MS, POLL_MS)
+    await eventually('the cluster is healthy', isHealthy, LIMIT_MS, POLL_MS)
   }
 
   /**
@@ -147,12 +162,12 @@ ${more}`
    * on an empty directory if its error message advises that.
    * @returns the reason for each exit
    */
-  async heal(damaged: Member): Promise<Exit[]> {
+  async heal(damaged: RestartableNode): Promise<Exit[]> {
     const exits: Exit[] = []
     const hasEnded = (): boolean => damaged.process.exit !== undefined
     const [through] = this.others(damaged)
     for (;;) {
-      await this.untilWell(hasEnded)
+      await this.waitUntilHealthy(hasEnded)
       if (!hasEnded()) {
         const { code, out, err } = await this.command(through, 'scrub')
         const health = code === 0 ? undefined : await json(damaged.url, '/v1/health').catch(() => undefined)
@@ -162,7 +177,7 @@ ${more}`
           await this.replace(damaged)
           continue
         }
-        await this.untilWell(hasEnded)
+        await this.waitUntilHealthy(hasEnded)
         if (!hasEnded() && code !== 0) throw new Error(`scrub ended with ${code}: ${out}${err}`)
       }
       const { exit, err } = damaged.process
@@ -175,7 +190,7 @@ ${more}`
   }
 
   /** Starts a node on an empty directory. `leave` only saves the five minutes for which the cluster would wait. */
-  async replace(member: Member): Promise<void> {
+  async replace(member: RestartableNode): Promise<void> {
     await member.process.kill()
     rmSync(member.directory, { recursive: true })
     const leave = async (): Promise<boolean> => {
@@ -188,7 +203,7 @@ ${more}`
   }
 
   /** The newest warnings and errors of each node. */
-  get complaints(): string {
+  get recentWarnings(): string {
     return this.members
       .flatMap(({ name, process }) =>
         process.err

@@ -1,10 +1,10 @@
 import { strict as assert } from 'node:assert'
 import { SETTINGS } from '../../../src/config/index.js'
 import { connect } from '../../../src/index.js'
-import { ask, eventually, NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import { Application } from '../embedded/applications.js'
-import { Counting } from '../embedded/counting.js'
-import type { Note } from '../embedded/counting.js'
+import { sendHttp, eventually, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { ApplicationProcess } from '../embedded/applications.js'
+import { IncrementWorkload } from '../embedded/counting.js'
+import type { CallEvent } from '../embedded/counting.js'
 
 export const INSTANCE_COUNT = 3
 /** The pause between two increments of a counter by one instance, in ms. It limits the call log of a long run. */
@@ -24,7 +24,7 @@ export interface InstanceOptions {
 /** A process with an empty disk and default settings. It is ready, and counters are incremented through it. */
 export interface Instance {
   readonly url: string
-  notes(): readonly Note[]
+  notes(): readonly CallEvent[]
   stopCounting(): Promise<void>
   /** Stops the process according to `stopMode`, and resolves when it has exited. */
   stop(): Promise<void>
@@ -46,14 +46,14 @@ export async function startCommand({ port, p2pPort, join, stopMode }: InstanceOp
   )
   const { http: url } = await node.listening()
   const isCaughtUp = async (): Promise<boolean> => {
-    const { status, body } = await ask(url, 'GET', '/readyz?caught-up')
+    const { status, body } = await sendHttp(url, 'GET', '/readyz?caught-up')
     assert.equal(status, 200, `${body}\n${node.err.slice(-3000)}`)
     return true
   }
   await eventually(`${url} has caught up`, isCaughtUp, READY_MS_MAX, 100)
   const db = await connect(url)
-  const notes: Note[] = []
-  const counting = new Counting(db, (note) => notes.push(note), PAUSE_MS)
+  const notes: CallEvent[] = []
+  const counting = new IncrementWorkload(db, (note) => notes.push(note), PAUSE_MS)
   const kill = async (): Promise<void> => {
     await Promise.all([node.kill(), counting.stop()])
     await db.close()
@@ -75,16 +75,21 @@ export async function startCommand({ port, p2pPort, join, stopMode }: InstanceOp
 
 export async function startApplication({ stopMode, ...options }: InstanceOptions): Promise<Instance> {
   const leaveOnClose = stopMode === 'leave'
-  const application = new Application({ ...options, path: temporaryDirectory(), expect: INSTANCE_COUNT, leaveOnClose })
+  const application = new ApplicationProcess({
+    ...options,
+    path: temporaryDirectory(),
+    expect: INSTANCE_COUNT,
+    leaveOnClose
+  })
   await application.start()
-  await application.tell({ countWithPauseMs: PAUSE_MS })
+  await application.send({ countWithPauseMs: PAUSE_MS })
   return {
     url: application.url,
     notes: () => application.notes,
-    stopCounting: () => application.tell('rest'),
+    stopCounting: () => application.send('rest'),
     kill: () => application.kill(),
     async stop() {
-      if (stopMode !== 'kill') await application.tell('close')
+      if (stopMode !== 'kill') await application.send('close')
       await application.kill()
     }
   }

@@ -5,26 +5,31 @@
 import { openSync, writeSync } from 'node:fs'
 import { open } from '../../../src/index.js'
 import type { OpenOptions } from '../../../src/index.js'
-import { Counting } from './counting.js'
-import type { Note } from './counting.js'
+import { IncrementWorkload } from './counting.js'
+import type { CallEvent } from './counting.js'
 
-export type Order = 'count' | 'rest' | 'close' | { readonly countWithPauseMs: number } | { readonly blockMs: number }
+export type ApplicationCommand =
+  | 'count'
+  | 'rest'
+  | 'close'
+  | { readonly countWithPauseMs: number }
+  | { readonly blockMs: number }
 
 const [recordPath = '', options = ''] = process.argv.slice(2)
 const record = openSync(recordPath, 'a')
 const db = await open(JSON.parse(options) as OpenOptions)
-const writeNote = (note: Note): number => writeSync(record, `${JSON.stringify(note)}\n`)
-let counting: Counting | undefined
+const writeNote = (note: CallEvent): number => writeSync(record, `${JSON.stringify(note)}\n`)
+let counting: IncrementWorkload | undefined
 
-async function obey(order: Order): Promise<void> {
-  if (order === 'count') counting = new Counting(db, writeNote)
+async function executeCommand(order: ApplicationCommand): Promise<void> {
+  if (order === 'count') counting = new IncrementWorkload(db, writeNote)
   else if (order === 'rest') await counting?.stop()
   else if (order === 'close') await Promise.all([counting?.stop(), db.close()])
-  else if ('countWithPauseMs' in order) counting = new Counting(db, writeNote, order.countWithPauseMs)
+  else if ('countWithPauseMs' in order) counting = new IncrementWorkload(db, writeNote, order.countWithPauseMs)
   else for (const endMs = performance.now() + order.blockMs; performance.now() < endMs;);
   process.send?.('done')
 }
 
-process.on('message', (order: Order) => void obey(order))
+process.on('message', (order: ApplicationCommand) => void executeCommand(order))
 process.on('disconnect', () => process.exit(1))
 process.send?.('done')

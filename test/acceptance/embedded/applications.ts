@@ -8,17 +8,17 @@ import { connect } from '../../../src/index.js'
 import type { OpenOptions } from '../../../src/index.js'
 import { expect } from '../../harness.js'
 import { endWithTests, eventually, freePorts, json, temporaryDirectory } from '../../process/processes.js'
-import type { Order } from './application.js'
+import type { ApplicationCommand } from './application.js'
 import { expectExactlyOnce, expectNoFailure, slowestMsOf } from './counting.js'
-import type { Note } from './counting.js'
-import { samplesOf, sumOf } from './metrics.js'
+import type { CallEvent } from './counting.js'
+import { fetchSamples, fetchMetricSum } from './metrics.js'
 
 const PARTITION_COUNT = 4
 const BLOCK_MS = 5000
 /** The size of the call log for about 500 increments. */
 const ROUND_BYTES = 64 * 1024
 
-export class Application {
+export class ApplicationProcess {
   readonly url: string
   readonly #options: OpenOptions
   readonly #recordPath = join(temporaryDirectory(), 'record')
@@ -29,9 +29,9 @@ export class Application {
     this.url = `http://127.0.0.1:${options.port}`
   }
 
-  get notes(): Note[] {
+  get notes(): CallEvent[] {
     const lines = readFileSync(this.#recordPath, 'utf8').split('\n').slice(0, -1)
-    return lines.map((line) => JSON.parse(line) as Note)
+    return lines.map((line) => JSON.parse(line) as CallEvent)
   }
 
   async start(): Promise<void> {
@@ -40,7 +40,7 @@ export class Application {
     await this.#done()
   }
 
-  async tell(order: Order): Promise<void> {
+  async send(order: ApplicationCommand): Promise<void> {
     this.#child?.send(order)
     await this.#done()
   }
@@ -68,10 +68,12 @@ export class Application {
   }
 }
 
-const all = (applications: readonly Application[], step: (each: Application) => Promise<void>): Promise<unknown> =>
-  Promise.all(applications.map(step))
+const all = (
+  applications: readonly ApplicationProcess[],
+  step: (each: ApplicationProcess) => Promise<void>
+): Promise<unknown> => Promise.all(applications.map(step))
 
-const tolerant = (applications: readonly Application[]): Promise<unknown> =>
+const tolerant = (applications: readonly ApplicationProcess[]): Promise<unknown> =>
   all(applications, ({ url }) =>
     eventually(
       'the cluster may lose a node',
@@ -82,11 +84,13 @@ const tolerant = (applications: readonly Application[]): Promise<unknown> =>
   )
 
 /** Runs `disturb` while three applications count, and then checks the counters. */
-async function whileCounting(disturb: (applications: readonly Application[]) => Promise<string>): Promise<string> {
+async function whileCounting(
+  disturb: (applications: readonly ApplicationProcess[]) => Promise<string>
+): Promise<string> {
   const port = await freePorts(6)
   const applications = [0, 1, 2].map(
     (index) =>
-      new Application({
+      new ApplicationProcess({
         name: `application${index + 1}`,
         path: temporaryDirectory(),
         port: port + index,
@@ -98,10 +102,10 @@ async function whileCounting(disturb: (applications: readonly Application[]) => 
   try {
     await all(applications, (each) => each.start())
     await tolerant(applications)
-    await all(applications, (each) => each.tell('count'))
+    await all(applications, (each) => each.send('count'))
     await all(applications, (each) => each.progress())
     const report = await disturb(applications)
-    await all(applications, (each) => each.tell('rest'))
+    await all(applications, (each) => each.send('rest'))
     const db = await connect(applications.map(({ url }) => url))
     const notes = applications.flatMap((each) => each.notes)
     const figures = await expectExactlyOnce(db, notes)
@@ -122,7 +126,7 @@ export const countThroughKills = (killCount: number): Promise<string> =>
         (each) => each.progress()
       )
       await victim.start()
-      await victim.tell('count')
+      await victim.send('count')
       await victim.progress()
       await tolerant(applications)
     }
@@ -132,13 +136,13 @@ export const countThroughKills = (killCount: number): Promise<string> =>
 export const countThroughBlock = (): Promise<string> =>
   whileCounting(async (applications) => {
     const masterCounts = (): Promise<number[]> =>
-      Promise.all(applications.map(({ url }) => sumOf(url, /^gokeydb_replicas\{.*role="master"/)))
+      Promise.all(applications.map(({ url }) => fetchMetricSum(url, /^gokeydb_replicas\{.*role="master"/)))
     // The elections include those of the system partition, which has no term among the metrics.
     const terms = (): Promise<string[][]> =>
-      Promise.all(applications.map(({ url }) => samplesOf(url, /^gokeydb_(partition_term|elections_won_total)/)))
+      Promise.all(applications.map(({ url }) => fetchSamples(url, /^gokeydb_(partition_term|elections_won_total)/)))
     // A new cluster transfers leadership by itself until the masters are balanced.
     const isEven = (counts: number[]): boolean => Math.max(...counts) - Math.min(...counts) <= 1
-    const hasPreferredMasters = async ({ url }: Application): Promise<boolean> => {
+    const hasPreferredMasters = async ({ url }: ApplicationProcess): Promise<boolean> => {
       const { partitions } = (await json(url, '/v1/partitions')) as { partitions: Array<Record<string, unknown>> }
       return partitions.every(({ master, preferred }) => master === preferred)
     }
@@ -157,7 +161,7 @@ export const countThroughBlock = (): Promise<string> =>
     const before = await terms()
     expect.ok(before.flat().length >= 3 * PARTITION_COUNT, 'the metrics have the terms')
     const noteCounts = others.map((each) => each.notes.length)
-    await blocked.tell({ blockMs: BLOCK_MS })
+    await blocked.send({ blockMs: BLOCK_MS })
     await all(applications, (each) => each.progress())
     const notes = others.flatMap((each, index) => each.notes.slice(noteCounts[index]))
     const changed = (await terms()).flatMap((now, index) =>

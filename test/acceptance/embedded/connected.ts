@@ -6,9 +6,9 @@ import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
 import { withCluster } from '../store/cluster.js'
-import { Counting, expectExactlyOnce, expectNoFailure, slowestMsOf } from './counting.js'
-import type { Note } from './counting.js'
-import { sumOf } from './metrics.js'
+import { IncrementWorkload, expectExactlyOnce, expectNoFailure, slowestMsOf } from './counting.js'
+import type { CallEvent } from './counting.js'
+import { fetchMetricSum } from './metrics.js'
 
 const WRITES_PER_SECOND = 2000
 const SOAK_KEY_COUNT = 100_000
@@ -19,7 +19,7 @@ const BAR_WIDTH = 24
 /** Each fault hits a new client, which was given only the address of the node that fails. */
 export const countThroughOneAddress = (): Promise<string> =>
   withCluster(4, async (cluster) => {
-    const notes: Note[] = []
+    const notes: CallEvent[] = []
     const progress = (): Promise<void> => {
       const count = notes.length + 2000
       return eventually('the client counts', () => notes.length >= count)
@@ -27,7 +27,7 @@ export const countThroughOneAddress = (): Promise<string> =>
     const through = async (fault: () => unknown, repair: () => unknown): Promise<number> => {
       const first = notes.length
       const db = await connect(cluster.urls[0]!)
-      const counting = new Counting(db, (note) => notes.push(note))
+      const counting = new IncrementWorkload(db, (note) => notes.push(note))
       try {
         await progress()
         await fault()
@@ -57,50 +57,51 @@ export const countThroughOneAddress = (): Promise<string> =>
 /** The load is an open loop: each write is made on schedule, however many are pending. */
 export const writeSteadily = (minutes: number): Promise<string> =>
   withCluster(4, async (cluster) => {
-    const ofNodes = (pattern: RegExp): Promise<number[]> => Promise.all(cluster.urls.map((url) => sumOf(url, pattern)))
-    const refusals = (): Promise<number[]> =>
+    const ofNodes = (pattern: RegExp): Promise<number[]> =>
+      Promise.all(cluster.urls.map((url) => fetchMetricSum(url, pattern)))
+    const rejections = (): Promise<number[]> =>
       ofNodes(/^gokeydb_(http_requests_total\{.*status="4xx"|requests_total\{.*outcome="overloaded")/)
     const memory = async (): Promise<string> =>
       `${(await ofNodes(/^process_resident_memory_bytes/)).map((bytes) => Math.round(bytes / 2 ** 20)).join(', ')} MiB`
     const failures: string[] = []
     // The metrics miss a transaction that is rejected inside a 200 response, so the sockets are read too.
-    let hasSeenAnswers = false
+    let hasSeenResponses = false
     subscribe('net.client.socket', (message) => {
       let text = ''
       ;(message as { socket: Socket }).socket.on('data', (chunk: Buffer) => {
         text = text.slice(-32) + chunk.toString('latin1')
-        hasSeenAnswers ||= text.includes('"index":')
-        const refusal = /"code":"(client_limited|overloaded)".*/.exec(text)?.[0]
-        if (refusal !== undefined) failures.push(refusal)
+        hasSeenResponses ||= text.includes('"index":')
+        const rejection = /"code":"(client_limited|overloaded)".*/.exec(text)?.[0]
+        if (rejection !== undefined) failures.push(rejection)
       })
     })
     const db = (await connect(cluster.urls)).database(1)
-    const [refusalsBefore, memoryBefore] = [await refusals(), await memory()]
+    const [rejectionsBefore, memoryBefore] = [await rejections(), await memory()]
     const total = Math.round(minutes * 60 * WRITES_PER_SECOND)
     const value = 'v'.repeat(100)
-    let [sent, answered, slowestMs, drawnMs] = [0, 0, 0, 0]
+    let [sent, responded, slowestMs, drawnMs] = [0, 0, 0, 0]
     const beganMs = performance.now()
-    const rate = (): number => Math.round((1000 * answered) / (performance.now() - beganMs))
+    const rate = (): number => Math.round((1000 * responded) / (performance.now() - beganMs))
     const write = async (index: number): Promise<void> => {
       await db.set(`key:${index % SOAK_KEY_COUNT}`, value).catch((error: unknown) => failures.push(String(error)))
-      answered++
+      responded++
       slowestMs = Math.max(slowestMs, performance.now() - beganMs - (1000 * index) / WRITES_PER_SECOND)
     }
-    while (sent < total && failures.length === 0 && sent - answered <= PENDING_COUNT_MAX) {
+    while (sent < total && failures.length === 0 && sent - responded <= PENDING_COUNT_MAX) {
       await pause(1)
       const elapsedMs = performance.now() - beganMs
       while (sent < Math.min(total, (elapsedMs * WRITES_PER_SECOND) / 1000)) void write(sent++)
       if (elapsedMs - drawnMs < (process.stderr.isTTY ? 500 : 30_000)) continue
       drawnMs = elapsedMs
-      const bar = '█'.repeat(Math.round((BAR_WIDTH * answered) / total)).padEnd(BAR_WIDTH, '·')
-      const line = `[${bar}] ${answered}/${total} writes, ${rate()} a second`
+      const bar = '█'.repeat(Math.round((BAR_WIDTH * responded) / total)).padEnd(BAR_WIDTH, '·')
+      const line = `[${bar}] ${responded}/${total} writes, ${rate()} a second`
       process.stderr.write(process.stderr.isTTY ? `\u001b[K${line}\r` : `${line}\n`)
     }
     await db.close()
-    const report = `${answered} writes, ${rate()} a second, the slowest ${Math.round(slowestMs)} ms; the nodes' memory went from ${memoryBefore} to ${await memory()}`
+    const report = `${responded} writes, ${rate()} a second, the slowest ${Math.round(slowestMs)} ms; the nodes' memory went from ${memoryBefore} to ${await memory()}`
     expect.is(failures.length, 0, `${failures.length} rejections or failures, first ${failures[0]}; ${report}`)
-    expect.equal(await refusals(), refusalsBefore, `the nodes have counted rejections; ${report}`)
-    expect.ok(hasSeenAnswers, 'the responses could be read from the sockets')
+    expect.equal(await rejections(), rejectionsBefore, `the nodes have counted rejections; ${report}`)
+    expect.ok(hasSeenResponses, 'the responses could be read from the sockets')
     expect.is(sent, total, `the cluster does not keep up; ${report}`)
     return report
   })

@@ -7,18 +7,18 @@ import { pause } from '../../waiting.js'
 const KEYS = Array.from({ length: 16 }, (_, index) => `counter:${index}`)
 
 /** An event in the history of a call. `atMs` is wall-clock time, which all processes share. */
-export type Note = { readonly key: string } & (
+export type CallEvent = { readonly key: string } & (
   | { readonly kind: 'sent' }
   | { readonly kind: 'acknowledged'; readonly sum: number; readonly tookMs: number; readonly atMs: number }
   | { readonly kind: 'failed'; readonly outcome: string; readonly message: string }
 )
 
 /** Keeps one increment of each key in flight. */
-export class Counting {
+export class IncrementWorkload {
   #isStopped = false
   readonly #loops: ReadonlyArray<Promise<void>>
 
-  constructor(db: Database, note: (note: Note) => void, pauseMs = 0) {
+  constructor(db: Database, note: (note: CallEvent) => void, pauseMs = 0) {
     this.#loops = KEYS.map(async (key) => {
       while (!this.#isStopped) {
         note({ kind: 'sent', key })
@@ -42,18 +42,18 @@ export class Counting {
   }
 }
 
-const acknowledgedOf = (notes: readonly Note[]): Array<Extract<Note, { kind: 'acknowledged' }>> =>
+const acknowledgedOf = (notes: readonly CallEvent[]): Array<Extract<CallEvent, { kind: 'acknowledged' }>> =>
   notes.filter((note) => note.kind === 'acknowledged')
 
-const failuresOf = (notes: readonly Note[]): string[] =>
+const failuresOf = (notes: readonly CallEvent[]): string[] =>
   notes.flatMap((note) => (note.kind === 'failed' ? [note.message] : []))
 
-export function expectNoFailure(notes: readonly Note[]): void {
+export function expectNoFailure(notes: readonly CallEvent[]): void {
   const failures = failuresOf(notes)
   expect.is(failures.length, 0, `${failures.length} calls have failed, the first with: ${failures[0]}`)
 }
 
-export const slowestMsOf = (notes: readonly Note[]): number =>
+export const slowestMsOf = (notes: readonly CallEvent[]): number =>
   Math.round(acknowledgedOf(notes).reduce((slowest, { tookMs }) => Math.max(slowest, tookMs), 0))
 
 /**
@@ -61,13 +61,13 @@ export const slowestMsOf = (notes: readonly Note[]): number =>
  * increments and that plus those with an unknown outcome.
  * @returns a summary of the counts
  */
-export async function expectExactlyOnce(db: Database, notes: readonly Note[]): Promise<string> {
+export async function expectExactlyOnce(db: Database, notes: readonly CallEvent[]): Promise<string> {
   const total = { acknowledged: 0, unknown: 0, value: 0, pauseMs: 0 }
   for (const key of KEYS) {
     const own = notes.filter((note) => note.key === key)
     const acknowledged = acknowledgedOf(own)
-    const refusedCount = own.filter((note) => note.kind === 'failed' && note.outcome === 'unchanged').length
-    const unknownCount = own.filter(({ kind }) => kind === 'sent').length - acknowledged.length - refusedCount
+    const rejectedCount = own.filter((note) => note.kind === 'failed' && note.outcome === 'unchanged').length
+    const unknownCount = own.filter(({ kind }) => kind === 'sent').length - acknowledged.length - rejectedCount
     const value = Number(await db.get(key))
     expect.is(new Set(acknowledged.map(({ sum }) => sum)).size, acknowledged.length, `${key}: a sum came twice`)
     expect.ok(

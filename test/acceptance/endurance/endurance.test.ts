@@ -1,5 +1,5 @@
 import { expect, suite } from '../../harness.js'
-import { problemsOf } from './endurance.js'
+import { findViolations } from './endurance.js'
 import type { Interval } from './endurance.js'
 
 const flat: Interval = {
@@ -14,28 +14,28 @@ const flat: Interval = {
   memoryMib: 100,
   stolenMs: 0
 }
-const judged = (change: (at: number) => Partial<Interval>): string =>
-  problemsOf(Array.from({ length: 8 }, (_, at) => ({ ...flat, ...change(at) }))).join()
+const evaluate = (change: (at: number) => Partial<Interval>): string =>
+  findViolations(Array.from({ length: 8 }, (_, at) => ({ ...flat, ...change(at) }))).join()
 
 suite('the evaluation of a long run of sets', ({ test }) => {
   test('allows growth only at the start', () => {
     expect.is(
-      judged((at) => (at < 2 ? { diskMib: 10 } : {})),
+      evaluate((at) => (at < 2 ? { diskMib: 10 } : {})),
       ''
     )
     expect.match(
-      judged((at) => ({ diskMib: 300 + 20 * at })),
+      evaluate((at) => ({ diskMib: 300 + 20 * at })),
       /disk MiB rose from 350.0 to 430.0/
     )
   })
 
   test('allows a stall only if the disk had one too', () => {
     expect.is(
-      judged(() => ({ slowestMs: 400, flushMs: 200, twoFlushesMs: 350 })),
+      evaluate(() => ({ slowestMs: 400, flushMs: 200, twoFlushesMs: 350 })),
       ''
     )
     expect.match(
-      judged((at) => (at === 3 ? { slowestMs: 400 } : {})),
+      evaluate((at) => (at === 3 ? { slowestMs: 400 } : {})),
       /interval 4: a request took 400 ms/
     )
   })

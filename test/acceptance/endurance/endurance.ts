@@ -91,32 +91,32 @@ export async function measureEndurance(say: (line: string) => void): Promise<boo
     ])
   }
   await nodes.stop()
-  const problems = problemsOf(intervals)
-  for (const problem of problems) say(`not as it should be: ${problem}`)
-  if (problems.length === 0)
+  const errors = findViolations(intervals)
+  for (const error of errors) say(`not as it should be: ${error}`)
+  if (errors.length === 0)
     say(`disk, memory and latency are flat, and no stall over ${STALL_MS_MAX} ms was not the disk's`)
-  return problems.length === 0
+  return errors.length === 0
 }
 
 /** Describes what grew, stalled or failed during a run. */
-export function problemsOf(intervals: readonly Interval[]): string[] {
-  const problems: string[] = []
+export function findViolations(intervals: readonly Interval[]): string[] {
+  const errors: string[] = []
   for (const [at, { perSecond, failures, slowestMs, twoFlushesMs }] of intervals.entries()) {
-    if (failures > 0 || perSecond === 0) problems.push(`interval ${at + 1}: requests failed or got no response`)
+    if (failures > 0 || perSecond === 0) errors.push(`interval ${at + 1}: requests failed or got no response`)
     if (slowestMs - twoFlushesMs > STALL_MS_MAX)
-      problems.push(
+      errors.push(
         `interval ${at + 1}: a request took ${slowestMs.toFixed(0)} ms, the slowest two flushes ${twoFlushesMs.toFixed(0)} ms`
       )
   }
   const quarter = Math.floor(intervals.length / 4)
-  if (quarter === 0) return [...problems, 'fewer than four intervals show no trend']
+  if (quarter === 0) return [...errors, 'fewer than four intervals show no trend']
   for (const [name, share] of RISES_MAX) {
     const values = intervals.map((interval) => interval[name])
     const [before, after] = [median(values.slice(quarter, 2 * quarter)), median(values.slice(-quarter))]
     if (after > before * (1 + share))
-      problems.push(`${HEADINGS[name]} rose from ${before.toFixed(1)} to ${after.toFixed(1)}`)
+      errors.push(`${HEADINGS[name]} rose from ${before.toFixed(1)} to ${after.toFixed(1)}`)
   }
-  return problems
+  return errors
 }
 
 /** Writes and flushes one byte again and again, to see the stalls of the disk itself. */

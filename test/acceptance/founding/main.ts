@@ -1,13 +1,21 @@
 import { strict as assert } from 'node:assert'
 import { option, parseOptions } from '../../support/options.js'
-import { ask, eventually, freePorts, getKey, NodeProcess, setKey, temporaryDirectory } from '../../process/processes.js'
+import {
+  sendHttp,
+  eventually,
+  freePorts,
+  getKey,
+  NodeProcess,
+  setKey,
+  temporaryDirectory
+} from '../../process/processes.js'
 import { runChecks, type Check } from '../checks.js'
 
 const USAGE = `npm run suite -- bootstrap [--times 20] [at-once] [lost-disk]
 
 Real processes that start with the same --expect 3 and --join, and differ only in their ports and directories.`
 
-const FOUNDED = 'this node has bootstrapped a cluster'
+const BOOTSTRAPPED = 'this node has bootstrapped a cluster'
 
 /** Runs `use` with a function that starts node `index` of `count` on an empty directory, and then kills all. */
 async function withNodes<Result>(
@@ -30,17 +38,17 @@ async function withNodes<Result>(
 }
 
 const readiness = async (node: NodeProcess): Promise<string> =>
-  (await ask((await node.listening()).http, 'GET', '/readyz?verbose')).body
+  (await sendHttp((await node.listening()).http, 'GET', '/readyz?verbose')).body
 
 /**
- * Waits until all nodes are ready, and checks that they are in one cluster, which was bootstrapped `foundingCount`
+ * Waits until all nodes are ready, and checks that they are in one cluster, which was bootstrapped `bootstrapCount`
  * times.
  */
-async function expectOneCluster(nodes: readonly NodeProcess[], foundingCount: number): Promise<void> {
+async function expectOneCluster(nodes: readonly NodeProcess[], bootstrapCount: number): Promise<void> {
   await Promise.all(nodes.map((node) => node.ready()))
   const ids = await Promise.all(nodes.map(async (node) => /cluster ([0-9a-f]{32})/.exec(await readiness(node))?.[1]))
   assert.ok(ids[0] !== undefined && new Set(ids).size === 1, `the clusters are ${ids.join(', ')}`)
-  assert.equal(nodes.filter(({ err }) => err.includes(FOUNDED)).length, foundingCount)
+  assert.equal(nodes.filter(({ err }) => err.includes(BOOTSTRAPPED)).length, bootstrapCount)
 }
 
 async function atOnce(times: number): Promise<string> {
@@ -66,10 +74,10 @@ const lostDisk = (): Promise<string> =>
     await eventually('its log says so too', () => first.err.includes('1 missing'))
     const nodes = [first, second, start(2)]
     await expectOneCluster(nodes, 1)
-    const index = nodes.findIndex(({ err }) => err.includes(FOUNDED))
-    const founder = nodes[index]!
-    assert.equal((await setKey((await founder.ready()).http, 'first', 'kept')).status, 200)
-    await founder.kill()
+    const index = nodes.findIndex(({ err }) => err.includes(BOOTSTRAPPED))
+    const bootstrapMember = nodes[index]!
+    assert.equal((await setKey((await bootstrapMember.ready()).http, 'first', 'kept')).status, 200)
+    await bootstrapMember.kill()
     const successor = start(index)
     await expectOneCluster(nodes.with(index, successor), 0)
     assert.equal((await getKey((await successor.ready()).http, 'first')).body, 'kept')

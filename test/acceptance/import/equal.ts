@@ -54,15 +54,15 @@ async function importWhileKilling(cluster: Cluster, source: string): Promise<{ w
   let laterCount = 0
   const proxy = createServer((request, response) => {
     const { url = '', method, headers } = request
-    const sent = forward(`${cluster.urlsFrom(master)[1]}${url}`, { method, headers }, (answer) => {
-      const isWritten = url.startsWith('/v1/blocks') && answer.statusCode === 200
+    const sent = forward(`${cluster.urlsFrom(master)[1]}${url}`, { method, headers }, (reply) => {
+      const isWritten = url.startsWith('/v1/blocks') && reply.statusCode === 200
       if (isWritten && killed === undefined) {
         killed = cluster.kill(master).then(() => void response.destroy())
-        answer.resume()
+        reply.resume()
         return
       }
       if (isWritten) laterCount++
-      answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers))
+      reply.pipe(response.writeHead(reply.statusCode ?? 0, reply.headers))
     })
     request.pipe(sent.on('error', () => response.destroy()))
   })
@@ -79,7 +79,7 @@ async function importWhileKilling(cluster: Cluster, source: string): Promise<{ w
   }
 }
 
-function arrivesEqual(source: string, wanted: Contents, errorMsMax: number): Promise<string> {
+function checkImport(source: string, wanted: Contents, errorMsMax: number): Promise<string> {
   return withCluster(4, async (cluster) => {
     const { writtenCount, took } = await importWhileKilling(cluster, source)
     const client = cluster.client()
@@ -101,7 +101,7 @@ function arrivesEqual(source: string, wanted: Contents, errorMsMax: number): Pro
   })
 }
 
-export async function redisArrivesEqual(program: string, keyCount: number): Promise<string> {
+export async function checkRedisImport(program: string, keyCount: number): Promise<string> {
   const { client, port, stop } = await startRedis(program)
   try {
     for (const [number, group] of groupsOf(keyCount).entries()) {
@@ -111,12 +111,12 @@ export async function redisArrivesEqual(program: string, keyCount: number): Prom
     }
     const wanted: Contents = new Map()
     for (const database of [0, 1, 2, 3]) {
-      await client.ask(['SELECT', database])
+      await client.call(['SELECT', database])
       // The script returns hexadecimal, because this client renders a list as text.
       const script = `return table.concat((function() local all = redis.call('KEYS', '*')
         for i, key in ipairs(all) do all[i] = key:gsub('.', function(c) return ('%02x'):format(c:byte()) end) end
         return all end)(), ' ')`
-      const keys = (await client.ask(['EVAL', script, 0])).match(/\w+/g)?.map((hex) => Buffer.from(hex, 'hex')) ?? []
+      const keys = (await client.call(['EVAL', script, 0])).match(/\w+/g)?.map((hex) => Buffer.from(hex, 'hex')) ?? []
       while (keys.length > 0) {
         const group = keys.splice(-GROUP_COUNT)
         const replies = await client.pipeline(
@@ -133,13 +133,13 @@ export async function redisArrivesEqual(program: string, keyCount: number): Prom
       }
     }
     expect.is(wanted.size, keyCount)
-    return await arrivesEqual(`redis://127.0.0.1:${port}`, wanted, 0)
+    return await checkImport(`redis://127.0.0.1:${port}`, wanted, 0)
   } finally {
     await stop()
   }
 }
 
-export async function collectionsArriveEqual(program: string, count: number): Promise<string> {
+export async function checkCollectionImport(program: string, count: number): Promise<string> {
   const { client, port, stop } = await startRedis(program)
   try {
     await fillCollections(client, count)
@@ -157,7 +157,7 @@ export async function collectionsArriveEqual(program: string, count: number): Pr
   }
 }
 
-export async function etcdArrivesEqual(program: string, keyCount: number): Promise<string> {
+export async function checkEtcdImport(program: string, keyCount: number): Promise<string> {
   const etcd = await startEtcd(program)
   try {
     const leases = new Map<string | undefined, number>()
@@ -185,7 +185,7 @@ export async function etcdArrivesEqual(program: string, keyCount: number): Promi
         wanted.set(`0 ${atob(key)}`, { hash: hashOf(atob(value)), expiresAtMs: leases.get(lease) })
     }
     expect.is(wanted.size, keyCount)
-    return await arrivesEqual(`etcd://127.0.0.1:${etcd.port}`, wanted, LEASE_ERROR_MS_MAX)
+    return await checkImport(`etcd://127.0.0.1:${etcd.port}`, wanted, LEASE_ERROR_MS_MAX)
   } finally {
     await etcd.stop()
   }

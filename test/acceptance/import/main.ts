@@ -1,7 +1,7 @@
 /** `npm run suite -- import`: `gokeydb import` from real servers. The last line is `N passed, N failed`. */
 import { option, parseOptions } from '../../support/options.js'
 import { runChecks } from '../checks.js'
-import { collectionsArriveEqual, etcdArrivesEqual, redisArrivesEqual } from './equal.js'
+import { checkCollectionImport, checkEtcdImport, checkRedisImport } from './equal.js'
 import { readEtcd, readRedis, readRedisCluster } from './sources.js'
 
 const USAGE = `npm run suite -- import [redis] [collections] [etcd] [redis-source] [redis-cluster] [etcd-source]
@@ -16,12 +16,12 @@ await runChecks(USAGE, () => {
   const { REDIS_SERVER: redis = 'redis-server', ETCD_SERVER: etcd = 'etcd' } = process.env
   return {
     checks: {
-      redis: ['a Redis arrives equal, while a master is killed', () => redisArrivesEqual(redis, keyCount)],
+      redis: ['a Redis arrives equal, while a master is killed', () => checkRedisImport(redis, keyCount)],
       collections: [
         'its collections arrive equal, while a master is killed',
-        () => collectionsArriveEqual(redis, elementCount)
+        () => checkCollectionImport(redis, elementCount)
       ],
-      etcd: ['an etcd arrives equal, while a master is killed', () => etcdArrivesEqual(etcd, keyCount)],
+      etcd: ['an etcd arrives equal, while a master is killed', () => checkEtcdImport(etcd, keyCount)],
       'redis-source': ['nothing of a Redis is dropped silently', () => readRedis(redis)],
       'redis-cluster': ['a Redis Cluster is read completely, or rejected', () => readRedisCluster(redis)],
       'etcd-source': ['nothing of an etcd is dropped silently', () => readEtcd(etcd)]

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { endWithTests, eventually, freePorts, temporaryDirectory } from '../../process/processes.js'
 import { CLOSED, RespClient } from '../../server/redis/resp-client.js'
 
-export interface Running {
+export interface RunningServer {
   readonly port: number
   stop(): Promise<void>
 }
@@ -24,7 +24,7 @@ function run(program: string, args: readonly string[]): () => Promise<void> {
 export async function startRedis(
   program: string,
   flags: (freePort: number) => string = () => ''
-): Promise<Running & { readonly client: RespClient }> {
+): Promise<RunningServer & { readonly client: RespClient }> {
   const port = await freePorts(3)
   const more = flags(port + 1)
     .split(' ')
@@ -32,17 +32,17 @@ export async function startRedis(
   const stopServer = run(program, ['--port', String(port), '--bind', '127.0.0.1', '--save', '', ...more])
   let client = new RespClient(port)
   await eventually(`${program} responds`, async () => {
-    if ((await client.ask('PING')) !== CLOSED) return true
+    if ((await client.call('PING')) !== CLOSED) return true
     client = new RespClient(port)
     return false
   })
   return { port, client, stop: stopServer }
 }
 
-export interface Etcd extends Running {
+export interface Etcd extends RunningServer {
   /** The TLS port, if TLS was requested. */
   readonly tlsPort: number
-  call<Answer = unknown>(path: string, body: object): Promise<Answer>
+  call<Body = unknown>(path: string, body: object): Promise<Body>
 }
 
 export async function startEtcd(program: string, tls?: { readonly cert: string; readonly key: string }): Promise<Etcd> {
@@ -58,10 +58,10 @@ export async function startEtcd(program: string, tls?: { readonly cert: string; 
     '--max-request-bytes=8000000',
     ...(tls ? [`--cert-file=${tls.cert}`, `--key-file=${tls.key}`] : [])
   ])
-  async function call<Answer>(path: string, body: object): Promise<Answer> {
+  async function call<Body>(path: string, body: object): Promise<Body> {
     const response = await fetch(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) })
     if (!response.ok) throw new Error(`etcd has rejected ${path}: ${await response.text()}`)
-    return (await response.json()) as Answer
+    return (await response.json()) as Body
   }
   await eventually(`${program} responds`, async () => (await call('kv/range', { key: 'AA==' })) !== undefined)
   return { port, tlsPort, call, stop }

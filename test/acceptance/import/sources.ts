@@ -8,7 +8,7 @@ import { Readable } from 'node:stream'
 import { parseSource } from '../../../src/client/transfer/index.js'
 import type { Source } from '../../../src/client/transfer/index.js'
 import type { Entry } from '../../../src/client/transfer/batch.js'
-import { selfSigned } from '../../../src/net/certificates/index.js'
+import { createSelfSigned } from '../../../src/net/certificates/index.js'
 import { runInProcess } from '../../cli/in-process.js'
 import { expect } from '../../harness.js'
 import { eventually, temporaryDirectory } from '../../process/processes.js'
@@ -19,7 +19,7 @@ const IN_URL = encodeURIComponent(PASSWORD)
 const MIB = 1024 * 1024
 
 async function certificate(): Promise<{ readonly cert: string; readonly key: string }> {
-  const [pair, directory] = [await selfSigned(['127.0.0.1'], 1), temporaryDirectory()]
+  const [pair, directory] = [await createSelfSigned(['127.0.0.1'], 1), temporaryDirectory()]
   const paths = { cert: join(directory, 'cert'), key: join(directory, 'key') }
   writeFileSync(paths.cert, pair.cert)
   writeFileSync(paths.key, pair.key)
@@ -35,10 +35,10 @@ async function dryRun(line: string, code: number, expected: RegExp, password?: s
   expect.ok(!/p@ss|p%40ss/.test(text), text)
 }
 
-/** Reads a source, and calls `meddle` after each batch. */
+/** Reads a source, and calls `afterBatch` after each batch. */
 async function read(
   address: string,
-  meddle: (number: number) => Promise<unknown> = async () => {}
+  afterBatch: (number: number) => Promise<unknown> = async () => {}
 ): Promise<{ entries: Entry[]; notes: string[]; vanishedCount: number }> {
   const found = { entries: [] as Entry[], notes: [] as string[], vanishedCount: 0 }
   const note = (sentence: string): void => void found.notes.push(sentence)
@@ -47,7 +47,7 @@ async function read(
   for await (const { entries, vanishedCount } of (parseSource(address) as Source).read(options)) {
     found.entries.push(...entries)
     found.vanishedCount += vanishedCount
-    await meddle(++number)
+    await afterBatch(++number)
   }
   return found
 }
@@ -74,7 +74,7 @@ export async function readRedis(program: string): Promise<string> {
       'CONFIG RESETSTAT'
     ])
     await dryRun(`redis://${host} --json`, 6, /"readCount":3,.*"rejectedCount":5/)
-    expect.match(await client.ask('INFO commandstats'), 'cmdstat_get:calls=2,', 'the large value was not loaded')
+    expect.match(await client.call('INFO commandstats'), 'cmdstat_get:calls=2,', 'the large value was not loaded')
     await dryRun(`redis://${host}/0`, 6, /not taken: "l" of database 0: an element has more than/)
     await dryRun(`redis://${host} --prefix jobs`, 0, /consumer groups of the stream "jobs" of database 0 are left out/)
     await dryRun(`redis://${host}/69999 --db 5`, 0, /read 1 key/)
@@ -87,21 +87,21 @@ export async function readRedis(program: string): Promise<string> {
 
     // Four of these values fill a pipeline, so the others are deleted between their listing and their reading.
     await client.pipeline(['FLUSHALL', ...Array.from({ length: 10 }, (_, index) => `SETRANGE v${index} ${MIB - 1} x`)])
-    const { entries, vanishedCount } = await read(`redis://${host}`, () => client.ask('FLUSHALL'))
+    const { entries, vanishedCount } = await read(`redis://${host}`, () => client.call('FLUSHALL'))
     expect.equal([entries.length, vanishedCount], [4, 6])
 
-    await client.ask(['RPUSH', 'queue', ...Array.from({ length: 3000 }, (_, index) => index)])
-    const moved = await read(`redis://${host}`, () => client.ask('LMOVE queue queue LEFT RIGHT'))
+    await client.call(['RPUSH', 'queue', ...Array.from({ length: 3000 }, (_, index) => index)])
+    const moved = await read(`redis://${host}`, () => client.call('LMOVE queue queue LEFT RIGHT'))
     expect.ok(moved.entries.length > 0 && !moved.entries.some(({ part }) => part?.isLast), 'a moving list is not ended')
-    await client.ask('FLUSHALL')
+    await client.call('FLUSHALL')
 
-    const rights = '~* +@read +select +info'.split(' ')
+    const permissions = '~* +@read +select +info'.split(' ')
     await client.pipeline([
       ['RPUSH', 'a', ...Array.from({ length: 3000 }, (_, index) => index)],
-      ['ACL', 'SETUSER', 'reader', 'on', Buffer.from(`>${PASSWORD}`), ...rights]
+      ['ACL', 'SETUSER', 'reader', 'on', Buffer.from(`>${PASSWORD}`), ...permissions]
     ])
-    await client.pipeline([['ACL', 'SETUSER', 'partial', 'on', '>x', '~b*', ...rights.slice(1)]])
-    await client.ask(['CONFIG', 'SET', 'requirepass', Buffer.from(PASSWORD)])
+    await client.pipeline([['ACL', 'SETUSER', 'partial', 'on', '>x', '~b*', ...permissions.slice(1)]])
+    await client.call(['CONFIG', 'SET', 'requirepass', Buffer.from(PASSWORD)])
     await dryRun(`redis://${host}`, 1, /NOAUTH.*GOKEYDB_SOURCE_PASSWORD/)
     await dryRun(`redis://:${IN_URL}x@${host}`, 1, /has rejected the password/)
     await dryRun(`redis://:${IN_URL}@${host} --json`, 0, /"readCount":1/)
@@ -112,7 +112,7 @@ export async function readRedis(program: string): Promise<string> {
   }
   const old = await startRedis(program, () => '--rename-command PEXPIRETIME GONE')
   try {
-    await old.client.ask(`SET a 1 PXAT ${2 ** 42}`)
+    await old.client.call(`SET a 1 PXAT ${2 ** 42}`)
     const lateMs = ((await read(`redis://127.0.0.1:${old.port}`)).entries[0]?.expiresAtMs ?? 0) - 2 ** 42
     expect.ok(lateMs >= -1 && lateMs < 5000, `without PEXPIRETIME, an expiry is ${lateMs} ms late`)
   } finally {
@@ -127,20 +127,20 @@ export async function readRedisCluster(program: string): Promise<string> {
   const [one, other] = [await start(), await start()]
   const address = `redis://127.0.0.1:${one.port}`
   try {
-    await one.client.ask('CLUSTER ADDSLOTSRANGE 0 8000')
+    await one.client.call('CLUSTER ADDSLOTSRANGE 0 8000')
     await dryRun(address, 1, /have 8001 of its 16384 slots/)
-    await other.client.ask('CLUSTER ADDSLOTSRANGE 8001 16383')
-    await one.client.ask(`CLUSTER MEET 127.0.0.1 ${other.port} ${other.port + 1}`)
+    await other.client.call('CLUSTER ADDSLOTSRANGE 8001 16383')
+    await one.client.call(`CLUSTER MEET 127.0.0.1 ${other.port} ${other.port + 1}`)
     for (const { client } of [one, other])
       await eventually('the cluster is complete', async () =>
-        (await client.ask('CLUSTER INFO')).includes('cluster_state:ok')
+        (await client.call('CLUSTER INFO')).includes('cluster_state:ok')
       )
     // Each master rejects the keys of the other.
     for (const { client } of [one, other])
       await client.pipeline(Array.from({ length: 300 }, (_, index) => `SET k${index} v`))
     await dryRun(address, 0, /all its masters are read[^]*read 300 keys/)
-    const id = (await one.client.ask('CLUSTER MYID')).slice(1, -1)
-    const failure = await read(address, () => other.client.ask(`CLUSTER SETSLOT 16383 MIGRATING ${id}`)).catch(String)
+    const id = (await one.client.call('CLUSTER MYID')).slice(1, -1)
+    const failure = await read(address, () => other.client.call(`CLUSTER SETSLOT 16383 MIGRATING ${id}`)).catch(String)
     expect.match(failure as string, 'are moving or have moved')
     await dryRun(address, 1, /are moving or have moved/)
     await other.stop()

@@ -1,7 +1,7 @@
 import { connect, createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
 import { ip } from '../../process/namespaces.js'
-import type { Machine } from '../../process/namespaces.js'
+import type { NamespaceMachine } from '../../process/namespaces.js'
 import { PEER_PORT, runOn } from './trio.js'
 
 /**
@@ -9,7 +9,7 @@ import { PEER_PORT, runOn } from './trio.js'
  * proxies each connection with a delay in both directions. It neither drops nor limits anything.
  * @returns a function that removes the delay
  */
-export function separate(machines: readonly Machine[], roundTripMs: number): () => void {
+export function addLatency(machines: readonly NamespaceMachine[], roundTripMs: number): () => void {
   const servers: Server[] = []
   for (const [index, machine] of machines.entries()) {
     const others = machines.filter((other) => other !== machine)

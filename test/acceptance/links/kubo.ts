@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from '../../harness.js'
-import { endWithTests, eventually, loneFlags, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { endWithTests, eventually, standaloneFlags, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 
 const PINGS = 3
 
@@ -20,7 +20,7 @@ export async function pingByKubo(program: string): Promise<string> {
   endWithTests(daemon)
   let said = ''
   daemon.stdout.on('data', (text) => (said += String(text)))
-  const node = new NodeProcess(loneFlags(temporaryDirectory()))
+  const node = new NodeProcess(standaloneFlags(temporaryDirectory()))
   try {
     const { multiaddr } = await node.ready()
     await eventually('Kubo is ready', () => said.includes('Daemon is ready'))

@@ -7,14 +7,14 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { option, parseOptions } from '../../support/options.js'
 import { expect } from '../../harness.js'
-import { insideNamespace, ip, Machine, run } from '../../process/namespaces.js'
-import { ask, each, eventually } from '../../process/processes.js'
+import { insideNamespace, ip, NamespaceMachine, run } from '../../process/namespaces.js'
+import { sendHttp, each, eventually } from '../../process/processes.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
 import { cacheOf } from '../fetched.js'
-import { separate } from './distance.js'
+import { addLatency } from './distance.js'
 import { pingByKubo } from './kubo.js'
-import { Trio, Writers } from './trio.js'
+import { LinkTestCluster, LargeWriteWorkload } from './trio.js'
 
 const USAGE = `npm run suite -- links [long] [slow] [fall] [kubo]    without a name: all
   --seconds 15    how long each load lasts
@@ -27,11 +27,11 @@ const ROUND_TRIP_MS = 150
 const LONG_RATE_MIN = (3 * 256 * 1024) / ROUND_TRIP_MS / 1000
 const SLOW_RATE = '4mbit'
 
-async function longLink(trio: Trio, seconds: number): Promise<string> {
-  const removeDelay = separate(trio.machines, ROUND_TRIP_MS)
+async function longLink(cluster: LinkTestCluster, seconds: number): Promise<string> {
+  const removeDelay = addLatency(cluster.machines, ROUND_TRIP_MS)
   try {
-    await trio.start()
-    const writers = new Writers(Array<string>(16).fill(trio.http(0)), 500_000)
+    await cluster.start()
+    const writers = new LargeWriteWorkload(Array<string>(16).fill(cluster.http(0)), 500_000)
     await eventually('the windows have had time to grow', () => writers.acknowledged.length >= 32)
     const [before, beganMs] = [writers.acknowledged.length, performance.now()]
     await pause(1000 * seconds)
@@ -46,61 +46,61 @@ async function longLink(trio: Trio, seconds: number): Promise<string> {
 }
 
 /** The master sends entries and snapshots, and a slave forwards values to it. */
-async function slowLink(trio: Trio, seconds: number): Promise<string> {
-  await trio.start()
-  await trio.kill(2)
+async function slowLink(cluster: LinkTestCluster, seconds: number): Promise<string> {
+  await cluster.start()
+  await cluster.kill(2)
   // 16 MB of entries, which leave 2 MB of values
   await each([...Array(160).keys()], 4, async (count) => {
-    await ask(trio.http(0), 'PUT', `/v1/kv/old${count % 20}`, '.'.repeat(100_000))
+    await sendHttp(cluster.http(0), 'PUT', `/v1/kv/old${count % 20}`, '.'.repeat(100_000))
   })
   // Restart the nodes, so that they have no measurements from the fast link.
-  await trio.kill(0, 1)
-  trio.slowDown(SLOW_RATE)
+  await cluster.kill(0, 1)
+  cluster.slowDown(SLOW_RATE)
   try {
-    await trio.start([0, 1])
-    const terms = await trio.terms()
-    trio.run(2)
-    const writers = new Writers(
-      [0, 0, 1, 1, 1].map((index) => trio.http(index)),
+    await cluster.start([0, 1])
+    const terms = await cluster.terms()
+    cluster.run(2)
+    const writers = new LargeWriteWorkload(
+      [0, 0, 1, 1, 1].map((index) => cluster.http(index)),
       300_000
     )
-    await eventually('a snapshot has arrived', () => trio.snapshotsInstalledAt(2) > 0, 120_000)
+    await eventually('a snapshot has arrived', () => cluster.snapshotsInstalledAt(2) > 0, 120_000)
     await pause(1000 * seconds)
     await writers.stop()
     const hasCaughtUp = async (): Promise<boolean> =>
-      (await ask(trio.http(2), 'GET', '/readyz?caught-up')).status === 200
+      (await sendHttp(cluster.http(2), 'GET', '/readyz?caught-up')).status === 200
     await eventually('the third node has caught up', hasCaughtUp, 120_000, 500)
-    const later = await trio.terms()
+    const later = await cluster.terms()
     expect.is(later, terms, `from ${terms} to ${later}`)
     expect.is(writers.failures, 0, `${writers.failures} sets have failed`)
-    return `${writers.acknowledged.length} values of 300 kB, ${trio.snapshotsInstalledAt(2)} snapshots, and still ${terms}`
+    return `${writers.acknowledged.length} values of 300 kB, ${cluster.snapshotsInstalledAt(2)} snapshots, and still ${terms}`
   } finally {
-    trio.speedUp()
+    cluster.speedUp()
   }
 }
 
-async function suddenFall(trio: Trio, seconds: number): Promise<string> {
-  await trio.start()
-  const terms = await trio.terms()
-  const writers = new Writers(
-    Array.from({ length: 16 }, (_, index) => trio.http(index % 3)),
+async function suddenFall(cluster: LinkTestCluster, seconds: number): Promise<string> {
+  await cluster.start()
+  const terms = await cluster.terms()
+  const writers = new LargeWriteWorkload(
+    Array.from({ length: 16 }, (_, index) => cluster.http(index % 3)),
     200_000
   )
   await eventually('the windows have grown', () => writers.acknowledged.length >= 100)
-  trio.slowDown(SLOW_RATE)
+  cluster.slowDown(SLOW_RATE)
   const before = writers.acknowledged.length
   await pause(1000 * seconds)
   const slowCount = writers.acknowledged.length - before
-  trio.speedUp()
+  cluster.speedUp()
   await writers.stop()
   await each(writers.acknowledged, 4, async (key) => {
-    let answer = { status: 0, body: '' }
-    const isAnswered = async (): Promise<boolean> =>
-      (answer = await ask(trio.http(0), 'GET', `/v1/kv/${key}`)).status < 500
-    await eventually(`${key} is read`, isAnswered)
-    expect.ok(answer.body === writers.valueOf(key), `${key} is lost`)
+    let response = { status: 0, body: '' }
+    const hasResponded = async (): Promise<boolean> =>
+      (response = await sendHttp(cluster.http(0), 'GET', `/v1/kv/${key}`)).status < 500
+    await eventually(`${key} is read`, hasResponded)
+    expect.ok(response.body === writers.valueOf(key), `${key} is lost`)
   })
-  return `${writers.acknowledged.length} values, ${slowCount} of them after the fall; from ${terms} to ${await trio.terms()}`
+  return `${writers.acknowledged.length} values, ${slowCount} of them after the fall; from ${terms} to ${await cluster.terms()}`
 }
 
 const KUBO = join(cacheOf('kubo'), 'bin/ipfs')
@@ -115,7 +115,7 @@ if (cannot !== undefined) {
   process.exit(0)
 }
 ip('link', 'set', 'lo', 'up')
-const machines = [await Machine.make(1), await Machine.make(2), await Machine.make(3)]
+const machines = [await NamespaceMachine.make(1), await NamespaceMachine.make(2), await NamespaceMachine.make(3)]
 
 await runChecks(USAGE, () => {
   const { seconds, main, words, ...given } = parseOptions(
@@ -123,20 +123,20 @@ await runChecks(USAGE, () => {
     { allowWords: true }
   )
   const kubo = given.kubo ?? KUBO
-  const onTrio = (check: typeof longLink) => async (): Promise<string> => {
-    const trio = new Trio(machines, main)
+  const onCluster = (check: typeof longLink) => async (): Promise<string> => {
+    const cluster = new LinkTestCluster(machines, main)
     try {
-      return await check(trio, seconds)
+      return await check(cluster, seconds)
     } catch (error) {
-      throw Object.assign(error as Error, { details: trio.logs })
+      throw Object.assign(error as Error, { details: cluster.logs })
     } finally {
-      await trio.kill(0, 1, 2)
+      await cluster.kill(0, 1, 2)
     }
   }
   const checks: Record<string, Check> = {
-    long: [`at ${ROUND_TRIP_MS} ms, 16 writers of 500 kB reach ${LONG_RATE_MIN.toFixed(1)} MB/s`, onTrio(longLink)],
-    slow: ['at 4 Mbit/s, masters stay beside entries, forwarded values and snapshots', onTrio(slowLink)],
-    fall: ['after a sudden fall to 4 Mbit/s, nothing is lost', onTrio(suddenFall)],
+    long: [`at ${ROUND_TRIP_MS} ms, 16 writers of 500 kB reach ${LONG_RATE_MIN.toFixed(1)} MB/s`, onCluster(longLink)],
+    slow: ['at 4 Mbit/s, masters stay beside entries, forwarded values and snapshots', onCluster(slowLink)],
+    fall: ['after a sudden fall to 4 Mbit/s, nothing is lost', onCluster(suddenFall)],
     kubo: ['Kubo pings a node three times', () => pingByKubo(kubo)]
   }
   return { checks, names: words }

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '../../process/namespaces.js'
-import type { Machine } from '../../process/namespaces.js'
-import { ask, eventually, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import type { NamespaceMachine } from '../../process/namespaces.js'
+import { sendHttp, eventually, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 
 const HTTP_PORT = 8080
 export const PEER_PORT = 9080
@@ -28,19 +28,19 @@ interface Partition {
 }
 
 /** Runs a command on a machine. */
-export function runOn({ prefix: [command = '', ...words] }: Machine, ...args: string[]): void {
+export function runOn({ prefix: [command = '', ...words] }: NamespaceMachine, ...args: string[]): void {
   run(command, [...words, ...args])
 }
 
 /** Three nodes on three machines. The first is the master of all partitions. Nodes are numbered from 0. */
-export class Trio {
-  readonly machines: readonly Machine[]
+export class LinkTestCluster {
+  readonly machines: readonly NamespaceMachine[]
   readonly #main: string | undefined
   readonly #directories = [0, 1, 2].map(() => temporaryDirectory())
   readonly #nodes: NodeProcess[] = []
 
   /** @param main the program, if it is not this checkout's */
-  constructor(machines: readonly Machine[], main: string | undefined) {
+  constructor(machines: readonly NamespaceMachine[], main: string | undefined) {
     this.machines = machines
     this.#main = main
   }
@@ -105,7 +105,7 @@ export class Trio {
 }
 
 /** Clients that each set one new key after another to a large value. */
-export class Writers {
+export class LargeWriteWorkload {
   readonly acknowledged: string[] = []
   failures = 0
   readonly #valueBytes: number
@@ -125,9 +125,11 @@ export class Writers {
 
   async #write(url: string): Promise<void> {
     while (!this.#isStopped) {
-      const key = `key${Writers.#keys++}`
-      const answer = await ask(url, 'PUT', `/v1/kv/${key}?timeout=30000`, this.valueOf(key)).catch(() => undefined)
-      if (answer?.status === 201) this.acknowledged.push(key)
+      const key = `key${LargeWriteWorkload.#keys++}`
+      const response = await sendHttp(url, 'PUT', `/v1/kv/${key}?timeout=30000`, this.valueOf(key)).catch(
+        () => undefined
+      )
+      if (response?.status === 201) this.acknowledged.push(key)
       else this.failures++
     }
   }

@@ -34,18 +34,18 @@ async function measureMemory(say: (line: string) => void): Promise<boolean> {
   for (const limitMib of limits) {
     for (const nodeCount of nodeCounts) {
       for (const valueBytes of sizes) {
-        const { peakMib, sets, gets, problem } = await measureLimited({
+        const { peakMib, sets, gets, error } = await measureLimited({
           ...load,
           limitMib: limitMib === 0 ? undefined : limitMib,
           nodeCount,
           valueBytes
         })
         const rates = [sets, gets].map(({ perSecond }) => Math.round(perSecond).toLocaleString('en-US'))
-        const refused = [sets, gets].map(({ refusedShare }) => `${Math.round(100 * refusedShare)} %`).join(', ')
+        const rejected = [sets, gets].map(({ rejectedShare }) => `${Math.round(100 * rejectedShare)} %`).join(', ')
         say(
-          `| ${[limitMib === 0 ? 'none' : `${limitMib} MiB`, nodeCount, valueText(valueBytes), `${Math.ceil(peakMib)} MiB`, ...rates, refused].join(' | ')} |${problem === undefined ? '' : ` FAILED: ${problem}`}`
+          `| ${[limitMib === 0 ? 'none' : `${limitMib} MiB`, nodeCount, valueText(valueBytes), `${Math.ceil(peakMib)} MiB`, ...rates, rejected].join(' | ')} |${error === undefined ? '' : ` FAILED: ${error}`}`
         )
-        isKept &&= problem === undefined
+        isKept &&= error === undefined
       }
     }
   }

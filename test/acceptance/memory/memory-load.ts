@@ -4,7 +4,14 @@ import { Agent, request } from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { anonymousMib, MemoryGroup } from '../../process/memory-groups.js'
-import { eventually, freePorts, json, NodeProcess, Stop, temporaryDirectory } from '../../process/processes.js'
+import {
+  eventually,
+  freePorts,
+  json,
+  NodeProcess,
+  StopWaitingError,
+  temporaryDirectory
+} from '../../process/processes.js'
 
 /** The parameters of one row in the table that `npm run suite -- memory` prints. */
 export interface MemoryCase {
@@ -26,7 +33,7 @@ export interface MemoryCase {
 export interface Rate {
   readonly perSecond: number
   /** The share of all attempts that did not succeed. */
-  readonly refusedShare: number
+  readonly rejectedShare: number
 }
 
 export interface MemoryResult {
@@ -35,7 +42,7 @@ export interface MemoryResult {
   readonly sets: Rate
   readonly gets: Rate
   /** Why the nodes did not keep to their limit or did not serve, or undefined if they did. */
-  readonly problem: string | undefined
+  readonly error: string | undefined
 }
 
 const SAMPLE_EVERY_MS = 10
@@ -49,10 +56,10 @@ const RETRY_AFTER_MS = 100
  * limits.
  */
 const DATA_BYTES_MAX = 400_000_000
-const NO_RATE: Rate = { perSecond: 0, refusedShare: 0 }
+const NO_RATE: Rate = { perSecond: 0, rejectedShare: 0 }
 
 /** Nodes that each hold all partitions, and whose memory is watched. */
-class WatchedNodes {
+class MemoryMonitoredCluster {
   peakMib = 0
   readonly processes: NodeProcess[] = []
   readonly urls: string[] = []
@@ -104,7 +111,7 @@ class WatchedNodes {
     const index = this.processes.findIndex(({ exit }) => exit !== undefined)
     const node = this.processes[index]
     if (node !== undefined)
-      throw new Stop(
+      throw new StopWaitingError(
         `node${index + 1} ended with ${JSON.stringify(node.exit)}${node.exit?.signal === 'SIGKILL' ? '' : `: ${node.err.slice(-500)}`}`
       )
   }
@@ -136,7 +143,7 @@ class WatchedNodes {
 }
 
 /** Closed-loop clients: each sends its next request as soon as it has a response. */
-class Clients {
+class ClosedLoopWorkload {
   readonly #case: MemoryCase
   readonly #agent = new Agent({ keepAlive: true })
   /** Random, so that the database cannot compress it. */
@@ -153,7 +160,7 @@ class Clients {
   sets(urls: readonly string[]): Promise<Rate> {
     return this.#load(urls, async (url) => {
       const key = `key-${this.#sentCount++ % Math.floor(DATA_BYTES_MAX / this.#value.length)}`
-      const { status } = await this.#ask(`${url}/set`, `key=${key}&value=`)
+      const { status } = await this.#request(`${url}/set`, `key=${key}&value=`)
       if (status === 200) this.#written.add(key)
       return status === 200
     })
@@ -164,7 +171,7 @@ class Clients {
     const keys = [...this.#written]
     return this.#load(urls, async (url) => {
       const key = keys[this.#sentCount++ % keys.length]
-      const { status, sizeBytes } = await this.#ask(`${url}/get?key=${key}`)
+      const { status, sizeBytes } = await this.#request(`${url}/get?key=${key}`)
       if (status === 404 || (status === 200 && sizeBytes !== this.#value.length))
         throw new Error(`${key} came back with ${status} and ${sizeBytes} bytes`)
       return status === 200
@@ -173,14 +180,14 @@ class Clients {
 
   async #load(urls: readonly string[], attempt: (url: string) => Promise<boolean>): Promise<Rate> {
     const begunMs = performance.now()
-    let answered = 0
-    let refused = 0
+    let responded = 0
+    let rejected = 0
     await Promise.all(
       Array.from({ length: this.#case.connections }, async (_, client) => {
         while (performance.now() < begunMs + 1000 * this.#case.seconds) {
-          if (await attempt(urls[client % urls.length] as string)) answered++
+          if (await attempt(urls[client % urls.length] as string)) responded++
           else {
-            refused++
+            rejected++
             await pause(RETRY_AFTER_MS)
           }
         }
@@ -188,8 +195,8 @@ class Clients {
     )
     this.#agent.destroy()
     return {
-      perSecond: (1000 * answered) / (performance.now() - begunMs),
-      refusedShare: refused / (answered + refused)
+      perSecond: (1000 * responded) / (performance.now() - begunMs),
+      rejectedShare: rejected / (responded + rejected)
     }
   }
 
@@ -197,7 +204,7 @@ class Clients {
    * Sends a get, or a set if `formStart` is given: the body is then `formStart` followed by the value. The status is 0
    * if no response arrived.
    */
-  #ask(url: string, formStart?: string): Promise<{ readonly status: number; readonly sizeBytes: number }> {
+  #request(url: string, formStart?: string): Promise<{ readonly status: number; readonly sizeBytes: number }> {
     const headers =
       formStart === undefined
         ? {}
@@ -235,8 +242,8 @@ class Clients {
  * misses a second round of sets. It is then restarted, and catches up during a third round.
  */
 export async function measureLimited(measured: MemoryCase): Promise<MemoryResult> {
-  const nodes = new WatchedNodes(measured)
-  const clients = new Clients(measured)
+  const nodes = new MemoryMonitoredCluster(measured)
+  const clients = new ClosedLoopWorkload(measured)
   const rates = { sets: NO_RATE, gets: NO_RATE }
   try {
     await nodes.start()
@@ -254,10 +261,10 @@ export async function measureLimited(measured: MemoryCase): Promise<MemoryResult
     return {
       ...rates,
       peakMib: nodes.peakMib,
-      problem: nodes.peakMib > (measured.limitMib ?? Infinity) ? 'a node took more than its limit' : undefined
+      error: nodes.peakMib > (measured.limitMib ?? Infinity) ? 'a node took more than its limit' : undefined
     }
   } catch (error) {
-    return { ...rates, peakMib: nodes.peakMib, problem: error instanceof Error ? error.message : String(error) }
+    return { ...rates, peakMib: nodes.peakMib, error: error instanceof Error ? error.message : String(error) }
   } finally {
     await nodes.stop()
   }

@@ -39,15 +39,15 @@ async function lightLoad(
   const clients = urls.map((url) => new RespClient(Number(new URL(url).port)))
   const succeeded = { set: 0, get: 0 }
   for (let round = 0; round % 20 !== 0 || !(await isDone()); round++) {
-    const answer = await fetch(`${urls[round % urls.length]}/v1/kv/k${round % 100}?timeout=60000`, {
+    const response = await fetch(`${urls[round % urls.length]}/v1/kv/k${round % 100}?timeout=60000`, {
       method: 'PUT',
       body: 'v'
     })
-    await answer.arrayBuffer()
-    succeeded.set += Number(answer.ok)
+    await response.arrayBuffer()
+    succeeded.set += Number(response.ok)
     succeeded.get += Number(
       await clients[(round + 1) % urls.length]
-        ?.ask(['GET', `k${round % 100}`])
+        ?.call(['GET', `k${round % 100}`])
         .then((reply) => reply === '"v"' || reply === 'nil')
     )
     await delay(LOAD_PAUSE_MS)
@@ -159,7 +159,7 @@ await check('promtool check metrics', async () => {
   const withTls = await startRealNode('tls', '--tls-cert', cert, '--tls-key', key, '--memory', '1GiB')
   const texts = await Promise.all(
     [...cluster.urls.map(scrape), fetch(`${withTls.http.replace('https:', 'http:')}/metrics`)].map(
-      async (answer) => await (await answer).text()
+      async (response) => await (await response).text()
     )
   )
   await withTls.stop()

@@ -62,9 +62,9 @@ export class Prometheus {
   }
 
   async api<Data>(path: string): Promise<Data> {
-    const answer = (await (await fetch(`${this.#url}/api/v1/${path}`)).json()) as { data: Data; error?: string }
-    if (answer.error !== undefined) throw new Error(`${decodeURIComponent(path)}: ${answer.error}`)
-    return answer.data
+    const response = (await (await fetch(`${this.#url}/api/v1/${path}`)).json()) as { data: Data; error?: string }
+    if (response.error !== undefined) throw new Error(`${decodeURIComponent(path)}: ${response.error}`)
+    return response.data
   }
 
   async query(query: string): Promise<Result[]> {

@@ -1,11 +1,11 @@
 /**
  * A client on the same machine as its node, so that network faults do not affect its requests. It sets each key
  * repeatedly, whether or not the earlier set has completed, and requests the node's status. It writes its results to
- * stdout, one JSON `Sight` on each line. usage: client.js HTTP-ADDRESS KEY…
+ * stdout, one JSON `Observation` on each line. usage: client.js HTTP-ADDRESS KEY…
  */
-import { ask, setKey } from '../../process/processes.js'
+import { sendHttp, setKey } from '../../process/processes.js'
 
-export type Sight =
+export type Observation =
   | { readonly kind: 'set'; readonly key: string }
   | { readonly kind: 'failed'; readonly key: string; readonly reason: string }
   | { readonly kind: 'status'; readonly status: Status }
@@ -26,7 +26,7 @@ const SET_LIMIT_MS = 2000
 
 const [, , base = '', ...keys] = process.argv
 
-const tell = (sight: Sight): void => {
+const tell = (sight: Observation): void => {
   console.log(JSON.stringify(sight))
 }
 
@@ -41,7 +41,7 @@ async function set(key: string): Promise<void> {
 
 async function reportStatus(): Promise<void> {
   try {
-    tell({ kind: 'status', status: JSON.parse((await ask(base, 'GET', '/status')).body) as Status })
+    tell({ kind: 'status', status: JSON.parse((await sendHttp(base, 'GET', '/status')).body) as Status })
   } catch {
     // the node is unresponsive: the failed sets show that
   }

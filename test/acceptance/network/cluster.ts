@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { addressOf, MACHINES, NETWORKS, of, PEER_PORT, TRANSLATED } from './lab.js'
-import type { Lab } from './lab.js'
+import type { NetworkLab } from './lab.js'
 
 export const PARTITIONS = 4
 const HTTP_PORT = 8080
@@ -9,15 +9,15 @@ const HTTP_PORT = 8080
 export const HTTP = `http://127.0.0.1:${HTTP_PORT}`
 
 /**
- * A cluster with a node on each of the five machines of a test network (`Lab`). Each node has all data, so any two
+ * A cluster with a node on each of the five machines of a test network (`NetworkLab`). Each node has all data, so any two
  * nodes can be lost.
  */
 export class Cluster {
-  readonly #lab: Lab
+  readonly #lab: NetworkLab
   readonly #directory = temporaryDirectory()
   readonly #nodes = new Map<number, NodeProcess>()
 
-  constructor(lab: Lab) {
+  constructor(lab: NetworkLab) {
     this.#lab = lab
   }
 
@@ -31,7 +31,7 @@ export class Cluster {
 
   /** Starts a machine's node, with the data from earlier runs if there are any. */
   run(machine: number): void {
-    const doors = MACHINES.slice(0, 2)
+    const seeds = MACHINES.slice(0, 2)
       .filter((other) => other < machine)
       .flatMap((other) => NETWORKS.map((network) => `--join=${told(other, network)}`))
     const announced = machine === TRANSLATED ? NETWORKS.map((network) => `--announce=${told(machine, network)}`) : []
@@ -45,7 +45,7 @@ export class Cluster {
       String(HTTP_PORT),
       '--listen',
       `/ip4/0.0.0.0/tcp/${PEER_PORT}`,
-      ...doors,
+      ...seeds,
       ...announced
     ]
     // The clients of this test run in other namespaces, and it is about networks, not tokens.

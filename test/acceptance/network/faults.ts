@@ -1,13 +1,13 @@
 import type { Cluster } from './cluster.js'
-import { NETWORKS, plugOf, TRANSLATED } from './lab.js'
-import type { Lab } from './lab.js'
+import { NETWORKS, switchPortOf, TRANSLATED } from './lab.js'
+import type { NetworkLab } from './lab.js'
 import { pause } from '../../waiting.js'
 
 /**
  * The network and the cluster that a fault acts on, and which machines hold the leading roles when the fault begins.
  */
-export interface Scene {
-  readonly lab: Lab
+export interface FaultContext {
+  readonly lab: NetworkLab
   readonly cluster: Cluster
   /** The machine whose node is the master of the most partitions. */
   readonly master: number
@@ -18,13 +18,13 @@ export interface Scene {
 export interface Fault {
   readonly name: string
   /** @returns the machines that the fault isolates from most others; writes sent to their nodes are allowed to fail */
-  begin(scene: Scene): readonly number[] | Promise<readonly number[]>
+  begin(scene: FaultContext): readonly number[] | Promise<readonly number[]>
 }
 
 const NOBODY: readonly number[] = []
 
 const plugs = (machines: readonly number[]): string =>
-  `{ ${machines.flatMap((machine) => NETWORKS.map((network) => `"${plugOf(machine, network)}"`)).join(', ')} }`
+  `{ ${machines.flatMap((machine) => NETWORKS.map((network) => `"${switchPortOf(machine, network)}"`)).join(', ')} }`
 /**
  * The beginning of an nftables rule for packets that these machines send (`from`) or receive (`to`). A rule must be on
  * one line.
@@ -47,7 +47,7 @@ const forgetful = (...matches: readonly string[]): string[] =>
     `${match} meta l4proto tcp drop`
   ])
 
-function isolate(lab: Lab, ...machines: readonly number[]): readonly number[] {
+function isolate(lab: NetworkLab, ...machines: readonly number[]): readonly number[] {
   lab.filter(...silenced(...machines))
   return machines
 }
@@ -55,7 +55,7 @@ function isolate(lab: Lab, ...machines: readonly number[]): readonly number[] {
 /**
  * Adds firewall rules and reports no machine as isolated. Only for rules that still let each machine reach most others.
  */
-function filter(lab: Lab, rules: readonly string[]): readonly number[] {
+function filter(lab: NetworkLab, rules: readonly string[]): readonly number[] {
   lab.filter(...rules)
   return NOBODY
 }
@@ -183,7 +183,7 @@ export const FAULTS: readonly Fault[] = [
       for (let flap = 0; flap < FLAPS; flap++) {
         isolate(lab, master)
         await pause(FLAP_MS)
-        lab.mend()
+        lab.repair()
         await pause(FLAP_MS)
       }
       return [master]

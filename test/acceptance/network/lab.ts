@@ -1,4 +1,4 @@
-import { ip, Namespace, run } from '../../process/namespaces.js'
+import { ip, NetworkNamespace, run } from '../../process/namespaces.js'
 
 /** The numbers of the machines. */
 export const MACHINES: readonly number[] = [1, 2, 3, 4, 5]
@@ -15,7 +15,7 @@ const INNER_ADDRESS = '192.168.5.2'
  * The switch's network interface for a machine's cable. Firewall rules on the switch identify the machine by this
  * interface.
  */
-export const plugOf = (machine: number, network: Network): string => `${network}${machine}`
+export const switchPortOf = (machine: number, network: Network): string => `${network}${machine}`
 export const addressOf = (machine: number, network: Network): string => `10.77.${network === 'red' ? 1 : 2}.${machine}`
 
 /**
@@ -32,18 +32,18 @@ table ip router {
 /**
  * Five simulated machines in two networks, made of Linux network namespaces. This process runs in the namespace of both
  * switches, through which every packet between two machines passes. Firewall rules there break connections without
- * notice to the machines. `mend` removes all faults.
+ * notice to the machines. `repair` removes all faults.
  */
-export class Lab {
+export class NetworkLab {
   /** The namespace in which each machine's programs run. */
-  readonly #inner = new Map<number, Namespace>()
+  readonly #inner = new Map<number, NetworkNamespace>()
   /** The namespace that is connected to both networks: that of the machine, or of its router. */
-  readonly #outer = new Map<number, Namespace>()
-  readonly #mending: Array<() => void> = []
+  readonly #outer = new Map<number, NetworkNamespace>()
+  readonly #repairs: Array<() => void> = []
   #zone = 1
 
-  static async make(): Promise<Lab> {
-    const lab = new Lab()
+  static async make(): Promise<NetworkLab> {
+    const lab = new NetworkLab()
     for (const network of NETWORKS) {
       ip('link', 'add', switchOf(network), 'type', 'bridge')
       ip('link', 'set', switchOf(network), 'up')
@@ -53,18 +53,18 @@ export class Lab {
   }
 
   async #add(machine: number): Promise<void> {
-    const outer = await Namespace.make()
+    const outer = await NetworkNamespace.make()
     this.#outer.set(machine, outer)
     for (const network of NETWORKS) {
-      outer.wire(plugOf(machine, network), network, `${addressOf(machine, network)}/24`)
-      ip('link', 'set', plugOf(machine, network), 'master', switchOf(network))
+      outer.wire(switchPortOf(machine, network), network, `${addressOf(machine, network)}/24`)
+      ip('link', 'set', switchPortOf(machine, network), 'master', switchOf(network))
     }
     this.#inner.set(machine, machine === TRANSLATED ? await this.#translate(outer) : outer)
   }
 
   /** Creates a machine that others reach only at its router's addresses. */
-  async #translate(router: Namespace): Promise<Namespace> {
-    const machine = await Namespace.make()
+  async #translate(router: NetworkNamespace): Promise<NetworkNamespace> {
+    const machine = await NetworkNamespace.make()
     router.ip('link', 'add', 'inside', 'type', 'veth', 'peer', 'name', 'wire', 'netns', machine.id)
     router.ip('address', 'add', '192.168.5.1/24', 'dev', 'inside')
     router.ip('link', 'set', 'inside', 'up')
@@ -96,14 +96,14 @@ ${rules.join('\n')}
   }
 }`
     )
-    this.#mending.push(() => {
+    this.#repairs.push(() => {
       run('nft', ['delete', 'table', 'bridge', 'faults'])
     })
   }
 
   /** Disconnects a machine's cable. The machine's interface then reports that it has no link. */
   pull(machine: number, network: Network): void {
-    this.#turnOff(plugOf(machine, network))
+    this.#turnOff(switchPortOf(machine, network))
   }
 
   /** Turns a switch off, but the machines' interfaces still report a link. */
@@ -113,7 +113,7 @@ ${rules.join('\n')}
 
   #turnOff(link: string): void {
     ip('link', 'set', link, 'down')
-    this.#mending.push(() => {
+    this.#repairs.push(() => {
       ip('link', 'set', link, 'up')
     })
   }
@@ -125,10 +125,10 @@ ${rules.join('\n')}
   slowDown(machine: number, kilobitsPerSecond: number): void {
     const limit = ['root', 'tbf', 'rate', `${kilobitsPerSecond}kbit`, 'burst', '3000', 'latency', '1000ms']
     for (const network of NETWORKS) {
-      const plug = plugOf(machine, network)
+      const plug = switchPortOf(machine, network)
       run('tc', ['qdisc', 'add', 'dev', plug, ...limit])
       of(this.#outer, machine).run('tc', ['qdisc', 'add', 'dev', network, ...limit])
-      this.#mending.push(() => {
+      this.#repairs.push(() => {
         run('tc', ['qdisc', 'del', 'dev', plug, 'root'])
         of(this.#outer, machine).run('tc', ['qdisc', 'del', 'dev', network, 'root'])
       })
@@ -145,7 +145,7 @@ ${rules.join('\n')}
       outer.ip('address', 'add', another, 'dev', network)
     }
     replace(former, next)
-    this.#mending.push(() => {
+    this.#repairs.push(() => {
       replace(next, former)
     })
   }
@@ -157,8 +157,8 @@ ${rules.join('\n')}
   }
 
   /** Removes all faults, the last one first. */
-  mend(): void {
-    for (let undo = this.#mending.pop(); undo !== undefined; undo = this.#mending.pop()) undo()
+  repair(): void {
+    for (let undo = this.#repairs.pop(); undo !== undefined; undo = this.#repairs.pop()) undo()
   }
 
   end(): void {

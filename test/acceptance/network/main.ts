@@ -7,9 +7,9 @@ import { eventually } from '../../process/processes.js'
 import { Cluster } from './cluster.js'
 import { FAULTS } from './faults.js'
 import type { Fault } from './faults.js'
-import { Lab, MACHINES } from './lab.js'
-import { Waiting } from './waiting.js'
-import { Watch } from './watch.js'
+import { NetworkLab, MACHINES } from './lab.js'
+import { CpuContentionMeter } from './waiting.js'
+import { AvailabilityMonitor } from './watch.js'
 import type { Gap } from './watch.js'
 
 const USAGE = `npm run suite -- network [PART-OF-A-FAULT'S-NAME …] [--logs DIR]    five nodes in two networks, and what breaks between them
@@ -38,33 +38,35 @@ interface Outcome {
   readonly healedMs: number
 }
 
-async function suffer(fault: Fault, lab: Lab, cluster: Cluster, watch: Watch): Promise<Outcome> {
+async function runFault(fault: Fault, lab: NetworkLab, cluster: Cluster, watch: AvailabilityMonitor): Promise<Outcome> {
   const { master, coordinator } = watch
   watch.begin()
-  const waiting = new Waiting(cluster.pids)
+  const contention = new CpuContentionMeter(cluster.pids)
   const begunMs = performance.now()
   const cut = await fault.begin({ lab, cluster, master, coordinator })
   const connected = MACHINES.filter((machine) => !cut.includes(machine))
   const isOver = (): boolean => {
     const { ms, isOpen } = watch.gapThrough(connected)
     // If a gap is still open after `FAULT_MS`, the fault continues until the gap ends or exceeds the limit.
-    return performance.now() - begunMs > FAULT_MS && (!isOpen || ms < OPEN_MS_MIN || ms > GAP_MS_MAX * waiting.factor)
+    return (
+      performance.now() - begunMs > FAULT_MS && (!isOpen || ms < OPEN_MS_MIN || ms > GAP_MS_MAX * contention.factor)
+    )
   }
   await eventually('the fault is over', isOver)
   const gap = watch.gapThrough(connected)
-  const { factor } = waiting
-  lab.mend()
-  const mendedMs = performance.now()
-  await whole(watch)
-  return { gap, factor, healedMs: performance.now() - mendedMs }
+  const { factor } = contention
+  lab.repair()
+  const repairedMs = performance.now()
+  await waitUntilHealthy(watch)
+  return { gap, factor, healedMs: performance.now() - repairedMs }
 }
 
-async function whole(watch: Watch): Promise<void> {
+async function waitUntilHealthy(watch: AvailabilityMonitor): Promise<void> {
   watch.begin()
   await eventually(
     'all nodes are healthy',
     () => {
-      if (watch.trouble !== undefined) throw new Error(watch.trouble)
+      if (watch.unhealthyReason !== undefined) throw new Error(watch.unhealthyReason)
       return true
     },
     HEALED_MS_MAX
@@ -80,16 +82,16 @@ function keepLogs(cluster: Cluster, directory: string): void {
 }
 
 async function main(faults: readonly Fault[], logs: string | undefined): Promise<number> {
-  const lab = await Lab.make()
+  const lab = await NetworkLab.make()
   const cluster = new Cluster(lab)
   let failed = 0
   try {
     await cluster.start()
-    const watch = new Watch(lab)
-    await whole(watch)
+    const watch = new AvailabilityMonitor(lab)
+    await waitUntilHealthy(watch)
     console.log(row('fault', 'gap ms', 'machine', 'healed ms', 'verdict'))
     for (const fault of faults) {
-      const { gap, factor, healedMs } = await suffer(fault, lab, cluster, watch)
+      const { gap, factor, healedMs } = await runFault(fault, lab, cluster, watch)
       const isWell = gap.ms <= GAP_MS_MAX * factor
       console.log(
         row(

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 
-/** The cap on `Waiting.factor`. If processes are slowed down more than this, no test result is meaningful. */
+/** The cap on `CpuContentionMeter.factor`. If processes are slowed down more than this, no test result is meaningful. */
 const FACTOR_MAX = 4
 
 /**
@@ -8,7 +8,7 @@ const FACTOR_MAX = 4
  * means that the processes spent half of the time waiting for a processor. Tests multiply their time limits by the
  * factor, so that they also pass on a busy machine.
  */
-export class Waiting {
+export class CpuContentionMeter {
   readonly #before: ReadonlyMap<number, Times>
 
   constructor(pids: readonly number[]) {

@@ -3,10 +3,10 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { bucketOf, partitionOf } from '../../../src/core/placement/index.js'
 import { endWithTests } from '../../process/processes.js'
-import type { Sight, Status } from './client.js'
+import type { Observation, Status } from './client.js'
 import { HTTP, PARTITIONS } from './cluster.js'
 import { MACHINES, of } from './lab.js'
-import type { Lab } from './lab.js'
+import type { NetworkLab } from './lab.js'
 
 const CLIENT = fileURLToPath(new URL('client.js', import.meta.url))
 
@@ -19,13 +19,13 @@ const KEYS = Array.from({ length: PARTITIONS }, (_, partition) => {
 })
 
 /** The results of the `set` requests for one key that are sent through one node. */
-class Line {
+class WriteGapTracker {
   lastMs = performance.now()
   longestMs = 0
   /** The reason of the last failure. */
   reason = ''
 
-  succeeded(): void {
+  recordSuccess(): void {
     this.longestMs = this.gapMs
     this.lastMs = performance.now()
   }
@@ -46,28 +46,28 @@ export interface Gap {
 }
 
 /** The results of the clients on all machines. */
-export class Watch {
+export class AvailabilityMonitor {
   readonly #statuses = new Map<number, Status>()
   #lines = linesFromNow()
 
-  constructor(lab: Lab) {
+  constructor(lab: NetworkLab) {
     for (const machine of MACHINES) {
       const [command = '', ...words] = [...lab.prefixOf(machine), process.execPath, CLIENT, HTTP, ...KEYS]
       const child = spawn(command, words, { stdio: ['ignore', 'pipe', 'inherit'] })
       endWithTests(child)
       createInterface({ input: child.stdout }).on('line', (line) => {
-        this.#see(machine, JSON.parse(line) as Sight)
+        this.#record(machine, JSON.parse(line) as Observation)
       })
     }
   }
 
-  #see(machine: number, sight: Sight): void {
+  #record(machine: number, sight: Observation): void {
     if (sight.kind === 'status') {
       this.#statuses.set(machine, sight.status)
       return
     }
     const line = of(this.#lines, machine).get(sight.key)
-    if (sight.kind === 'set') line?.succeeded()
+    if (sight.kind === 'set') line?.recordSuccess()
     else if (line !== undefined) line.reason = sight.reason
   }
 
@@ -90,7 +90,7 @@ export class Watch {
   /**
    * Why the cluster is not healthy yet, or undefined if it is healthy. Only the clients' results since `begin` count.
    */
-  get trouble(): string | undefined {
+  get unhealthyReason(): string | undefined {
     for (const machine of MACHINES) {
       const status = this.#statuses.get(machine)
       if (status?.ready !== true) return `n${machine} is not ready`
@@ -117,5 +117,5 @@ export class Watch {
   }
 }
 
-const linesFromNow = (): ReadonlyMap<number, ReadonlyMap<string, Line>> =>
-  new Map(MACHINES.map((machine) => [machine, new Map(KEYS.map((key) => [key, new Line()]))]))
+const linesFromNow = (): ReadonlyMap<number, ReadonlyMap<string, WriteGapTracker>> =>
+  new Map(MACHINES.map((machine) => [machine, new Map(KEYS.map((key) => [key, new WriteGapTracker()]))]))

@@ -6,7 +6,7 @@ import { option, parseOptions, UsageError } from '../../support/options.js'
 import { LAYOUT_DEFAULT, startGoKeyDb } from '../../support/cluster.js'
 import type { GoKeyDb, Layout } from '../../support/cluster.js'
 import { runCheck } from '../checks.js'
-import { httpProtocol, Pipelines, redisProtocol } from './pipelines.js'
+import { httpProtocol, PipelinedLoadGenerator, redisProtocol } from './pipelines.js'
 import type { Counts } from './pipelines.js'
 
 const USAGE = `npm run suite -- overload [http] [redis]    ten times the load that three nodes can carry, and the time after
@@ -87,7 +87,7 @@ async function measureOverload(say: (line: string) => void): Promise<boolean> {
 
 async function onCluster(protocol: string, plan: Plan): Promise<Run> {
   const system = await startGoKeyDb(temporaryDirectory(), plan.layout)
-  const pipelines = new Pipelines()
+  const pipelines = new PipelinedLoadGenerator()
   const groups: CpuGroup[] = []
   try {
     await pipelines.open(
@@ -118,7 +118,7 @@ function cpuGroup(percent: number): CpuGroup {
   }
 }
 
-async function overload(system: GoKeyDb, pipelines: Pipelines, plan: Plan): Promise<Run> {
+async function overload(system: GoKeyDb, pipelines: PipelinedLoadGenerator, plan: Plan): Promise<Run> {
   const terms = async (): Promise<number> =>
     ((await json(system.url, '/v1/partitions')) as { partitions: Array<{ term: number }> }).partitions.reduce(
       (sum, { term }) => sum + term,

@@ -1,9 +1,9 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
-import { encoded } from '../../server/redis/resp-client.js'
+import { encodeCommands } from '../../server/redis/resp-client.js'
 import { bytesOf, requestOf } from '../../support/requests.js'
-import type { Work } from '../../support/requests.js'
+import type { RequestTemplate } from '../../support/requests.js'
 import { ResponseReader } from '../../support/response-reader.js'
 
 /** `rejected`: 429 or `-BUSY`. `failed`: any other error, or a connection that broke. */
@@ -14,7 +14,7 @@ export type Counts = Record<Outcome | 'unsent', number>
 export interface Protocol {
   readonly messages: readonly Buffer[]
   /** Returns a parser for the bytes received on one connection. */
-  reader(onAnswer: (outcome: Outcome) => void): (bytes: Buffer) => void
+  reader(onResponse: (outcome: Outcome) => void): (bytes: Buffer) => void
 }
 
 export const KEY_COUNT = 4096
@@ -28,11 +28,11 @@ const TICK_MS = 2
 const forKeys = (message: (key: number) => Buffer): Buffer[] =>
   Array.from({ length: KEY_COUNT }, (_, key) => message(key))
 
-export const httpProtocol = (work: Work): Protocol => ({
+export const httpProtocol = (work: RequestTemplate): Protocol => ({
   messages: forKeys((key) => bytesOf(requestOf(work, key, VALUE_BYTES), work.base)),
-  reader(onAnswer) {
+  reader(onResponse) {
     const reader = new ResponseReader((status) => {
-      onAnswer(status === 200 || status === 404 ? 'succeeded' : status === 429 ? 'rejected' : 'failed')
+      onResponse(status === 200 || status === 404 ? 'succeeded' : status === 429 ? 'rejected' : 'failed')
     })
     return (bytes) => {
       reader.push(bytes)
@@ -43,16 +43,16 @@ export const httpProtocol = (work: Work): Protocol => ({
 /** Values have no line breaks, so each reply ends with the first line that is not the length of a value. */
 export const redisProtocol = (workload: 'set' | 'get'): Protocol => ({
   messages: forKeys((key) =>
-    encoded(workload === 'set' ? ['SET', `key-${key}`, 'v'.repeat(VALUE_BYTES)] : ['GET', `key-${key}`])
+    encodeCommands(workload === 'set' ? ['SET', `key-${key}`, 'v'.repeat(VALUE_BYTES)] : ['GET', `key-${key}`])
   ),
-  reader(onAnswer) {
+  reader(onResponse) {
     let rest = ''
     return (bytes) => {
       const lines = (rest + bytes.toString('latin1')).split('\r\n')
       rest = lines.pop() ?? ''
       for (const line of lines)
         if (!/^\$\d/.test(line))
-          onAnswer(line.startsWith('-BUSY') ? 'rejected' : line.startsWith('-') ? 'failed' : 'succeeded')
+          onResponse(line.startsWith('-BUSY') ? 'rejected' : line.startsWith('-') ? 'failed' : 'succeeded')
     }
   }
 })
@@ -66,7 +66,7 @@ interface Line {
  * Pipelined connections to one node. They stay open when the load changes, so the backlog of an overload delays the
  * requests after it.
  */
-export class Pipelines {
+export class PipelinedLoadGenerator {
   /** Cumulative counts of request outcomes. */
   readonly counts: Counts = { succeeded: 0, rejected: 0, failed: 0, unsent: 0 }
   readonly #runs: Buffer[] = []

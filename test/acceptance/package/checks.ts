@@ -2,9 +2,9 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from '../../harness.js'
-import { ask, eventually, freePorts, getKey, MAIN, setKey, Stop } from '../../process/processes.js'
-import { outputOf, start } from './stranger.js'
-import type { Command, Stranger } from './stranger.js'
+import { sendHttp, eventually, freePorts, getKey, MAIN, setKey, StopWaitingError } from '../../process/processes.js'
+import { waitForOutput, start } from './stranger.js'
+import type { Command, InstallSandbox } from './stranger.js'
 import { differences, installedVersions, lockedVersions } from './versions.js'
 
 /** The root of the checkout. The path is relative to `dist/test/acceptance/package`, where this file runs. */
@@ -17,25 +17,25 @@ const NODE_NAMES = ['node1', 'node2', 'node3']
  */
 const BUSY_MACHINE = 'the disk or the event loop of this node does not keep up'
 
-const packageOf = (stranger: Stranger): string => join(stranger.directory, 'node_modules/gokeydb')
+const packageOf = (sandbox: InstallSandbox): string => join(sandbox.directory, 'node_modules/gokeydb')
 
-async function checkVersions(stranger: Stranger): Promise<void> {
+async function checkVersions(sandbox: InstallSandbox): Promise<void> {
   const locked = lockedVersions(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'))
   const tested = new Map([...locked].map(([path, version]) => [`node_modules/gokeydb/${path}`, version])).set(
     'node_modules/gokeydb',
     MANIFEST.version
   )
-  const found = differences(tested, installedVersions(stranger.directory))
+  const found = differences(tested, installedVersions(sandbox.directory))
   expect.is(found.length, 0, found.join('\n'))
   // This fails if a dependency's installed version is not the required one.
-  await stranger.run('npm', 'ls', '--all', ...stranger.scope)
+  await sandbox.run('npm', 'ls', '--all', ...sandbox.scope)
 }
 
 /**
  * Only this platform's native addon can run here, so check that our npm tarball has the same addon files as
  * `classic-level` from the registry.
  */
-function checkAddons(stranger: Stranger): void {
+function checkAddons(sandbox: InstallSandbox): void {
   const filesBelow = (root: string): string[] =>
     ['prebuilds', 'deps']
       .flatMap((folder) =>
@@ -43,15 +43,15 @@ function checkAddons(stranger: Stranger): void {
       )
       .filter((path) => /\.(node|cc|h|gyp)$/.test(path))
       .sort()
-  expect.equal(filesBelow(packageOf(stranger)), filesBelow(ROOT))
+  expect.equal(filesBelow(packageOf(sandbox)), filesBelow(ROOT))
 }
 
-async function checkCommand(stranger: Stranger): Promise<void> {
+async function checkCommand(sandbox: InstallSandbox): Promise<void> {
   expect.ok(
-    existsSync(join(packageOf(stranger), 'dist/bundle/program.js')),
+    existsSync(join(packageOf(sandbox), 'dist/bundle/program.js')),
     'the archive has no bundle; was a build running while it was packed?'
   )
-  expect.is(await stranger.run('gokeydb', '--version'), `gokeydb ${MANIFEST.version}`)
+  expect.is(await sandbox.run('gokeydb', '--version'), `gokeydb ${MANIFEST.version}`)
 }
 
 async function readyUrl(node: Command): Promise<string> {
@@ -61,17 +61,17 @@ async function readyUrl(node: Command): Promise<string> {
   })
   const url = (): string => /^ready \S+ (\S+) /m.exec(node.out)?.[1] ?? ''
   await eventually('a node is ready', () => {
-    if (end !== undefined) throw new Stop(`a node ended with ${end}:\n${node.err}`)
+    if (end !== undefined) throw new StopWaitingError(`a node ended with ${end}:\n${node.err}`)
     return url() !== ''
   })
   return url()
 }
 
-async function checkCluster(stranger: Stranger): Promise<void> {
+async function checkCluster(sandbox: InstallSandbox): Promise<void> {
   const firstPort = await freePorts(NODE_NAMES.length)
   const hosts = NODE_NAMES.map((name, i) => `${name}: /ip4/127.0.0.1/tcp/${firstPort + i}`)
   writeFileSync(
-    join(stranger.directory, 'config.yaml'),
+    join(sandbox.directory, 'config.yaml'),
     `
 cluster: {nodes: 2, secret: known only to this test, master_slaves: [{master: node1, slaves: [node2, node3]}]}
 storage: {path: ./data}
@@ -79,18 +79,18 @@ network: {port: 0, bind_ip: 127.0.0.1, hosts: {${hosts.join(', ')}}}
 `
   )
   const nodes = NODE_NAMES.map((name) =>
-    stranger.start('gokeydb', '-config=config.yaml', `-node=${name}`, '--drain=0', '--log-level=warn')
+    sandbox.start('gokeydb', '-config=config.yaml', `-node=${name}`, '--drain=0', '--log-level=warn')
   )
   try {
     const [, second = '', third = ''] = await Promise.all(nodes.map(readyUrl))
     expect.is((await setKey(second, 'key', 'value')).status, 200)
     expect.is((await getKey(third, 'key')).body, 'value')
-    expect.match((await ask(third, 'GET', '/', undefined, { accept: 'text/html' })).body, '<title>GoKeyDB</title>')
+    expect.match((await sendHttp(third, 'GET', '/', undefined, { accept: 'text/html' })).body, '<title>GoKeyDB</title>')
   } finally {
     for (const node of nodes) node.stop()
     await Promise.all(nodes.map(({ ended }) => ended))
   }
-  await Promise.all(nodes.map(outputOf))
+  await Promise.all(nodes.map(waitForOutput))
   const warnings = nodes
     .flatMap(({ err }) => err.split('\n'))
     .filter((line) => line !== '' && !line.includes(BUSY_MACHINE))
@@ -100,8 +100,8 @@ network: {port: 0, bind_ip: 127.0.0.1, hosts: {${hosts.join(', ')}}}
 /**
  * `npx` passes no signal on through the shell that it starts, so the node is stopped by the pid in its data directory.
  */
-async function checkNpx(stranger: Stranger): Promise<void> {
-  const node = stranger.start('npx', 'gokeydb', '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--drain=0')
+async function checkNpx(sandbox: InstallSandbox): Promise<void> {
+  const node = sandbox.start('npx', 'gokeydb', '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--drain=0')
   try {
     const url = await readyUrl(node)
     const page = await fetch(url, { headers: { accept: 'text/html' } })
@@ -109,23 +109,23 @@ async function checkNpx(stranger: Stranger): Promise<void> {
     for (const file of ['page.js', 'page.css']) expect.is((await fetch(`${url}/${file}`)).status, 200)
     expect.match(await (await fetch(`${url}/metrics`)).text(), 'gokeydb_http_requests_total')
   } finally {
-    process.kill(Number(readFileSync(join(stranger.directory, 'data/node.pid'), 'utf8')))
+    process.kill(Number(readFileSync(join(sandbox.directory, 'data/node.pid'), 'utf8')))
   }
-  await outputOf(node)
+  await waitForOutput(node)
 }
 
-async function checkSimulator(stranger: Stranger): Promise<void> {
+async function checkSimulator(sandbox: InstallSandbox): Promise<void> {
   const words = ['sim', '--seed', '1', '--time', '2s']
   const hashIn = (out: string): string | undefined => /^trace hash (\w+)$/m.exec(out)?.[1]
-  const installed = hashIn(await stranger.run('gokeydb', ...words))
+  const installed = hashIn(await sandbox.run('gokeydb', ...words))
   expect.ok(installed, 'the simulator printed no trace hash')
-  expect.is(installed, hashIn(await outputOf(start([process.execPath, MAIN, ...words], ROOT))))
+  expect.is(installed, hashIn(await waitForOutput(start([process.execPath, MAIN, ...words], ROOT))))
 }
 
 /** Checks, keyed by their claim. A failing check throws. */
-export type Checks = Readonly<Record<string, (stranger: Stranger) => void | Promise<void>>>
+export type Checks = Readonly<Record<string, (sandbox: InstallSandbox) => void | Promise<void>>>
 
-/** The checks to run once our npm tarball is installed in a `Stranger`, a new user's clean environment. */
+/** The checks to run once our npm tarball is installed in a `InstallSandbox`, a new user's clean environment. */
 export const CHECKS: Checks = {
   'every package has the version in the lock file, and npm ls agrees': checkVersions,
   'the native addon is there for all platforms': checkAddons,

@@ -3,43 +3,43 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
-import { packagesOf } from '../fetched.js'
+import { installPackages } from '../fetched.js'
 import { ROOT } from './checks.js'
 import type { Checks } from './checks.js'
 import { generateReference, REFERENCE } from './reference.js'
-import { outputOf, start } from './stranger.js'
-import type { Stranger } from './stranger.js'
+import { waitForOutput, start } from './stranger.js'
+import type { InstallSandbox } from './stranger.js'
 
-const tool = async (path: string): Promise<string> => join(await packagesOf('package'), 'node_modules', path)
+const tool = async (path: string): Promise<string> => join(await installPackages('package'), 'node_modules', path)
 
 /** The compiler that builds the checkout. The other compiler is TypeScript 6. */
 const TYPESCRIPT_7 = join(ROOT, 'node_modules/typescript/bin/tsc')
 
-async function checkContract(stranger: Stranger): Promise<void> {
-  const { directory } = stranger
-  cpSync(join(await packagesOf('package'), 'project'), directory, { recursive: true })
+async function checkContract(sandbox: InstallSandbox): Promise<void> {
+  const { directory } = sandbox
+  cpSync(join(await installPackages('package'), 'project'), directory, { recursive: true })
   mkdirSync(join(directory, 'node_modules/@types'))
   for (const name of ['@types/node', 'valibot', 'zod', 'vitest'])
     symlinkSync(await tool(name), join(directory, 'node_modules', name))
-  await stranger.run('node', TYPESCRIPT_7)
-  expect.is(await stranger.run('node', 'contract.mjs'), 'kept')
+  await sandbox.run('node', TYPESCRIPT_7)
+  expect.is(await sandbox.run('node', 'contract.mjs'), 'kept')
 }
 
-async function checkDeclarations(stranger: Stranger): Promise<void> {
-  await stranger.run('node', await tool('typescript/bin/tsc'), '--noEmit')
-  const files = await stranger.run('node', TYPESCRIPT_7, '-p', 'tsconfig.browser.json', '--listFiles')
+async function checkDeclarations(sandbox: InstallSandbox): Promise<void> {
+  await sandbox.run('node', await tool('typescript/bin/tsc'), '--noEmit')
+  const files = await sandbox.run('node', TYPESCRIPT_7, '-p', 'tsconfig.browser.json', '--listFiles')
   expect.not.match(files, '@types/node')
 }
 
-async function checkManifest(stranger: Stranger): Promise<void> {
+async function checkManifest(sandbox: InstallSandbox): Promise<void> {
   // Neither tool needs the bundled dependencies, and both would read them all.
   const copy = temporaryDirectory()
-  const installed = join(stranger.directory, 'node_modules/gokeydb')
+  const installed = join(sandbox.directory, 'node_modules/gokeydb')
   cpSync(installed, join(copy, 'package'), {
     recursive: true,
     filter: (path) => path !== join(installed, 'node_modules')
   })
-  const run = (...words: [string, ...string[]]): Promise<string> => outputOf(start(words, copy))
+  const run = (...words: [string, ...string[]]): Promise<string> => waitForOutput(start(words, copy))
   await run('tar', '-czf', 'package.tgz', 'package')
   await run(await tool('.bin/publint'), '--strict', 'package.tgz')
   // The package is ESM. `require` loads that in every Node.js that `engines` allows, and `contract.mts` does so, but
@@ -54,11 +54,11 @@ export const LIBRARY_CHECKS: Checks = { 'a strict TypeScript project compiles, a
 export const TOOL_CHECKS: Checks = {
   'the declarations hold in TypeScript 6, and those of the client need no Node.js': checkDeclarations,
   'publint and attw are content': checkManifest,
-  async 'a store and a cluster work under node:test, also with mock timers'(stranger) {
-    await outputOf(stranger.start('node', '--test', 'node-test.mjs'))
+  async 'a store and a cluster work under node:test, also with mock timers'(sandbox) {
+    await waitForOutput(sandbox.start('node', '--test', 'node-test.mjs'))
   },
-  async 'they work under vitest, also with fake timers'(stranger) {
-    await outputOf(stranger.start('node', 'node_modules/vitest/vitest.mjs', 'run'))
+  async 'they work under vitest, also with fake timers'(sandbox) {
+    await waitForOutput(sandbox.start('node', 'node_modules/vitest/vitest.mjs', 'run'))
   },
   async 'the API reference is complete and up to date'() {
     const isCurrent = readFileSync(REFERENCE, 'utf8') === (await generateReference())

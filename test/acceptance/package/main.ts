@@ -9,7 +9,7 @@ import { join, resolve } from 'node:path'
 import { temporaryDirectory } from '../../process/processes.js'
 import { CHECKS, ROOT } from './checks.js'
 import { LIBRARY_CHECKS, TOOL_CHECKS } from './library.js'
-import { outputOf, start, Stranger } from './stranger.js'
+import { waitForOutput, start, InstallSandbox } from './stranger.js'
 import type { Setup } from './stranger.js'
 
 /**
@@ -49,22 +49,22 @@ async function pack(): Promise<string> {
   if (lstatSync(join(ROOT, 'node_modules')).isSymbolicLink())
     throw new Error('node_modules is a link, so npm cannot pack the dependencies; remove the link and run npm ci')
   const directory = temporaryDirectory()
-  return join(directory, await outputOf(start(['npm', 'pack', '--silent', '--pack-destination', directory], ROOT)))
+  return join(directory, await waitForOutput(start(['npm', 'pack', '--silent', '--pack-destination', directory], ROOT)))
 }
 
-async function install(setup: Setup, archive: string): Promise<Stranger> {
-  const stranger = await Stranger.equip(setup)
-  await stranger.run('npm', 'install', ...stranger.scope, archive)
+async function install(setup: Setup, archive: string): Promise<InstallSandbox> {
+  const sandbox = await InstallSandbox.create(setup)
+  await sandbox.run('npm', 'install', ...sandbox.scope, archive)
   // npm checks the `engines` field of bundled packages against the Node.js version only from the second install on.
-  if (!setup.isGlobal) await stranger.run('npm', 'install')
-  return stranger
+  if (!setup.isGlobal) await sandbox.run('npm', 'install')
+  return sandbox
 }
 
 const [given] = process.argv.slice(2)
 const archive = given === undefined ? await step('npm pack', pack) : resolve(given)
 if (archive !== undefined) {
   const titleOf = ({ node, npm }: Setup): string => `Node.js ${node}, npm ${npm}`
-  const strangers = await Promise.all(
+  const sandboxes = await Promise.all(
     SETUPS.map((setup) =>
       step(`${titleOf(setup)}: npm install ${setup.isGlobal ? '--global ' : ''}warns of nothing`, () =>
         install(setup, archive)
@@ -72,11 +72,11 @@ if (archive !== undefined) {
     )
   )
   for (const [index, setup] of SETUPS.entries()) {
-    const stranger = strangers[index]
-    if (stranger === undefined) continue
+    const sandbox = sandboxes[index]
+    if (sandbox === undefined) continue
     console.log(titleOf(setup))
     const checks = { ...CHECKS, ...LIBRARY_CHECKS, ...(setup === SETUPS.at(-1) ? TOOL_CHECKS : {}) }
-    for (const [name, check] of Object.entries(checks)) await step(name, () => check(stranger))
+    for (const [name, check] of Object.entries(checks)) await step(name, () => check(sandbox))
   }
 }
 console.log(`${passed} passed, ${failed} failed`)

@@ -58,14 +58,14 @@ export function start(
 }
 
 /** Waits for the end of a command and returns its stdout. Throws an error unless the exit code is 0. */
-export async function outputOf(command: Command): Promise<string> {
+export async function waitForOutput(command: Command): Promise<string> {
   const end = await command.ended
   if (end !== 0) throw new Error(`ended with ${end}:\n${command.err === '' ? command.out : command.err}`)
   return command.out.trim()
 }
 
 /**
- * The tool versions of a simulated new user (a `Stranger`), and how this user installs the archive, our npm tarball.
+ * The tool versions of a simulated new user (a `InstallSandbox`), and how this user installs the archive, our npm tarball.
  */
 export interface Setup {
   /** A full version, or only the major version. */
@@ -80,7 +80,7 @@ export interface Setup {
  * no cache from this machine, and every warning is about our package. npm is offline, so a dependency that is missing
  * in the archive cannot come from a registry.
  */
-export class Stranger {
+export class InstallSandbox {
   /**
    * The working directory of all commands. Its `node_modules` gets the package, even with `--global`, so that programs
    * can import the package here.
@@ -108,21 +108,21 @@ export class Stranger {
   }
 
   /** Gets Node.js and npm from the registry, or from the cache of `npx`. */
-  static async equip(setup: Setup): Promise<Stranger> {
+  static async create(setup: Setup): Promise<InstallSandbox> {
     // This is where `npx` puts the commands of its packages.
     const firstOfPath = 'process.env.PATH.split(path.delimiter)[0]'
-    const tools = await outputOf(
+    const tools = await waitForOutput(
       start(
         ['npx', '-y', '-p', `node@${setup.node}`, '-p', `npm@${setup.npm}`, 'node', '-p', firstOfPath],
         temporaryDirectory()
       )
     )
-    const stranger = new Stranger(setup, tools)
+    const sandbox = new InstallSandbox(setup, tools)
     for (const tool of ['node', 'npm'] as const) {
-      const version = (await stranger.run(tool, '--version')).replace(/^v/, '')
+      const version = (await sandbox.run(tool, '--version')).replace(/^v/, '')
       expect.ok(`${version}.`.startsWith(`${setup[tool]}.`), `${tool} is ${version}, not ${setup[tool]}`)
     }
-    return stranger
+    return sandbox
   }
 
   start(...words: [string, ...string[]]): Command {
@@ -132,7 +132,7 @@ export class Stranger {
   /** Runs a command and returns its stdout. Throws an error if the command fails or writes anything to stderr. */
   async run(...words: [string, ...string[]]): Promise<string> {
     const command = this.start(...words)
-    const out = await outputOf(command)
+    const out = await waitForOutput(command)
     if (command.err !== '') throw new Error(`${words.join(' ')} wrote to stderr:\n${command.err}`)
     return out
   }

@@ -1,20 +1,20 @@
 import { expect } from '../../harness.js'
 import { eventually, freePorts, NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import { browserSuite, type Tab } from './browser.js'
+import { browserSuite, type BrowserTab } from './browser.js'
 import {
   button,
   dialogButton,
   expectFocus,
   expectRows,
-  OtherClient,
+  DirectHttpClient,
   row,
-  sees,
+  expectText,
   signIn,
   startGuardedNode
 } from './keys-helpers.js'
 import { type LocalCluster, startLocal } from './local-cluster.js'
 
-const isLeaving = async (client: OtherClient, member: string): Promise<boolean | undefined> =>
+const isLeaving = async (client: DirectHttpClient, member: string): Promise<boolean | undefined> =>
   (await client.json<{ members: Array<{ name: string; leaving: boolean }> }>('GET', '/v1/cluster/map')).members.find(
     ({ name }) => name === member
   )?.leaving
@@ -22,13 +22,13 @@ const isLeaving = async (client: OtherClient, member: string): Promise<boolean |
 browserSuite('the page of a node that requires tokens', ({ before, after, test }, open) => {
   let url: string
   let adminToken: string
-  let admin: OtherClient
+  let admin: DirectHttpClient
   const nodes: NodeProcess[] = []
   before(async () => {
     const started = await startGuardedNode()
     nodes.push(started.node)
     ;({ url, adminToken } = started)
-    admin = new OtherClient(url, adminToken)
+    admin = new DirectHttpClient(url, adminToken)
     for (const key of ['session:1', 'session:2', 'motd', 'secret']) await admin.set(1, key, `value of ${key}`)
     await admin.setMany(0, 128 * 40, (index) => `{${index >> 7}}${index}`, 'v'.repeat(200))
   })
@@ -57,7 +57,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     return node
   }
 
-  async function openWith(token: string, view: string): Promise<Tab> {
+  async function openWith(token: string, view: string): Promise<BrowserTab> {
     const tab = await open(`${url}/#/${view}`, (tab) => {
       tab.allow(/status of 401/)
     })
@@ -78,28 +78,28 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await button(tab, 'Edit').waitFor()
     expect.is((await admin.get(1, 'session:1'))?.value, 'changed')
     await button(tab, 'motd').click()
-    await sees(tab, 'may only read')
+    await expectText(tab, 'may only read')
     await admin.set(1, 'motd', 'news')
-    await sees(tab, 'news')
+    await expectText(tab, 'news')
     expect.is(await button(tab, 'Edit').count(), 0)
-    await tab.checkLooks('keys-limited')
+    await tab.checkAppearances('keys-limited')
     await button(tab, 'New key').click()
     await tab.page.getByLabel('Key', { exact: true }).fill('other')
     await button(tab, 'Save').click()
-    await sees(tab, 'Your token may not write this key.')
+    await expectText(tab, 'Your token may not write this key.')
     await tab.page.goto(`${url}/#/keys?prefix=s&key=secret`)
     await button(tab, 'Cancel').waitFor({ state: 'hidden' })
-    await sees(tab, 'Your token may not list the keys with this prefix in database 1.')
-    await sees(tab, 'Your token may not read this key.')
+    await expectText(tab, 'Your token may not list the keys with this prefix in database 1.')
+    await expectText(tab, 'Your token may not read this key.')
   })
 
   test('a reader cannot write, and is prompted to sign in for the administration', async () => {
     const tab = await openWith(await grant({ name: 'reader', read: ['*'] }), 'keys?db=1&key=secret')
-    await sees(tab, 'value of secret')
+    await expectText(tab, 'value of secret')
     expect.is(await button(tab, /^(New key|Delete.*|Edit|Expiry)$/).count(), 0)
     await tab.show('Administration')
-    await sees(tab, 'Sign in as an administrator')
-    await tab.checkLooks('admin-rejected')
+    await expectText(tab, 'Sign in as an administrator')
+    await tab.checkAppearances('admin-rejected')
     await signIn(tab, adminToken)
     await button(tab, 'New token').waitFor()
   })
@@ -115,15 +115,15 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await page.getByLabel('Expires after').fill('90d')
     await page.getByLabel('Databases').fill('one')
     await dialogButton(tab, 'Create').click()
-    await sees(tab, 'Databases must be numbers')
+    await expectText(tab, 'Databases must be numbers')
     await page.getByLabel('Databases').fill('1, 2')
-    await tab.checkLooks('admin-new-token')
+    await tab.checkAppearances('admin-new-token')
     await dialogButton(tab, 'Create').click()
     await dialogButton(tab, 'Copy').click()
-    await sees(tab, 'Copied.')
-    await tab.checkLooks('admin-secret')
+    await expectText(tab, 'Copied.')
+    await tab.checkAppearances('admin-secret')
     const secret = await page.evaluate(() => navigator.clipboard.readText())
-    const shop = new OtherClient(url, secret)
+    const shop = new DirectHttpClient(url, secret)
     expect.equal(await shop.json('GET', '/v1/rights'), {
       name: 'shop',
       admin: false,
@@ -156,20 +156,20 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await tab.page.getByLabel('Partitions', { exact: true }).selectOption('8')
     await button(tab, /^Scale to/).waitFor({ state: 'detached' })
     await button(tab, 'Dry run').click()
-    await sees(tab, '6 splits')
-    await tab.checkLooks('admin')
+    await expectText(tab, '6 splits')
+    await tab.checkAppearances('admin')
     expect.is(await partitionCount(), 2)
     await button(tab, 'Scale to 8 partitions').click()
-    await sees(tab, 'The plan is done.')
-    await sees(tab, 'The cluster has 8 partitions')
+    await expectText(tab, 'The plan is done.')
+    await expectText(tab, 'The cluster has 8 partitions')
     expect.is(await partitionCount(), 8)
     // A plan can finish before the web UI learns of it. So its progress is tested in `cluster.browser.ts`, where a dead
     // node blocks it.
     await tab.page.getByLabel('Partitions', { exact: true }).selectOption('4')
     await button(tab, 'Dry run').click()
     await button(tab, 'Scale to 4 partitions').click()
-    await sees(tab, 'The cluster has 4 partitions')
-    await sees(tab, 'The plan is done.')
+    await expectText(tab, 'The cluster has 4 partitions')
+    await expectText(tab, 'The plan is done.')
     await expectFocus(tab.page.getByRole('heading', { name: 'Scale' }))
     expect.is(await partitionCount(), 4)
   })
@@ -180,24 +180,24 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
       await button(tab, 'New invite').click()
       await dialogButton(tab, 'Create').waitFor()
       expect.is(await tab.page.getByText('From this invite on').isVisible(), isFirst)
-      if (isFirst) await tab.checkLooks('admin-new-invite')
+      if (isFirst) await tab.checkAppearances('admin-new-invite')
       await dialogButton(tab, 'Create').click()
       const command = await tab.page.getByLabel('Command for the new machine').inputValue()
       await dialogButton(tab, 'Done').click()
-      await sees(tab, 'Only invited nodes are admitted.')
+      await expectText(tab, 'Only invited nodes are admitted.')
       return command.split(' ').slice(1)
     }
     await startNode('guest', await invite(true))
     await button(tab, 'Let guest leave').waitFor()
-    await sees(tab, /^used$/)
+    await expectText(tab, /^used$/)
     await invite(false)
     await button(tab, 'Cancel unused invites').click()
     await dialogButton(tab, 'Cancel 1 invite').click()
-    await sees(tab, /^cancelled$/)
-    await tab.checkLooks('admin-invites')
+    await expectText(tab, /^cancelled$/)
+    await tab.checkAppearances('admin-invites')
     await button(tab, 'Stop requiring invites').click()
     await dialogButton(tab, 'Admit them').click()
-    await sees(tab, 'Nodes need no invite:')
+    await expectText(tab, 'Nodes need no invite:')
   })
 
   test('a member leaves, but only after confirmation', async () => {
@@ -234,11 +234,11 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
       )
       await third.kill()
       const tab = await openWith(adminToken, 'admin')
-      await sees(tab, /^dead$/)
+      await expectText(tab, /^dead$/)
       await button(tab, 'Let second leave').click()
       await dialogButton(tab, 'Leave').click()
       await button(tab, 'Let second stay').waitFor()
-      await tab.checkLooks('admin-members')
+      await tab.checkAppearances('admin-members')
       await button(tab, 'Let second stay').click()
       expect.is(await isLeaving(admin, 'second'), true)
       await dialogButton(tab, 'Stay').click()
@@ -257,17 +257,17 @@ browserSuite('the administration of a local cluster, without a token', ({ before
   after(() => cluster.stop())
 
   test('a rejection is shown, and a dead member is declared lost after a warning', async () => {
-    const client = new OtherClient(cluster.urls[0])
+    const client = new DirectHttpClient(cluster.urls[0])
     const tab = await open(`${cluster.urls[0]}/#/admin`)
     tab.allow(/status of 409/)
     await button(tab, 'Let node3 leave').click()
     await dialogButton(tab, 'Leave').click()
-    await sees(tab, 'first take it out of master_slaves')
+    await expectText(tab, 'first take it out of master_slaves')
     await dialogButton(tab, 'Go back').click()
     await button(tab, 'Let node3 leave').click()
     await client.json('POST', '/v1/lab/faults?kind=kill&node=node3') // while the dialog is open
-    await sees(tab, /^dead$/)
-    await sees(tab, 'it counts as permanently lost')
+    await expectText(tab, /^dead$/)
+    await expectText(tab, 'it counts as permanently lost')
     await dialogButton(tab, 'Leave').click()
     await tab.page.getByText('node3 is declared lost.').waitFor()
     const { members } = await client.json<{ members: Array<{ name: string; peer: string | null }> }>(

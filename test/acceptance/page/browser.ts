@@ -8,38 +8,38 @@ import { launchChromium } from './chromium.js'
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 const SCREENSHOTS = 'dist/screenshots'
 const DESKTOP = { width: 1280, height: 860 }
-const LOOKS = {
+const APPEARANCES = {
   light: { colorScheme: 'light', size: DESKTOP },
   dark: { colorScheme: 'dark', size: DESKTOP },
   phone: { colorScheme: 'light', size: { width: 375, height: 740 } }
 } as const
-export type Look = keyof typeof LOOKS
+export type Appearance = keyof typeof APPEARANCES
 
 /**
  * The web UI in a browser of its own. Its test fails on an exception, an error in the console, a violation of the
  * security policy, or a request to another origin.
  */
-export class Tab {
+export class BrowserTab {
   readonly page: Page
-  readonly #problems: string[] = []
+  readonly #errors: string[] = []
   readonly #allowed: RegExp[] = []
 
   constructor(page: Page, origin: string) {
     this.page = page
     page.on('pageerror', (error) => {
-      this.#problems.push(`exception: ${error.stack ?? error.message}`)
+      this.#errors.push(`exception: ${error.stack ?? error.message}`)
     })
     // Chromium reports violations of the content security policy in the console.
     page.on('console', (message) => {
-      if (message.type() === 'error') this.#problems.push(`${message.text()} ${message.location().url}`)
+      if (message.type() === 'error') this.#errors.push(`${message.text()} ${message.location().url}`)
     })
     page.on('request', (request) => {
-      if (new URL(request.url()).origin !== origin) this.#problems.push(`a request elsewhere: ${request.url()}`)
+      if (new URL(request.url()).origin !== origin) this.#errors.push(`a request elsewhere: ${request.url()}`)
     })
   }
 
-  get problems(): string[] {
-    return this.#problems.filter((problem) => !this.#allowed.some((pattern) => pattern.test(problem)))
+  get errors(): string[] {
+    return this.#errors.filter((error) => !this.#allowed.some((pattern) => pattern.test(error)))
   }
 
   /**
@@ -77,10 +77,10 @@ export class Tab {
     return () => watch.evaluate(({ atMs }) => atMs)
   }
 
-  async setLook(look: Look): Promise<void> {
-    await this.page.emulateMedia({ colorScheme: LOOKS[look].colorScheme })
-    await this.page.setViewportSize(LOOKS[look].size)
-    await this.page.locator(`html[data-theme=${LOOKS[look].colorScheme}]`).waitFor()
+  async setAppearance(look: Appearance): Promise<void> {
+    await this.page.emulateMedia({ colorScheme: APPEARANCES[look].colorScheme })
+    await this.page.setViewportSize(APPEARANCES[look].size)
+    await this.page.locator(`html[data-theme=${APPEARANCES[look].colorScheme}]`).waitFor()
   }
 
   /** Fails if axe-core finds anything but a minor flaw, or if the page is wider than the window. */
@@ -104,9 +104,9 @@ export class Tab {
   }
 
   /** Takes a screenshot and runs `checkAccessibility` in each appearance: dark, phone and light. */
-  async checkLooks(name: string): Promise<void> {
+  async checkAppearances(name: string): Promise<void> {
     for (const look of ['dark', 'phone', 'light'] as const) {
-      await this.setLook(look)
+      await this.setAppearance(look)
       await this.screenshot(`${name}-${look}`)
       await this.checkAccessibility(`${name}, ${look}`)
     }
@@ -114,26 +114,26 @@ export class Tab {
 }
 
 /** @param prepare runs before the address is opened, for example to intercept requests */
-export type Open = (url: string, prepare?: (tab: Tab) => void | Promise<void>) => Promise<Tab>
+export type Open = (url: string, prepare?: (tab: BrowserTab) => void | Promise<void>) => Promise<BrowserTab>
 
 /** A suite whose cases open the web UI. Their tabs are checked and closed after each case. */
 export function browserSuite(name: string, define: (suite: Suite, open: Open) => void): void {
   suite(name, (cases) => {
     let browser: Browser
-    const tabs: Tab[] = []
+    const tabs: BrowserTab[] = []
     cases.before(async () => {
       browser = await launchChromium()
     })
     cases.afterEach(async () => {
-      const problems = tabs.flatMap((tab) => tab.problems)
+      const errors = tabs.flatMap((tab) => tab.errors)
       await Promise.all(tabs.splice(0).map(({ page }) => page.context().close()))
-      expect.ok(problems.length === 0, problems.join('\n'))
+      expect.ok(errors.length === 0, errors.join('\n'))
     })
     cases.after(() => browser.close())
     define(cases, async (url, prepare) => {
       const context = await browser.newContext({ viewport: DESKTOP, colorScheme: 'light', ignoreHTTPSErrors: true })
       context.setDefaultTimeout(60_000)
-      const tab = new Tab(await context.newPage(), new URL(url).origin)
+      const tab = new BrowserTab(await context.newPage(), new URL(url).origin)
       tabs.push(tab)
       await prepare?.(tab)
       await tab.page.goto(url)

@@ -5,9 +5,9 @@ import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
 import type { GoKeyDbError } from '../../../src/client.js'
 import { expect } from '../../harness.js'
-import { loneFlags, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { standaloneFlags, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import type * as Cases from '../runtimes/run-cases.js'
-import { browserSuite, type Tab } from './browser.js'
+import { browserSuite, type BrowserTab } from './browser.js'
 
 /** Bundles as an application would. That fails if anything needs a module of Node.js. */
 async function bundle(contents: string): Promise<Uint8Array> {
@@ -35,7 +35,7 @@ browserSuite('gokeydb/client on a page of another origin', ({ before, after, tes
     script = await bundle("export * from './dist/test/acceptance/runtimes/run-cases.js'")
     await once(site.listen(0, '127.0.0.1'), 'listening')
     origin = `http://localhost:${(site.address() as AddressInfo).port}`
-    node = new NodeProcess([...loneFlags(temporaryDirectory()), '--origin', origin])
+    node = new NodeProcess([...standaloneFlags(temporaryDirectory()), '--origin', origin])
     url = (await node.ready()).http
   })
   after(async () => {
@@ -43,7 +43,7 @@ browserSuite('gokeydb/client on a page of another origin', ({ before, after, tes
     await node.kill()
   })
 
-  const openSite = (): Promise<Tab> =>
+  const openSite = (): Promise<BrowserTab> =>
     open(origin, (tab) => {
       tab.allow(new RegExp(`^(a request elsewhere:|Failed to load resource:.*) ${url}/`))
     })

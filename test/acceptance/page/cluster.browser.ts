@@ -1,9 +1,9 @@
 import type { Page } from 'playwright-core'
 import { expect } from '../../harness.js'
-import { ask, eventually, getKey, json, setKey } from '../../process/processes.js'
+import { sendHttp, eventually, getKey, json, setKey } from '../../process/processes.js'
 import { slowness } from '../../slowness.js'
 import { Cluster } from '../store/cluster.js'
-import { browserSuite, type Tab } from './browser.js'
+import { browserSuite, type BrowserTab } from './browser.js'
 import { button, row } from './keys-helpers.js'
 
 const events = (page: Page, text: string | RegExp): Promise<void> =>
@@ -24,7 +24,7 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
    * Opens the web UI on a node other than a master. On a busy machine, that master is not the preferred one, and may
    * transfer leadership at any time.
    */
-  async function openBesideMaster(): Promise<{ tab: Tab; master: number; name: string }> {
+  async function openBesideMaster(): Promise<{ tab: BrowserTab; master: number; name: string }> {
     for (;;) {
       const master = await cluster.masterOf(0)
       const name = `node${master + 1}`
@@ -56,7 +56,7 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
         .first()
         .waitFor({ state: 'detached' })
       await page.getByRole('region', { name: 'Health' }).getByText(name).first().waitFor()
-      await tab.checkLooks('failover')
+      await tab.checkAppearances('failover')
       await cluster.revive(master)
       await events(page, `${name} is back`)
       await allIsWell(page)
@@ -78,7 +78,7 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
         )
         return (await hot.count()) > 0 && /^[1-9]/.test(await writes.innerText())
       })
-      await tab.checkLooks('activity')
+      await tab.checkAppearances('activity')
       await hot.click()
       await tab.page.getByText('its value').waitFor()
     },
@@ -100,7 +100,7 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
           await page.getByRole('alert').getByRole('link', { name: 'node3' }).getAttribute('href'),
           `${cluster.urls[2]}/`
         )
-        await tab.checkLooks('no-contact')
+        await tab.checkAppearances('no-contact')
       } finally {
         process.kill(cluster.pids[0]!, 'SIGCONT')
       }
@@ -121,7 +121,10 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
       await cluster.kill(2)
       // node3 may have been the coordinator, and a request of the web UI that fails meanwhile would be an error in the
       // console.
-      await eventually('there is a coordinator', async () => (await ask(url, 'GET', '/v1/cluster/plan')).status === 200)
+      await eventually(
+        'there is a coordinator',
+        async () => (await sendHttp(url, 'GET', '/v1/cluster/plan')).status === 200
+      )
       const tab = await open(`${url}/#/admin`)
       const { page } = tab
       await page.getByRole('row', { name: 'node3 dead' }).waitFor()

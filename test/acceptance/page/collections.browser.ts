@@ -1,17 +1,17 @@
 import type { Locator } from 'playwright-core'
 import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
-import { browserSuite, type Tab } from './browser.js'
-import { button, dialogButton, OtherClient, row, sees } from './keys-helpers.js'
+import { browserSuite, type BrowserTab } from './browser.js'
+import { button, dialogButton, DirectHttpClient, row, expectText } from './keys-helpers.js'
 import { type LocalCluster, startLocal } from './local-cluster.js'
 
-const rows = ({ page }: Tab): Locator => page.getByRole('table', { name: 'Elements' }).locator('tbody tr')
-const editor = ({ page }: Tab): Locator => page.getByRole('textbox', { name: 'Value' })
-const press = (tab: Tab, text: string, name: string): Promise<void> =>
+const rows = ({ page }: BrowserTab): Locator => page.getByRole('table', { name: 'Elements' }).locator('tbody tr')
+const editor = ({ page }: BrowserTab): Locator => page.getByRole('textbox', { name: 'Value' })
+const press = (tab: BrowserTab, text: string, name: string): Promise<void> =>
   rows(tab).filter({ hasText: text }).getByRole('button', { name }).click()
 
 /** Waits until the table begins with these rows. */
-const expectElements = (tab: Tab, expected: readonly string[]): Promise<void> =>
+const expectElements = (tab: BrowserTab, expected: readonly string[]): Promise<void> =>
   eventually(`the table begins with ${JSON.stringify(expected)}`, async () => {
     const shown = await rows(tab).evaluateAll((all) =>
       all.map((each) => [...each.querySelectorAll('bdi')].map(({ textContent }) => textContent).join(' '))
@@ -20,29 +20,29 @@ const expectElements = (tab: Tab, expected: readonly string[]): Promise<void> =>
     return true
   })
 
-async function save(tab: Tab, value: string, named: Record<string, string> = {}): Promise<void> {
+async function save(tab: BrowserTab, value: string, named: Record<string, string> = {}): Promise<void> {
   for (const [label, text] of Object.entries(named)) await tab.page.getByLabel(label, { exact: true }).fill(text)
   await editor(tab).fill(value)
   await button(tab, 'Save').click()
 }
 
-async function remove(tab: Tab, text: string): Promise<void> {
+async function remove(tab: BrowserTab, text: string): Promise<void> {
   await press(tab, text, 'Remove')
   await dialogButton(tab, 'Remove').click()
 }
 
 browserSuite('collections on the page', ({ before, after, test }, open) => {
   let cluster: LocalCluster
-  let other: OtherClient
+  let other: DirectHttpClient
   before(async () => {
     cluster = await startLocal(1, 2)
-    other = new OtherClient(cluster.urls[0])
+    other = new DirectHttpClient(cluster.urls[0])
   })
   after(() => cluster.stop())
 
   const run = async (...command: unknown[]): Promise<unknown> =>
     (await other.json<{ replies: unknown[] }>('POST', '/v1/commands', { commands: [command] })).replies[0]
-  const openKey = (key: string): Promise<Tab> => open(`${cluster.urls[0]}/#/keys?key=${key}`)
+  const openKey = (key: string): Promise<BrowserTab> => open(`${cluster.urls[0]}/#/keys?key=${key}`)
 
   test('a hash is created with any bytes, edited, and follows the changes of others', async () => {
     const tab = await open(`${cluster.urls[0]}/#/keys`)
@@ -52,7 +52,7 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
     await expectElements(tab, ['name\\xff Ada'])
     await button(tab, 'Add').click()
     await save(tab, 'Grace', { Field: 'name\\xff' })
-    await sees(tab, 'This field exists already')
+    await expectText(tab, 'This field exists already')
     await save(tab, 'London', { Field: 'city' })
     await press(tab, 'Ada', 'Edit')
     await save(tab, 'Ada Lovelace')
@@ -62,20 +62,20 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
     await button(tab, 'Show all').click()
     await tab.page.getByRole('dialog').getByText('The end.').waitFor()
     await dialogButton(tab, 'Close').click()
-    await tab.checkLooks('keys-hash')
+    await tab.checkAppearances('keys-hash')
     await remove(tab, 'notes')
-    await sees(tab, '2 of 2')
+    await expectText(tab, '2 of 2')
     expect.equal(await run('HGETALL', 'user'), [{ base64: btoa('name\xff') }, 'Ada Lovelace', 'city', 'London'])
     expect.ok(Number(await run('TTL', 'user')) > 3000)
     await button(tab, 'Delete').click()
     await dialogButton(tab, 'Delete').click()
-    await sees(tab, 'This database has no keys.')
+    await expectText(tab, 'This database has no keys.')
   })
 
   test('a long list is read page by page, and an index is not used after the list has moved', async () => {
     await run('RPUSH', 'jobs', ...Array.from({ length: 5000 }, (_, at) => `job-${at}.`))
     const tab = await openKey('jobs')
-    await sees(tab, '50 of 5,000')
+    await expectText(tab, '50 of 5,000')
     await button(tab, 'Next').click()
     await expectElements(tab, ['50 job-50.', '51 job-51.'])
     await remove(tab, 'job-50.')
@@ -83,7 +83,7 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
     await press(tab, 'job-51.', 'Edit')
     await run('LPOP', 'jobs')
     await save(tab, 'job-51.')
-    await sees(tab, 'The list was changed meanwhile')
+    await expectText(tab, 'The list was changed meanwhile')
     tab.allow(/status of 412/)
     await button(tab, 'Cancel').click()
     await tab.page.getByLabel('Find an index').fill('-1')
@@ -105,19 +105,19 @@ browserSuite('collections on the page', ({ before, after, test }, open) => {
     await row(tab, 'scores').click()
     await press(tab, 'ada', 'Edit')
     await save(tab, 'lovelace', { Score: 'many' })
-    await sees(tab, 'A score is a number')
+    await expectText(tab, 'A score is a number')
     await save(tab, 'lovelace', { Score: '2.5' })
     await expectElements(tab, ['2 grace', '2.5 lovelace'])
     await row(tab, 'events').click()
     await expectElements(tab, ['1-1 kind login who ada'])
     await button(tab, 'Add').click()
     await save(tab, 'logout', { Field: 'kind' })
-    await sees(tab, '2 of 2')
+    await expectText(tab, '2 of 2')
     await tab.checkAccessibility('a stream')
     await remove(tab, 'login')
-    await sees(tab, '1 of 1')
+    await expectText(tab, '1 of 1')
     await tab.page.getByLabel('Find an ID').fill('nonsense')
     await tab.page.keyboard.press('Enter')
-    await sees(tab, /Invalid stream ID/)
+    await expectText(tab, /Invalid stream ID/)
   })
 })

@@ -1,7 +1,7 @@
 /** Helpers shared by the browser tests of the keys and administration views. */
 import type { Locator } from 'playwright-core'
 import { each, eventually, freePorts, NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import type { Tab } from './browser.js'
+import type { BrowserTab } from './browser.js'
 
 export interface StoredKey {
   /** One character for each byte. */
@@ -14,7 +14,7 @@ const escaped = (key: string): string =>
   [...Buffer.from(key, 'latin1')].map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join('')
 
 /** Another client of the node that the web UI talks to. Keys and values have one character for each byte. */
-export class OtherClient {
+export class DirectHttpClient {
   readonly #url: string
   readonly #headers: Record<string, string>
 
@@ -23,14 +23,14 @@ export class OtherClient {
     this.#headers = token === undefined ? {} : { Authorization: `Bearer ${token}` }
   }
 
-  async json<Answer>(method: string, path: string, body?: object): Promise<Answer> {
+  async json<Body>(method: string, path: string, body?: object): Promise<Body> {
     const response = await fetch(this.#url + path, {
       method,
       headers: this.#headers,
       body: body === undefined ? null : Buffer.isBuffer(body) ? new Uint8Array(body) : JSON.stringify(body)
     })
     if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${await response.text()}`)
-    return (await response.json()) as Answer
+    return (await response.json()) as Body
   }
 
   async set(db: number, key: string, value: string, more = ''): Promise<void> {
@@ -92,19 +92,20 @@ export async function startGuardedNode(): Promise<{ url: string; adminToken: str
   return { url, adminToken: command.out.trim(), node }
 }
 
-export const button = ({ page }: Tab, name: string | RegExp): Locator => page.getByRole('button', { name, exact: true })
+export const button = ({ page }: BrowserTab, name: string | RegExp): Locator =>
+  page.getByRole('button', { name, exact: true })
 
-export const dialogButton = ({ page }: Tab, name: string | RegExp): Locator =>
+export const dialogButton = ({ page }: BrowserTab, name: string | RegExp): Locator =>
   page.getByRole('dialog').getByRole('button', { name, exact: true })
 
-export const sees = ({ page }: Tab, text: string | RegExp): Promise<void> =>
+export const expectText = ({ page }: BrowserTab, text: string | RegExp): Promise<void> =>
   page.getByRole('main').getByText(text).first().waitFor()
 
-export const row = ({ page }: Tab, name: string): Locator =>
+export const row = ({ page }: BrowserTab, name: string): Locator =>
   page.getByRole('treeitem').filter({ has: page.getByText(name, { exact: true }) })
 
 /** Waits until the tree has exactly these rows, with a space for each level. */
-export async function expectRows({ page }: Tab, expected: readonly string[]): Promise<void> {
+export async function expectRows({ page }: BrowserTab, expected: readonly string[]): Promise<void> {
   await eventually(`the tree has ${JSON.stringify(expected)}`, async () => {
     const rows = await page
       .getByRole('treeitem')
@@ -121,7 +122,7 @@ export const expectFocus = (locator: Locator): Promise<void> =>
     locator.evaluate((element) => element === document.activeElement)
   )
 
-export async function signIn(tab: Tab, token: string): Promise<void> {
+export async function signIn(tab: BrowserTab, token: string): Promise<void> {
   await tab.page.getByLabel('Token', { exact: true }).fill(token)
   await button(tab, 'Sign in').click()
 }

@@ -2,32 +2,32 @@ import { readFileSync } from 'node:fs'
 import type { Locator } from 'playwright-core'
 import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
-import { browserSuite, type Tab } from './browser.js'
-import { button, dialogButton, expectFocus, expectRows, OtherClient, row, sees } from './keys-helpers.js'
+import { browserSuite, type BrowserTab } from './browser.js'
+import { button, dialogButton, expectFocus, expectRows, DirectHttpClient, row, expectText } from './keys-helpers.js'
 import { type LocalCluster, startLocal } from './local-cluster.js'
 
-const shownValue = ({ page }: Tab): Locator => page.getByRole('group', { name: 'Value', exact: true })
-const editor = ({ page }: Tab): Locator => page.getByRole('textbox', { name: 'Value' })
+const shownValue = ({ page }: BrowserTab): Locator => page.getByRole('group', { name: 'Value', exact: true })
+const editor = ({ page }: BrowserTab): Locator => page.getByRole('textbox', { name: 'Value' })
 const padded = (index: number): string => String(index).padStart(3, '0')
 
-async function save(tab: Tab): Promise<void> {
+async function save(tab: BrowserTab): Promise<void> {
   await button(tab, 'Save').click()
   await button(tab, 'Edit').waitFor()
 }
 
 browserSuite('the keys on the page', ({ before, after, test }, open) => {
   let cluster: LocalCluster
-  let other: OtherClient
+  let other: DirectHttpClient
   before(async () => {
     cluster = await startLocal(1, 4)
-    other = new OtherClient(cluster.urls[0])
+    other = new DirectHttpClient(cluster.urls[0])
   })
   after(() => cluster.stop())
 
   /** Each case has a database of its own. */
-  async function openKeys(query: string, prepare?: (tab: Tab) => void | Promise<void>): Promise<Tab> {
+  async function openKeys(query: string, prepare?: (tab: BrowserTab) => void | Promise<void>): Promise<BrowserTab> {
     const tab = await open(`${cluster.urls[0]}/#/keys?${query}`, prepare)
-    await sees(tab, /^Live$/)
+    await expectText(tab, /^Live$/)
     return tab
   }
 
@@ -55,7 +55,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
       '{"id":12345678901234567890,"name":"Ada Lovelace","admin":false,"tags":["math","engines"],"balance":1.10}'
     await editor(tab).fill(json)
     await tab.page.getByLabel('Expires after').fill('2h')
-    await tab.checkLooks('keys-new')
+    await tab.checkAppearances('keys-new')
     await save(tab)
     expect.is((await other.get(0, 'user/ada/profile'))?.value, json)
     await expectRows(tab, [
@@ -72,16 +72,16 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
       ' grace/'
     ])
     expect.match(await shownValue(tab).innerText(), '{\n  "id": 12345678901234567890,\n')
-    await tab.checkLooks('keys')
+    await tab.checkAppearances('keys')
     await button(tab, 'Close').click()
-    await tab.checkLooks('keys-tree')
+    await tab.checkAppearances('keys-tree')
     await tab.page.getByLabel('Find by prefix').fill('user/ada/p')
     await expectRows(tab, ['user/ada/profile'])
     await tab.page.getByLabel('Find by prefix').fill('')
     await tab.page.getByLabel('Folders end at').selectOption(':')
     await row(tab, 'config/flags').waitFor()
     await tab.page.getByLabel('Database', { exact: true }).fill('99')
-    await sees(tab, 'This database has no keys.')
+    await expectText(tab, 'This database has no keys.')
   })
 
   test('the tree is used by keyboard, and the focus is never lost', async () => {
@@ -98,7 +98,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await keyboard.press('Escape')
     await expectFocus(tree)
     for (const key of ['ArrowLeft', 'ArrowLeft', 'c', 'Space']) await keyboard.press(key)
-    await sees(tab, 'value of c')
+    await expectText(tab, 'value of c')
     await other.delete(1, 'c')
     await expectRows(tab, ['a/', 'b'])
     await expectFocus(tree)
@@ -122,7 +122,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     expect.is(await editor(tab).count(), 0)
     await button(tab, 'Edit').click()
     await editor(tab).fill('{"a":')
-    await sees(tab, 'not valid JSON')
+    await expectText(tab, 'not valid JSON')
     await button(tab, 'Save').click()
     await expectFocus(editor(tab))
     expect.equal(await other.get(2, 'k'), began)
@@ -139,10 +139,10 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await button(tab, 'Edit').click()
     await editor(tab).fill('mine')
     await other.set(3, 'k', 'theirs')
-    await sees(tab, 'while you were editing it')
+    await expectText(tab, 'while you were editing it')
     await tab.page.getByText('What is stored now').click()
-    await sees(tab, 'theirs')
-    await tab.checkLooks('keys-conflict')
+    await expectText(tab, 'theirs')
+    await tab.checkAppearances('keys-conflict')
     await editor(tab).press('Control+Enter')
     await button(tab, 'Keep my edit in its place').click()
     expect.is((await other.get(3, 'k'))?.value, 'theirs')
@@ -160,11 +160,11 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await other.set(4, 'k', 'second')
     await button(tab, 'Save').click()
     await button(tab, 'Discard my edit').click()
-    await sees(tab, 'second')
+    await expectText(tab, 'second')
     await button(tab, 'Delete').click()
     await other.set(4, 'k', 'third')
     await dialogButton(tab, 'Delete').click()
-    await sees(tab, 'so nothing was done')
+    await expectText(tab, 'so nothing was done')
     expect.is((await other.get(4, 'k'))?.value, 'third')
     await other.set(4, 'k', 'fourth')
     await dialogButton(tab, 'Delete anyway').dispatchEvent('click', { detail: 2 })
@@ -175,7 +175,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     )
     expect.is((await other.get(4, 'k'))?.value, 'fourth')
     await dialogButton(tab, 'Delete anyway').click()
-    await sees(tab, 'This database has no keys.')
+    await expectText(tab, 'This database has no keys.')
     expect.is(await other.get(4, 'k'), undefined)
   })
 
@@ -186,17 +186,17 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await tab.page.getByLabel('Key', { exact: true }).fill('taken')
     await editor(tab).fill('new')
     await button(tab, 'Save').click()
-    await sees(tab, 'exists already')
+    await expectText(tab, 'exists already')
     expect.is((await other.get(5, 'taken'))?.value, 'old')
-    let questionCount = 0
+    let dialogCount = 0
     tab.page.on('dialog', (dialog) => {
-      void (++questionCount < 3 ? dialog.dismiss() : dialog.accept())
+      void (++dialogCount < 3 ? dialog.dismiss() : dialog.accept())
     })
     await row(tab, 'taken').click()
     await tab.show('Cluster')
-    expect.equal([questionCount, await editor(tab).inputValue()], [2, 'new'])
+    expect.equal([dialogCount, await editor(tab).inputValue()], [2, 'new'])
     await button(tab, 'Open it').click()
-    await sees(tab, /^old$/)
+    await expectText(tab, /^old$/)
   })
 
   test('keys of any bytes are shown harmlessly, and can be read, changed and linked to', async () => {
@@ -218,8 +218,8 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     for (const [key, shown] of keys) {
       await row(tab, shown).click()
       await tab.page.getByRole('heading', { name: shown, exact: true }).waitFor()
-      await sees(tab, '<b>old</b>')
-      if (key.length === 1024) await tab.checkLooks('keys-odd')
+      await expectText(tab, '<b>old</b>')
+      if (key.length === 1024) await tab.checkAppearances('keys-odd')
       await button(tab, 'Edit').click()
       await editor(tab).fill('new')
       await save(tab)
@@ -227,7 +227,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     }
     expect.is(await other.keyCount(6), keys.size)
     await tab.page.reload()
-    await sees(tab, /^new$/)
+    await expectText(tab, /^new$/)
     await tab.page.getByLabel('Find by prefix').fill('\\xff')
     await expectRows(tab, ['\\xff\\xfe'])
   })
@@ -235,7 +235,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
   test('bytes are edited as hex, and 1 MiB is uploaded and downloaded', async () => {
     await other.set(7, 'bin', '\x89PNG\r\n\x1a\n\0\xff')
     const tab = await openKeys('db=7&key=bin')
-    await sees(tab, '89 50 4e 47 0d 0a 1a 0a 00 ff')
+    await expectText(tab, '89 50 4e 47 0d 0a 1a 0a 00 ff')
     await button(tab, 'Edit').click()
     await editor(tab).fill('00 fe\nff')
     await save(tab)
@@ -247,13 +247,13 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
         .setInputFiles({ name: 'a.bin', mimeType: 'application/octet-stream', buffer })
     await button(tab, 'Edit').click()
     await upload(Buffer.concat([buffer, Buffer.of(0)]))
-    await sees(tab, 'a.bin was not loaded')
+    await expectText(tab, 'a.bin was not loaded')
     await upload(buffer)
-    await sees(tab, 'too many to edit as hex')
+    await expectText(tab, 'too many to edit as hex')
     await save(tab)
     expect.ok((await other.get(7, 'bin'))?.value === buffer.toString('latin1'))
-    await sees(tab, 'only the beginning of 1 MiB')
-    await tab.checkLooks('keys-hex')
+    await expectText(tab, 'only the beginning of 1 MiB')
+    await tab.checkAppearances('keys-hex')
     const [download] = await Promise.all([tab.page.waitForEvent('download'), button(tab, 'Download').click()])
     expect.ok(readFileSync(await download.path()).equals(buffer))
   })
@@ -269,18 +269,18 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
       await tab.page.keyboard.press('Enter')
     }
     await expire('soon')
-    await sees(tab, 'Write a time above 0')
+    await expectText(tab, 'Write a time above 0')
     await dialogButton(tab, 'Go back').click()
     await expire('10m')
-    await sees(tab, /^in [89] min \d+ s$/)
+    await expectText(tab, /^in [89] min \d+ s$/)
     const first = await tab.page.getByRole('timer').innerText()
     await eventually('it counts down', async () => (await tab.page.getByRole('timer').innerText()) !== first)
     await row(tab, 'k').getByRole('img', { name: 'expires' }).waitFor()
     await expire('')
-    await sees(tab, /^never$/)
+    await expectText(tab, /^never$/)
     expect.is((await other.get(8, 'k'))?.expiresAt, undefined)
     await expire('1')
-    await sees(tab, 'There is no such key')
+    await expectText(tab, 'There is no such key')
     await expectRows(tab, [])
   })
 
@@ -299,7 +299,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     ])
     await button(tab, 'Delete by prefix').click()
     await dialogButton(tab, 'Delete 10,250 keys').waitFor()
-    await tab.checkLooks('keys-delete')
+    await tab.checkAppearances('keys-delete')
     await tab.page.getByLabel('Prefix', { exact: true }).fill('')
     expect.ok(await dialogButton(tab, /^Delete/).isDisabled())
     await tab.page.getByLabel('Prefix', { exact: true }).fill('log/')
@@ -324,7 +324,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
       )
     await other.set(10, 'k', 'second')
     await other.set(10, 'f/a', 'v')
-    await sees(tab, 'second')
+    await expectText(tab, 'second')
     await expectRows(tab, ['f/', 'k'])
     await other.delete(10, 'f/a')
     await expectRows(tab, ['k'])
@@ -336,7 +336,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await expectRows(tab, ['k', 'missed'])
     await other.json('DELETE', '/v1/kv?db=10&all=true')
     await expectRows(tab, [])
-    await sees(tab, 'There is no such key')
+    await expectText(tab, 'There is no such key')
     await tab.show('Activity')
     await eventually('the watch has ended', () => watches.size === 0)
   })
@@ -357,6 +357,6 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await row(tab, 'a').waitFor()
     expect.is(await tab.page.getByRole('treeitem').count(), 101)
     await tab.page.evaluate('delete performance.now')
-    await sees(tab, /^Live$/)
+    await expectText(tab, /^Live$/)
   })
 })

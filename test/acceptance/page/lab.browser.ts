@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { Locator, Page } from 'playwright-core'
 import { expect } from '../../harness.js'
-import { ask, eventually, freePorts, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { sendHttp, eventually, freePorts, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { browserSuite } from './browser.js'
 import { type LocalCluster, startLocal } from './local-cluster.js'
 
@@ -31,7 +31,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
       const tab = await open(labUrl())
       const { page } = tab
       await button(page, 'Start the check').waitFor()
-      await tab.checkLooks('lab-empty')
+      await tab.checkAppearances('lab-empty')
       await button(page, 'Start the check').click()
       await rises(page, 'acknowledged', 20)
 
@@ -56,7 +56,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
       await button(page, 'Freeze node1').click()
       await shows(page, 'node1', 'frozen')
       await page.getByRole('heading', { name: 'Some requests may fail' }).waitFor()
-      await tab.checkLooks('lab-no-quorum')
+      await tab.checkAppearances('lab-no-quorum')
       await button(page, 'Thaw node1').click()
       await shows(page, 'node1', 'running')
       await button(page, 'Reconnect node3').click()
@@ -77,7 +77,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
         'node1 frozen',
         'node1 killed'
       ])
-      await tab.checkLooks('lab')
+      await tab.checkAppearances('lab')
 
       const [download] = await Promise.all([
         page.waitForEvent('download'),
@@ -119,7 +119,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
     await button(tab.page, 'Start the check').click()
     await button(tab.page, 'Stop the check').waitFor()
     await rises(tab.page, 'acknowledged', 10)
-    await ask(cluster.urls[0], 'DELETE', '/v1/kv?prefix=gokeydb-lab:')
+    await sendHttp(cluster.urls[0], 'DELETE', '/v1/kv?prefix=gokeydb-lab:')
     await button(tab.page, 'Stop the check').click()
     await tab.page
       .getByRole('alert')
@@ -127,7 +127,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
       .first()
       .waitFor()
     expect.match(await tab.page.locator('.lab-promises .badge').first().innerText(), /^broken \d+ times$/)
-    await tab.checkLooks('lab-broken')
+    await tab.checkAppearances('lab-broken')
   })
 
   test('says without an error that a single node has no lab', async () => {
@@ -143,7 +143,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
     try {
       const tab = await open(`${(await node.ready()).http}/#/lab`)
       await tab.page.getByRole('heading', { name: 'This cluster has no fault lab' }).waitFor()
-      await tab.checkLooks('lab-absent')
+      await tab.checkAppearances('lab-absent')
       await tab.page.close()
     } finally {
       await node.kill()

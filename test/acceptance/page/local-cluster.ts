@@ -1,6 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { eventually, freePorts, json, NodeProcess, Stop, temporaryDirectory } from '../../process/processes.js'
+import {
+  eventually,
+  freePorts,
+  json,
+  NodeProcess,
+  StopWaitingError,
+  temporaryDirectory
+} from '../../process/processes.js'
 
 export interface LocalCluster {
   /** The HTTP URLs of node1, node2, and so on. */
@@ -53,7 +60,7 @@ export async function startLocal(
     await eventually(
       `${url} is ready`,
       async () => {
-        if (supervisor.exit !== undefined) throw new Stop(`gokeydb local has ended: ${supervisor.err}`)
+        if (supervisor.exit !== undefined) throw new StopWaitingError(`gokeydb local has ended: ${supervisor.err}`)
         return ((await json(url, '/readyz')) as { ready?: boolean }).ready === true
       },
       110_000,

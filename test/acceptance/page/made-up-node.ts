@@ -5,11 +5,11 @@ import type { AddressInfo } from 'node:net'
  * A proxy that serves a real node under `/db/`, but stubs its reports. It lets the real web UI show what no test
  * machine can run: 50 nodes, or a stalled plan.
  */
-export class MadeUpNode {
+export class StubbingProxy {
   /** Stubbed responses by path, such as `/v1/activity`. */
-  readonly answers = new Map<string, unknown>()
-  /** The requests that were served from `answers`, such as `POST /v1/cluster/cancel`. */
-  readonly asked: string[] = []
+  readonly responses = new Map<string, unknown>()
+  /** The requests that were served from `responses`, such as `POST /v1/cluster/cancel`. */
+  readonly requests: string[] = []
   readonly streams = new Set<ServerResponse>()
   readonly #server: Server
   readonly #keepAlive = setInterval(() => {
@@ -18,28 +18,28 @@ export class MadeUpNode {
   #event = ''
 
   private constructor(nodeUrl: string) {
-    this.#server = createServer((asking, response) => {
-      const path = asking.url?.startsWith('/db/') === true ? asking.url.slice('/db'.length) : undefined
+    this.#server = createServer((incoming, response) => {
+      const path = incoming.url?.startsWith('/db/') === true ? incoming.url.slice('/db'.length) : undefined
       if (path === undefined) {
         response.writeHead(404).end()
-      } else if (path === '/v1/overview' && asking.headers.accept === 'text/event-stream') {
+      } else if (path === '/v1/overview' && incoming.headers.accept === 'text/event-stream') {
         response.writeHead(200, { 'Content-Type': 'text/event-stream' }).write(this.#event)
         this.streams.add(response.on('close', () => this.streams.delete(response)))
-      } else if (this.answers.has(path)) {
-        this.asked.push(`${asking.method} ${path}`)
-        response.writeHead(200, { 'Content-Type': 'application/json' }).end(JSON.stringify(this.answers.get(path)))
+      } else if (this.responses.has(path)) {
+        this.requests.push(`${incoming.method} ${path}`)
+        response.writeHead(200, { 'Content-Type': 'application/json' }).end(JSON.stringify(this.responses.get(path)))
       } else {
-        asking.pipe(
-          request(nodeUrl + path, { method: asking.method, headers: asking.headers }, (answer) => {
-            answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers))
+        incoming.pipe(
+          request(nodeUrl + path, { method: incoming.method, headers: incoming.headers }, (upstream) => {
+            upstream.pipe(response.writeHead(upstream.statusCode ?? 502, upstream.headers))
           }).on('error', () => response.destroy())
         )
       }
     })
   }
 
-  static async start(nodeUrl: string): Promise<MadeUpNode> {
-    const node = new MadeUpNode(nodeUrl)
+  static async start(nodeUrl: string): Promise<StubbingProxy> {
+    const node = new StubbingProxy(nodeUrl)
     await new Promise<void>((resolve) => {
       node.#server.listen(0, '127.0.0.1', resolve)
     })
@@ -52,7 +52,7 @@ export class MadeUpNode {
 
   /** Sends an overview to all open pages, and to those that are opened later. */
   publish(overview: unknown): void {
-    this.answers.set('/v1/overview', overview)
+    this.responses.set('/v1/overview', overview)
     this.#write((this.#event = `data: ${JSON.stringify(overview)}\n\n`))
   }
 

@@ -5,8 +5,8 @@ import { eventually } from '../../process/processes.js'
 import { slowness } from '../../slowness.js'
 import { browserSuite } from './browser.js'
 import { type LocalCluster, startLocal } from './local-cluster.js'
-import { MadeUpNode } from './made-up-node.js'
-import { after as afterFailover, during, healthy, withMember, withPartitions } from '../../page/overviews.js'
+import { StubbingProxy } from './made-up-node.js'
+import { after as afterFailover, duringFailover, healthy, withMember, withPartitions } from '../../page/overviews.js'
 
 const RATES = {
   readsPerSecond: 12_345,
@@ -60,11 +60,11 @@ const quantile = (values: readonly number[], share: number): number =>
 
 browserSuite('the page under a path prefix, with made-up reports', ({ before, after, test }, open) => {
   let cluster: LocalCluster
-  let node: MadeUpNode
+  let node: StubbingProxy
   before(async () => {
     cluster = await startLocal(1, 1)
-    node = await MadeUpNode.start(cluster.urls[0])
-    node.answers
+    node = await StubbingProxy.start(cluster.urls[0])
+    node.responses
       .set('/v1/activity', ACTIVITY)
       .set('/v1/cluster/plan', PLAN)
       .set('/v1/cluster/cancel', { cancelling: true })
@@ -87,16 +87,16 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     await plan.getByText('50 % 4 of 10 steps, 6 MiB of 10 MiB').waitFor()
     await plan.getByRole('row', { name: 'Move partition 2 node4, node2, node3' }).waitFor()
     expect.is(await page.locator('.cluster-ring .arriving').getAttribute('data-node'), 'node4')
-    await tab.checkLooks('plan')
+    await tab.checkAppearances('plan')
     await plan.getByRole('button', { name: 'Cancel the plan' }).press('Enter')
     await tab.checkAccessibility('the question')
     await page.keyboard.press('Enter') // "Go back" has the focus
     await page.getByRole('dialog').waitFor({ state: 'detached' })
-    expect.not(node.asked.includes('POST /v1/cluster/cancel'))
+    expect.not(node.requests.includes('POST /v1/cluster/cancel'))
     await page.keyboard.press('Enter') // the focus has returned
     await page.getByRole('button', { name: 'Cancel and revert' }).click()
     await page.getByText('The plan is being reverted.').waitFor()
-    expect.ok(node.asked.includes('POST /v1/cluster/cancel'))
+    expect.ok(node.requests.includes('POST /v1/cluster/cancel'))
   })
 
   test('describes each partition of the ring on keyboard focus, on hover, and in a table', async () => {
@@ -109,7 +109,7 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
       }
     ]
     node.publish({
-      ...during(withMember(healthy(6, 8), 'node3', { http: 'javascript:alert(1)' }), 'node2'),
+      ...duringFailover(withMember(healthy(6, 8), 'node3', { http: 'javascript:alert(1)' }), 'node2'),
       health: { status: 'critical', summary: '', findings }
     })
     const tab = await open(node.url)
@@ -117,7 +117,7 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     const ring = page.getByRole('slider')
     await page.getByText('Their other replicas elect one within seconds.').waitFor()
     expect.is(await page.getByRole('region', { name: 'Health' }).locator('code').innerText(), 'gokeydb doctor')
-    await tab.checkLooks('election')
+    await tab.checkAppearances('election')
     expect.match(await page.title(), /^Critical/)
     expect.is(await page.locator('a[href^=javascript]').count(), 0)
     await ring.press('ArrowRight')
@@ -150,9 +150,9 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
       .getByRole('row', { name: '3 node4 1.5 s 31 ms' })
       .waitFor()
     await tab.page.getByRole('row', { name: 'node2 no response' }).waitFor()
-    await tab.checkLooks('odd-activity')
+    await tab.checkAppearances('odd-activity')
     await tab.page.getByRole('button', { name: 'Pause the lists' }).click()
-    node.answers.set('/v1/activity', { ...ACTIVITY, total: { ...RATES, readsPerSecond: 54_321 }, slowKeys: [] })
+    node.responses.set('/v1/activity', { ...ACTIVITY, total: { ...RATES, readsPerSecond: 54_321 }, slowKeys: [] })
     await tab.page.getByText('54,321', { exact: true }).waitFor()
     expect.is(await tab.page.getByText('report:2026').count(), 1)
     await tab.page.getByRole('button', { name: 'Resume the lists' }).click()
@@ -204,7 +204,7 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     })
     const beforeMs = await workedMs()
     for (let at = 1; at <= 50; at++) {
-      for (const stage of [during, afterFailover]) {
+      for (const stage of [duringFailover, afterFailover]) {
         node.publish(stage(large, `node${at}`))
         await new Promise((resolve) => {
           setTimeout(resolve, 100)
@@ -221,7 +221,7 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     )
     expect.ok(updateMs < 50 * slowness(), `${updateMs} ms per update`)
     expect.ok(elementCount < 2000, `${elementCount} elements`)
-    await tab.checkLooks('large')
+    await tab.checkAppearances('large')
     await page.getByRole('button', { name: 'node3', exact: true }).click()
     await page.locator('.cluster-ring .master[data-node=node3]').waitFor()
     await tab.screenshot('large-chosen')

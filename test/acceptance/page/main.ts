@@ -13,13 +13,13 @@ const filters = process.argv.slice(2)
 const names = readdirSync('test/acceptance/page').filter(
   (name) => name.endsWith('.browser.ts') && (filters.length === 0 || filters.some((part) => name.includes(part)))
 )
-const problem = !existsSync(CHROMIUM)
+const error = !existsSync(CHROMIUM)
   ? `there is no ${CHROMIUM}: install Debian's package chromium, or set CHROMIUM to the path of the program`
   : names.length === 0
     ? `no file in test/acceptance/page has ${filters.join(' or ')} in its name`
     : undefined
-if (problem !== undefined) {
-  console.log(`${problem}\n0 passed, 1 failed`)
+if (error !== undefined) {
+  console.log(`${error}\n0 passed, 1 failed`)
   process.exit(1)
 }
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from '../../harness.js'
 import { browserSuite } from './browser.js'
-import { button, dialogButton, expectRows, OtherClient, row, sees } from './keys-helpers.js'
+import { button, dialogButton, expectRows, DirectHttpClient, row, expectText } from './keys-helpers.js'
 import { type LocalCluster, startLocal } from './local-cluster.js'
 
 const KEY_COUNT = Number(process.env['PAGE_KEY_COUNT'] ?? 60_000)
@@ -16,10 +16,10 @@ async function timed(what: string, work: () => Promise<unknown>): Promise<void> 
 
 browserSuite(`the page with ${KEY_COUNT} keys`, ({ before, after, test }, open) => {
   let cluster: LocalCluster
-  let other: OtherClient
+  let other: DirectHttpClient
   before(async () => {
     cluster = await startLocal(1, 4)
-    other = new OtherClient(cluster.urls[0])
+    other = new DirectHttpClient(cluster.urls[0])
   })
   after(() => cluster.stop())
 
@@ -74,7 +74,7 @@ browserSuite(`the page with ${KEY_COUNT} keys`, ({ before, after, test }, open) 
       await button(tab, 'Delete by prefix').click()
       await timed('counting half of the keys', async () => {
         await tab.page.getByLabel('Prefix', { exact: true }).fill('tenant/')
-        await sees(tab, 'will be deleted')
+        await expectText(tab, 'will be deleted')
       })
       await dialogButton(tab, `Delete ${(KEY_COUNT / 2).toLocaleString('en')} keys`).waitFor()
     },

@@ -3,7 +3,7 @@
  * load. It takes a minute or two.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ask, getKey, setKey } from '../../process/processes.js'
+import { sendHttp, getKey, setKey } from '../../process/processes.js'
 import { launchChromium } from './chromium.js'
 import { startLocal } from './local-cluster.js'
 
@@ -29,7 +29,7 @@ try {
   const page = await browser.newPage({ viewport: { width: 1280, height: 890 }, colorScheme: 'light' })
   await page.goto(cluster.urls[0])
   await sleep(WARM_UP_MS / 2)
-  await ask(cluster.urls[0], 'POST', '/v1/cluster/scale?partitions=16')
+  await sendHttp(cluster.urls[0], 'POST', '/v1/cluster/scale?partitions=16')
   await page.getByText('partitions is done').waitFor({ timeout: 120_000 })
   await sleep(WARM_UP_MS)
   await page.screenshot({ path: 'docs/getting-started/page-light.png' })

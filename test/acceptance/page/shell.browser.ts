@@ -17,7 +17,7 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
       const tab = await open(cluster.urls[0])
       const { page } = tab
       await page.getByRole('heading', { name: 'Healthy' }).waitFor()
-      await tab.checkLooks('alone-cluster')
+      await tab.checkAppearances('alone-cluster')
       for (const [name, title] of [
         ['activity', 'Activity'],
         ['keys', 'Keys'],
@@ -28,7 +28,7 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
         await page.locator('h1:focus', { hasText: title }).waitFor()
         await page.locator('main .card').first().waitFor()
         expect.equal([new URL(page.url()).hash, await page.title()], [`#/${name}`, `${title} · GoKeyDB`])
-        await tab.checkLooks(`alone-${name}`)
+        await tab.checkAppearances(`alone-${name}`)
       }
       await page.goBack()
       await page.getByRole('heading', { name: 'Administration', level: 1 }).waitFor()
@@ -61,7 +61,7 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
     }
     await signIn('wrong')
     await page.getByRole('alert').waitFor()
-    await tab.checkLooks('sign-in')
+    await tab.checkAppearances('sign-in')
     await signIn(` ${token} `)
     await page.getByRole('heading', { name: 'Healthy' }).waitFor()
     await expectFocus(page.getByRole('heading', { level: 1 }))
@@ -101,7 +101,7 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
     )
     expect.equal(outcomes, ['rejected', 'rejected'])
     await eventually('the console has both', () =>
-      [/TrustedHTML/, /Content Security Policy/].every((pattern) => pattern.test(tab.problems.join()))
+      [/TrustedHTML/, /Content Security Policy/].every((pattern) => pattern.test(tab.errors.join()))
     )
     tab.allow(/TrustedHTML|Content Security Policy/)
   })

@@ -1,8 +1,8 @@
 import { expect } from '../../harness.js'
 import { eventually, NodeProcess } from '../../process/processes.js'
 import type { Check } from '../checks.js'
-import { addressOf, oneCluster, Site } from './site.js'
-import type { SiteNode } from './site.js'
+import { addressOf, expectOneCluster, VirtualLan } from './site.js'
+import type { LanNodeProcess } from './site.js'
 
 const OURS = { GOKEYDB_CLUSTER_SECRET: 'the secret of this cluster' }
 const THEIRS = { GOKEYDB_CLUSTER_SECRET: 'the secret of the neighbour' }
@@ -10,21 +10,21 @@ const ALIKE = ['--mdns', '--expect', '3']
 
 /** Checks of `--mdns`. No node is given an address. */
 export const LAN_CHECKS: Readonly<Record<string, Check>> = {
-  mdns: Site.check(
+  mdns: VirtualLan.check(
     'three machines found one cluster beside a neighbour, and meet again at new addresses',
     async (site) => {
       const neighbour = site.start(await site.machine(9), 'neighbour', ['--mdns', '--expect', '1'], THEIRS)
-      const startAll = async (first: number, args: readonly string[]): Promise<SiteNode[]> =>
+      const startAll = async (first: number, args: readonly string[]): Promise<LanNodeProcess[]> =>
         await Promise.all(
           ['a', 'b', 'c'].map(async (name, at) => site.start(await site.machine(first + at), name, args, OURS))
         )
       const before = await startAll(1, ALIKE)
-      const id = await oneCluster(before)
-      expect.is.not(await oneCluster([neighbour]), id)
+      const id = await expectOneCluster(before)
+      expect.is.not(await expectOneCluster([neighbour]), id)
       await before[0]!.curl('/v1/kv/key', '-X', 'PUT', '-d', 'kept')
       await Promise.all(before.map((node) => node.kill()))
       const after = await startAll(11, ALIKE)
-      expect.is(await oneCluster(after), id)
+      expect.is(await expectOneCluster(after), id)
       expect.is(await after[2]!.curl('/v1/kv/key'), 'kept')
       for (const { err } of [...before, ...after]) expect.not.match(err, `${addressOf(9)}:`)
       expect.not.match(neighbour.err, /mDNS finds \d/)
@@ -32,7 +32,7 @@ export const LAN_CHECKS: Readonly<Record<string, Check>> = {
     }
   ),
 
-  'mdns-traps': Site.check(
+  'mdns-traps': VirtualLan.check(
     'a node without a route says so, founds nothing, and joins once it has one',
     async (site) => {
       const first = site.start(await site.machine(1), 'a', ['--mdns', '--expect', '1'], OURS)
@@ -50,8 +50,8 @@ export const LAN_CHECKS: Readonly<Record<string, Check>> = {
       // Check the log, not the readiness reasons: the node may overhear the other's mDNS responses and join anyway.
       await eventually('b says that it has no route', () => node.err.includes('mDNS has no route'), 60_000)
       machine.ip('route', 'add', '224.0.0.251', 'dev', 'wire')
-      const id = await oneCluster([first, node])
-      await hidden.says(/mDNS finds no other node/)
+      const id = await expectOneCluster([first, node])
+      await hidden.waitForUnreadyReason(/mDNS finds no other node/)
       expect.not.match(first.err + node.err, /mDNS finds[^"]*127\.0\.0\.1/)
       await node.kill()
       expect.match(await doctor(), `mDNS finds ${addressOf(1)}:9080.`)

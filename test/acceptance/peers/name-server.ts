@@ -12,37 +12,36 @@ export class NameServer {
   /** While true, queries get no response. */
   isDead = false
   /** The names queried so far. */
-  readonly asked: string[] = []
+  readonly queriedNames: string[] = []
   readonly #socket = createSocket('udp4')
 
   static async make(address: string): Promise<NameServer> {
     const server = new NameServer()
-    server.#socket.on('message', (question, from) => {
-      const answer = server.#answer(question)
-      if (!server.isDead) server.#socket.send(answer, from.port, from.address, () => {})
+    server.#socket.on('message', (query, from) => {
+      const response = server.#respond(query)
+      if (!server.isDead) server.#socket.send(response, from.port, from.address, () => {})
     })
     await once(server.#socket.bind(53, address), 'listening')
     return server
   }
 
   /** Builds the response to a query (RFC 1035, section 4.1). */
-  #answer(question: Buffer): Buffer {
+  #respond(query: Buffer): Buffer {
     const labels: string[] = []
     let at = HEADER_BYTES
-    for (; question[at] !== 0; at += question[at]! + 1)
-      labels.push(question.toString('latin1', at + 1, at + 1 + question[at]!))
+    for (; query[at] !== 0; at += query[at]! + 1) labels.push(query.toString('latin1', at + 1, at + 1 + query[at]!))
     const name = labels.join('.').toLowerCase()
-    const type = question.readUInt16BE(at + 1)
+    const type = query.readUInt16BE(at + 1)
     const texts = (this.records.get(name) ?? []).filter((text) => type === (isIPv4(text) ? A : TXT))
-    const turn = this.asked.push(name) % Math.max(1, texts.length)
+    const turn = this.queriedNames.push(name) % Math.max(1, texts.length)
     const records = [...texts.slice(turn), ...texts.slice(0, turn)].map((text) => {
       const data = type === A ? text.split('.').map(Number) : [text.length, ...Buffer.from(text)]
       // a pointer to the question's name, the type, class IN, no time to live
       return Buffer.from([0xc0, HEADER_BYTES, 0, type, 0, 1, 0, 0, 0, 0, 0, data.length, ...data])
     })
     const code = this.records.has(name) ? 0 : 3 // no such name
-    const header = Buffer.from([question[0]!, question[1]!, 0x81, 0x80 + code, 0, 1, 0, records.length, 0, 0, 0, 0])
-    return Buffer.concat([header, question.subarray(HEADER_BYTES, at + 5), ...records])
+    const header = Buffer.from([query[0]!, query[1]!, 0x81, 0x80 + code, 0, 1, 0, records.length, 0, 0, 0, 0])
+    return Buffer.concat([header, query.subarray(HEADER_BYTES, at + 5), ...records])
   }
 
   end(): void {

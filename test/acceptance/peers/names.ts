@@ -4,30 +4,30 @@ import { parse } from 'yaml'
 import type { Check } from '../checks.js'
 import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
-import { addressOf, DOMAIN, LISTEN, oneCluster, Site } from './site.js'
-import type { SiteNode } from './site.js'
+import { addressOf, DOMAIN, LISTEN, expectOneCluster, VirtualLan } from './site.js'
+import type { LanNodeProcess } from './site.js'
 
 const NAME = `db.${DOMAIN}`
 
 /** Starts a node on a new machine. */
-const startAt = async (site: Site, machine: number, name: string, ...args: string[]): Promise<SiteNode> =>
+const startAt = async (site: VirtualLan, machine: number, name: string, ...args: string[]): Promise<LanNodeProcess> =>
   site.start(await site.machine(machine), name, [...LISTEN, ...args])
 
 /** Checks of names in `--join`. */
 export const NAME_CHECKS: Readonly<Record<string, Check>> = {
-  'own-name': Site.check('nodes join by a name that appears late, and includes themselves', async (site) => {
+  'own-name': VirtualLan.check('nodes join by a name that appears late, and includes themselves', async (site) => {
     const first = await startAt(site, 1, 'a')
     const b = await startAt(site, 2, 'b', '--join', `/dns4/${NAME}/tcp/9080`)
     const c = await startAt(site, 3, 'c', '--join', 'db:9080') // found in the search domain
-    await b.says(/resolves to no address/)
+    await b.waitForUnreadyReason(/resolves to no address/)
     site.names.records.set(NAME, [1, 2, 3].map(addressOf))
-    await oneCluster([first, b, c])
-    const answer = /[^"]*resolves to 10[^"]*/.exec(b.err)?.[0] ?? ''
-    expect.match(answer, '10.77.0.1:9080, 10.77.0.2:9080 (this node), 10.77.0.3:9080')
-    return answer
+    await expectOneCluster([first, b, c])
+    const response = /[^"]*resolves to 10[^"]*/.exec(b.err)?.[0] ?? ''
+    expect.match(response, '10.77.0.1:9080, 10.77.0.2:9080 (this node), 10.77.0.3:9080')
+    return response
   }),
 
-  'frozen-member': Site.check(
+  'frozen-member': VirtualLan.check(
     'a node joins by a name that also has frozen, silent and refusing addresses',
     async (site) => {
       // The first three addresses come first in sorted order, and in glibc's. No machine has the address 4.
@@ -35,13 +35,13 @@ export const NAME_CHECKS: Readonly<Record<string, Check>> = {
       await site.machine(6)
       const first = await startAt(site, 9, 'a')
       const frozen = await startAt(site, 5, 'b', '--join', `${NAME}:9080`)
-      await oneCluster([first, frozen, await startAt(site, 10, 'd', '--join', `${NAME}:9080`)])
+      await expectOneCluster([first, frozen, await startAt(site, 10, 'd', '--join', `${NAME}:9080`)])
       frozen.signal('SIGSTOP')
-      return `cluster ${await oneCluster([first, await startAt(site, 7, 'c', '--join', `${NAME}:9080`)])}`
+      return `cluster ${await expectOneCluster([first, await startAt(site, 7, 'c', '--join', `${NAME}:9080`)])}`
     }
   ),
 
-  dnsaddr: Site.check('a node joins by TXT records that lead to further names', async (site) => {
+  dnsaddr: VirtualLan.check('a node joins by TXT records that lead to further names', async (site) => {
     const { records } = site.names
     records.set(`_dnsaddr.${NAME}`, [`dnsaddr=/dnsaddr/west.${DOMAIN}`, `dnsaddr=/ip4/${addressOf(8)}/tcp/9080`])
     records.set(`a.${DOMAIN}`, [addressOf(1)])
@@ -52,10 +52,10 @@ export const NAME_CHECKS: Readonly<Record<string, Check>> = {
       `dnsaddr=/dns4/a.${DOMAIN}/tcp/9080/p2p/${peer}`,
       `dnsaddr=/dnsaddr/${NAME}`
     ])
-    return `cluster ${await oneCluster([first, await startAt(site, 2, 'b', '--join', `/dnsaddr/${NAME}`)])}`
+    return `cluster ${await expectOneCluster([first, await startAt(site, 2, 'b', '--join', `/dnsaddr/${NAME}`)])}`
   }),
 
-  'new-addresses': Site.check('a cluster comes back after all its addresses have changed', async (site) => {
+  'new-addresses': VirtualLan.check('a cluster comes back after all its addresses have changed', async (site) => {
     const join = ['--join', `${NAME}:9080`]
     site.names.records.set(NAME, [1, 2, 3].map(addressOf))
     const before = [
@@ -63,27 +63,27 @@ export const NAME_CHECKS: Readonly<Record<string, Check>> = {
       await startAt(site, 2, 'b', ...join),
       await startAt(site, 3, 'c', ...join)
     ]
-    const id = await oneCluster(before)
+    const id = await expectOneCluster(before)
     await before[1]!.curl('/v1/kv/key', '-X', 'PUT', '-d', 'kept')
     await Promise.all(before.map((node) => node.kill()))
-    const after: SiteNode[] = []
+    const after: LanNodeProcess[] = []
     for (const [at, name] of ['a', 'b', 'c'].entries()) after.push(await startAt(site, 11 + at, name, ...join))
     await eventually('all have the stale response', () => after.every(({ err }) => err.includes('to 10.77.0.1:9080')))
     site.names.records.set(NAME, [11, 12, 13].map(addressOf))
     const changedMs = performance.now()
-    expect.is(await oneCluster(after), id)
+    expect.is(await expectOneCluster(after), id)
     expect.is(await after[2]!.curl('/v1/kv/key'), 'kept')
     return `${((performance.now() - changedMs) / 1000).toFixed(1)} s after the name has changed`
   }),
 
-  compose: Site.check(
+  compose: VirtualLan.check(
     'the command of compose.yaml founds one cluster, which grows by a further replica',
     async (site) => {
       const { services } = parse(readFileSync('docs/deploy/compose.yaml', 'utf8')) as {
         services: { gokeydb: { command: string[]; deploy: { replicas: number } } }
       }
       const { command, deploy } = services.gokeydb
-      const nodes: SiteNode[] = []
+      const nodes: LanNodeProcess[] = []
       const scale = async (count: number): Promise<string> => {
         site.names.records.set(
           `gokeydb.${DOMAIN}`,
@@ -95,7 +95,7 @@ export const NAME_CHECKS: Readonly<Record<string, Check>> = {
               GOKEYDB_CLUSTER_SECRET: 'from the file .env'
             })
           )
-        return await oneCluster(nodes)
+        return await expectOneCluster(nodes)
       }
       const id = await scale(deploy.replicas)
       expect.is(await scale(deploy.replicas + 1), id)
@@ -103,11 +103,11 @@ export const NAME_CHECKS: Readonly<Record<string, Check>> = {
     }
   ),
 
-  'dead-name-server': Site.check('a node writes and stops while its name server is dead', async (site) => {
+  'dead-name-server': VirtualLan.check('a node writes and stops while its name server is dead', async (site) => {
     const machine = await site.machine(1)
-    const founder = site.start(machine, 'a', LISTEN)
-    await founder.ready()
-    await founder.kill()
+    const bootstrapMember = site.start(machine, 'a', LISTEN)
+    await bootstrapMember.ready()
+    await bootstrapMember.kill()
     site.names.isDead = true
     const node = site.start(
       machine,

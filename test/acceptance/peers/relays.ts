@@ -1,13 +1,13 @@
 import { setTimeout } from 'node:timers/promises'
 import type { Check } from '../checks.js'
 import { expect } from '../../harness.js'
-import { askForReservation, startHostileNode, stopHostileNodes } from '../../net/transport/hostile-node.js'
+import { requestReservation, startHostileNode, stopHostileNodes } from '../../net/transport/hostile-node.js'
 import type { Multiaddr } from '../../../src/base/index.js'
 import { derivePrologue } from '../../../src/net/transport/secret.js'
-import type { Namespace } from '../../process/namespaces.js'
+import type { NetworkNamespace } from '../../process/namespaces.js'
 import { eventually } from '../../process/processes.js'
-import { addressOf, LISTEN, oneCluster, Site } from './site.js'
-import type { SiteNode } from './site.js'
+import { addressOf, LISTEN, expectOneCluster, VirtualLan } from './site.js'
+import type { LanNodeProcess } from './site.js'
 
 const RESERVATION_MS = 6000
 const SECRET = 'a secret of the three nodes'
@@ -27,7 +27,10 @@ const ROUTER_RULES = `table ip home {
 }`
 
 /** A machine behind a masquerading router that has the address of `number`, and drops unsolicited packets. */
-async function home(site: Site, number: number): Promise<{ machine: Namespace; router: Namespace }> {
+async function createNatMachine(
+  site: VirtualLan,
+  number: number
+): Promise<{ machine: NetworkNamespace; router: NetworkNamespace }> {
   const [router, machine] = [await site.machine(number), await site.namespace()]
   router.ip('link', 'add', 'lan', 'type', 'veth', 'peer', 'name', 'wire', 'netns', machine.id)
   router.ip('address', 'add', '192.168.1.1/24', 'dev', 'lan')
@@ -46,15 +49,15 @@ interface Member {
   readonly relayed: ReadonlyArray<{ readonly through: string | null }>
 }
 
-const membersAt = async (node: SiteNode): Promise<Member[]> =>
+const membersAt = async (node: LanNodeProcess): Promise<Member[]> =>
   (JSON.parse(await node.curl('/v1/members')) as { members: Member[] }).members
 
-const disconnections = (nodes: readonly SiteNode[]): Promise<string[]> =>
+const disconnections = (nodes: readonly LanNodeProcess[]): Promise<string[]> =>
   Promise.all(nodes.map(async (node) => /^gokeydb_peer_disconnections_total.*/m.exec(await node.curl('/metrics'))![0]))
 
 /** Waits until each node in `homes` reports these relays. */
-async function relayedBy(homes: readonly SiteNode[], ...relays: string[]): Promise<void> {
-  const isSo = async (node: SiteNode): Promise<boolean> => {
+async function waitForRelays(homes: readonly LanNodeProcess[], ...relays: string[]): Promise<void> {
+  const isSo = async (node: LanNodeProcess): Promise<boolean> => {
     const own = (await membersAt(node)).find(({ name }) => name === node.name)
     return own?.relayed.map(({ through }) => through ?? 'nobody').join() === relays.join()
   }
@@ -63,14 +66,14 @@ async function relayedBy(homes: readonly SiteNode[], ...relays: string[]): Promi
 }
 
 /** Writes a new value to keys of all partitions, and waits until every node has it in its local replicas. */
-async function copiesFollow(nodes: readonly SiteNode[], value: string): Promise<void> {
+async function expectReplication(nodes: readonly LanNodeProcess[], value: string): Promise<void> {
   const keys = `/v1/kv/key[1-${KEYS}]`
   await eventually(
     `all replicas have "${value}"`,
     async () => {
       await nodes[0]?.curl(keys, '--fail-early', '-X', 'PUT', '-d', value)
-      const copies = await Promise.all(nodes.map((node) => node.curl(`${keys}?consistency=local`)))
-      return copies.every((text) => text === value.repeat(KEYS))
+      const localReads = await Promise.all(nodes.map((node) => node.curl(`${keys}?consistency=local`)))
+      return localReads.every((text) => text === value.repeat(KEYS))
     },
     60_000,
     500
@@ -78,86 +81,94 @@ async function copiesFollow(nodes: readonly SiteNode[], value: string): Promise<
 }
 
 /** Starts one public node and two behind NAT, and waits until both have found their relay. */
-async function twoHomes(site: Site, ...argsOfSecond: string[]) {
+async function startTwoBehindNat(site: VirtualLan, ...argsOfSecond: string[]) {
   const machine = await site.machine(1)
-  const startPublic = (): SiteNode => site.start(machine, 'public', LISTEN, ENVIRONMENT)
+  const startPublic = (): LanNodeProcess => site.start(machine, 'public', LISTEN, ENVIRONMENT)
   const relay = startPublic()
-  const [first, second] = [await home(site, 2), await home(site, 3)]
+  const [first, second] = [await createNatMachine(site, 2), await createNatMachine(site, 3)]
   const joining = [...LISTEN, '--join', `${addressOf(1)}:9080`]
   const homes = [
     site.start(first.machine, 'home1', joining, ENVIRONMENT),
     site.start(second.machine, 'home2', [...joining, ...argsOfSecond], ENVIRONMENT)
   ]
-  await oneCluster([relay, ...homes])
-  await relayedBy(homes, 'public')
-  await copiesFollow([relay, ...homes], 'first')
+  await expectOneCluster([relay, ...homes])
+  await waitForRelays(homes, 'public')
+  await expectReplication([relay, ...homes], 'first')
   return { relay, startPublic, homes, secondRouter: second.router }
 }
 
 /** Checks of members behind NAT. They need `nft`. */
 export const RELAY_CHECKS: Readonly<Record<string, Check>> = {
-  'two-homes': Site.check(
+  'two-homes': VirtualLan.check(
     'two homes keep three current replicas through three lifetimes of a reservation, and a restart of their relay',
     async (site) => {
-      const { relay, startPublic, homes } = await twoHomes(site)
+      const { relay, startPublic, homes } = await startTwoBehindNat(site)
       expect.not.match(JSON.stringify((await membersAt(relay)).map(({ multiaddrs }) => multiaddrs)), '127.0.0.1')
       const before = await disconnections(homes)
       let rounds = 0
       for (const endMs = performance.now() + 3.5 * RESERVATION_MS; performance.now() < endMs; await setTimeout(2000))
-        await copiesFollow([relay, ...homes], `round${++rounds}`)
+        await expectReplication([relay, ...homes], `round${++rounds}`)
       expect.equal(await disconnections(homes), before)
       await relay.kill()
       const restarted = startPublic()
       await restarted.ready()
       const readyMs = performance.now()
-      await relayedBy(homes, 'public')
-      await copiesFollow([restarted, ...homes], 'restarted')
+      await waitForRelays(homes, 'public')
+      await expectReplication([restarted, ...homes], 'restarted')
       return `${rounds} rounds of writes, and current again ${Math.round(performance.now() - readyMs)} ms after the relay was ready`
     }
   ),
 
-  'direct-way': Site.check('two homes connect directly once a router forwards the port', async (site) => {
-    const { relay, homes, secondRouter } = await twoHomes(site, '--announce', `/ip4/${addressOf(3)}/tcp/9080`)
+  'direct-way': VirtualLan.check('two homes connect directly once a router forwards the port', async (site) => {
+    const { relay, homes, secondRouter } = await startTwoBehindNat(site, '--announce', `/ip4/${addressOf(3)}/tcp/9080`)
     const before = await disconnections(homes)
     secondRouter.run('nft', [`add rule ip home in iifname "wire" tcp dport 9080 dnat to ${PRIVATE}`])
     const openedMs = performance.now()
-    await relayedBy(homes)
+    await waitForRelays(homes)
     const tookMs = Math.round(performance.now() - openedMs)
-    await copiesFollow([relay, ...homes], 'direct')
+    await expectReplication([relay, ...homes], 'direct')
     expect.equal(await disconnections(homes), before)
     await relay.kill()
-    await copiesFollow(homes, 'alone')
+    await expectReplication(homes, 'alone')
     return `after ${tookMs} ms, without a disconnection; they go on without the public node`
   }),
 
-  'second-relay': Site.check('two homes go on through a second public node when their relay dies', async (site) => {
-    const { relay, homes } = await twoHomes(site)
-    const spare = site.start(await site.machine(4), 'spare', [...LISTEN, '--join', `${addressOf(1)}:9080`], ENVIRONMENT)
-    await oneCluster([relay, spare])
-    await relay.kill()
-    const killedMs = performance.now()
-    await relayedBy(homes, 'spare')
-    const tookMs = Math.round(performance.now() - killedMs)
-    await eventually(
-      'writes work',
-      async () => (await spare.curl(`/v1/kv/key[1-${KEYS}]`, '--fail-early', '-X', 'PUT', '-d', 'x'), true),
-      60_000,
-      500
-    )
-    return `after ${tookMs} ms`
-  }),
+  'second-relay': VirtualLan.check(
+    'two homes go on through a second public node when their relay dies',
+    async (site) => {
+      const { relay, homes } = await startTwoBehindNat(site)
+      const spare = site.start(
+        await site.machine(4),
+        'spare',
+        [...LISTEN, '--join', `${addressOf(1)}:9080`],
+        ENVIRONMENT
+      )
+      await expectOneCluster([relay, spare])
+      await relay.kill()
+      const killedMs = performance.now()
+      await waitForRelays(homes, 'spare')
+      const tookMs = Math.round(performance.now() - killedMs)
+      await eventually(
+        'writes work',
+        async () => (await spare.curl(`/v1/kv/key[1-${KEYS}]`, '--fail-early', '-X', 'PUT', '-d', 'x'), true),
+        60_000,
+        500
+      )
+      return `after ${tookMs} ms`
+    }
+  ),
 
-  'no-reservation': Site.check(
+  'no-reservation': VirtualLan.check(
     'neither an unauthenticated peer nor a non-member with the secret gets a reservation',
     async (site) => {
       await site.start(await site.machine(1), 'public', LISTEN, ENVIRONMENT).ready()
       const address = `/ip4/${addressOf(1)}/tcp/9080` as Multiaddr
       try {
-        const stranger = await startHostileNode()
-        expect.is(await stranger.connect(address).catch(() => undefined), undefined)
+        const nonMember = await startHostileNode()
+        expect.is(await nonMember.connect(address).catch(() => undefined), undefined)
         const outsider = await startHostileNode({}, undefined, await derivePrologue(SECRET))
         const connection = await outsider.connect(address)
-        expect.is(await askForReservation(connection), undefined)
+        expect.is(await requestReservation(connection), undefined)
         expect.is(connection.status, 'open')
         return 'the first fails the handshake, and the request of the second is reset'
       } finally {

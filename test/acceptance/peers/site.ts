@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { ip, Namespace } from '../../process/namespaces.js'
+import { ip, NetworkNamespace } from '../../process/namespaces.js'
 import { eventually, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import type { Check } from '../checks.js'
 import { NameServer } from './name-server.js'
@@ -31,11 +31,11 @@ export interface Status {
 }
 
 /** A `gokeydb` process in a namespace, which has its HTTP port at 127.0.0.1:8080 there. */
-export class SiteNode extends NodeProcess {
+export class LanNodeProcess extends NodeProcess {
   readonly name: string
-  readonly #machine: Namespace
+  readonly #machine: NetworkNamespace
 
-  constructor(name: string, machine: Namespace, ...process: ConstructorParameters<typeof NodeProcess>) {
+  constructor(name: string, machine: NetworkNamespace, ...process: ConstructorParameters<typeof NodeProcess>) {
     super(...process)
     this.name = name
     this.#machine = machine
@@ -60,7 +60,7 @@ export class SiteNode extends NodeProcess {
   }
 
   /** Waits until the node gives this as a reason why it is not ready. */
-  async says(reason: RegExp): Promise<void> {
+  async waitForUnreadyReason(reason: RegExp): Promise<void> {
     await eventually(
       `${this.name} says ${reason}`,
       async () => reason.test((await this.status()).reasons.join()),
@@ -71,11 +71,11 @@ export class SiteNode extends NodeProcess {
 }
 
 /** Machines on one switch, with a name server. They are network namespaces, and this process is in the switch's. */
-export class Site {
+export class VirtualLan {
   readonly names: NameServer
   readonly directory = temporaryDirectory()
-  readonly #namespaces: Namespace[] = []
-  readonly #nodes: SiteNode[] = []
+  readonly #namespaces: NetworkNamespace[] = []
+  readonly #nodes: LanNodeProcess[] = []
 
   private constructor(names: NameServer) {
     this.names = names
@@ -83,14 +83,14 @@ export class Site {
   }
 
   /** A check that gets a site of its own. If it fails, the tails of the nodes' logs are shown. */
-  static check(claim: string, run: (site: Site) => Promise<string>): Check {
+  static check(claim: string, run: (site: VirtualLan) => Promise<string>): Check {
     return [
       claim,
       async () => {
         ip('link', 'add', SWITCH, 'type', 'bridge', 'mcast_snooping', '0')
         ip('address', 'add', `${GATEWAY}/24`, 'dev', SWITCH)
         ip('link', 'set', SWITCH, 'up')
-        const site = new Site(await NameServer.make(GATEWAY))
+        const site = new VirtualLan(await NameServer.make(GATEWAY))
         try {
           return await run(site)
         } catch (error) {
@@ -107,8 +107,8 @@ export class Site {
   }
 
   /** Creates an unconnected namespace, which is removed with the site. */
-  async namespace(): Promise<Namespace> {
-    const namespace = await Namespace.make()
+  async namespace(): Promise<NetworkNamespace> {
+    const namespace = await NetworkNamespace.make()
     this.#namespaces.push(namespace)
     return namespace
   }
@@ -117,7 +117,7 @@ export class Site {
    * A machine whose interface `wire` is on the switch, at `addressOf(number)`. Its default route leads there too.
    * @param number 1–249
    */
-  async machine(number: number): Promise<Namespace> {
+  async machine(number: number): Promise<NetworkNamespace> {
     const machine = await this.namespace()
     const plug = `plug${++plugCount}`
     machine.wire(plug, 'wire', `${addressOf(number)}/24`)
@@ -127,7 +127,7 @@ export class Site {
   }
 
   /** The command prefix that runs a program on a machine, with the site's name server. */
-  prefixOf(machine: Namespace): string[] {
+  prefixOf(machine: NetworkNamespace): string[] {
     const mount = 'mount --bind "$0" /etc/resolv.conf && exec "$@"'
     return [...machine.prefix, 'unshare', '--mount', 'sh', '-c', mount, join(this.directory, 'resolv.conf')]
   }
@@ -135,17 +135,22 @@ export class Site {
   /**
    * Starts a node, with the data that a node of this name has left. A cluster that it bootstraps has two partitions.
    */
-  start(machine: Namespace, name: string, args: readonly string[], environment: Record<string, string> = {}): SiteNode {
+  start(
+    machine: NetworkNamespace,
+    name: string,
+    args: readonly string[],
+    environment: Record<string, string> = {}
+  ): LanNodeProcess {
     const words = ['start', '--name', name, '--data', join(this.directory, name), ...args]
     const variables = { GOKEYDB_CLUSTER_NODES: '2', ...environment }
-    const node = new SiteNode(name, machine, words, variables, this.directory, this.prefixOf(machine))
+    const node = new LanNodeProcess(name, machine, words, variables, this.directory, this.prefixOf(machine))
     this.#nodes.push(node)
     return node
   }
 }
 
 /** Waits until all nodes are ready, and returns the id of their cluster. Throws if they are in several. */
-export async function oneCluster(nodes: readonly SiteNode[]): Promise<string> {
+export async function expectOneCluster(nodes: readonly LanNodeProcess[]): Promise<string> {
   for (const node of nodes) await node.ready()
   const ids = new Set(await Promise.all(nodes.map(async (node) => (await node.status()).clusterId)))
   const [id] = ids

@@ -5,7 +5,7 @@ import { option, parseOptions, UsageError } from '../../support/options.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import { clientsIn, runClient } from './clients.js'
 import type { Client } from './clients.js'
-import { Nodes } from './nodes.js'
+import { BackendCluster } from './nodes.js'
 import { ALL_PROXIES } from './other-proxies.js'
 import { isInstalled, startProxy } from './proxies.js'
 import type { Proxy } from './proxies.js'
@@ -60,7 +60,7 @@ async function main(all: boolean, words: readonly string[]): Promise<number> {
   const missing: string[] = []
   const failures: string[] = []
   // This suite tests how clients and proxies speak HTTP. `main.ts` tests tokens through proxies.
-  const nodes = await Nodes.start(1, ['--insecure'])
+  const nodes = await BackendCluster.start(1, ['--insecure'])
   const proxies: Proxy[] = []
   try {
     const ways = new Map([['directly', `http://127.0.0.1:${nodes.ports[0]}`]])

@@ -1,4 +1,4 @@
-import { ask } from '../../process/processes.js'
+import { sendHttp } from '../../process/processes.js'
 
 const CLIENT_COUNT = 8
 /**
@@ -8,7 +8,7 @@ const CLIENT_COUNT = 8
 const PAUSE_MS = 20
 
 /** Concurrent clients. Each one sets its own key and reads it back, in a loop, until `stop` is called. */
-export class Load {
+export class SetGetWorkload {
   readonly #url: string
   readonly #headers: Readonly<Record<string, string>>
   readonly #startedMs = performance.now()
@@ -35,8 +35,8 @@ export class Load {
   async #run(key: string): Promise<void> {
     for (let i = 0; !this.#isOver; i++) {
       const value = `value ${i}`
-      const isSet = await this.#ask(`set of ${key}`, async () => {
-        const { status, body } = await ask(
+      const isSet = await this.#request(`set of ${key}`, async () => {
+        const { status, body } = await sendHttp(
           this.#url,
           'POST',
           '/set',
@@ -46,8 +46,8 @@ export class Load {
         return status === 200 ? undefined : `${status} ${body}`
       })
       if (isSet) {
-        await this.#ask(`get of ${key}`, async () => {
-          const { status, body } = await ask(
+        await this.#request(`get of ${key}`, async () => {
+          const { status, body } = await sendHttp(
             this.#url,
             'GET',
             `/get?key=${encodeURIComponent(key)}`,
@@ -60,7 +60,7 @@ export class Load {
     }
   }
 
-  async #ask(what: string, request: () => Promise<string | undefined>): Promise<boolean> {
+  async #request(what: string, request: () => Promise<string | undefined>): Promise<boolean> {
     const begunMs = performance.now() - this.#startedMs
     this.#requestCount++
     const failure = await request().catch((error: unknown) => String(error))

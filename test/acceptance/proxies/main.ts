@@ -1,7 +1,7 @@
 import { parseOptions, UsageError } from '../../support/options.js'
-import { ask, eventually } from '../../process/processes.js'
-import { Load } from './load.js'
-import { Nodes } from './nodes.js'
+import { sendHttp, eventually } from '../../process/processes.js'
+import { SetGetWorkload } from './load.js'
+import { BackendCluster } from './nodes.js'
 import { isInstalled, PAGE_PROXIES, startProxy } from './proxies.js'
 import type { ProxyKind } from './proxies.js'
 
@@ -20,7 +20,7 @@ const FAILURES_SHOWN_MAX = 10
 async function tryWithoutToken(kind: ProxyKind, url: string): Promise<number> {
   let count = 0
   for (const headers of [{}, { 'x-forwarded-for': '127.0.0.1' }, { 'x-forwarded-for': '' }]) {
-    const { status } = await ask(url, 'GET', '/get?key=first', undefined, headers)
+    const { status } = await sendHttp(url, 'GET', '/get?key=first', undefined, headers)
     if (status === 401) continue
     count++
     console.log(
@@ -31,11 +31,11 @@ async function tryWithoutToken(kind: ProxyKind, url: string): Promise<number> {
 }
 
 /** @returns the number of failed requests */
-async function restartBehind(kind: ProxyKind, nodes: Nodes, token: string): Promise<number> {
+async function restartBehind(kind: ProxyKind, nodes: BackendCluster, token: string): Promise<number> {
   const proxy = await startProxy(kind, nodes.ports)
   try {
     const admittedCount = await tryWithoutToken(kind, proxy.url)
-    const load = new Load(proxy.url, token)
+    const load = new SetGetWorkload(proxy.url, token)
     const begunMs = performance.now()
     const moments: string[] = []
     for (const port of nodes.ports) {
@@ -61,7 +61,7 @@ async function main(kinds: readonly ProxyKind[]): Promise<number> {
     console.error(`not installed: apt-get install ${missing.map(({ debianPackage }) => debianPackage).join(' ')}`)
     return 1
   }
-  const nodes = await Nodes.start(3)
+  const nodes = await BackendCluster.start(3)
   let failed = 0
   try {
     const token = await nodes.token()

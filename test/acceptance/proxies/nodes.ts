@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ask, eventually, freePorts, NodeProcess, setKey, temporaryDirectory } from '../../process/processes.js'
+import { sendHttp, eventually, freePorts, NodeProcess, setKey, temporaryDirectory } from '../../process/processes.js'
 
 const READY_MS_MAX = 60_000
 
@@ -8,7 +8,7 @@ const READY_MS_MAX = 60_000
  * Nodes of one configuration file on the loopback address, each with a replica of every partition. They start and stop
  * as under a service manager.
  */
-export class Nodes {
+export class BackendCluster {
   readonly ports: readonly number[]
   readonly #config: string
   readonly #flags: readonly string[]
@@ -38,8 +38,8 @@ network:
   }
 
   /** @param flags for every node */
-  static async start(count: number, flags: readonly string[] = []): Promise<Nodes> {
-    const nodes = new Nodes(await freePorts(2 * count), count, flags)
+  static async start(count: number, flags: readonly string[] = []): Promise<BackendCluster> {
+    const nodes = new BackendCluster(await freePorts(2 * count), count, flags)
     for (const port of nodes.ports) nodes.#start(port)
     for (const port of nodes.ports) await nodes.#ready(port)
     await eventually(
@@ -58,7 +58,8 @@ network:
       await eventually(
         'the token is known',
         async () =>
-          (await ask(urlOf(port), 'GET', '/status', undefined, { authorization: `Bearer ${token}` })).status === 200
+          (await sendHttp(urlOf(port), 'GET', '/status', undefined, { authorization: `Bearer ${token}` })).status ===
+          200
       )
     }
     return token
@@ -83,7 +84,7 @@ network:
     await this.#running.get(port)?.listening()
     await eventually(
       `${this.#nameOf(port)} is ready`,
-      async () => (await ask(urlOf(port), 'GET', '/readyz')).status === 200,
+      async () => (await sendHttp(urlOf(port), 'GET', '/readyz')).status === 200,
       READY_MS_MAX
     )
   }

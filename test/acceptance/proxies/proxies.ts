@@ -1,7 +1,14 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ask, endWithTests, eventually, freePorts, Stop, temporaryDirectory } from '../../process/processes.js'
+import {
+  sendHttp,
+  endWithTests,
+  eventually,
+  freePorts,
+  StopWaitingError,
+  temporaryDirectory
+} from '../../process/processes.js'
 import { configurationOnPage } from './page.js'
 
 /** How to install, configure and start one kind of HTTP proxy between clients and nodes. */
@@ -106,8 +113,8 @@ export async function startProxy(kind: ProxyKind, nodePorts: readonly number[]):
   await eventually(
     `${kind.name} responds`,
     async () => {
-      if (ended) throw new Stop(`${kind.name} ended: ${said}`)
-      return (await ask(url, 'GET', '/readyz')).status === 200
+      if (ended) throw new StopWaitingError(`${kind.name} ended: ${said}`)
+      return (await sendHttp(url, 'GET', '/readyz')).status === 200
     },
     30_000,
     100

@@ -4,8 +4,8 @@ import { expect } from '../../harness.js'
 import { option, parseOptions } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
-import { packagesOf } from '../fetched.js'
-import { Program } from '../redis/programs.js'
+import { installPackages } from '../fetched.js'
+import { ExternalProcess } from '../redis/programs.js'
 import type { RunOptions } from '../redis/programs.js'
 import { Cluster } from '../store/cluster.js'
 
@@ -13,13 +13,13 @@ import { Cluster } from '../store/cluster.js'
 const RUN_MS_MAX = 90_000
 
 /** Where the applications and the guide's examples can import the libraries. */
-export const appsFolder = async (): Promise<string> => join(await packagesOf('queues'), 'apps')
+export const appsFolder = async (): Promise<string> => join(await installPackages('queues'), 'apps')
 
 /** Runs a program in `appsFolder` to completion. @returns its output */
 export async function runApplication(name: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
   // `timeout` also ends the workers that the program has started.
   const limited = ['-s', 'KILL', String(RUN_MS_MAX / 1000), name, ...args]
-  const program = new Program('timeout', limited, { cwd: await appsFolder(), ...options })
+  const program = new ExternalProcess('timeout', limited, { cwd: await appsFolder(), ...options })
   const code = await program.exited
   if (code !== 0) throw new Error(`it ended with ${code ?? 'a timeout'}:\n${program.output.slice(-4000)}`)
   return program.out.trim()
@@ -41,7 +41,7 @@ export function examplesUnder(heading: string, addresses: readonly string[]): st
 }
 
 /** The output that an example's comments predict. */
-export const promised = (code: string): string[] =>
+export const expectedOutput = (code: string): string[] =>
   [...code.matchAll(/(?:\/\/|#) prints (.*)$/gm)].map(([, line = '']) => line)
 
 export const urlsOf = (addresses: readonly string[], database: number): string[] =>

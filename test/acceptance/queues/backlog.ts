@@ -32,7 +32,7 @@ const rateOf = (samples: readonly Sample[]): string =>
   (samples.reduce((sum, [count]) => sum + count, 0) / samples.reduce((sum, [, time]) => sum + time, 0)).toFixed(0)
 
 /** One queue in one system, and what was measured there. */
-class Side {
+class MeasuredQueue {
   readonly server: GoKeyDb
   readonly processed: Sample[] = []
   readonly #bullMq: BullMq
@@ -109,8 +109,8 @@ async function withBacklog(
   say: (line: string) => void
 ): Promise<boolean> {
   const flags = [`--memory=${MEMORY_MIB}MiB`]
-  const full = new Side(bullMq, await startGoKeyDb(temporaryDirectory(), { ...LAYOUT_DEFAULT, flags }))
-  const empty = new Side(bullMq, await startGoKeyDb(temporaryDirectory(), { ...LAYOUT_DEFAULT, flags }))
+  const full = new MeasuredQueue(bullMq, await startGoKeyDb(temporaryDirectory(), { ...LAYOUT_DEFAULT, flags }))
+  const empty = new MeasuredQueue(bullMq, await startGoKeyDb(temporaryDirectory(), { ...LAYOUT_DEFAULT, flags }))
   const peak = { residentMib: 0, anonymousMib: 0 }
   const sampler = setInterval(() => {
     peak.residentMib = Math.max(peak.residentMib, ...full.server.pids.map(residentMib))

@@ -2,8 +2,8 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { redisCli } from '../../support/redis-cli.js'
 import { expect } from '../../harness.js'
-import { ask, eventually, freePorts, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import { Program } from '../redis/programs.js'
+import { sendHttp, eventually, freePorts, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { ExternalProcess } from '../redis/programs.js'
 
 export const DATABASE = 1
 export const MASTER_NAME = 'mymaster'
@@ -23,7 +23,7 @@ export interface FailingSystem {
   stop(): Promise<unknown>
 }
 
-const patiently = (what: string, condition: () => Promise<boolean>): Promise<void> =>
+const waitUntil = (what: string, condition: () => Promise<boolean>): Promise<void> =>
   eventually(what, condition, 300_000, 200)
 
 const NODE_COUNT_MAX = 5
@@ -49,16 +49,16 @@ export async function startGrowingCluster(): Promise<FailingSystem> {
     return nodes[index].ready()
   }
   const mayLoseOne = (): Promise<void> =>
-    patiently('all nodes have caught up, and one may be lost', async () => {
+    waitUntil('all nodes have caught up, and one may be lost', async () => {
       for (const url of nodes.map((_, index) => urlOf(index))) {
         const { failureTolerance } = (await json(url, '/status')) as { failureTolerance: number }
-        if (failureTolerance < 1 || (await ask(url, 'GET', '/readyz?caught-up')).status !== 200) return false
+        if (failureTolerance < 1 || (await sendHttp(url, 'GET', '/readyz?caught-up')).status !== 200) return false
       }
       return true
     })
   const scale = (count: number): Promise<void> =>
-    patiently(`a plan for ${count} partitions begins`, async () => {
-      const { status, body } = await ask(urlOf(0), 'POST', `/v1/cluster/scale?partitions=${count}`)
+    waitUntil(`a plan for ${count} partitions begins`, async () => {
+      const { status, body } = await sendHttp(urlOf(0), 'POST', `/v1/cluster/scale?partitions=${count}`)
       if (status >= 300) throw new Error(body)
       return true
     })
@@ -71,7 +71,7 @@ export async function startGrowingCluster(): Promise<FailingSystem> {
     async master() {
       // A read's trace names the master that has confirmed it.
       const url = urlOf(nodes.findIndex(({ exit }) => exit === undefined))
-      const { headers } = await ask(url, 'GET', `/v1/kv/probe?db=${DATABASE}`, undefined, { 'x-timing': '1' })
+      const { headers } = await sendHttp(url, 'GET', `/v1/kv/probe?db=${DATABASE}`, undefined, { 'x-timing': '1' })
       const [, number] = /master;desc="node(\d)"/.exec(String(headers['server-timing'])) ?? []
       if (number === undefined) throw new Error(`a read names no master: ${JSON.stringify(headers)}`)
       return Number(number) - 1
@@ -79,7 +79,7 @@ export async function startGrowingCluster(): Promise<FailingSystem> {
     kill: async (index) => nodes[index]?.kill(),
     revive: (index) => start(index).then(mayLoseOne),
     async settle() {
-      await patiently('the last plan has ended', async () => {
+      await waitUntil('the last plan has ended', async () => {
         const { partitions } = (await json(urlOf(0), '/v1/partitions')) as { partitions: unknown[] }
         return partitions.length === PARTITION_COUNTS[2]
       })
@@ -101,13 +101,13 @@ export async function startRedisWithSentinel(): Promise<FailingSystem> {
   const directory = temporaryDirectory()
   const port = await freePorts(6)
   const sentinelPorts = [port + 3, port + 4, port + 5]
-  const programs: Program[] = []
+  const programs: ExternalProcess[] = []
   const launch = (index: number, lines: readonly string[], ...flags: string[]): void => {
     const own = join(directory, String(index))
     const file = join(own, 'redis.conf')
     mkdirSync(own, { recursive: true })
     writeFileSync(file, ['bind 127.0.0.1', `port ${port + index}`, `dir "${own}"`, ...lines, ''].join('\n'))
-    programs[index] = new Program('redis-server', [file, ...flags])
+    programs[index] = new ExternalProcess('redis-server', [file, ...flags])
   }
   const startServer = (index: number, master: number): void => {
     const role = index === master ? [] : [`replicaof 127.0.0.1 ${port + master}`]
@@ -126,7 +126,7 @@ export async function startRedisWithSentinel(): Promise<FailingSystem> {
   const replicasFollow = async (index: number): Promise<boolean> =>
     (await redisCli(port + index, ['info', 'replication'])).match(/state=online/g)?.length === 2
   const mayLoseOne = (): Promise<void> =>
-    patiently(
+    waitUntil(
       'the sentinels know each other, and two replicas that follow',
       async () =>
         (await replicasFollow(await master())) &&
@@ -134,7 +134,7 @@ export async function startRedisWithSentinel(): Promise<FailingSystem> {
         (await allSentinelsSay(['replicas'], /^(flags\nslave|master-link-status\nok)$/gm, 4))
     )
   for (const index of [0, 1, 2]) startServer(index, 0)
-  await patiently('the replicas follow', () => replicasFollow(0))
+  await waitUntil('the replicas follow', () => replicasFollow(0))
   const settings = [
     `sentinel monitor ${MASTER_NAME} 127.0.0.1 ${port} 2`,
     `sentinel down-after-milliseconds ${MASTER_NAME} 1000`, // GoKeyDB's election timeout

@@ -17,7 +17,7 @@ const USAGE = `npm run suite -- queue-failover [gokeydb] [redis]    without a na
 
 const ADDS_AT_ONCE = 50
 const JOBS_AT_ONCE_PER_WORKER = 17
-const PATIENCE_MS = 300_000
+const TIMEOUT_MS = 300_000
 
 const bullMq = await loadBullMq()
 
@@ -25,10 +25,10 @@ const bullMq = await loadBullMq()
  * A producer and a worker for each sentinel, which they query first. With GoKeyDB, some clients thus lose their own
  * node.
  */
-class Application {
+class JobQueueWorkload {
   readonly acknowledged = new Set<string>()
   readonly runCountById = new Map<string, number>()
-  refusedCount = 0
+  rejectedCount = 0
   longestAddMs = 0
   readonly #queues: readonly Queue[]
   readonly #workers: readonly Worker[]
@@ -63,7 +63,7 @@ class Application {
       const queue = this.#queues[number % this.#queues.length] as Queue
       await queue.add('job', { number }, { jobId: `job-${number}` }).then(
         ({ id }) => this.acknowledged.add(id),
-        () => this.refusedCount++
+        () => this.rejectedCount++
       )
       this.longestAddMs = Math.max(this.longestAddMs, performance.now() - startMs)
     })
@@ -73,7 +73,7 @@ class Application {
   async finish(): Promise<{ readonly completed: ReadonlySet<string>; readonly failedCount: number }> {
     const queue = this.#queues[0] as Queue
     const isEmpty = async (): Promise<boolean> => (await queue.getJobCountByTypes('waiting', 'active')) === 0
-    await eventually('the queue is empty', isEmpty, PATIENCE_MS, 500)
+    await eventually('the queue is empty', isEmpty, TIMEOUT_MS, 500)
     const completed = new Set<string>()
     for (let start = 0; start === completed.size; start += 1000)
       for (const id of await queue.getRanges(['completed'], start, start + 999)) completed.add(id)
@@ -85,38 +85,38 @@ class Application {
 
 async function masterOf(system: FailingSystem): Promise<number> {
   let master = -1
-  await eventually('the queue has a master', async () => (master = await system.master()) >= 0, PATIENCE_MS, 100)
+  await eventually('the queue has a master', async () => (master = await system.master()) >= 0, TIMEOUT_MS, 100)
   return master
 }
 
 /** Each kill has its share of the jobs, and comes when a third of those are acknowledged. */
 async function runThroughKills(system: FailingSystem, jobCount: number, killCount: number) {
-  const application = new Application(system.sentinelPorts, killCount)
-  const answeredCount = (): number => application.acknowledged.size + application.refusedCount
+  const application = new JobQueueWorkload(system.sentinelPorts, killCount)
+  const respondedCount = (): number => application.acknowledged.size + application.rejectedCount
   const firstJobOf = (round: number): number => Math.floor((round * jobCount) / killCount)
   for (let round = 0; round < killCount; round++) {
     for (const [step, begin] of system.growth.entries())
       if (Math.floor((step * killCount) / system.growth.length) === round) await begin()
     void application.add(firstJobOf(round), firstJobOf(round + 1))
-    await until('jobs are added', () => answeredCount() >= firstJobOf(round + 1 / 3), PATIENCE_MS)
+    await until('jobs are added', () => respondedCount() >= firstJobOf(round + 1 / 3), TIMEOUT_MS)
     const master = await masterOf(system)
-    const countAtKill = answeredCount()
+    const countAtKill = respondedCount()
     await system.kill(master)
-    await until('jobs are added after the kill', () => answeredCount() === firstJobOf(round + 1), PATIENCE_MS)
+    await until('jobs are added after the kill', () => respondedCount() === firstJobOf(round + 1), TIMEOUT_MS)
     await masterOf(system)
     await system.revive(master)
     console.log(`        kill ${round + 1}: server ${master + 1}, after ${countAtKill} jobs`)
   }
   const shape = await system.settle()
   const { completed, failedCount } = await application.finish()
-  const { acknowledged, runCountById, refusedCount, longestAddMs } = application
+  const { acknowledged, runCountById, rejectedCount, longestAddMs } = application
   const lostCount = [...acknowledged].filter((id) => !completed.has(id)).length
   const neverRunCount = [...acknowledged].filter((id) => !runCountById.has(id)).length
   const repeatedCount = [...runCountById.values()].filter((count) => count > 1).length
   return {
     isWhole: lostCount + neverRunCount + failedCount === 0,
     figures:
-      `${acknowledged.size} jobs acknowledged and ${refusedCount} rejected; ${lostCount} not completed, ${neverRunCount} never run, ` +
+      `${acknowledged.size} jobs acknowledged and ${rejectedCount} rejected; ${lostCount} not completed, ${neverRunCount} never run, ` +
       `${failedCount} recorded as failed, ${repeatedCount} run more than once; the slowest add took ${Math.round(longestAddMs)} ms; ${shape}`
   }
 }

@@ -8,8 +8,8 @@ import { open } from '../../../src/index.js'
 import { expect } from '../../harness.js'
 import { eventually, MAIN } from '../../process/processes.js'
 import type { Check } from '../checks.js'
-import { Program, run } from '../redis/programs.js'
-import { appsFolder, examplesUnder, promised, runApplication, runOnThreeNodes, urlsOf } from './applications.js'
+import { ExternalProcess, run } from '../redis/programs.js'
+import { appsFolder, examplesUnder, expectedOutput, runApplication, runOnThreeNodes, urlsOf } from './applications.js'
 
 const LIBRARY = new URL('../../../src/index.js', import.meta.url).href
 
@@ -39,8 +39,8 @@ async function testExample(): Promise<string> {
 
 /** Runs an example with workers, which never exits, until it has printed the expected output. */
 async function workerExample(code: string, environment = {}): Promise<string> {
-  const program = new Program(process.execPath, [await save(code)], { environment })
-  const due = promised(code)
+  const program = new ExternalProcess(process.execPath, [await save(code)], { environment })
+  const due = expectedOutput(code)
   const lines = (): string[] => program.output.split('\n').slice(0, -1)
   try {
     await eventually('the example has printed its lines', () => lines().length >= due.length, 30_000)

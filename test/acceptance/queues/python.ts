@@ -6,10 +6,10 @@ import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { expect } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
-import { condaProgramsOf } from '../fetched.js'
+import { installCondaPrograms } from '../fetched.js'
 import { examplesUnder, runApplication, runOnThreeNodes, urlsOf } from './applications.js'
 
-const programs = await condaProgramsOf(['redis-py=7.4.0', 'celery=5.6.3', 'rq=2.4.1'])
+const programs = await installCondaPrograms(['redis-py=7.4.0', 'celery=5.6.3', 'rq=2.4.1'])
 const environment = { PATH: `${programs}${delimiter}${process.env['PATH']}` }
 
 async function example(heading: string, addresses: readonly string[]): Promise<string> {

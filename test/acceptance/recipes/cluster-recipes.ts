@@ -3,12 +3,12 @@ import { expect } from '../../harness.js'
 import type { Step } from '../../process/followed-page.js'
 import { eventually } from '../../process/processes.js'
 import type { Recipe } from './recipe.js'
-import type { Site } from './site.js'
+import type { VirtualLan } from './site.js'
 import {
   configuredThree,
   copyFiles,
   editConfiguration,
-  isWhole,
+  checkHealth,
   restart,
   startThree,
   stepsOf,
@@ -34,7 +34,7 @@ const scale = stepsOf('scaling', 'Change the number of partitions')
 const remove = stepsOf('scaling', 'Remove a machine')
 const makeSecret = stepsOf('secret-rotation', 'Generate a secret')
 
-async function growAndShrink(site: Site): Promise<string> {
+async function growAndShrink(site: VirtualLan): Promise<string> {
   const [alpha] = await startThree(await configuredThree(site))
   return await whileWriting(site, alpha, async () => {
     const delta = await site.machine('delta', 4)
@@ -42,7 +42,7 @@ async function growAndShrink(site: Site): Promise<string> {
     await delta.follow(add, isAdded)
     await delta.follow({ commands: 'curl -s localhost:8080/status', prints: '…"replicas":3…' }, ...scale, ...remove)
     await eventually('the node that has left exits', () => delta.log.includes('"stopped"'))
-    await alpha.follow(isWhole)
+    await alpha.follow(checkHealth)
   })
 }
 
@@ -50,7 +50,7 @@ async function growAndShrink(site: Site): Promise<string> {
  * Replaces gamma twice: first with a machine at the old address, started after `leave`; then with one at a new address,
  * started before `leave`.
  */
-async function replaceWithSameName(site: Site): Promise<string> {
+async function replaceWithSameName(site: VirtualLan): Promise<string> {
   const [alpha, , first] = await startThree(await configuredThree(site))
   return await whileWriting(site, alpha, async () => {
     await first.lose()
@@ -71,7 +71,7 @@ async function replaceWithSameName(site: Site): Promise<string> {
   })
 }
 
-async function replaceWithAnotherName(site: Site, hasGroups: boolean): Promise<string> {
+async function replaceWithAnotherName(site: VirtualLan, hasGroups: boolean): Promise<string> {
   const three = await configuredThree(site, WITHOUT_DRAIN)
   for (const machine of hasGroups ? three : [])
     editConfiguration(machine, (text) =>
@@ -123,7 +123,7 @@ function warningOf(lines: readonly string[]): string | undefined {
   return lines.length > 1 ? 'a fallback secret is set' : undefined
 }
 
-async function followRow(site: Site, row: string, hasSecret: boolean): Promise<string> {
+async function followRow(site: VirtualLan, row: string, hasSecret: boolean): Promise<string> {
   const three = await configuredThree(site, WITHOUT_DRAIN)
   const [alpha, ...others] = three
   for (const machine of hasSecret ? [] : three) editConfiguration(machine, withSecretLines([]))

@@ -6,7 +6,7 @@ import { installed, unpackDeployFiles } from './archive.js'
 import type { Installed } from './archive.js'
 import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
-import { configuredThree, isWhole, start, stepsOf, whileWriting } from './three.js'
+import { configuredThree, checkHealth, start, stepsOf, whileWriting } from './three.js'
 
 const [build, copyFiles, runContainer, isRunning, makeToken, remove, isBack] = stepsOf(
   'production',
@@ -70,7 +70,7 @@ export const CONTAINER_RECIPE: Recipe = {
     await alpha.paste(`set -e\n${ownPodman(scratch)}\n${baseImage(scratch, BASE_IMAGE, installation)}\nset +e`)
     await alpha.follow(build, copyFiles, runContainer)
     for (const machine of others) await machine.follow(start)
-    await others[0].follow(isWhole)
+    await others[0].follow(checkHealth)
     await eventually(
       'the command in the container lists the members',
       () => alpha.follow(isRunning).then(() => true),

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { temporaryDirectory } from '../../process/processes.js'
-import type { Machine, Site } from './site.js'
+import type { MachineShell, VirtualLan } from './site.js'
 
 interface Probe {
   readonly httpGet: { readonly path: string; readonly port: string }
@@ -28,7 +28,7 @@ interface Pod {
 
 interface Running {
   readonly pod: Pod
-  readonly machine: Machine
+  readonly machine: MachineShell
   readonly address: string
   hasStarted: boolean
   isReady: boolean
@@ -46,17 +46,17 @@ const SYNC_EVERY_MS = 250
  * Stands in for the kubelet and for DNS, which need a container runtime and a registry. Each pod gets a machine with a
  * new address, and a directory in place of its volumes, which the next pod of that name inherits.
  */
-export class Kubelet {
+export class FakeKubelet {
   /** What has happened to the pods, such as `ready gokeydb-0`. */
   readonly events: string[] = []
-  readonly #site: Site
-  readonly #control: Machine
+  readonly #site: VirtualLan
+  readonly #control: MachineShell
   readonly #root = temporaryDirectory()
   readonly #running = new Map<string, Running>()
   #podCount = 0
 
   /** @param control a shell of its own, in which `kubectl` works */
-  constructor(site: Site, control: Machine) {
+  constructor(site: VirtualLan, control: MachineShell) {
     this.#site = site
     this.#control = control
   }

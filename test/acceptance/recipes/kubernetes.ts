@@ -3,7 +3,7 @@ import { expect } from '../../harness.js'
 import type { Step } from '../../process/followed-page.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import { unpackDeployFiles } from './archive.js'
-import { Kubelet } from './kubelet.js'
+import { FakeKubelet } from './kubelet.js'
 import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
 import { stepsOf, whileWriting } from './three.js'
@@ -48,7 +48,7 @@ export const KUBERNETES_RECIPE: Recipe = {
     const control = await site.machine('control plane', 50, environment)
     const operator = await site.machine('operator', 51, environment)
     await Promise.all([control.paste(CONTROL_PLANE), unpackDeployFiles(operator)])
-    const kubelet = new Kubelet(site, control)
+    const kubelet = new FakeKubelet(site, control)
     return await kubelet.during(async () => {
       await operator.follow(apply)
       const [, pod = '', command = ''] = /kubectl exec (\S+) -- (.*)\)/.exec(makeToken.commands) ?? []

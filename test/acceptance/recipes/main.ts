@@ -13,7 +13,7 @@ import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
 import { SECURITY_RECIPES } from './security.js'
 import { SERVICE_RECIPE } from './service.js'
-import { Site } from './site.js'
+import { VirtualLan } from './site.js'
 import { pages } from './three.js'
 import { TOUR_RECIPE } from './tour.js'
 
@@ -46,12 +46,12 @@ const RECIPES = [
 
 const totals = { passed: 0, failed: 0 }
 
-async function followAndTell({ name, lacking, follow }: Recipe): Promise<void> {
+async function followAndReport({ name, lacking, follow }: Recipe): Promise<void> {
   const lack = lacking?.()
   if (lack !== undefined) return console.log(`skipped: ${name}: ${lack}`)
   const startMs = performance.now()
   const timed = (): string => `${name}  ${((performance.now() - startMs) / 1000).toFixed(0)} s`
-  const site = await Site.make()
+  const site = await VirtualLan.make()
   try {
     const remark = await follow(site)
     totals.passed++
@@ -115,6 +115,6 @@ const lack =
     : 'only root may make namespaces'
 if (lack !== undefined) console.log(`skipped: no machines can be made here: ${lack}`)
 else if (process.env[INSIDE] === undefined) process.exit(await runInMemory())
-else await each(chosen, CONCURRENCY, followAndTell)
+else await each(chosen, CONCURRENCY, followAndReport)
 console.log(`${totals.passed} passed, ${totals.failed} failed`)
 process.exit(totals.failed === 0 ? 0 : 1)

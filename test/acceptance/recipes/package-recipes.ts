@@ -4,15 +4,15 @@ import { expect } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import { copyOfCheckout, installed } from './archive.js'
 import type { Recipe } from './recipe.js'
-import type { Site } from './site.js'
-import { configuredThree, isWhole, restart, startThree, stepsOf, whileWriting } from './three.js'
+import type { VirtualLan } from './site.js'
+import { configuredThree, checkHealth, restart, startThree, stepsOf, whileWriting } from './three.js'
 
 const installNew = stepsOf('upgrade', 'Upgrade each node')
 const isUpgraded = stepsOf('upgrade', 'Check')
 const develop = ['While you work', 'Before you commit'].flatMap((heading) => stepsOf('../CONTRIBUTING', heading))
 
 /** The machines share one installation, so the new version is installed once, while all three nodes run. */
-async function installAndUpgrade(site: Site): Promise<string> {
+async function installAndUpgrade(site: VirtualLan): Promise<string> {
   const { archives, prefix: original, cache, offline } = await installed()
   const prefix = temporaryDirectory()
   cpSync(original, prefix, { recursive: true, verbatimSymlinks: true })
@@ -25,7 +25,7 @@ async function installAndUpgrade(site: Site): Promise<string> {
     })
   )
   const [alpha] = three
-  expect.match(await alpha.paste(isWhole.commands), /^gamma .* 0\.1\.0 /m)
+  expect.match(await alpha.paste(checkHealth.commands), /^gamma .* 0\.1\.0 /m)
   copyFileSync(join(archives, 'gokeydb-0.2.0.tgz'), join(alpha.directory, 'gokeydb-0.2.0.tgz'))
   return await whileWriting(site, alpha, async () => {
     await alpha.follow(...installNew)

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import type { Site } from './site.js'
+import type { VirtualLan } from './site.js'
 
 /** The test of one recipe: a how-to guide in `docs`. */
 export interface Recipe {
@@ -7,7 +7,7 @@ export interface Recipe {
   /** Says what this machine lacks for the recipe, if anything. The recipe is then skipped. */
   readonly lacking?: () => string | undefined
   /** Follows the recipe, and returns a remark for the report. */
-  readonly follow: (site: Site) => Promise<string>
+  readonly follow: (site: VirtualLan) => Promise<string>
 }
 
 /** Says which of these shell commands fails first, and why. Returns undefined if all succeed. */

@@ -5,8 +5,8 @@ import type { Step } from '../../process/followed-page.js'
 import { eventually } from '../../process/processes.js'
 import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
-import type { Machine, Site } from './site.js'
-import { isWhole, stepsOf } from './three.js'
+import type { MachineShell, VirtualLan } from './site.js'
+import { checkHealth, stepsOf } from './three.js'
 import { startedLaptop } from './tour.js'
 
 const [tryToken] = stepsOf('secure-a-cluster', 'Try a token') as [Step]
@@ -20,10 +20,10 @@ const [configure, startNode, makeToken, use] = stepsOf('secure-a-cluster', 'Thre
 const HOSTS = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
 
 /** The status of a GET. */
-const statusOf = async (machine: Machine, url: string, flags = ''): Promise<string> =>
+const statusOf = async (machine: MachineShell, url: string, flags = ''): Promise<string> =>
   (await machine.paste(`curl -sS -o /dev/null -w '%{http_code}' ${flags} ${url}`)).trim()
 
-async function untilAllAnswer(client: Machine, status: string, hosts = HOSTS): Promise<void> {
+async function untilAllRespond(client: MachineShell, status: string, hosts = HOSTS): Promise<void> {
   const flags = '--cacert cert.pem -H "Authorization: Bearer $(cat web.token)"'
   for (const host of hosts)
     await eventually(
@@ -32,7 +32,7 @@ async function untilAllAnswer(client: Machine, status: string, hosts = HOSTS): P
     )
 }
 
-async function expectRefused(outsider: Machine): Promise<void> {
+async function expectRejected(outsider: MachineShell): Promise<void> {
   for (const host of HOSTS) {
     expect.is(await statusOf(outsider, `https://${host}:8080/v1/kv/session:7`, '--insecure'), '401')
     expect.match(
@@ -53,7 +53,12 @@ async function expectRefused(outsider: Machine): Promise<void> {
  * A fourth machine gets nothing but an invite. It is restarted without it, and takes the place of gamma, which is
  * revoked.
  */
-async function inviteAndRevoke(site: Site, alpha: Machine, gamma: Machine, client: Machine): Promise<void> {
+async function inviteAndRevoke(
+  site: VirtualLan,
+  alpha: MachineShell,
+  gamma: MachineShell,
+  client: MachineShell
+): Promise<void> {
   const delta = await site.machine('delta', 4, { GOKEYDB_NETWORK_DRAIN: '0' })
   const isListed = (line: RegExp): Promise<unknown> =>
     eventually(`the members have ${line}`, async () => line.test(await alpha.paste('gokeydb members')), 60_000, 500)
@@ -81,7 +86,7 @@ async function inviteAndRevoke(site: Site, alpha: Machine, gamma: Machine, clien
   )
 }
 
-async function secureCluster(site: Site): Promise<string> {
+async function secureCluster(site: VirtualLan): Promise<string> {
   const laptop = await startedLaptop(site)
   await laptop.follow(tryToken)
   await laptop.end()
@@ -91,14 +96,14 @@ async function secureCluster(site: Site): Promise<string> {
   await alpha.follow(configure)
   for (const { directory } of others) cpSync(alpha.directory, directory, { recursive: true })
   for (const machine of three) await machine.paste(startNode.commands.replace('alpha', machine.name))
-  await alpha.follow(isWhole, makeToken)
+  await alpha.follow(checkHealth, makeToken)
 
   const client = await site.machine('client', 60)
   copyFileSync(join(alpha.directory, 'web.token'), join(client.directory, 'web.token'))
   copyFileSync(join(alpha.directory, 'tls/cert.pem'), join(client.directory, 'cert.pem'))
-  await untilAllAnswer(client, '200')
+  await untilAllRespond(client, '200')
   await client.follow(use)
-  await expectRefused(await site.machine('outsider', 66))
+  await expectRejected(await site.machine('outsider', 66))
 
   // A client that uses its own machine's address in the network is local. For the other members it is not.
   expect.is(await statusOf(alpha, 'https://10.0.0.1:8080/v1/kv/session:7', '--cacert tls/cert.pem'), '200')
@@ -108,7 +113,7 @@ async function secureCluster(site: Site): Promise<string> {
   await inviteAndRevoke(site, alpha, others[1], client)
 
   await alpha.paste('gokeydb token revoke web')
-  await untilAllAnswer(client, '401', HOSTS.slice(0, 2))
+  await untilAllRespond(client, '401', HOSTS.slice(0, 2))
   return ''
 }
 

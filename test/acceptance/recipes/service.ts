@@ -6,8 +6,8 @@ import { eventually, temporaryDirectory } from '../../process/processes.js'
 import { installed, unpackDeployFiles } from './archive.js'
 import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
-import type { Machine, Site } from './site.js'
-import { admit, configuredThree, isWhole, start, stepsOf, whileWriting } from './three.js'
+import type { MachineShell, VirtualLan } from './site.js'
+import { admit, configuredThree, checkHealth, start, stepsOf, whileWriting } from './three.js'
 
 const [setUp, isReady, restart] = stepsOf('production', 'As a service') as [Step, Step, Step]
 
@@ -64,11 +64,15 @@ function removeGroup(group: string): void {
   ])
 }
 
-async function followAsService(site: Site, alpha: Machine, others: readonly Machine[]): Promise<string> {
+async function followAsService(
+  site: VirtualLan,
+  alpha: MachineShell,
+  others: readonly MachineShell[]
+): Promise<string> {
   await alpha.follow(setUp)
   expect.is((await alpha.paste('sudo systemctl is-enabled gokeydb')).trim(), 'enabled')
   for (const machine of others) await machine.follow(start)
-  await alpha.follow(isWhole, ...admit)
+  await alpha.follow(checkHealth, ...admit)
   await eventually('the log says "ready"', () => alpha.follow(isReady).then(() => true), 60_000, 500)
   return await whileWriting(site, alpha, async () => {
     await alpha.follow(restart)
@@ -82,7 +86,7 @@ async function followAsService(site: Site, alpha: Machine, others: readonly Mach
     await alpha.paste(
       'sudo systemctl kill --signal KILL gokeydb\nuntil sudo systemctl show gokeydb | grep -qx NRestarts=1; do sleep 0.5; done'
     )
-    await alpha.follow(isWhole)
+    await alpha.follow(checkHealth)
   })
 }
 

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { followStep } from '../../process/followed-page.js'
 import type { Step } from '../../process/followed-page.js'
-import { endWithTests, eventually, Stop, temporaryDirectory } from '../../process/processes.js'
+import { endWithTests, eventually, StopWaitingError, temporaryDirectory } from '../../process/processes.js'
 
 /** The timeout for one block of commands, in ms. Only a block that hangs reaches it. */
 const BLOCK_MS_MAX = 300_000
@@ -52,7 +52,7 @@ export class Shell {
       `"${commands.trim()}" has ended`,
       () => {
         if (this.#bash.exitCode !== null || this.#bash.signalCode !== null)
-          throw new Stop(`the shell has ended: ${this.#output}`)
+          throw new StopWaitingError(`the shell has ended: ${this.#output}`)
         if (!END.test(this.#output)) throw new Error(`it has printed: ${this.#output}`)
         return true
       },

@@ -1,6 +1,6 @@
 import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Namespace } from '../../process/namespaces.js'
+import { NetworkNamespace } from '../../process/namespaces.js'
 import { MAIN, temporaryDirectory } from '../../process/processes.js'
 import { Shell } from './shell.js'
 import type { Environment } from './shell.js'
@@ -20,12 +20,12 @@ const PATH = `${programs({ gokeydb: `exec "${process.execPath}" "${MAIN}" "$@"` 
 const LOG_LINES_SHOWN = 12
 
 /** A shell on a machine with its own address, ports, processes and working directory. */
-export class Machine extends Shell {
+export class MachineShell extends Shell {
   readonly name: string
-  readonly #namespace: Namespace
+  readonly #namespace: NetworkNamespace
   readonly #unplug: () => void
 
-  constructor(name: string, namespace: Namespace, environment: Environment, unplug: () => void) {
+  constructor(name: string, namespace: NetworkNamespace, environment: Environment, unplug: () => void) {
     super(environment, namespace.prefix)
     this.name = name
     this.#namespace = namespace
@@ -51,24 +51,24 @@ export class Machine extends Shell {
 }
 
 /** Machines on their own 10.0.0.0/24 network, so that the addresses and ports in the docs work as they are written. */
-export class Site {
-  readonly #switch: Namespace
-  readonly #machines: Machine[] = []
+export class VirtualLan {
+  readonly #switch: NetworkNamespace
+  readonly #machines: MachineShell[] = []
   #plugCount = 0
 
-  private constructor(namespace: Namespace) {
+  private constructor(namespace: NetworkNamespace) {
     this.#switch = namespace
     namespace.ip('link', 'add', 'switch', 'up', 'type', 'bridge')
   }
 
-  static async make(): Promise<Site> {
-    return new Site(await Namespace.make())
+  static async make(): Promise<VirtualLan> {
+    return new VirtualLan(await NetworkNamespace.make())
   }
 
   /** A new machine with an empty disk. @param number the last part of its address */
-  async machine(name: string, number: number, environment: Environment = {}): Promise<Machine> {
+  async machine(name: string, number: number, environment: Environment = {}): Promise<MachineShell> {
     const plug = `plug${this.#plugCount++}`
-    const namespace = await Namespace.make()
+    const namespace = await NetworkNamespace.make()
     this.#switch.ip(
       'link',
       'add',
@@ -86,7 +86,7 @@ export class Site {
     )
     namespace.ip('address', 'add', `10.0.0.${number}/24`, 'dev', 'eth0')
     namespace.ip('link', 'set', 'eth0', 'up')
-    const machine = new Machine(name, namespace, { PATH, ...environment }, () => {
+    const machine = new MachineShell(name, namespace, { PATH, ...environment }, () => {
       this.#switch.ip('link', 'set', plug, 'nomaster')
     })
     this.#machines.push(machine)

@@ -1,44 +1,48 @@
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Page } from '../../process/followed-page.js'
+import { DocumentationPage } from '../../process/followed-page.js'
 import type { Step } from '../../process/followed-page.js'
 import type { Environment } from './shell.js'
-import type { Machine, Site } from './site.js'
+import type { MachineShell, VirtualLan } from './site.js'
 
 const CLIENT = fileURLToPath(new URL('client.js', import.meta.url))
 
 /** The documentation pages that have been read so far, by path. */
-export const pages = new Map<string, Page>()
+export const pages = new Map<string, DocumentationPage>()
 
 /** The steps in a section of a page in `docs/how-to`. */
 export function stepsOf(name: string, heading: string): readonly Step[] {
   const file = `docs/how-to/${name}.md`
-  const page = pages.get(file) ?? new Page(file)
+  const page = pages.get(file) ?? new DocumentationPage(file)
   pages.set(file, page)
   return page.steps(heading)
 }
 
 const [configure] = stepsOf('cluster-setup', 'Configure') as [Step]
 const [setName, start] = stepsOf('cluster-setup', 'Start') as [Step, Step]
-const [isWhole] = stepsOf('cluster-setup', 'Check') as [Step]
+const [checkHealth] = stepsOf('cluster-setup', 'Check') as [Step]
 const admit = stepsOf('cluster-setup', 'Create client tokens')
 const [restart] = stepsOf('cluster-setup', 'Restart a node') as [Step]
-export { admit, isWhole, restart, start }
+export { admit, checkHealth, restart, start }
 
-export type Three = readonly [alpha: Machine, beta: Machine, gamma: Machine]
+export type Three = readonly [alpha: MachineShell, beta: MachineShell, gamma: MachineShell]
 
-export function copyFiles(from: Machine, to: Machine, files: readonly string[] = ['config.yaml', 'secret']): void {
+export function copyFiles(
+  from: MachineShell,
+  to: MachineShell,
+  files: readonly string[] = ['config.yaml', 'secret']
+): void {
   for (const file of files) copyFileSync(join(from.directory, file), join(to.directory, file))
 }
 
-export function editConfiguration({ directory }: Machine, edit: (text: string) => string): void {
+export function editConfiguration({ directory }: MachineShell, edit: (text: string) => string): void {
   const file = join(directory, 'config.yaml')
   writeFileSync(file, edit(readFileSync(file, 'utf8')))
 }
 
 /** The machines of the page "Three machines", with their files and with `NODE` set. No node runs yet. */
-export async function configuredThree(site: Site, environment: Environment = {}): Promise<Three> {
+export async function configuredThree(site: VirtualLan, environment: Environment = {}): Promise<Three> {
   const three = [
     await site.machine('alpha', 1, environment),
     await site.machine('beta', 2, environment),
@@ -54,7 +58,7 @@ export async function configuredThree(site: Site, environment: Environment = {})
 /** Starts the nodes. Afterwards alpha's shell has a token in `TOKEN`. */
 export async function startThree(three: Three): Promise<Three> {
   for (const machine of three) await machine.follow(start)
-  await three[0].follow(isWhole, ...admit)
+  await three[0].follow(checkHealth, ...admit)
   return three
 }
 
@@ -69,8 +73,8 @@ let clientCount = 0
  * @throws {Error} if a write has failed or is lost
  */
 export async function whileWriting(
-  site: Site,
-  issuer: Machine,
+  site: VirtualLan,
+  issuer: MachineShell,
   work: () => Promise<void>,
   hosts = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
 ): Promise<string> {

@@ -1,13 +1,13 @@
 import { expect } from '../../harness.js'
-import { Page } from '../../process/followed-page.js'
+import { DocumentationPage } from '../../process/followed-page.js'
 import { eventually, temporaryDirectory } from '../../process/processes.js'
 import { copyCheckoutTo, QUIET_NPM } from './archive.js'
 import type { Recipe } from './recipe.js'
-import type { Machine, Site } from './site.js'
+import type { MachineShell, VirtualLan } from './site.js'
 
 const READY_MS_MAX = 120_000
 
-const isReady = (laptop: Machine, port: string): Promise<unknown> =>
+const isReady = (laptop: MachineShell, port: string): Promise<unknown> =>
   eventually(
     `the node at ${port} is ready`,
     async () => (await laptop.attempt(`curl --fail http://localhost:${port}/readyz`)).status === 0,
@@ -16,7 +16,7 @@ const isReady = (laptop: Machine, port: string): Promise<unknown> =>
   )
 
 /** A machine with a checkout, in which `npm start` runs. */
-export async function startedLaptop(site: Site): Promise<Machine> {
+export async function startedLaptop(site: VirtualLan): Promise<MachineShell> {
   const laptop = await site.machine('laptop', 50, {
     ...QUIET_NPM,
     HOME: temporaryDirectory(),
@@ -32,9 +32,9 @@ export async function startedLaptop(site: Site): Promise<Machine> {
  * Pastes the commands of the README's tour one at a time. Each must succeed, and each get must return the value that
  * was set last.
  */
-async function followTour(site: Site): Promise<string> {
+async function followTour(site: VirtualLan): Promise<string> {
   const laptop = await startedLaptop(site)
-  const readme = new Page('README.md')
+  const readme = new DocumentationPage('README.md')
   const lines = ['Quick start', 'Join a node', 'Run a scenario', 'Try a failover']
     .flatMap((heading) => readme.steps(heading))
     .flatMap(({ commands }) => commands.split('\n'))

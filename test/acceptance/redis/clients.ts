@@ -2,7 +2,7 @@ import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 import { addressAt, upTo } from './checks.js'
 import type { Check, Target } from './checks.js'
-import { refusal, withConnections } from './connections.js'
+import { expectRejection, withConnections } from './connections.js'
 
 const BURST_COUNT = 2000
 const SCANNED_KEYS = upTo(300)
@@ -56,7 +56,7 @@ function useIoredis(target: Target, name: 'ioredis' | 'ioredis-5', protocol: num
     expect.is(await client.multi().set('{t}x', 'mine').incr('{t}y').exec(), null)
     expect.equal(await client.mget('{t}x', '{t}y'), ['theirs', null])
 
-    expect.is(await refusal(client.incr('a')), 'ERR value is not an integer or out of range')
+    expect.is(await expectRejection(client.incr('a')), 'ERR value is not an integer or out of range')
     expect.is(await client.quit(), 'OK')
     return `RESP${protocol}`
   })
@@ -88,10 +88,13 @@ function useNodeRedis(target: Target, name: 'redis' | 'redis-5', protocol: numbe
     expect.equal(await inDatabase.multi().set('x', '1').incr('y').get('x').exec(), ['OK', 1, '1'])
     await client.watch('{t}x')
     await other.set('{t}x', 'theirs')
-    expect.match(await refusal(client.multi().set('{t}x', 'mine').incr('{t}y').exec()), 'watched keys has been changed')
+    expect.match(
+      await expectRejection(client.multi().set('{t}x', 'mine').incr('{t}y').exec()),
+      'watched keys has been changed'
+    )
     expect.equal(await client.mGet(['{t}x', '{t}y']), ['theirs', null])
 
-    expect.is(await refusal(client.incr('{t}x')), 'ERR value is not an integer or out of range')
+    expect.is(await expectRejection(client.incr('{t}x')), 'ERR value is not an integer or out of range')
     expect.equal(Object.keys(await client.configGet('appendonly')), ['appendonly'])
     return `RESP${protocol}`
   })

@@ -50,9 +50,9 @@ export interface NodeRedis
 }
 
 /** Opens clients with their default options. An address is `HOST:PORT`, perhaps followed by `/DATABASE`. */
-export class Connections {
+export class RedisClientFactory {
   /** The error events and reconnects of all clients. */
-  readonly troubles: string[] = []
+  readonly connectionErrors: string[] = []
   readonly #closers: Array<() => void> = []
 
   async ioredis(address: string, name: 'ioredis' | 'ioredis-5' = 'ioredis'): Promise<IoRedis> {
@@ -85,8 +85,8 @@ export class Connections {
       client.on('ready', resolve)
       for (const event of ['error', 'reconnecting']) {
         client.on(event, (detail) => {
-          this.troubles.push(`${event}: ${String(detail)}`)
-          reject(new Error(this.troubles.at(-1)))
+          this.connectionErrors.push(`${event}: ${String(detail)}`)
+          reject(new Error(this.connectionErrors.at(-1)))
         })
       }
     })
@@ -94,21 +94,23 @@ export class Connections {
 }
 
 /** Closes all clients afterwards. @throws {Error} also if one of them had an error event or reconnected */
-export async function withConnections<Result>(use: (connections: Connections) => Promise<Result>): Promise<Result> {
-  const connections = new Connections()
-  const expectNoTrouble = (): void => {
+export async function withConnections<Result>(
+  use: (connections: RedisClientFactory) => Promise<Result>
+): Promise<Result> {
+  const connections = new RedisClientFactory()
+  const expectNoConnectionErrors = (): void => {
     expect.is(
-      connections.troubles.length,
+      connections.connectionErrors.length,
       0,
-      `clients had these events: ${connections.troubles.slice(0, 5).join('; ')}`
+      `clients had these events: ${connections.connectionErrors.slice(0, 5).join('; ')}`
     )
   }
   try {
     const result = await use(connections).catch((error: unknown) => {
-      expectNoTrouble() // a connection error is the likelier cause
+      expectNoConnectionErrors() // a connection error is the likelier cause
       throw error
     })
-    expectNoTrouble()
+    expectNoConnectionErrors()
     return result
   } finally {
     connections.close()
@@ -116,7 +118,7 @@ export async function withConnections<Result>(use: (connections: Connections) =>
 }
 
 /** The message with which a command is rejected. @throws {Error} if the command succeeds */
-export function refusal(reply: Promise<unknown>): Promise<string> {
+export function expectRejection(reply: Promise<unknown>): Promise<string> {
   return reply.then(
     (value) => {
       throw new Error(`not rejected: ${JSON.stringify(value)}`)

@@ -15,7 +15,7 @@ const WORKER_COUNT = 6
 const ROUNDS_PER_PHASE = 60
 
 /** Loops that run concurrently until they are stopped, or one of them fails. */
-class Loops {
+class ConcurrentLoopRunner {
   roundCount = 0
   #running = true
   readonly #ended: Promise<unknown>
@@ -67,7 +67,7 @@ async function countThroughKills(target: Target, killCount: number): Promise<str
     const sums: number[] = []
     let unknownCount = 0
     let longestMs = 0
-    const loops = new Loops(
+    const loops = new ConcurrentLoopRunner(
       clients.map((client) => async () => {
         const startMs = performance.now()
         try {
@@ -151,7 +151,7 @@ async function runThroughScaling(target: Target): Promise<string> {
   return withConnections(async (connections) => {
     const first = await connections.ioredis(addressAt(target, 0))
     await first.flushall()
-    const loops = new Loops(
+    const loops = new ConcurrentLoopRunner(
       await Promise.all(
         upTo(WORKER_COUNT).map(async (number) => {
           const address = addressAt(target, number)

@@ -6,7 +6,7 @@ import { addressAt, ascending, hostAndPort, upTo } from './checks.js'
 import type { Check, Target } from './checks.js'
 import { withConnections } from './connections.js'
 import { packagesFolder } from './packages.js'
-import { Program, requireProgram, run } from './programs.js'
+import { ExternalProcess, requireProgram, run } from './programs.js'
 
 /** The node and the web server in the guide's examples. Nothing else in them is changed. */
 const NODE_ADDRESS = 'localhost:8080'
@@ -36,14 +36,15 @@ async function save(code: string, target: Target, nodeIndex: number): Promise<st
 }
 
 /** Runs an example to its end, and returns the lines that it prints. */
-async function printed(code: string, target: Target, nodeIndex: number): Promise<string[]> {
+async function runExample(code: string, target: Target, nodeIndex: number): Promise<string[]> {
   const { out, output } = await run(process.execPath, await save(code, target, nodeIndex))
   expect.is(output, out, 'the example has written to stderr')
   return out.trimEnd().split('\n')
 }
 
 /** The output that an example's `// prints …` comments predict. */
-const promised = (code: string): string[] => [...code.matchAll(/\/\/ prints (.*)$/gm)].map(([, line = '']) => line)
+const expectedOutput = (code: string): string[] =>
+  [...code.matchAll(/\/\/ prints (.*)$/gm)].map(([, line = '']) => line)
 
 /** Runs an example three times as a web server, each with another node. */
 async function withServers(code: string, target: Target, use: (urls: string[]) => Promise<void>): Promise<void> {
@@ -55,7 +56,7 @@ async function withServers(code: string, target: Target, use: (urls: string[]) =
         LISTEN,
         `.listen(${firstPort + index}, '127.0.0.1', () => console.log('listening'))`
       )
-      return new Program(process.execPath, await save(announcing, target, index), {
+      return new ExternalProcess(process.execPath, await save(announcing, target, index), {
         environment: { SESSION_SECRET: 'only for this test' }
       })
     })
@@ -117,14 +118,14 @@ async function rateLimits(code: string, target: Target): Promise<string> {
   return `three servers allow ${limit} requests together`
 }
 
-async function printsAsPromised(code: string, target: Target): Promise<string> {
-  const lines = await printed(code, target, 0)
-  expect.equal(lines, promised(code))
+async function checkOutput(code: string, target: Target): Promise<string> {
+  const lines = await runExample(code, target, 0)
+  expect.equal(lines, expectedOutput(code))
   return `prints ${lines.join('; ')}`
 }
 
 async function locks(code: string, target: Target): Promise<string> {
-  const lines = await Promise.all(target.addresses.map((_, index) => printed(code, target, index)))
+  const lines = await Promise.all(target.addresses.map((_, index) => runExample(code, target, index)))
   expect.equal(lines.flat().sort(), ['invoice 1', 'invoice 2', 'invoice 3'])
   return 'three processes at once get three numbers'
 }
@@ -132,8 +133,8 @@ async function locks(code: string, target: Target): Promise<string> {
 const TRIALS = new Map<string, (code: string, target: Target) => Promise<string>>([
   ['Redis clients', firstCommands],
   ['Sessions with express', sessions],
-  ['A cache with keyv', printsAsPromised],
-  ['Counters', printsAsPromised],
+  ['A cache with keyv', checkOutput],
+  ['Counters', checkOutput],
   ['Rate limits', rateLimits],
   ['Locks with Redlock', locks]
 ])

@@ -1,14 +1,14 @@
 import { expect } from '../../harness.js'
 import { addressAt, upTo } from './checks.js'
 import type { Check, Target } from './checks.js'
-import { refusal, withConnections } from './connections.js'
+import { expectRejection, withConnections } from './connections.js'
 import type { IoRedis } from './connections.js'
 import { load } from './packages.js'
 
 const CONTENDER_COUNT = 6
 const TURN_COUNT = 10
 const LONG_MS = 60_000
-const PATIENT = { retryCount: 3000, retryDelay: 10, retryJitter: 10 }
+const RETRY_OPTIONS = { retryCount: 3000, retryDelay: 10, retryJitter: 10 }
 const ONCE = { retryCount: 0 }
 
 interface Lock {
@@ -32,7 +32,7 @@ async function contend(Redlock: Redlock, clients: readonly IoRedis[]): Promise<v
   let holderCount = 0
   await Promise.all(
     clients.map(async (client) => {
-      const redlock = new Redlock([client], PATIENT)
+      const redlock = new Redlock([client], RETRY_OPTIONS)
       for (let turn = 0; turn < TURN_COUNT; turn++) {
         const lock = await redlock.acquire(['lock'], LONG_MS)
         expect.is(++holderCount, 1, 'two hold the lock')
@@ -49,7 +49,7 @@ async function contend(Redlock: Redlock, clients: readonly IoRedis[]): Promise<v
 async function holdAndLose(Redlock: Redlock, mine: IoRedis, theirs: IoRedis): Promise<void> {
   const [me, them] = [new Redlock([mine], ONCE), new Redlock([theirs], ONCE)]
   const both = await me.acquire(['{r}a', '{r}b'], LONG_MS)
-  await refusal(them.acquire(['{r}c', '{r}b'], LONG_MS))
+  await expectRejection(them.acquire(['{r}c', '{r}b'], LONG_MS))
   expect.equal([await theirs.exists('{r}a', '{r}b'), await theirs.exists('{r}c')], [2, 0])
   const extended = await both.extend(10 * LONG_MS)
   for (const key of ['{r}a', '{r}b']) expect.ok((await theirs.pttl(key)) > LONG_MS, `${key} is extended`)
@@ -58,12 +58,12 @@ async function holdAndLose(Redlock: Redlock, mine: IoRedis, theirs: IoRedis): Pr
 
   const taken = await me.acquire(['taken'], LONG_MS)
   await theirs.set('taken', 'another token')
-  await refusal(taken.extend(LONG_MS))
-  await refusal(release(taken))
+  await expectRejection(taken.extend(LONG_MS))
+  await expectRejection(release(taken))
   expect.equal([await mine.get('taken'), await mine.pttl('taken')], ['another token', -1])
 
   await mine.set('brief', 'a holder that has crashed', 'PX', 300)
-  await release(await new Redlock([theirs], PATIENT).acquire(['brief'], LONG_MS))
+  await release(await new Redlock([theirs], RETRY_OPTIONS).acquire(['brief'], LONG_MS))
 }
 
 function useLocks(target: Target, name: string, exported: string): Promise<string> {

@@ -1,9 +1,9 @@
-import { cacheOf, importFrom, packagesOf } from '../fetched.js'
+import { cacheOf, importFrom, installPackages } from '../fetched.js'
 
 export const CACHE = cacheOf('redis')
 
 /** The folder in which the npm clients can be imported. */
-export const packagesFolder = (): Promise<string> => packagesOf('redis')
+export const packagesFolder = (): Promise<string> => installPackages('redis')
 
 /** Imports one of the npm clients. */
 export const load = <Module>(name: string): Promise<Module> => importFrom('redis', name)

@@ -23,9 +23,9 @@ export interface RunOptions {
 }
 
 /** A required program is missing. The message says what to install. */
-export class NotInstalled extends Error {}
+export class NotInstalledError extends Error {}
 
-/** @throws {NotInstalled} if one of Debian's programs is missing */
+/** @throws {NotInstalledError} if one of Debian's programs is missing */
 export function requireProgram(name: string): void {
   const debianPackage = DEBIAN_PACKAGES[name]
   if (
@@ -33,11 +33,11 @@ export function requireProgram(name: string): void {
     (process.env['PATH'] ?? '').split(delimiter).some((folder) => existsSync(join(folder, name)))
   )
     return
-  throw new NotInstalled(`${name} is not installed: apt-get install ${debianPackage}`)
+  throw new NotInstalledError(`${name} is not installed: apt-get install ${debianPackage}`)
 }
 
 /** A program that runs until it ends, is stopped, or the tests end. */
-export class Program {
+export class ExternalProcess {
   out = ''
   /** Both stdout and stderr. */
   output = ''
@@ -81,8 +81,8 @@ export class Program {
 }
 
 /** Runs a program to its end. @throws {Error} with the end of its output, unless it exits with 0 */
-export async function run(name: string, args: readonly string[], options: RunOptions = {}): Promise<Program> {
-  const program = new Program(name, args, options)
+export async function run(name: string, args: readonly string[], options: RunOptions = {}): Promise<ExternalProcess> {
+  const program = new ExternalProcess(name, args, options)
   const code = await program.exited
   if (code !== 0)
     throw new Error(`${name} ${args.join(' ')} ended with ${code}:\n${program.output.slice(-SHOWN_CHARACTERS_MAX)}`)

@@ -5,7 +5,7 @@ import { freePorts } from '../../process/processes.js'
 import { addressAt, hostAndPort } from './checks.js'
 import type { Check } from './checks.js'
 import { CACHE } from './packages.js'
-import { Program, requireProgram } from './programs.js'
+import { ExternalProcess, requireProgram } from './programs.js'
 
 const RUN = resolve('test/acceptance/redis/redis-tests/run')
 const NODE_INDEXES = { 'a slave': 0, 'the master': 1 } as const
@@ -51,7 +51,7 @@ function check([name, passedCount, slow]: File, via: keyof typeof NODE_INDEXES, 
     async run(target) {
       requireProgram('tclsh')
       const basePort = (await freePorts(1)) + 32 // Redis' runner listens 32 ports below its base
-      const tests = new Program(RUN, [
+      const tests = new ExternalProcess(RUN, [
         name,
         ...hostAndPort(addressAt(target, NODE_INDEXES[via])),
         join(CACHE, 'redis-source'),

@@ -7,10 +7,10 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../../harness.js'
 import { eventually, MAIN } from '../../process/processes.js'
-import { condaProgramsOf } from '../fetched.js'
+import { installCondaPrograms } from '../fetched.js'
 import { Cluster } from '../store/cluster.js'
 import { packagesFolder } from './packages.js'
-import { Program, run } from './programs.js'
+import { ExternalProcess, run } from './programs.js'
 
 const REDIS_PY = 'redis-py=7.4.0'
 /** After each fault, every client must complete this many increments. */
@@ -57,15 +57,15 @@ async function clientOf(name: string, program: string, { urls }: Cluster): Promi
 }
 
 /** A client that increments one key, one command at a time. */
-class Counter {
+class IncrementingClient {
   readonly name: string
   readonly key: string
-  readonly program: Program
+  readonly program: ExternalProcess
 
   constructor({ name, program, file }: Client, key: string, token: string) {
     this.name = name
     this.key = key
-    this.program = new Program(program, [file], { environment: { KEY: key, GOKEYDB_TOKEN: token } })
+    this.program = new ExternalProcess(program, [file], { environment: { KEY: key, GOKEYDB_TOKEN: token } })
   }
 
   get acknowledged(): Array<{ readonly atMs: number; readonly count: number }> {
@@ -75,13 +75,13 @@ class Counter {
     }))
   }
 
-  async goesOn(): Promise<void> {
+  async waitForProgress(): Promise<void> {
     const goal = this.acknowledged.length + STEP_COUNT
     await eventually(`${this.name} counts on`, () => this.acknowledged.length >= goal, PAUSE_MS_MAX, 100)
   }
 
   /** @param stored the key's value, read after the client has ended */
-  verdict(stored: number, twiceCountMax: number): string {
+  verify(stored: number, twiceCountMax: number): string {
     const { acknowledged, name } = this
     let [last, pauseMs] = [{ atMs: acknowledged[0]?.atMs ?? 0, count: 0 }, 0]
     for (const next of acknowledged) {
@@ -102,7 +102,7 @@ interface Scenario {
   /** How many commands a client may send again after they took effect. */
   twiceCountMax(client: string): number
   /** Injects the fault. All clients are connected to node1 at the start. */
-  run(cluster: Cluster, allGoOn: () => Promise<unknown>): Promise<void>
+  run(cluster: Cluster, waitForAllClients: () => Promise<unknown>): Promise<void>
 }
 
 async function bringBack(cluster: Cluster, index: number): Promise<void> {
@@ -120,10 +120,10 @@ const SCENARIOS: readonly Scenario[] = [
     claim: 'a rolling restart',
     // node-redis does not wait for a slow reply of the node that it leaves.
     twiceCountMax: (client) => (client === 'node-redis' ? 3 : 0),
-    async run(cluster, allGoOn) {
+    async run(cluster, waitForAllClients) {
       for (const index of cluster.urls.keys()) {
         await cluster.terminate(index)
-        await allGoOn()
+        await waitForAllClients()
         await bringBack(cluster, index)
       }
     }
@@ -131,19 +131,19 @@ const SCENARIOS: readonly Scenario[] = [
   {
     claim: 'kill -9 of their node',
     twiceCountMax: () => 1,
-    async run(cluster, allGoOn) {
+    async run(cluster, waitForAllClients) {
       await cluster.kill(0)
-      await allGoOn()
+      await waitForAllClients()
       await bringBack(cluster, 0)
     }
   },
   {
     claim: 'SIGSTOP of their node',
     twiceCountMax: () => 1,
-    async run(cluster, allGoOn) {
+    async run(cluster, waitForAllClients) {
       const pid = cluster.pids[0] as number
       process.kill(pid, 'SIGSTOP')
-      await allGoOn().finally(() => process.kill(pid, 'SIGCONT'))
+      await waitForAllClients().finally(() => process.kill(pid, 'SIGCONT'))
     }
   }
 ]
@@ -151,8 +151,8 @@ const SCENARIOS: readonly Scenario[] = [
 let keyCount = 0
 
 /** On a busy machine, a client may time out on its first sentinel. The client is then restarted. */
-async function startAtNode1(client: Client, token: string, attemptCount = 3): Promise<Counter> {
-  const counter = new Counter(client, `count:${++keyCount}`, token)
+async function startAtNode1(client: Client, token: string, attemptCount = 3): Promise<IncrementingClient> {
+  const counter = new IncrementingClient(client, `count:${++keyCount}`, token)
   const { program } = counter
   await eventually(`${client.name} connects`, () => /^node\d\n/.test(program.out)).catch(() => {})
   if (program.out.startsWith('node1\n')) return counter
@@ -172,17 +172,17 @@ async function passes(
 ): Promise<boolean> {
   const startMs = performance.now()
   const counters = await Promise.all(clients.map((client) => startAtNode1(client, token)))
-  const allGoOn = (): Promise<unknown> => Promise.all(counters.map((counter) => counter.goesOn()))
+  const waitForAllClients = (): Promise<unknown> => Promise.all(counters.map((counter) => counter.waitForProgress()))
   const stopAll = (): Promise<unknown> => Promise.all(counters.map(({ program }) => program.stop()))
   try {
-    await allGoOn()
-    await scenario.run(cluster, allGoOn)
-    await allGoOn()
+    await waitForAllClients()
+    await scenario.run(cluster, waitForAllClients)
+    await waitForAllClients()
     await stopAll()
     const verdicts: string[] = []
     for (const counter of counters) {
       const stored = await fetch(`${cluster.urls[1]}/v1/kv/${counter.key}`)
-      verdicts.push(counter.verdict(Number(await stored.text()), scenario.twiceCountMax(counter.name)))
+      verdicts.push(counter.verify(Number(await stored.text()), scenario.twiceCountMax(counter.name)))
     }
     const seconds = ((performance.now() - startMs) / 1000).toFixed(1)
     console.log([`ok      clients count through ${scenario.claim}  (${seconds} s)`, ...verdicts].join('\n        '))
@@ -197,7 +197,7 @@ async function passes(
   }
 }
 
-const [programs] = await Promise.all([condaProgramsOf([REDIS_PY]), packagesFolder()])
+const [programs] = await Promise.all([installCondaPrograms([REDIS_PY]), packagesFolder()])
 // node1 is also the master of all partitions, so each fault includes a failover.
 const cluster = await Cluster.start(3, 4, 0, ['--drain=3s'])
 const token = await gokeydb(cluster.urls[0], 'token', 'create', 'counters', '--write', 'count:*')

@@ -5,8 +5,8 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, suite } from '../../harness.js'
-import { loneFlags, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import { outputOf, start } from '../package/stranger.js'
+import { standaloneFlags, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { waitForOutput, start } from '../package/stranger.js'
 
 const PROGRAM = fileURLToPath(new URL('program.js', import.meta.url))
 const BUN = 'bun@1.5.0'
@@ -18,11 +18,11 @@ suite('gokeydb/client', ({ test }) => {
     test(
       `passes the conformance cases in ${runtime}`,
       async () => {
-        const node = new NodeProcess(loneFlags(temporaryDirectory()))
+        const node = new NodeProcess(standaloneFlags(temporaryDirectory()))
         try {
           const { http } = await node.ready()
           const command = start(['npx', '-y', '-p', runtime, ...words, PROGRAM, http], process.cwd())
-          expect.is(await outputOf(command), 'all cases hold')
+          expect.is(await waitForOutput(command), 'all cases hold')
         } finally {
           await node.kill()
         }
@@ -35,7 +35,7 @@ suite('gokeydb/client', ({ test }) => {
 suite('a node on Bun', ({ test }) => {
   const library = JSON.stringify(new URL('../../../src/index.js', import.meta.url).href)
   const starts = {
-    'the command': [MAIN, ...loneFlags(temporaryDirectory())],
+    'the command': [MAIN, ...standaloneFlags(temporaryDirectory())],
     open: ['--eval', `await (await import(${library})).open()`]
   }
   for (const [name, words] of Object.entries(starts)) {

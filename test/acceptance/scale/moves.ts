@@ -1,12 +1,12 @@
-import { ask, each, eventually, getKey, json, setKey, Stop } from '../../process/processes.js'
+import { sendHttp, each, eventually, getKey, json, setKey, StopWaitingError } from '../../process/processes.js'
 import type { NodeProcess } from '../../process/processes.js'
 import { findLost, writeKeys } from '../../support/all-keys.js'
 import { copyingSeconds } from './copying-time.js'
-import { CHECK_EVERY_MS, JoinedNodes } from '../../support/joined-nodes.js'
-import { Ledger } from '../../support/ledger.js'
+import { CHECK_EVERY_MS, JoinedCluster } from '../../support/joined-nodes.js'
+import { WriteLedger } from '../../support/ledger.js'
 import { option, parseOptions } from '../../support/options.js'
 import { nameOf, SteadyLoad } from '../../support/steady-load.js'
-import type { Phase } from '../../support/steady-load.js'
+import type { LoadPhaseStats } from '../../support/steady-load.js'
 
 const NODES = ['n1', 'n2', 'n3', 'n4']
 /** The number of requests in flight while the cluster's maximum rate is measured. */
@@ -54,8 +54,8 @@ export async function reportMoves(say: (line: string) => void): Promise<boolean>
     valueBytes: option.number('--value-bytes', 1024),
     rate: option.number('--rate', 0, { min: 0 }) // 0: half of the cluster's maximum rate
   })
-  const nodes = new JoinedNodes(partitions, {}, 'info')
-  const ledger = new Ledger(keyCount, valueBytes)
+  const nodes = new JoinedCluster(partitions, {}, 'info')
+  const ledger = new WriteLedger(keyCount, valueBytes)
   try {
     for (const name of NODES) await nodes.start(name)
     await nodes.settle(partitions, LIMIT_MS)
@@ -70,7 +70,7 @@ export async function reportMoves(say: (line: string) => void): Promise<boolean>
     await peak(nodes, ledger)
     const perSecond = rate === 0 ? (await peak(nodes, ledger)) / 2 : rate
     say(`then under ${perSecond.toFixed(0)} sets and gets a second, timed from when they were due`)
-    const load = new SteadyLoad({ ledger, perSecond, targets: () => nodes.urls, refuges: () => nodes.urls })
+    const load = new SteadyLoad({ ledger, perSecond, targets: () => nodes.urls, retryTargets: () => nodes.urls })
     load.begin('before')
     await new Promise((resolve) => {
       setTimeout(resolve, BEFORE_SECONDS * 1000)
@@ -79,11 +79,11 @@ export async function reportMoves(say: (line: string) => void): Promise<boolean>
       load.begin(change)
     })
     await load.stop()
-    const problems = compare(quiet, loaded, load.phases, say)
+    const errors = compare(quiet, loaded, load.phases, say)
     const lost = await findLost(nodes.urls, ledger)
-    if (lost.length > 0) problems.push(`lost keys: ${lost.length}, for example ${lost[0]}`)
-    say(problems.length === 0 ? 'everything owed was reached' : `not reached:\n${problems.join('\n')}`)
-    return problems.length === 0
+    if (lost.length > 0) errors.push(`lost keys: ${lost.length}, for example ${lost[0]}`)
+    say(errors.length === 0 ? 'everything owed was reached' : `not reached:\n${errors.join('\n')}`)
+    return errors.length === 0
   } finally {
     await nodes.stop()
   }
@@ -91,10 +91,10 @@ export async function reportMoves(say: (line: string) => void): Promise<boolean>
 
 /** @param begin is called with the name of each change before it starts */
 async function moveAll(
-  nodes: JoinedNodes,
+  nodes: JoinedCluster,
   partitions: number,
   lost: string,
-  newcomer: string,
+  joiningNode: string,
   begin: (change: string) => void
 ): Promise<Timed[]> {
   const timed: Timed[] = []
@@ -118,7 +118,7 @@ async function moveAll(
     await nodes.settle(partitions, LIMIT_MS)
   })
   begin('one starts')
-  await nodes.start(newcomer)
+  await nodes.start(joiningNode)
   await during('it takes its share', () => nodes.settle(partitions, LIMIT_MS))
   for (const count of [2 * partitions, partitions]) {
     await during(`scale to ${count}`, async () => {
@@ -127,8 +127,8 @@ async function moveAll(
     })
   }
   await during('one leaves', async () => {
-    await leave(nodes, newcomer)
-    await nodes.gone(newcomer, LIMIT_MS)
+    await leave(nodes, joiningNode)
+    await nodes.waitForExit(joiningNode, LIMIT_MS)
   })
   return timed
 }
@@ -149,11 +149,11 @@ function followLog({ child, err }: NodeProcess): () => string {
   }
 }
 
-async function leave(nodes: JoinedNodes, name: string): Promise<void> {
+async function leave(nodes: JoinedCluster, name: string): Promise<void> {
   await eventually(
     `the removal of ${name} is accepted`,
     async () => {
-      const { status, body } = await ask(nodes.at('n1'), 'POST', `/v1/cluster/leave?member=${name}`)
+      const { status, body } = await sendHttp(nodes.at('n1'), 'POST', `/v1/cluster/leave?member=${name}`)
       if (status !== 200) throw new Error(`${status} ${body}`)
       return true
     },
@@ -166,8 +166,8 @@ async function leave(nodes: JoinedNodes, name: string): Promise<void> {
  * Changes the number of partitions as an operator does, and waits until that is complete.
  * @returns the number of copied bytes
  */
-export async function scaleTo(nodes: JoinedNodes, partitions: number, limitMs = LIMIT_MS): Promise<number> {
-  const begun = await ask(nodes.at('n1'), 'POST', '/v1/cluster/scale', `partitions=${partitions}`)
+export async function scaleTo(nodes: JoinedCluster, partitions: number, limitMs = LIMIT_MS): Promise<number> {
+  const begun = await sendHttp(nodes.at('n1'), 'POST', '/v1/cluster/scale', `partitions=${partitions}`)
   if (begun.status !== 200) throw new Error(`it did not begin: ${begun.status} ${begun.body}`)
   let bytes = 0
   await eventually(
@@ -181,7 +181,7 @@ export async function scaleTo(nodes: JoinedNodes, partitions: number, limitMs = 
         bytes: { done: number }
       }
       if (plan.partitions.to !== partitions) return false // this node may not know the new plan yet
-      if (plan.state === 'cancelled') throw new Stop(`the plan was cancelled: ${plan.reason}`)
+      if (plan.state === 'cancelled') throw new StopWaitingError(`the plan was cancelled: ${plan.reason}`)
       if (plan.state !== 'done') throw new Error(`it is ${plan.state}, and waits for "${plan.waitingFor}"`)
       bytes = plan.bytes.done
       return true
@@ -196,10 +196,10 @@ export async function scaleTo(nodes: JoinedNodes, partitions: number, limitMs = 
  * Measures the maximum rate: sets and gets completed per second in a closed loop, where each response triggers the next
  * request.
  */
-async function peak(nodes: JoinedNodes, ledger: Ledger): Promise<number> {
+async function peak(nodes: JoinedCluster, ledger: WriteLedger): Promise<number> {
   const { urls } = nodes
   const endMs = performance.now() + PEAK_SECONDS * 1000
-  let answered = 0
+  let responded = 0
   await each(
     Array.from({ length: WIDTH }, (_, at) => at),
     WIDTH,
@@ -211,24 +211,24 @@ async function peak(nodes: JoinedNodes, ledger: Ledger): Promise<number> {
         if (write === undefined) await getKey(base, nameOf(key))
         else {
           const { status } = await setKey(base, nameOf(key), ledger.valueOf(key, write))
-          if (status !== 200) ledger.doubt(key, write)
+          if (status !== 200) ledger.markUnknown(key, write)
           ledger.end(key, write, status === 200)
         }
-        answered++
+        responded++
       }
     }
   )
-  return answered / PEAK_SECONDS
+  return responded / PEAK_SECONDS
 }
 
 /** Prints the measurements, and returns the targets that were not reached. */
 function compare(
   quiet: readonly Timed[],
   loaded: readonly Timed[],
-  phases: readonly Phase[],
+  phases: readonly LoadPhaseStats[],
   say: (line: string) => void
 ): string[] {
-  const problems: string[] = []
+  const errors: string[] = []
   const row = (name: string, ...cells: readonly string[]): void => {
     say(`${name.padEnd(20)}${cells.map((cell) => cell.padStart(10)).join('')}`)
   }
@@ -256,13 +256,13 @@ function compare(
     )
     for (const [reason, count] of phase.reasons) say(`  ${count} × ${reason}`)
     if (phase.failedTwice + phase.wrong > 0)
-      problems.push(
+      errors.push(
         `${phase.name}: ${phase.failedTwice} requests failed after one retry, ${phase.wrong} reads were wrong`
       )
     if (Number.isNaN(seconds)) continue // no latency or time target applies while a node starts, because it takes a CPU core from the other nodes
     if (seconds > RATIO_MAX * quietSeconds + CHECK_EVERY_MS / 1000)
-      problems.push(`${phase.name}: ${(seconds / quietSeconds).toFixed(1)} × the time that it takes without requests`)
-    if (ratio > RATIO_MAX) problems.push(`${phase.name}: p99 is ${ratio.toFixed(1)} × what it was before`)
+      errors.push(`${phase.name}: ${(seconds / quietSeconds).toFixed(1)} × the time that it takes without requests`)
+    if (ratio > RATIO_MAX) errors.push(`${phase.name}: p99 is ${ratio.toFixed(1)} × what it was before`)
   }
-  return problems
+  return errors
 }

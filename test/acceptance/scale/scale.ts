@@ -1,12 +1,12 @@
-import { ask } from '../../process/processes.js'
+import { sendHttp } from '../../process/processes.js'
 import { findLost, writeKeys } from '../../support/all-keys.js'
-import { JoinedNodes } from '../../support/joined-nodes.js'
-import { Ledger } from '../../support/ledger.js'
+import { JoinedCluster } from '../../support/joined-nodes.js'
+import { WriteLedger } from '../../support/ledger.js'
 import { VALUE_BYTES } from '../../support/requests.js'
 import { scaleTo } from './moves.js'
 import { option, parseOptions } from '../../support/options.js'
 import { SteadyLoad } from '../../support/steady-load.js'
-import type { Phase } from '../../support/steady-load.js'
+import type { LoadPhaseStats } from '../../support/steady-load.js'
 
 /** The parameters of `measureScaling`. */
 export interface ScalingOptions {
@@ -62,25 +62,25 @@ export async function measureScaling(options: ScalingOptions, say: (line: string
   const limitMs = timeoutSeconds * 1000
   const names = Array.from({ length: many }, (_, i) => `n${i + 1}`)
   const newer = names.slice(few)
-  const nodes = new JoinedNodes(few)
-  const problems: string[] = []
+  const nodes = new JoinedCluster(few)
+  const errors: string[] = []
   try {
     for (const name of names.slice(0, few)) await nodes.start(name)
     await nodes.settle(few, limitMs)
-    const ledger = new Ledger(keys)
+    const ledger = new WriteLedger(keys)
     await writeKeys(nodes.urls, ledger)
     say(
       `${few} nodes, ${few} partitions, ${keys} keys of ${VALUE_BYTES} bytes; ${perSecond} sets and gets per second through all nodes, timed from when they were due`
     )
 
     const refuges = nodes.urls
-    const load = new SteadyLoad({ ledger, perSecond, targets: () => nodes.urls, refuges: () => refuges })
+    const load = new SteadyLoad({ ledger, perSecond, targets: () => nodes.urls, retryTargets: () => refuges })
     const during = async (name: string, change: () => Promise<void>): Promise<void> => {
       load.begin(name)
       try {
         await change()
       } catch (error) {
-        problems.push(`${name}: ${error instanceof Error ? error.message : String(error)}`)
+        errors.push(`${name}: ${error instanceof Error ? error.message : String(error)}`)
       }
     }
     const rest = (): Promise<void> =>
@@ -105,22 +105,22 @@ export async function measureScaling(options: ScalingOptions, say: (line: string
     }
     await during(`${few} nodes leave`, async () => {
       for (const name of newer) {
-        const { status, body } = await ask(nodes.at('n1'), 'POST', `/v1/cluster/leave?member=${name}`)
+        const { status, body } = await sendHttp(nodes.at('n1'), 'POST', `/v1/cluster/leave?member=${name}`)
         if (status !== 200) throw new Error(`${name} may not leave: ${status} ${body}`)
       }
-      for (const name of newer) await nodes.gone(name, limitMs)
+      for (const name of newer) await nodes.waitForExit(name, limitMs)
     })
     await load.stop()
     report(load.phases, say)
-    problems.push(...judge(load.phases, options))
+    errors.push(...checkTargets(load.phases, options))
     const lost = await findLost(nodes.urls, ledger)
     say(`${keys} keys read one by one: ${lost.length} lost`)
     if (lost.length > 0)
-      problems.push(`lost keys: ${lost.length}, for example ${lost.slice(0, LOST_SHOWN_MAX).join('; ')}`)
+      errors.push(`lost keys: ${lost.length}, for example ${lost.slice(0, LOST_SHOWN_MAX).join('; ')}`)
   } finally {
     await nodes.stop()
   }
-  return problems
+  return errors
 }
 
 /** `npm run suite -- scale […]`: returns whether all targets were reached. */
@@ -134,14 +134,14 @@ export async function reportScaling(say: (line: string) => void): Promise<boolea
     ratioMax: option.number('--ratio', ratioMax, { fractions: true }),
     timeoutSeconds: option.number('--timeout', timeoutSeconds)
   })
-  const problems = await measureScaling(chosen, say)
-  say(problems.length === 0 ? 'everything owed was reached' : `not reached:\n${problems.join('\n')}`)
-  return problems.length === 0
+  const errors = await measureScaling(chosen, say)
+  say(errors.length === 0 ? 'everything owed was reached' : `not reached:\n${errors.join('\n')}`)
+  return errors.length === 0
 }
 
 const QUANTILES = [0.5, 0.99] as const
 
-function report(phases: readonly Phase[], say: (line: string) => void): void {
+function report(phases: readonly LoadPhaseStats[], say: (line: string) => void): void {
   const row = (name: string, ...cells: readonly string[]): void => {
     say(`${name.padEnd(22)}${cells.map((cell) => cell.padStart(10)).join('')}`)
   }
@@ -160,18 +160,18 @@ function report(phases: readonly Phase[], say: (line: string) => void): void {
 }
 
 /** The phase's latency as a multiple of the latency before any change. */
-const ratioOf = (phase: Phase, phases: readonly Phase[], share: number): number =>
+const ratioOf = (phase: LoadPhaseStats, phases: readonly LoadPhaseStats[], share: number): number =>
   phase.quantile(share) / (phases[0]?.quantile(share) ?? NaN)
 
-function judge(phases: readonly Phase[], { ratioMax }: ScalingOptions): string[] {
+function checkTargets(phases: readonly LoadPhaseStats[], { ratioMax }: ScalingOptions): string[] {
   return phases.flatMap((phase) => {
-    const problems: string[] = []
-    const say = (problem: string): void => {
-      problems.push(`${phase.name}: ${problem}`)
+    const errors: string[] = []
+    const say = (error: string): void => {
+      errors.push(`${phase.name}: ${error}`)
     }
     if (phase.failedTwice > 0) say(`${phase.failedTwice} requests failed after one retry`)
     if (phase.wrong > 0) say(`${phase.wrong} reads found something older than what was acknowledged`)
-    if (phase.name === STARTING) return problems
+    if (phase.name === STARTING) return errors
     if (phase.latenciesMs.length === 0) say('nothing was measured')
     else
       for (const share of QUANTILES) {
@@ -179,6 +179,6 @@ function judge(phases: readonly Phase[], { ratioMax }: ScalingOptions): string[]
         if (!(ratio <= ratioMax))
           say(`p${share * 100} is ${ratio.toFixed(1)} × what it was before, more than ${ratioMax} ×`)
       }
-    return problems
+    return errors
   })
 }

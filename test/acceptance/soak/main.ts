@@ -14,10 +14,10 @@ try {
   const say = (line: string): void => {
     console.log(line)
   }
-  const problems = restarts > 0 ? await restart(restarts, say) : await soak(minutes, say)
-  for (const problem of problems) console.log(`not as it should be: ${problem}`)
-  console.log(problems.length === 0 ? '1 passed, 0 failed' : '0 passed, 1 failed')
-  process.exit(problems.length === 0 ? 0 : 1)
+  const errors = restarts > 0 ? await restart(restarts, say) : await soak(minutes, say)
+  for (const error of errors) console.log(`not as it should be: ${error}`)
+  console.log(errors.length === 0 ? '1 passed, 0 failed' : '0 passed, 1 failed')
+  process.exit(errors.length === 0 ? 0 : 1)
 } catch (error) {
   if (!(error instanceof UsageError)) throw error
   console.error(`${error.message}\n\n${USAGE}`)

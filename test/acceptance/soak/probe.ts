@@ -6,7 +6,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
 /** The memory that a process keeps. */
-export interface Holdings {
+export interface RetainedMemory {
   /** The size of all reachable JavaScript objects and their buffers, in MiB. */
   readonly heapMib: number
   readonly timers: number
@@ -20,7 +20,7 @@ const collect = runInNewContext('gc') as () => void
 process.on('SIGUSR2', () => {
   collect()
   const { heapUsed, external } = process.memoryUsage()
-  const holdings: Holdings = {
+  const holdings: RetainedMemory = {
     heapMib: (heapUsed + external) / 1024 ** 2,
     timers: process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout').length
   }

@@ -1,8 +1,8 @@
-import { ask, eventually } from '../../process/processes.js'
-import { JoinedNodes } from '../../support/joined-nodes.js'
+import { sendHttp, eventually } from '../../process/processes.js'
+import { JoinedCluster } from '../../support/joined-nodes.js'
 import { risingFigures } from './figures.js'
 import type { Figures } from './figures.js'
-import { measure, PROBED, textOf } from './soak.js'
+import { measure, PROBED, formatFigures } from './soak.js'
 
 const SAY_EVERY = 10
 
@@ -12,7 +12,7 @@ const SAY_EVERY = 10
  * "Memory after restarts of other nodes").
  */
 export async function restart(count: number, say: (line: string) => void): Promise<string[]> {
-  const nodes = new JoinedNodes(4, PROBED)
+  const nodes = new JoinedCluster(4, PROBED)
   const samples: Figures[] = []
   try {
     for (const name of ['a', 'b']) await nodes.start(name)
@@ -20,11 +20,14 @@ export async function restart(count: number, say: (line: string) => void): Promi
       await nodes.processOf('b').kill()
       await nodes.start('b')
       await eventually('both nodes are ready', async () =>
-        (await Promise.all(nodes.urls.map((url) => ask(url, 'GET', '/readyz')))).every(({ status }) => status === 200)
+        (await Promise.all(nodes.urls.map((url) => sendHttp(url, 'GET', '/readyz')))).every(
+          ({ status }) => status === 200
+        )
       )
       const figures = await measure(nodes, 'a', 0)
       samples.push(figures)
-      if (samples.length % SAY_EVERY === 0) say(`${samples.length} restarts: the other node holds ${textOf(figures)}`)
+      if (samples.length % SAY_EVERY === 0)
+        say(`${samples.length} restarts: the other node holds ${formatFigures(figures)}`)
     }
   } finally {
     await nodes.stop()

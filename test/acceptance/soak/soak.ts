@@ -1,14 +1,14 @@
 import { readdirSync } from 'node:fs'
-import { ask, eventually, json } from '../../process/processes.js'
+import { sendHttp, eventually, json } from '../../process/processes.js'
 import { findLost, writeKeys } from '../../support/all-keys.js'
-import { CHECK_EVERY_MS, JoinedNodes } from '../../support/joined-nodes.js'
-import { Ledger } from '../../support/ledger.js'
+import { CHECK_EVERY_MS, JoinedCluster } from '../../support/joined-nodes.js'
+import { WriteLedger } from '../../support/ledger.js'
 import { SteadyLoad } from '../../support/steady-load.js'
 import { risingFigures } from './figures.js'
 import type { Figures } from './figures.js'
 import { pause } from '../../waiting.js'
 import { PROBE_MARK } from './probe.js'
-import type { Holdings } from './probe.js'
+import type { RetainedMemory } from './probe.js'
 
 const NODES = 5
 const PARTITIONS = 4
@@ -22,12 +22,12 @@ const PER_SECOND = 50
 const LOSS_EVERY_MS = 180_000
 const LOSSES_MIN = 6
 /** After a machine is replaced, the cluster must have all replicas again within this time in ms. */
-const WHOLE_MS = 120_000
+const REPLICATED_MS = 120_000
 /**
- * The limit instead of `WHOLE_MS` if no operator declares the machine gone: the cluster waits `replace_after_ms` before
+ * The limit instead of `REPLICATED_MS` if no operator declares the machine gone: the cluster waits `replace_after_ms` before
  * it replaces the replicas.
  */
-const REPLACED_MS = 300_000 + WHOLE_MS
+const REPLACED_MS = 300_000 + REPLICATED_MS
 /** Runs shorter than this many minutes skip the last of `WAYS`, which takes too long. */
 const REPLACED_MINUTES_MIN = 30
 /**
@@ -54,8 +54,8 @@ const WAYS = [
  * @returns the targets that were missed
  */
 export async function soak(minutes: number, say: (line: string) => void): Promise<string[]> {
-  const nodes = new JoinedNodes(PARTITIONS, PROBED)
-  const problems: string[] = []
+  const nodes = new JoinedCluster(PARTITIONS, PROBED)
+  const errors: string[] = []
   const samples: Figures[] = []
   const endMs = performance.now() + minutes * 60_000
   const everyMs = Math.min(LOSS_EVERY_MS, (minutes * 60_000) / LOSSES_MIN)
@@ -70,14 +70,19 @@ export async function soak(minutes: number, say: (line: string) => void): Promis
   }
   try {
     for (let at = 0; at < NODES; at++) await start()
-    await isWhole(nodes, WHOLE_MS)
+    await waitUntilReplicated(nodes, REPLICATED_MS)
     const [veteran = ''] = nodes.names
-    const ledger = new Ledger(KEYS)
+    const ledger = new WriteLedger(KEYS)
     await writeKeys(nodes.urls, ledger)
     say(
       `${NODES} nodes, ${PARTITIONS} partitions, ${KEYS} keys; ${PER_SECOND} sets and gets per second for ${minutes} minutes, and every ${Math.round(everyMs / 1000)} s a node is permanently lost`
     )
-    const load = new SteadyLoad({ ledger, perSecond: PER_SECOND, targets: () => nodes.urls, refuges: () => nodes.urls })
+    const load = new SteadyLoad({
+      ledger,
+      perSecond: PER_SECOND,
+      targets: () => nodes.urls,
+      retryTargets: () => nodes.urls
+    })
     while (performance.now() < endMs) {
       const begunMs = performance.now()
       const way = ways[losses % ways.length] as (typeof WAYS)[number]
@@ -90,9 +95,9 @@ export async function soak(minutes: number, say: (line: string) => void): Promis
       if (way === WAYS[0]) await declareGone(nodes, lost)
       await start()
       if (way === WAYS[1]) await declareGone(nodes, lost)
-      await isWhole(nodes, way === WAYS[2] ? REPLACED_MS : WHOLE_MS)
+      await waitUntilReplicated(nodes, way === WAYS[2] ? REPLACED_MS : REPLICATED_MS)
       if (way === WAYS[2]) await declareGone(nodes, lost)
-      const wholeMs = performance.now() - begunMs
+      const replicatedMs = performance.now() - begunMs
       await isForgotten(nodes, lost)
       await pause(Math.min(begunMs + everyMs, endMs) - performance.now())
       const figures = await measure(nodes, veteran, losses)
@@ -100,39 +105,39 @@ export async function soak(minutes: number, say: (line: string) => void): Promis
       requests += phase.latenciesMs.length
       const { failedFirst, failedTwice, wrong } = phase
       say(
-        `${phase.name}: recovered after ${Math.round(wholeMs / 1000)} s; ${phase.latenciesMs.length} requests, ${failedFirst} tried twice, ${failedTwice} failed, ${wrong} wrong; ${veteran} holds ${textOf(figures)}`
+        `${phase.name}: recovered after ${Math.round(replicatedMs / 1000)} s; ${phase.latenciesMs.length} requests, ${failedFirst} tried twice, ${failedTwice} failed, ${wrong} wrong; ${veteran} holds ${formatFigures(figures)}`
       )
     }
     await load.stop()
     for (const { name, failedTwice, wrong, reasons } of load.phases) {
       if (failedTwice > 0 || wrong > 0)
-        problems.push(
+        errors.push(
           `${name}: ${failedTwice} requests failed after one retry, ${wrong} responses were wrong: ${[...reasons.keys()].join('; ')}`
         )
     }
     const missing = await findLost(nodes.urls, ledger)
     if (missing.length > 0)
-      problems.push(`${missing.length} keys are lost, for example ${missing.slice(0, 3).join('; ')}`)
-    problems.push(...risingFigures(samples).map((rise) => `${veteran}: ${rise}`))
+      errors.push(`${missing.length} keys are lost, for example ${missing.slice(0, 3).join('; ')}`)
+    errors.push(...risingFigures(samples).map((rise) => `${veteran}: ${rise}`))
   } catch (error) {
-    problems.push(error instanceof Error ? error.message : String(error))
+    errors.push(error instanceof Error ? error.message : String(error))
   } finally {
     await nodes.stop()
   }
   say(`${losses} nodes permanently lost, ${requests} requests`)
-  return problems
+  return errors
 }
 
 /** Declares that a machine will not return. */
-async function declareGone(nodes: JoinedNodes, name: string): Promise<void> {
+async function declareGone(nodes: JoinedCluster, name: string): Promise<void> {
   await eventually(
     `${name} is declared gone`,
     async () => {
-      const { status, body } = await ask(nodes.urls[0] as string, 'POST', `/v1/cluster/leave?member=${name}`)
+      const { status, body } = await sendHttp(nodes.urls[0] as string, 'POST', `/v1/cluster/leave?member=${name}`)
       if (status === 200) return true
       throw new Error(`${status} ${body}`)
     },
-    WHOLE_MS,
+    REPLICATED_MS,
     CHECK_EVERY_MS
   )
 }
@@ -141,7 +146,7 @@ async function declareGone(nodes: JoinedNodes, name: string): Promise<void> {
  * Waits until every partition has three replicas on the running nodes, and each node reports a failure tolerance of at
  * least 1.
  */
-async function isWhole(nodes: JoinedNodes, limitMs: number): Promise<void> {
+async function waitUntilReplicated(nodes: JoinedCluster, limitMs: number): Promise<void> {
   await nodes.settle(PARTITIONS, limitMs)
   await eventually(
     'any other node may be lost',
@@ -157,18 +162,18 @@ async function isWhole(nodes: JoinedNodes, limitMs: number): Promise<void> {
   )
 }
 
-interface MapAnswer {
+interface MapResponse {
   readonly members: ReadonlyArray<{ readonly name: string }>
 }
 
-async function isForgotten(nodes: JoinedNodes, name: string): Promise<void> {
+async function isForgotten(nodes: JoinedCluster, name: string): Promise<void> {
   await eventually(
     `${name} is no longer in any map`,
     async () => {
-      const maps = await Promise.all(nodes.urls.map((url) => json(url, '/v1/cluster/map') as Promise<MapAnswer>))
+      const maps = await Promise.all(nodes.urls.map((url) => json(url, '/v1/cluster/map') as Promise<MapResponse>))
       return maps.every(({ members }) => members.every((member) => member.name !== name))
     },
-    WHOLE_MS,
+    REPLICATED_MS,
     CHECK_EVERY_MS
   )
 }
@@ -177,37 +182,37 @@ async function isForgotten(nodes: JoinedNodes, name: string): Promise<void> {
  * @param lostCount the number of lost machines. A node remembers each of them for a day, so they are subtracted from
  * its count of peers
  */
-export async function measure(nodes: JoinedNodes, name: string, lostCount: number): Promise<Figures> {
+export async function measure(nodes: JoinedCluster, name: string, lostCount: number): Promise<Figures> {
   const { child } = nodes.processOf(name)
   const base = nodes.at(name)
-  const { heapMib, timers } = await holdingsOf(nodes, name)
-  const map = await ask(base, 'GET', '/v1/cluster/map')
+  const { heapMib, timers } = await probeMemory(nodes, name)
+  const map = await sendHttp(base, 'GET', '/v1/cluster/map')
   const { remembered } = (await json(base, '/status')) as { remembered: { peers: number } }
   return {
     heapMib,
     timers,
     descriptors: readdirSync(`/proc/${child.pid}/fd`).length,
     peers: remembered.peers - lostCount,
-    members: (JSON.parse(map.body) as MapAnswer).members.length,
+    members: (JSON.parse(map.body) as MapResponse).members.length,
     mapBytes: map.body.length
   }
 }
 
 /** Requests a measurement from the probe in a node's process. */
-async function holdingsOf(nodes: JoinedNodes, name: string): Promise<Holdings> {
+async function probeMemory(nodes: JoinedCluster, name: string): Promise<RetainedMemory> {
   const node = nodes.processOf(name)
-  const answers = (): string[] =>
+  const responses = (): string[] =>
     node.err
       .split('\n')
       .slice(0, -1)
       .filter((line) => line.startsWith(PROBE_MARK))
-  const before = answers().length
+  const before = responses().length
   node.signal('SIGUSR2')
-  await eventually(`${name} says what it holds`, () => answers().length > before)
-  return JSON.parse((answers().at(-1) as string).slice(PROBE_MARK.length)) as Holdings
+  await eventually(`${name} says what it holds`, () => responses().length > before)
+  return JSON.parse((responses().at(-1) as string).slice(PROBE_MARK.length)) as RetainedMemory
 }
 
-export const textOf = (figures: Figures): string =>
+export const formatFigures = (figures: Figures): string =>
   Object.entries(figures)
     .map(([name, value]) => `${name} ${Math.round(10 * (value as number)) / 10}`)
     .join(', ')

@@ -84,7 +84,7 @@ async function startInstance(redis: readonly RedisClient[], adapter: unknown): P
 }
 
 /** One Socket.IO server for each node. Each application has channels of its own. */
-export class Application {
+export class SocketIoApplication {
   readonly name: string
   readonly #instances: readonly Instance[]
 
@@ -97,7 +97,7 @@ export class Application {
     adapter: 'plain' | 'sharded',
     client: 'ioredis' | 'node-redis',
     urls: readonly string[]
-  ): Promise<Application> {
+  ): Promise<SocketIoApplication> {
     const prefix = `${adapter}-${client}`
     const make = adapter === 'plain' ? adapters.createAdapter : adapters.createShardedAdapter
     const instances: Instance[] = []
@@ -105,7 +105,7 @@ export class Application {
       const redis = [await connectRedis(client, url), await connectRedis(client, url)] as const
       instances.push(await startInstance(redis, make(...redis, { key: prefix, channelPrefix: prefix })))
     }
-    return new Application(`the ${adapter} adapter with ${client}`, instances)
+    return new SocketIoApplication(`the ${adapter} adapter with ${client}`, instances)
   }
 
   /** Whether these servers have their subscriptions, and each reports the right server count. */

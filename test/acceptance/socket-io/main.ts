@@ -4,15 +4,15 @@
  */
 import { eventually } from '../../process/processes.js'
 import { Cluster } from '../store/cluster.js'
-import { Application } from './application.js'
+import { SocketIoApplication } from './application.js'
 
 const ALL = [0, 1, 2]
 const VICTIM = 1
 const cluster = await Cluster.start(3, 4)
-const applications: Application[] = []
+const applications: SocketIoApplication[] = []
 for (const adapter of ['plain', 'sharded'] as const)
   for (const client of ['ioredis', 'node-redis'] as const)
-    applications.push(await Application.start(adapter, client, cluster.urls))
+    applications.push(await SocketIoApplication.start(adapter, client, cluster.urls))
 
 let [passed, failed] = [0, 0]
 

@@ -51,7 +51,7 @@ const lower = (one: Cost, other: Cost): Cost => ({
 })
 
 /** Measures the CPU and memory use of each process while all clients are idle. */
-async function idleCosts(pids: readonly number[], seconds: number): Promise<Cost[]> {
+async function measureIdleCosts(pids: readonly number[], seconds: number): Promise<Cost[]> {
   await pause(SETTLE_MS)
   const [startMs, before] = [performance.now(), pids.map(cpuMs)]
   await pause(seconds * 1000)
@@ -72,20 +72,20 @@ function record(client: Client, keys: readonly string[], signal: AbortSignal): s
 }
 
 /** All watches are on the first node. The other two are measured as well, since they keep history for it. */
-export function costOfIdleWatches({ watches, connections, partitions, seconds }: IdleSizes): Promise<string> {
+export function measureIdleWatches({ watches, connections, partitions, seconds }: IdleSizes): Promise<string> {
   return withCluster(partitions, async (cluster) => {
     const client = new Client({ urls: cluster.urls.slice(0, 1), timeoutMs: 120_000 })
     const keysOf = (connection: number): string[] =>
       Array.from({ length: Math.ceil(watches / connections) }, (_, index) => `idle:${connection}:${index}`)
     const stops = Array.from({ length: connections }, () => new AbortController())
     try {
-      const before = await idleCosts(cluster.pids, seconds)
+      const before = await measureIdleCosts(cluster.pids, seconds)
       const seen: string[][] = []
       await each([...stops.entries()], AT_ONCE, async ([connection, { signal }]) => {
         const kinds = (seen[connection] = record(client, keysOf(connection), signal))
         await eventually(`watch ${connection} has begun`, () => kinds.length > 0, 120_000, 100)
       })
-      const after = await idleCosts(cluster.pids, seconds)
+      const after = await measureIdleCosts(cluster.pids, seconds)
 
       const markCountMin = 1 + Math.floor(SETTLE_MS / 10_000 + seconds / 10)
       expect.equal(
@@ -109,7 +109,7 @@ export function costOfIdleWatches({ watches, connections, partitions, seconds }:
       // New processes still compile and hold garbage, which would mask the cost of the watches. So the baseline is the
       // lower of two measurements without watches.
       for (const stop of stops) stop.abort()
-      const again = await idleCosts(cluster.pids, seconds)
+      const again = await measureIdleCosts(cluster.pids, seconds)
       const pairs = before.map((cost, index) => [lower(cost, again[index] as Cost), after[index] as Cost] as const)
       const figures = pairs
         .map(

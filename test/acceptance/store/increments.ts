@@ -16,7 +16,7 @@ export function countThroughKills({ increments, clients: clientCount, kills }: I
   return withCluster(1, async (cluster) => {
     const clients = Array.from({ length: clientCount }, (_, index) => cluster.client(index))
     const sums: number[] = []
-    const underWayAtKills: number[] = []
+    const inFlightAtKills: number[] = []
     let sentCount = 0
     for (let round = 1; round <= kills; round++) {
       const endCount = Math.round((increments * round) / kills)
@@ -27,10 +27,10 @@ export function countThroughKills({ increments, clients: clientCount, kills }: I
         clients.map(async (client) => {
           while (sentCount < endCount) {
             sentCount++
-            const answer = await client.transact({ database: 0, operations: [{ op: 'add', key: 'counter', by: 1n }] })
-            sums.push(answer.kind === 'committed' ? Number(answer.results?.[0]?.['value']) : NaN)
+            const response = await client.transact({ database: 0, operations: [{ op: 'add', key: 'counter', by: 1n }] })
+            sums.push(response.kind === 'committed' ? Number(response.results?.[0]?.['value']) : NaN)
             if (sums.length !== killAtCount) continue
-            underWayAtKills.push(sentCount - sums.length)
+            inFlightAtKills.push(sentCount - sums.length)
             killed = cluster.kill(master)
           }
         })
@@ -50,6 +50,6 @@ export function countThroughKills({ increments, clients: clientCount, kills }: I
       Array.from({ length: increments }, (_, index) => index + 1),
       'each sum is returned once'
     )
-    return `${increments} by ${clientCount} clients; ${kills} masters killed, with ${underWayAtKills.join(', ')} requests in flight`
+    return `${increments} by ${clientCount} clients; ${kills} masters killed, with ${inFlightAtKills.join(', ')} requests in flight`
   })
 }

@@ -6,7 +6,7 @@ import { option, parseOptions } from '../../support/options.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
 import { fenceFrozenHolder } from './frozen-holder.js'
-import { costOfIdleWatches } from './idle-watches.js'
+import { measureIdleWatches } from './idle-watches.js'
 import { countThroughKills } from './increments.js'
 import { watchThroughInterruptions } from './interrupted-watcher.js'
 import { scanWhileScaling } from './scan-while-scaling.js'
@@ -50,7 +50,7 @@ await runChecks(USAGE, () => {
     lock: ['a lock holder that is frozen past its time cannot write', () => fenceFrozenHolder(ttlSeconds)],
     scan: ['a scan during "gokeydb scale 8" is complete', () => scanWhileScaling(keyCount)],
     watch: ['a watcher that is disconnected sees every change once', () => watchThroughInterruptions(interruptions)],
-    'idle-watches': ['idle watches cost less than 100 MiB and next to no CPU', () => costOfIdleWatches(idle)]
+    'idle-watches': ['idle watches cost less than 100 MiB and next to no CPU', () => measureIdleWatches(idle)]
   }
   return { checks, names: words }
 })

@@ -46,7 +46,7 @@ async function measure(roundTripMs: number, hasLeases: boolean): Promise<string>
 }
 
 /** Three simulated nodes in three zones with the default timeouts. The master must not change. */
-export async function costOfDistance(roundTripsMs: readonly number[]): Promise<string> {
+export async function measureZoneLatency(roundTripsMs: readonly number[]): Promise<string> {
   const lines: string[] = []
   for (const roundTripMs of roundTripsMs)
     for (const hasLeases of [false, true]) lines.push(await measure(roundTripMs, hasLeases))

@@ -64,8 +64,8 @@ export async function loseZone(screenshot: string | undefined): Promise<string> 
   const write = async (writer: number): Promise<void> => {
     for (let count = 0; !stopped.signal.aborted; count++) {
       const [key, into] = [`key-${writer}-${count}`, written]
-      const answer = await setKey(urls[(writer + count) % urls.length]!, key, key).catch(() => undefined)
-      if (answer?.status === 200) {
+      const response = await setKey(urls[(writer + count) % urls.length]!, key, key).catch(() => undefined)
+      if (response?.status === 200) {
         acknowledged.push(key)
         into.add(partitionOf(bucketOf(Buffer.from(key)), PARTITIONS))
       }

@@ -1,7 +1,7 @@
 /** `npm run suite -- zones`: the loss of a zone with real processes, and the figures of docs/how-to/zones.md. */
 import { option, parseOptions } from '../../support/options.js'
 import { runChecks, type Check } from '../checks.js'
-import { costOfDistance } from './distance.js'
+import { measureZoneLatency } from './distance.js'
 import { loseZone } from './lost-zone.js'
 
 const USAGE = `npm run suite -- zones [lost-zone] [distance]    without a name: all
@@ -14,7 +14,7 @@ await runChecks(USAGE, () => {
   )
   const checks: Record<string, Check> = {
     'lost-zone': ['six nodes in three zones lose a zone under load', () => loseZone(screenshot)],
-    distance: ['what the distance between zones costs, in the simulator', () => costOfDistance(roundTripsMs)]
+    distance: ['what the distance between zones costs, in the simulator', () => measureZoneLatency(roundTripsMs)]
   }
   return { checks, names: words }
 })

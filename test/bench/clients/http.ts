@@ -1,6 +1,6 @@
-import { ask, each, eventually } from '../../process/processes.js'
+import { sendHttp, each, eventually } from '../../process/processes.js'
 import { keyCountOf, requestOf, VALUE_BYTES } from '../../support/requests.js'
-import type { Work } from '../../support/requests.js'
+import type { RequestTemplate } from '../../support/requests.js'
 import type { System } from '../../support/system.js'
 import { prepareWrk } from '../../support/wrk.js'
 import type { Load } from '../runner.js'
@@ -11,14 +11,14 @@ import type { LoadShape } from './common.js'
 const FAILOVER_KEY_COUNT = 64
 
 /** The size of the values that each system was preloaded with, keyed by its set request. */
-const preloadedBytes = new WeakMap<Work, number>()
+const preloadedBytes = new WeakMap<RequestTemplate, number>()
 
-async function preloadKeys(set: Work, valueBytes: number): Promise<void> {
+async function preloadKeys(set: RequestTemplate, valueBytes: number): Promise<void> {
   if (preloadedBytes.get(set) === valueBytes) return
   preloadedBytes.set(set, valueBytes)
   await each(range(keyCountOf(valueBytes)), 64, async (key) => {
     const { method, path, body } = requestOf(set, key, valueBytes)
-    const response = await ask(set.base, method, path, body)
+    const response = await sendHttp(set.base, method, path, body)
     if (response.status >= 300) throw new Error(`${method} ${set.base}${path}: ${response.status} ${response.body}`)
   })
 }
@@ -35,7 +35,7 @@ export async function httpLoad(
 }
 
 /** Sends a signal to a master, and waits until all keys can be written again. */
-export async function failoverLoad(set: Work, masterPid: number, signal: NodeJS.Signals): Promise<Load> {
+export async function failoverLoad(set: RequestTemplate, masterPid: number, signal: NodeJS.Signals): Promise<Load> {
   const unwritten = new Set(range(FAILOVER_KEY_COUNT))
   const write = async (key: number): Promise<boolean> => {
     const { method, path, body } = requestOf(set, key, VALUE_BYTES)

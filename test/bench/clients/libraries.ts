@@ -3,7 +3,7 @@ import { randomBytes, randomInt, randomUUID } from 'node:crypto'
 import { createRequire } from 'node:module'
 import { pathToFileURL } from 'node:url'
 import type * as Client from '../../../src/client.js'
-import { packagesOf } from '../../acceptance/fetched.js'
+import { installPackages } from '../../acceptance/fetched.js'
 import { loadBullMq } from '../../acceptance/queues/bullmq.js'
 import { each } from '../../process/processes.js'
 import { keyCountOf, VALUE_BYTES } from '../../support/requests.js'
@@ -32,7 +32,9 @@ type Etcd3 = new (options: { hosts: string }) => {
 async function connectTo({ main, url }: System): Promise<KeyValueClient> {
   if (main !== undefined)
     return ((await import(new URL('client.js', pathToFileURL(main)).href)) as typeof Client).connect(url)
-  const library = createRequire(`${await packagesOf('bench', 'test/bench/packages')}/`)('etcd3') as { Etcd3: Etcd3 }
+  const library = createRequire(`${await installPackages('bench', 'test/bench/packages')}/`)('etcd3') as {
+    Etcd3: Etcd3
+  }
   const etcd = new library.Etcd3({ hosts: url })
   return {
     set: (key, value) => etcd.put(key).value(value),

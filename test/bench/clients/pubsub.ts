@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
-import { encoded } from '../../server/redis/resp-client.js'
+import { encodeCommands } from '../../server/redis/resp-client.js'
 import { pause, until } from '../../waiting.js'
 import type { Load, Run } from '../runner.js'
 
@@ -11,7 +11,7 @@ const PAYLOAD_BYTES = 100
 /** A payload begins with one digit for its publisher, and this many for its number. */
 const NUMBER_DIGITS = 10
 const PUBLISHER_COUNT_MAX = 10
-const MESSAGE_BYTES = encoded(['message', CHANNEL, 'x'.repeat(PAYLOAD_BYTES)]).length
+const MESSAGE_BYTES = encodeCommands(['message', CHANNEL, 'x'.repeat(PAYLOAD_BYTES)]).length
 const PAYLOAD_AT = MESSAGE_BYTES - PAYLOAD_BYTES - 2
 const CONFIRMATION_BYTES = `*3\r\n$9\r\nsubscribe\r\n$${CHANNEL.length}\r\n${CHANNEL}\r\n:1\r\n`.length
 /** Publishers wait while the average subscriber is this many messages behind. Either system would disconnect it. */
@@ -34,7 +34,7 @@ class Subscriber {
       return true
     }
     this.socket = connect({ port, host: '127.0.0.1', onread: { buffer: input, callback } })
-    this.socket.write(encoded(['SUBSCRIBE', CHANNEL]))
+    this.socket.write(encodeCommands(['SUBSCRIBE', CHANNEL]))
   }
 }
 
@@ -59,7 +59,7 @@ function orderCheck(): (bytes: Buffer) => void {
 /**
  * The clients of one system: a publisher at each node, and the subscribers. The first at each node checks the order.
  */
-class Clients {
+class PubSubLoad {
   readonly #subscribers: readonly Subscriber[]
   readonly #publishers: ReadonlyArray<{ readonly socket: Socket; sentCount: number; openCount: number }>
   readonly #pipeline: number
@@ -117,7 +117,7 @@ class Clients {
         CHANNEL,
         payload().padEnd(PAYLOAD_BYTES)
       ])
-      publisher.socket.write(encoded(...commands))
+      publisher.socket.write(encodeCommands(...commands))
       publisher.openCount = this.#pipeline
       this.#publishedCount += this.#pipeline
     }
@@ -138,6 +138,6 @@ export function pubSubLoad(
   ports: readonly number[],
   { subscriberCount, pipeline }: Record<'subscriberCount' | 'pipeline', number>
 ): Load {
-  const clients = new Clients(ports, subscriberCount, pipeline)
+  const clients = new PubSubLoad(ports, subscriberCount, pipeline)
   return { run: ({ seconds }) => clients.run(seconds), close: () => clients.close() }
 }

@@ -5,7 +5,7 @@ import { UNREACHABLE_URL } from '../../client/http/fake-nodes.js'
 import { expect, suite } from '../../harness.js'
 import { eventually, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { runInProcess } from '../in-process.js'
-import type { Ran, Surroundings } from '../in-process.js'
+import type { CommandResult, RunOptions } from '../in-process.js'
 
 const GOKEYDB = `"${process.execPath}" "${MAIN}"`
 const directory = temporaryDirectory()
@@ -22,10 +22,10 @@ const node = new NodeProcess([
 /** Every command has to fail over. */
 const env = { GOKEYDB_URL: `${UNREACHABLE_URL},${(await node.ready()).http}` }
 
-const run = (line: string, surroundings: Surroundings = {}): Promise<Ran> =>
+const run = (line: string, surroundings: RunOptions = {}): Promise<CommandResult> =>
   runInProcess(line.split(' '), { env, ...surroundings })
 const codeOf = async (line: string): Promise<number> => (await run(line)).code
-async function outOf(line: string, surroundings?: Surroundings): Promise<string> {
+async function outOf(line: string, surroundings?: RunOptions): Promise<string> {
   const { code, out, err } = await run(line, surroundings)
   expect.equal([code, err], [0, ''], line)
   return out

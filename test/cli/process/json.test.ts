@@ -1,5 +1,5 @@
 import { expect, suite } from '../../harness.js'
-import { loneFlags, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { standaloneFlags, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 
 async function printed(line: string, url = ''): Promise<string> {
   const command = new NodeProcess([...line.split(' '), '--json'], { GOKEYDB_URL: url })
@@ -9,7 +9,7 @@ async function printed(line: string, url = ''): Promise<string> {
 
 suite('--json, in processes', ({ test }) => {
   test('"scale" prints its plan and nothing else, and "top" its figures', async () => {
-    const node = new NodeProcess([...loneFlags(temporaryDirectory()), '--partitions=1'])
+    const node = new NodeProcess([...standaloneFlags(temporaryDirectory()), '--partitions=1'])
     const { http, name } = await node.ready()
     for (const [line, state] of [
       ['scale 2 --dry-run', 'proposed'],

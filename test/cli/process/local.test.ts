@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, skipped, suite } from '../../harness.js'
-import { hasTerminals, InTerminal } from '../../process/terminal.js'
+import { hasTerminals, PseudoTerminalProcess } from '../../process/terminal.js'
 import { until } from '../../waiting.js'
 
 const CLI = new URL('../../../src/cli/index.js', import.meta.url).href
@@ -101,7 +101,7 @@ suite('gokeydb local', ({ test, beforeEach, afterEach }) => {
   test('stops all nodes with exit code 0 when its terminal is closed', async () => {
     if (!hasTerminals()) return skipped('the program "script" of util-linux provides the terminal')
     writeFiles('b')
-    const terminal = new InTerminal(root, `${process.execPath} parent.mjs ${join(root, 'fake.mjs')}`)
+    const terminal = new PseudoTerminalProcess(root, `${process.execPath} parent.mjs ${join(root, 'fake.mjs')}`)
     await until(
       () => terminal.screen,
       () => terminal.screen.includes('/get?key=mykey')

@@ -1,10 +1,10 @@
 import { expect, suite } from '../../harness.js'
 import { eventually, NodeProcess } from '../../process/processes.js'
-import { answering } from '../answering.js'
+import { withStubServer } from '../answering.js'
 
 suite('gokeydb scale, as a process', ({ test }) => {
   test('stops watching on Ctrl-C, says so, and cancels nothing', async () => {
-    const asked: string[] = []
+    const requests: string[] = []
     const plan = {
       state: 'running',
       partitions: { from: 4, to: 8, now: 8 },
@@ -15,9 +15,9 @@ suite('gokeydb scale, as a process', ({ test }) => {
       reason: '',
       left: []
     }
-    await answering(
+    await withStubServer(
       (request) => {
-        asked.push(request)
+        requests.push(request)
         return [200, request === 'GET /v1/members' ? { members: [] } : plan]
       },
       async (url) => {
@@ -28,6 +28,6 @@ suite('gokeydb scale, as a process', ({ test }) => {
         expect.match(watching.out, /1 of 2 steps\nno longer watching; a plan that has started continues: .*\n$/)
       }
     )
-    expect.not.ok(asked.some((request) => request.startsWith('POST')))
+    expect.not.ok(requests.some((request) => request.startsWith('POST')))
   })
 })

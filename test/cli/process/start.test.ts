@@ -2,20 +2,20 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import { expect, skipped, suite } from '../../harness.js'
-import { eventually, json, loneFlags, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import { hasTerminals, InTerminal } from '../../process/terminal.js'
+import { eventually, json, standaloneFlags, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { hasTerminals, PseudoTerminalProcess } from '../../process/terminal.js'
 
 suite('a node, as a process', ({ test }) => {
   test('joins by HOST:PORT of a peer port, with an address or a name', async () => {
-    const founder = new NodeProcess([...loneFlags(temporaryDirectory()), '--partitions=1'])
-    const { http, multiaddr } = await founder.ready()
+    const bootstrapMember = new NodeProcess([...standaloneFlags(temporaryDirectory()), '--partitions=1'])
+    const { http, multiaddr } = await bootstrapMember.ready()
     const port = multiaddr.split('/')[4] ?? ''
     const joiners = ['127.0.0.1', 'localhost'].map(
-      (host) => new NodeProcess([...loneFlags(temporaryDirectory()), '--join', `${host}:${port}`])
+      (host) => new NodeProcess([...standaloneFlags(temporaryDirectory()), '--join', `${host}:${port}`])
     )
     await Promise.all(joiners.map((joiner) => joiner.ready()))
     expect.is(((await json(http, '/v1/members')) as { members: unknown[] }).members.length, 3)
-    await Promise.all([founder, ...joiners].map((node) => node.kill()))
+    await Promise.all([bootstrapMember, ...joiners].map((node) => node.kill()))
   })
 
   test('names a port that is in use, and the flag that changes it; the exit code is 1', async () => {
@@ -37,7 +37,10 @@ suite('a node, as a process', ({ test }) => {
 
   test('logs text at a terminal', async () => {
     if (!hasTerminals()) return skipped('the program "script" of util-linux provides the terminal')
-    const terminal = new InTerminal(temporaryDirectory(), [process.execPath, MAIN, ...loneFlags('data')].join(' '))
+    const terminal = new PseudoTerminalProcess(
+      temporaryDirectory(),
+      [process.execPath, MAIN, ...standaloneFlags('data')].join(' ')
+    )
     await eventually('it is ready', () => /^ready /m.test(terminal.screen))
     expect.match(terminal.screen, /^\d\d:\d\d:\d\d info {2}\w/m)
     expect.not.match(terminal.screen, '"msg"')

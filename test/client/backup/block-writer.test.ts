@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Prng } from '../../../src/base/index.js'
 import { BlockWriter } from '../../../src/client/backup/index.js'
 import type { Cluster, NewKey } from '../../../src/client/backup/index.js'
-import { Nodes } from '../../../src/client/http/index.js'
+import { NodePool } from '../../../src/client/http/index.js'
 import { BLOCKS_BODY_BYTES_MAX, checkBlock, decodeSavedKeys, decodeSentBlocks } from '../../../protocols/kv/index.js'
 import type { SentBlock } from '../../../protocols/kv/index.js'
 import { expect, suite } from '../../harness.js'
@@ -21,7 +21,7 @@ const newKey = (key: string, value = 'v', database = 0): NewKey => ({
 
 /** Two nodes, `a` and `b`. */
 function clusterOf(resultOf: (block: SentBlock, node: string) => object | Promise<object>): Cluster {
-  return new Nodes({
+  return new NodePool({
     urls: ['http://a:1', 'http://b:1'],
     fetch: async (url, { body }) => {
       expect.ok((body as Buffer).length <= BLOCKS_BODY_BYTES_MAX)
@@ -83,18 +83,18 @@ suite('the writer of blocks', ({ test }) => {
   })
 
   test('sends less at a time once the cluster rejects blocks', async () => {
-    const refused = new Set<number>()
+    const rejected = new Set<number>()
     const cluster = clusterOf(({ sequence }) => {
-      if (sequence % 8 !== 0 || refused.has(sequence)) return DONE
-      refused.add(sequence)
+      if (sequence % 8 !== 0 || rejected.has(sequence)) return DONE
+      rejected.add(sequence)
       return failed('overloaded', 'unchanged')
     })
     const counts: number[] = []
-    const ask: Cluster['ask'] = (request, options) => {
+    const request: Cluster['request'] = (request, options) => {
       counts.push(keysSent(request).length)
-      return cluster.ask(request, options)
+      return cluster.request(request, options)
     }
-    const writer = new BlockWriter({ ask }, { replace: false })
+    const writer = new BlockWriter({ request }, { replace: false })
     await writer.add(Array.from({ length: 224 }, (_, database) => newKey('key', 'v', database)))
     expect.is((await writer.end()).writtenCount, 224)
     expect.equal(

@@ -17,28 +17,33 @@ import {
 import { expect, suite } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import { fillCollections, readCollections } from './collections.js'
-import { isLaterPage, isPage, keysSent, meddled } from './helpers.js'
-import type { Meddler } from './helpers.js'
+import { isLaterPage, isPage, keysSent, runIntercepted } from './helpers.js'
+import type { RequestInterceptor } from './helpers.js'
 import { run, start } from './sides.js'
-import type { Side } from './sides.js'
+import type { BackupTestNode } from './sides.js'
 
 const COUNT = 1300
 const KEY_COUNT = 2 * 7 + 5 + 3
 
-const passed: Meddler = (_request, send) => send()
+const passed: RequestInterceptor = (_request, send) => send()
 
 suite('collections in backups and exports', ({ test, before, after }) => {
-  let from: Side
-  let to: Side
+  let from: BackupTestNode
+  let to: BackupTestNode
   let wanted: string[]
   let directory: string
   const path = (name: string): string => join(directory, name)
-  const restored = (name: string, meddler = passed): ReturnType<typeof restore> =>
-    meddled([to.node.http], meddler, (...[cluster, files, observer]) =>
+  const restored = (name: string, interceptor = passed): ReturnType<typeof restore> =>
+    runIntercepted([to.node.http], interceptor, (...[cluster, files, observer]) =>
       restore(cluster, files, { paths: [path(name)], replace: true }, observer)
     )
-  const saved = (name: string, meddler: Meddler, bases: string[] = [], skipLost = false): ReturnType<typeof backUp> =>
-    meddled([from.node.http], meddler, (...[cluster, files, observer]) =>
+  const saved = (
+    name: string,
+    interceptor: RequestInterceptor,
+    bases: string[] = [],
+    skipLost = false
+  ): ReturnType<typeof backUp> =>
+    runIntercepted([from.node.http], interceptor, (...[cluster, files, observer]) =>
       backUp(cluster, files, { to: path(name), bases: bases.map(path), resume: false, skipLost }, observer)
     )
   before(async () => {
@@ -53,26 +58,26 @@ suite('collections in backups and exports', ({ test, before, after }) => {
   test('a restore into other partitions is complete, although each block arrives twice, and once more afterwards', async () => {
     expect.is((await saved('full', passed)).keyCount, KEY_COUNT)
     await to.redis.pipeline(['SET large:list string', 'RPUSH string list', 'SADD other 1'])
-    const copies: Array<() => Promise<unknown>> = []
+    const duplicates: Array<() => Promise<unknown>> = []
     const { keyCount } = await restored('full', async (request, send) => {
       if (keysSent(request).length === 0) return await send()
-      copies.push(send)
+      duplicates.push(send)
       return (await Promise.all([send(), send()]))[1]
     })
     expect.is(keyCount, KEY_COUNT)
     expect.equal(await readCollections(to.redis, COUNT), wanted)
-    await to.redis.ask('FLUSHALL')
-    for (const copy of copies) await copy().catch(() => {})
+    await to.redis.call('FLUSHALL')
+    for (const duplicate of duplicates) await duplicate().catch(() => {})
     expect.equal(await to.redis.pipeline(['DBSIZE', 'SELECT 2', 'DBSIZE', 'SELECT 0']), ['0', '+OK', '0', '+OK'])
   })
 
   test('a restore that fails leaves no partial collection under its key, and the next one cleans up', async () => {
-    const failing: Meddler = (request, send) =>
+    const failing: RequestInterceptor = (request, send) =>
       keysSent(request).some(({ part }) => part?.type === 'list' && part.number === 2)
         ? Promise.reject(new Error('cut'))
         : send()
     expect.match(await restored('full', failing).then(() => '', String), 'The restore is not complete')
-    expect.is(await to.redis.ask('EXISTS large:list'), '0')
+    expect.is(await to.redis.call('EXISTS large:list'), '0')
     await restored('full')
     expect.equal(await readCollections(to.redis, COUNT), wanted)
   })
@@ -80,7 +85,7 @@ suite('collections in backups and exports', ({ test, before, after }) => {
   test('what is exported is imported again, and a second import keeps it', async () => {
     const lines = await run(from, 'export')
     expect.match(lines, '{"key":"hash","type":"hash","elements":[["z","1"],["a","2"],["m","3"]],"db":2,"expiresAt":')
-    await to.redis.ask('FLUSHALL')
+    await to.redis.call('FLUSHALL')
     expect.match(await run(to, 'import -', lines), `imported ${KEY_COUNT} keys`)
     expect.match(await run(to, 'import -', lines), `kept ${KEY_COUNT} keys`)
     expect.equal(await readCollections(to.redis, COUNT), wanted)
@@ -89,12 +94,12 @@ suite('collections in backups and exports', ({ test, before, after }) => {
   test('a backup, or an export, that loses its position inside a collection still has a point-in-time view of it', async () => {
     const values = Array.from({ length: 3000 }, (_, index) => String(index).padEnd(300))
     await from.redis.pipeline(['SELECT 5', ['RPUSH', 'queue', ...values]])
-    const rotating = (): Meddler => {
+    const rotating = (): RequestInterceptor => {
       let [isLost, moved] = [false, Promise.resolve('')]
       return async (request, send) => {
-        if (isPage(request)) await (moved = moved.then(() => from.redis.ask('LMOVE queue queue LEFT RIGHT')))
-        const answer = await send()
-        if (isLost || !isLaterPage(request) || decodeSavedKeys(answer.body)[0]?.database !== 5) return answer
+        if (isPage(request)) await (moved = moved.then(() => from.redis.call('LMOVE queue queue LEFT RIGHT')))
+        const response = await send()
+        if (isLost || !isLaterPage(request) || decodeSavedKeys(response.body)[0]?.database !== 5) return response
         isLost = true
         throw new GoKeyDbError('gone', { code: 'export_gone', outcome: 'unchanged' })
       }
@@ -110,7 +115,7 @@ suite('collections in backups and exports', ({ test, before, after }) => {
     await saved('moving', rotating())
     await restored('moving')
     await check()
-    await meddled([from.node.http], rotating(), (...[cluster, files, observer]) =>
+    await runIntercepted([from.node.http], rotating(), (...[cluster, files, observer]) =>
       exportKeys(cluster, files, { to: path('lines'), database: 5, skipLost: false }, observer)
     )
     await run(to, `import ${path('lines')}`)
@@ -119,17 +124,21 @@ suite('collections in backups and exports', ({ test, before, after }) => {
   })
 
   test('a lost part fails a backup; if it is skipped, an incremental one keeps the complete older collection', async () => {
-    await from.redis.ask('LSET large:list 0 changed')
-    const losing: Meddler = async (request, send) => {
-      const answer = await send()
-      if (!isPage(request)) return answer
+    await from.redis.call('LSET large:list 0 changed')
+    const losing: RequestInterceptor = async (request, send) => {
+      const response = await send()
+      if (!isPage(request)) return response
       const body = encodeSavedKeys(
-        decodeSavedKeys(answer.body).flatMap((each) => {
+        decodeSavedKeys(response.body).flatMap((each) => {
           if (each.part?.type !== 'list' || String(each.key) !== 'large:list' || each.part.number === 0) return each
           return each.part.number === 1 ? { ...each, value: undefined, expiresAtMs: undefined } : []
         })
       )
-      return { ...answer, body, header: (name) => (name === 'x-checksum' ? String(crc32(body)) : answer.header(name)) }
+      return {
+        ...response,
+        body,
+        header: (name) => (name === 'x-checksum' ? String(crc32(body)) : response.header(name))
+      }
     }
     expect.match(await saved('lost', losing).then(() => '', String), /"large:list" of database 0.*--skip-lost/)
     const { keyCount, lost } = await saved('lost', losing, [], true)
@@ -178,10 +187,10 @@ suite('collections in backups and exports', ({ test, before, after }) => {
     const source = parseSource(`redis://${new URL(from.node.http).host}/0`) as Source
     const options = { prefix: Buffer.from('anew'), database: undefined, timeoutMs: 10_000, note() {} }
     const found: unknown[] = []
-    for await (const { entries, refusals } of source.read({ ...options, stdin: Readable.from([]) })) {
+    for await (const { entries, rejections } of source.read({ ...options, stdin: Readable.from([]) })) {
       found.push(
         ...entries.filter(({ part }) => part?.isLast).map(() => 'last'),
-        ...refusals.map(({ reason }) => reason)
+        ...rejections.map(({ reason }) => reason)
       )
       if (entries.length > 0) await from.redis.pipeline(['DEL anew', 'XADD anew 999-1 f v'])
     }
@@ -189,22 +198,25 @@ suite('collections in backups and exports', ({ test, before, after }) => {
   })
 
   test('the cluster rejects a part without its earlier ones, and elements that do not fit their type', async () => {
-    const refusal = (part: NonNullable<NewKey['part']>, ...elements: string[][]): Promise<string> =>
-      meddled([to.node.http], passed, async (cluster) => {
+    const rejection = (part: NonNullable<NewKey['part']>, ...elements: string[][]): Promise<string> =>
+      runIntercepted([to.node.http], passed, async (cluster) => {
         const writer = new BlockWriter(cluster, { replace: true })
         const value = Buffer.from(elements.map(encodeElement).join(''))
         await writer.add([{ database: 0, key: Buffer.from('hash'), value, expiresAtMs: undefined, part }])
         return await writer.end().then(() => 'accepted', String)
       })
-    const whole = { number: 0, isLast: true }
-    expect.match(await refusal({ type: 'list', number: 1, isLast: true }, ['a']), 'its earlier parts are gone')
-    expect.match(await refusal({ type: 'hash', ...whole }, ['a']), 'an element is not one of a hash')
-    expect.match(await refusal({ type: 'set', ...whole }), 'it has no elements')
-    expect.match(await refusal({ type: 'zset', ...whole }, ['a', 'nan']), 'a score is not a number')
+    const onlyPart = { number: 0, isLast: true }
+    expect.match(await rejection({ type: 'list', number: 1, isLast: true }, ['a']), 'its earlier parts are gone')
+    expect.match(await rejection({ type: 'hash', ...onlyPart }, ['a']), 'an element is not one of a hash')
+    expect.match(await rejection({ type: 'set', ...onlyPart }), 'it has no elements')
+    expect.match(await rejection({ type: 'zset', ...onlyPart }, ['a', 'nan']), 'a score is not a number')
     const entry = ['2-0', 'f', 'v']
-    expect.match(await refusal({ type: 'stream', ...whole }, entry, entry, ['2-0', '0-0', '2']), 'is not above')
-    expect.match(await refusal({ type: 'stream', ...whole }, entry, ['1-0', '0-0', '1']), 'its last id')
-    expect.match(await refusal({ type: 'stream', ...whole }, entry, ['2-0', '0-0', String(2n ** 56n)]), 'above 2^53')
-    expect.is(await to.redis.ask('HLEN hash'), '3')
+    expect.match(await rejection({ type: 'stream', ...onlyPart }, entry, entry, ['2-0', '0-0', '2']), 'is not above')
+    expect.match(await rejection({ type: 'stream', ...onlyPart }, entry, ['1-0', '0-0', '1']), 'its last id')
+    expect.match(
+      await rejection({ type: 'stream', ...onlyPart }, entry, ['2-0', '0-0', String(2n ** 56n)]),
+      'above 2^53'
+    )
+    expect.is(await to.redis.call('HLEN hash'), '3')
   })
 })

@@ -23,15 +23,15 @@ import { survey } from '../../../src/client/backup/cluster.js'
 import { walk } from '../../../src/client/backup/walk.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { runCommandLine } from '../../../src/cli/index.js'
-import { hostOf } from '../../cli/in-process.js'
+import { createHost } from '../../cli/in-process.js'
 import { GoKeyDbError } from '../../../src/client/database/index.js'
 import { Client } from '../http/test-client.js'
 import type { RunningNode } from '../../../src/program/start-node.js'
 import { expect, suite } from '../../harness.js'
 import { startRealNode } from '../../server/http/real-node.js'
 import { eventually, json, temporaryDirectory } from '../../process/processes.js'
-import { batch, isLaterPage, isPage, keysSent, meddled, scanLines } from './helpers.js'
-import type { Meddler } from './helpers.js'
+import { batch, isLaterPage, isPage, keysSent, runIntercepted, scanLines } from './helpers.js'
+import type { RequestInterceptor } from './helpers.js'
 
 const DATABASES = [0, 1, 7, 9, 1025, 65_535]
 const LATER_MS = 2 ** 42
@@ -47,20 +47,20 @@ const set = (key: string, value = key, more = {}): object => ({
   ...more
 })
 
-interface Side {
+interface BackupTestNode {
   readonly node: RunningNode
   readonly client: Client
   readonly url: string
 }
-let source: Side
-let target: Side
+let source: BackupTestNode
+let target: BackupTestNode
 
-async function start(name: string, partitions: number): Promise<Side> {
+async function start(name: string, partitions: number): Promise<BackupTestNode> {
   const node = await startRealNode(name, `--partitions=${partitions}`)
   return { node, client: new Client({ urls: [node.http], timeoutMs: 60_000 }), url: node.http }
 }
 
-async function contents({ client }: Side): Promise<string> {
+async function contents({ client }: BackupTestNode): Promise<string> {
   const lines: string[] = []
   await scanLines(client, DATABASES, (line) => {
     lines.push(line)
@@ -70,7 +70,7 @@ async function contents({ client }: Side): Promise<string> {
 
 async function run(
   argv: readonly string[],
-  side?: Side,
+  side?: BackupTestNode,
   { stdin = Buffer.alloc(0), token, isTTY = false }: { stdin?: Buffer; token?: string; isTTY?: boolean } = {}
 ): Promise<{ code: number; out: Buffer; text: string }> {
   const [out, err]: [Buffer[], Buffer[]] = [[], []]
@@ -83,7 +83,7 @@ async function run(
   const stdio = { stdin: Readable.from([stdin]), stdout: sink(out), stderr: Object.assign(sink(err), { isTTY }) }
   const code = await runCommandLine(
     [...argv, ...(side === undefined ? [] : [`--url=${side.url}`])],
-    hostOf(stdio, { GOKEYDB_TOKEN: token })
+    createHost(stdio, { GOKEYDB_TOKEN: token })
   )
   return {
     code,
@@ -110,21 +110,21 @@ const failure = (work: Promise<unknown>): Promise<string> =>
     (error: unknown) => (error as Error).message
   )
 const backUpWith = (
-  meddler: Meddler,
+  interceptor: RequestInterceptor,
   to: Parameters<typeof backUp>[2]['to'],
   bases: string[] = [],
   notes: string[] = []
 ): ReturnType<typeof backUp> =>
-  meddled(
+  runIntercepted(
     [source.url],
-    meddler,
+    interceptor,
     (cluster, files, observer) => backUp(cluster, files, { to, bases, resume: false }, observer),
     notes
   )
-const restoreWith = (meddler: Meddler, notes: string[] = []): Promise<unknown> =>
-  meddled(
+const restoreWith = (interceptor: RequestInterceptor, notes: string[] = []): Promise<unknown> =>
+  runIntercepted(
     [target.url],
-    meddler,
+    interceptor,
     (cluster, files, observer) => restore(cluster, files, { paths: [at('full')], replace: true }, observer),
     notes
   )
@@ -268,8 +268,8 @@ suite('backups of a node', ({ test, before, after }) => {
         const isLast = isPage(request) && (await send()).header('x-cursor') === 'end' && isLaterPage(request)
         const fault = isLast ? ++laterCount : 0
         if (fault === 1) await fetch(`${source.url}${request.path.split('&')[0]}`, { method: 'DELETE' })
-        const answer = await send()
-        return fault === 2 ? { ...answer, body: Buffer.concat([answer.body, Buffer.of(0)]) } : answer
+        const response = await send()
+        return fault === 2 ? { ...response, body: Buffer.concat([response.body, Buffer.of(0)]) } : response
       },
       async (bytes) => {
         chunks.push(bytes)
@@ -338,8 +338,8 @@ suite('backups of a node', ({ test, before, after }) => {
 
   test('that overlap never write to one file, also with --resume', async () => {
     let isOverlapped = false
-    const resumed = (meddler: Meddler): Promise<unknown> =>
-      meddled([source.url], meddler, (cluster, files, observer) =>
+    const resumed = (interceptor: RequestInterceptor): Promise<unknown> =>
+      runIntercepted([source.url], interceptor, (cluster, files, observer) =>
         backUp(cluster, files, { to: at('overlap'), bases: [], resume: true }, observer)
       )
     let published: Buffer | undefined
@@ -406,18 +406,18 @@ suite('backups of a node', ({ test, before, after }) => {
   })
 
   test('whose restore was interrupted leave a mark, which stops backups until the restore is repeated', async () => {
-    const refusedAt = (isRefused: (saved: SavedKey) => boolean): Promise<string> =>
+    const rejectedAt = (isRejected: (saved: SavedKey) => boolean): Promise<string> =>
       failure(
         restoreWith(async (request, send) => {
-          if (keysSent(request).some(isRefused))
+          if (keysSent(request).some(isRejected))
             throw new GoKeyDbError('full', { code: 'disk_full', outcome: 'unchanged' })
           return await send()
         })
       )
-    expect.is(await refusedAt(() => true), 'full\nNothing was changed.')
+    expect.is(await rejectedAt(() => true), 'full\nNothing was changed.')
     await batch(target.client, 9, [set('own')])
     for (const stopAt of [({ value }: SavedKey) => value === undefined, ({ database }: SavedKey) => database === 7]) {
-      expect.match(await refusedAt(stopAt), /^full\n.*Retry it with --replace/)
+      expect.match(await rejectedAt(stopAt), /^full\n.*Retry it with --replace/)
       await ends(1, /the restore of .*full that began at .* has not ended/, ['restore', at('full')], target)
       await ends(1, 'a restore is running or was interrupted', ['backup', at('half')], target)
     }
@@ -441,7 +441,7 @@ suite('backups of a node', ({ test, before, after }) => {
   test('keep what clients have written since, if a frozen node delivers writes of the restore after its end', async () => {
     await target.client.clear(7, Buffer.alloc(0))
     await batch(target.client, 1, [set('own'), set('lasting', 'other', { expiresAt: LATER_MS })])
-    const writes: Array<Parameters<Meddler>[0]> = []
+    const writes: Array<Parameters<RequestInterceptor>[0]> = []
     await restoreWith(async (request, send) => {
       if (request.effect !== 'read') writes.push(request)
       return await send()
@@ -450,11 +450,11 @@ suite('backups of a node', ({ test, before, after }) => {
     await batch(target.client, 1, [set('own', 'again'), set('lasting', 'newer'), { op: 'delete', key: 'empty' }])
     await batch(target.client, 7, [{ op: 'delete', key: 'n1000' }, set('n1001', 'newer')])
     const newer = await contents(target)
-    await meddled(
+    await runIntercepted(
       [target.url],
       (_request, send) => send(),
       async (cluster) => {
-        for (const { failureIn: _, ...request } of writes.toReversed()) await cluster.ask(request)
+        for (const { findFailure: _, ...request } of writes.toReversed()) await cluster.request(request)
       }
     )
     expect.ok((await contents(target)) === newer, 'the late writes have changed nothing')
@@ -481,14 +481,14 @@ suite('backups of a node', ({ test, before, after }) => {
         }
       }
       let laterCount = 0
-      const meddler: Meddler = async (request, send) => {
+      const interceptor: RequestInterceptor = async (request, send) => {
         if (isLaterPage(request) && ++laterCount === 1)
           await fetch(`${target.url}${request.path.split('&')[0]}`, { method: 'DELETE' })
         return await send()
       }
-      await meddled(
+      await runIntercepted(
         [target.url],
-        meddler,
+        interceptor,
         (cluster, _files, observer) => readKeys(cluster, selection, take, observer),
         notes
       )
@@ -502,7 +502,7 @@ suite('backups of a node', ({ test, before, after }) => {
 
   test('have each key once if a partition is read in several ranges', async () => {
     const keys = Array.from({ length: 7000 }, (_, index) => Buffer.from(`many${index}`))
-    await meddled(
+    await runIntercepted(
       [target.url],
       (_request, send) => send(),
       async (cluster) => {
@@ -538,9 +538,9 @@ suite('backups of a node', ({ test, before, after }) => {
         forward(
           `${target.url}${request.url}`,
           { method: request.method, headers: { 'content-type': request.headers['content-type'] ?? '' } },
-          (answer) => {
+          (reply) => {
             if (fault === 4) response.destroy()
-            answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers))
+            reply.pipe(response.writeHead(reply.statusCode ?? 0, reply.headers))
           }
         )
       )
@@ -563,20 +563,20 @@ suite('backups of a node', ({ test, before, after }) => {
     await batch(source.client, 9, [set('brief', 'b', { expiresAt: LATER_MS - 1000 })])
     await ends(0, 'saved', ['backup', at('brief')], source)
     await batch(target.client, 9, [set('brief', 'renewed since')])
-    const { endedCount } = await meddled(
+    const { endedCount } = await runIntercepted(
       [target.url],
       async (request, send) => {
-        const answer = await send()
+        const response = await send()
         return request.path.includes('bucket=')
           ? {
-              ...answer,
+              ...response,
               body: Buffer.from(
-                Buffer.from(answer.body)
+                Buffer.from(response.body)
                   .toString()
                   .replace(/"timeMs":\d+/, `"timeMs":${LATER_MS - 1}`)
               )
             }
-          : answer
+          : response
       },
       (cluster, files, observer) => restore(cluster, files, { paths: [at('brief')], replace: true }, observer)
     )
@@ -587,7 +587,7 @@ suite('backups of a node', ({ test, before, after }) => {
 
   test('keep their export while they are busy with something else', async () => {
     let pageCount = 0
-    await meddled(
+    await runIntercepted(
       [target.url],
       (request, send) => {
         if (isPage(request)) pageCount++
@@ -605,21 +605,21 @@ suite('backups of a node', ({ test, before, after }) => {
   test('follow the clocks if the time of a partition is ahead of them', async () => {
     const clocksMs = LATER_MS / 2
     const aheadAt =
-      (timeMs: number): Meddler =>
+      (timeMs: number): RequestInterceptor =>
       async (request, send) => {
-        const answer = await send()
+        const response = await send()
         return request.path.includes('bucket=')
           ? {
-              ...answer,
+              ...response,
               body: Buffer.from(
                 JSON.stringify({
-                  ...JSON.parse(Buffer.from(answer.body).toString()),
+                  ...JSON.parse(Buffer.from(response.body).toString()),
                   timeMs,
                   aheadMs: timeMs - clocksMs
                 })
               )
             }
-          : answer
+          : response
       }
     await restoreWith(aheadAt(LATER_MS + 1))
     expect.ok((await contents(target)) === original, 'no key is left out as expired')

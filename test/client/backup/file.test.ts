@@ -1,13 +1,18 @@
 /** Tests that a corrupt backup is rejected, and that the error locates the corruption. */
 import { chmod, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { syncName, targetOf } from '../../../src/client/backup/files.js'
+import { syncName, resolveTarget } from '../../../src/client/backup/files.js'
 import { BLOCK_HEAD_BYTES, CHECKSUM_BYTES, PREAMBLE } from '../../../src/client/backup/format.js'
 import type { SectionClose } from '../../../src/client/backup/format.js'
 import { BackupError } from '../../../src/client/backup/index.js'
-import { changesBetween, join as joinKeys, Tally, withChanges } from '../../../src/client/backup/key-streams.js'
+import {
+  changesBetween,
+  mergeStreams as joinKeys,
+  KeyDigest,
+  withChanges
+} from '../../../src/client/backup/key-streams.js'
 import type { Choice, Keys } from '../../../src/client/backup/key-streams.js'
-import { decoded, encoded, joinDiffering, PageCursor } from '../../../src/client/backup/pages.js'
+import { decodePages, encodePages, mergeDiffering, PageCursor } from '../../../src/client/backup/pages.js'
 import { BackupReader } from '../../../src/client/backup/reader.js'
 import type { Input } from '../../../src/client/backup/reader.js'
 import { BackupWriter } from '../../../src/client/backup/writer.js'
@@ -57,7 +62,7 @@ async function written(parts: readonly Part[] = [LOW, HIGH], id = 'one'): Promis
   const writer = new BackupWriter(file)
   await writer.header({ id, clusterId: 'c', timeMs: 1 })
   for (const [partition, { first, last, blocks, close }] of parts.entries()) {
-    const tally = new Tally()
+    const tally = new KeyDigest()
     await writer.begin({ partition, first, last, index: 5, revision: 4, timeMs: 1 })
     for (const keys of blocks) {
       tally.add(encodeSavedKeys(keys), keys.length)
@@ -80,10 +85,10 @@ function keysIn(bytes: Buffer): Promise<SavedKey[]> {
   const read = async (into: Buffer, at: number, size: number, position: number): Promise<object> => ({
     bytesRead: bytes.subarray(position, position + size).copy(into, at)
   })
-  return all(decoded(new BackupReader({ name: 'FILE', file: { read } } as Input).pages()))
+  return all(decodePages(new BackupReader({ name: 'FILE', file: { read } } as Input).pages()))
 }
 
-const refusal = (bytes: Buffer): Promise<string> =>
+const rejection = (bytes: Buffer): Promise<string> =>
   keysIn(bytes).then(
     () => 'accepted',
     (error: unknown) => (error instanceof BackupError ? error.message : `crashed: ${String(error)}`)
@@ -132,7 +137,7 @@ suite('a backup file', ({ test }) => {
       const at = bit >> 3
       const changed = Buffer.from(bytes)
       changed[at] = (bytes[at] as number) ^ (1 << (bit & 7))
-      const message = await refusal(changed)
+      const message = await rejection(changed)
       const block = blocks.findLast((each) => each.at <= at)
       const end =
         block === undefined ? 0 : block.at + (at < block.at + BLOCK_HEAD_BYTES ? BLOCK_HEAD_BYTES : block.bytes.length)
@@ -151,12 +156,12 @@ suite('a backup file', ({ test }) => {
     const blocks = blocksOf(bytes)
     for (let size = 0; size < bytes.length; size++) {
       expect.match(
-        await refusal(bytes.subarray(0, size)),
+        await rejection(bytes.subarray(0, size)),
         `FILE is incomplete: it ends at byte ${size}, ${blocks.findLast(({ at }) => at <= size)?.place ?? 'in the header'};`
       )
     }
     expect.match(
-      await refusal(Buffer.concat([bytes, Buffer.of(0)])),
+      await rejection(Buffer.concat([bytes, Buffer.of(0)])),
       `damaged at byte ${bytes.length}, after partition 1`
     )
   })
@@ -182,7 +187,7 @@ suite('a backup file', ({ test }) => {
             PREAMBLE,
             ...variant.flat().slice(0, wrongAt === -1 ? undefined : wrongAt)
           ]).length
-          const message = await refusal(Buffer.concat([PREAMBLE, ...variant.flat()]))
+          const message = await rejection(Buffer.concat([PREAMBLE, ...variant.flat()]))
           expect.match(
             message,
             from === 0 && variant[1]?.[0] === others[0]
@@ -197,7 +202,7 @@ suite('a backup file', ({ test }) => {
 
   test('may be in a directory that can be written but not read', async () => {
     const directory = temporaryDirectory()
-    const target = await targetOf(join(directory, 'backup'))
+    const target = await resolveTarget(join(directory, 'backup'))
     const isRoot = process.geteuid?.() === 0
     await chmod(directory, 0o333)
     if (isRoot) process.seteuid?.(65_534) // root may read everything
@@ -230,7 +235,7 @@ suite('a backup file', ({ test }) => {
       [[LOW, { ...HIGH, close: { records: 2 } }], '1 keys were read, but 2 were written'],
       [[LOW, { ...HIGH, close: { sha256: '00' } }], 'the checksum of the partition']
     ]
-    for (const [parts, expected] of cases) expect.match(await refusal(await written(parts)), expected)
+    for (const [parts, expected] of cases) expect.match(await rejection(await written(parts)), expected)
     const one = encodeSavedKeys([saved(1, 'key', 'value', 5)])
     for (let size = 1; size < one.length; size++)
       expect.throws(() => decodeSavedKeys(one.subarray(0, size)), /truncated/)
@@ -269,7 +274,7 @@ suite('streams of keys', ({ test }) => {
       const left = someState()
       const right = round % 2 === 0 ? someState() : left.filter(() => random.below(20) > 0)
       expect.equal(
-        await all(joinDiffering(encoded(inBatches(left)), encoded(inBatches(right)), differing)),
+        await all(mergeDiffering(encodePages(inBatches(left)), encodePages(inBatches(right)), differing)),
         await all(joinKeys(inBatches(left), inBatches(right), differing))
       )
     }
@@ -278,14 +283,14 @@ suite('streams of keys', ({ test }) => {
   test('a cursor gives exactly the keys of the requested buckets', async () => {
     for (let round = 0; round < 50; round++) {
       const state = someState()
-      const cursor = await new PageCursor(encoded(inBatches(state))).skipTo(1)
+      const cursor = await new PageCursor(encodePages(inBatches(state))).skipTo(1)
       for (const [first, last] of [
         [1, 2],
         [3, 3],
         [4, 1023]
       ] as const)
         expect.equal(
-          await all(decoded(cursor.upTo(last))),
+          await all(decodePages(cursor.upTo(last))),
           state.filter(({ bucket }) => bucket >= first && bucket <= last)
         )
     }

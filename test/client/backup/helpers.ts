@@ -1,14 +1,14 @@
-import { Files } from '../../../src/client/backup/index.js'
-import type { Cluster, Observer } from '../../../src/client/backup/index.js'
-import { Nodes } from '../../../src/client/http/index.js'
+import { BackupFileManager } from '../../../src/client/backup/index.js'
+import type { Cluster, ProgressObserver } from '../../../src/client/backup/index.js'
+import { NodePool } from '../../../src/client/http/index.js'
 import { decodeSavedKeys, decodeSentBlocks } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import type { Client } from '../http/test-client.js'
 
-type Request = Parameters<Cluster['ask']>[0]
-type Answer = Awaited<ReturnType<Cluster['ask']>>
+type Request = Parameters<Cluster['request']>[0]
+type ClusterResponse = Awaited<ReturnType<Cluster['request']>>
 /** Intercepts the requests of a command to its cluster. `send` forwards the request. */
-export type Meddler = (request: Request, send: () => Promise<Answer>) => Promise<Answer>
+export type RequestInterceptor = (request: Request, send: () => Promise<ClusterResponse>) => Promise<ClusterResponse>
 
 export const isPage = ({ method, path }: Request): boolean => method === 'GET' && path.startsWith('/v1/exports')
 export const isLaterPage = (request: Request): boolean => isPage(request) && request.path.includes('cursor=')
@@ -16,21 +16,25 @@ export const isLaterPage = (request: Request): boolean => isPage(request) && req
 export const keysSent = ({ body }: Request): SavedKey[] =>
   Buffer.isBuffer(body) ? decodeSentBlocks(body).flatMap(({ keys }) => decodeSavedKeys(keys)) : []
 
-/** Runs a backup or a restore whose requests pass through `meddler`. Its notes are added to `notes`. */
-export async function meddled<Result>(
+/** Runs a backup or a restore whose requests pass through `interceptor`. Its notes are added to `notes`. */
+export async function runIntercepted<Result>(
   urls: readonly string[],
-  meddler: Meddler,
-  run: (cluster: Cluster, files: Files, observer: Observer) => Promise<Result>,
+  interceptor: RequestInterceptor,
+  run: (cluster: Cluster, files: BackupFileManager, observer: ProgressObserver) => Promise<Result>,
   notes: string[] = []
 ): Promise<Result> {
-  const [nodes, files] = [new Nodes({ urls, timeoutMs: 120_000 }), new Files()]
+  const [nodes, files] = [new NodePool({ urls, timeoutMs: 120_000 }), new BackupFileManager()]
   try {
-    return await run({ ask: (request, options) => meddler(request, () => nodes.ask(request, options)) }, files, {
-      progress: () => {},
-      note: (sentence) => {
-        notes.push(sentence)
+    return await run(
+      { request: (request, options) => interceptor(request, () => nodes.request(request, options)) },
+      files,
+      {
+        progress: () => {},
+        note: (sentence) => {
+          notes.push(sentence)
+        }
       }
-    })
+    )
   } finally {
     nodes.close()
     await files.close()

@@ -1,7 +1,7 @@
 /** The reader of `gokeydb export` against a fake cluster. */
 import { BUCKET_COUNT } from '../../../src/base/index.js'
 import { readKeys } from '../../../src/client/backup/index.js'
-import { Nodes } from '../../../src/client/http/index.js'
+import { NodePool } from '../../../src/client/http/index.js'
 import { expect, suite } from '../../harness.js'
 
 const HELD = {
@@ -18,7 +18,7 @@ const HELD = {
 
 suite('the reader of keys', ({ test }) => {
   test('rejects a half-restored cluster, also if the mark is not among the selected keys', async () => {
-    const cluster = new Nodes({
+    const cluster = new NodePool({
       urls: ['http://a:1'],
       fetch: async (url, { method }) => {
         if (url.includes('gokeydb:restore')) return new Response('a backup')

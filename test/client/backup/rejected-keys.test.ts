@@ -5,20 +5,20 @@ import { backUp, restore } from '../../../src/client/backup/index.js'
 import { decodeElements } from '../../../protocols/kv/index.js'
 import { expect, suite } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
-import { isPage, keysSent, meddled } from './helpers.js'
-import type { Meddler } from './helpers.js'
+import { isPage, keysSent, runIntercepted } from './helpers.js'
+import type { RequestInterceptor } from './helpers.js'
 import { run, start } from './sides.js'
-import type { Side } from './sides.js'
+import type { BackupTestNode } from './sides.js'
 
 const scored = (count: number): string[] => Array.from({ length: count }, (_, at) => [`${at}.5`, `m${at}`]).flat()
 const linesOf = (...lines: object[]): string => lines.map((line) => `${JSON.stringify({ db: 1, ...line })}\n`).join('')
 
 suite('rejected blocks', ({ test, before, after }) => {
-  let side: Side
+  let side: BackupTestNode
   let path: string
   before(async () => {
     ;[side, path] = [await start('node', 1), join(temporaryDirectory(), 'backup')]
-    await side.redis.ask('SELECT 1')
+    await side.redis.call('SELECT 1')
   })
   after(() => side.node.stop())
 
@@ -29,7 +29,7 @@ suite('rejected blocks', ({ test, before, after }) => {
       ['ZADD', 'd', ...scored(2000)],
       ['ZADD', 'e', ...scored(600)]
     ])
-    const spoilScore: Meddler = async (request, send) => {
+    const spoilScore: RequestInterceptor = async (request, send) => {
       const response = await send()
       if (!isPage(request)) return response
       const body = Buffer.from(Buffer.from(response.body).toString('latin1').replaceAll('700.5', 'wrong'), 'latin1')
@@ -39,7 +39,7 @@ suite('rejected blocks', ({ test, before, after }) => {
         header: (name) => (name === 'x-checksum' ? String(crc32(body)) : response.header(name))
       }
     }
-    await meddled([node.http], spoilScore, (cluster, files, observer) =>
+    await runIntercepted([node.http], spoilScore, (cluster, files, observer) =>
       backUp(cluster, files, { to: path, bases: [], resume: false, skipLost: false }, observer)
     )
     await redis.pipeline(['FLUSHALL', 'SET d older'])
@@ -78,14 +78,14 @@ suite('rejected blocks', ({ test, before, after }) => {
     await redis.pipeline(['ZADD z 1 a 2 b', 'SADD s b a', 'EXPIRE l 9999'])
     const expected = await run(side, 'export')
     await run(side, `backup ${path}`)
-    await redis.ask('FLUSHALL')
-    const takeSingleElements: Meddler = async (request, send) => {
+    await redis.call('FLUSHALL')
+    const takeSingleElements: RequestInterceptor = async (request, send) => {
       if (keysSent(request).flatMap(({ part, value }) => (part && value ? decodeElements(value) : [])).length <= 1)
         return await send()
       const blocks = [{ rejected: 'too large', keyIndex: 0, tooLarge: true }]
       return { status: 200, header: () => undefined, body: Buffer.from(JSON.stringify({ timeMs: Date.now(), blocks })) }
     }
-    const { keyCount } = await meddled([node.http], takeSingleElements, (cluster, files, observer) =>
+    const { keyCount } = await runIntercepted([node.http], takeSingleElements, (cluster, files, observer) =>
       restore(cluster, files, { paths: [path], replace: false }, observer)
     )
     expect.equal([keyCount, await run(side, 'export')], [5, expected])

@@ -14,7 +14,7 @@ import { temporaryDirectory } from '../../process/processes.js'
 import type { Words } from '../../server/redis/resp-client.js'
 import { EXPIRES_AT_MS } from './collections.js'
 import { run, start } from './sides.js'
-import type { Side } from './sides.js'
+import type { BackupTestNode } from './sides.js'
 
 const KIB = 1024
 const RUN_COUNT = Number(process.env['ROUND_TRIP_RUNS'] ?? 6)
@@ -119,7 +119,7 @@ function commandsFor(shape: Shape): { writes: Words[]; reads: Words[] } {
 }
 
 /** Expects each command to succeed. @returns the replies, of which long ones are hashed */
-async function execute({ redis }: Side, commands: readonly Words[]): Promise<string[]> {
+async function execute({ redis }: BackupTestNode, commands: readonly Words[]): Promise<string[]> {
   return (await redis.pipeline(commands)).map((reply) => {
     expect.ok(!/^(-[A-Z]|closed)/.test(reply), reply.slice(0, 200))
     return reply.length < 40 ? reply : createHash('md5').update(reply).digest('hex')
@@ -127,8 +127,8 @@ async function execute({ redis }: Side, commands: readonly Words[]): Promise<str
 }
 
 suite('a round trip through a backup, and through an export', ({ test, before, after }) => {
-  let from: Side
-  let to: Side
+  let from: BackupTestNode
+  let to: BackupTestNode
   let directory: string
   before(async () => {
     ;[from, to, directory] = [await start('from', 1), await start('to', 2), temporaryDirectory()]

@@ -10,13 +10,13 @@ import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { crc32 } from 'node:zlib'
-import { publish, targetOf } from '../../../src/client/backup/files.js'
+import { publish, resolveTarget } from '../../../src/client/backup/files.js'
 import { checkFile } from '../../../src/client/backup/chain.js'
 import { RESTORE_MARK } from '../../../src/client/backup/index.js'
-import { Tally } from '../../../src/client/backup/key-streams.js'
+import { KeyDigest } from '../../../src/client/backup/key-streams.js'
 import { BackupWriter } from '../../../src/client/backup/writer.js'
 import { runCommandLine } from '../../../src/cli/index.js'
-import { hostOf } from '../../cli/in-process.js'
+import { createHost } from '../../cli/in-process.js'
 import { bucketOf } from '../../../src/core/placement/index.js'
 import { decodeSavedKeys, decodeSentBlocks, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
@@ -35,7 +35,7 @@ const SECTION = { partition: 0, first: 0, last: 1023, index: 1, revision: 1, tim
 const newPath = (): string => join(temporaryDirectory(), 'backup')
 
 /** A cluster of one partition, which acknowledges writes and forgets them. */
-interface MadeUp {
+interface FakeCluster {
   /** Undefined if the export is lost. */
   readonly page?: () => { readonly keys: readonly SavedKey[]; readonly cursor?: string } | undefined
   readonly clusterId?: () => string
@@ -45,14 +45,14 @@ interface MadeUp {
 async function run(
   action: 'backup' | 'restore' | 'verify',
   files: readonly string[],
-  { page = () => ({ keys: [KEY] }), clusterId = () => 'c' }: MadeUp = {}
+  { page = () => ({ keys: [KEY] }), clusterId = () => 'c' }: FakeCluster = {}
 ): Promise<string> {
   const server = createServer((request, response) => {
     const { method, url = '' } = request
-    const refuse = (status: number, code: string): void => {
+    const reject = (status: number, code: string): void => {
       response.writeHead(status).end(JSON.stringify({ error: { code, message: code, outcome: 'unchanged' } }))
     }
-    if (url.startsWith('/v1/kv')) return refuse(404, 'key_missing')
+    if (url.startsWith('/v1/kv')) return reject(404, 'key_missing')
     if (url.startsWith('/v1/blocks'))
       return void buffer(request).then((body) => {
         const counts = decodeSentBlocks(body).map(({ keys }) => decodeSavedKeys(keys).length)
@@ -62,7 +62,7 @@ async function run(
     if (method !== 'GET')
       return void response.end(JSON.stringify({ ...SECTION, id: 's', clusterId: clusterId(), keys: 0, aheadMs: 0 }))
     const next = page()
-    if (next === undefined) return refuse(410, 'export_gone')
+    if (next === undefined) return reject(410, 'export_gone')
     const body = encodeSavedKeys(next.keys)
     response.writeHead(200, { 'x-cursor': next.cursor ?? 'end', 'x-checksum': crc32(body) }).end(body)
   })
@@ -73,7 +73,7 @@ async function run(
   const output = new PassThrough()
   const code = await runCommandLine(
     [action, ...files],
-    hostOf({ stdin: new PassThrough(), stdout: output, stderr: output }, { GOKEYDB_URL: url })
+    createHost({ stdin: new PassThrough(), stdout: output, stderr: output }, { GOKEYDB_URL: url })
   )
   server.close()
   return `${code} ${String(output.read())}`
@@ -98,7 +98,7 @@ suite('the safeguards of backups', ({ test }) => {
   test('a lost value fails a backup at once; with --skip-lost it is named, and keeps its older value', async () => {
     const [base, full, next] = [await backupOfKey(), newPath(), newPath()]
     let pageCount = 0
-    const withLost: MadeUp = {
+    const withLost: FakeCluster = {
       page: () => {
         pageCount++
         return { keys: [{ ...KEY, value: undefined }] }
@@ -138,7 +138,7 @@ suite('the safeguards of backups', ({ test }) => {
 
   test('a backup fails if its file does not read back as it was written', async () => {
     const path = newPath()
-    const page: MadeUp['page'] = () => {
+    const page: FakeCluster['page'] = () => {
       truncateSync(`${path}.partial`, 20)
       return { keys: [KEY] }
     }
@@ -153,7 +153,7 @@ suite('the safeguards of backups', ({ test }) => {
   })
 
   test('a backup that cannot be synced does not get its final name', async () => {
-    const target = await targetOf(newPath())
+    const target = await resolveTarget(newPath())
     const file = Object.assign(await open(target.partialPath, 'w'), { sync: () => Promise.reject(new Error('EIO')) })
     expect.is(await publish(file, target).catch(String), 'Error: EIO')
     await file.close()
@@ -170,7 +170,7 @@ suite('the safeguards of backups', ({ test }) => {
     const writer = new BackupWriter(file)
     await writer.header({ id: 'i', clusterId: 'c', timeMs: 1, base: { checksum, file: 'base' } })
     await writer.begin(SECTION)
-    await writer.close({ records: 0, keys: 0, sha256: new Tally().sha256() })
+    await writer.close({ records: 0, keys: 0, sha256: new KeyDigest().sha256() })
     await writer.end()
     await Promise.all([base.close(), file.close()])
     expect.match(await run('verify', [basePath, path]), /^1 [^]*do not add up/)

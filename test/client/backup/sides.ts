@@ -5,18 +5,18 @@ import { expect } from '../../harness.js'
 import { startRealNode } from '../../server/http/real-node.js'
 import { RespClient } from '../../server/redis/resp-client.js'
 
-export interface Side {
+export interface BackupTestNode {
   readonly node: RunningNode
   readonly redis: RespClient
 }
 
-export async function start(name: string, partitionCount: number): Promise<Side> {
+export async function start(name: string, partitionCount: number): Promise<BackupTestNode> {
   const node = await startRealNode(name, `--partitions=${partitionCount}`)
   return { node, redis: new RespClient(Number(new URL(node.http).port)) }
 }
 
 /** Runs a command line, and expects this exit code. @returns stdout, and after a failure also stderr */
-export async function run({ node }: Side, line: string, stdin = '', code = 0): Promise<string> {
+export async function run({ node }: BackupTestNode, line: string, stdin = '', code = 0): Promise<string> {
   const ran = await runInProcess([...line.split(' '), `--url=${node.http}`], { stdin })
   expect.is(ran.code, code, ran.err)
   return Buffer.from(ran.out, 'latin1').toString() + (code === 0 ? '' : ran.err)

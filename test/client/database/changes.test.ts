@@ -1,7 +1,7 @@
-import { databaseOf } from '../../../src/client/database/index.js'
+import { createDatabase } from '../../../src/client/database/index.js'
 import type { Backend } from '../../../src/client/database/index.js'
 import { expect, suite } from '../../harness.js'
-import { refuse, reply, withFakeNodes } from '../http/fake-nodes.js'
+import { rejectWith, reply, withFakeNodes } from '../http/fake-nodes.js'
 import type { Reply } from '../http/fake-nodes.js'
 import { Client } from '../http/test-client.js'
 import { take } from './check.js'
@@ -26,7 +26,7 @@ const breakingOff =
 async function watched(replies: readonly Reply[]): Promise<[string, string]> {
   const told: string[] = []
   let sinces = ''
-  await withFakeNodes(2, [...replies, refuse(400, 'bad_request')], async (urls, received) => {
+  await withFakeNodes(2, [...replies, rejectWith(400, 'bad_request')], async (urls, received) => {
     try {
       for await (const event of new Client({ urls }).watch({ database: 0 })) {
         if (event.kind === 'changes' && event.changes.length === 0) continue
@@ -61,7 +61,7 @@ suite('a watch of the client', ({ test }) => {
       events(change('a', 2, '2'), ended('unauthorized', '2'))
     ]
     expect.equal(await watched(replies), ['mark a2', '- 1 2'])
-    await withFakeNodes(1, [replies[0] as Reply, refuse(401, 'unauthorized')], async (urls) => {
+    await withFakeNodes(1, [replies[0] as Reply, rejectWith(401, 'unauthorized')], async (urls) => {
       const watch = new Client({ urls }).watch({ database: 0 })
       await watch.next()
       expect.is(await watch.next().catch((error: unknown) => (error as Error).message), 'unauthorized')
@@ -100,7 +100,7 @@ suite('a watch of the client', ({ test }) => {
         yield await Promise.resolve({ kind: 'changes', changes, position: 'Q' } as const)
       }
     }
-    const taken = await take(databaseOf(backend as Backend).watch({ since: 'P' }), 2)
+    const taken = await take(createDatabase(backend as Backend).watch({ since: 'P' }), 2)
     expect.equal(
       taken.map(({ position }) => position),
       [undefined, 'Q']

@@ -1,4 +1,4 @@
-import { databaseOf } from '../../../src/client/database/index.js'
+import { createDatabase } from '../../../src/client/database/index.js'
 import type { Backend, Database } from '../../../src/client/database/index.js'
 import { startThread } from '../../../src/embedded/index.js'
 import type { NodeThread } from '../../../src/embedded/index.js'
@@ -14,7 +14,7 @@ suite('databases that share a node', ({ test, before, after }) => {
   }
   /** Creates a client of the shared node. Closing the client leaves the node running. */
   const client = (changed: Partial<Backend> = {}): Database =>
-    databaseOf({
+    createDatabase({
       transact: (...args) => counted(node.transact(...args)),
       scan: (...args) => counted(node.scan(...args)),
       watch: (...args) => counted(node.watch(...args)),

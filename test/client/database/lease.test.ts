@@ -1,13 +1,13 @@
 import { once } from 'node:events'
 import { GoKeyDbError } from '../../../src/client/database/index.js'
-import type { Backend, Transaction, TransactionAnswer } from '../../../src/client/database/index.js'
+import type { Backend, Transaction, TransactionResponse } from '../../../src/client/database/index.js'
 import { Lease, takeLease } from '../../../src/client/database/lease.js'
-import { takeInTurn } from '../../../src/client/database/lock-queue.js'
+import { acquireInOrder } from '../../../src/client/database/lock-queue.js'
 import { expect, suite } from '../../harness.js'
 import { block, pause } from '../../waiting.js'
 import { gate } from './check.js'
 
-type Step = () => Promise<TransactionAnswer>
+type Step = () => Promise<TransactionResponse>
 const committed =
   (revision: number, afterMs = 0): Step =>
   async () => {
@@ -22,10 +22,10 @@ const atOnce: Step = () => Promise.resolve({ kind: 'committed', revision: 7, res
 const never: Step = () => new Promise(() => {})
 const failure: Step = () => Promise.reject(new GoKeyDbError('no quorum', { code: 'no_quorum', outcome: 'unchanged' }))
 
-/** Takes a lease from a cluster that gives these responses in order. `asked` gets the requests. */
-async function take(ttlMs: number, steps: Step[], asked: string[] = []): Promise<Lease | undefined> {
-  const transact = ({ checks, operations }: Transaction): Promise<TransactionAnswer> => {
-    asked.push(
+/** Takes a lease from a cluster that gives these responses in order. `requests` gets the requests. */
+async function take(ttlMs: number, steps: Step[], requests: string[] = []): Promise<Lease | undefined> {
+  const transact = ({ checks, operations }: Transaction): Promise<TransactionResponse> => {
+    requests.push(
       `${operations[0]?.op} if ${checks.map((check) => ('revision' in check ? check.revision : 'absent')).join()}`
     )
     return (steps.shift() ?? never)()
@@ -38,10 +38,10 @@ const lossOf = ({ lost }: Lease): Promise<string> => once(lost, 'abort').then(()
 
 suite('a lease', ({ test }) => {
   test('is released under the check of its revision', async () => {
-    const asked: string[] = []
-    const lease = await take(600_000, [committed(7), conflict(9)], asked)
+    const requests: string[] = []
+    const lease = await take(600_000, [committed(7), conflict(9)], requests)
     expect.equal([lease?.revision, await lease?.release()], [7, false])
-    expect.equal(asked, ['set if absent', 'delete if 7'])
+    expect.equal(requests, ['set if absent', 'delete if 7'])
   })
 
   test('is not lost by a renewal that finds it released', async () => {
@@ -69,10 +69,10 @@ suite('a lease', ({ test }) => {
   })
 
   test('is renewed through a failure, and lost when a renewal finds another revision', async () => {
-    const asked: string[] = []
-    const lease = await take(1500, [committed(7), failure, committed(8), conflict(9)], asked)
+    const requests: string[] = []
+    const lease = await take(1500, [committed(7), failure, committed(8), conflict(9)], requests)
     expect.is(await lossOf(lease!), 'its key now has revision 9, not 7')
-    expect.equal(asked, ['set if absent', 'expire if 7', 'expire if 7', 'expire if 7'])
+    expect.equal(requests, ['set if absent', 'expire if 7', 'expire if 7', 'expire if 7'])
   })
 
   test('is abandoned before its ttl expires if a renewal gets no response, counted from the request', async () => {
@@ -97,9 +97,9 @@ suite('a lease', ({ test }) => {
   })
 
   test('is not used if its response came so late that it has expired', async () => {
-    const asked: string[] = []
-    expect.is(await take(300, [committed(7, 150), conflict(9)], asked), undefined)
-    expect.equal(asked, ['set if absent', 'expire if 7'])
+    const requests: string[] = []
+    expect.is(await take(300, [committed(7, 150), conflict(9)], requests), undefined)
+    expect.equal(requests, ['set if absent', 'expire if 7'])
   })
 })
 
@@ -125,7 +125,7 @@ suite('a waiter for a lock', ({ test }) => {
       }
     }
     const { signal } = new AbortController()
-    const lease = await takeInTurn({
+    const lease = await acquireInOrder({
       backend,
       database: 0,
       key: 'lock',

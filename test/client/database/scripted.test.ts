@@ -1,16 +1,16 @@
-import { databaseOf, GoKeyDbError } from '../../../src/client/database/index.js'
-import type { Backend, Database, StoreEvent, TransactionAnswer } from '../../../src/client/database/index.js'
+import { createDatabase, GoKeyDbError } from '../../../src/client/database/index.js'
+import type { Backend, Database, StoreEvent, TransactionResponse } from '../../../src/client/database/index.js'
 import { onAbort, sleep } from '../../../src/client/database/time.js'
 import { expect, suite } from '../../harness.js'
 import { gate, rejects, take } from './check.js'
 
-const COMMITTED: TransactionAnswer = { kind: 'committed', revision: 7, results: [{}] }
+const COMMITTED: TransactionResponse = { kind: 'committed', revision: 7, results: [{}] }
 const MARK: StoreEvent = { kind: 'mark', position: 'p' }
 const gone = (): GoKeyDbError => new GoKeyDbError('no response', { code: 'unreachable', outcome: 'unknown' })
 
 /** A database on an empty stub backend that accepts everything. `changed` overrides its methods. */
 const scripted = (changed: Partial<Backend> = {}): Database =>
-  databaseOf({
+  createDatabase({
     transact: () => Promise.resolve(COMMITTED),
     scan: () => Promise.resolve({ entries: [], cursor: undefined }),
     close: () => Promise.resolve(),

@@ -1,9 +1,9 @@
-import { databaseOf } from '../../../src/client/database/index.js'
+import { createDatabase } from '../../../src/client/database/index.js'
 import { HttpBackend } from '../../../src/client/http/index.js'
 import { runInProcess } from '../../cli/in-process.js'
 import { expect, suite } from '../../harness.js'
 import { range, rejects, take } from '../database/check.js'
-import { hangUp, UNREACHABLE_URL, refuse, reply, withFakeNodes } from './fake-nodes.js'
+import { hangUp, UNREACHABLE_URL, rejectWith, reply, withFakeNodes } from './fake-nodes.js'
 import type { Reply } from './fake-nodes.js'
 
 const published = (...results: object[]): Reply => reply(200, { results })
@@ -23,14 +23,14 @@ suite('channels of a connected client', ({ test }) => {
     withFakeNodes(
       2,
       [
-        refuse(503, 'stopping'),
+        rejectWith(503, 'stopping'),
         published(BUSY),
         published({ receivers: 2 }),
         hangUp,
         published({ receivers: 1 }, BUSY)
       ],
       async (urls, received) => {
-        const db = databaseOf(new HttpBackend({ urls }))
+        const db = createDatabase(new HttpBackend({ urls }))
         expect.is(await db.publish('c', 'a'), 2)
         await rejects(db.publish('c', 'b'), 'unreachable', /may or may not/, 'unknown')
         const [first] = await Promise.all([db.publish('c', 'c'), rejects(db.publish('c', 'd'), 'overloaded')])
@@ -45,7 +45,7 @@ suite('channels of a connected client', ({ test }) => {
 
   test('waiting messages fail together if no node takes any', () =>
     withFakeNodes(1, [hangUp], async (urls, received) => {
-      const db = databaseOf(new HttpBackend({ urls }))
+      const db = createDatabase(new HttpBackend({ urls }))
       await Promise.all(
         range(1000).map((at) => rejects(db.publish('c', ''), 'unreachable', /./, at < 256 ? 'unknown' : 'unchanged'))
       )
@@ -55,7 +55,7 @@ suite('channels of a connected client', ({ test }) => {
 
   test('a subscription moves to another node, and reports the gap', () =>
     withFakeNodes(2, [dyingAfter('a'), dyingAfter('b')], async (urls, received) => {
-      const db = databaseOf(new HttpBackend({ urls }))
+      const db = createDatabase(new HttpBackend({ urls }))
       const events = await take(db.subscribe({ channel: 'c' }), 3)
       expect.equal(
         events.map(({ type, value }) => value ?? type),

@@ -18,7 +18,7 @@ type Serve = (request: Request, count: number) => Response | Promise<Response>
 
 const DONE = { revision: 7, results: [{}] }
 const failed = (code: string, outcome = 'unchanged'): object => ({ error: { code, message: code, outcome } })
-const line = (index: number, answer: object = DONE): string => `${JSON.stringify({ index, ...answer })}\n`
+const line = (index: number, response: object = DONE): string => `${JSON.stringify({ index, ...response })}\n`
 const commit = ({ sent }: Request): Response => new Response(sent.map((_, index) => line(index)).join(''))
 const never = (): Promise<never> => new Promise(() => {})
 const keysOf = ({ sent }: Request): string => sent.map(({ operations }) => operations[0]?.key).join('')
@@ -34,13 +34,13 @@ const outcomeOf = (call: Promise<unknown>): Promise<string> =>
 async function fakeCluster(
   serve: Serve,
   options: ConnectOptions = {},
-  strangers = ''
+  foreignNodes = ''
 ): Promise<{ db: Database; requests: Request[] }> {
   const requests: Request[] = []
   const fetch = async (url: string, { body }: RequestInit): Promise<Response> => {
     const { host, pathname, search: query } = new URL(url)
     const members = ['a', 'b', 'c'].map((name) => ({
-      peer: strangers.includes(host) ? `other ${name}` : name,
+      peer: foreignNodes.includes(host) ? `other ${name}` : name,
       http: `http://${name}`,
       self: name === host
     }))

@@ -1,13 +1,13 @@
 import { GoKeyDbError } from '../../../src/client/database/index.js'
 import type { Operation } from '../../../src/client/database/index.js'
-import { HttpBackend, Nodes } from '../../../src/client/http/index.js'
+import { HttpBackend, NodePool } from '../../../src/client/http/index.js'
 import { expect, suite } from '../../harness.js'
 import { block } from '../../waiting.js'
-import { answer, hangUp, UNREACHABLE_URL, refuse, reply, staySilent, withFakeNodes } from './fake-nodes.js'
+import { replyWithLines, hangUp, UNREACHABLE_URL, rejectWith, reply, staySilent, withFakeNodes } from './fake-nodes.js'
 import type { Reply } from './fake-nodes.js'
 import { Client } from './test-client.js'
 
-const COMMITTED = answer({ revision: 7, results: [{}] })
+const COMMITTED = replyWithLines({ revision: 7, results: [{}] })
 const SET: Operation = { op: 'set', key: 'k', value: 'v' }
 
 /** Performs a write, and summarizes its outcome. */
@@ -21,7 +21,7 @@ suite('a write of the client', ({ test }) => {
   test('fails over with the same slot and sequence, and the next write starts at the node that responded, with a higher sequence', async () => {
     await withFakeNodes(
       4,
-      [hangUp, refuse(504, 'write_unknown', 'unknown'), reply(502, '<h1>Bad Gateway</h1>'), COMMITTED],
+      [hangUp, rejectWith(504, 'write_unknown', 'unknown'), reply(502, '<h1>Bad Gateway</h1>'), COMMITTED],
       async (urls, received) => {
         const client = new Client({ urls })
         expect.equal([await outcomeOf(client), await outcomeOf(client)], ['committed', 'committed'])
@@ -71,7 +71,7 @@ suite('a write of the client', ({ test }) => {
   })
 
   test('that clears is sent again while it has certainly changed nothing', async () => {
-    await withFakeNodes(2, [refuse(503, 'no_quorum'), reply(200, { deleted: 1 })], async (urls) => {
+    await withFakeNodes(2, [rejectWith(503, 'no_quorum'), reply(200, { deleted: 1 })], async (urls) => {
       expect.is(await new Client({ urls: [UNREACHABLE_URL, ...urls] }).clear(1, ''), 1)
     })
   })
@@ -85,9 +85,9 @@ suite('a write of the client', ({ test }) => {
 
   test('stays unknown after one attempt was, whatever later ones say', async () => {
     for (const [later, code] of [
-      [refuse(503, 'no_quorum'), 'no_quorum'],
-      [refuse(507, 'disk_full'), 'disk_full'],
-      [refuse(501, 'not_implemented'), 'not_implemented']
+      [rejectWith(503, 'no_quorum'), 'no_quorum'],
+      [rejectWith(507, 'disk_full'), 'disk_full'],
+      [rejectWith(501, 'not_implemented'), 'not_implemented']
     ] as const) {
       await withFakeNodes(2, [hangUp, later], async (urls, received) => {
         expect.is(await outcomeOf(new Client({ urls, timeoutMs: 600 })), `${code} unknown`)
@@ -97,7 +97,7 @@ suite('a write of the client', ({ test }) => {
   })
 
   test('fails at once if it is rejected permanently, or if nothing listens', async () => {
-    await withFakeNodes(2, [refuse(400, 'bad_request')], async (urls, received) => {
+    await withFakeNodes(2, [rejectWith(400, 'bad_request')], async (urls, received) => {
       expect.equal([await outcomeOf(new Client({ urls })), received.length], ['bad_request unchanged', 1])
     })
     expect.is(
@@ -116,9 +116,9 @@ suite('a write of the client', ({ test }) => {
 suite('reads with a lane', ({ test }) => {
   test('go to the nodes in turn, and no more to one that has failed', async () => {
     const found = reply(200, {})
-    await withFakeNodes(3, [found, found, refuse(503, 'no_quorum'), found], async (urls, received) => {
-      const nodes = new Nodes({ urls })
-      for (let lane = 0; lane < 6; lane++) await nodes.ask({ method: 'GET', path: '/', effect: 'read', lane })
+    await withFakeNodes(3, [found, found, rejectWith(503, 'no_quorum'), found], async (urls, received) => {
+      const nodes = new NodePool({ urls })
+      for (let lane = 0; lane < 6; lane++) await nodes.request({ method: 'GET', path: '/', effect: 'read', lane })
       nodes.close()
       expect.equal(
         received.map(({ node }) => node),

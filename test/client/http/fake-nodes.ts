@@ -3,7 +3,7 @@ import type { Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 
-export interface Received {
+export interface ReceivedRequest {
   readonly node: number
   readonly method: string
   readonly path: string
@@ -19,10 +19,10 @@ export const reply =
   (response) => {
     response.writeHead(status, headers).end(typeof body === 'string' ? body : JSON.stringify(body))
   }
-export const refuse = (status: number, code: string, outcome = 'unchanged'): Reply =>
+export const rejectWith = (status: number, code: string, outcome = 'unchanged'): Reply =>
   reply(status, { error: { code, message: code, outcome } })
 /** The lines of `/v1/transactions`, for the first transactions of a request. */
-export const answer = (...lines: object[]): Reply =>
+export const replyWithLines = (...lines: object[]): Reply =>
   reply(200, lines.map((line, index) => `${JSON.stringify({ index, ...line })}\n`).join(''))
 export const hangUp: Reply = (response) => {
   response.socket?.destroy()
@@ -36,9 +36,9 @@ export const UNREACHABLE_URL = 'http://127.0.0.1:1023'
 export async function withFakeNodes(
   count: number,
   replies: readonly Reply[],
-  use: (urls: string[], received: readonly Received[]) => Promise<void>
+  use: (urls: string[], received: readonly ReceivedRequest[]) => Promise<void>
 ): Promise<void> {
-  const received: Received[] = []
+  const received: ReceivedRequest[] = []
   const servers = await Promise.all(
     Array.from(
       { length: count },

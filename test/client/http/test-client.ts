@@ -5,7 +5,7 @@ import type {
   FollowedEvent,
   Operation,
   StoredEntry,
-  TransactionAnswer
+  TransactionResponse
 } from '../../../src/client/database/index.js'
 import { HttpBackend } from '../../../src/client/http/index.js'
 
@@ -32,13 +32,13 @@ export class Client {
     database: number
     checks?: readonly Check[]
     operations: readonly Operation[]
-  }): Promise<TransactionAnswer> {
+  }): Promise<TransactionResponse> {
     return this.#backend.transact({ checks: [], ...transaction })
   }
 
   async get(database: number, key: Bytes): Promise<Entry | undefined> {
-    const answer = await this.transact({ database, operations: [{ op: 'get', key }] })
-    const found = answer.kind === 'committed' ? answer.results?.[0] : undefined
+    const response = await this.transact({ database, operations: [{ op: 'get', key }] })
+    const found = response.kind === 'committed' ? response.results?.[0] : undefined
     return found?.revision === undefined ? undefined : entryOf({ ...found, key, revision: found.revision })
   }
 
@@ -46,8 +46,9 @@ export class Client {
   async batch(json: object): Promise<number> {
     const headers = { 'content-type': 'application/json' }
     const body = JSON.stringify(json)
-    return (await this.#backend.nodes.ask({ method: 'POST', path: '/v1/batch', headers, body, effect: 'repeatable' }))
-      .status
+    return (
+      await this.#backend.nodes.request({ method: 'POST', path: '/v1/batch', headers, body, effect: 'repeatable' })
+    ).status
   }
 
   /** @param request its `limit` is that of one page */

@@ -1,6 +1,6 @@
-import { Check, FINISH_MS_MAX, SETTLE_MS, TTL_MS } from '../../../src/client/lab/check.js'
+import { CheckWorkload, FINISH_MS_MAX, SETTLE_MS, TTL_MS } from '../../../src/client/lab/check.js'
 import type { LabNodeState } from '../../../src/client/lab/index.js'
-import { Ledger } from '../../../src/client/lab/ledger.js'
+import { HistoryVerifier } from '../../../src/client/lab/ledger.js'
 import { expect, suite } from '../../harness.js'
 import { FakeClock, FakeCluster } from './fakes.js'
 
@@ -18,14 +18,14 @@ suite('the history verifier of the lab', ({ test }) => {
   ] as const
   for (const [outcome, found, violations] of rows) {
     test(`classifies a write that was ${outcome} and is later found as ${found}`, () => {
-      const ledger = new Ledger()
-      ledger.audited({ key: 'k', value: 'v', node: 'a', outcome }, found)
+      const ledger = new HistoryVerifier()
+      ledger.recordAudit({ key: 'k', value: 'v', node: 'a', outcome }, found)
       expect.equal(ledger.counts().violations, violations)
     })
   }
 
   test('counts every stale read, and keeps the first five as examples', () => {
-    const ledger = new Ledger()
+    const ledger = new HistoryVerifier()
     for (const found of ['v', undefined, 'old', ...Array.from({ length: 6 }, () => undefined)])
       ledger.read({ key: 'k', value: 'v', node: 'a', outcome: 'acknowledged' }, 'b', found)
     const { reads, violations, examples } = ledger.counts()
@@ -34,24 +34,24 @@ suite('the history verifier of the lab', ({ test }) => {
   })
 })
 
-class Stage {
+class CheckFixture {
   readonly clock = new FakeClock()
   readonly cluster = new FakeCluster()
   readonly states: Record<string, LabNodeState> = { a: 'running', b: 'running', c: 'running' }
   longestMs = 0
-  readonly check = new Check(
+  readonly check = new CheckWorkload(
     {
       ...this.clock,
       client: this.cluster,
       nodes: () => Object.entries(this.states).map(([name, state]) => ({ name, state })),
-      waited: (sinceMs) => {
+      onWaited: (sinceMs) => {
         this.longestMs = Math.max(this.longestMs, this.clock.nowMs() - sinceMs)
       }
     },
     'lab:'
   )
 
-  async finish(): Promise<ReturnType<Check['report']>> {
+  async finish(): Promise<ReturnType<CheckWorkload['report']>> {
     this.check.finish()
     await this.clock.advance(FINISH_MS_MAX + 1000)
     expect.equal([this.check.report().state, this.clock.timers.size, this.cluster.isClosed], ['stopped', 0, true])
@@ -61,7 +61,7 @@ class Stage {
 
 suite('the check of the lab', ({ test }) => {
   test('finds nothing in a correct store, reads every write again, and leaves only the keys of others', async () => {
-    const stage = new Stage()
+    const stage = new CheckFixture()
     stage.cluster.keys.set('mine', 'untouched')
     await stage.clock.advance(4 * SETTLE_MS)
     stage.cluster.keys.set('lab:{1}', 'its deletion has failed')
@@ -73,7 +73,7 @@ suite('the check of the lab', ({ test }) => {
   })
 
   test('finds one acknowledged write that a failover has lost', async () => {
-    const stage = new Stage()
+    const stage = new CheckFixture()
     await stage.clock.advance(1000)
     expect.ok(stage.cluster.keys.delete('lab:{20}'))
     const { violations, examples } = await stage.finish()
@@ -85,7 +85,7 @@ suite('the check of the lab', ({ test }) => {
 
   for (const state of ['cut', 'frozen'] as const) {
     test(`finds a ${state} node that serves stale reads`, async () => {
-      const stage = new Stage()
+      const stage = new CheckFixture()
       await stage.clock.advance(500)
       const old = new Map(stage.cluster.keys)
       stage.states['b'] = state
@@ -97,7 +97,7 @@ suite('the check of the lab', ({ test }) => {
   }
 
   test('finds rejected writes that appear when their node is back, however long it was away', async () => {
-    const stage = new Stage()
+    const stage = new CheckFixture()
     const { write } = stage.cluster
     const held: Array<() => void> = []
     stage.states['b'] = 'cut'
@@ -118,7 +118,7 @@ suite('the check of the lab', ({ test }) => {
   })
 
   test('measures for how long one partition takes no writes, while the others do', async () => {
-    const stage = new Stage()
+    const stage = new CheckFixture()
     const { write } = stage.cluster
     stage.cluster.write = (node, key, value) => (/\{\d*0\}/.test(key) ? 'unknown' : write(node, key, value))
     await stage.clock.advance(4000)
@@ -129,7 +129,7 @@ suite('the check of the lab', ({ test }) => {
   })
 
   test('does not count it as a pause that a node needs time after its repair', async () => {
-    const stage = new Stage()
+    const stage = new CheckFixture()
     const { write } = stage.cluster
     stage.states['b'] = 'killed'
     await stage.clock.advance(1000)
@@ -140,7 +140,7 @@ suite('the check of the lab', ({ test }) => {
   })
 
   test('does not call a write lost that it cannot read, or whose key may have expired', async () => {
-    const stage = new Stage()
+    const stage = new CheckFixture()
     await stage.clock.advance(1000)
     const { read } = stage.cluster
     for (const name of Object.keys(stage.states)) delete stage.states[name]

@@ -1,29 +1,29 @@
 import { HOLDER_EVERY_MS, Supervisor } from '../../../src/cli/local/supervisor.js'
 import type { ChildEvents } from '../../../src/cli/local/supervisor.js'
-import type { FaultKind, LabAnswer, LabCall, LabReport, ToNode } from '../../../src/client/lab/index.js'
-import { DELIVERY_MS_MAX, FAULTS_MAX, Lab, OWN_FAULT_MS, UNWATCHED_MS_MAX } from '../../../src/client/lab/lab.js'
+import type { FaultKind, LabResponse, LabCall, LabReport, ToNode } from '../../../src/client/lab/index.js'
+import { DELIVERY_MS_MAX, FAULTS_MAX, FaultLab, OWN_FAULT_MS, UNWATCHED_MS_MAX } from '../../../src/client/lab/lab.js'
 import { LabRelay } from '../../../src/client/lab/relay.js'
 import { expect, suite } from '../../harness.js'
 import { withFixture } from '../../server/http/fixture.js'
 import { FakeClock, FakeCluster } from './fakes.js'
 
 /** The lab and the real supervisor, with fake processes. */
-class Stage {
+class LabFixture {
   readonly clock = new FakeClock()
   readonly cluster = new FakeCluster()
   readonly holders = new Map<string, number>()
   readonly warned: string[] = []
   readonly supervisor: Supervisor
-  readonly lab: Lab
+  readonly lab: FaultLab
   readonly #children = new Map<string, ChildEvents>()
   #done: string[] = []
-  #answer: LabAnswer | undefined
+  #response: LabResponse | undefined
   #lastId = 0
   code: number | undefined
 
   constructor(...names: string[]) {
     const send = (name: string, message: ToNode): void => {
-      if (message.lab === 'response') this.#answer = structuredClone(message.answer)
+      if (message.lab === 'response') this.#response = structuredClone(message.response)
       else if (message.lab === 'cut') this.#done.push(`${name} ${message.isCut ? 'cut' : 'reconnected'}`)
     }
     this.supervisor = new Supervisor(
@@ -54,7 +54,7 @@ class Stage {
       }
     )
     const layout = { names, partitions: 1, groups: [names], replicas: 3 }
-    this.lab = new Lab({
+    this.lab = new FaultLab({
       ...this.clock,
       layout,
       processes: this.supervisor,
@@ -81,20 +81,20 @@ class Stage {
   exit(name: string, error?: string): void {
     if (error !== undefined) this.#children.get(name)?.onLog(JSON.stringify({ level: 'error', msg: error }))
     this.#children.get(name)?.onExit(error === undefined ? 'SIGKILL' : 'exit code 1')
-    this.lab.exited(name)
+    this.lab.onExit(name)
   }
 
   /** Sends a call to the lab through node `a`. */
-  call(call: LabCall): LabAnswer {
+  call(call: LabCall): LabResponse {
     this.lab.receive('a', { lab: 'call', id: ++this.#lastId, call })
-    return this.#answer as LabAnswer
+    return this.#response as LabResponse
   }
 
   deliver(): void {
     this.lab.receive('a', { lab: 'delivered', id: this.#lastId })
   }
 
-  fault(kind: FaultKind, node: string, forMs?: number): LabAnswer {
+  fault(kind: FaultKind, node: string, forMs?: number): LabResponse {
     return this.call({ do: 'fault', kind, node, forMs })
   }
 
@@ -109,12 +109,12 @@ class Stage {
   }
 }
 
-const reasonOf = (answer: LabAnswer): string =>
-  answer.kind === 'failed' && 'reason' in answer.detail ? answer.detail.reason : 'accepted'
+const reasonOf = (response: LabResponse): string =>
+  response.kind === 'failed' && 'reason' in response.detail ? response.detail.reason : 'accepted'
 
 suite('the lab', ({ test }) => {
   test('causes each fault, reports no unexpected exit, and heals all', () => {
-    const stage = new Stage('a', 'b', 'c', 'd')
+    const stage = new LabFixture('a', 'b', 'c', 'd')
     for (const [kind, node] of [
       ['kill', 'b'],
       ['freeze', 'c'],
@@ -134,15 +134,15 @@ suite('the lab', ({ test }) => {
   })
 
   test('knows a node that was started by hand, leaves it alone, and takes it back when it has stopped', async () => {
-    const stage = new Stage('a', 'b')
+    const stage = new LabFixture('a', 'b')
     stage.fault('kill', 'b')
     stage.exit('b')
     stage.done()
     stage.holders.set('b', 77)
     await stage.clock.advance(HOLDER_EVERY_MS)
     expect.equal([stage.states(), stage.report().faults[0]?.endedAtMs], ['running by_hand', HOLDER_EVERY_MS])
-    for (const answer of [stage.fault('cut', 'b'), stage.call({ do: 'repair', node: 'b' })])
-      expect.match(reasonOf(answer), /started by hand.*kill 77/)
+    for (const response of [stage.fault('cut', 'b'), stage.call({ do: 'repair', node: 'b' })])
+      expect.match(reasonOf(response), /started by hand.*kill 77/)
     stage.holders.clear()
     await stage.clock.advance(HOLDER_EVERY_MS)
     expect.equal([stage.states(), stage.done()], ['running stopped', []])
@@ -151,7 +151,7 @@ suite('the lab', ({ test }) => {
   })
 
   test('says why a node has stopped, until it is started again', () => {
-    const stage = new Stage('a', 'b')
+    const stage = new LabFixture('a', 'b')
     stage.exit('b', 'the port is in use')
     expect.is(stage.report().nodes[1]?.note, 'b stopped by itself (exit code 1): the port is in use')
     stage.call({ do: 'repair', node: 'b' })
@@ -159,7 +159,7 @@ suite('the lab', ({ test }) => {
   })
 
   test('ends a fault after its duration, but not a later fault of the same node', async () => {
-    const stage = new Stage('a', 'b', 'c')
+    const stage = new LabFixture('a', 'b', 'c')
     stage.fault('freeze', 'b', 2000)
     stage.fault('freeze', 'c', 2000)
     stage.call({ do: 'repair', node: 'c' })
@@ -171,7 +171,7 @@ suite('the lab', ({ test }) => {
   })
 
   test('starts a node again only when its old process is gone', () => {
-    const stage = new Stage('a', 'b')
+    const stage = new LabFixture('a', 'b')
     stage.fault('kill', 'b')
     stage.call({ do: 'repair', node: 'b' })
     expect.equal([stage.done(), stage.states()], [['b SIGKILL'], 'running starting'])
@@ -180,7 +180,7 @@ suite('the lab', ({ test }) => {
   })
 
   test('kills the serving node only after its response, restarts it, and survives having no node', async () => {
-    const stage = new Stage('a', 'b')
+    const stage = new LabFixture('a', 'b')
     stage.fault('kill', 'b')
     stage.exit('b')
     stage.fault('kill', 'a')
@@ -192,7 +192,7 @@ suite('the lab', ({ test }) => {
   })
 
   test('freezes the serving node even if it never confirms the response; its isolation has no time limit', async () => {
-    const stage = new Stage('a', 'b')
+    const stage = new LabFixture('a', 'b')
     stage.fault('freeze', 'a')
     await stage.clock.advance(DELIVERY_MS_MAX)
     expect.equal(stage.done(), ['a frozen'])
@@ -203,7 +203,7 @@ suite('the lab', ({ test }) => {
   })
 
   test('heals all if an unexpected exit takes the last node through which it can be reached, and can restart that one', async () => {
-    const stage = new Stage('a', 'b', 'c')
+    const stage = new LabFixture('a', 'b', 'c')
     stage.fault('kill', 'b')
     stage.exit('b')
     stage.fault('freeze', 'c')
@@ -216,7 +216,7 @@ suite('the lab', ({ test }) => {
   })
 
   test('thaws and reconnects at a stop, restarts nothing, and lets the supervisor end even without a process', async () => {
-    const stage = new Stage('a', 'b', 'c')
+    const stage = new LabFixture('a', 'b', 'c')
     stage.fault('freeze', 'b')
     stage.fault('cut', 'c')
     stage.done()
@@ -225,7 +225,7 @@ suite('the lab', ({ test }) => {
       [stage.done(), stage.fault('kill', 'b')],
       [['b thawed', 'c reconnected'], { kind: 'failed', detail: { code: 'stopping' } }]
     )
-    const alone = new Stage('a')
+    const alone = new LabFixture('a')
     alone.fault('kill', 'a')
     alone.deliver()
     alone.exit('a')
@@ -236,7 +236,7 @@ suite('the lab', ({ test }) => {
   })
 
   test('rejects an unknown node, a second fault, and a scenario without faults', () => {
-    const stage = new Stage('a', 'b')
+    const stage = new LabFixture('a', 'b')
     expect.match(reasonOf(stage.call({ do: 'scenario', partitions: 1 })), 'no fault')
     expect.match(reasonOf(stage.fault('kill', 'x')), /has started: a, b$/)
     stage.fault('cut', 'b')
@@ -244,7 +244,7 @@ suite('the lab', ({ test }) => {
   })
 
   test('keeps a bounded number of faults, and never forgets an active one', () => {
-    const stage = new Stage('a', 'b', 'c')
+    const stage = new LabFixture('a', 'b', 'c')
     stage.fault('cut', 'c')
     for (let count = 0; count < FAULTS_MAX + 5; count++) {
       stage.fault('cut', 'b')
@@ -259,7 +259,7 @@ suite('the lab', ({ test }) => {
   })
 
   test('counts a pause for the fault that caused it, and stops a check that is not watched', async () => {
-    const stage = new Stage('a', 'b', 'c')
+    const stage = new LabFixture('a', 'b', 'c')
     const { write } = stage.cluster
     stage.fault('cut', 'a', 10)
     await stage.clock.advance(20)
@@ -309,8 +309,8 @@ suite('the routes of the lab', ({ test }) => {
       await withFixture({ lab }, async ({ url }) => {
         const status = await fetch(`${url}/v1/lab`)
         expect.equal([status.status, await status.json()], [200, { available: false, reason: 'not_local' }])
-        const refused = await fetch(`${url}/v1/lab/faults?kind=cut&node=a`, { method: 'POST' })
-        expect.match(`${refused.status} ${await refused.text()}`, /^409 .*gokeydb local/)
+        const rejected = await fetch(`${url}/v1/lab/faults?kind=cut&node=a`, { method: 'POST' })
+        expect.match(`${rejected.status} ${await rejected.text()}`, /^409 .*gokeydb local/)
       })
     }
     expect.equal(sent, [])
@@ -326,8 +326,8 @@ suite('the routes of the lab', ({ test }) => {
         ['kind=cut&node=a&seconds=0', 'seconds'],
         ['kind=cut&node=a&seconds=3601', 'seconds']
       ]) {
-        const refused = await fetch(`${url}/v1/lab/faults?${query}`, { method: 'POST' })
-        expect.match(`${refused.status} ${await refused.text()}`, new RegExp(`^400 .*${field}`))
+        const rejected = await fetch(`${url}/v1/lab/faults?${query}`, { method: 'POST' })
+        expect.match(`${rejected.status} ${await rejected.text()}`, new RegExp(`^400 .*${field}`))
       }
     })
     expect.equal(sent, [])

@@ -62,7 +62,7 @@ function randomFaults({ names }: Layout, random: Prng): Fault[] {
 
 function read(yaml: string): Scenario {
   const result = readScenario(yaml, 'lab.yaml')
-  if ('problems' in result) throw new Error(`${JSON.stringify(result.problems)}\n${yaml}`)
+  if ('errors' in result) throw new Error(`${JSON.stringify(result.errors)}\n${yaml}`)
   return result.scenario
 }
 
@@ -109,7 +109,7 @@ suite('the scenario of the lab', ({ test }) => {
     expect.is(scenarioError(layoutOf(16), faults), undefined)
     expect.is(read(scenarioYaml(layoutOf(16), faults, 0)).replicas, 3)
     expect.match(scenarioError(layoutOf(17), faults) ?? '', 'at most 16')
-    expect.ok('problems' in readScenario(scenarioYaml(layoutOf(17), faults, 0), 'lab.yaml'))
+    expect.ok('errors' in readScenario(scenarioYaml(layoutOf(17), faults, 0), 'lab.yaml'))
   })
 
   const scenarioOf = (seed: number): { faults: Fault[]; yaml: string } => {

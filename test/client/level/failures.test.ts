@@ -1,18 +1,18 @@
 /** Tests how `gokeydb/level` handles cluster failures. abstract-level's own suite (`main.ts`) meets no failure. */
 import { GoKeyDbLevel } from '../../../src/client/level/index.js'
 import type { GoKeyDbError } from '../../../src/client/level/index.js'
-import { answer, refuse, reply, withFakeNodes } from '../http/fake-nodes.js'
-import type { Received, Reply } from '../http/fake-nodes.js'
+import { replyWithLines, rejectWith, reply, withFakeNodes } from '../http/fake-nodes.js'
+import type { ReceivedRequest, Reply } from '../http/fake-nodes.js'
 import { expect, suite } from '../../harness.js'
 
-const COMMITTED = answer({ revision: 1, results: [{}] })
-const DISK_FULL = refuse(507, 'disk_full')
+const COMMITTED = replyWithLines({ revision: 1, results: [{}] })
+const DISK_FULL = rejectWith(507, 'disk_full')
 const page = (key: string, cursor?: string): Reply => reply(200, { keys: [{ key, revision: 1 }], cursor })
 const failureOf = (error: unknown): string => `${(error as GoKeyDbError).code} ${(error as GoKeyDbError).outcome}`
 
 function withLevel(
   replies: readonly Reply[],
-  use: (db: GoKeyDbLevel, received: readonly Received[]) => Promise<void>
+  use: (db: GoKeyDbLevel, received: readonly ReceivedRequest[]) => Promise<void>
 ): Promise<void> {
   return withFakeNodes(1, [COMMITTED, ...replies], async (urls, received) => {
     const db = new GoKeyDbLevel({ urls, database: 1, largeBatches: 'split' })
@@ -31,7 +31,7 @@ suite('a level database', ({ test }) => {
     }))
 
   test('does not let a page that failed look like the end of the range, until a seek', () =>
-    withLevel([page('a', 'more'), refuse(400, 'bad_request'), page('b')], async (db) => {
+    withLevel([page('a', 'more'), rejectWith(400, 'bad_request'), page('b')], async (db) => {
       const keys = db.keys()
       const next = (): Promise<string | undefined> => keys.next().catch(failureOf)
       expect.equal([await next(), await next(), await next()], ['a', 'bad_request unchanged', 'bad_request unchanged'])

@@ -1,7 +1,7 @@
 /** Collections as parts and as lines of JSON. */
 import { Readable } from 'node:stream'
 import type { Entry } from '../../../src/client/transfer/batch.js'
-import { lineOf } from '../../../src/client/transfer/ndjson.js'
+import { formatLine } from '../../../src/client/transfer/ndjson.js'
 import { read } from '../../../src/client/transfer/sources/lines.js'
 import { checkBlock, decodeElements, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
@@ -10,8 +10,8 @@ import { Reader, Writer } from '../../../protocols/types/index.js'
 import { toBucket, toRevision } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
 
-async function taken(...lines: string[]): Promise<{ entries: Entry[]; refused: string[] }> {
-  const found = { entries: [] as Entry[], refused: [] as string[] }
+async function taken(...lines: string[]): Promise<{ entries: Entry[]; rejected: string[] }> {
+  const found = { entries: [] as Entry[], rejected: [] as string[] }
   const stdin = Readable.from([Buffer.from(lines.join('\n'))])
   for await (const batch of read('-', {
     prefix: Buffer.alloc(0),
@@ -21,7 +21,7 @@ async function taken(...lines: string[]): Promise<{ entries: Entry[]; refused: s
     note() {}
   })) {
     found.entries.push(...batch.entries)
-    found.refused.push(...batch.refusals.map(({ line, reason }) => `${line} ${reason}`))
+    found.rejected.push(...batch.rejections.map(({ line, reason }) => `${line} ${reason}`))
   }
   return found
 }
@@ -72,8 +72,8 @@ suite('collections in files', ({ test }) => {
       '{"key":"x","type":"stream","part":0,"more":true,"elements":[["1-1","f","v"]],"db":0}',
       '{"key":"x","type":"stream","part":1,"elements":[],"lastId":"7-0","maxDeletedId":"7-0","addedCount":2,"db":0}'
     ]
-    const { entries, refused } = await taken(...lines)
-    expect.equal([entries.map((entry) => lineOf(entry).trim()), refused], [lines, []])
+    const { entries, rejected } = await taken(...lines)
+    expect.equal([entries.map((entry) => formatLine(entry).trim()), rejected], [lines, []])
   })
 
   test('a long line becomes several parts', async () => {
@@ -105,8 +105,8 @@ suite('collections in files', ({ test }) => {
       ]
     ]
     for (const [lines, wanted] of cases) {
-      const { entries, refused } = await taken(...lines)
-      expect.equal([entries.some(({ part }) => part?.isLast), refused], [false, wanted])
+      const { entries, rejected } = await taken(...lines)
+      expect.equal([entries.some(({ part }) => part?.isLast), rejected], [false, wanted])
     }
   })
 })

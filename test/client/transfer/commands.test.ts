@@ -4,19 +4,19 @@ import { join } from 'node:path'
 import { Readable, Writable } from 'node:stream'
 import { runCommandLine } from '../../../src/cli/index.js'
 import { exportKeys } from '../../../src/client/transfer/index.js'
-import { lineOf } from '../../../src/client/transfer/ndjson.js'
+import { formatLine } from '../../../src/client/transfer/ndjson.js'
 import type { RunningNode } from '../../../src/program/start-node.js'
 import { decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'
 import { crc32 } from 'node:zlib'
-import { hostOf, runInProcess } from '../../cli/in-process.js'
+import { createHost, runInProcess } from '../../cli/in-process.js'
 import { expect, suite } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import { startRealNode } from '../../server/http/real-node.js'
-import { isPage, meddled } from '../backup/helpers.js'
-import type { Meddler } from '../backup/helpers.js'
+import { isPage, runIntercepted } from '../backup/helpers.js'
+import type { RequestInterceptor } from '../backup/helpers.js'
 
 const LINES = Array.from({ length: 60 }, (_, index) =>
-  lineOf({
+  formatLine({
     database: index % 3,
     key: Buffer.from(index % 2 === 0 ? `text:${index}` : `\xff\0${index}`, 'latin1'),
     value: Buffer.alloc(index, 5 * index),
@@ -72,7 +72,7 @@ suite('import and export', ({ test, before, after }) => {
     }
     const sink = new Writable({ write: (_chunk, _encoding, done) => done() })
     const stdio = { stdin: Readable.from(broken(), { highWaterMark: 0 }), stdout: sink, stderr: sink }
-    expect.is(await runCommandLine(['import', '-', `--url=${node.http}`], hostOf(stdio)), 5)
+    expect.is(await runCommandLine(['import', '-', `--url=${node.http}`], createHost(stdio)), 5)
   })
 
   test('an export ends quietly if its pipe is closed', async () => {
@@ -83,7 +83,7 @@ suite('import and export', ({ test, before, after }) => {
     const stderr = new Writable({ write: (chunk, _encoding, done) => done(void (said += String(chunk))) })
     const code = await runCommandLine(
       ['export', `--url=${node.http}`],
-      hostOf({ stdin: Readable.from([]), stdout, stderr })
+      createHost({ stdin: Readable.from([]), stdout, stderr })
     )
     expect.equal([code, said], [0, ''])
   })
@@ -92,17 +92,21 @@ suite('import and export', ({ test, before, after }) => {
     const directory = temporaryDirectory()
     const to = join(directory, 'all')
     writeFileSync(to, 'older')
-    const losing: Meddler = async (request, send) => {
-      const answer = await send()
-      if (!isPage(request)) return answer
-      const keys = decodeSavedKeys(answer.body)
+    const losing: RequestInterceptor = async (request, send) => {
+      const response = await send()
+      if (!isPage(request)) return response
+      const keys = decodeSavedKeys(response.body)
       const body = encodeSavedKeys(
         keys.map((saved) => (String(Buffer.from(saved.key)) === 'text:2' ? { ...saved, value: undefined } : saved))
       )
-      return { ...answer, body, header: (name) => (name === 'x-checksum' ? String(crc32(body)) : answer.header(name)) }
+      return {
+        ...response,
+        body,
+        header: (name) => (name === 'x-checksum' ? String(crc32(body)) : response.header(name))
+      }
     }
     const exported = (skipLost: boolean): ReturnType<typeof exportKeys> =>
-      meddled([node.http], losing, (cluster, files, observer) =>
+      runIntercepted([node.http], losing, (cluster, files, observer) =>
         exportKeys(cluster, files, { to, skipLost, database: 2 }, observer)
       )
     expect.match(await exported(false).then(() => '', String), /"text:2" of database 2.*--skip-lost/)

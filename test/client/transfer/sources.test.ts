@@ -9,8 +9,8 @@ import { Level } from 'level'
 import type { Entry } from '../../../src/client/transfer/batch.js'
 import { parseSource } from '../../../src/client/transfer/index.js'
 import type { Source } from '../../../src/client/transfer/index.js'
-import { entryLine, LINE_BYTES_MAX, lineOf } from '../../../src/client/transfer/ndjson.js'
-import { Refused, ReplyReader } from '../../../src/client/transfer/sources/redis-connection.js'
+import { entryLine, LINE_BYTES_MAX, formatLine } from '../../../src/client/transfer/ndjson.js'
+import { ErrorReply, ReplyReader } from '../../../src/client/transfer/sources/redis-connection.js'
 import { runInProcess } from '../../cli/in-process.js'
 import { expect, suite } from '../../harness.js'
 import { endWithTests, temporaryDirectory } from '../../process/processes.js'
@@ -24,15 +24,15 @@ async function read(
   source: string,
   chunks: Buffer[] = [],
   prefix = ''
-): Promise<{ entries: Entry[]; refused: string[] }> {
-  const found = { entries: [] as Entry[], refused: [] as string[] }
+): Promise<{ entries: Entry[]; rejected: string[] }> {
+  const found = { entries: [] as Entry[], rejected: [] as string[] }
   const options = { prefix: Buffer.from(prefix), database: undefined, timeoutMs: 1000, note: () => {} }
-  for await (const { entries, refusals } of (parseSource(source) as Source).read({
+  for await (const { entries, rejections } of (parseSource(source) as Source).read({
     ...options,
     stdin: Readable.from(chunks)
   })) {
     found.entries.push(...entries)
-    found.refused.push(...refusals.map(({ line, reason, problem }) => `${line} ${reason}: ${problem}`))
+    found.rejected.push(...rejections.map(({ line, reason, error }) => `${line} ${reason}: ${error}`))
   }
   return found
 }
@@ -56,14 +56,17 @@ suite('lines of JSON', ({ test }) => {
     )
     await fc.assert(
       fc.asyncProperty(fc.array(entry), fc.integer({ min: 3, max: 400 }), async (entries, size) => {
-        expect.equal(await read('-', cut(Buffer.from(entries.map(lineOf).join('')), size)), { entries, refused: [] })
+        expect.equal(await read('-', cut(Buffer.from(entries.map(formatLine).join('')), size)), {
+          entries,
+          rejected: []
+        })
         for (const each of entries) {
           const scanned = JSON.stringify({
             ...(JSON.parse(entryLine({ ...each, revision: 1 })) as object),
             revision: undefined,
             db: each.database
           })
-          expect.equal(JSON.parse(lineOf(each)), JSON.parse(scanned))
+          expect.equal(JSON.parse(formatLine(each)), JSON.parse(scanned))
         }
       }),
       { numRuns: 40 }
@@ -96,13 +99,13 @@ suite('lines of JSON', ({ test }) => {
       [`{"key":"${'k'.repeat(1024)}","value":"${'\\u0000'.repeat(MIB)}"}`],
       ['{"key":"b","val', 'malformed: it is truncated']
     ]
-    const { entries, refused } = await read(
+    const { entries, rejected } = await read(
       '-',
       cut(Buffer.from(table.map(([line]) => line).join('\n'), 'latin1'), 65_536)
     )
-    const expected = table.flatMap(([, problem], index) => (problem === undefined ? [] : `${index + 1} ${problem}`))
+    const expected = table.flatMap(([, error], index) => (error === undefined ? [] : `${index + 1} ${error}`))
     expect.equal(
-      refused.map((line, index) => line.slice(0, expected[index]?.length)),
+      rejected.map((line, index) => line.slice(0, expected[index]?.length)),
       expected
     )
     expect.equal(
@@ -121,7 +124,7 @@ suite('replies of Redis', ({ test }) => {
       for (const chunk of cut(bytes, size)) reader.add(chunk)
       expect.equal(reader.replies, [
         'OK',
-        new Refused('ERR no'),
+        new ErrorReply('ERR no'),
         -2,
         null,
         [Buffer.alloc(0), [Buffer.from('\r\n\r\n'), []]]
@@ -146,12 +149,12 @@ suite('the directory of a LevelDB', ({ test }) => {
     await level.sublevel('users').put('bob', '3')
     await level.close()
     const before = stateOf(path)
-    const { entries, refused } = await read(path)
+    const { entries, rejected } = await read(path)
     expect.equal(
       entries.map(({ key, value }) => `${String(key)}=${String(value)}`),
       ['!users!bob=3', 'a=1']
     )
-    expect.equal(refused, ['undefined key_empty: the key is empty'])
+    expect.equal(rejected, ['undefined key_empty: the key is empty'])
     expect.is((await read(path, [], '!users!')).entries.length, 1)
     expect.equal(stateOf(path), before)
 

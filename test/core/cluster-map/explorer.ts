@@ -1,5 +1,5 @@
 import { assert, Prng } from '../../../src/base/index.js'
-import { describeEvent, rulesOf, type Faults, type World } from './worlds.js'
+import { describeEvent, createRules, type Faults, type World } from './worlds.js'
 
 /**
  * The result of exploring all ways in which nodes may bootstrap a cluster together. A world is the state of all nodes
@@ -8,7 +8,7 @@ import { describeEvent, rulesOf, type Faults, type World } from './worlds.js'
 export interface Exploration {
   readonly worldCount: number
   /** The combinations of bootstrapped clusters that occur in any world, each as cluster ids joined by spaces. */
-  readonly foundedSets: ReadonlySet<string>
+  readonly bootstrappedSets: ReadonlySet<string>
   /**
    * The events that lead to a world in which two nodes belong to different clusters; undefined if there is no such
    * world.
@@ -76,22 +76,22 @@ export function search<State>(
       if (!isFault) predecessors[known]!.push(at)
     })
   }
-  const deadEnds = deadEndsOf(
+  const deadEnds = findDeadEnds(
     worlds.map((world) => model.isComplete(world)),
     predecessors
   )
   return {
     worlds,
     worldCount: worlds.length,
-    split: split === undefined ? undefined : wayTo(split, parents),
+    split: split === undefined ? undefined : pathTo(split, parents),
     deadEndCount: deadEnds.length,
-    deadEnd: deadEnds[0] === undefined ? undefined : wayTo(deadEnds[0], parents)
+    deadEnd: deadEnds[0] === undefined ? undefined : pathTo(deadEnds[0], parents)
   }
 }
 
 /** The model in which the nodes of a configuration file bootstrap a cluster. */
-export function listedNodes(faults: Faults): Model<World> {
-  const { begin, successors } = rulesOf(faults)
+export function listedNodesModel(faults: Faults): Model<World> {
+  const { begin, successors } = createRules(faults)
   return {
     begin,
     successors: (world, visit) => {
@@ -107,11 +107,13 @@ export function listedNodes(faults: Faults): Model<World> {
 
 /** Visits every world that can occur while the nodes of a configuration file bootstrap their cluster. */
 export function explore(faults: Faults): Exploration {
-  const { worlds, ...found } = search(listedNodes(faults))
-  const maps = new Set(worlds.flatMap(({ founded }) => founded))
+  const { worlds, ...found } = search(listedNodesModel(faults))
+  const maps = new Set(worlds.flatMap(({ bootstrapped }) => bootstrapped))
   return {
     ...found,
-    foundedSets: new Set(worlds.map(({ founded }) => founded.map(({ clusterId }) => clusterId).join(' '))),
+    bootstrappedSets: new Set(
+      worlds.map(({ bootstrapped }) => bootstrapped.map(({ clusterId }) => clusterId).join(' '))
+    ),
     boundCounts: new Set([...maps].map(({ members }) => members.filter(({ peer }) => peer !== undefined).length))
   }
 }
@@ -129,7 +131,7 @@ const isComplete = ({ nodes: [first, ...others] }: World): boolean =>
 /** A node that lost its disk belongs to no cluster, so a cluster that only such nodes knew does not count. */
 const isSplit = ({ nodes }: World): boolean => new Set(nodes.flatMap(({ clusterId }) => clusterId ?? [])).size > 1
 
-function wayTo(world: number, edges: ReadonlyArray<Edge | undefined>): string[] {
+function pathTo(world: number, edges: ReadonlyArray<Edge | undefined>): string[] {
   const actions: string[] = []
   for (let edge = edges[world]; edge !== undefined; edge = edges[edge.from]) {
     actions.unshift(edge.event)
@@ -141,7 +143,7 @@ function wayTo(world: number, edges: ReadonlyArray<Edge | undefined>): string[] 
  * The worlds from which no complete world (all nodes in one cluster) can be reached. Found by searching backwards from
  * the complete worlds.
  */
-function deadEndsOf(complete: readonly boolean[], predecessors: ReadonlyArray<readonly number[]>): number[] {
+function findDeadEnds(complete: readonly boolean[], predecessors: ReadonlyArray<readonly number[]>): number[] {
   const reached = new Set<number>()
   const waiting = complete.flatMap((isSo, at) => (isSo ? [at] : []))
   for (let at = waiting.pop(); at !== undefined; at = waiting.pop()) {
@@ -157,7 +159,7 @@ function deadEndsOf(complete: readonly boolean[], predecessors: ReadonlyArray<re
  * belonged to one cluster. If two nodes belong to different clusters, it stops, and also returns the events that led to
  * this.
  */
-export function wander<State>(
+export function randomWalk<State>(
   model: Model<State>,
   { lives, steps }: { readonly lives: number; readonly steps: number }
 ): { readonly completed: number; readonly split: readonly string[] | undefined } {

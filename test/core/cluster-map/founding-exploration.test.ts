@@ -1,5 +1,5 @@
 import { expect, suite } from '../../harness.js'
-import { explore, listedNodes, wander, type Exploration } from './explorer.js'
+import { explore, listedNodesModel, randomWalk, type Exploration } from './explorer.js'
 import { clusterIdOf } from './harness.js'
 
 /**
@@ -17,16 +17,16 @@ suite('bootstrapping, with every order of lost, repeated and late messages and r
     test(
       `with ${nodeCount} nodes makes one cluster, and can be completed from every state`,
       () => {
-        const exploration = explore({ nodeCount, founderWipesMax: 0, otherWipesMax: 0 })
+        const exploration = explore({ nodeCount, bootstrapMemberWipesMax: 0, otherWipesMax: 0 })
         expectOneCluster(exploration, 8)
-        expect.equal([...exploration.foundedSets].sort(), ['', clusterIdOf(1)])
+        expect.equal([...exploration.bootstrappedSets].sort(), ['', clusterIdOf(1)])
       },
       { limitMs: 60_000 }
     )
   }
 
   test('with 4 nodes binds a majority or all of them in the first map', () => {
-    const { boundCounts } = explore({ nodeCount: 4, founderWipesMax: 0, otherWipesMax: 0 })
+    const { boundCounts } = explore({ nodeCount: 4, bootstrapMemberWipesMax: 0, otherWipesMax: 0 })
     expect.equal(
       [...boundCounts].toSorted((left, right) => left - right),
       [3, 4]
@@ -36,7 +36,7 @@ suite('bootstrapping, with every order of lost, repeated and late messages and r
   test(
     'with 3 nodes makes one cluster, and can be completed from every state, even if the bootstrap member and one other node lose their disks',
     () => {
-      expectOneCluster(explore({ nodeCount: 3, founderWipesMax: 1, otherWipesMax: 1 }), 100_000)
+      expectOneCluster(explore({ nodeCount: 3, bootstrapMemberWipesMax: 1, otherWipesMax: 1 }), 100_000)
     },
     { limitMs: 240_000 }
   )
@@ -45,10 +45,10 @@ suite('bootstrapping, with every order of lost, repeated and late messages and r
     'makes one cluster even if the bootstrap member loses its disk repeatedly',
     () => {
       for (const nodeCount of [3, 4]) {
-        const { split, completed } = wander(listedNodes({ nodeCount, founderWipesMax: 2, otherWipesMax: 0 }), {
-          lives: 2000,
-          steps: 60
-        })
+        const { split, completed } = randomWalk(
+          listedNodesModel({ nodeCount, bootstrapMemberWipesMax: 2, otherWipesMax: 0 }),
+          { lives: 2000, steps: 60 }
+        )
         expect.is(split, undefined, `two clusters: ${split?.join(', ')}`)
         expect.ok(completed > 500, `only ${completed} lives ended with a cluster of all nodes`)
       }
@@ -59,10 +59,11 @@ suite('bootstrapping, with every order of lost, repeated and late messages and r
 
 suite('the exploration', ({ test }) => {
   test('finds two clusters if messages of ended processes can still arrive', () => {
-    expect.equal(explore({ nodeCount: 2, founderWipesMax: 1, otherWipesMax: 2, ghosts: true }).split?.slice(-3), [
-      'node1: acceptance 11 of Node2Disk2',
-      'node2: wipe',
-      'node2: map 10 of Node1Disk1'
-    ])
+    expect.equal(
+      explore({ nodeCount: 2, bootstrapMemberWipesMax: 1, otherWipesMax: 2, deliversStaleMessages: true }).split?.slice(
+        -3
+      ),
+      ['node1: acceptance 11 of Node2Disk2', 'node2: wipe', 'node2: map 10 of Node1Disk1']
+    )
   })
 })

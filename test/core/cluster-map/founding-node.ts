@@ -1,38 +1,38 @@
 import type { ClusterId, NodeName, PeerId } from '../../../src/base/index.js'
 import {
-  foundMap,
-  startFounding,
-  stepFounding,
-  type FoundingEffect,
-  type FoundingInput,
-  type FoundingRecord,
-  type FoundingSetup,
-  type FoundingState
+  createInitialMap,
+  startBootstrap,
+  stepBootstrap,
+  type BootstrapEffect,
+  type BootstrapInput,
+  type BootstrapRecord,
+  type BootstrapSetup,
+  type BootstrapState
 } from '../../../src/core/cluster-map/index.js'
 import type { ClusterMap, RejectionCode } from '../../../protocols/cluster/index.js'
-import { NO_PROMISES, clusterIdOf, inShort, nodeName, peerOf, setupOf } from './harness.js'
+import { NO_PROMISES, clusterIdOf, summarizeEffects, nodeName, peerOf, setupOf } from './harness.js'
 
 export const X = clusterIdOf(1)
 export const Y = clusterIdOf(9)
 
 /** One node that takes part in bootstrapping a cluster. The test drives it step by step. */
-export class TestNode {
-  readonly setup: FoundingSetup
-  state: FoundingState
-  effects: readonly FoundingEffect[]
+export class BootstrapTestNode {
+  readonly setup: BootstrapSetup
+  state: BootstrapState
+  effects: readonly BootstrapEffect[]
 
-  constructor(setup: FoundingSetup, stored: { record?: Partial<FoundingRecord>; clusterId?: ClusterId } = {}) {
+  constructor(setup: BootstrapSetup, stored: { record?: Partial<BootstrapRecord>; clusterId?: ClusterId } = {}) {
     this.setup = setup
-    const step = startFounding(setup, { record: { ...NO_PROMISES, ...stored.record }, clusterId: stored.clusterId }, 0)
+    const step = startBootstrap(setup, { record: { ...NO_PROMISES, ...stored.record }, clusterId: stored.clusterId }, 0)
     this.state = step.state
     this.effects = step.effects
   }
 
-  step(input: FoundingInput, nowMs = 0): string[] {
-    const step = stepFounding(this.setup, this.state, input, nowMs)
+  step(input: BootstrapInput, nowMs = 0): string[] {
+    const step = stepBootstrap(this.setup, this.state, input, nowMs)
     this.state = step.state
     this.effects = step.effects
-    return inShort(step.effects)
+    return summarizeEffects(step.effects)
   }
 
   hello(
@@ -69,7 +69,7 @@ export class TestNode {
     return this.step({ kind: 'acceptance', peer: peerOf(number), name: nodeName(number), clusterId, ...more }, nowMs)
   }
 
-  refusal(number: number, code: RejectionCode, clusterId?: ClusterId, more: { name?: NodeName } = {}): string[] {
+  rejection(number: number, code: RejectionCode, clusterId?: ClusterId, more: { name?: NodeName } = {}): string[] {
     return this.step({ kind: 'rejection', peer: peerOf(number), name: nodeName(number), code, clusterId, ...more })
   }
 
@@ -86,11 +86,11 @@ export class TestNode {
     return effect?.kind === 'send' && effect.message.kind === 'refuse' ? effect.message.reason : ''
   }
 
-  get foundedMap(): ClusterMap | undefined {
+  get initialMap(): ClusterMap | undefined {
     const effect = this.effects.find((each) => each.kind === 'bootstrap')
     return effect?.kind === 'bootstrap' ? effect.map : undefined
   }
 }
 
 export const mapOf = (clusterId: ClusterId, count = 4): ClusterMap =>
-  foundMap({ ...setupOf(1, { count }), clusterId, bound: new Map([[nodeName(1), peerOf(1)]]) })
+  createInitialMap({ ...setupOf(1, { count }), clusterId, bound: new Map([[nodeName(1), peerOf(1)]]) })

@@ -1,8 +1,8 @@
 import { expect, suite } from '../../harness.js'
-import { search, wander } from './explorer.js'
-import { gatherings, type Gatherers } from './gatherings.js'
+import { search, randomWalk } from './explorer.js'
+import { expectModel, type ExpectModelOptions } from './gatherings.js'
 
-const EXHAUSTED: readonly Gatherers[] = [
+const EXHAUSTED: readonly ExpectModelOptions[] = [
   { expected: 2, nodeCount: 2, faultsMax: 4, wipesMax: 1 },
   { expected: 2, nodeCount: 3, faultsMax: 1, wipesMax: 0, statuses: 'single' },
   { expected: 3, nodeCount: 3, faultsMax: 0, wipesMax: 0 },
@@ -15,7 +15,7 @@ suite('bootstrapping with fewer than twice the expected starts', ({ test }) => {
     test(
       `by ${expected} of ${nodeCount} nodes with up to ${faultsMax} faults makes one cluster, and can continue from every state`,
       () => {
-        const { split, deadEnd, worldCount } = search(gatherings(gatherers))
+        const { split, deadEnd, worldCount } = search(expectModel(gatherers))
         expect.is(split, undefined, `two clusters: ${split?.join(', ')}`)
         expect.is(deadEnd, undefined, `never complete after ${deadEnd?.join(', ')}`)
         expect.ok(worldCount > 1000, `only ${worldCount} worlds were explored`)
@@ -32,7 +32,7 @@ suite('bootstrapping with fewer than twice the expected starts', ({ test }) => {
         [3, 4, 1],
         [3, 5, 0]
       ] as const) {
-        const { split, completed } = wander(gatherings({ expected, nodeCount, faultsMax: 8, wipesMax }), {
+        const { split, completed } = randomWalk(expectModel({ expected, nodeCount, faultsMax: 8, wipesMax }), {
           lives: 40,
           steps: 200
         })
@@ -46,7 +46,7 @@ suite('bootstrapping with fewer than twice the expected starts', ({ test }) => {
 
 suite('the exploration of nodes with identical start options', ({ test }) => {
   test('finds two clusters if twice the expected nodes start in two groups that never meet', () => {
-    const model = gatherings({ expected: 2, nodeCount: 4, faultsMax: 0, wipesMax: 0 })
+    const model = expectModel({ expected: 2, nodeCount: 4, faultsMax: 0, wipesMax: 0 })
     const { split } = search({
       ...model,
       successors: (world, visit) => {

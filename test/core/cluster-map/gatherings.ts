@@ -1,17 +1,17 @@
 import type { ClusterId, PeerId } from '../../../src/base/index.js'
-import { describeFounding, ownStatus, startFounding, stepFounding } from '../../../src/core/cluster-map/index.js'
+import { describeBootstrap, ownStatus, startBootstrap, stepBootstrap } from '../../../src/core/cluster-map/index.js'
 import type {
-  Fellow,
-  FoundingInput,
-  FoundingRecord,
-  FoundingSetup,
-  FoundingState
+  BootstrapPeer,
+  BootstrapInput,
+  BootstrapRecord,
+  BootstrapSetup,
+  BootstrapState
 } from '../../../src/core/cluster-map/index.js'
 import type { Model } from './explorer.js'
 import { NO_PROMISES, setupOf } from './harness.js'
-import { Interned } from './worlds.js'
+import { InternTable } from './worlds.js'
 
-export const expectingSetup = (number: number, count: number, wipes = 0): FoundingSetup => ({
+export const expectingSetup = (number: number, count: number, wipes = 0): BootstrapSetup => ({
   ...setupOf(number, { role: 'expecting', count: number, wipes, partitionCount: 1 }),
   expected: { count, place: (members) => [[...members.keys()].slice(0, 3)] }
 })
@@ -21,7 +21,7 @@ export const expectingSetup = (number: number, count: number, wipes = 0): Foundi
  * other, or not. Each of these counts as a fault: a restart, a lost disk, a lost connection, and a status that is held
  * back and then arrives at any later time, after newer ones, even if its sender is long gone.
  */
-export interface Gatherers {
+export interface ExpectModelOptions {
   readonly expected: number
   readonly nodeCount: number
   readonly faultsMax: number
@@ -38,20 +38,20 @@ interface Gatherer {
   readonly id: number
   readonly number: number
   readonly wipes: number
-  readonly state: FoundingState
+  readonly state: BootstrapState
 }
 
 interface Status {
   readonly id: number
-  readonly fellow: Fellow
+  readonly bootstrapPeer: BootstrapPeer
 }
 
-export interface GatheringWorld {
+export interface ExpectModelState {
   readonly nodes: readonly Gatherer[]
   readonly held: readonly Status[]
   readonly faults: number
   /** All clusters that were ever bootstrapped, also on disks that are lost now. */
-  readonly founded: readonly ClusterId[]
+  readonly bootstrapped: readonly ClusterId[]
 }
 
 /**
@@ -59,17 +59,17 @@ export interface GatheringWorld {
  * leave it fewer ways to bootstrap another. A world is complete if some node has a cluster, or if one of two correctly
  * requests operator intervention.
  */
-export function gatherings({
+export function expectModel({
   expected,
   nodeCount,
   faultsMax,
   wipesMax,
   statuses: arrival = 'late'
-}: Gatherers): Model<GatheringWorld> {
-  const gatherers = new Interned<Gatherer>()
-  const statuses = new Interned<Status>()
-  const setups: FoundingSetup[] = []
-  const setup = ({ number, wipes }: Omit<Gatherer, 'id' | 'state'>): FoundingSetup =>
+}: ExpectModelOptions): Model<ExpectModelState> {
+  const gatherers = new InternTable<Gatherer>()
+  const statuses = new InternTable<Status>()
+  const setups: BootstrapSetup[] = []
+  const setup = ({ number, wipes }: Omit<Gatherer, 'id' | 'state'>): BootstrapSetup =>
     (setups[wipes * nodeCount + number] ??= expectingSetup(number, expected, wipes))
   const known: Array<Map<number | string, Gatherer>> = []
   const remembered = (node: Gatherer, event: number | string, react: () => Gatherer): Gatherer => {
@@ -77,10 +77,10 @@ export function gatherings({
     if (!reactions.has(event)) reactions.set(event, react())
     return reactions.get(event) as Gatherer
   }
-  const after = ({ number, wipes, state }: Omit<Gatherer, 'id'>, input: FoundingInput): Gatherer =>
-    gatherers.of({ number, wipes, state: stepFounding(setup({ number, wipes }), state, input, 0).state })
-  const started = (number: number, wipes: number, record: FoundingRecord): Gatherer => {
-    const { state } = startFounding(setup({ number, wipes }), { record, clusterId: undefined }, 0)
+  const after = ({ number, wipes, state }: Omit<Gatherer, 'id'>, input: BootstrapInput): Gatherer =>
+    gatherers.of({ number, wipes, state: stepBootstrap(setup({ number, wipes }), state, input, 0).state })
+  const started = (number: number, wipes: number, record: BootstrapRecord): Gatherer => {
+    const { state } = startBootstrap(setup({ number, wipes }), { record, clusterId: undefined }, 0)
     return after({ number, wipes, state }, { kind: 'blocker', blocker: '' })
   }
   const told: Status[] = []
@@ -89,30 +89,30 @@ export function gatherings({
     if (phase.kind !== 'gathering') return undefined
     const { ownPeer: peer, ownName: name } = setup(node)
     return (told[node.id] ??= statuses.of({
-      fellow: { peer, name, clusterVersion: 1, status: ownStatus(setup(node), record, phase) }
+      bootstrapPeer: { peer, name, clusterVersion: 1, status: ownStatus(setup(node), record, phase) }
     }))
   }
-  const hear = (node: Gatherer, { id, fellow }: Status): Gatherer =>
-    remembered(node, id, () => after(node, { kind: 'status', fellow }))
-  const isWaiting = ({ nodes }: GatheringWorld, peer: PeerId): boolean =>
-    nodes.some((node) => statusOf(node)?.fellow.peer === peer)
+  const hear = (node: Gatherer, { id, bootstrapPeer }: Status): Gatherer =>
+    remembered(node, id, () => after(node, { kind: 'status', bootstrapPeer }))
+  const isWaiting = ({ nodes }: ExpectModelState, peer: PeerId): boolean =>
+    nodes.some((node) => statusOf(node)?.bootstrapPeer.peer === peer)
 
   return {
     begin: () => ({
       nodes: Array.from({ length: nodeCount }, (_, position) => started(position + 1, 0, NO_PROMISES)),
       held: [],
       faults: 0,
-      founded: []
+      bootstrapped: []
     }),
-    keyOf: ({ nodes, held, faults, founded }) =>
-      `${nodes.map(({ id }) => id).join()} ${held.map(({ id }) => id).join()} ${faults} ${founded.join()}`,
-    isSplit: ({ founded }) => founded.length > 1,
+    keyOf: ({ nodes, held, faults, bootstrapped }) =>
+      `${nodes.map(({ id }) => id).join()} ${held.map(({ id }) => id).join()} ${faults} ${bootstrapped.join()}`,
+    isSplit: ({ bootstrapped }) => bootstrapped.length > 1,
     isComplete: (world) =>
       world.nodes.some(({ state }) => state.phase.kind === 'member') ||
       (expected < 3 &&
         world.nodes.some(
           (node) =>
-            describeFounding(setup(node), node.state).includes('empty its data directory') &&
+            describeBootstrap(setup(node), node.state).includes('empty its data directory') &&
             node.state.record.promised?.promises.some(({ proposer }) => !isWaiting(world, proposer))
         )),
     successors(world, visit) {
@@ -123,10 +123,14 @@ export function gatherings({
         const become = (next: Gatherer, event: string, isFault: boolean, held = world.held): void => {
           if (next === node) return
           const { phase } = next.state
-          const isNew = phase.kind === 'member' && !world.founded.includes(phase.clusterId)
+          const isNew = phase.kind === 'member' && !world.bootstrapped.includes(phase.clusterId)
           const nodes = world.nodes.with(number - 1, next)
-          const founded = isNew ? [...world.founded, phase.clusterId] : world.founded
-          visit({ nodes, held, faults: world.faults + Number(isFault), founded }, `node${number}: ${event}`, isFault)
+          const bootstrapped = isNew ? [...world.bootstrapped, phase.clusterId] : world.bootstrapped
+          visit(
+            { nodes, held, faults: world.faults + Number(isFault), bootstrapped },
+            `node${number}: ${event}`,
+            isFault
+          )
         }
         if (mayWipe)
           become(
@@ -138,13 +142,13 @@ export function gatherings({
         if (own === undefined || state.phase.kind !== 'gathering') continue
         const present = world.nodes.flatMap((other) => (other === node ? [] : (statusOf(other) ?? [])))
         if (arrival === 'together') become(present.reduce(hear, node), 'hears all', false)
-        else for (const status of present) become(hear(node, status), `hears ${status.fellow.name}`, false)
+        else for (const status of present) become(hear(node, status), `hears ${status.bootstrapPeer.name}`, false)
         for (const status of world.held) {
           const rest = world.held.filter((other) => other !== status)
-          if (status.fellow.peer !== own.fellow.peer && !present.includes(status))
-            become(hear(node, status), `hears ${status.fellow.name} late`, false, rest)
+          if (status.bootstrapPeer.peer !== own.bootstrapPeer.peer && !present.includes(status))
+            become(hear(node, status), `hears ${status.bootstrapPeer.name} late`, false, rest)
         }
-        for (const { peer, name } of state.phase.fellows.values()) {
+        for (const { peer, name } of state.phase.bootstrapPeers.values()) {
           const isFault = isWaiting(world, peer)
           if (mayFail || !isFault)
             become(
@@ -160,7 +164,7 @@ export function gatherings({
           true
         )
         // To keep the state space small, only a status with a proposal or a promise is delayed.
-        const { proposal, promised } = own.fellow.status
+        const { proposal, promised } = own.bootstrapPeer.status
         if (arrival === 'late' && (proposal ?? promised) !== undefined && !world.held.includes(own))
           visit({ ...world, held: [...world.held, own], faults: world.faults + 1 }, `node${number}: held back`, true)
       }

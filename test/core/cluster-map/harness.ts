@@ -7,13 +7,13 @@ import {
   type PeerId
 } from '../../../src/base/index.js'
 import type {
-  FoundingEffect,
-  FoundingRecord,
-  FoundingRole,
-  FoundingSetup
+  BootstrapEffect,
+  BootstrapRecord,
+  BootstrapRole,
+  BootstrapSetup
 } from '../../../src/core/cluster-map/index.js'
 
-export const NO_PROMISES: FoundingRecord = { proposed: undefined, accepted: undefined, contender: undefined }
+export const NO_PROMISES: BootstrapRecord = { proposed: undefined, accepted: undefined, contender: undefined }
 
 export const nodeName = (number: number): NodeName => toNodeName(`node${number}`)
 /**
@@ -27,8 +27,8 @@ export const clusterIdOf = (number: number, wipes = 0): ClusterId => toClusterId
 
 export function setupOf(
   number: number,
-  options: { count?: number; role?: FoundingRole; wipes?: number } & Partial<FoundingSetup> = {}
-): FoundingSetup {
+  options: { count?: number; role?: BootstrapRole; wipes?: number } & Partial<BootstrapSetup> = {}
+): BootstrapSetup {
   const { count = 4, wipes = 0, role = number === 1 ? 'first-listed' : 'named', ...rest } = options
   return {
     role,
@@ -46,7 +46,7 @@ export function setupOf(
 }
 
 /** Short names of the effects in their order: `persist`, `bootstrap-propose Node2Disk1`, `bootstrap` … */
-export function inShort(effects: readonly FoundingEffect[]): string[] {
+export function summarizeEffects(effects: readonly BootstrapEffect[]): string[] {
   return effects.map((effect) => {
     switch (effect.kind) {
       case 'send': {

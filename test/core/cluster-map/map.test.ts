@@ -15,12 +15,12 @@ import {
 } from '../../../src/base/index.js'
 import {
   applyMapCommand,
-  foundMap,
+  createInitialMap,
   isSystemVoter,
   memberById,
   memberByName,
   memberByPeer,
-  type FoundingPlan,
+  type BootstrapPlan,
   type MapOutcome
 } from '../../../src/core/cluster-map/index.js'
 import {
@@ -32,7 +32,7 @@ import {
 import { expect, suite } from '../../harness.js'
 import { clusterIdOf, nodeName, peerOf } from './harness.js'
 
-function plan(count: number, bound: readonly number[], more: Partial<FoundingPlan> = {}): FoundingPlan {
+function plan(count: number, bound: readonly number[], more: Partial<BootstrapPlan> = {}): BootstrapPlan {
   return {
     clusterId: clusterIdOf(1),
     clusterName: 'test',
@@ -47,12 +47,12 @@ function plan(count: number, bound: readonly number[], more: Partial<FoundingPla
 
 const bind = (number: number, peer = peerOf(number)): MapCommand => ({ kind: 'bind', name: nodeName(number), peer })
 const admit = (number: number, peer = peerOf(number)): MapCommand => ({ kind: 'admit', name: nodeName(number), peer })
-const refusal = (outcome: MapOutcome): string =>
-  typeof outcome === 'string' ? outcome : `${outcome.refused}: ${outcome.reason}`
+const rejection = (outcome: MapOutcome): string =>
+  typeof outcome === 'string' ? outcome : `${outcome.rejected}: ${outcome.reason}`
 
 suite('the first map', ({ test }) => {
   test('numbers the members in the order of their names, and binds the nodes that accepted', () => {
-    const map = foundMap(plan(3, [1, 3]))
+    const map = createInitialMap(plan(3, [1, 3]))
     expect.is(map.epoch, 1)
     expect.equal(map.members, [
       { id: 1, name: 'node1', peer: peerOf(1), leaving: false },
@@ -74,14 +74,14 @@ suite('the first map', ({ test }) => {
     [9, [1, 5, 6, 7, 8, 9], [1, 5, 6, 7, 8]]
   ] as const) {
     test(`of ${count} members, ${bound.length} of them bound, has the system voters ${voters.join(', ')}`, () => {
-      expect.equal(foundMap(plan(count, bound)).systemVoters, voters)
+      expect.equal(createInitialMap(plan(count, bound)).systemVoters, voters)
     })
   }
 
   test('has a majority of bound system voters whenever a majority of the nodes other than the bootstrap member has accepted', () => {
     for (let count = 1; count <= 12; count++) {
       const needed = count === 1 ? 0 : Math.floor((count - 1) / 2) + 1
-      const map = foundMap(plan(count, [1, ...Array.from({ length: needed }, (_, at) => count - at)]))
+      const map = createInitialMap(plan(count, [1, ...Array.from({ length: needed }, (_, at) => count - at)]))
       const boundVoters = map.systemVoters.filter((id) => memberById(map, id)?.peer !== undefined)
       expect.ok(boundVoters.length > map.systemVoters.length / 2, `${count} members`)
     }
@@ -93,7 +93,7 @@ suite('the first map', ({ test }) => {
       { id: 1, range: { first: 512, last: 1023 }, replicas: right, initialVoters: right.slice(0, 1), merge: undefined }
     ]
     expect.equal(
-      foundMap(
+      createInitialMap(
         plan(4, [1], {
           replicaSets: [
             [2, 0],
@@ -103,7 +103,7 @@ suite('the first map', ({ test }) => {
       ).partitions,
       halves([3, 1], [4, 2])
     )
-    expect.equal(foundMap(plan(4, [1])).partitions, halves([1], [1]))
+    expect.equal(createInitialMap(plan(4, [1])).partitions, halves([1], [1]))
   })
 
   test('must be valid, otherwise it is a bug', () => {
@@ -115,12 +115,12 @@ suite('the first map', ({ test }) => {
       [plan(2, [1], { partitionCount: 3 }), /would be rejected/],
       [plan(MAP_MEMBER_COUNT_MAX + 1, [1]), /would be rejected/]
     ] as const)
-      expect.throws(() => foundMap(wrong), pattern)
+      expect.throws(() => createInitialMap(wrong), pattern)
   })
 })
 
 suite('map commands', ({ test }) => {
-  const map = foundMap(plan(3, [1]))
+  const map = createInitialMap(plan(3, [1]))
 
   test('bind a named member once, and report a repetition as unchanged', () => {
     const first = applyMapCommand(map, bind(2))
@@ -135,20 +135,23 @@ suite('map commands', ({ test }) => {
   test('reject a name that is bound to another peer', () => {
     for (const command of [bind(1, peerOf(2)), admit(1, peerOf(2))]) {
       const step = applyMapCommand(map, command)
-      expect.is(refusal(step.outcome), `name_taken: node1 is the name of peer ${peerOf(1)}`)
+      expect.is(rejection(step.outcome), `name_taken: node1 is the name of peer ${peerOf(1)}`)
       expect.is(step.map, map)
     }
   })
 
   test('reject a second name for one peer', () => {
     for (const command of [bind(2, peerOf(1)), admit(9, peerOf(1))]) {
-      expect.is(refusal(applyMapCommand(map, command).outcome), `name_taken: peer ${peerOf(1)} is member node1 already`)
+      expect.is(
+        rejection(applyMapCommand(map, command).outcome),
+        `name_taken: peer ${peerOf(1)} is member node1 already`
+      )
     }
   })
 
   test('reject to bind a name that is not in the configuration', () => {
     expect.is(
-      refusal(applyMapCommand(map, bind(9)).outcome),
+      rejection(applyMapCommand(map, bind(9)).outcome),
       'configuration_differs: the cluster has no member named node9'
     )
   })
@@ -170,7 +173,7 @@ suite('map commands', ({ test }) => {
   test('never reuse a member id: the next one is higher than all earlier ones', () => {
     expect.is(applyMapCommand({ ...map, memberIdMax: toMemberId(77) }, admit(9)).map.members.at(-1)?.id, 78)
     const end: ClusterMap = { ...map, memberIdMax: toMemberId(0xffffffff) }
-    expect.match(refusal(applyMapCommand(end, admit(9)).outcome), /every member id/)
+    expect.match(rejection(applyMapCommand(end, admit(9)).outcome), /every member id/)
   })
 
   test('admit up to 512 members', () => {
@@ -178,7 +181,7 @@ suite('map commands', ({ test }) => {
     for (let number = 4; number <= MAP_MEMBER_COUNT_MAX; number++) grown = applyMapCommand(grown, admit(number)).map
     expect.is(grown.members.length, MAP_MEMBER_COUNT_MAX)
     expect.is(validateClusterMap(grown), undefined)
-    expect.match(refusal(applyMapCommand(grown, admit(600)).outcome), /512 members/)
+    expect.match(rejection(applyMapCommand(grown, admit(600)).outcome), /512 members/)
     expect.is(applyMapCommand(grown, bind(2)).outcome, 'changed')
   })
 
@@ -204,7 +207,7 @@ suite('map commands', ({ test }) => {
 })
 
 suite('map lookups', ({ test }) => {
-  const map = foundMap(plan(3, [1, 2], { replicaSets: [[0, 1], [2]] }))
+  const map = createInitialMap(plan(3, [1, 2], { replicaSets: [[0, 1], [2]] }))
 
   test('find members by id, name and peer, or nothing', () => {
     fc.assert(
@@ -224,7 +227,7 @@ suite('map lookups', ({ test }) => {
 
 suite('map commands that place replicas and remove members', ({ test }) => {
   const member = toMemberId
-  const map = foundMap(plan(4, [1, 2, 3, 4]))
+  const map = createInitialMap(plan(4, [1, 2, 3, 4]))
   const place = (to: number[], from = [1]): MapCommand => ({
     kind: 'place',
     partition: toPartitionId(0),
@@ -239,18 +242,18 @@ suite('map commands that place replicas and remove members', ({ test }) => {
       ['changed', { ...map.partitions[0], replicas: [2, 1, 3], initialVoters: [1] }]
     )
     expect.is(applyMapCommand(step.map, place([2, 1, 3])).outcome, 'unchanged', 'repeated')
-    expect.match(refusal(applyMapCommand(step.map, place([4])).outcome), /^outdated/)
+    expect.match(rejection(applyMapCommand(step.map, place([4])).outcome), /^outdated/)
   })
 
   test('reject to place replicas on unknown, unbound or leaving members, twice on the same member, or for unknown partitions', () => {
     for (const to of [[9], [1, 1], [1, 9]])
-      expect.match(refusal(applyMapCommand(map, place(to)).outcome), /^placement_impossible/, to.join())
-    const unbound = foundMap(plan(4, [1, 2, 3]))
-    expect.match(refusal(applyMapCommand(unbound, place([4])).outcome), /^placement_impossible/)
+      expect.match(rejection(applyMapCommand(map, place(to)).outcome), /^placement_impossible/, to.join())
+    const unbound = createInitialMap(plan(4, [1, 2, 3]))
+    expect.match(rejection(applyMapCommand(unbound, place([4])).outcome), /^placement_impossible/)
     const leaving = applyMapCommand(map, { kind: 'leave', member: member(4) }).map
-    expect.match(refusal(applyMapCommand(leaving, place([4])).outcome), /^placement_impossible/)
+    expect.match(rejection(applyMapCommand(leaving, place([4])).outcome), /^placement_impossible/)
     expect.match(
-      refusal(applyMapCommand(map, { ...place([2]), partition: toPartitionId(700) } as MapCommand).outcome),
+      rejection(applyMapCommand(map, { ...place([2]), partition: toPartitionId(700) } as MapCommand).outcome),
       /^outdated/
     )
   })
@@ -274,23 +277,23 @@ suite('map commands that place replicas and remove members', ({ test }) => {
     expect.is(applyMapCommand(leaving, { kind: 'leave', member: member(4) }).outcome, 'unchanged')
     expect.is(memberById(applyMapCommand(leaving, { kind: 'stay', member: member(4) }).map, member(4))?.leaving, false)
     expect.match(
-      refusal(applyMapCommand(map, { kind: 'remove', member: member(4) }).outcome),
+      rejection(applyMapCommand(map, { kind: 'remove', member: member(4) }).outcome),
       /^outdated/,
       'it is not leaving'
     )
     const gone = applyMapCommand(leaving, { kind: 'remove', member: member(4) }).map
     expect.is(memberById(gone, member(4)), undefined)
     expect.is(applyMapCommand(gone, admit(4)).map.members.at(-1)?.id, 5, 'a returning node is a new member')
-    const founder = applyMapCommand(map, { kind: 'leave', member: member(1) }).map
+    const bootstrapMember = applyMapCommand(map, { kind: 'leave', member: member(1) }).map
     expect.match(
-      refusal(applyMapCommand(founder, { kind: 'remove', member: member(1) }).outcome),
+      rejection(applyMapCommand(bootstrapMember, { kind: 'remove', member: member(1) }).outcome),
       /still places replicas on node1/
     )
   })
 
   test('declare a member lost; its successor gets the replicas that the configuration placed on it', () => {
-    const three = foundMap(plan(3, [1, 2, 3]))
-    const placed = foundMap(plan(3, [1, 2, 3], { replicaSets: [[0], [1]] }))
+    const three = createInitialMap(plan(3, [1, 2, 3]))
+    const placed = createInitialMap(plan(3, [1, 2, 3], { replicaSets: [[0], [1]] }))
     const lost = applyMapCommand(placed, { kind: 'lose', member: member(2) })
     expect.equal(
       lost.map.members.map(({ id, name, peer, leaving }) => [id, name, peer === undefined, leaving]),
@@ -311,13 +314,13 @@ suite('map commands that place replicas and remove members', ({ test }) => {
       'however few members are left'
     )
     expect.match(
-      refusal(applyMapCommand(foundMap(plan(1, [1])), { kind: 'lose', member: member(1) }).outcome),
+      rejection(applyMapCommand(createInitialMap(plan(1, [1])), { kind: 'lose', member: member(1) }).outcome),
       /the last member/
     )
   })
 
   test('remove members at once if they are lost together with their quorums, and place their partitions on the given members', () => {
-    const three = foundMap(plan(3, [1, 2, 3], { partitionCount: 2 }))
+    const three = createInitialMap(plan(3, [1, 2, 3], { partitionCount: 2 }))
     const spread = applyMapCommand(
       applyMapCommand(three, {
         kind: 'place',
@@ -349,10 +352,10 @@ suite('map commands that place replicas and remove members', ({ test }) => {
     expect.equal(recovered.systemVoters, [1])
     expect.is(applyMapCommand(recovered, command).outcome, 'unchanged', 'repeated')
     expect.match(
-      refusal(applyMapCommand(spread, { ...command, lost: [1, 2, 3].map(member) }).outcome),
+      rejection(applyMapCommand(spread, { ...command, lost: [1, 2, 3].map(member) }).outcome),
       /no member would be left/
     )
-    const placed = foundMap(
+    const placed = createInitialMap(
       plan(3, [1, 2, 3], {
         replicaSets: [
           [0, 1],
@@ -394,7 +397,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
 
   test('remove lost members from the plan, and complete a merge for both halves or not at all', () => {
     const begun = { epoch: toEpoch(1), state: 'running', stepCount: 1, sizeBytes: 0, reason: '' } as const
-    const placed = foundMap(
+    const placed = createInitialMap(
       plan(3, [1, 2, 3], {
         replicaSets: [
           [0, 1],
@@ -428,7 +431,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
       ]
     )
 
-    const spread = foundMap(plan(4, [1, 2, 3, 4]))
+    const spread = createInitialMap(plan(4, [1, 2, 3, 4]))
     const automatic = { partitionCount: 2, replicaCount: 3, groups: [] }
     // The recovered replica has already absorbed partition 1.
     const recovery = { member: member(4), term: toTerm(99), isEmpty: false, lastBucket: toBucket(1023) }
@@ -476,7 +479,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
   })
 
   test('remove a lost member that was a whole group of the last plan, if the coordinator now places the replicas', () => {
-    const automatic = foundMap(plan(3, [1, 2, 3]))
+    const automatic = createInitialMap(plan(3, [1, 2, 3]))
     const partitionCount = automatic.partitions.length
     const from = { partitionCount, replicaCount: 0, groups: [[2], [3]].map((group) => group.map(member)) }
     const planned: ClusterMap = {
@@ -511,7 +514,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
   })
 
   test('replace a lost member by its successor in the groups to which a plan may return', () => {
-    const placed = foundMap(
+    const placed = createInitialMap(
       plan(3, [1, 2, 3], {
         replicaSets: [
           [0, 1],
@@ -540,7 +543,7 @@ suite('map commands that place replicas and remove members', ({ test }) => {
   test('in random order keep the map valid, whichever members join, leave and are lost, and never reuse a member id or change a peer', () => {
     for (let seed = 0; seed < 300; seed++) {
       const random = new Prng(seed)
-      let current = foundMap(
+      let current = createInitialMap(
         plan(
           4,
           [1, 2, 3],
@@ -596,33 +599,33 @@ suite('map commands that place replicas and remove members', ({ test }) => {
   })
 
   test('reject a leave if the replicas could not be placed, if the configuration places replicas on the member, or if no other member is left', () => {
-    const three = foundMap(plan(3, [1, 2, 3]))
+    const three = createInitialMap(plan(3, [1, 2, 3]))
     expect.match(
-      refusal(applyMapCommand(three, { kind: 'leave', member: member(3) }).outcome),
+      rejection(applyMapCommand(three, { kind: 'leave', member: member(3) }).outcome),
       /every partition should have 3 replicas, each on another member, and without node3 there would be only 2/
     )
-    const placed = foundMap(plan(3, [1, 2, 3], { replicaSets: [[0], [1]] }))
+    const placed = createInitialMap(plan(3, [1, 2, 3], { replicaSets: [[0], [1]] }))
     expect.match(
-      refusal(applyMapCommand(placed, { kind: 'leave', member: member(2) }).outcome),
+      rejection(applyMapCommand(placed, { kind: 'leave', member: member(2) }).outcome),
       /the configuration places replicas on node2/
     )
     expect.is(applyMapCommand(placed, { kind: 'leave', member: member(3) }).outcome, 'changed')
     expect.match(
-      refusal(applyMapCommand(foundMap(plan(1, [1])), { kind: 'leave', member: member(1) }).outcome),
+      rejection(applyMapCommand(createInitialMap(plan(1, [1])), { kind: 'leave', member: member(1) }).outcome),
       /the last member/
     )
     for (const kind of ['leave', 'lose'] as const)
       expect.match(
-        refusal(applyMapCommand(foundMap(plan(2, [1])), { kind, member: member(1) }).outcome),
+        rejection(applyMapCommand(createInitialMap(plan(2, [1])), { kind, member: member(1) }).outcome),
         /the last member/,
         'the other one has never joined'
       )
-    expect.match(refusal(applyMapCommand(map, { kind: 'leave', member: member(9) }).outcome), /^unknown_member/)
+    expect.match(rejection(applyMapCommand(map, { kind: 'leave', member: member(9) }).outcome), /^unknown_member/)
   })
 
   test('are rejected after the last epoch, which only a faulty member names', () => {
     expect.match(
-      refusal(applyMapCommand({ ...map, epoch: toEpoch(Number.MAX_SAFE_INTEGER) }, admit(9)).outcome),
+      rejection(applyMapCommand({ ...map, epoch: toEpoch(Number.MAX_SAFE_INTEGER) }, admit(9)).outcome),
       /last epoch/
     )
   })

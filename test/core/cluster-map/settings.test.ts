@@ -2,7 +2,7 @@ import {
   applyMapCommand,
   decideOnFile,
   followedRequest,
-  foundMap,
+  createInitialMap,
   placementOf,
   recordScale,
   requestsOf,
@@ -21,7 +21,7 @@ import { expect, suite } from '../../harness.js'
 import { clusterIdOf, nodeName, peerOf } from './harness.js'
 
 const NODE = nodeName(1)
-const founded = foundMap({
+const bootstrapped = createInitialMap({
   clusterId: clusterIdOf(1),
   clusterName: 'test',
   names: [NODE],
@@ -49,23 +49,23 @@ const withWaiting = (map: ClusterMap, file: FileSettings): ClusterMap => ({
 
 suite('the record of requests for settings', ({ test }) => {
   test('is carried by a log entry whose command an older version reads as before, and is stored with the map', () => {
-    const requests = recordScale(founded, NODE, scale(2), scale(2)) ?? []
+    const requests = recordScale(bootstrapped, NODE, scale(2), scale(2)) ?? []
     const payload = encodeMapEntry({ command: scale(2), requests })
     expect.equal(decodeMapCommand(payload), scale(2))
     expect.equal(decodeMapEntry(payload), { command: scale(2), requests })
-    expect.equal(decodeClusterMap(encodeClusterMap({ ...founded, requests })).requests, requests)
+    expect.equal(decodeClusterMap(encodeClusterMap({ ...bootstrapped, requests })).requests, requests)
   })
 
   test('counts a change by an older coordinator as the newest request, so that a waiting edit does not undo it', () => {
-    const map = applyMapCommand(withWaiting(founded, edit(1, 2)), scale(4)).map
+    const map = applyMapCommand(withWaiting(bootstrapped, edit(1, 2)), scale(4)).map
     expect.equal(
       [followedRequest(requestsOf(map), 'partitions')?.source, decideOnFile(map, NODE, edit(1, 2), undefined)],
-      ['unknown', { requests: undefined, command: undefined, refusal: '' }]
+      ['unknown', { requests: undefined, command: undefined, rejection: '' }]
     )
   })
 
   test('stays within its limit, and keeps the request that the cluster follows', () => {
-    let map = founded
+    let map = bootstrapped
     for (let round = 0; round < 40; round++) map = withWaiting(map, round % 2 === 0 ? edit(4, 2) : edit(2, 4))
     expect.equal([map.requests?.length, followedRequest(map.requests ?? [], 'partitions')?.source], [17, 'bootstrap'])
   })

@@ -1,13 +1,13 @@
 import { assert, type ClusterId, type PeerId } from '../../../src/base/index.js'
 import {
-  startFounding,
-  stepFounding,
-  type FoundingInput,
-  type FoundingRecord,
-  type FoundingSetup,
-  type FoundingState,
-  type FoundingStep,
-  type GatheringInput
+  startBootstrap,
+  stepBootstrap,
+  type BootstrapInput,
+  type BootstrapRecord,
+  type BootstrapSetup,
+  type BootstrapState,
+  type BootstrapStep,
+  type ExpectingInput
 } from '../../../src/core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { NO_PROMISES, nodeName, peerOf, setupOf } from './harness.js'
@@ -19,14 +19,14 @@ import { NO_PROMISES, nodeName, peerOf, setupOf } from './harness.js'
 export interface Faults {
   readonly nodeCount: number
   /** How many times the bootstrap member, which is the first node in that file, may lose its disk. */
-  readonly founderWipesMax: number
+  readonly bootstrapMemberWipesMax: number
   /** How many disks the other nodes may lose in total. */
   readonly otherWipesMax: number
   /**
    * Whether messages of ended processes reach nodes that started later. Real connections do not allow that, and it
    * would lead to two clusters.
    */
-  readonly ghosts?: boolean
+  readonly deliversStaleMessages?: boolean
 }
 
 /** The state of one node's disk and process. States and messages are interned: equal ones are the same object. */
@@ -36,22 +36,22 @@ export interface NodeWorld {
   readonly wipes: number
   /** Peers that had ended when this node started: none of their messages can arrive here. */
   readonly gone: readonly PeerId[]
-  readonly record: FoundingRecord
+  readonly record: BootstrapRecord
   readonly clusterId: ClusterId | undefined
-  readonly state: FoundingState
+  readonly state: BootstrapState
 }
 
 export interface Message {
   readonly id: number
   readonly to: PeerId | 'all'
-  readonly input: Exclude<FoundingInput, GatheringInput>
+  readonly input: Exclude<BootstrapInput, ExpectingInput>
 }
 
 /** A node's reaction to one event. It is deterministic, so it is computed only once. */
 interface Reaction {
   readonly node: NodeWorld
   readonly sent: readonly Message[]
-  readonly founded: ClusterMap | undefined
+  readonly bootstrapped: ClusterMap | undefined
 }
 
 /**
@@ -62,7 +62,7 @@ export interface World {
   readonly nodes: readonly NodeWorld[]
   /** The ids of all messages sent so far, in ascending order. Each id is stored as the code of one character. */
   readonly messages: string
-  readonly founded: readonly ClusterMap[]
+  readonly bootstrapped: readonly ClusterMap[]
 }
 
 export type Event = Message | 'tick' | 'restart' | 'wipe'
@@ -78,15 +78,15 @@ export interface Rules {
  * Creates the rules of the exploration. `begin` returns the initial world, and `successors` visits every world that is
  * one event away.
  */
-export function rulesOf(faults: Faults): Rules {
-  const nodes = new Interned<NodeWorld>()
-  const messages = new Interned<Message>()
+export function createRules(faults: Faults): Rules {
+  const nodes = new InternTable<NodeWorld>()
+  const messages = new InternTable<Message>()
   /** The reactions that are already known, by node and event. */
   const reactions: Array<Map<Event, Reaction>> = []
 
   const peersBefore = ({ position, wipes }: NodeWorld): PeerId[] =>
     Array.from({ length: wipes }, (_, wipe) => peerOf(position + 1, wipe))
-  const setup = (position: number, wipes: number): FoundingSetup =>
+  const setup = (position: number, wipes: number): BootstrapSetup =>
     setupOf(position + 1, { count: faults.nodeCount, wipes })
 
   function reactionOf(node: NodeWorld, event: Exclude<Event, 'wipe'>): Reaction {
@@ -104,9 +104,9 @@ export function rulesOf(faults: Faults): Rules {
     const own = setup(position, wipes)
     switch (event) {
       case 'tick':
-        return carriedOut(node, stepFounding(own, state, { kind: 'tick' }, GRACE_IS_OVER_MS))
+        return executeEffects(node, stepBootstrap(own, state, { kind: 'tick' }, GRACE_IS_OVER_MS))
       case 'restart':
-        return carriedOut(node, startFounding(own, { record, clusterId }, 0))
+        return executeEffects(node, startBootstrap(own, { record, clusterId }, 0))
       default: {
         const isForNode =
           event.to === own.ownPeer ||
@@ -115,19 +115,19 @@ export function rulesOf(faults: Faults): Rules {
             event.input.peer !== own.ownPeer &&
             !gone.includes(event.input.peer))
         return isForNode
-          ? carriedOut(node, stepFounding(own, state, event.input, 0))
-          : { node, sent: [], founded: undefined }
+          ? executeEffects(node, stepBootstrap(own, state, event.input, 0))
+          : { node, sent: [], bootstrapped: undefined }
       }
     }
   }
 
   /** Executes all effects of a step: persisted data is durable, and messages are sent. */
-  function carriedOut(node: NodeWorld, { state, effects }: FoundingStep): Reaction {
+  function executeEffects(node: NodeWorld, { state, effects }: BootstrapStep): Reaction {
     const { position, wipes, gone } = node
     const sender = { peer: peerOf(position + 1, wipes), name: nodeName(position + 1) }
     const sent: Array<Omit<Message, 'id'>> = []
     let { record, clusterId } = node
-    let founded: ClusterMap | undefined
+    let bootstrapped: ClusterMap | undefined
     for (const effect of effects) {
       switch (effect.kind) {
         case 'persist':
@@ -135,7 +135,7 @@ export function rulesOf(faults: Faults): Rules {
           break
         case 'bootstrap':
         case 'adopt':
-          if (effect.kind === 'bootstrap') founded = effect.map
+          if (effect.kind === 'bootstrap') bootstrapped = effect.map
           clusterId = effect.map.clusterId
           // Sent to all nodes, requested or not.
           sent.push({ to: 'all', input: { kind: 'map', ...sender, map: effect.map } })
@@ -168,12 +168,12 @@ export function rulesOf(faults: Faults): Rules {
     return {
       node: nodes.of({ position, wipes, gone, record, clusterId, state }),
       sent: sent.map((message) => messages.of(message)),
-      founded
+      bootstrapped
     }
   }
 
-  function born(position: number, wipes: number, gone: readonly PeerId[]): Reaction {
-    const step = startFounding(setup(position, wipes), { record: NO_PROMISES, clusterId: undefined }, 0)
+  function startNode(position: number, wipes: number, gone: readonly PeerId[]): Reaction {
+    const step = startBootstrap(setup(position, wipes), { record: NO_PROMISES, clusterId: undefined }, 0)
     const node = nodes.of({ position, wipes, gone, record: NO_PROMISES, clusterId: undefined, state: step.state })
     const hello = messages.of({
       to: 'all',
@@ -186,26 +186,26 @@ export function rulesOf(faults: Faults): Rules {
       }
     })
     assert(step.effects.length === 0, 'no lone node founds a cluster here')
-    return { node, sent: [hello], founded: undefined }
+    return { node, sent: [hello], bootstrapped: undefined }
   }
 
-  function after(world: World, { node, sent, founded }: Reaction): World {
+  function after(world: World, { node, sent, bootstrapped }: Reaction): World {
     return {
       nodes: world.nodes.map((other) => (other.position === node.position ? node : other)),
       messages: withAll(world.messages, sent),
-      founded: founded === undefined ? world.founded : [...world.founded, founded]
+      bootstrapped: bootstrapped === undefined ? world.bootstrapped : [...world.bootstrapped, bootstrapped]
     }
   }
 
   function begin(): World {
-    const all = Array.from({ length: faults.nodeCount }, (_, position) => born(position, 0, []))
+    const all = Array.from({ length: faults.nodeCount }, (_, position) => startNode(position, 0, []))
     return {
       nodes: all.map(({ node }) => node),
       messages: withAll(
         '',
         all.flatMap(({ sent }) => sent)
       ),
-      founded: []
+      bootstrapped: []
     }
   }
 
@@ -214,7 +214,11 @@ export function rulesOf(faults: Faults): Rules {
     const consider = (node: NodeWorld, event: Event): void => {
       const reaction =
         event === 'wipe'
-          ? born(node.position, node.wipes + 1, faults.ghosts === true ? [] : world.nodes.flatMap(peersBefore))
+          ? startNode(
+              node.position,
+              node.wipes + 1,
+              faults.deliversStaleMessages === true ? [] : world.nodes.flatMap(peersBefore)
+            )
           : reactionOf(node, event)
       if (reaction.node === node && withAll(world.messages, reaction.sent) === world.messages) return
       visit(after(world, reaction), node, event)
@@ -224,7 +228,8 @@ export function rulesOf(faults: Faults): Rules {
       for (let at = 0; at < world.messages.length; at++) consider(node, messages.at(world.messages.charCodeAt(at)))
       if (state.phase.kind === 'proposing' && state.phase.majorityAtMs !== undefined) consider(node, 'tick')
       consider(node, 'restart')
-      if (position === 0 ? wipes < faults.founderWipesMax : otherWipes < faults.otherWipesMax) consider(node, 'wipe')
+      if (position === 0 ? wipes < faults.bootstrapMemberWipesMax : otherWipes < faults.otherWipesMax)
+        consider(node, 'wipe')
     }
   }
 
@@ -251,7 +256,7 @@ function withAll(messages: string, added: readonly Message[]): string {
 }
 
 /** Replaces equal values by the same object, numbered from 0. */
-export class Interned<Value extends { readonly id: number }> {
+export class InternTable<Value extends { readonly id: number }> {
   readonly #values = new Map<string, Value>()
   readonly #byId: Value[] = []
 

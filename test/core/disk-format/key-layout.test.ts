@@ -13,7 +13,7 @@ import {
   dataKey,
   dataRange,
   describeKey,
-  foundingKey,
+  bootstrapKey,
   hardStateKey,
   installingKey,
   clusterVersionKey,
@@ -47,7 +47,7 @@ const LAST = toPartitionId(PARTITION_ID_MAX)
 const GOLDEN: ReadonlyArray<readonly [name: string, key: Buffer, hex: string]> = [
   ['node', nodeKey(), '01'],
   ['batch', batchKey(), '02'],
-  ['bootstrap', foundingKey(), '03'],
+  ['bootstrap', bootstrapKey(), '03'],
   ['map', mapKey(), '04'],
   ['system-map', systemMapKey(), '06'],
   ['sides', sidesKey(), '07'],

@@ -29,7 +29,7 @@ import {
   crc32OfPart,
   dataKey,
   decodeBatchNumber,
-  decodeFoundingRecord,
+  decodeBootstrapRecord,
   decodeInstalling,
   decodeKnownPeer,
   decodeLogStart,
@@ -38,7 +38,7 @@ import {
   decodeRetired,
   decodeValueRecord,
   encodeBatchNumber,
-  encodeFoundingRecord,
+  encodeBootstrapRecord,
   encodeInstalling,
   encodeKnownPeer,
   encodeLogStart,
@@ -292,9 +292,9 @@ suite('meta records', ({ test }) => {
 
   test('of bootstrap promises are decoded again', () => {
     const record = { proposed: CLUSTER, accepted: undefined, contender: toClusterId('f'.repeat(32)) }
-    expect.equal(decodeFoundingRecord(encodeFoundingRecord(record)), record)
+    expect.equal(decodeBootstrapRecord(encodeBootstrapRecord(record)), record)
     const none = { proposed: undefined, accepted: undefined, contender: undefined }
-    expect.equal(decodeFoundingRecord(encodeFoundingRecord(none)), none)
+    expect.equal(decodeBootstrapRecord(encodeBootstrapRecord(none)), none)
   })
 
   test('of known peers are decoded again, and contain only values that can be decoded', () => {
@@ -361,7 +361,7 @@ suite('meta records', ({ test }) => {
     )
     const whole = { ...none, slice: emptySlice(rangeOf(0, 1023)) }
     expect.equal(decodeReplicaState(P3, encodeReplicaState(P3, whole)), whole)
-    const recovering = { ...whole, leftOutBuckets: [toBucket(0), toBucket(1023)] }
+    const recovering = { ...whole, skippedBuckets: [toBucket(0), toBucket(1023)] }
     expect.equal(decodeReplicaState(P3, encodeReplicaState(P3, recovering)), recovering)
     const anyCounts = fc.array(fc.oneof(fc.nat(300), fc.nat(2 ** 40)), { minLength: 1, maxLength: 64 })
     fc.assert(

@@ -50,9 +50,9 @@ suite('the sides of buckets', ({ test }) => {
   test('are rejected if their values are impossible', () => {
     const draft = { range: range(5, 9), isReplaced: true }
     expect.equal(decodeDraft(P, encodeDraft(P, draft)), draft)
-    const isRefused = (error: unknown): boolean => error instanceof DecodeError
-    expect.throws(() => decodeDraft(P, withChecksum(draftKey(P), Buffer.from('08091005', 'hex'))), isRefused)
-    expect.throws(() => decodeDraft(P, withChecksum(draftKey(P), Buffer.from('0809108008', 'hex'))), isRefused)
-    expect.throws(() => decodeSides(withChecksum(sidesKey(), Buffer.from('0809108008', 'hex'))), isRefused)
+    const isRejected = (error: unknown): boolean => error instanceof DecodeError
+    expect.throws(() => decodeDraft(P, withChecksum(draftKey(P), Buffer.from('08091005', 'hex'))), isRejected)
+    expect.throws(() => decodeDraft(P, withChecksum(draftKey(P), Buffer.from('0809108008', 'hex'))), isRejected)
+    expect.throws(() => decodeSides(withChecksum(sidesKey(), Buffer.from('0809108008', 'hex'))), isRejected)
   })
 })

@@ -43,7 +43,7 @@ function makeLog(random: Prng): OriginCommands[][] {
         if (random.chance(1, 3)) floor = Math.max(floor, sequence - random.below(12))
         const group = { peer, generation, floor, commands: random.shuffle(commands) }
         at += 10
-        for (let copies = random.chance(1, 2) ? 1 : random.between(2, 3); copies > 0; copies--)
+        for (let duplicates = random.chance(1, 2) ? 1 : random.between(2, 3); duplicates > 0; duplicates--)
           sent.push({ at: at + random.below(random.chance(1, 4) ? 200 : 40), group })
       }
     }

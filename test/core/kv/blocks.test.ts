@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { emptySlice, toBatchNumber, toBucket, toRevision } from '../../../src/base/index.js'
-import { KvState, recordText, ValueOverlay } from '../../../src/core/kv/index.js'
+import { KvState, recordText, WriteBuffer } from '../../../src/core/kv/index.js'
 import type { AppliedBlock, AppliedCommands, AppliedResult, KvWrite } from '../../../src/core/kv/index.js'
 import type { StoredValue, UnflushedWrite, ValueReader } from '../../../src/core/kv/index.js'
 import {
@@ -38,9 +38,9 @@ const textOf = (stored: StoredValue | undefined): string | undefined =>
   stored && `${Buffer.from(stored.value).toString('hex')} until ${stored.expiresAtMs}`
 
 /** A `KvState` with its write buffer and a disk, wired as in `KvMachine`. */
-class Replica {
+class BlockTestReplica {
   readonly state: KvState
-  readonly overlay = new ValueOverlay(10_000)
+  readonly writeBuffer = new WriteBuffer(10_000)
   readonly disk = new Map<string, KvWrite>()
   readonly #batches: KvWrite[][] = []
   #blocks: AppliedBlock[] = []
@@ -55,21 +55,21 @@ class Replica {
   }
 
   readonly read: ValueReader = (bucket, record, text) => {
-    if (this.overlay.lacks(bucket, record, text)) return undefined
-    const known = this.overlay.get(bucket, record, text)
+    if (this.writeBuffer.lacks(bucket, record, text)) return undefined
+    const known = this.writeBuffer.get(bucket, record, text)
     if (known !== undefined) return known.value
     this.diskReadCount++
-    this.overlay.found(record, this.disk.get(text)?.value, text)
+    this.writeBuffer.cacheRead(record, this.disk.get(text)?.value, text)
     return this.disk.get(text)?.value
   }
 
   apply(writes: readonly LoggedWrite[], timeMs: number, aheadMs = 0, isWatched = false): AppliedCommands {
     const origins = [from(writes.map((write) => ({ sequence: ++this.#sequence, write })))]
     const entry = decodeCommandEntry(encodeCommandEntry({ origins, timeMs, aheadMs }))
-    const applied = this.state.apply(entry, this.read, isWatched, this.overlay.sizeOf)
+    const applied = this.state.apply(entry, this.read, isWatched, this.writeBuffer.sizeOf)
     this.#blocks.push(...applied.blocks)
-    for (const block of applied.blocks) this.#writes.push(...this.overlay.putBlock(block))
-    for (const write of applied.writes) this.#writes.push(...[this.overlay.put(write) ?? []].flat())
+    for (const block of applied.blocks) this.#writes.push(...this.writeBuffer.putBlock(block))
+    for (const write of applied.writes) this.#writes.push(...[this.writeBuffer.put(write) ?? []].flat())
     return applied
   }
 
@@ -82,8 +82,8 @@ class Replica {
     for (const block of this.#blocks) block.forEachWrite((write) => batch.push(write))
     for (const { bucket, key, text, value } of this.#writes) batch.push({ bucket, key, text, value })
     const number = toBatchNumber(this.#batches.push(batch))
-    this.overlay.storeBlocks(this.#blocks, number)
-    this.overlay.store(this.#writes, number)
+    this.writeBuffer.storeBlocks(this.#blocks, number)
+    this.writeBuffer.store(this.#writes, number)
     this.#blocks = []
     this.#writes = []
   }
@@ -93,7 +93,7 @@ class Replica {
       for (const write of this.#batches[this.#durable++] ?? [])
         if (write.value === undefined) this.disk.delete(write.text)
         else this.disk.set(write.text, write)
-      this.overlay.release(toBatchNumber(this.#durable))
+      this.writeBuffer.release(toBatchNumber(this.#durable))
     }
   }
 
@@ -119,7 +119,7 @@ const counts = (revision: number, written: number, kept = 0, expired = 0, delete
 
 suite('a block', ({ test }) => {
   test('has one revision, and counts what became of its keys', () => {
-    const replica = new Replica()
+    const replica = new BlockTestReplica()
     expect.equal(replica.write(blockOf([saved('a', '1'), saved('b', '1'), saved('c', '1', 10)])), counts(1, 2, 0, 1))
     const keep = { mode: 'keep', sequence: 2 } as const
     expect.equal(replica.write(blockOf([saved('a', '2'), saved('c', '2')], keep)), counts(2, 1, 1))
@@ -130,7 +130,7 @@ suite('a block', ({ test }) => {
   })
 
   test('is applied at most once, however late a duplicate arrives', () => {
-    const replica = new Replica()
+    const replica = new BlockTestReplica()
     const block = blockOf([saved('a', '1')], { deadlineMs: 10 + BLOCK_DEADLINE_MS_MAX })
     expect.equal(replica.write(block, 9), { kind: 'untimely', timeMs: 9 })
     expect.equal(replica.write(block, 10), counts(1, 1))
@@ -142,22 +142,22 @@ suite('a block', ({ test }) => {
   })
 
   test('leaves half of the budget for idempotency keys to clients', () => {
-    const replica = new Replica(100)
+    const replica = new BlockTestReplica(100)
     expect.is(replica.write(blockOf([saved('a', '1')]))?.kind, 'block')
     expect.is(replica.write(blockOf([saved('a', '1')], { slot: key('slot 2') }))?.kind, 'rejected')
     expect.is(replica.write(blockOf([saved('a', '1')], { sequence: 2 }))?.kind, 'block')
   })
 
   test('needs neither reads of the disk nor single writes in a bucket that began empty', () => {
-    const replica = new Replica()
+    const replica = new BlockTestReplica()
     for (let sequence = 1; sequence <= 3; sequence++) {
       const keys = Array.from({ length: 10 }, (_, at) => saved(`${at} of ${sequence}`, 'v', 500))
       expect.equal(replica.write(blockOf(keys, { sequence })), counts(sequence, 10))
-      expect.ok(replica.overlay.count <= 2, 'the slot, and its expiry')
-      expect.ok(replica.overlay.isWritten(BUCKET, key(`0 of ${sequence}`)))
+      expect.ok(replica.writeBuffer.count <= 2, 'the slot, and its expiry')
+      expect.ok(replica.writeBuffer.isWritten(BUCKET, key(`0 of ${sequence}`)))
       expect.is(replica.contents.length, 20 * sequence)
     }
-    expect.equal([replica.diskReadCount, replica.overlay.sizeBytes], [1, 0])
+    expect.equal([replica.diskReadCount, replica.writeBuffer.sizeBytes], [1, 0])
   })
 
   test('does what single writes would, whatever is flushed in between', () => {
@@ -178,7 +178,7 @@ suite('a block', ({ test }) => {
     const entries = fc.array(fc.tuple(fc.array(commands, { maxLength: 3 }), fc.nat(7)), { minLength: 12 })
     fc.assert(
       fc.property(entries, (steps) => {
-        const [replica, model] = [new Replica(), new Replica()]
+        const [replica, model] = [new BlockTestReplica(), new BlockTestReplica()]
         let sequence = 0
         for (const [drawn, then] of steps) {
           const pairs = drawn.map(([kind, fields]): [LoggedWrite[], LoggedWrite[]] => {

@@ -1,6 +1,6 @@
 import { emptySlice, Prng, toBucket, toRevision } from '../../../src/base/index.js'
-import { EXPIRY_ORDER_END, hasEnded, isValueRecord, KvState, parseRecordKey } from '../../../src/core/kv/index.js'
-import type { KvWrite, OrderPart } from '../../../src/core/kv/index.js'
+import { EXPIRY_INDEX_END, hasExpired, isValueRecord, KvState, parseRecordKey } from '../../../src/core/kv/index.js'
+import type { KvWrite, ExpiryIndexPage } from '../../../src/core/kv/index.js'
 import type { CommandEntry, LoggedWrite, Operation } from '../../../protocols/kv/index.js'
 import { expect, suite } from '../../harness.js'
 import { from, key } from './harness.js'
@@ -10,7 +10,7 @@ const ALL = { first: BUCKET, last: BUCKET }
 const boot = { revision: toRevision(0), sessions: [], bucketOf: () => BUCKET }
 
 /** A partition of one bucket, with its records in a map. */
-class Store {
+class InMemoryPartition {
   readonly records = new Map<string, KvWrite>()
   state = new KvState({ ...boot, slice: emptySlice(ALL) })
   timeMs = 1_000_000
@@ -37,10 +37,10 @@ class Store {
     const [place] = expired.unread(this.timeMs)
     if (place === undefined) return undefined
     const all = [...this.records.values()]
-      .filter((each) => Buffer.compare(each.key, place.from) >= 0 && Buffer.compare(each.key, EXPIRY_ORDER_END) < 0)
+      .filter((each) => Buffer.compare(each.key, place.from) >= 0 && Buffer.compare(each.key, EXPIRY_INDEX_END) < 0)
       .sort((left, right) => Buffer.compare(left.key, right.key))
     const records = all.slice(0, countMax).map((each) => ({ key: each.key, stored: each.value! }))
-    const part: OrderPart = { bucket: BUCKET, records, rest: all[countMax]?.key }
+    const part: ExpiryIndexPage = { bucket: BUCKET, records, rest: all[countMax]?.key }
     const take = expired.beginReading()
     return () => take([part])
   }
@@ -51,7 +51,7 @@ class Store {
       const parsed = isValueRecord(record) ? parseRecordKey(record) : undefined
       if (parsed?.kind !== 'value' || parsed.database !== database) return []
       if (parsed.generation !== this.state.counts.generation(BUCKET, database)) return []
-      return hasEnded(value!, this.timeMs - (this.timeMs % 1000)) ? [] : parsed.key.length + value!.value.length
+      return hasExpired(value!, this.timeMs - (this.timeMs % 1000)) ? [] : parsed.key.length + value!.value.length
     })
     return { keyCount: sizes.length, sizeBytes: sizes.reduce((sum, size) => sum + size, 0) }
   }
@@ -61,7 +61,7 @@ suite('the count of expired keys', ({ test }) => {
   test('is never too high, and exact once the expiry index is read, through renewals, clears, restarts and many seconds', () => {
     const random = new Prng('expired keys')
     const below = (count: number): number => random.uint32() % count
-    const store = new Store()
+    const store = new InMemoryPartition()
     let deliver: (() => void) | undefined
     let [exactCount, readCount] = [0, 0]
     for (let step = 1; step <= 3000; step++) {

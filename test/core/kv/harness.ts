@@ -10,7 +10,7 @@ import {
 } from '../../../src/base/index.js'
 import {
   KvState,
-  type ValueOverlay,
+  type WriteBuffer,
   type AppliedCommands,
   type AppliedResult,
   type SessionLimits,
@@ -42,13 +42,13 @@ export const bucketOf = (bytes: Uint8Array): Bucket => (bytes[0] === 0x78 ? 1 : 
  * by disk batch `batch`.
  */
 export function putStored(
-  overlay: ValueOverlay,
+  writeBuffer: WriteBuffer,
   name: Uint8Array,
   value: StoredValue | undefined,
   batch: number
 ): void {
-  const write = overlay.put({ bucket: toBucket(0), key: name, text: Buffer.from(name).toString('latin1'), value })
-  if (write !== undefined) overlay.store([write], toBatchNumber(batch))
+  const write = writeBuffer.put({ bucket: toBucket(0), key: name, text: Buffer.from(name).toString('latin1'), value })
+  if (write !== undefined) writeBuffer.store([write], toBatchNumber(batch))
 }
 
 export function from(

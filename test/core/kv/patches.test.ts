@@ -1,7 +1,7 @@
 import { decodeCommandEntry, encodeCommandEntry } from '../../../protocols/kv/index.js'
 import type { CommandEntry, Patch } from '../../../protocols/kv/index.js'
 import { keyText, Prng, toBatchNumber, toBucket, toRevision } from '../../../src/base/index.js'
-import { recordText, treeRecordKey, ValueOverlay } from '../../../src/core/kv/index.js'
+import { recordText, treeRecordKey, WriteBuffer } from '../../../src/core/kv/index.js'
 import type { UnflushedWrite, ValueReader } from '../../../src/core/kv/index.js'
 import { expect, suite } from '../../harness.js'
 import { from, key, stateOf } from './harness.js'
@@ -21,30 +21,30 @@ function entryOf(patches: ReadonlyArray<Patch | undefined>, revision: number): C
 }
 
 /** Applies patches of one record as `KvMachine` does. */
-class Replica {
-  readonly overlay = new ValueOverlay(1 << 20)
+class PatchTestReplica {
+  readonly writeBuffer = new WriteBuffer(1 << 20)
   readonly state = stateOf()
   readonly dirty: UnflushedWrite[] = []
   inPlaceCount = 0
-  readonly #read: ValueReader = (bucket, record, text) => this.overlay.get(bucket, record, text)?.value
+  readonly #read: ValueReader = (bucket, record, text) => this.writeBuffer.get(bucket, record, text)?.value
 
   get bytes(): Uint8Array {
     return this.#read(BUCKET, RECORD, TEXT)!.value
   }
 
   apply(...patches: Array<Patch | undefined>): void {
-    const { overlay, state } = this
+    const { writeBuffer, state } = this
     const entry = entryOf(patches, state.revision + 1)
-    const applied = state.apply(entry, this.#read, false, overlay.sizeOf, overlay.patchableSizeOf)
-    for (const patch of applied.patches) overlay.patch(patch)
+    const applied = state.apply(entry, this.#read, false, writeBuffer.sizeOf, writeBuffer.patchableSizeOf)
+    for (const patch of applied.patches) writeBuffer.patch(patch)
     this.inPlaceCount += applied.patches.length
-    this.dirty.push(...applied.writes.flatMap((write) => overlay.put(write) ?? []))
+    this.dirty.push(...applied.writes.flatMap((write) => writeBuffer.put(write) ?? []))
   }
 }
 
 suite('patches of tree records', ({ test }) => {
   test('follow a model, and change no bytes that a reader, a cache or the log has', () => {
-    const [random, replica] = [new Prng('patches'), new Replica()]
+    const [random, replica] = [new Prng('patches'), new PatchTestReplica()]
     const retained: Array<[Uint8Array, string]> = []
     let model = ''
     const drawPatch = (): Patch => {
@@ -61,11 +61,11 @@ suite('patches of tree records', ({ test }) => {
     }
     for (let round = 1; round <= 2000; round++) {
       replica.apply(...Array.from({ length: random.between(1, 3) }, drawPatch))
-      expect.equal([replica.dirty.length, replica.overlay.sizeBytes], [1, TEXT.length + model.length])
+      expect.equal([replica.dirty.length, replica.writeBuffer.sizeBytes], [1, TEXT.length + model.length])
       expect.is(replica.dirty[0]!.copyText(), model)
       if (random.chance(1, 10)) expect.is(replica.dirty[0]!.value!.revision, round)
-      if (random.chance(1, 10)) replica.overlay.store(replica.dirty.splice(0), toBatchNumber(round))
-      if (random.chance(1, 2)) replica.overlay.release(toBatchNumber(round))
+      if (random.chance(1, 10)) replica.writeBuffer.store(replica.dirty.splice(0), toBatchNumber(round))
+      if (random.chance(1, 2)) replica.writeBuffer.release(toBatchNumber(round))
       if (random.chance(1, 5)) retained.push([replica.bytes, model])
     }
     for (const [bytes, text] of retained) expect.is(keyText(bytes), text)
@@ -74,7 +74,7 @@ suite('patches of tree records', ({ test }) => {
 
   test('change nothing if a later patch of their entry does not fit', () => {
     for (const first of [splice(1, '', 1), undefined]) {
-      const replica = new Replica()
+      const replica = new PatchTestReplica()
       replica.apply(splice(0, 'abc', 0))
       replica.apply(splice(3, 'd', 0))
       expect.throws(() => replica.apply(first, splice(3, 'x', 0)), /does not fit its record/)

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { keyText, toBucket, toRevision } from '../../../src/base/index.js'
-import { ValueOverlay } from '../../../src/core/kv/index.js'
+import { WriteBuffer } from '../../../src/core/kv/index.js'
 import type { UnflushedWrite, ValueReader } from '../../../src/core/kv/index.js'
 import { SizeCache } from '../../../src/core/kv/size-cache.js'
 import type { LoggedWrite } from '../../../protocols/kv/index.js'
@@ -40,38 +40,38 @@ suite('the cache of sizes', ({ test }) => {
   })
 
   test('is emptied when writes are dropped, or the database is replaced', () => {
-    const overlay = new ValueOverlay(10_000)
+    const writeBuffer = new WriteBuffer(10_000)
     for (const change of [
       (write: UnflushedWrite) => {
-        overlay.drop([write])
+        writeBuffer.drop([write])
       },
       () => {
-        overlay.replaceBuckets(BUCKETS)
+        writeBuffer.replaceBuckets(BUCKETS)
       }
     ]) {
-      const write = overlay.put({
+      const write = writeBuffer.put({
         bucket: toBucket(0),
         key: key('a'),
         text: 'a',
         value: { value: key('12'), revision: toRevision(1) }
       })
-      expect.is(overlay.sizeOf('a'), 2)
+      expect.is(writeBuffer.sizeOf('a'), 2)
       change(write as UnflushedWrite)
-      expect.is(overlay.sizeOf('a'), undefined)
+      expect.is(writeBuffer.sizeOf('a'), undefined)
     }
   })
 
   test('spares a plain set the read of the previous value', () => {
-    const [state, overlay] = [stateOf(), new ValueOverlay(10_000)]
+    const [state, writeBuffer] = [stateOf(), new WriteBuffer(10_000)]
     for (const write of state.apply({ origins: [from([set(1, 'a', 'v'.repeat(70_000))])] }, () => undefined).writes)
-      overlay.put(write)
+      writeBuffer.put(write)
     state.apply(
       { origins: [from([set(2, 'a', 'v')])] },
       () => {
         throw new Error('the value was read')
       },
       false,
-      overlay.sizeOf
+      writeBuffer.sizeOf
     )
     expect.equal([state.keyCount, state.counts.sizeBytes], [1, 2])
   })
@@ -95,8 +95,8 @@ suite('the cache of sizes', ({ test }) => {
       })
     fc.assert(
       fc.property(fc.array(fc.array(writes, { maxLength: 3 }), { minLength: 20 }), (entries) => {
-        const [reading, knowing, overlay] = [stateOf(), stateOf(), new ValueOverlay(10_000)]
-        const read: ValueReader = (_bucket, record, text) => overlay.get(toBucket(0), record, text)?.value
+        const [reading, knowing, writeBuffer] = [stateOf(), stateOf(), new WriteBuffer(10_000)]
+        const read: ValueReader = (_bucket, record, text) => writeBuffer.get(toBucket(0), record, text)?.value
         for (const [at, commands] of entries.entries()) {
           const entry = {
             origins: [from(commands.map((write, place) => ({ sequence: 3 * at + place, write })))],
@@ -104,9 +104,9 @@ suite('the cache of sizes', ({ test }) => {
           }
           const isWatched = at % 5 === 0
           const applied = reading.apply(entry, read, isWatched)
-          expect.equal(knowing.apply(entry, read, isWatched, overlay.sizeOf), applied)
+          expect.equal(knowing.apply(entry, read, isWatched, writeBuffer.sizeOf), applied)
           expect.equal(knowing.slice, reading.slice)
-          for (const write of applied.writes) overlay.put(write)
+          for (const write of applied.writes) writeBuffer.put(write)
         }
       }),
       { seed: SEED, numRuns: 30 }

@@ -8,7 +8,7 @@ const BUCKETS = 8
 /** The first character of a key, `0` to `7`, is its bucket. */
 const bucketOf = (key: Uint8Array): Bucket => toBucket((key[0] as number) - 0x30)
 
-const whole = (): TestPartition =>
+const unsplitPartition = (): TestPartition =>
   new TestPartition(
     new KvState({
       revision: toRevision(0),
@@ -43,7 +43,7 @@ const sizeOf = (partition: TestPartition): number =>
 
 suite('a partition that splits', ({ test }) => {
   test('counts the keys of both halves exactly, and divides the bytes between them', () => {
-    const left = whole()
+    const left = unsplitPartition()
     left.apply(from([set(0, '0a'), set(1, '3a'), set(2, '4a'), set(3, '7a', 'longer'), set(4, '7b'), del(5, '0a')]))
     expect.equal([left.state.keyCount, left.state.slice.sizeBytes], [4, sizeOf(left)])
     const right = splitOff(left, 4)
@@ -60,7 +60,7 @@ suite('a partition that splits', ({ test }) => {
   })
 
   test('responds to a retried command in the half that has its key, with the first result', () => {
-    const left = whole()
+    const left = unsplitPartition()
     const before = left.results(from([set(0, '0a'), set(1, '7a')]))
     const right = splitOff(left, 4)
     expect.equal(right.results(from([set(1, '7a')])), [before[1]])
@@ -69,7 +69,7 @@ suite('a partition that splits', ({ test }) => {
   })
 
   test('shares nothing with its right half afterwards', () => {
-    const left = whole()
+    const left = unsplitPartition()
     left.apply(from([set(5, '0a')]))
     const right = splitOff(left, 4)
     const session = encodeSession(right.state.session(peerId(0))!)
@@ -80,7 +80,7 @@ suite('a partition that splits', ({ test }) => {
 
 suite('a partition that absorbs its right neighbour', ({ test }) => {
   test('continues from the higher of both revisions, so that the revision rises for every key', () => {
-    const left = whole()
+    const left = unsplitPartition()
     const right = splitOff(left, 4)
     right.apply(from([set(0, '7a'), set(1, '7a'), set(2, '7a')]))
     left.apply(from([set(3, '0a')]))
@@ -93,7 +93,7 @@ suite('a partition that absorbs its right neighbour', ({ test }) => {
   })
 
   test('knows the results of both, and rejects commands that either of them had forgotten', () => {
-    const left = whole()
+    const left = unsplitPartition()
     const right = splitOff(left, 4)
     left.apply(from([set(8, '0a')], { floor: 3 }))
     right.apply(from([set(7, '7a')], { floor: 6 }), from([set(1, '7b')], { peer: peerId(1), generation: 2 }))
@@ -112,7 +112,7 @@ suite('a partition that absorbs its right neighbour', ({ test }) => {
   })
 
   test('continues like a replica that starts from its records, even if the session that changed last was dropped', () => {
-    const left = whole()
+    const left = unsplitPartition()
     const right = splitOff(left, 4)
     left.apply(from([set(0, '0a')], { generation: 2 }))
     right.apply(from([set(0, '7a')]), from([set(1, '7b')]), from([set(2, '7c')]))
@@ -126,7 +126,7 @@ suite('a partition that absorbs its right neighbour', ({ test }) => {
   })
 
   test("absorbs the neighbour's state as of its seal, even if a replica has applied later entries", () => {
-    const left = whole()
+    const left = unsplitPartition()
     const right = splitOff(left, 4)
     const results = right.results(from([set(0, '7a'), set(4, '7b')]))
     right.state.seal(toEpoch(3))
@@ -140,7 +140,7 @@ suite('a partition that absorbs its right neighbour', ({ test }) => {
   })
 
   test('applies nothing while it is sealed, and continues if it is unsealed', () => {
-    const partition = whole()
+    const partition = unsplitPartition()
     partition.state.seal(toEpoch(3))
     expect.equal(
       [partition.results(from([set(0, '0a')])), partition.state.owns(toBucket(0)), partition.state.holds(toBucket(0))],
@@ -155,7 +155,7 @@ suite('partitions that split and merge at random', ({ test }) => {
   test('apply every command once, lose no key, and never lower a revision', () => {
     for (let seed = 0; seed < 300; seed++) {
       const random = new Prng(`slices ${seed}`)
-      const parts = [whole()]
+      const parts = [unsplitPartition()]
       const results = new Map<string, string>()
       const revisions = new Map<string, number>()
       const values = new Map<string, string>()

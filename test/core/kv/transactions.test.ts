@@ -32,7 +32,7 @@ const get = (name: string): Operation => ({ op: 'get', key: key(name) })
 const add = (name: string, by: bigint): Operation => ({ op: 'add', key: key(name), by })
 
 /** A partition of two buckets, with its records in a map. */
-class Store {
+class InMemoryPartition {
   readonly records = new Map<string, KvWrite>()
   readonly read: ValueReader = (_bucket, _key, text) => this.records.get(text)?.value
   state: KvState
@@ -102,7 +102,7 @@ class Store {
 
 suite('a transaction', ({ test }) => {
   test('uses one revision for all its keys, and each operation sees those before it', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     expect.is(
       store.run([get('a'), set('a', '5'), add('a', 2n), get('a'), set('b', '1'), { op: 'delete', key: key('c') }]),
       'r1: missing, set true, add 7, value 7 1, set true, delete false'
@@ -113,7 +113,7 @@ suite('a transaction', ({ test }) => {
   })
 
   test("changes nothing if a check fails, and names the check and its key's revision", () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     store.run([set('a', '1', after(10))], { timeMs: 100 })
     const a = key('a')
     const revision = toRevision(1)
@@ -135,7 +135,7 @@ suite('a transaction', ({ test }) => {
   })
 
   test('adds only to integers of 64 bits, and aborts or continues as requested', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     for (const text of ['', ' 1', '+1', '01', '-0', '1.0', '1\n', '9223372036854775808'])
       expect.is(store.run([set('a', text), add('a', -1n)]), 'invalid 1 not_an_integer', text)
     expect.is(store.run([set('a', '9223372036854775807'), add('a', 1n)]), 'invalid 1 overflow')
@@ -147,13 +147,13 @@ suite('a transaction', ({ test }) => {
   })
 
   test('reads at most 4 MiB', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     store.run([set('a', 'x'.repeat(1 << 20))])
     expect.is(store.run(Array.from({ length: 5 }, () => get('a'))), 'invalid 4 result_too_large')
   })
 
   test('changes the expiry of at most 4 MiB of values, because these are written again', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     const names = [...'abcde']
     for (const name of names) store.run([set(name, 'x'.repeat(1 << 20))])
     const expire = (name: string): Operation => ({ op: 'expire', key: key(name), expiry: after(9) })
@@ -162,7 +162,7 @@ suite('a transaction', ({ test }) => {
   })
 
   test('keeps few of the large values that it checks and deletes in memory, and lists few for watchers', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     const names = Array.from({ length: 24 }, (_, at) => `a${at}`)
     const large = Buffer.alloc(1 << 20)
     for (const name of names) store.write({ op: 'set', key: key(name), value: large })
@@ -189,11 +189,11 @@ suite('a transaction', ({ test }) => {
   })
 
   test('whose keys lie in two buckets is not applied', () => {
-    expect.is(new Store().run([set('a', ''), set('x', '')]), 'misrouted')
+    expect.is(new InMemoryPartition().run([set('a', ''), set('x', '')]), 'misrouted')
   })
 
   test('that is logged again gets its first result, also a conflict, and also from a session that was stored', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     const create = (sequence: number): string =>
       store.run([set('a', '')], { checks: [{ kind: 'absent', key: key('a') }], sequence })
     expect.equal([create(10), create(11)], ['r1: set true', 'conflict 0 1'])
@@ -205,8 +205,8 @@ suite('a transaction', ({ test }) => {
   })
 
   test('that is logged again gets its first result from the other half of a split, and after a merge', () => {
-    const [left, right] = [new Store(), new Store()]
-    const count = (store: Store, sequence: number): string => store.run([add('x', 1n)], { sequence })
+    const [left, right] = [new InMemoryPartition(), new InMemoryPartition()]
+    const count = (store: InMemoryPartition, sequence: number): string => store.run([add('x', 1n)], { sequence })
     expect.is(count(left, 0), 'r1: add 1')
     right.state = new KvState({ ...left.state.split(toBucket(1)), bucketOf })
     for (const [text, record] of left.records) right.records.set(text, record)
@@ -217,7 +217,7 @@ suite('a transaction', ({ test }) => {
   })
 
   test('does not share its idempotency key with another database of its bucket', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     const run = (database: number): string => store.run([add('n', 1n)], { database, idempotencyKey: key('once') })
     expect.equal([0, 2, 4, 2].map(run), ['r1: add 1', 'r2: add 1', 'r3: add 1', 'r2: add 1'])
   })
@@ -231,7 +231,7 @@ suite('a transaction', ({ test }) => {
   })
 
   test('whose result was evicted by 64 KiB of newer ones is still reported as committed', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     store.run([set('a', 'x'.repeat(20_000))])
     const run = (sequence: number): string => store.run([add('n', 1n), get('a')], { sequence })
     expect.is(store.run([], { checks: [{ kind: 'absent', key: key('a') }], sequence: 1 }), 'conflict 0 1')
@@ -242,7 +242,7 @@ suite('a transaction', ({ test }) => {
   })
 
   test('with an idempotency key is applied once in ten minutes, and none is forgotten to make room', () => {
-    const store = new Store(100)
+    const store = new InMemoryPartition(100)
     const run = (name: string, timeMs: number, by = 1n): string =>
       store.run([add('n', by)], { idempotencyKey: key(name), timeMs })
     expect.equal(
@@ -259,7 +259,7 @@ suite('a transaction', ({ test }) => {
 
 suite('an idempotency slot', ({ test }) => {
   const inSlot = (
-    store: Store,
+    store: InMemoryPartition,
     idempotencySequence: number,
     timeMs = 0,
     operation = add('n', 1n),
@@ -267,7 +267,7 @@ suite('an idempotency slot', ({ test }) => {
   ): string => store.run([operation], { idempotencyKey: key(name), idempotencySequence, timeMs })
 
   test('applies a higher sequence number, returns the stored result for the same, and rejects a lower one', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     expect.equal(
       [1, 1, 3, 2, 1, 3].map((sequence) => inSlot(store, sequence)),
       ['r1: add 1', 'r1: add 1', 'r2: add 2', 'rejected superseded', 'rejected superseded', 'r2: add 2']
@@ -276,7 +276,7 @@ suite('an idempotency slot', ({ test }) => {
   })
 
   test('is distinct from the idempotency key of the same bytes', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     const plain = (): string => store.run([add('n', 1n)], { idempotencyKey: key('s') })
     expect.equal(
       [inSlot(store, 1), plain(), inSlot(store, 2), plain()],
@@ -285,7 +285,7 @@ suite('an idempotency slot', ({ test }) => {
   })
 
   test('is kept for ten minutes after each write, but changes its expiry only once a minute', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     const expiries = [0, 1, 60_000, 60_001, 120_000].map((timeMs, at) => {
       inSlot(store, at + 1, timeMs)
       return store.records.get(recordText(toBucket(0), idempotencyRecordKey(0, key('s'), true)))?.value?.expiresAtMs
@@ -298,7 +298,7 @@ suite('an idempotency slot', ({ test }) => {
   })
 
   test('is used again when the partition takes no new one, but then keeps no larger result', () => {
-    const store = new Store(50)
+    const store = new InMemoryPartition(50)
     store.run([set('large', 'x'.repeat(100))])
     expect.equal(
       [inSlot(store, 1), inSlot(store, 1, 0, add('n', 1n), 'other'), inSlot(store, 2), inSlot(store, 2)],
@@ -313,7 +313,7 @@ suite('an idempotency slot', ({ test }) => {
 
 suite('expiry', ({ test }) => {
   test('a key is gone when the logged time reaches its expiry, and an older time does not bring it back', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     expect.is(
       store.run([set('a', '1', after(50)), set('b', '1', { kind: 'at', ms: 1040 })], { timeMs: 1000, aheadMs: 20 }),
       'r1: set true 1050, set true 1060'
@@ -341,21 +341,21 @@ suite('expiry', ({ test }) => {
       { op: 'expire', key: a, expiry: after(9) },
       { op: 'persist', key: a }
     ]
-    const answers = (isRemoved: boolean): string[] =>
+    const results = (isRemoved: boolean): string[] =>
       [...checks, ...operations].map((step) => {
-        const store = new Store()
+        const store = new InMemoryPartition()
         store.run([set('a', '5', after(50))], { timeMs: 1000 })
         store.apply({ timeMs: 1050 })
         if (isRemoved) store.removeAll()
-        const answer = 'op' in step ? store.run([step, get('a')]) : store.run([get('a')], { checks: [step] })
+        const result = 'op' in step ? store.run([step, get('a')]) : store.run([get('a')], { checks: [step] })
         // Strips the revisions, because the removal has consumed one.
-        return answer.replace(/^r\d: /, '').replace(/(value \d) \d/, '$1')
+        return result.replace(/^r\d: /, '').replace(/(value \d) \d/, '$1')
       })
-    expect.equal(answers(false), answers(true))
+    expect.equal(results(false), results(true))
   })
 
   test('is removed by a set, kept on request and by add, and changed without a new revision', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     store.run([set('a', '1', after(50)), set('b', '1', after(50))], { timeMs: 1000 })
     expect.is(
       store.run([set('a', '2', 'keep'), { op: 'add', key: key('a'), by: 1n, expiry: after(7) }, set('b', '2')]),
@@ -377,7 +377,7 @@ suite('expiry', ({ test }) => {
   })
 
   test('is reported once, by the removal or by a write that meets the key, and a key that was written again is not removed', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     store.run([set('a', '1', after(5)), set('b', '1', after(5)), set('c', '1', after(5))], { timeMs: 1000 })
     expect.equal(store.write({ op: 'set', key: key('a'), value: key('2') }, { timeMs: 1005 }), {
       kind: 'set',
@@ -396,7 +396,7 @@ suite('expiry', ({ test }) => {
       [1500, 2000],
       [2500, 2500]
     ] as const) {
-      const store = new Store()
+      const store = new InMemoryPartition()
       store.apply({ timeMs: 1000 })
       const right = new KvState({ ...store.state.split(toBucket(1)), bucketOf })
       expect.equal([store.state.counts.timeMs, right.counts.timeMs], [1000, 1000])
@@ -412,7 +412,7 @@ suite('expiry', ({ test }) => {
 
 suite('databases', ({ test }) => {
   test('a clear hides the keys of one database at once, says how many, and leaves those written after it', () => {
-    const store = new Store()
+    const store = new InMemoryPartition()
     for (const database of [0, 2]) store.run([set('a', '1'), set('b', '1')], { database })
     store.run([set('x', '1')])
     const clear = (database: number, last = 1): unknown =>
@@ -455,7 +455,7 @@ suite('databases', ({ test }) => {
     })
     fc.assert(
       fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), (steps) => {
-        const store = new Store()
+        const store = new InMemoryPartition()
         for (const [timeMs, { what, database, name, size }] of steps.entries()) {
           if (what < 5)
             store.run([set(name, 'v'.repeat(size), what < 2 ? after(size) : undefined)], {
@@ -484,7 +484,7 @@ suite('databases', ({ test }) => {
   })
 })
 
-function expectCounts({ records, state: { counts } }: Store): void {
+function expectCounts({ records, state: { counts } }: InMemoryPartition): void {
   const keys = [...records.values()].flatMap(({ bucket, key: record, value }) => {
     const parsed = parseRecordKey(record)
     return parsed.kind === 'value'

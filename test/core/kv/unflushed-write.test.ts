@@ -3,7 +3,7 @@ import {
   expiryRecordKey,
   idempotencyRecordKey,
   recordText,
-  ValueOverlay,
+  WriteBuffer,
   valueRecordKey
 } from '../../../src/core/kv/index.js'
 import { UnflushedWrite } from '../../../src/core/kv/unflushed-write.js'
@@ -50,12 +50,15 @@ suite('an unflushed write', ({ test }) => {
       idempotencyRecordKey(0x202, twos)
     ]
     for (const bucket of [0, 0x202].map(toBucket)) {
-      const overlay = new ValueOverlay(1 << 20)
+      const writeBuffer = new WriteBuffer(1 << 20)
       const cached = records.map((record) => {
         const text = recordText(bucket, record)
-        overlay.store([overlay.put({ bucket, key: record, text, value: { value, revision } })!], toBatchNumber(1))
-        overlay.release(toBatchNumber(1))
-        return overlay.get(toBucket(0), record, text) !== undefined
+        writeBuffer.store(
+          [writeBuffer.put({ bucket, key: record, text, value: { value, revision } })!],
+          toBatchNumber(1)
+        )
+        writeBuffer.release(toBatchNumber(1))
+        return writeBuffer.get(toBucket(0), record, text) !== undefined
       })
       expect.equal(cached, [false, true, true, true, true])
     }

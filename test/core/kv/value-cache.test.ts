@@ -1,5 +1,5 @@
 import { toBucket, Prng, toBatchNumber, toRevision } from '../../../src/base/index.js'
-import { ValueOverlay, type StoredValue } from '../../../src/core/kv/index.js'
+import { WriteBuffer, type StoredValue } from '../../../src/core/kv/index.js'
 import { ValueCache } from '../../../src/core/kv/value-cache.js'
 import { expect, suite } from '../../harness.js'
 import { key, putStored } from './harness.js'
@@ -104,17 +104,21 @@ suite('cache of values', ({ test }) => {
   })
 
   test('keeps values that a write buffer releases, and forgets them if the database is replaced', () => {
-    const overlay = new ValueOverlay(10_000)
-    putStored(overlay, key('a'), value('1'), 1)
-    overlay.release(toBatchNumber(1))
-    expect.is(overlay.count, 0)
-    expect.is(overlay.get(toBucket(0), key('a'))?.value?.value.toString(), '1')
-    putStored(overlay, key('a'), value('2'), 2)
-    expect.is(overlay.get(toBucket(0), key('a'))?.value?.value.toString(), '2')
-    overlay.forget()
-    expect.is(overlay.get(toBucket(0), key('a'))?.value?.value.toString(), '2', 'a value that is not flushed remains')
-    overlay.release(toBatchNumber(2))
-    overlay.forget()
-    expect.is(overlay.get(toBucket(0), key('a')), undefined)
+    const writeBuffer = new WriteBuffer(10_000)
+    putStored(writeBuffer, key('a'), value('1'), 1)
+    writeBuffer.release(toBatchNumber(1))
+    expect.is(writeBuffer.count, 0)
+    expect.is(writeBuffer.get(toBucket(0), key('a'))?.value?.value.toString(), '1')
+    putStored(writeBuffer, key('a'), value('2'), 2)
+    expect.is(writeBuffer.get(toBucket(0), key('a'))?.value?.value.toString(), '2')
+    writeBuffer.forget()
+    expect.is(
+      writeBuffer.get(toBucket(0), key('a'))?.value?.value.toString(),
+      '2',
+      'a value that is not flushed remains'
+    )
+    writeBuffer.release(toBatchNumber(2))
+    writeBuffer.forget()
+    expect.is(writeBuffer.get(toBucket(0), key('a')), undefined)
   })
 })

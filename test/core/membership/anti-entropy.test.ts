@@ -1,9 +1,9 @@
 import type { MemberVersion } from '../../../protocols/membership/index.js'
 import { encodeMembershipFrame } from '../../../protocols/membership/index.js'
 import { suite, expect } from '../../harness.js'
-import { Solo, peerOf, record, statementOf, updatesOf } from './records.js'
-import { World } from './world.js'
-import type { Node } from './world.js'
+import { SingleNodeHarness, peerOf, record, statementOf, updatesOf } from './records.js'
+import { MembershipSimulation } from './world.js'
+import type { SimulatedMember } from './world.js'
 
 const version = (number: number, statement: string): MemberVersion => {
   const { peer, generation, incarnation, health } = record(number, statement)
@@ -15,8 +15,8 @@ const version = (number: number, statement: string): MemberVersion => {
  * the records that the node sends (`told`), and those that it requests (`wants`). Each request names a member, and the
  * version that the record must be newer than.
  */
-function answer(
-  solo: Solo,
+function exchangeDigest(
+  solo: SingleNodeHarness,
   digest: {
     readonly listed?: readonly MemberVersion[]
     readonly remembered?: readonly MemberVersion[]
@@ -51,11 +51,11 @@ function answer(
  * A node that lists member 2 as alive, 3 as suspect, 4 as dead and 5 as left. It does not list 6, but remembers it as
  * dead. All are at `@1.3`: generation 1 (the count of process starts), incarnation 3.
  */
-function holder(): Solo {
-  const solo = new Solo(1)
-  for (const number of [2, 3, 4, 5]) solo.hear(number, record(number, 'alive@1.3'))
+function holder(): SingleNodeHarness {
+  const solo = new SingleNodeHarness(1)
+  for (const number of [2, 3, 4, 5]) solo.receiveGossip(number, record(number, 'alive@1.3'))
   solo.declareDead(2, record(4, 'dead@1.3'))
-  solo.hear(2, record(3, 'suspect@1.3'), record(5, 'left@1.3'), record(6, 'dead@1.3'))
+  solo.receiveGossip(2, record(3, 'suspect@1.3'), record(5, 'left@1.3'), record(6, 'dead@1.3'))
   return solo
 }
 
@@ -69,25 +69,26 @@ const ALL = [
 
 suite('membership: anti-entropy by digest', ({ test }) => {
   test('a member with the same view is sent no records and no requests', () => {
-    expect.equal(answer(holder(), { listed: ALL }), { told: [], wants: [] })
+    expect.equal(exchangeDigest(holder(), { listed: ALL }), { told: [], wants: [] })
   })
 
   test('a member that lacks records is sent those, and no others', () => {
-    expect.equal(answer(holder(), {}), {
+    expect.equal(exchangeDigest(holder(), {}), {
       told: ['1 alive@1.0', '2 alive@1.3', '3 suspect@1.3', '4 dead@1.3', '5 left@1.3'],
       wants: []
     })
     expect.equal(
-      answer(holder(), { listed: [...ALL.slice(0, 3), version(4, 'suspect@1.3'), version(5, 'dead@1.2')] }).told,
+      exchangeDigest(holder(), { listed: [...ALL.slice(0, 3), version(4, 'suspect@1.3'), version(5, 'dead@1.2')] })
+        .told,
       ['4 dead@1.3', '5 left@1.3']
     )
     expect.equal(
-      answer(holder(), { listed: ALL.slice(0, 3), remembered: ALL.slice(3) }).told,
+      exchangeDigest(holder(), { listed: ALL.slice(0, 3), remembered: ALL.slice(3) }).told,
       [],
       'not records that it remembers'
     )
     expect.equal(
-      answer(holder(), { listed: ALL.slice(1), remembered: [version(1, 'alive@1.0')] }).told,
+      exchangeDigest(holder(), { listed: ALL.slice(1), remembered: [version(1, 'alive@1.0')] }).told,
       ['1 alive@1.0'],
       'unless the record makes it list a member'
     )
@@ -95,55 +96,55 @@ suite('membership: anti-entropy by digest', ({ test }) => {
 
   test('a member with newer records gets a request for those, and no others', () => {
     const listed = [...ALL, version(7, 'alive@1.0'), version(8, 'dead@4.0')]
-    expect.equal(answer(holder(), { listed }).wants, ['7 above alive@0.0', '8 above alive@0.0'])
-    expect.equal(answer(holder(), { listed: [version(2, 'alive@1.4'), version(4, 'alive@2.0')] }).wants, [
+    expect.equal(exchangeDigest(holder(), { listed }).wants, ['7 above alive@0.0', '8 above alive@0.0'])
+    expect.equal(exchangeDigest(holder(), { listed: [version(2, 'alive@1.4'), version(4, 'alive@2.0')] }).wants, [
       '2 above alive@1.3',
       '4 above dead@1.3'
     ])
-    expect.equal(answer(holder(), { listed: [version(6, 'dead@1.3')] }).wants, [], 'it is remembered here')
-    expect.equal(answer(holder(), { listed: [version(6, 'alive@1.4')] }).wants, ['6 above dead@1.3'])
+    expect.equal(exchangeDigest(holder(), { listed: [version(6, 'dead@1.3')] }).wants, [], 'it is remembered here')
+    expect.equal(exchangeDigest(holder(), { listed: [version(6, 'alive@1.4')] }).wants, ['6 above dead@1.3'])
     expect.equal(
-      answer(holder(), { remembered: [version(7, 'alive@9.0')] }).wants,
+      exchangeDigest(holder(), { remembered: [version(7, 'alive@9.0')] }).wants,
       [],
       'records that are only remembered are not passed on'
     )
     expect.equal(
-      answer(holder(), { listed: [version(7, `alive@1.${2 ** 40}`)] }).wants,
+      exchangeDigest(holder(), { listed: [version(7, `alive@1.${2 ** 40}`)] }).wants,
       [],
       'an impossibly high incarnation is not requested either'
     )
   })
 
   test('if a node only remembers a member that another node lists, it lists the member too after one exchange, whichever of the two sends the digest', () => {
-    for (const asksFirst of [true, false]) {
-      const [restarted, other] = [new Solo(1), new Solo(9)]
-      other.hear(2, record(2, 'alive@1.3'))
+    for (const sendsFirst of [true, false]) {
+      const [restarted, other] = [new SingleNodeHarness(1), new SingleNodeHarness(9)]
+      other.receiveGossip(2, record(2, 'alive@1.3'))
       restarted.core.remember([record(2, 'alive@1.3')], 0)
       const digest = {
         kind: 'digest' as const,
         reply: true,
-        listed: asksFirst ? [] : [version(2, 'alive@1.3')],
-        remembered: asksFirst ? [version(2, 'alive@1.3')] : []
+        listed: sendsFirst ? [] : [version(2, 'alive@1.3')],
+        remembered: sendsFirst ? [version(2, 'alive@1.3')] : []
       }
-      const [first, second] = asksFirst ? [other, restarted] : [restarted, other]
+      const [first, second] = sendsFirst ? [other, restarted] : [restarted, other]
       for (const solo of [first, second]) solo.core.takeEffects()
-      first.core.step(peerOf(asksFirst ? 1 : 9), digest, 0)
-      for (const { message } of first.core.takeEffects().sends) second.core.step(peerOf(asksFirst ? 9 : 1), message, 0)
-      for (const { message } of second.core.takeEffects().sends) first.core.step(peerOf(asksFirst ? 1 : 9), message, 0)
-      expect.is(restarted.stateOf(2), 'alive@1.3', asksFirst ? 'it sent the digest' : 'the other side sent the digest')
+      first.core.step(peerOf(sendsFirst ? 1 : 9), digest, 0)
+      for (const { message } of first.core.takeEffects().sends) second.core.step(peerOf(sendsFirst ? 9 : 1), message, 0)
+      for (const { message } of second.core.takeEffects().sends) first.core.step(peerOf(sendsFirst ? 1 : 9), message, 0)
+      expect.is(restarted.stateOf(2), 'alive@1.3', sendsFirst ? 'it sent the digest' : 'the other side sent the digest')
     }
   })
 
   test('a record that says the receiver is dead is requested, so that the receiver refutes it', () => {
-    expect.equal(answer(holder(), { listed: [version(1, 'dead@1.0')] }).wants, ['1 above alive@1.0'])
-    expect.equal(answer(holder(), { listed: [version(1, 'dead@1.0')] }).told.includes('1 alive@1.0'), false)
+    expect.equal(exchangeDigest(holder(), { listed: [version(1, 'dead@1.0')] }).wants, ['1 above alive@1.0'])
+    expect.equal(exchangeDigest(holder(), { listed: [version(1, 'dead@1.0')] }).told.includes('1 alive@1.0'), false)
   })
 
   test('a death in a digest does not confirm a suspicion here, and is not requested again', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3, 4, 5, 6]) solo.hear(number, record(number, 'alive@1.0'))
-    solo.hear(3, record(2, 'suspect@1.0'))
-    for (let i = 0; i < 5; i++) expect.equal(answer(solo, { listed: [version(2, 'dead@1.0')] }).wants, [])
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3, 4, 5, 6]) solo.receiveGossip(number, record(number, 'alive@1.0'))
+    solo.receiveGossip(3, record(2, 'suspect@1.0'))
+    for (let i = 0; i < 5; i++) expect.equal(exchangeDigest(solo, { listed: [version(2, 'dead@1.0')] }).wants, [])
     solo.core.step(
       peerOf(4),
       { kind: 'digest', reply: true, listed: [version(2, 'suspect@1.0')], remembered: [] },
@@ -158,13 +159,13 @@ suite('membership: anti-entropy by digest', ({ test }) => {
   test('requested records are sent if they are newer, which ends the exchange', () => {
     const solo = holder()
     expect.equal(
-      answer(solo, {
+      exchangeDigest(solo, {
         reply: false,
         listed: [version(2, 'alive@1.2'), version(4, 'dead@1.3'), version(6, 'alive@0.0'), version(5, 'alive@0.0')]
       }),
       { told: ['2 alive@1.3', '5 left@1.3'], wants: undefined }
     )
-    expect.equal(answer(solo, { reply: false }), { told: [], wants: undefined })
+    expect.equal(exchangeDigest(solo, { reply: false }), { told: [], wants: undefined })
   })
 
   test('a digest with too many versions, or with the same peer many times, is read only up to the limit', () => {
@@ -175,19 +176,19 @@ suite('membership: anti-entropy by digest', ({ test }) => {
     const wanted = sends.map(({ message }) => message).find((message) => message.kind === 'digest')
     expect.is(wanted?.listed.length, 1024)
     expect.equal(
-      answer(holder(), { listed: Array.from({ length: 1000 }, () => version(2, 'alive@1.0')) }).told.filter((each) =>
-        each.startsWith('2 ')
+      exchangeDigest(holder(), { listed: Array.from({ length: 1000 }, () => version(2, 'alive@1.0')) }).told.filter(
+        (each) => each.startsWith('2 ')
       ),
       ['2 alive@1.3']
     )
   })
 
   test('[defect ringpop-go #134] given two members that each have records the other lacks, when one of them sends a digest, then one exchange makes both views equal', () => {
-    const [a, b] = [new Solo(1), new Solo(9)]
-    for (const number of [2, 3, 4]) a.hear(number, record(number, 'alive@1.0'))
+    const [a, b] = [new SingleNodeHarness(1), new SingleNodeHarness(9)]
+    for (const number of [2, 3, 4]) a.receiveGossip(number, record(number, 'alive@1.0'))
     a.declareDead(2, record(3, 'dead@1.0'))
-    for (const number of [3, 4, 5]) b.hear(number, record(number, number === 4 ? 'alive@1.2' : 'alive@1.0'))
-    b.hear(5, record(6, 'left@1.0'))
+    for (const number of [3, 4, 5]) b.receiveGossip(number, record(number, number === 4 ? 'alive@1.2' : 'alive@1.0'))
+    b.receiveGossip(5, record(6, 'left@1.0'))
     const digest = {
       kind: 'digest' as const,
       reply: true,
@@ -213,7 +214,7 @@ suite('membership: anti-entropy by digest', ({ test }) => {
 
   test('[defect ringpop-go #139] [defect ringpop-node #143] given a quiet cluster with dead, left and forgotten members, when it syncs for hours, then it no longer sends records', () => {
     const options = { syncIntervalMs: 2000, deadRememberedMs: 60_000, leftRememberedMs: 120_000 }
-    const world = new World({ seed: 'quiet syncs', options })
+    const world = new MembershipSimulation({ seed: 'quiet syncs', options })
     const nodes = world.cluster(6)
     world.crash(nodes[5]!, 'host down')
     world.act(nodes[4]!, (core) => {
@@ -221,7 +222,7 @@ suite('membership: anti-entropy by digest', ({ test }) => {
     })
     world.crash(nodes[4]!, 'exited')
     world.runFor(90_000)
-    const [joiner] = world.add(1) as [Node]
+    const [joiner] = world.add(1) as [SimulatedMember]
     world.connect(joiner, nodes[0]!)
     for (const phaseMs of [20_000, 300_000]) {
       world.runFor(phaseMs)
@@ -243,9 +244,9 @@ suite('membership: anti-entropy by digest', ({ test }) => {
   })
 
   test('a joining node has all records after one round trip', () => {
-    const world = new World({ seed: 'one round trip', delayMs: [10, 10] })
+    const world = new MembershipSimulation({ seed: 'one round trip', delayMs: [10, 10] })
     const nodes = world.cluster(20)
-    const [joiner] = world.add(1) as [Node]
+    const [joiner] = world.add(1) as [SimulatedMember]
     world.connect(joiner, nodes[0]!)
     world.runFor(20)
     expect.is(joiner.running.aliveCount, 21)

@@ -1,6 +1,6 @@
 import { suite, expect } from '../../harness.js'
-import { World } from './world.js'
-import type { Node } from './world.js'
+import { MembershipSimulation } from './world.js'
+import type { SimulatedMember } from './world.js'
 
 /** Short times, so that deaths, syncs and reconnections all happen within a minute. */
 const options = {
@@ -19,12 +19,12 @@ const options = {
  * moved to another port, paused or isolated, and some leave. Then all nodes run and are connected again, and `healMs`
  * is the time until they have the same view.
  */
-function chaos(seed: string): { readonly world: World; readonly healMs: number } {
-  const world = new World({ seed, options, delayMs: [1, 20], lossPerMille: 20 })
+function chaos(seed: string): { readonly world: MembershipSimulation; readonly healMs: number } {
+  const world = new MembershipSimulation({ seed, options, delayMs: [1, 20], lossPerMille: 20 })
   const nodes = world.add(7)
   for (const node of nodes.slice(1)) world.connect(node, nodes[0]!)
   const { random } = world
-  const paused = new Set<Node>()
+  const paused = new Set<SimulatedMember>()
   for (let step = 0; step < 25; step++) {
     world.runFor(random.between(0, 2400))
     const node = nodes[random.below(nodes.length)]!
@@ -70,7 +70,7 @@ function chaos(seed: string): { readonly world: World; readonly healMs: number }
     if (node.core === undefined) world.restart(node)
   }
   world.cut()
-  return { world, healMs: world.runUntil(() => world.isOneView, 60_000, 250) }
+  return { world, healMs: world.runUntil(() => world.hasConverged, 60_000, 250) }
 }
 
 suite('membership: churn', ({ test }) => {

@@ -1,16 +1,16 @@
 import { Prng } from '../../../src/base/index.js'
 import type { PeerId } from '../../../src/base/index.js'
 import { defaultMembershipOptions } from '../../../src/core/membership/index.js'
-import { Dissemination } from '../../../src/core/membership/dissemination.js'
+import { BroadcastQueue } from '../../../src/core/membership/dissemination.js'
 import { retransmitLimit } from '../../../src/core/membership/options.js'
 import { suite, expect } from '../../harness.js'
-import { Solo, peerOf, record, updatesOf } from './records.js'
+import { SingleNodeHarness, peerOf, record, updatesOf } from './records.js'
 
 suite('membership: dissemination', ({ test }) => {
   test('[M16] given 500 queued updates among 128 members, when messages take them, then each is sent 12 times, and those sent least often go first', () => {
     const limit = retransmitLimit(defaultMembershipOptions, 128)
     expect.is(limit, 12)
-    const news = new Dissemination()
+    const news = new BroadcastQueue()
     for (let number = 1; number <= 500; number++) news.add(record(number, 'alive@1.0'))
     const sent = new Map<PeerId, number>()
     while (news.size > 0) {
@@ -29,7 +29,7 @@ suite('membership: dissemination', ({ test }) => {
   })
 
   test('[M16] given a backlog, when a newer update about one subject arrives, then it replaces the older one and is sent first', () => {
-    const news = new Dissemination()
+    const news = new BroadcastQueue()
     for (let number = 1; number <= 100; number++) news.add(record(number, 'alive@1.0'))
     news.take(100, 12)
     news.add(record(7, 'suspect@1.0'))
@@ -45,7 +45,7 @@ suite('membership: dissemination', ({ test }) => {
   })
 
   test('among updates that were sent equally often, the newest goes first', () => {
-    const news = new Dissemination()
+    const news = new BroadcastQueue()
     for (const number of [1, 2, 3]) news.add(record(number, 'alive@1.0'))
     for (let sending = 0; sending < 4; sending++) {
       expect.equal(
@@ -57,13 +57,13 @@ suite('membership: dissemination', ({ test }) => {
   })
 
   test('[M16] [defect consul #1062] given 128 members and one new update per second, when a minute passes, then each update is first sent within a second of its arrival, and at most 12 times, within the frame limit', () => {
-    const solo = new Solo(1)
-    for (let number = 2; number <= 128; number++) solo.hear(number, record(number, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    for (let number = 2; number <= 128; number++) solo.receiveGossip(number, record(number, 'alive@1.0'))
     const sent = new Map<string, number>()
     const random = new Prng('news')
     for (let second = 1; second <= 60; second++) {
       const subject = random.between(2, 128)
-      solo.hear(subject, record(subject, `alive@1.${second}`))
+      solo.receiveGossip(subject, record(subject, `alive@1.${second}`))
       let isTold = false
       for (const { sends } of solo.run(second * 1000)) {
         for (const { message } of sends) {
@@ -83,10 +83,10 @@ suite('membership: dissemination', ({ test }) => {
   })
 
   test('[defect memberlist 63ef41a] known updates are not gossiped again', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3]) solo.hear(number, record(number, 'alive@1.3'))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3]) solo.receiveGossip(number, record(number, 'alive@1.3'))
     solo.run(10_000)
-    solo.hear(3, record(2, 'alive@1.3'), record(2, 'alive@1.2'), record(2, 'dead@1.2'))
+    solo.receiveGossip(3, record(2, 'alive@1.3'), record(2, 'alive@1.2'), record(2, 'dead@1.2'))
     solo.sync(3, record(2, 'alive@1.3'), record(1, 'alive@1.0'))
     const sends = solo.run(15_000).flatMap((effects) => effects.sends)
     expect.ok(
@@ -97,10 +97,10 @@ suite('membership: dissemination', ({ test }) => {
   })
 
   test('a node without peers keeps its updates until there is one', () => {
-    const solo = new Solo(1)
+    const solo = new SingleNodeHarness(1)
     solo.core.updateSelf({ http: 'http://10.0.0.1:9999' }, 0)
     expect.ok(solo.run(10_000).length < 30)
-    solo.hear(2, record(2, 'alive@1.0'))
+    solo.receiveGossip(2, record(2, 'alive@1.0'))
     const sends = solo.run(10_300).flatMap((effects) => effects.sends)
     expect.ok(
       sends.some(
@@ -110,8 +110,8 @@ suite('membership: dissemination', ({ test }) => {
   })
 
   test('[defect consul #18078] without updates there is no gossip, not even between two members', () => {
-    const solo = new Solo(1)
-    solo.hear(2, record(2, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    solo.receiveGossip(2, record(2, 'alive@1.0'))
     solo.run(60_000)
     const sends = solo.run(120_000).flatMap((effects) => effects.sends)
     expect.ok(sends.every(({ message }) => message.kind === 'ping' || message.kind === 'digest'))

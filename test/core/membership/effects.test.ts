@@ -1,6 +1,6 @@
 import { MembershipEffectCollector, eventsOfChange } from '../../../src/core/membership/effects.js'
 import { suite, expect } from '../../harness.js'
-import { Solo, addressOf, peerOf, record } from './records.js'
+import { SingleNodeHarness, addressOf, peerOf, record } from './records.js'
 
 suite('membership: effects', ({ test }) => {
   test('subscribers get an event for every step, including intermediate ones', () => {
@@ -76,12 +76,12 @@ suite('membership: effects', ({ test }) => {
   })
 
   test('a suspicion and its refutation write only the new incarnation to the disk', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3]) solo.hear(number, record(number, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3]) solo.receiveGossip(number, record(number, 'alive@1.0'))
     solo.core.takeEffects()
-    solo.hear(3, record(2, 'suspect@1.0'))
+    solo.receiveGossip(3, record(2, 'suspect@1.0'))
     expect.equal(solo.core.takeEffects().remember, [])
-    solo.hear(2, record(2, 'alive@1.1'))
+    solo.receiveGossip(2, record(2, 'alive@1.1'))
     expect.equal(solo.core.takeEffects().remember, [record(2, 'alive@1.1')])
   })
 })

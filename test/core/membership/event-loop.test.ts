@@ -13,7 +13,7 @@ import { addressOf, peerOf, probe, record, signaturesOf } from './records.js'
  * Runs a `Membership` state machine on the real event loop. As in a real node, each pass (turn) handles the waiting
  * inputs before the timers.
  */
-class Live {
+class EventLoopNode {
   readonly core: Membership
   readonly events: MembershipEvent[] = []
   readonly scheduler = createScheduler(() => {
@@ -109,11 +109,11 @@ async function two(seed: string): Promise<World> {
   }
   for (const name of ['a', 'b']) world.add(name, origin)
   for (const name of ['a', 'b']) world.start(name)
-  const isWhole = (): boolean =>
+  const isHealthy = (): boolean =>
     ['a', 'b'].every(
       (name) => (world.node(name).driver?.members() ?? []).filter(({ health }) => health === 'alive').length === 2
     )
-  expect.ok(await world.until(isWhole, 20_000))
+  expect.ok(await world.until(isHealthy, 20_000))
   await world.run(5000)
   return world
 }
@@ -123,7 +123,7 @@ async function two(seed: string): Promise<World> {
  * given, `a` pauses that many ms after the ping, and resumes once the ack has arrived. Returns the health of `b`
  * according to `a`, and the local health score of `a`.
  */
-async function answeredLate(
+async function runLateAck(
   seed: string,
   pausesFrom: number | undefined
 ): Promise<{ health: string | undefined; localHealth: number | undefined }> {
@@ -148,7 +148,7 @@ async function answeredLate(
 
 suite('membership: the event loop', ({ test }) => {
   test("given probes in flight, when the event loop is blocked beyond the stall limit, then the node's local health gets worse and it suspects no member", async () => {
-    const live = new Live()
+    const live = new EventLoopNode()
     try {
       await live.until(() => live.pings >= 3)
       let isBlocked = false
@@ -184,10 +184,10 @@ suite('membership: the event loop', ({ test }) => {
   })
 
   test("an ack that is already waiting when the turn for the probe's deadline runs is delivered before the deadline is handled", async () => {
-    expect.equal(await answeredLate('late turn', 980), { health: 'alive', localHealth: 0 })
-    const judged = await answeredLate('late turn', undefined)
+    expect.equal(await runLateAck('late turn', 980), { health: 'alive', localHealth: 0 })
+    const outcome = await runLateAck('late turn', undefined)
     expect.equal(
-      judged,
+      outcome,
       { health: 'suspect', localHealth: 1 },
       'without the pause the turn at the deadline runs before the ack arrives'
     )

@@ -1,12 +1,12 @@
 import { toBatchNumber, toEpoch } from '../../../src/base/index.js'
 import { suite, expect } from '../../harness.js'
-import { Solo, peerOf, probe, record } from './records.js'
-import { World } from './world.js'
-import type { Node } from './world.js'
+import { SingleNodeHarness, peerOf, probe, record } from './records.js'
+import { MembershipSimulation } from './world.js'
+import type { SimulatedMember } from './world.js'
 
 suite('membership: hints and stalls', ({ test }) => {
   test('[M23] close is only a hint: (a) a pruned connection changes nothing', () => {
-    const world = new World({ seed: 'pruned' })
+    const world = new MembershipSimulation({ seed: 'pruned' })
     const nodes = world.cluster(5)
     for (const node of nodes) node.events.length = 0
     for (const a of nodes) {
@@ -27,7 +27,7 @@ suite('membership: hints and stalls', ({ test }) => {
   })
 
   test('[M23] [defect memberlist #242] close is only a hint: (b) a killed process is suspected within 1 s, and dead no sooner than the suspicion ends', () => {
-    const world = new World({ seed: 'refused' })
+    const world = new MembershipSimulation({ seed: 'refused' })
     const nodes = world.cluster(5)
     const killedMs = world.nowMs
     world.crash(nodes[4]!, 'killed')
@@ -42,7 +42,7 @@ suite('membership: hints and stalls', ({ test }) => {
   })
 
   test('[M23] close is only a hint: (c) a member that becomes unreachable without a closed connection is suspected only after a probe', () => {
-    const world = new World({ seed: 'black hole' })
+    const world = new MembershipSimulation({ seed: 'black hole' })
     const nodes = world.cluster(5)
     world.crash(nodes[4]!, 'host down')
     for (const node of nodes.slice(0, 4)) world.close(node, nodes[4]!)
@@ -60,8 +60,8 @@ suite('membership: hints and stalls', ({ test }) => {
   })
 
   test('[M23] close is only a hint: one bad link and its closed connection cause no suspicion', () => {
-    const world = new World({ seed: 'bad link' })
-    const [a, b] = world.cluster(5) as [Node, Node]
+    const world = new MembershipSimulation({ seed: 'bad link' })
+    const [a, b] = world.cluster(5) as [SimulatedMember, SimulatedMember]
     world.isCut = (from, to) => (from === a && to === b) || (from === b && to === a)
     for (const node of world.nodes) node.events.length = 0
     world.close(a, b)
@@ -74,32 +74,32 @@ suite('membership: hints and stalls', ({ test }) => {
   })
 
   test('[M23] close is only a hint: a new connection makes no dead member alive, and raises no incarnation', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3]) solo.hear(number, record(number, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3]) solo.receiveGossip(number, record(number, 'alive@1.0'))
     solo.declareDead(3, record(2, 'dead@1.0'))
     for (let i = 0; i < 5; i++) {
-      solo.core.connectionClosed(peerOf(2), solo.nowMs + i)
-      solo.core.connectionOpened(peerOf(2), solo.nowMs + i)
+      solo.core.onConnectionClosed(peerOf(2), solo.nowMs + i)
+      solo.core.onConnectionOpened(peerOf(2), solo.nowMs + i)
     }
     expect.equal([solo.core.takeEffects().events, solo.stateOf(2), solo.stateOf(1)], [[], 'dead@1.0', 'alive@1.0'])
   })
 
   test('hints cause at most one probe per member and interval', () => {
-    const solo = new Solo(1)
-    solo.hear(2, record(2, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    solo.receiveGossip(2, record(2, 'alive@1.0'))
     solo.silentPeers.add(peerOf(2))
     solo.run(1)
-    for (let i = 0; i < 50; i++) solo.core.connectionClosed(peerOf(2), 1)
-    solo.core.connectionClosed(peerOf(99), 1)
+    for (let i = 0; i < 50; i++) solo.core.onConnectionClosed(peerOf(2), 1)
+    solo.core.onConnectionClosed(peerOf(99), 1)
     expect.is(solo.core.takeEffects().sends.length, 1)
 
-    const answered = new Solo(1)
-    answered.hear(2, record(2, 'alive@1.0'))
-    answered.run(8000)
+    const responded = new SingleNodeHarness(1)
+    responded.receiveGossip(2, record(2, 'alive@1.0'))
+    responded.run(8000)
     let pings = 0
     for (let ms = 8000; ms < 11_000; ms += 10) {
-      answered.core.connectionClosed(peerOf(2), ms)
-      pings += answered
+      responded.core.onConnectionClosed(peerOf(2), ms)
+      pings += responded
         .run(ms)
         .flatMap((effects) => effects.sends)
         .filter(({ message }) => message.kind === 'ping').length
@@ -108,8 +108,8 @@ suite('membership: hints and stalls', ({ test }) => {
   })
 
   test('[M23] a ping in flight is sent again when its connection closes, but only a few times', () => {
-    const solo = new Solo(1)
-    solo.hear(2, record(2, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    solo.receiveGossip(2, record(2, 'alive@1.0'))
     solo.silentPeers.add(peerOf(2))
     solo.core.takeEffects()
     let ms = 0
@@ -122,7 +122,7 @@ suite('membership: hints and stalls', ({ test }) => {
     }
     const again: number[] = []
     for (let i = 0; i < 10; i++) {
-      solo.core.connectionClosed(peerOf(2), ++ms)
+      solo.core.onConnectionClosed(peerOf(2), ++ms)
       again.push(...pingsTo2())
     }
     expect.equal(again, [sequence, sequence, sequence])
@@ -137,9 +137,9 @@ suite('membership: hints and stalls', ({ test }) => {
   })
 
   test('[M23] a ping in flight is sent again at once, however many other probes are in flight', () => {
-    const solo = new Solo(1)
+    const solo = new SingleNodeHarness(1)
     for (const number of [2, 3, 4, 5]) {
-      solo.hear(number, record(number, 'alive@1.0'))
+      solo.receiveGossip(number, record(number, 'alive@1.0'))
       solo.silentPeers.add(peerOf(number))
     }
     solo.core.takeEffects()
@@ -147,19 +147,19 @@ suite('membership: hints and stalls', ({ test }) => {
       solo.core
         .takeEffects()
         .sends.flatMap(({ to, message }) => (message.kind === 'ping' ? [`${to} ${message.sequence}`] : []))
-    for (const number of [2, 3, 4, 5]) solo.core.connectionClosed(peerOf(number), 0)
+    for (const number of [2, 3, 4, 5]) solo.core.onConnectionClosed(peerOf(number), 0)
     const [toTwo] = pings()
     expect.ok(toTwo?.startsWith(peerOf(2)))
-    solo.core.connectionClosed(peerOf(2), 1)
+    solo.core.onConnectionClosed(peerOf(2), 1)
     expect.equal(pings(), [toTwo])
   })
 
   test('[M23] a hint that has to wait causes no second ping if its member is probed anyway in the meantime', () => {
     let seen = 0
     for (let seed = 0; seed < 100 && seen < 5; seed++) {
-      const solo = new Solo(1, { seed: `waits ${seed}` })
+      const solo = new SingleNodeHarness(1, { seed: `waits ${seed}` })
       for (const number of [2, 3, 4, 5]) {
-        solo.hear(number, record(number, 'alive@1.0'))
+        solo.receiveGossip(number, record(number, 'alive@1.0'))
         solo.silentPeers.add(peerOf(number))
       }
       solo.core.takeEffects()
@@ -167,7 +167,7 @@ suite('membership: hints and stalls', ({ test }) => {
         solo.core
           .takeEffects()
           .sends.flatMap(({ to, message }) => (message.kind === 'ping' ? [{ to, sequence: message.sequence }] : []))
-      for (const number of [2, 3, 4, 5]) solo.core.connectionClosed(peerOf(number), 0)
+      for (const number of [2, 3, 4, 5]) solo.core.onConnectionClosed(peerOf(number), 0)
       const begun = pings()
       expect.equal(
         begun.map(({ to }) => to),
@@ -190,8 +190,8 @@ suite('membership: hints and stalls', ({ test }) => {
   })
 
   test('a peer that does not respond to other messages is pinged at once, however many probes are in flight', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3, 4, 5]) solo.hear(number, record(number, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3, 4, 5]) solo.receiveGossip(number, record(number, 'alive@1.0'))
     solo.core.takeEffects()
     const pinged = (): string[] =>
       solo.core.takeEffects().sends.flatMap(({ to, message }) => (message.kind === 'ping' ? [to] : []))
@@ -200,36 +200,36 @@ suite('membership: hints and stalls', ({ test }) => {
   })
 
   test('a refused connection alone makes no member dead or alive', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.0'))
-    for (let i = 0; i < 10; i++) solo.core.connectionRefused(peerOf(2), i)
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3, 4]) solo.receiveGossip(number, record(number, 'alive@1.0'))
+    for (let i = 0; i < 10; i++) solo.core.onConnectionRefused(peerOf(2), i)
     expect.is(solo.stateOf(2), 'suspect@1.0')
     solo.declareDead(4, record(3, 'dead@1.0'))
-    solo.core.connectionRefused(peerOf(3), solo.nowMs)
-    solo.core.connectionRefused(peerOf(99), solo.nowMs)
+    solo.core.onConnectionRefused(peerOf(3), solo.nowMs)
+    solo.core.onConnectionRefused(peerOf(99), solo.nowMs)
     expect.equal([solo.stateOf(3), solo.stateOf(99)], ['dead@1.0', 'unknown'])
   })
 
   test('a process that was paused for a minute attributes that to itself and declares no member dead', () => {
-    const world = new World({ seed: 'pause' })
+    const world = new MembershipSimulation({ seed: 'pause' })
     const nodes = world.cluster(6)
     world.pause(nodes[0]!)
     world.runFor(60_000)
     for (const node of nodes.slice(1)) expect.is(node.stateOf(nodes[0]!), 'dead@1.0')
     nodes[0]!.events.length = 0
     world.resume(nodes[0]!)
-    const tookMs = world.runUntil(() => world.isOneView, 10_000)
+    const tookMs = world.runUntil(() => world.hasConverged, 10_000)
     expect.ok(tookMs <= 3000, `took ${tookMs} ms`)
     world.runFor(30_000)
     expect.equal(nodes[0]!.events, [])
   })
 
   test('a clock that jumps ahead by a minute ends no suspicion and no probe', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3, 4]) solo.receiveGossip(number, record(number, 'alive@1.0'))
     solo.run(5000)
     solo.silentPeers.add(peerOf(4))
-    solo.hear(3, record(2, 'suspect@1.0'))
+    solo.receiveGossip(3, record(2, 'suspect@1.0'))
     solo.run(6000)
     solo.nowMs += 60_000
     solo.core.tick(solo.nowMs)
@@ -241,8 +241,8 @@ suite('membership: hints and stalls', ({ test }) => {
   })
 
   test('a probe that was in flight when this node was suspended has no result', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3, 4]) solo.receiveGossip(number, record(number, 'alive@1.0'))
     for (const number of [2, 3, 4]) solo.silentPeers.add(peerOf(number))
     while (!solo.run(solo.nowMs + 1).some(({ sends }) => sends.some(({ message }) => message.kind === 'ping'))) {
       /* wait until a member is probed */
@@ -256,10 +256,10 @@ suite('membership: hints and stalls', ({ test }) => {
   })
 
   test('after an input and a tick the next deadline is in the future', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3, 4]) solo.receiveGossip(number, record(number, 'alive@1.0'))
     solo.silentPeers.add(peerOf(3))
-    solo.core.connectionOpened(peerOf(9), 0)
+    solo.core.onConnectionOpened(peerOf(9), 0)
     for (let nowMs = 0; nowMs < 60_000; nowMs += 37) {
       solo.run(nowMs)
       solo.core.tick(nowMs)

@@ -3,9 +3,9 @@ import { HTTP_SIZE_BYTES_MAX, MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX } fr
 import { RELAYS_MAX, UPDATES_PER_MESSAGE_MAX } from '../../../src/core/membership/limits.js'
 import { SYNC_RECORD_COUNT_MAX } from '../../../protocols/membership/index.js'
 import { suite, expect } from '../../harness.js'
-import { Solo, addressOf, peerOf, probe, record, updatesOf } from './records.js'
+import { SingleNodeHarness, addressOf, peerOf, probe, record, updatesOf } from './records.js'
 
-const messagesTo = (solo: Solo, number: number) =>
+const messagesTo = (solo: SingleNodeHarness, number: number) =>
   solo.core
     .takeEffects()
     .sends.filter(({ to }) => to === peerOf(number))
@@ -20,32 +20,32 @@ suite('membership: limits and hostile peers', ({ test }) => {
       { name: '../etc' as NodeName }
     ]
     for (const change of bad) {
-      const solo = new Solo(1)
-      solo.hear(3, record(2, 'alive@1.0', change), record(4, 'dead@1.0', change))
+      const solo = new SingleNodeHarness(1)
+      solo.receiveGossip(3, record(2, 'alive@1.0', change), record(4, 'dead@1.0', change))
       expect.is(solo.core.members().length, 1)
       expect.equal(solo.core.takeEffects().remember, [])
-      solo.hear(3, record(2, 'alive@1.0'))
-      solo.hear(3, record(2, 'alive@1.1', change))
+      solo.receiveGossip(3, record(2, 'alive@1.0'))
+      solo.receiveGossip(3, record(2, 'alive@1.1', change))
       expect.is(solo.stateOf(2), 'alive@1.0')
       solo.core.remember([record(5, 'alive@1.0', change)], 0)
       const pinged = solo.run(5000).flatMap(({ sends }) => sends.map(({ to }) => to))
       expect.not(pinged.includes(peerOf(5)) || pinged.includes(peerOf(4)))
     }
-    const solo = new Solo(1)
-    solo.hear(3, record(2, 'alive@1.0', { peer: 'nobody' as PeerId }))
+    const solo = new SingleNodeHarness(1)
+    solo.receiveGossip(3, record(2, 'alive@1.0', { peer: 'nobody' as PeerId }))
     expect.is(solo.core.members().length, 1)
   })
 
   test('a node announces no more of its own addresses than the limit allows', () => {
-    const solo = new Solo(1)
+    const solo = new SingleNodeHarness(1)
     const many = Array.from({ length: MULTIADDR_COUNT_MAX + 5 }, (_, position) => addressOf(position))
     solo.core.updateSelf({ multiaddrs: [`/${'x'.repeat(MULTIADDR_SIZE_BYTES_MAX)}` as Multiaddr, ...many] }, 0)
     expect.equal(solo.core.members()[0]!.record.multiaddrs, many.slice(0, MULTIADDR_COUNT_MAX))
   })
 
   test('[defect memberlist #357] a message with too many updates is read only up to the limit', () => {
-    const solo = new Solo(1)
-    solo.hear(
+    const solo = new SingleNodeHarness(1)
+    solo.receiveGossip(
       2,
       ...Array.from({ length: UPDATES_PER_MESSAGE_MAX + 10 }, (_, position) => record(position + 2, 'alive@1.0'))
     )
@@ -55,18 +55,18 @@ suite('membership: limits and hostile peers', ({ test }) => {
   })
 
   test('the number of members is limited: a joining node replaces the member that has been dead for longest, or is rejected', () => {
-    const solo = new Solo(1, { options: { membersMax: 4 } })
-    for (const number of [2, 3, 4, 5, 6]) solo.hear(number, record(number, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1, { options: { membersMax: 4 } })
+    for (const number of [2, 3, 4, 5, 6]) solo.receiveGossip(number, record(number, 'alive@1.0'))
     expect.is(solo.core.aliveCount, 5)
     expect.is(solo.stateOf(6), 'unknown')
-    solo.hear(2, { ...record(6, 'alive@1.0'), signature: new Uint8Array(64) })
+    solo.receiveGossip(2, { ...record(6, 'alive@1.0'), signature: new Uint8Array(64) })
     expect.is(solo.core.unsignedCount, 0, 'no signature is verified for a peer that cannot be listed')
     solo.declareDead(2, record(4, 'dead@1.0'))
     solo.run(solo.nowMs + 10)
-    solo.hear(2, record(3, 'left@1.0'))
-    solo.hear(6, { ...record(6, 'alive@1.0'), signature: new Uint8Array(64) })
+    solo.receiveGossip(2, record(3, 'left@1.0'))
+    solo.receiveGossip(6, { ...record(6, 'alive@1.0'), signature: new Uint8Array(64) })
     expect.is(solo.stateOf(4), 'dead@1.0', 'no member is replaced because of a record with an invalid signature')
-    solo.hear(6, record(6, 'alive@1.0'))
+    solo.receiveGossip(6, record(6, 'alive@1.0'))
     expect.equal(
       [3, 4, 6].map((number) => solo.stateOf(number)),
       ['left@1.0', 'unknown', 'alive@1.0']
@@ -74,8 +74,8 @@ suite('membership: limits and hostile peers', ({ test }) => {
   })
 
   test("even with the maximum number of members no sync or digest exceeds the protocol's limits", () => {
-    const solo = new Solo(1)
-    for (let number = 2; number <= 1100; number++) solo.hear(number, record(number, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    for (let number = 2; number <= 1100; number++) solo.receiveGossip(number, record(number, 'alive@1.0'))
     solo.core.takeEffects()
     solo.core.step(peerOf(2), { kind: 'digest', reply: true, listed: [], remembered: [] }, 0)
     const [reply] = messagesTo(solo, 2)
@@ -88,7 +88,7 @@ suite('membership: limits and hostile peers', ({ test }) => {
   })
 
   test('the number of remembered addresses is limited, and the effects name the peers that were dropped', () => {
-    const solo = new Solo(1, { options: { rememberedMax: 3 } })
+    const solo = new SingleNodeHarness(1, { options: { rememberedMax: 3 } })
     solo.sync(9, ...[2, 3, 4, 5].map((number) => record(number, 'dead@1.0')))
     const { remember, forget } = solo.core.takeEffects()
     expect.equal(forget, [peerOf(2)])
@@ -102,8 +102,8 @@ suite('membership: limits and hostile peers', ({ test }) => {
   })
 
   test('[defect memberlist a4d59f3] requests for indirect probes are limited in number, and expire', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3]) solo.hear(number, record(number, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3]) solo.receiveGossip(number, record(number, 'alive@1.0'))
     solo.core.takeEffects()
     const { updates, ...header } = probe('ping', 1, []) as Extract<ReturnType<typeof probe>, { kind: 'ping' }>
     for (let sequence = 1; sequence <= RELAYS_MAX + 100; sequence++) {
@@ -117,8 +117,8 @@ suite('membership: limits and hostile peers', ({ test }) => {
   })
 
   test('a helper that is itself the target acks directly, and a relayed ack must come from the target', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3, 4]) solo.receiveGossip(number, record(number, 'alive@1.0'))
     solo.core.takeEffects()
     const { updates, epoch, durableBatch } = probe('ping', 1, []) as Extract<ReturnType<typeof probe>, { kind: 'ping' }>
     const request = { kind: 'ping-request', updates, epoch, durableBatch, sequence: 70 } as const
@@ -140,10 +140,10 @@ suite('membership: limits and hostile peers', ({ test }) => {
   })
 
   test('a new peer that never responds is sent a limited number of digests, and none once its connection is closed', () => {
-    const solo = new Solo(1)
-    solo.core.connectionOpened(peerOf(2), 0)
-    solo.core.connectionOpened(peerOf(3), 0)
-    solo.core.connectionClosed(peerOf(3), 0)
+    const solo = new SingleNodeHarness(1)
+    solo.core.onConnectionOpened(peerOf(2), 0)
+    solo.core.onConnectionOpened(peerOf(3), 0)
+    solo.core.onConnectionClosed(peerOf(3), 0)
     const sends = solo.run(60_000).flatMap((effects) => effects.sends)
     for (const kind of ['digest', 'sync']) {
       expect.is(sends.filter(({ to, message }) => to === peerOf(2) && message.kind === kind).length, 10)
@@ -152,8 +152,8 @@ suite('membership: limits and hostile peers', ({ test }) => {
   })
 
   test("[defect foca #34] messages with the node's own identity are ignored, and a node never lists or probes itself", () => {
-    const solo = new Solo(1)
-    solo.core.connectionOpened(peerOf(1), 0)
+    const solo = new SingleNodeHarness(1)
+    solo.core.onConnectionOpened(peerOf(1), 0)
     solo.core.step(peerOf(1), probe('ping', 5, [record(2, 'alive@1.0')]), 0)
     solo.sync(2, record(1, 'alive@1.0'), record(1, 'suspect@0.7'))
     solo.core.remember([record(1, 'alive@0.0')], 0)
@@ -163,12 +163,12 @@ suite('membership: limits and hostile peers', ({ test }) => {
   })
 
   test('[defect foca #25] endless accusations cost the accused member one message per gossip round', () => {
-    const solo = new Solo(1)
-    solo.hear(2, record(2, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    solo.receiveGossip(2, record(2, 'alive@1.0'))
     solo.run(5000)
     let sent = 0
     for (let i = 0; i < 1000; i++) {
-      solo.hear(2, record(1, `dead@1.${i * 2}`))
+      solo.receiveGossip(2, record(1, `dead@1.${i * 2}`))
       sent += solo
         .run(solo.nowMs + 1)
         .flatMap((effects) => effects.sends)
@@ -178,7 +178,7 @@ suite('membership: limits and hostile peers', ({ test }) => {
   })
 
   test('the facts that a peer reports about itself in its probe messages are passed on', () => {
-    const solo = new Solo(1)
+    const solo = new SingleNodeHarness(1)
     solo.core.step(peerOf(2), { ...probe('ping', 1, []), epoch: 7, durableBatch: 9 } as ReturnType<typeof probe>, 0)
     const {
       peerReports,

@@ -1,10 +1,10 @@
 import { suite, expect } from '../../harness.js'
-import { Solo, peerOf, probe, record, resigned, updatesOf } from './records.js'
-import { World } from './world.js'
+import { SingleNodeHarness, peerOf, probe, record, resigned, updatesOf } from './records.js'
+import { MembershipSimulation } from './world.js'
 
 suite('membership: leaving', ({ test }) => {
   test('[M21] [defect consul #3706] [defect consul #8435] given 64 members, when one leaves and its process ends at once, then all report that it left, not that it failed', () => {
-    const world = new World({ seed: 'leave' })
+    const world = new MembershipSimulation({ seed: 'leave' })
     const nodes = world.cluster(64)
     const b = nodes[40]!
     world.act(b, (core) => {
@@ -18,19 +18,19 @@ suite('membership: leaving', ({ test }) => {
     for (const node of others) {
       expect.is(node.stateOf(b), 'left@1.0')
       expect.equal(
-        node.told(b).filter((kind) => kind !== 'suspected'),
+        node.eventKindsAbout(b).filter((kind) => kind !== 'suspected'),
         ['joined', 'left']
       )
       expect.is(node.disk.get(b.peer)?.health, 'left')
     }
     expect.is(others[0]!.running.aliveCount, 63)
     world.restart(b)
-    expect.ok(world.runUntil(() => world.isOneView, 20_000) < Infinity)
-    expect.is(others[0]!.told(b).at(-1), 'restarted')
+    expect.ok(world.runUntil(() => world.hasConverged, 20_000) < Infinity)
+    expect.is(others[0]!.eventKindsAbout(b).at(-1), 'restarted')
   })
 
   test('[M21] [defect memberlist aadad4b] given a member that left and is still running, when it is probed or an old alive record arrives, then it responds and remains left', () => {
-    const world = new World({ seed: 'leaving' })
+    const world = new MembershipSimulation({ seed: 'leaving' })
     const nodes = world.cluster(8)
     const b = nodes[7]!
     world.act(b, (core) => {
@@ -40,7 +40,7 @@ suite('membership: leaving', ({ test }) => {
       core.leave(world.nowMs)
     })
     world.act(b, (core) => {
-      core.connectionRefused(nodes[0]!.peer, world.nowMs)
+      core.onConnectionRefused(nodes[0]!.peer, world.nowMs)
     })
     const acks: number[] = []
     world.onSend = (from, _to, message) => {
@@ -61,7 +61,7 @@ suite('membership: leaving', ({ test }) => {
       )
     world.runFor(60_000)
     for (const node of nodes) expect.is(node.stateOf(b), 'left@1.0')
-    expect.not(nodes.some((node) => node.told(b).includes('died')))
+    expect.not(nodes.some((node) => node.eventKindsAbout(b).includes('died')))
     expect.equal([b.running.aliveCount, nodes[0]!.running.aliveCount], [7, 7])
     expect.equal(
       b.events.filter(({ kind }) => kind !== 'joined'),
@@ -72,9 +72,9 @@ suite('membership: leaving', ({ test }) => {
 
   test('[M21] [defect memberlist #254] given a member that left, when leftRememberedMs has passed, then it is removed from the list, is not passed on, and gets reconnect pings', () => {
     const options = { syncIntervalMs: 2000, leftRememberedMs: 60_000 }
-    const solo = new Solo(1, { options })
-    for (const number of [2, 3]) solo.hear(number, record(number, 'alive@1.0'))
-    solo.hear(2, record(2, 'left@1.0'))
+    const solo = new SingleNodeHarness(1, { options })
+    for (const number of [2, 3]) solo.receiveGossip(number, record(number, 'alive@1.0'))
+    solo.receiveGossip(2, record(2, 'left@1.0'))
     solo.run(59_000)
     expect.is(solo.stateOf(2), 'left@1.0')
     const sends = solo.run(200_000).flatMap((effects) => effects.sends)
@@ -89,7 +89,7 @@ suite('membership: leaving', ({ test }) => {
   })
 
   test('[M21] given a leave that the member itself never announced, when it is passed on, then it is ignored, even with another signature of that member', () => {
-    const world = new World({ seed: 'forged' })
+    const world = new MembershipSimulation({ seed: 'forged' })
     const nodes = world.cluster(5)
     const forgeries = [
       resigned(record(5, 'left@1.0'), 1),
@@ -110,7 +110,7 @@ suite('membership: leaving', ({ test }) => {
   })
 
   test('all members leave and all return', () => {
-    const world = new World({ seed: 'all leave' })
+    const world = new MembershipSimulation({ seed: 'all leave' })
     const nodes = world.cluster(6)
     for (const node of nodes) {
       world.act(node, (core) => {
@@ -121,6 +121,6 @@ suite('membership: leaving', ({ test }) => {
     }
     world.runFor(60_000)
     for (const node of nodes) world.restart(node)
-    expect.ok(world.runUntil(() => world.isOneView, 20_000) < Infinity)
+    expect.ok(world.runUntil(() => world.hasConverged, 20_000) < Infinity)
   })
 })

@@ -1,5 +1,5 @@
 import { Prng, toGeneration } from '../../../src/base/index.js'
-import { Membership, defaultMembershipOptions, membershipOptionProblems } from '../../../src/core/membership/index.js'
+import { Membership, defaultMembershipOptions, validateMembershipOptions } from '../../../src/core/membership/index.js'
 import {
   confirmationsWanted,
   nackDelayMs,
@@ -15,17 +15,17 @@ const defaults = defaultMembershipOptions
 
 suite('membership: options', ({ test }) => {
   test('the defaults have no errors', () => {
-    expect.equal(membershipOptionProblems(defaults), [])
+    expect.equal(validateMembershipOptions(defaults), [])
     expect.is(nackDelayMs(defaults), 400)
   })
 
   test('[M15] options with which nacks would arrive after the end of the probe interval are rejected', () => {
     expect.match(
-      membershipOptionProblems({ ...defaults, probeIntervalMs: 990 }).join(),
+      validateMembershipOptions({ ...defaults, probeIntervalMs: 990 }).join(),
       /probeIntervalMs must exceed 990/
     )
-    expect.equal(membershipOptionProblems({ ...defaults, probeIntervalMs: 991 }), [])
-    expect.is(membershipOptionProblems({ ...defaults, probeTimeoutMs: 600 }).length, 1)
+    expect.equal(validateMembershipOptions({ ...defaults, probeIntervalMs: 991 }), [])
+    expect.is(validateMembershipOptions({ ...defaults, probeTimeoutMs: 600 }).length, 1)
     const { peer, name, multiaddrs, http } = record(1, 'alive@1.0')
     expect.throws(
       () =>
@@ -41,7 +41,7 @@ suite('membership: options', ({ test }) => {
   })
 
   test('all other contradictions and values out of range are reported together', () => {
-    const problems = membershipOptionProblems({
+    const errors = validateMembershipOptions({
       ...defaults,
       gossipIntervalMs: 2000,
       syncIntervalMs: 500,
@@ -67,11 +67,11 @@ suite('membership: options', ({ test }) => {
       'localHealthMax'
     ]) {
       expect.ok(
-        problems.some((problem) => problem.startsWith(name)),
+        errors.some((error) => error.startsWith(name)),
         name
       )
     }
-    expect.is(problems.length, 10)
+    expect.is(errors.length, 10)
   })
 
   test("the formulas give the same values as memberlist's table", () => {

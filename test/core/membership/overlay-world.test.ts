@@ -1,8 +1,8 @@
 import { NEIGHBOURS_MAX } from '../../../src/core/membership/index.js'
 import { expect, suite } from '../../harness.js'
-import { acquainted, listen } from './overlay-worlds.js'
+import { createConvergedCluster, listen } from './overlay-worlds.js'
 import type { Sent } from './overlay-worlds.js'
-import type { Node, World } from './world.js'
+import type { SimulatedMember, MembershipSimulation } from './world.js'
 
 const COUNT = 300
 
@@ -10,7 +10,12 @@ const COUNT = 300
  * Runs until all other running nodes see `subject` as `health`. Returns how long that took, in ms, or Infinity after
  * `limitMs`.
  */
-const untilAllHold = (world: World, subject: Node, health: string, limitMs: number): number =>
+const runUntilAllSee = (
+  world: MembershipSimulation,
+  subject: SimulatedMember,
+  health: string,
+  limitMs: number
+): number =>
   world.runUntil(
     () => world.running.every((node) => node === subject || node.stateOf(subject).startsWith(health)),
     limitMs
@@ -31,17 +36,17 @@ function pingTimes(sent: readonly Sent[], by: (each: Sent) => string): Map<strin
 const gapsOf = (times: readonly number[]): number[] => times.slice(1).map((at, i) => at - times[i]!)
 
 suite('membership: 300 members in the overlay', ({ before, test }) => {
-  let world: World
+  let world: MembershipSimulation
   let sent: Sent[] = []
 
   before(() => {
-    world = acquainted(COUNT, 'overlay 300')
+    world = createConvergedCluster(COUNT, 'overlay 300')
   })
 
   test('in two quiet minutes there is no suspicion, only neighbours are probed, and no node sends to more than 30 members a minute', () => {
     sent = listen(world)
     for (let minute = 0; minute < 2; minute++) {
-      const partners = new Map<Node, Set<Node>>()
+      const partners = new Map<SimulatedMember, Set<SimulatedMember>>()
       world.onSend = (from, to, message) => {
         sent.push({ atMs: world.nowMs, from, to, message })
         partners.set(from, (partners.get(from) ?? new Set()).add(to))
@@ -105,7 +110,7 @@ suite('membership: 300 members in the overlay', ({ before, test }) => {
     // probe has failed
     expect.ok(mean > 1300 && mean < 2700, `suspected after ${mean} ms on average: ${suspectedMs.join(' ')}`)
     // a suspicion lasts at least 9.9 s; confirmations and gossip spread during this time
-    for (const { victim } of crashes) untilAllHold(world, victim, 'dead', 20_000)
+    for (const { victim } of crashes) runUntilAllSee(world, victim, 'dead', 20_000)
     const deadMs = world.nowMs - crashes.at(-1)!.crashedMs
     expect.ok(deadMs < 16_000, `the last one is dead for all members only after ${deadMs} ms`)
     for (const { victim } of crashes)
@@ -125,7 +130,7 @@ suite('membership: 300 members in the overlay', ({ before, test }) => {
   test('a joining node that knows one member is known to all within seconds, and its neighbours watch it', () => {
     const [joiner] = world.add(1)
     world.connect(joiner!, world.nodes[5]!)
-    const knownMs = untilAllHold(world, joiner!, 'alive', 10_000)
+    const knownMs = runUntilAllSee(world, joiner!, 'alive', 10_000)
     expect.ok(knownMs < 5000, `known to all after ${knownMs} ms`)
     world.runFor(2000)
     expect.ok(joiner!.running.usesOverlay)
@@ -138,7 +143,7 @@ suite('membership: 300 members in the overlay', ({ before, test }) => {
 
 suite('membership: between mesh and overlay', ({ test }) => {
   const history = (count: number, meshMembersMax: number): unknown => {
-    const world = acquainted(count, 'mesh or overlay', { meshMembersMax })
+    const world = createConvergedCluster(count, 'mesh or overlay', { meshMembersMax })
     const sent = listen(world)
     world.runFor(20_000)
     world.crash(world.nodes[3]!)
@@ -152,16 +157,16 @@ suite('membership: between mesh and overlay', ({ test }) => {
   })
 
   test('with five percent loss no healthy member is declared dead in two minutes, and members that are not neighbours are pinged only on request', () => {
-    const world = acquainted(80, 'lossy', { meshMembersMax: 40 }, 50)
+    const world = createConvergedCluster(80, 'lossy', { meshMembersMax: 40 }, 50)
     const sent = listen(world)
     world.runFor(120_000)
     const requests = sent.filter(({ message }) => message.kind === 'ping-request').length
-    const strangers = sent.filter(
+    const nonMembers = sent.filter(
       ({ message, from, to }) => message.kind === 'ping' && !from.running.isNeighbour(to.peer)
     ).length
     expect.ok(
-      requests > 100 && strangers > 0 && strangers <= requests,
-      `${strangers} pings to other members than neighbours for ${requests} requests`
+      requests > 100 && nonMembers > 0 && nonMembers <= requests,
+      `${nonMembers} pings to other members than neighbours for ${requests} requests`
     )
     expect.equal(
       world.nodes.flatMap(({ events }) => events.filter(({ kind }) => kind === 'died')),
@@ -170,25 +175,25 @@ suite('membership: between mesh and overlay', ({ test }) => {
   })
 
   test('two halves that saw each other as dead have one view soon after the cut heals', () => {
-    const world = acquainted(100, 'halves', { meshMembersMax: 40, syncIntervalMs: 10_000 })
+    const world = createConvergedCluster(100, 'halves', { meshMembersMax: 40, syncIntervalMs: 10_000 })
     const side = new Set(world.nodes.filter(({ number }) => number % 2 === 0))
     world.cut(side)
     const apartMs = world.runUntil(() => world.running.every(({ running }) => running.aliveCount === 50), 120_000, 500)
     expect.ok(apartMs < 60_000, `each half sees the other as dead after ${apartMs} ms`)
     expect.ok(world.nodes.every(({ running }) => running.usesOverlay))
     world.cut()
-    const healMs = world.runUntil(() => world.isOneView, 120_000, 500)
+    const healMs = world.runUntil(() => world.hasConverged, 120_000, 500)
     expect.ok(healMs <= 20_000, `one view after ${healMs} ms`)
   })
 
   test('a cluster that grows past the limit and shrinks again always has one view', () => {
-    const world = acquainted(20, 'growth', { meshMembersMax: 40 })
+    const world = createConvergedCluster(20, 'growth', { meshMembersMax: 40 })
     for (let i = 0; i < 40; i++) {
       const [joiner] = world.add(1)
       world.connect(joiner!, world.nodes[world.random.below(20 + i)]!)
       world.runFor(500)
     }
-    expect.ok(world.runUntil(() => world.isOneView, 20_000) < 10_000, 'sixty members have no common view')
+    expect.ok(world.runUntil(() => world.hasConverged, 20_000) < 10_000, 'sixty members have no common view')
     expect.ok(world.nodes.every(({ running }) => running.usesOverlay))
     for (const node of world.nodes.slice(0, 30)) {
       world.act(node, (core) => {
@@ -197,7 +202,7 @@ suite('membership: between mesh and overlay', ({ test }) => {
       world.runFor(200)
       world.crash(node, 'exited')
     }
-    expect.ok(world.runUntil(() => world.isOneView, 20_000) < 10_000, 'thirty members have no common view')
+    expect.ok(world.runUntil(() => world.hasConverged, 20_000) < 10_000, 'thirty members have no common view')
     expect.ok(
       world.running.every(
         ({ running, events }) =>

@@ -1,25 +1,25 @@
-import { acquaint } from '../../../sim/membership/acquaint.js'
-import { modeOf } from '../../../sim/membership/modes.js'
+import { preloadMembers } from '../../../sim/membership/acquaint.js'
+import { createMode } from '../../../sim/membership/modes.js'
 import { Prng } from '../../../src/base/index.js'
 import type { PeerId } from '../../../src/base/index.js'
 import type { MembershipOptions } from '../../../src/core/membership/index.js'
 import { OVERLAY_RINGS } from '../../../src/core/membership/rings.js'
 import type { MembershipMessage } from '../../../protocols/membership/index.js'
-import { World } from './world.js'
-import type { Node } from './world.js'
+import { MembershipSimulation } from './world.js'
+import type { SimulatedMember } from './world.js'
 
 /** Builds a cluster whose nodes already know each other. */
-export function acquainted(
+export function createConvergedCluster(
   count: number,
   seed: string,
   options: Partial<MembershipOptions> = {},
   lossPerMille = 0
-): World {
-  const world = new World({ seed, options, lossPerMille })
-  const mode = modeOf('gokeydb')
+): MembershipSimulation {
+  const world = new MembershipSimulation({ seed, options, lossPerMille })
+  const mode = createMode('gokeydb')
   const records = world.add(count).map(({ running }) => running.members()[0]!.record)
   for (const { running, peer, events } of world.nodes) {
-    acquaint(
+    preloadMembers(
       running,
       records.filter((record) => record.peer !== peer),
       { ...mode, options: { ...mode.options, ...options } },
@@ -32,13 +32,13 @@ export function acquainted(
 
 export interface Sent {
   readonly atMs: number
-  readonly from: Node
-  readonly to: Node
+  readonly from: SimulatedMember
+  readonly to: SimulatedMember
   readonly message: MembershipMessage
 }
 
 /** Records everything that is sent from now on. The caller may empty the list at any time. */
-export function listen(world: World): Sent[] {
+export function listen(world: MembershipSimulation): Sent[] {
   const sent: Sent[] = []
   world.onSend = (from, to, message) => {
     sent.push({ atMs: world.nowMs, from, to, message })

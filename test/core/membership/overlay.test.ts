@@ -2,17 +2,17 @@ import fc from 'fast-check'
 import { Prng } from '../../../src/base/index.js'
 import type { PeerId } from '../../../src/base/index.js'
 import { NEIGHBOURS_MAX } from '../../../src/core/membership/index.js'
-import { Overlay } from '../../../src/core/membership/overlay.js'
+import { GossipOverlay } from '../../../src/core/membership/overlay.js'
 import { ProbeRing } from '../../../src/core/membership/probe-ring.js'
-import { OVERLAY_RINGS, Rings } from '../../../src/core/membership/rings.js'
+import { OVERLAY_RINGS, NeighbourRings } from '../../../src/core/membership/rings.js'
 import { expect, suite } from '../../harness.js'
 import { neighboursBySorting, reachable } from './overlay-worlds.js'
-import { Solo, peerOf, record } from './records.js'
+import { SingleNodeHarness, peerOf, record } from './records.js'
 
 const peersOf = (count: number, from = 1): PeerId[] => Array.from({ length: count }, (_, i) => peerOf(from + i))
 
-function ringsOf(own: PeerId, others: Iterable<PeerId>): Rings {
-  const rings = new Rings(own)
+function ringsOf(own: PeerId, others: Iterable<PeerId>): NeighbourRings {
+  const rings = new NeighbourRings(own)
   for (const peer of others) if (peer !== own) rings.insert(peer)
   return rings
 }
@@ -20,36 +20,36 @@ function ringsOf(own: PeerId, others: Iterable<PeerId>): Rings {
 const sorted = (peers: Iterable<PeerId>): PeerId[] => [...peers].sort()
 
 /**
- * An `Overlay`, which chooses the neighbours that a node watches, together with the member list that the overlay's
+ * An `GossipOverlay`, which chooses the neighbours that a node watches, together with the member list that the overlay's
  * caller must keep up to date.
  */
-class Kept {
+class OverlayFixture {
   readonly members: ProbeRing
-  readonly overlay: Overlay
+  readonly overlay: GossipOverlay
   readonly present = new Set<PeerId>()
 
   constructor(own: PeerId, meshMembersMax: number) {
     const random = new Prng('kept')
     this.members = new ProbeRing(random)
-    this.overlay = new Overlay({ own, random, meshMembersMax, members: this.members })
+    this.overlay = new GossipOverlay({ own, random, meshMembersMax, members: this.members })
   }
 
   toggle(peer: PeerId): void {
     if (this.present.delete(peer)) {
       this.members.remove(peer)
-      this.overlay.removed(peer)
+      this.overlay.onRemoved(peer)
     } else {
       this.present.add(peer)
       this.members.insert(peer)
-      this.overlay.inserted(peer)
+      this.overlay.onInserted(peer)
     }
   }
 }
 
 /** The membership state machine of member 1, run on its own, after it has heard of members 2 … count. */
-function soloAmong(count: number, meshMembersMax: number): Solo {
-  const solo = new Solo(1, { options: { meshMembersMax } })
-  for (let number = 2; number <= count; number++) solo.hear(2, record(number, 'alive@1.0'))
+function soloAmong(count: number, meshMembersMax: number): SingleNodeHarness {
+  const solo = new SingleNodeHarness(1, { options: { meshMembersMax } })
+  for (let number = 2; number <= count; number++) solo.receiveGossip(2, record(number, 'alive@1.0'))
   return solo
 }
 
@@ -125,7 +125,7 @@ suite('membership: mesh or overlay', ({ test }) => {
     const others = peersOf(60, 2)
     fc.assert(
       fc.property(fc.array(fc.nat(others.length - 1), { minLength: 40, maxLength: 160 }), (choices) => {
-        const kept = new Kept(own, 30)
+        const kept = new OverlayFixture(own, 30)
         let isOn = false
         for (const choice of choices) {
           kept.toggle(others[choice]!)
@@ -164,17 +164,17 @@ suite('membership: mesh or overlay', ({ test }) => {
     const solo = soloAmong(300, 200)
     solo.run(3000)
     const [neighbour] = solo.core.neighbours()
-    const stranger = peersOf(299, 2).find((peer) => !solo.core.isNeighbour(peer))!
-    expect.ok(solo.core.needsConnection(neighbour!) && !solo.core.needsConnection(stranger))
-    solo.core.connectionClosed(stranger, solo.nowMs)
+    const nonMember = peersOf(299, 2).find((peer) => !solo.core.isNeighbour(peer))!
+    expect.ok(solo.core.needsConnection(neighbour!) && !solo.core.needsConnection(nonMember))
+    solo.core.onConnectionClosed(nonMember, solo.nowMs)
     expect.equal(solo.core.takeEffects().sends, [])
-    solo.core.connectionClosed(neighbour!, solo.nowMs)
+    solo.core.onConnectionClosed(neighbour!, solo.nowMs)
     expect.equal(
       solo.core.takeEffects().sends.map(({ to, message }) => [to, message.kind]),
       [[neighbour, 'ping']]
     )
-    solo.core.connectionRefused(stranger, solo.nowMs)
-    expect.is(solo.stateOf(numberOf.get(stranger)!), 'suspect@1.0')
+    solo.core.onConnectionRefused(nonMember, solo.nowMs)
+    expect.is(solo.stateOf(numberOf.get(nonMember)!), 'suspect@1.0')
   })
 
   test('only living neighbours are used as helpers and get gossip', () => {
@@ -183,15 +183,15 @@ suite('membership: mesh or overlay', ({ test }) => {
     const neighbours = solo.core.neighbours()
     const isAlive = new Set<PeerId>(neighbours)
     for (const peer of neighbours.slice(0, 15)) {
-      solo.hear(2, record(numberOf.get(peer)!, 'suspect@1.0'))
+      solo.receiveGossip(2, record(numberOf.get(peer)!, 'suspect@1.0'))
       isAlive.delete(peer)
     }
     for (const peer of neighbours) solo.silentPeers.add(peer)
     const sends = solo.run(66_000).flatMap((effects) => effects.sends)
-    const asked = sends.filter(({ message }) => message.kind === 'ping-request').map(({ to }) => to)
-    expect.ok(asked.length >= 6, `${asked.length} requests`)
+    const requested = sends.filter(({ message }) => message.kind === 'ping-request').map(({ to }) => to)
+    expect.ok(requested.length >= 6, `${requested.length} requests`)
     expect.ok(
-      asked.every((peer) => isAlive.has(peer)),
+      requested.every((peer) => isAlive.has(peer)),
       'a helper is suspected, or is no neighbour'
     )
     const told = sends.filter(({ message }) => message.kind === 'ack').map(({ to }) => to)
@@ -211,10 +211,10 @@ suite('membership: mesh or overlay', ({ test }) => {
 
   test('while the overlay is on with at most 200 members, connections to members that are not neighbours are kept: nodes that started later still use the mesh', () => {
     const solo = soloAmong(201, 200)
-    const stranger = peersOf(200, 2).find((peer) => !solo.core.isNeighbour(peer))!
-    expect.not.ok(solo.core.needsConnection(stranger))
-    const gone = peersOf(200, 2).find((peer) => peer !== stranger && !solo.core.isNeighbour(peer))!
+    const nonMember = peersOf(200, 2).find((peer) => !solo.core.isNeighbour(peer))!
+    expect.not.ok(solo.core.needsConnection(nonMember))
+    const gone = peersOf(200, 2).find((peer) => peer !== nonMember && !solo.core.isNeighbour(peer))!
     solo.declareDead(2, record(numberOf.get(gone)!, 'dead@1.0'))
-    expect.ok(solo.core.usesOverlay && solo.core.needsConnection(stranger))
+    expect.ok(solo.core.usesOverlay && solo.core.needsConnection(nonMember))
   })
 })

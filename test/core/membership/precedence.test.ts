@@ -2,7 +2,7 @@ import { suite, expect } from '../../harness.js'
 import { deadAsSuspect, combine, compareStatements, isLeap } from '../../../src/core/membership/precedence.js'
 import { INCARNATION_LEAP_MAX } from '../../../src/core/membership/limits.js'
 import type { MemberRecord } from '../../../protocols/membership/index.js'
-import { Solo, addressOf, record, statementOf } from './records.js'
+import { SingleNodeHarness, addressOf, record, statementOf } from './records.js'
 
 const HEALTHS = ['alive', 'suspect', 'dead', 'left'] as const
 const statements: MemberRecord[] = []
@@ -83,10 +83,10 @@ suite('membership: precedence', ({ test }) => {
           [a, b],
           [b, a]
         ] as const) {
-          const solo = new Solo(1)
+          const solo = new SingleNodeHarness(1)
           // Enough members for the suspicion to last.
-          for (const number of [2, 3, 4, 5]) solo.hear(number, record(number, 'alive@1.0'))
-          solo.hear(3, two[0])
+          for (const number of [2, 3, 4, 5]) solo.receiveGossip(number, record(number, 'alive@1.0'))
+          solo.receiveGossip(3, two[0])
           solo.declareDead(3, two[1])
           expect.is(solo.stateOf(2), statementOf(greatest), `${statementOf(two[0])} then ${statementOf(two[1])}`)
         }
@@ -95,15 +95,15 @@ suite('membership: precedence', ({ test }) => {
   })
 
   test('[M9] [defect memberlist #197] given dead at 1.1 and then at 1.10, when a delayed alive at 1.2 arrives, then it stays dead, and alive at 1.11 revives it', () => {
-    const solo = new Solo(1)
+    const solo = new SingleNodeHarness(1)
     solo.declareDead(3, record(2, 'alive@1.0'), record(2, 'dead@1.1'))
     expect.is(solo.stateOf(2), 'dead@1.1')
-    solo.hear(3, record(2, 'dead@1.10'))
+    solo.receiveGossip(3, record(2, 'dead@1.10'))
     expect.is(solo.stateOf(2), 'dead@1.10')
-    solo.hear(4, record(2, 'alive@1.2'))
+    solo.receiveGossip(4, record(2, 'alive@1.2'))
     solo.sync(4, record(2, 'alive@1.10'))
     expect.is(solo.stateOf(2), 'dead@1.10')
-    solo.hear(4, record(2, 'alive@1.11'))
+    solo.receiveGossip(4, record(2, 'alive@1.11'))
     expect.is(solo.stateOf(2), 'alive@1.11')
   })
 
@@ -116,15 +116,15 @@ suite('membership: precedence', ({ test }) => {
       'so that the stored incarnation rises'
     )
     expect.is(statementOf(deadAsSuspect(record(2, 'left@1.3'), 'alive')), 'left@1.3')
-    const solo = new Solo(1)
+    const solo = new SingleNodeHarness(1)
     solo.sync(3, record(2, 'alive@1.0'))
     solo.sync(3, record(2, 'dead@1.0'))
     expect.is(solo.stateOf(2), 'suspect@1.0')
   })
 
   test('an accusation cannot change the addresses that its subject announced', () => {
-    const solo = new Solo(1)
-    solo.hear(2, record(2, 'alive@1.4'))
+    const solo = new SingleNodeHarness(1)
+    solo.receiveGossip(2, record(2, 'alive@1.4'))
     solo.declareDead(3, record(2, 'dead@1.4', { multiaddrs: [addressOf(99)], http: 'http://elsewhere:1' }))
     const { health, multiaddrs, http } = solo.core.members()[1]!.record
     expect.equal(

@@ -3,22 +3,22 @@ import type { PeerId } from '../../../src/base/index.js'
 import { ProbeRing } from '../../../src/core/membership/probe-ring.js'
 import { suite, expect } from '../../harness.js'
 import type { MemberRecord } from '../../../protocols/membership/index.js'
-import { Solo, peerOf, probe, record, statementOf, updatesOf } from './records.js'
-import { World } from './world.js'
-import type { Node } from './world.js'
+import { SingleNodeHarness, peerOf, probe, record, statementOf, updatesOf } from './records.js'
+import { MembershipSimulation } from './world.js'
+import type { SimulatedMember } from './world.js'
 
 suite('membership: probing', ({ test }) => {
   test('[M1] given 20 nodes and no failures, when 10 N periods pass, then each pass probes every other node once and no gap exceeds 2(N-1)-1 periods', () => {
-    const world = new World({ seed: 'round robin' })
+    const world = new MembershipSimulation({ seed: 'round robin' })
     const nodes = world.cluster(20)
-    const pinged = new Map<Node, Node[]>(nodes.map((node) => [node, []]))
+    const pinged = new Map<SimulatedMember, SimulatedMember[]>(nodes.map((node) => [node, []]))
     world.onSend = (from, to, message) => {
       if (message.kind === 'ping') pinged.get(from)!.push(to)
     }
     world.runFor(10 * 20 * 1000)
     for (const [node, targets] of pinged) {
       expect.ok(targets.length >= 199 && targets.length <= 201, `${targets.length} probes in 200 periods`)
-      const last = new Map<Node, number>()
+      const last = new Map<SimulatedMember, number>()
       targets.forEach((target, period) => {
         expect.ok(period - (last.get(target) ?? period) <= 37, 'gap')
         last.set(target, period)
@@ -78,15 +78,15 @@ suite('membership: probing', ({ test }) => {
   })
 
   test('[M3] given one link cut in one direction, when a minute passes, then no member is ever suspected, and the helpers are distinct, alive and third parties', () => {
-    const world = new World({ seed: 'rescue' })
-    const [a, b] = world.cluster(5) as [Node, Node]
+    const world = new MembershipSimulation({ seed: 'rescue' })
+    const [a, b] = world.cluster(5) as [SimulatedMember, SimulatedMember]
     world.isCut = (from, to) => from === a && to === b
-    const helpers: Node[][] = []
-    const asked = new Map<number, Node[]>()
+    const helpers: SimulatedMember[][] = []
+    const requested = new Map<number, SimulatedMember[]>()
     world.onSend = (from, to, message) => {
       if (message.kind !== 'ping-request' || from !== a) return
-      if (!asked.has(message.sequence)) helpers.push([])
-      asked.set(message.sequence, [...(asked.get(message.sequence) ?? []), to])
+      if (!requested.has(message.sequence)) helpers.push([])
+      requested.set(message.sequence, [...(requested.get(message.sequence) ?? []), to])
       helpers.at(-1)!.push(to)
       expect.is(message.target, b.peer)
     }
@@ -115,8 +115,8 @@ suite('membership: probing', ({ test }) => {
       )
     }
     for (let seed = 0; seed < 100; seed++) {
-      const solo = new Solo(1, { seed: `three ${seed}` })
-      for (const number of [2, 3]) solo.hear(number, record(number, 'alive@1.0'))
+      const solo = new SingleNodeHarness(1, { seed: `three ${seed}` })
+      for (const number of [2, 3]) solo.receiveGossip(number, record(number, 'alive@1.0'))
       solo.silentPeers.add(peerOf(2))
       const sends = solo
         .run(3000)
@@ -143,8 +143,8 @@ suite('membership: probing', ({ test }) => {
   })
 
   test('[M13] given a suspect and no gossip, when the suspecting member pings it, then the ping carries the suspicion and the suspect refutes it within one round trip', () => {
-    const world = new World({ seed: 'buddy', delayMs: [5, 5] })
-    const [a, b] = world.cluster(5) as [Node, Node]
+    const world = new MembershipSimulation({ seed: 'buddy', delayMs: [5, 5] })
+    const [a, b] = world.cluster(5) as [SimulatedMember, SimulatedMember]
     world.isLost = (_from, _to, message) => message.kind === 'ack' && message.sequence === 0
     world.forgeGossip(a, world.nodes[2]!, record(b.number, 'suspect@1.0'))
     expect.is(a.stateOf(b), 'suspect@1.0')
@@ -164,10 +164,10 @@ suite('membership: probing', ({ test }) => {
   test('[M13] given a suspect, when a helper pings it for the suspecting member, then request and ping carry the suspicion and the ack carries the refutation', () => {
     const isDoubt = (update: MemberRecord): boolean =>
       update.peer === peerOf(2) && statementOf(update) === 'suspect@1.0'
-    const prober = new Solo(1)
-    for (const number of [2, 3]) prober.hear(number, record(number, 'alive@1.0'))
+    const prober = new SingleNodeHarness(1)
+    for (const number of [2, 3]) prober.receiveGossip(number, record(number, 'alive@1.0'))
     prober.silentPeers.add(peerOf(2))
-    prober.core.connectionRefused(peerOf(2), 0)
+    prober.core.onConnectionRefused(peerOf(2), 0)
     const request = prober
       .run(3500)
       .flatMap((effects) => effects.sends)
@@ -175,21 +175,21 @@ suite('membership: probing', ({ test }) => {
     expect.is(request?.to, peerOf(3))
     expect.ok(updatesOf(request!.message).some(isDoubt))
 
-    const helper = new Solo(3)
-    for (const number of [1, 2]) helper.hear(number, record(number, 'alive@1.0'))
+    const helper = new SingleNodeHarness(3)
+    for (const number of [1, 2]) helper.receiveGossip(number, record(number, 'alive@1.0'))
     helper.core.takeEffects()
     helper.core.step(peerOf(1), request!.message, 0)
     const [ping] = helper.core.takeEffects().sends
     expect.equal([ping?.to, ping?.message.kind], [peerOf(2), 'ping'])
     expect.ok(updatesOf(ping!.message).some(isDoubt))
 
-    const suspect = new Solo(2)
-    for (const number of [1, 3]) suspect.hear(number, record(number, 'alive@1.0'))
+    const suspect = new SingleNodeHarness(2)
+    for (const number of [1, 3]) suspect.receiveGossip(number, record(number, 'alive@1.0'))
     suspect.core.takeEffects()
     suspect.core.step(peerOf(3), ping!.message, 0)
     helper.core.step(peerOf(2), suspect.core.takeEffects().sends[0]!.message, 0)
-    const [answer] = helper.core.takeEffects().sends
-    prober.core.step(peerOf(3), answer!.message, 3500)
+    const [response] = helper.core.takeEffects().sends
+    prober.core.step(peerOf(3), response!.message, 3500)
     expect.is(prober.stateOf(2), 'alive@1.1', "the helper's ack carries the refutation")
   })
 
@@ -200,8 +200,8 @@ suite('membership: probing', ({ test }) => {
     [1100, [1, 5]]
   ] as const)
     test(`[M14] given inbound messages ${inboundDelayMs} ms late for a minute at one node, when it probes, then its local health rises, it probes less often and declares no member dead`, () => {
-      const world = new World({ seed: 'slow', delayMs })
-      const [a] = world.cluster(8) as [Node]
+      const world = new MembershipSimulation({ seed: 'slow', delayMs })
+      const [a] = world.cluster(8) as [SimulatedMember]
       a.inboundDelayMs = inboundDelayMs
       let healthMax = 0
       let probes = 0
@@ -222,11 +222,11 @@ suite('membership: probing', ({ test }) => {
         world.nodes.flatMap(({ events }) => events).filter(({ kind }) => kind === 'died'),
         []
       )
-      expect.ok(world.isOneView)
+      expect.ok(world.hasConverged)
     })
 
   test('[defect memberlist #45] a node that receives nothing accuses others without effect: only the node itself is declared dead, and remains so', () => {
-    const world = new World({ seed: 'deaf' })
+    const world = new MembershipSimulation({ seed: 'deaf' })
     const nodes = world.cluster(8)
     const deaf = nodes[0]!
     world.isCut = (_from, to) => to === deaf
@@ -239,20 +239,20 @@ suite('membership: probing', ({ test }) => {
       expect.is(node.running.aliveCount, 7)
     }
     world.isCut = () => false
-    expect.ok(world.runUntil(() => world.isOneView, 20_000) < Infinity)
+    expect.ok(world.runUntil(() => world.hasConverged, 20_000) < Infinity)
   })
 
   test("[M15] given a dead member and healthy helpers, when it is probed, then all nacks arrive before the interval ends, and the prober's local health rises by one only", () => {
     for (let seed = 0; seed < 10; seed++) {
-      const world = new World({ seed: `nacks ${seed}` })
+      const world = new MembershipSimulation({ seed: `nacks ${seed}` })
       const nodes = world.cluster(5)
       const dead = nodes[4]!
       world.crash(dead, 'host down')
-      const nacks = new Map<Node, number>()
+      const nacks = new Map<SimulatedMember, number>()
       world.onSend = (_from, to, message) => {
         if (message.kind === 'nack') nacks.set(to, (nacks.get(to) ?? 0) + 1)
       }
-      const suspecter = (): Node | undefined =>
+      const suspecter = (): SimulatedMember | undefined =>
         nodes.find((node) => node !== dead && node.stateOf(dead) === 'suspect@1.0')
       world.runUntil(() => suspecter() !== undefined, 10_000, 1)
       expect.is(nacks.get(suspecter()!), 3, `seed ${seed}`)
@@ -261,29 +261,29 @@ suite('membership: probing', ({ test }) => {
   })
 
   test("a missing nack raises the prober's local health by one more", () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3, 4]) solo.receiveGossip(number, record(number, 'alive@1.0'))
     for (const number of [2, 3, 4]) solo.silentPeers.add(peerOf(number))
     solo.run(2100)
     expect.is(solo.core.localHealth, 2)
   })
 
   test("a process's missing ack says nothing about the process that replaced it", () => {
-    const solo = new Solo(1)
-    solo.hear(2, record(2, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    solo.receiveGossip(2, record(2, 'alive@1.0'))
     solo.silentPeers.add(peerOf(2))
     while (!solo.run(solo.nowMs + 1).some(({ sends }) => sends.some(({ message }) => message.kind === 'ping'))) {
       /* wait until the member is probed */
     }
-    solo.hear(2, record(2, 'alive@2.0'))
+    solo.receiveGossip(2, record(2, 'alive@2.0'))
     solo.silentPeers.clear()
     solo.run(solo.nowMs + 1500)
     expect.equal([solo.stateOf(2), solo.core.localHealth], ['alive@2.0', 0])
   })
 
   test('an ack from the wrong peer, for another ping or too late changes nothing', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3, 4]) solo.receiveGossip(number, record(number, 'alive@1.0'))
     for (const number of [2, 3, 4]) solo.silentPeers.add(peerOf(number))
     let pinged: { to: PeerId; sequence: number } | undefined
     while (pinged === undefined) {
@@ -291,8 +291,8 @@ suite('membership: probing', ({ test }) => {
         if (message.kind === 'ping') pinged = { to, sequence: message.sequence }
       }
     }
-    const stranger = [2, 3, 4].find((number) => peerOf(number) !== pinged.to)!
-    solo.core.step(peerOf(stranger), probe('ack', pinged.sequence, []), solo.nowMs)
+    const nonMember = [2, 3, 4].find((number) => peerOf(number) !== pinged.to)!
+    solo.core.step(peerOf(nonMember), probe('ack', pinged.sequence, []), solo.nowMs)
     solo.core.step(pinged.to, probe('ack', pinged.sequence + 100, []), solo.nowMs)
     solo.run(solo.nowMs + 1000)
     expect.is(solo.core.get(pinged.to)?.record.health, 'suspect')
@@ -301,8 +301,8 @@ suite('membership: probing', ({ test }) => {
   })
 
   test('a due probe may wait for a turn that happens anyway, which does not delay later probes', () => {
-    const solo = new Solo(1, { options: { probeDelayMsMax: 400 } })
-    solo.hear(2, record(2, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1, { options: { probeDelayMsMax: 400 } })
+    solo.receiveGossip(2, record(2, 'alive@1.0'))
     solo.run(10_000)
     const latestMs = solo.core.nextDeadlineMs
     expect.equal(

@@ -54,7 +54,7 @@ export const statementOf = (record: MemberRecord | undefined): string =>
  * A single `Membership` state machine (the core), driven step by step. Every peer that it pings acks at once, except
  * `silentPeers`.
  */
-export class Solo {
+export class SingleNodeHarness {
   readonly core: Membership
   readonly options: MembershipOptions
   readonly silentPeers = new Set<PeerId>()
@@ -83,7 +83,7 @@ export class Solo {
   }
 
   /** Passes `updates` to the core, as gossip sent by member `from`. */
-  hear(from: number, ...updates: MemberRecord[]): void {
+  receiveGossip(from: number, ...updates: MemberRecord[]): void {
     this.core.step(peerOf(from), probe('ack', 0, updates), this.nowMs)
   }
 
@@ -92,7 +92,7 @@ export class Solo {
    * dead too.
    */
   declareDead(from: number, ...verdicts: MemberRecord[]): void {
-    this.hear(from, ...verdicts)
+    this.receiveGossip(from, ...verdicts)
     this.run(this.nowMs + suspicionMsMin(this.options, this.core.aliveCount))
   }
 

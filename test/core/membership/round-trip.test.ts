@@ -1,10 +1,10 @@
 import { suite, expect } from '../../harness.js'
-import { Solo, peerOf, probe, record } from './records.js'
-import { World } from './world.js'
-import type { Node } from './world.js'
+import { SingleNodeHarness, peerOf, probe, record } from './records.js'
+import { MembershipSimulation } from './world.js'
+import type { SimulatedMember } from './world.js'
 
 /** Lets the core ping its only other member, which acks after `delayMs`. */
-function answerAfter(solo: Solo, delayMs: number): void {
+function ackAfter(solo: SingleNodeHarness, delayMs: number): void {
   for (;;) {
     const ping = solo
       .run(solo.nowMs + 1)
@@ -17,14 +17,14 @@ function answerAfter(solo: Solo, delayMs: number): void {
   }
 }
 
-function pair(): Solo {
-  const solo = new Solo(1)
-  solo.hear(2, record(2, 'alive@1.0'))
+function pair(): SingleNodeHarness {
+  const solo = new SingleNodeHarness(1)
+  solo.receiveGossip(2, record(2, 'alive@1.0'))
   solo.silentPeers.add(peerOf(2))
   return solo
 }
 
-const rttOf = (solo: Solo): number | undefined => solo.core.get(peerOf(2))?.rttMs
+const rttOf = (solo: SingleNodeHarness): number | undefined => solo.core.get(peerOf(2))?.rttMs
 
 suite('membership: round-trip times and views', ({ test }) => {
   test('the round-trip time of a member is smoothed as RFC 6298 does it, from its first ack on', () => {
@@ -33,15 +33,15 @@ suite('membership: round-trip times and views', ({ test }) => {
     const samples = [80, 160, 16]
     const smoothed = [80, 90, 80.75]
     samples.forEach((sampleMs, position) => {
-      answerAfter(solo, sampleMs)
+      ackAfter(solo, sampleMs)
       expect.is(rttOf(solo), smoothed[position])
     })
     expect.is(solo.core.members()[1]?.rttMs, 80.75)
   })
 
   test('an ack through a helper, or without a ping, measures nothing', () => {
-    const world = new World({ seed: 'measured through others' })
-    const [a, b] = world.add(4) as [Node, Node]
+    const world = new MembershipSimulation({ seed: 'measured through others' })
+    const [a, b] = world.add(4) as [SimulatedMember, SimulatedMember]
     for (const node of world.nodes.slice(1)) world.connect(node, a)
     world.isCut = (from, to) => from === a && to === b
     world.runFor(60_000)
@@ -56,7 +56,7 @@ suite('membership: round-trip times and views', ({ test }) => {
 
   test('an ack for a ping that was sent twice measures nothing, since it may belong to either', () => {
     const solo = pair()
-    answerAfter(solo, 80)
+    ackAfter(solo, 80)
     let ping: number | undefined
     while (ping === undefined) {
       const sent = solo
@@ -66,7 +66,7 @@ suite('membership: round-trip times and views', ({ test }) => {
       if (sent?.message.kind === 'ping') ping = sent.message.sequence
     }
     solo.nowMs += 70
-    solo.core.connectionClosed(peerOf(2), solo.nowMs)
+    solo.core.onConnectionClosed(peerOf(2), solo.nowMs)
     expect.is(
       solo
         .run(solo.nowMs)
@@ -77,23 +77,23 @@ suite('membership: round-trip times and views', ({ test }) => {
     solo.nowMs += 2
     solo.core.step(peerOf(2), probe('ack', ping, []), solo.nowMs)
     expect.is(rttOf(solo), 80)
-    answerAfter(solo, 160)
+    ackAfter(solo, 160)
     expect.is(rttOf(solo), 90, 'the next one is measured again')
   })
 
   test('the measured time is kept after a suspicion is refuted, but not after the member has restarted', () => {
     const solo = pair()
-    solo.hear(3, record(3, 'alive@1.0'))
-    answerAfter(solo, 8)
-    solo.hear(3, record(2, 'suspect@1.0'), record(2, 'alive@1.1'))
+    solo.receiveGossip(3, record(3, 'alive@1.0'))
+    ackAfter(solo, 8)
+    solo.receiveGossip(3, record(2, 'suspect@1.0'), record(2, 'alive@1.1'))
     expect.is(rttOf(solo), 8)
-    solo.hear(3, record(2, 'alive@2.0'))
+    solo.receiveGossip(3, record(2, 'alive@2.0'))
     expect.is(rttOf(solo), undefined)
   })
 
   test("a node's view shows the local health of the node itself, and of no other", () => {
     const solo = pair()
-    solo.hear(3, record(3, 'alive@1.0'))
+    solo.receiveGossip(3, record(3, 'alive@1.0'))
     solo.run(5000)
     expect.ok(solo.core.localHealth > 0)
     expect.equal(

@@ -3,8 +3,17 @@ import { UNSIGNED_PER_MESSAGE_MAX } from '../../../src/core/membership/limits.js
 import { encodeSelfStatement } from '../../../protocols/membership/index.js'
 import type { MemberRecord } from '../../../protocols/membership/index.js'
 import { suite, expect } from '../../harness.js'
-import { Solo, addressOf, peerOf, record, resigned, signaturesOf, statementOf, updatesOf } from './records.js'
-import { World } from './world.js'
+import {
+  SingleNodeHarness,
+  addressOf,
+  peerOf,
+  record,
+  resigned,
+  signaturesOf,
+  statementOf,
+  updatesOf
+} from './records.js'
+import { MembershipSimulation } from './world.js'
 
 /** The signing and verifying functions of member `number`. `verified` counts how often each statement was verified. */
 function counting(number: number): Signatures & { readonly verified: Map<string, number> } {
@@ -29,9 +38,9 @@ const forged = (number: number, statement: string, change: Partial<MemberRecord>
  * The membership state machine of member 1, after it has learned of members 2 to 4 and has finished gossiping about
  * them.
  */
-function acquainted(signatures?: Signatures): Solo {
-  const solo = new Solo(1, signatures === undefined ? {} : { signatures })
-  for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.3'))
+function createSettledNode(signatures?: Signatures): SingleNodeHarness {
+  const solo = new SingleNodeHarness(1, signatures === undefined ? {} : { signatures })
+  for (const number of [2, 3, 4]) solo.receiveGossip(number, record(number, 'alive@1.3'))
   solo.run(10_000)
   return solo
 }
@@ -54,8 +63,8 @@ suite('membership: signatures', ({ test }) => {
       { ...record(2, 'left@1.3'), signature: record(2, 'alive@1.3').signature },
       { ...record(2, 'alive@1.4'), signature: record(2, 'left@1.4').signature }
     ]) {
-      for (const channel of ['hear', 'sync'] as const) {
-        const solo = acquainted()
+      for (const channel of ['receiveGossip', 'sync'] as const) {
+        const solo = createSettledNode()
         solo[channel](3, forgery)
         const name = `${channel} ${statementOf(forgery)}`
         expect.is(solo.stateOf(2), 'alive@1.3', name)
@@ -71,8 +80,8 @@ suite('membership: signatures', ({ test }) => {
 
   test('an unknown peer is neither listed nor remembered if its record has no valid signature', () => {
     for (const statement of ['alive@1.0', 'suspect@1.0', 'dead@1.0', 'left@1.0']) {
-      const solo = acquainted()
-      solo.hear(3, forged(7, statement))
+      const solo = createSettledNode()
+      solo.receiveGossip(3, forged(7, statement))
       solo.sync(3, forged(7, statement))
       const effects = solo.run(60_000)
       expect.is(solo.core.unsignedCount, 2)
@@ -87,13 +96,13 @@ suite('membership: signatures', ({ test }) => {
 
   test('an opinion about a known announcement needs no signature and no verification', () => {
     const signatures = counting(1)
-    const solo = acquainted(signatures)
+    const solo = createSettledNode(signatures)
     const cost = (): number => [...signatures.verified.values()].reduce((sum, count) => sum + count, 0)
     const before = cost()
-    solo.hear(3, { ...record(2, 'suspect@1.3'), signature: new Uint8Array(64) })
+    solo.receiveGossip(3, { ...record(2, 'suspect@1.3'), signature: new Uint8Array(64) })
     solo.declareDead(3, record(4, 'dead@1.3'))
     expect.equal([solo.stateOf(2), solo.stateOf(4)], ['suspect@1.3', 'dead@1.3'])
-    solo.hear(2, record(1, 'suspect@1.0'))
+    solo.receiveGossip(2, record(1, 'suspect@1.0'))
     expect.is(solo.stateOf(1), 'alive@1.1', 'also about the node itself')
     expect.equal([cost(), solo.core.unsignedCount], [before, 0])
     solo.core.takeEffects()
@@ -106,24 +115,24 @@ suite('membership: signatures', ({ test }) => {
   })
 
   test("an opinion about an unknown announcement contains that announcement's signature", () => {
-    const solo = acquainted()
-    solo.hear(3, record(2, 'suspect@1.4', { multiaddrs: [addressOf(77)] }))
+    const solo = createSettledNode()
+    solo.receiveGossip(3, record(2, 'suspect@1.4', { multiaddrs: [addressOf(77)] }))
     expect.is(solo.stateOf(2), 'suspect@1.4')
     expect.equal(solo.core.get(peerOf(2))?.record.multiaddrs, [addressOf(77)])
-    solo.hear(3, record(8, 'suspect@1.0'))
+    solo.receiveGossip(3, record(8, 'suspect@1.0'))
     expect.is(solo.stateOf(8), 'suspect@1.0')
     expect.is(solo.core.unsignedCount, 0)
   })
 
   test('given 200 members, when a joining node receives their records from many members, then it verifies each announcement once', () => {
     const signatures = counting(1)
-    const solo = new Solo(1, { signatures })
+    const solo = new SingleNodeHarness(1, { signatures })
     const records = Array.from({ length: 200 }, (_, position) =>
       record(position + 2, position % 5 === 4 ? 'dead@1.0' : 'alive@1.0')
     )
     for (const from of [2, 3, 4]) {
       solo.sync(from, ...records)
-      for (const each of records) solo.hear(from, each)
+      for (const each of records) solo.receiveGossip(from, each)
     }
     solo.core.remember(records, 0)
     expect.is(signatures.verified.size, 200)
@@ -132,37 +141,37 @@ suite('membership: signatures', ({ test }) => {
       'none is verified twice'
     )
     for (const each of records.filter(({ health }) => health === 'alive').slice(0, 50))
-      solo.hear(2, { ...each, health: 'suspect' })
+      solo.receiveGossip(2, { ...each, health: 'suspect' })
     expect.is(signatures.verified.size, 200)
   })
 
   test('a message with many invalid signatures is not read to its end, but the next message is read', () => {
-    const solo = acquainted()
+    const solo = createSettledNode()
     const forgeries = Array.from({ length: 20 }, (_, position) => forged(20 + position, 'alive@1.0'))
-    solo.hear(3, ...forgeries, record(50, 'alive@1.0'))
+    solo.receiveGossip(3, ...forgeries, record(50, 'alive@1.0'))
     solo.sync(3, ...forgeries, record(50, 'alive@1.0'))
     expect.equal([solo.core.unsignedCount, solo.stateOf(50)], [2 * UNSIGNED_PER_MESSAGE_MAX, 'unknown'])
-    solo.hear(3, ...forgeries.slice(1, UNSIGNED_PER_MESSAGE_MAX), record(50, 'alive@1.0'))
+    solo.receiveGossip(3, ...forgeries.slice(1, UNSIGNED_PER_MESSAGE_MAX), record(50, 'alive@1.0'))
     expect.is(solo.stateOf(50), 'alive@1.0')
   })
 
   test("only a node's own key can cause a conflict about its identity or raise its incarnation", () => {
     for (const statement of ['alive@2.0', 'alive@1.1', 'suspect@1.1', 'dead@1.7', 'left@1.0', 'dead@3.0']) {
-      const solo = acquainted()
+      const solo = createSettledNode()
       solo.core.takeEffects()
-      solo.hear(3, forged(1, statement))
+      solo.receiveGossip(3, forged(1, statement))
       expect.is(solo.core.takeEffects().conflict, undefined, statement)
       expect.equal([solo.stateOf(1), solo.core.unsignedCount], ['alive@1.0', 1], statement)
     }
-    const solo = acquainted()
-    solo.hear(3, forged(1, 'alive@1.0', { multiaddrs: [] }))
+    const solo = createSettledNode()
+    solo.receiveGossip(3, forged(1, 'alive@1.0', { multiaddrs: [] }))
     expect.is(solo.core.takeEffects().conflict, undefined)
-    solo.hear(3, record(1, 'dead@3.0'))
+    solo.receiveGossip(3, record(1, 'dead@3.0'))
     expect.is(solo.core.takeEffects().conflict?.kind, 'later-generation')
   })
 
   test('a node signs everything it announces about itself: its start, new addresses, a refutation, its leave', () => {
-    const solo = acquainted()
+    const solo = createSettledNode()
     const isOwn = (): boolean => {
       const own = solo.core.members()[0]!.record
       return signaturesOf(7).verify(peerOf(1), encodeSelfStatement(own), own.signature)
@@ -178,7 +187,7 @@ suite('membership: signatures', ({ test }) => {
       [
         'alive@1.2',
         () => {
-          solo.hear(2, { ...solo.core.members()[0]!.record, health: 'suspect' })
+          solo.receiveGossip(2, { ...solo.core.members()[0]!.record, health: 'suspect' })
         }
       ],
       [
@@ -190,7 +199,7 @@ suite('membership: signatures', ({ test }) => {
       [
         'left@1.10',
         () => {
-          solo.hear(2, record(1, 'dead@1.9'))
+          solo.receiveGossip(2, record(1, 'dead@1.9'))
         }
       ]
     ]
@@ -221,19 +230,19 @@ suite('membership: signatures', ({ test }) => {
   })
 
   test('a record without a signature, from the disk, causes reconnect pings and is never passed on', () => {
-    const solo = new Solo(1)
-    solo.hear(3, record(3, 'alive@1.0'))
+    const solo = new SingleNodeHarness(1)
+    solo.receiveGossip(3, record(3, 'alive@1.0'))
     solo.core.remember([{ ...record(2, 'alive@5.0'), signature: new Uint8Array(0) }], 0)
-    solo.hear(2, record(2, 'alive@4.0'))
+    solo.receiveGossip(2, record(2, 'alive@4.0'))
     const sends = solo.run(60_000).flatMap((effects) => effects.sends)
     expect.ok(sends.some(({ to, message }) => to === peerOf(2) && message.kind === 'ping'))
     expect.not(sends.some(({ message }) => updatesOf(message).some(({ peer }) => peer === peerOf(2))))
-    solo.hear(2, record(2, 'alive@5.0'))
+    solo.receiveGossip(2, record(2, 'alive@5.0'))
     expect.is(solo.stateOf(2), 'alive@5.0')
   })
 
   test('one lying member of ten cannot change what the others think of each other', () => {
-    const world = new World({ seed: 'liar' })
+    const world = new MembershipSimulation({ seed: 'liar' })
     const nodes = world.cluster(10)
     const liar = nodes[9]!
     for (const node of nodes) node.events.length = 0

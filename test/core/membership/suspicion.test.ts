@@ -2,7 +2,7 @@ import { suite, expect } from '../../harness.js'
 import { defaultMembershipOptions } from '../../../src/core/membership/index.js'
 import { Suspicion, suspicionLimits, suspicionTimeoutMs } from '../../../src/core/membership/suspicion.js'
 import type { MemberRecord } from '../../../protocols/membership/index.js'
-import { Solo, peerOf, record } from './records.js'
+import { SingleNodeHarness, peerOf, record } from './records.js'
 
 const terms = { minMs: 2000, maxMs: 30_000, confirmations: 3 }
 
@@ -10,16 +10,16 @@ const terms = { minMs: 2000, maxMs: 30_000, confirmations: 3 }
 const accused = (by: number): MemberRecord => ({ ...record(2, 'suspect@1.0'), accuser: peerOf(by) })
 
 /**
- * The time at which a single `Membership` state machine (`Solo`) declares member 2 dead, if `confirmers` confirm the
+ * The time at which a single `Membership` state machine (`SingleNodeHarness`) declares member 2 dead, if `confirmers` confirm the
  * suspicion.
  */
 function deathMs(confirmers: readonly number[]): number {
   const options = { probeIntervalMs: 400, probeTimeoutMs: 150, suspicionMultiplier: 5, suspicionMaxMultiplier: 15 }
-  const solo = new Solo(1, { options })
-  for (const number of [2, 3, 4, 5, 6]) solo.hear(number, record(number, 'alive@1.0'))
-  solo.hear(3, record(2, 'suspect@1.0'))
+  const solo = new SingleNodeHarness(1, { options })
+  for (const number of [2, 3, 4, 5, 6]) solo.receiveGossip(number, record(number, 'alive@1.0'))
+  solo.receiveGossip(3, record(2, 'suspect@1.0'))
   // Member 3 relays them all: only the accuser counts, not the sender.
-  for (const number of confirmers) solo.hear(3, accused(number))
+  for (const number of confirmers) solo.receiveGossip(3, accused(number))
   for (;;) {
     const untilMs = solo.nowMs + 10
     const events = solo.run(untilMs).flatMap((effects) => effects.events)
@@ -53,26 +53,26 @@ suite('membership: suspicion', ({ test }) => {
   })
 
   test('[M5] given an ongoing suspicion, when a confirmation moves the deadline into the past, then the member is declared dead at once, and only once', () => {
-    const solo = new Solo(1, { options: { suspicionMultiplier: 3 } })
-    for (const number of [2, 3, 4, 5]) solo.hear(number, record(number, 'alive@1.0'))
-    solo.hear(3, record(2, 'suspect@1.0'))
+    const solo = new SingleNodeHarness(1, { options: { suspicionMultiplier: 3 } })
+    for (const number of [2, 3, 4, 5]) solo.receiveGossip(number, record(number, 'alive@1.0'))
+    solo.receiveGossip(3, record(2, 'suspect@1.0'))
     solo.run(10_000)
     expect.is(solo.stateOf(2), 'suspect@1.0')
-    solo.hear(4, accused(4))
+    solo.receiveGossip(4, accused(4))
     expect.ok(solo.core.nextDeadlineMs <= solo.nowMs)
     const events = solo.run(solo.nowMs).flatMap((effects) => effects.events)
     expect.equal(
       events.map(({ kind }) => kind),
       ['died']
     )
-    solo.hear(5, accused(5), record(2, 'dead@1.0'))
+    solo.receiveGossip(5, accused(5), record(2, 'dead@1.0'))
     expect.is(solo.run(30_000).flatMap((effects) => effects.events).length, 0)
   })
 
   test('repeated gossip is no confirmation: a suspicion that all pass on still comes from one member', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3, 4, 5, 6]) solo.hear(number, record(number, 'alive@1.0'))
-    for (const number of [3, 4, 5, 6]) solo.hear(number, accused(3))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3, 4, 5, 6]) solo.receiveGossip(number, record(number, 'alive@1.0'))
+    for (const number of [3, 4, 5, 6]) solo.receiveGossip(number, accused(3))
     solo.run(23_900)
     expect.is(solo.stateOf(2), 'suspect@1.0')
     solo.run(24_000)
@@ -80,11 +80,11 @@ suite('membership: suspicion', ({ test }) => {
   })
 
   test('a confirmation is passed on with the name of the confirming member; a member cannot confirm its own death', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3, 4, 5, 6]) solo.hear(number, record(number, 'alive@1.0'))
-    solo.hear(3, accused(3))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3, 4, 5, 6]) solo.receiveGossip(number, record(number, 'alive@1.0'))
+    solo.receiveGossip(3, accused(3))
     solo.run(5000)
-    solo.hear(5, accused(2), accused(4))
+    solo.receiveGossip(5, accused(2), accused(4))
     const told = solo
       .run(5200)
       .flatMap(({ sends }) => sends)
@@ -107,9 +107,9 @@ suite('membership: suspicion', ({ test }) => {
   })
 
   test('[M6] given three members, when a suspicion starts, then the shortest timeout applies from the start', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3]) solo.hear(number, record(number, 'alive@1.0'))
-    solo.hear(3, record(2, 'suspect@1.0'))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3]) solo.receiveGossip(number, record(number, 'alive@1.0'))
+    solo.receiveGossip(3, record(2, 'suspect@1.0'))
     solo.run(3999)
     expect.is(solo.stateOf(2), 'suspect@1.0')
     solo.run(4000)
@@ -117,11 +117,11 @@ suite('membership: suspicion', ({ test }) => {
   })
 
   test('a higher incarnation ends the suspicion', () => {
-    const solo = new Solo(1)
-    for (const number of [2, 3]) solo.hear(number, record(number, 'alive@1.0'))
-    solo.hear(3, record(2, 'suspect@1.0'))
+    const solo = new SingleNodeHarness(1)
+    for (const number of [2, 3]) solo.receiveGossip(number, record(number, 'alive@1.0'))
+    solo.receiveGossip(3, record(2, 'suspect@1.0'))
     solo.run(3000)
-    solo.hear(3, record(2, 'alive@1.1'))
+    solo.receiveGossip(3, record(2, 'alive@1.1'))
     const events = solo.run(60_000).flatMap((effects) => effects.events)
     expect.equal(
       events.map(({ kind, record: { incarnation } }) => `${kind} ${incarnation}`),

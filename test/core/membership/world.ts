@@ -16,7 +16,7 @@ export interface WorldSettings {
 }
 
 /** A process and its disk. */
-export class Node {
+export class SimulatedMember {
   readonly number: number
   readonly peer: PeerId
   core: Membership | undefined
@@ -47,12 +47,12 @@ export class Node {
     return this.core
   }
 
-  stateOf(other: Node): string {
+  stateOf(other: SimulatedMember): string {
     return statementOf(this.running.get(other.peer)?.record)
   }
 
   /** The `kind` of all events about a member, in order. */
-  told(subject: Node): string[] {
+  eventKindsAbout(subject: SimulatedMember): string[] {
     return this.events.filter(({ record }) => record.peer === subject.peer).map(({ kind }) => kind)
   }
 
@@ -71,10 +71,10 @@ export class Node {
  * A simulated cluster: membership cores with a virtual clock and a virtual network of ordered streams. The same seed
  * gives the same history.
  */
-export class World {
+export class MembershipSimulation {
   readonly random: Prng
-  readonly nodes: Node[] = []
-  readonly #byPeer = new Map<PeerId, Node>()
+  readonly nodes: SimulatedMember[] = []
+  readonly #byPeer = new Map<PeerId, SimulatedMember>()
   readonly #settings: WorldSettings
   readonly #time = new Timeline()
   readonly #connected = new Set<string>()
@@ -82,11 +82,11 @@ export class World {
   readonly #exited = new Set<Membership>()
   readonly #arrivalMs = new Map<string, number>()
   /** Whether all messages from one node to another are lost. */
-  isCut: (from: Node, to: Node) => boolean = () => false
+  isCut: (from: SimulatedMember, to: SimulatedMember) => boolean = () => false
   /** Whether a single message is lost. */
-  isLost: (from: Node, to: Node, message: MembershipMessage) => boolean = () => false
+  isLost: (from: SimulatedMember, to: SimulatedMember, message: MembershipMessage) => boolean = () => false
   /** Called for every message that is sent, including those that will be lost. */
-  onSend: (from: Node, to: Node, message: MembershipMessage) => void = () => {}
+  onSend: (from: SimulatedMember, to: SimulatedMember, message: MembershipMessage) => void = () => {}
   /** Messages sent so far. */
   sentCount = 0
 
@@ -100,9 +100,9 @@ export class World {
   }
 
   /** Adds `count` started nodes, which are not connected yet. */
-  add(count: number): Node[] {
+  add(count: number): SimulatedMember[] {
     return Array.from({ length: count }, () => {
-      const node = new Node(this.nodes.length + 1)
+      const node = new SimulatedMember(this.nodes.length + 1)
       this.nodes.push(node)
       this.#byPeer.set(node.peer, node)
       this.start(node)
@@ -110,20 +110,20 @@ export class World {
     })
   }
 
-  get running(): Node[] {
+  get running(): SimulatedMember[] {
     return this.nodes.filter(({ core }) => core !== undefined)
   }
 
   /** A cluster in which all nodes have joined through the first. */
-  cluster(count: number): Node[] {
+  cluster(count: number): SimulatedMember[] {
     const nodes = this.add(count)
-    for (const node of nodes.slice(1)) this.connect(node, nodes[0] as Node)
+    for (const node of nodes.slice(1)) this.connect(node, nodes[0] as SimulatedMember)
     this.runFor(8000)
     return nodes
   }
 
   /** Starts a process with the next generation and the data on its disk. */
-  start(node: Node): void {
+  start(node: SimulatedMember): void {
     node.generation++
     node.isHostUp = true
     const random = new Prng(`${this.#settings.seed} ${node.number} ${node.generation}`)
@@ -149,7 +149,7 @@ export class World {
    * Ends a process. `killed`: its connections close, and its host refuses new ones. `exited`: the same, but messages
    * that it has sent still arrive. `host down`: peers are not notified, and no connection closes.
    */
-  crash(node: Node, manner: 'killed' | 'exited' | 'host down' = 'killed'): void {
+  crash(node: SimulatedMember, manner: 'killed' | 'exited' | 'host down' = 'killed'): void {
     if (manner === 'exited' && node.core !== undefined) this.#exited.add(node.core)
     node.core = undefined
     node.paused = undefined
@@ -160,18 +160,18 @@ export class World {
     }
   }
 
-  restart(node: Node, port = node.port): void {
+  restart(node: SimulatedMember, port = node.port): void {
     if (node.core !== undefined) this.crash(node)
     node.port = port
     this.start(node)
   }
 
   /** Suspends the process and its timers, while messages queue up, until `resume`. */
-  pause(node: Node): void {
+  pause(node: SimulatedMember): void {
     node.paused = []
   }
 
-  resume(node: Node): void {
+  resume(node: SimulatedMember): void {
     const backlog = node.paused ?? []
     node.paused = undefined
     for (const input of backlog) input()
@@ -180,24 +180,24 @@ export class World {
   }
 
   /** Tells a node that its connection to another one has closed. */
-  close(node: Node, other: Node): void {
+  close(node: SimulatedMember, other: SimulatedMember): void {
     this.#connected.delete(pairOf(node, other))
     this.#input(
       node,
       () => {
-        node.core?.connectionClosed(other.peer, this.nowMs)
+        node.core?.onConnectionClosed(other.peer, this.nowMs)
       },
       this.#delayMs()
     )
   }
 
   /** Connects two nodes, both of which accept the handshake. */
-  connect(node: Node, other: Node): void {
+  connect(node: SimulatedMember, other: SimulatedMember): void {
     if (node.core === undefined || other.core === undefined || this.isCut(node, other) || this.isCut(other, node))
       return
     this.#connected.add(pairOf(node, other))
-    node.core.connectionOpened(other.peer, this.nowMs)
-    other.core.connectionOpened(node.peer, this.nowMs)
+    node.core.onConnectionOpened(other.peer, this.nowMs)
+    other.core.onConnectionOpened(node.peer, this.nowMs)
     this.#settle(node)
     this.#settle(other)
   }
@@ -206,7 +206,7 @@ export class World {
    * Separates the given nodes from all others, so that connections between the two sides are lost. Without an argument,
    * heals the network.
    */
-  cut(side?: ReadonlySet<Node>): void {
+  cut(side?: ReadonlySet<SimulatedMember>): void {
     this.isCut = side === undefined ? () => false : (from, to) => side.has(from) !== side.has(to)
     for (const a of this.nodes) {
       for (const b of this.nodes) {
@@ -216,13 +216,13 @@ export class World {
   }
 
   /** Gives a node an input and executes the effects. */
-  act(node: Node, input: (core: Membership) => void): void {
+  act(node: SimulatedMember, input: (core: Membership) => void): void {
     input(node.running)
     this.#settle(node)
   }
 
   /** Passes gossip to `node` as if `from` had sent it. */
-  forgeGossip(node: Node, from: Node, ...updates: MemberRecord[]): void {
+  forgeGossip(node: SimulatedMember, from: SimulatedMember, ...updates: MemberRecord[]): void {
     this.act(node, (core) => {
       core.step(from.peer, probe('ack', 0, updates), this.nowMs)
     })
@@ -248,7 +248,7 @@ export class World {
   }
 
   /** Whether all running nodes have the same view, in which exactly the running nodes are alive. */
-  get isOneView(): boolean {
+  get hasConverged(): boolean {
     const { running } = this
     const view = running[0]?.view()
     return (
@@ -262,7 +262,7 @@ export class World {
     return this.random.between(from, to)
   }
 
-  #input(node: Node, input: () => void, delayMs: number): void {
+  #input(node: SimulatedMember, input: () => void, delayMs: number): void {
     this.at(delayMs, () => {
       if (node.core === undefined) return
       if (node.paused !== undefined) {
@@ -274,7 +274,7 @@ export class World {
     })
   }
 
-  #settle(node: Node): void {
+  #settle(node: SimulatedMember): void {
     const { core } = node
     if (core === undefined || node.paused !== undefined) return
     const effects = core.takeEffects()
@@ -296,7 +296,7 @@ export class World {
     }
   }
 
-  #wake(node: Node, core: Membership, wakeAtMs: number): void {
+  #wake(node: SimulatedMember, core: Membership, wakeAtMs: number): void {
     if (node.core !== core || node.wakeAtMs !== wakeAtMs) return
     node.wakeAtMs = Infinity
     if (node.paused !== undefined) return
@@ -306,7 +306,7 @@ export class World {
     this.#settle(node)
   }
 
-  #send(from: Node, to: Node, message: MembershipMessage): void {
+  #send(from: SimulatedMember, to: SimulatedMember, message: MembershipMessage): void {
     this.sentCount++
     this.onSend(from, to, message)
     if (
@@ -324,7 +324,7 @@ export class World {
         this.#input(
           from,
           () => {
-            from.core?.connectionRefused(to.peer, this.nowMs)
+            from.core?.onConnectionRefused(to.peer, this.nowMs)
           },
           this.#delayMs()
         )
@@ -344,5 +344,5 @@ export class World {
   }
 }
 
-const pairOf = (a: Node, b: Node): string =>
+const pairOf = (a: SimulatedMember, b: SimulatedMember): string =>
   a.number < b.number ? `${a.number}-${b.number}` : `${b.number}-${a.number}`

@@ -9,20 +9,22 @@ const replicasPer = (sets: ReadonlyArray<readonly number[]>, members: readonly n
   members.map((member) => sets.filter((set) => set.includes(member)).length)
 const mastersPer = (sets: ReadonlyArray<readonly number[]>, members: readonly number[]): number[] =>
   members.map((member) => sets.filter((set) => set[0] === member).length)
-const newcomers = (from: ReadonlyArray<readonly number[]>, to: ReadonlyArray<readonly number[]>): number =>
+const newReplicas = (from: ReadonlyArray<readonly number[]>, to: ReadonlyArray<readonly number[]>): number =>
   to.reduce((sum, set, partition) => sum + set.filter((member) => from[partition]?.includes(member) !== true).length, 0)
 
 /** Checks the conditions that every result must meet. */
-function demand(
+function checkPlacement(
   sets: ReadonlyArray<readonly number[]>,
   members: readonly number[],
   replicaCount: number,
   what: string
 ): void {
-  const copies = Math.min(replicaCount, members.length)
+  const replicasPerSet = Math.min(replicaCount, members.length)
   for (const set of sets)
     expect.ok(
-      set.length === copies && new Set(set).size === copies && set.every((member) => members.includes(member)),
+      set.length === replicasPerSet &&
+        new Set(set).size === replicasPerSet &&
+        set.every((member) => members.includes(member)),
       `${what}: ${set.join()}`
     )
   expect.ok(spread(replicasPer(sets, members)) <= 1, `${what}: replicas ${replicasPer(sets, members).join()}`)
@@ -35,25 +37,25 @@ suite('balance', ({ test }) => {
       let sets: number[][] = Array.from({ length: partitions }, () => [1])
       for (let count = 2; count <= 16; count++) {
         const next = balance({ partitions: sets, members: numbers(count), replicaCount: 3 })
-        demand(next, numbers(count), 3, `${partitions} partitions, ${count} members`)
+        checkPlacement(next, numbers(count), 3, `${partitions} partitions, ${count} members`)
         // Up to three members, only the missing replicas may be added. After that, only the new member's share may
         // move.
         const total = partitions * Math.min(3, count)
         const allowed = count <= 3 ? total - sets.reduce((sum, set) => sum + set.length, 0) : Math.floor(total / count)
         expect.ok(
-          newcomers(sets, next) <= allowed + (count <= 3 ? 0 : 1),
-          `${partitions} partitions, member ${count} joins: ${newcomers(sets, next)} moves, ${allowed} allowed`
+          newReplicas(sets, next) <= allowed + (count <= 3 ? 0 : 1),
+          `${partitions} partitions, member ${count} joins: ${newReplicas(sets, next)} moves, ${allowed} allowed`
         )
         sets = next
       }
       for (let count = 15; count >= 1; count--) {
         const next = balance({ partitions: sets, members: numbers(count), replicaCount: 3 })
-        demand(next, numbers(count), 3, `${partitions} partitions, back to ${count}`)
+        checkPlacement(next, numbers(count), 3, `${partitions} partitions, back to ${count}`)
         const own = sets.filter((set) => set.includes(count + 1)).length
         if (count >= 3)
           expect.ok(
-            newcomers(sets, next) <= own + Math.ceil(own / 10),
-            `${partitions} partitions, member ${count + 1} leaves with ${own} replicas: ${newcomers(sets, next)} move`
+            newReplicas(sets, next) <= own + Math.ceil(own / 10),
+            `${partitions} partitions, member ${count + 1} leaves with ${own} replicas: ${newReplicas(sets, next)} move`
           )
         sets = next
       }
@@ -70,7 +72,7 @@ suite('balance', ({ test }) => {
       )
       const replicaCount = random.between(1, 7)
       const sets = balance({ partitions, members, replicaCount })
-      demand(sets, members, replicaCount, `seed ${seed}`)
+      checkPlacement(sets, members, replicaCount, `seed ${seed}`)
       expect.equal(balance({ partitions: sets, members, replicaCount }), sets, `seed ${seed}`)
     }
   })
@@ -98,7 +100,7 @@ suite('balance', ({ test }) => {
   test('the largest cluster is placed in a very short time', () => {
     const members = numbers(512)
     const sets = balance({ partitions: Array.from({ length: 1024 }, () => [1]), members, replicaCount: 3 })
-    demand(sets, members, 3, '1024 partitions on 512 members')
+    checkPlacement(sets, members, 3, '1024 partitions on 512 members')
     const startMs = performance.now()
     for (let i = 0; i < 10; i++) balance({ partitions: sets, members, replicaCount: 3 })
     const tookMs = (performance.now() - startMs) / 10
@@ -151,7 +153,7 @@ suite('the next moves', ({ test }) => {
         for (const { partition, to } of moves) partitions = partitions.map((set, at) => (at === partition ? to : set))
         if (++rounds > 500) throw new Error(`seed ${seed} never ends`)
       }
-      demand(partitions, members, 3, `seed ${seed}`)
+      checkPlacement(partitions, members, 3, `seed ${seed}`)
     }
   })
 })

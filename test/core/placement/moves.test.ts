@@ -9,12 +9,12 @@ const FREE = { busy: new Set<number>(), movesMax: 1000, perMemberMax: 1000 }
 const numbersOf = (moves: ReadonlyArray<Move<number>>): number[] => moves.map(({ partition }) => partition)
 
 /** A simulated cluster that executes moves. Each call of `arrive` completes one of the moves that are in progress. */
-class Cluster {
+class MoveSimulator {
   readonly #input: Case
   readonly #throttle: { readonly movesMax: number; readonly perMemberMax: number; readonly knowsArrivals: boolean }
   readonly partitions: Array<readonly number[]>
   /** For each partition that is being moved, the members that are receiving a replica of it. */
-  readonly underWay = new Map<number, readonly number[]>()
+  readonly inFlight = new Map<number, readonly number[]>()
   firstChanges = 0
   moved = 0
 
@@ -29,8 +29,8 @@ class Cluster {
 
   arrivals(): Map<number, number[]> {
     const arrivals = new Map<number, number[]>()
-    for (const [partition, newcomers] of this.underWay)
-      for (const member of newcomers) arrivals.set(member, [...(arrivals.get(member) ?? []), partition])
+    for (const [partition, newReplicas] of this.inFlight)
+      for (const member of newReplicas) arrivals.set(member, [...(arrivals.get(member) ?? []), partition])
     return arrivals
   }
 
@@ -39,21 +39,21 @@ class Cluster {
     const input: MovesInput<number> = {
       ...this.#input,
       partitions: this.partitions,
-      busy: new Set(this.underWay.keys()),
+      busy: new Set(this.inFlight.keys()),
       movesMax,
       perMemberMax
     }
     const moves = nextMoves(knowsArrivals ? { ...input, arriving: this.arrivals() } : input)
     for (const { partition, from, to } of moves) {
       expect.equal(from, this.partitions[partition])
-      expect.ok(!this.underWay.has(partition), `partition ${partition} is already being moved`)
+      expect.ok(!this.inFlight.has(partition), `partition ${partition} is already being moved`)
       this.partitions[partition] = to
       this.firstChanges += firstChangeCount([from], [to])
       this.moved += movedCount([from], [to])
-      const newcomers = to.filter((member) => !from.includes(member))
-      if (newcomers.length > 0 || from.length !== to.length) this.underWay.set(partition, newcomers)
+      const newReplicas = to.filter((member) => !from.includes(member))
+      if (newReplicas.length > 0 || from.length !== to.length) this.inFlight.set(partition, newReplicas)
     }
-    expect.ok(this.underWay.size <= movesMax, 'too many moves at once')
+    expect.ok(this.inFlight.size <= movesMax, 'too many moves at once')
     expect.ok(
       [...this.arrivals().values()].every(({ length }) => length <= perMemberMax),
       'too many replicas are sent to one member'
@@ -62,8 +62,8 @@ class Cluster {
   }
 
   arrive(draw: number): void {
-    const partition = [...this.underWay.keys()][draw % this.underWay.size]
-    if (partition !== undefined) this.underWay.delete(partition)
+    const partition = [...this.inFlight.keys()][draw % this.inFlight.size]
+    if (partition !== undefined) this.inFlight.delete(partition)
   }
 }
 
@@ -82,9 +82,9 @@ suite('moves', ({ test }) => {
         fc.array(fc.nat(), { minLength: 1, maxLength: 20 }),
         (input, limits, draws) => {
           const target = balance(input)
-          const cluster = new Cluster(input, limits)
+          const cluster = new MoveSimulator(input, limits)
           let rounds = 0
-          while (cluster.beginMoves().length > 0 || cluster.underWay.size > 0) {
+          while (cluster.beginMoves().length > 0 || cluster.inFlight.size > 0) {
             cluster.arrive(draws[rounds % draws.length] as number)
             expect.ok(++rounds < 500, 'the moves do not end')
           }
@@ -174,10 +174,10 @@ suite('moves', ({ test }) => {
     expect.equal(moved([900, 0, 0, 0, 0, 0]), [0, 1, 2, 3, 4, 5])
     expect.equal(moved([900, 900, 0, 1, 0, 900]), [0, 2, 4])
     expect.equal(moved([40, 40, 40, 20, 0, 1]), [0, 1, 3, 4])
-    const underWay = { partitions: [[1, 2], [1], [1], [1], [1], [1]], busy: new Set([0]) }
-    expect.equal(moved([900, 900, 0, 0, 1, 0], underWay), [2, 3, 5])
+    const inFlight = { partitions: [[1, 2], [1], [1], [1], [1], [1]], busy: new Set([0]) }
+    expect.equal(moved([900, 900, 0, 0, 1, 0], inFlight), [2, 3, 5])
     expect.equal(
-      moved([900, 900, 0, 0, 1, 0], { ...underWay, bytesMax: 200, arriving: new Map([[3, [0]]]) }),
+      moved([900, 900, 0, 0, 1, 0], { ...inFlight, bytesMax: 200, arriving: new Map([[3, [0]]]) }),
       [1, 2, 3, 5],
       'other receivers are idle'
     )

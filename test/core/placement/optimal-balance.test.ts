@@ -4,11 +4,11 @@ import { expect, suite } from '../../harness.js'
 import { slowness } from '../../slowness.js'
 import {
   anyCase,
-  bestByTryingAll,
+  bruteForceOptimum,
   canBeCheaper,
-  copiesOf,
+  effectiveReplicaCount,
   firstChangeCount,
-  firstPlaces,
+  preferredMasterCounts,
   leastFirstChanges,
   leastMoved,
   loads,
@@ -22,7 +22,7 @@ const any = anyCase({ partitionsMax: 40, membersMax: 12 })
 const alone = (partitionCount: number): number[][] => Array.from({ length: partitionCount }, () => [1])
 
 /** Runs `step` at every member count from 2 to 16 and back to 1, with the placement before and after. */
-function comeAndGo(partitionCount: number, step: (input: Case, to: Placement) => void): void {
+function growAndShrink(partitionCount: number, step: (input: Case, to: Placement) => void): void {
   let partitions: Placement = balance({ partitions: alone(partitionCount), members: [1], replicaCount: 3 })
   const go = (members: readonly number[]): void => {
     const input = { partitions, members, replicaCount: 3 }
@@ -40,8 +40,8 @@ suite('an optimal balance', ({ test }) => {
         const placement = balance(input)
         expect.is(placement.length, input.partitions.length)
         for (const set of placement) {
-          expect.is(new Set(set).size, copiesOf(input))
-          expect.is(set.length, copiesOf(input))
+          expect.is(new Set(set).size, effectiveReplicaCount(input))
+          expect.is(set.length, effectiveReplicaCount(input))
           expect.ok(set.every((member) => input.members.includes(member)))
         }
       }),
@@ -54,7 +54,7 @@ suite('an optimal balance', ({ test }) => {
       fc.property(any, (input) => {
         const placement = balance(input)
         expect.ok(spread(loads(input.members, placement)) <= 1, 'replicas')
-        expect.ok(spread(firstPlaces(input.members, placement)) <= 1, 'first places')
+        expect.ok(spread(preferredMasterCounts(input.members, placement)) <= 1, 'first places')
       }),
       { numRuns: 2000 }
     )
@@ -120,7 +120,7 @@ suite('an optimal balance', ({ test }) => {
     fc.assert(
       fc.property(anyCase({ partitionsMax: 4, membersMax: 4 }), (input) => {
         const placement = balance(input)
-        const best = bestByTryingAll(input)
+        const best = bruteForceOptimum(input)
         expect.is(movedCount(input.partitions, placement), best.moved)
         const surplus = firstChangeCount(input.partitions, placement) - best.firstChanges
         expect.ok(surplus >= 0, 'the search found nothing better than the best placement')
@@ -134,10 +134,10 @@ suite('an optimal balance', ({ test }) => {
 
   for (const partitionCount of [1, 2, 16, 64, 1024]) {
     test(`of ${partitionCount} partitions remains balanced with the fewest possible moves while members join up to 16 and leave`, () => {
-      comeAndGo(partitionCount, (input, to) => {
+      growAndShrink(partitionCount, (input, to) => {
         const what = `${partitionCount} partitions on ${input.members.length} members`
         expect.ok(spread(loads(input.members, to)) <= 1, what)
-        expect.ok(spread(firstPlaces(input.members, to)) <= 1, what)
+        expect.ok(spread(preferredMasterCounts(input.members, to)) <= 1, what)
         expect.is(movedCount(input.partitions, to), leastMoved(input), what)
         expect.is(firstChangeCount(input.partitions, to), leastFirstChanges(input), `first places, ${what}`)
       })
@@ -185,7 +185,7 @@ suite('an optimal balance', ({ test }) => {
           if (living.length > 0) expect.is(to[0], living[0])
           expect.ok(added.every((member) => receivers.includes(member)))
           const able = receivers.filter((member) => !living.includes(member)).length
-          expect.is(to.length, Math.min(copiesOf(input), living.length + able))
+          expect.is(to.length, Math.min(effectiveReplicaCount(input), living.length + able))
           expect.is(added.length, Math.max(0, to.length - living.length))
         })
       }),

@@ -31,12 +31,12 @@ export function anyCase({
     })
 }
 
-export const copiesOf = ({ members, replicaCount }: Case): number => Math.min(replicaCount, members.length)
+export const effectiveReplicaCount = ({ members, replicaCount }: Case): number => Math.min(replicaCount, members.length)
 
 /** The number of replicas on each member, in the order of `members`. */
 export const loads = (members: readonly number[], placement: Placement): number[] =>
   members.map((member) => placement.filter((set) => set.includes(member)).length)
-export const firstPlaces = (members: readonly number[], placement: Placement): number[] =>
+export const preferredMasterCounts = (members: readonly number[], placement: Placement): number[] =>
   loads(
     members,
     placement.map((set) => set.slice(0, 1))
@@ -54,17 +54,17 @@ export const firstChangeCount = (from: Placement, to: Placement): number =>
  * and no member may keep more than its share of replicas.
  */
 export function leastMoved({ partitions, members, replicaCount }: Case): number {
-  const copies = copiesOf({ partitions, members, replicaCount })
+  const replicasPerSet = effectiveReplicaCount({ partitions, members, replicaCount })
   const living = partitions.map((set) => set.filter((member) => members.includes(member)))
-  const lacking = living.reduce((sum, set) => sum + Math.max(0, copies - set.length), 0)
+  const lacking = living.reduce((sum, set) => sum + Math.max(0, replicasPerSet - set.length), 0)
   return Math.max(
     lacking,
-    partitions.length * copies - keptByShares(loads(members, living), partitions.length * copies)
+    partitions.length * replicasPerSet - keptByShares(loads(members, living), partitions.length * replicasPerSet)
   )
 }
 
 export const leastFirstChanges = ({ partitions, members }: Case): number =>
-  partitions.length - keptByShares(firstPlaces(members, partitions), partitions.length)
+  partitions.length - keptByShares(preferredMasterCounts(members, partitions), partitions.length)
 
 function keptByShares(counts: readonly number[], total: number): number {
   const share = Math.floor(total / counts.length)
@@ -76,9 +76,9 @@ function keptByShares(counts: readonly number[], total: number): number {
  * Tries all balanced placements. Returns the fewest moves and, among the placements with that many moves, the fewest
  * changes of a replica set's first member (its preferred leader).
  */
-export function bestByTryingAll(input: Case): { readonly moved: number; readonly firstChanges: number } {
+export function bruteForceOptimum(input: Case): { readonly moved: number; readonly firstChanges: number } {
   const { partitions, members } = input
-  const sets = subsets(members, copiesOf(input))
+  const sets = subsets(members, effectiveReplicaCount(input))
   const counts = new Map<number, { replicas: number; firsts: number }>(
     members.map((member) => [member, { replicas: 0, firsts: 0 }])
   )
@@ -114,7 +114,7 @@ export function subsets(of: readonly number[], size: number): number[][] {
 }
 
 /** A choice of members for each partition, and its cost. */
-export interface Priced {
+export interface CostedAssignment {
   readonly members: readonly number[]
   readonly given: Placement
   readonly allowed: Placement
@@ -126,7 +126,7 @@ export interface Priced {
  * Whether there is a negative-cost cycle: a cycle of reassignments that lowers the cost and keeps the members' loads
  * balanced. If not, the cost is minimal (Klein 1967). This proof does not depend on how the placement was found.
  */
-export function canBeCheaper({ members, given, allowed, free }: Priced): boolean {
+export function canBeCheaper({ members, given, allowed, free }: CostedAssignment): boolean {
   const counts = loads(members, given)
   const isEven = spread(counts) === 0
   const share = Math.min(...counts)

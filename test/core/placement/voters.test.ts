@@ -12,13 +12,13 @@ interface Sketch {
 
 const voters = ({ seated, desired = seated, members, away = [], missed = [], cutOff = [] }: Sketch): number[] =>
   chooseVoters({
-    seated,
+    currentVoters: seated,
     desired,
     members,
     countMax: 5,
     isPresent: (member) => ![...away, ...missed, ...cutOff].includes(member),
     isAwaited: (member) => ![...missed, ...cutOff].includes(member),
-    isCutOff: (member) => cutOff.includes(member)
+    isIsolated: (member) => cutOff.includes(member)
   })
 
 suite('the voters of a group', ({ test }) => {

@@ -4,9 +4,9 @@ import type { VotersInput } from '../../../src/core/placement/index.js'
 import { expect, suite } from '../../harness.js'
 import {
   anyCase,
-  copiesOf,
+  effectiveReplicaCount,
   firstChangeCount,
-  firstPlaces,
+  preferredMasterCounts,
   loads,
   membersUpTo,
   movedCount,
@@ -44,7 +44,7 @@ function unevenness({ zoneOf }: Case, set: readonly number[]): number {
 }
 
 function evenSets(input: Case): number[][] {
-  const sets = subsets(input.members, copiesOf(input))
+  const sets = subsets(input.members, effectiveReplicaCount(input))
   const least = Math.min(...sets.map((set) => unevenness(input, set)))
   return sets.filter((set) => unevenness(input, set) === least)
 }
@@ -100,7 +100,7 @@ suite('a placement in zones', ({ test }) => {
         })
         fc.pre(choices.reduce((count, { length }) => count * length, 1) <= 1000)
         const costOf = (firsts: Placement): number =>
-          100 * squares(firstPlaces(input.members, firsts)) + firstChangeCount(input.partitions, firsts)
+          100 * squares(preferredMasterCounts(input.members, firsts)) + firstChangeCount(input.partitions, firsts)
         placement.forEach(([first], partition) => expect.ok(choices[partition]?.flat().includes(first as number)))
         expect.is(costOf(placement), leastCost(choices, costOf))
       }),
@@ -178,17 +178,17 @@ suite('a placement in zones', ({ test }) => {
   })
 })
 
-function voters(letters: string, seated: readonly number[], more: Partial<VotersInput<number>> = {}): number[] {
+function voters(letters: string, currentVoters: readonly number[], more: Partial<VotersInput<number>> = {}): number[] {
   return chooseVoters({
-    seated,
-    desired: seated,
+    currentVoters,
+    desired: currentVoters,
     members: membersUpTo(letters.length),
     countMax: 5,
     zoneOf: inZones(letters),
     mayBeThree: true,
     isPresent: () => true,
     isAwaited: () => true,
-    isCutOff: () => false,
+    isIsolated: () => false,
     ...more
   })
 }

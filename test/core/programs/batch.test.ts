@@ -1,9 +1,9 @@
 import { SKIPPED_CALL } from '../../../protocols/kv/index.js'
 import type { Program } from '../../../protocols/kv/index.js'
 import { DecodeError, Prng, toBucket } from '../../../src/base/index.js'
-import { Keyspace, runBatch, runProgram, Work } from '../../../src/core/programs/index.js'
+import { Keyspace, runBatch, runProgram, WorkMeter } from '../../../src/core/programs/index.js'
 import { expect, suite } from '../../harness.js'
-import { Records } from './records.js'
+import { MemoryRecordStore } from './records.js'
 
 const HOST = { random: new Prng('batch'), scripts: undefined }
 const LOGGED = { isLogged: true, freeSpace: 'ample' } as const
@@ -22,8 +22,8 @@ const programOf = (lines: readonly string[]): Program => ({
   }))
 })
 
-function execute(records: Records, calls: ReadonlyArray<readonly string[]>, bytesMax = Infinity) {
-  const keys = new Keyspace(records, { hasPassed: () => false, timeMs: () => 1e12, aheadMs: 0 }, new Work())
+function execute(records: MemoryRecordStore, calls: ReadonlyArray<readonly string[]>, bytesMax = Infinity) {
+  const keys = new Keyspace(records, { hasPassed: () => false, timeMs: () => 1e12, aheadMs: 0 }, new WorkMeter())
   const batch = { ...programOf(calls.flat()), callLengths: calls.map(({ length }) => length) }
   const isCallError = (error: unknown): boolean => error instanceof DecodeError
   const result = runBatch(batch, keys, HOST, {
@@ -39,7 +39,7 @@ function execute(records: Records, calls: ReadonlyArray<readonly string[]>, byte
 
 suite('a batch', ({ test }) => {
   test('logs a collection once, and each value of a string', () => {
-    const { keys, revision } = execute(new Records(), [['rpush q a'], ['incr n'], ['rpush q b'], ['incr n']])
+    const { keys, revision } = execute(new MemoryRecordStore(), [['rpush q a'], ['incr n'], ['rpush q b'], ['incr n']])
     expect.is(revision, 104)
     expect.equal(
       keys.map(({ key, revisionOffsets }) => [String(key), ...revisionOffsets!]),
@@ -52,7 +52,7 @@ suite('a batch', ({ test }) => {
   })
 
   test('undoes and skips only the call that reads a damaged key', () => {
-    const records = new Records()
+    const records = new MemoryRecordStore()
     const read = (): never => {
       throw new DecodeError('no replica has it')
     }
@@ -76,7 +76,7 @@ suite('a batch', ({ test }) => {
 
   test('skips the calls for which its log entry has no room', () => {
     const calls = [['setrange a 9999 x'], ['append a y'], ['append a z']]
-    expect.equal(execute(new Records(), calls, 15_000).offsets, [1, 0, SKIPPED_CALL])
+    expect.equal(execute(new MemoryRecordStore(), calls, 15_000).offsets, [1, 0, SKIPPED_CALL])
   })
 })
 
@@ -84,7 +84,7 @@ suite("a program's share", ({ test }) => {
   test('counts a record once, however many steps write it', () => {
     const counts = ['aaaaa', 'abcde'].map((names) => {
       let count = 0
-      new Records().run((keys) => {
+      new MemoryRecordStore().run((keys) => {
         const output = runProgram(programOf([...names].map((name) => `setrange ${name} 99999 x`)), keys, HOST, LOGGED)
         if (output !== 'disk-full') count = output.replies.length
       })

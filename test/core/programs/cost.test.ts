@@ -1,7 +1,7 @@
 import { firstIdAt } from '../../../src/core/programs/commands/stream-ids.js'
-import { sized } from '../../../src/core/programs/storage/byte-strings.js'
+import { withLengthPrefix } from '../../../src/core/programs/storage/byte-strings.js'
 import { expect, suite } from '../../harness.js'
-import { Records } from './records.js'
+import { MemoryRecordStore } from './records.js'
 
 /** Elements are long, so that few of them make a deep tree. */
 const element = (number: number): string => String(number).padStart(100, '0')
@@ -11,19 +11,22 @@ const wordsOf = (command: string): string[] =>
   command.split(' ').map((word) => (word.startsWith('#') ? element(Number(word.slice(1))) : word))
 
 /** A key of each type, named by its first letter, and `few`, a set with one member. */
-function filled(count: number): Records {
-  const records = new Records()
+function filled(count: number): MemoryRecordStore {
+  const records = new MemoryRecordStore()
   const all = numbers(count)
-  records.ask(['hset', 'h', ...all.flatMap((each) => [element(each), '1'])])
-  records.ask(['rpush', 'l', ...all.map(element)])
-  records.ask(['sadd', 's', ...all.map(element)])
-  records.ask(['sadd', 'few', element(7)])
-  records.ask(['zadd', 'z', ...all.flatMap((each) => [String(each), element(each)])])
+  records.runCommand(['hset', 'h', ...all.flatMap((each) => [element(each), '1'])])
+  records.runCommand(['rpush', 'l', ...all.map(element)])
+  records.runCommand(['sadd', 's', ...all.map(element)])
+  records.runCommand(['sadd', 'few', element(7)])
+  records.runCommand(['zadd', 'z', ...all.flatMap((each) => [String(each), element(each)])])
   records.run((keys) => {
-    const items = all.map((each) => ({ key: firstIdAt(each), value: sized('f') + sized(element(each)) }))
+    const items = all.map((each) => ({
+      key: firstIdAt(each),
+      value: withLengthPrefix('f') + withLengthPrefix(element(each))
+    }))
     keys.openOrCreate('x', 'stream').elements.splice(0, 0, items)
   })
-  records.ask(['xsetid', 'x', String(count)])
+  records.runCommand(['xsetid', 'x', String(count)])
   return records
 }
 
@@ -52,9 +55,9 @@ const CONSTANT = `
 const commandsOf = (text: string): string[] => text.split(';').map((command) => command.trim())
 
 /** @returns how many records each command has read or changed, whichever is more */
-function costs(records: Records, commands: readonly string[]): number[] {
+function costs(records: MemoryRecordStore, commands: readonly string[]): number[] {
   return commands.map((command) => {
-    expect.match(`${command}: ${records.ask(wordsOf(command))}`, /^[^:]*: [^-]/)
+    expect.match(`${command}: ${records.runCommand(wordsOf(command))}`, /^[^:]*: [^-]/)
     return Math.max(records.readCount, records.changedCount)
   })
 }
@@ -78,15 +81,15 @@ suite('the cost of commands', ({ test }) => {
   })
 
   test('is limited, with an error that says what to use instead, and nothing changed', () => {
-    const records = new Records()
+    const records = new MemoryRecordStore()
     for (const number of numbers(42)) {
       const large = String(number).padEnd(1_000_000)
       for (const command of ['rpush l', 'sadd s', `hset h ${number}`, `zadd z ${number}`, 'xadd x * f'])
-        if (number <= 8 || command === 'rpush l') records.ask([...wordsOf(command), large])
+        if (number <= 8 || command === 'rpush l') records.runCommand([...wordsOf(command), large])
     }
-    records.ask(['set', 'a', 'a'.repeat(1_000_000)])
-    records.ask(['zadd', 'short', '1', 'a'.repeat(600)])
-    records.ask(['sadd', 'few', '1'])
+    records.runCommand(['set', 'a', 'a'.repeat(1_000_000)])
+    records.runCommand(['zadd', 'short', '1', 'a'.repeat(600)])
+    records.runCommand(['sadd', 'few', '1'])
     for (const [command, remedy] of [
       ['HGETALL h', 'HSCAN'],
       ['SMEMBERS s', 'SSCAN'],
@@ -107,7 +110,7 @@ suite('the cost of commands', ({ test }) => {
       ['ZRANDMEMBER short -20000', 'fewer elements']
     ] as const) {
       expect.match(
-        records.ask(wordsOf(command)).slice(0, 300),
+        records.runCommand(wordsOf(command)).slice(0, 300),
         new RegExp(`^-LIMIT .*; nothing was changed; .*${remedy}`)
       )
       expect.is(records.changedCount, 0)

@@ -1,14 +1,14 @@
 import { DecodeError } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
-import { Records } from './records.js'
+import { MemoryRecordStore } from './records.js'
 
 /**
  * Records in which the key `lost` has lost both its value and its header, so it looks like an empty string whatever its
  * type was.
  */
-function withHole(): Records {
-  const records = new Records()
-  records.ask(['rpush', 'names', 'lost'])
+function withHole(): MemoryRecordStore {
+  const records = new MemoryRecordStore()
+  records.runCommand(['rpush', 'names', 'lost'])
   const read = (): never => {
     throw new DecodeError('no replica has it')
   }
@@ -26,12 +26,14 @@ function withHole(): Records {
 suite('a key whose value is lost', ({ test }) => {
   for (const command of ['STRLEN lost', 'SORT_RO names ALPHA GET *->field', 'MEMORY USAGE lost', 'TYPE lost'])
     test(`fails ${command}, which would make up its size or type`, () => {
-      expect.throws(() => withHole().ask(command.split(' ')), /no replica has it/)
+      expect.throws(() => withHole().runCommand(command.split(' ')), /no replica has it/)
     })
 
   test('exists, and can be replaced', () => {
     const records = withHole()
-    const replies = ['EXISTS lost', 'TTL lost', 'SET lost v', 'STRLEN lost'].map((line) => records.ask(line.split(' ')))
+    const replies = ['EXISTS lost', 'TTL lost', 'SET lost v', 'STRLEN lost'].map((line) =>
+      records.runCommand(line.split(' '))
+    )
     expect.equal(replies, [':1\r\n', ':-1\r\n', '+OK\r\n', ':1\r\n'])
   })
 })

@@ -1,13 +1,13 @@
 import { treeRecordBytes } from '../../../protocols/kv/index.js'
 import type { KeyEffect, Patch, ProgramOutput, Words } from '../../../protocols/kv/index.js'
 import { keyText, Prng, toBucket, toRevision } from '../../../src/base/index.js'
-import { patched } from '../../../src/core/kv/patches.js'
-import { bytesOf, hasWrites, Keyspace, runProgram, Work } from '../../../src/core/programs/index.js'
+import { applyPatch } from '../../../src/core/kv/patches.js'
+import { bytesOf, hasWrites, Keyspace, runProgram, WorkMeter } from '../../../src/core/programs/index.js'
 import type { Protocol, Source, SourceRecord } from '../../../src/core/programs/index.js'
 import { expect } from '../../harness.js'
 
 /** Applies the effects of programs to records in memory, as a replica does. */
-export class Records implements Source {
+export class MemoryRecordStore implements Source {
   readonly database = 1
   readonly generation = 0
   treeBytes = 0
@@ -37,7 +37,7 @@ export class Records implements Source {
   }
 
   /** Runs a command as a program of its own. @returns its reply in RESP */
-  ask([name = '', ...args]: Words, protocol: Protocol = 2): string {
+  runCommand([name = '', ...args]: Words, protocol: Protocol = 2): string {
     const commands = [[name.toLowerCase(), ...args]]
     const steps = [{ commands, isTransaction: false, checks: [], tag: undefined, originReplies: [] }]
     const program = { bucket: toBucket(0), database: this.database, protocol, steps, scripts: [] }
@@ -54,7 +54,7 @@ export class Records implements Source {
     const keys = new Keyspace(
       this,
       { hasPassed: () => false, timeMs: () => 1e12, aheadMs: 0 },
-      new Work(),
+      new WorkMeter(),
       this.mayOverwrite
     )
     this.readCount = 0
@@ -75,7 +75,7 @@ export class Records implements Source {
   #patch(all: Map<string, SourceRecord>, name: string, { patch, typeTag, expiresAtMs }: Partial<KeyEffect>): void {
     if (patch === undefined) return void all.delete(name)
     const [before, revision] = [all.get(name), toRevision(this.#revision)]
-    const value = patched(before?.isLost === false ? { value: bytesOf(before.read()), revision } : undefined, patch)
+    const value = applyPatch(before?.isLost === false ? { value: bytesOf(before.read()), revision } : undefined, patch)
     all.set(name, {
       revision,
       typeTag,

@@ -1,20 +1,20 @@
 import { expect, suite } from '../../harness.js'
-import { Records } from './records.js'
+import { MemoryRecordStore } from './records.js'
 
 const fields = (count: number): string[] => Array.from({ length: count }, (_, at) => `f${at}`)
 
 suite('a scan of a small collection', ({ test }) => {
-  function hashWith(count: number, valueBytes: number): Records {
-    const records = new Records()
-    for (const field of fields(count)) records.ask(['hset', 'h', field, 'v'.repeat(valueBytes)])
+  function hashWith(count: number, valueBytes: number): MemoryRecordStore {
+    const records = new MemoryRecordStore()
+    for (const field of fields(count)) records.runCommand(['hset', 'h', field, 'v'.repeat(valueBytes)])
     return records
   }
 
-  function pagesOf(records: Records, count: number, between = (): void => {}): string[][] {
+  function pagesOf(records: MemoryRecordStore, count: number, between = (): void => {}): string[][] {
     const pages: string[][] = []
     let cursor = '0'
     do {
-      const lines = records.ask(['hscan', 'h', cursor, 'COUNT', String(count)]).split('\r\n')
+      const lines = records.runCommand(['hscan', 'h', cursor, 'COUNT', String(count)]).split('\r\n')
       expect.is(lines[0], '*2')
       cursor = lines[2] as string
       pages.push(lines.filter((line) => line.startsWith('f')))
@@ -38,11 +38,11 @@ suite('a scan of a small collection', ({ test }) => {
   })
 
   test('of a set has pages, unless all members are integers', () => {
-    const records = new Records()
-    records.ask(['sadd', 's', '1', '2', '3'])
-    expect.match(records.ask(['sscan', 's', '0', 'COUNT', '2']), /^\*2\r\n\$1\r\n0\r\n\*3\r/)
-    records.ask(['sadd', 's', 'a'])
-    expect.match(records.ask(['sscan', 's', '0', 'COUNT', '2']), /\r\n[1-9]\d*\r\n\*2\r/)
+    const records = new MemoryRecordStore()
+    records.runCommand(['sadd', 's', '1', '2', '3'])
+    expect.match(records.runCommand(['sscan', 's', '0', 'COUNT', '2']), /^\*2\r\n\$1\r\n0\r\n\*3\r/)
+    records.runCommand(['sadd', 's', 'a'])
+    expect.match(records.runCommand(['sscan', 's', '0', 'COUNT', '2']), /\r\n[1-9]\d*\r\n\*2\r/)
   })
 
   test('reads a hash that is too large for one reply', () => {
@@ -52,7 +52,7 @@ suite('a scan of a small collection', ({ test }) => {
   test('has each field once, although the hash becomes a large one meanwhile', () => {
     const records = hashWith(9, 65)
     const grow = (): void => {
-      records.ask(['hset', 'h', ...fields(130).flatMap((field) => [`new-${field}`, 'v'])])
+      records.runCommand(['hset', 'h', ...fields(130).flatMap((field) => [`new-${field}`, 'v'])])
     }
     expect.equal(pagesOf(records, 4, grow).flat().sort(), fields(9))
   })

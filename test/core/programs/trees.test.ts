@@ -2,13 +2,13 @@ import { garbageId, HAS_TREE_RECORDS, patchBytes, typeOfTag } from '../../../pro
 import { keyText, Prng, textHash } from '../../../src/base/index.js'
 import { SortedSet } from '../../../src/core/programs/types/sorted-set.js'
 import { expect, suite } from '../../harness.js'
-import { Records } from './records.js'
+import { MemoryRecordStore } from './records.js'
 
 const itemsOf = (values: string[]): Array<{ key: string; value: string }> => values.map((value) => ({ key: '', value }))
 
 suite('the trees of collections', ({ test }) => {
   test('follow random splices as an array does, also when steps are undone, and leave no record behind', () => {
-    const [random, records, model] = [new Prng('splices'), new Records(), [] as string[]]
+    const [random, records, model] = [new Prng('splices'), new MemoryRecordStore(), [] as string[]]
     for (let round = 0; round < 400; round++) {
       const rank = [0, model.length, random.between(0, model.length)][random.below(3)] as number
       const count = random.between(0, Math.min(model.length - rank, random.chance(1, 20) ? 3000 : 10))
@@ -32,7 +32,7 @@ suite('the trees of collections', ({ test }) => {
   })
 
   test('keep a sorted set in order, with members that differ only after a long prefix', () => {
-    const [random, records, model] = [new Prng('scores'), new Records(), new Map<string, number>()]
+    const [random, records, model] = [new Prng('scores'), new MemoryRecordStore(), new Map<string, number>()]
     const member = (): string => String(random.below(600)).padStart([0, 121, 700][random.below(3)] as number)
     for (let round = 0; round < 150; round++)
       records.run((keys) => {
@@ -54,7 +54,7 @@ suite('the trees of collections', ({ test }) => {
 
   for (const mayOverwrite of [true, false])
     test(`follow many small edits in each program, ${mayOverwrite ? 'with' : 'without'} overwrites`, () => {
-      const [random, records] = [new Prng('edits'), new Records()]
+      const [random, records] = [new Prng('edits'), new MemoryRecordStore()]
       records.mayOverwrite = mayOverwrite
       const drawKey = (): string => String(random.uint32()).padEnd(random.between(10, 128))
       let model = Array.from({ length: 700 }, drawKey).sort()
@@ -96,19 +96,19 @@ suite('the trees of collections', ({ test }) => {
     })
 
   test('log a new member of a large sorted set as two items and a few counts', () => {
-    const records = new Records()
+    const records = new MemoryRecordStore()
     const members = Array.from({ length: 10_000 }, (_, at) => [String(at), `member ${at}`])
-    records.ask(['zadd', 'k', ...members.flat()])
+    records.runCommand(['zadd', 'k', ...members.flat()])
     // The first round divides full nodes.
     for (let round = 0; round < 2; round++) {
-      records.ask(['zrem', 'k', 'member 4321'])
-      records.ask(['zadd', 'k', '4321', 'member 4321'])
+      records.runCommand(['zrem', 'k', 'member 4321'])
+      records.runCommand(['zadd', 'k', '4321', 'member 4321'])
     }
     expect.equal(records.patches.map(patchBytes), [6, 27, 3, 22, 3])
   })
 
   test('cost little to change, rename and delete at any size', () => {
-    const records = new Records()
+    const records = new MemoryRecordStore()
     records.run((keys) =>
       keys.openOrCreate('k', 'list').elements.splice(0, 0, itemsOf(new Array<string>(200_000).fill('x')))
     )
@@ -119,7 +119,7 @@ suite('the trees of collections', ({ test }) => {
   })
 
   test('are collected although some of the garbage is missing, whose records are logged in full', () => {
-    const records = new Records()
+    const records = new MemoryRecordStore()
     const items = itemsOf(new Array<string>(200).fill('x'.repeat(100)))
     for (let count = 0; count < 2; count++) {
       records.run((keys) => keys.openOrCreate('k', 'list').elements.splice(0, 0, items))

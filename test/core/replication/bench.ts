@@ -4,7 +4,7 @@ import {
   defaultGroupOptions,
   NodeLiveness,
   ReplicationGroup,
-  SendWindows
+  SendWindowTable
 } from '../../../src/core/replication/index.js'
 import type {
   AddressedMessage,
@@ -30,7 +30,7 @@ export const entriesOf = (terms: readonly number[], after = 0): LogEntry[] =>
     payload: Uint8Array.of(term, after + at + 1)
   }))
 
-export interface BootSketch {
+export interface BootSpec {
   readonly term?: number
   readonly vote?: number
   readonly commit?: number
@@ -55,7 +55,7 @@ export function bootOf({
   configuration,
   voteFloor,
   promisedMs
-}: BootSketch): GroupBoot {
+}: BootSpec): GroupBoot {
   const entries = entriesOf(log ?? [], start?.[0] ?? 0)
   const lastTerm = entries[entries.length - 1]?.term ?? start?.[1] ?? 0
   const commitIndex = commit ?? start?.[0] ?? 0
@@ -75,7 +75,7 @@ export function bootOf({
   }
 }
 
-export interface AppendSketch {
+export interface AppendSpec {
   readonly term: number
   readonly prev?: readonly [index: number, term: number]
   /** Terms of the entries after `prev`. */
@@ -96,7 +96,7 @@ export const append = ({
   quiesceSession,
   heard,
   quorumAge
-}: AppendSketch): Of<'append'> => ({
+}: AppendSpec): Of<'append'> => ({
   kind: 'append',
   partition,
   term: toTerm(term),
@@ -132,7 +132,7 @@ export const accepted = (
   logFull: false
 })
 
-export const refused = (term: number, index: number, hintTerm: number, round = 1): Of<'append-reply'> => ({
+export const rejected = (term: number, index: number, hintTerm: number, round = 1): Of<'append-reply'> => ({
   kind: 'append-reply',
   partition,
   term: toTerm(term),
@@ -186,20 +186,20 @@ export const readReply = (term: number, id: number, index: number, ok = true): O
   accepted: ok
 })
 
-export interface BenchOptions {
+export interface ReplicaHarnessOptions {
   readonly self?: number
   readonly voters?: number
   readonly preferred?: number
   readonly tuning?: Partial<GroupTuning>
-  readonly boot?: BootSketch
+  readonly boot?: BootSpec
   readonly seed?: string
 }
 
 /** One replica under test: the test plays its network, its disk and its clock. */
-export class Bench {
+export class ReplicaHarness {
   readonly group: ReplicationGroup
   readonly liveness: NodeLiveness
-  readonly windows = new SendWindows()
+  readonly windows = new SendWindowTable()
   nowMs = 0
   sent: AddressedMessage[] = []
   /** Messages that wait for a flush of this replica's disk. */
@@ -207,14 +207,14 @@ export class Bench {
   readonly committed: LogEntry[] = []
   readonly persists: PersistEffect[] = []
   ready: number[] = []
-  refusals: number[] = []
+  rejections: number[] = []
   snapshotsWanted: MemberId[] = []
   anomalies: string[] = []
   steppedDown = 0
   becameLeader = 0
   #unflushed: Array<{ token: number; held: AddressedMessage[] }> = []
 
-  constructor({ self, voters, preferred, tuning, boot, seed }: BenchOptions = {}) {
+  constructor({ self, voters, preferred, tuning, boot, seed }: ReplicaHarnessOptions = {}) {
     const members = Array.from({ length: voters ?? 3 }, (_, at) => member(at + 1))
     this.liveness = new NodeLiveness({ ...defaultGroupOptions, ...tuning }, new Prng('pulses'))
     this.group = new ReplicationGroup(
@@ -248,7 +248,7 @@ export class Bench {
     this.held.push(...effects.sendAfter)
     this.committed.push(...effects.committed)
     this.ready.push(...effects.readsReady)
-    this.refusals.push(...effects.readsRefused)
+    this.rejections.push(...effects.readsRejected)
     this.snapshotsWanted.push(...effects.snapshotsWanted)
     this.anomalies.push(...effects.anomalies)
     if (effects.steppedDown) this.steppedDown++
@@ -264,7 +264,7 @@ export class Bench {
   flushOne(): void {
     const batch = this.#unflushed.shift()
     if (batch === undefined) return
-    this.group.persisted(batch.token)
+    this.group.onPersisted(batch.token)
     this.sent.push(...batch.held)
     this.held = this.held.filter((addressed) => !batch.held.includes(addressed))
     this.take()
@@ -327,10 +327,10 @@ export class Bench {
    */
   lead(): this {
     this.pass(this.group.nextDeadlineMs - this.nowMs)
-    const asked = this.peekSent('vote-request')[0]
-    if (asked === undefined) throw new Error('no pre-vote was requested')
-    this.step(2, voteReply(asked.term, true, true))
-      .step(3, voteReply(asked.term, true, true))
+    const requested = this.peekSent('vote-request')[0]
+    if (requested === undefined) throw new Error('no pre-vote was requested')
+    this.step(2, voteReply(requested.term, true, true))
+      .step(3, voteReply(requested.term, true, true))
       .flush()
     this.step(2, voteReply(this.group.term, true)).step(3, voteReply(this.group.term, true)).flush()
     if (this.becameLeader === 0) throw new Error('the election was not won')

@@ -3,8 +3,8 @@ import type { LogIndex, MemberId } from '../../../src/base/index.js'
 import { drawLinks, drawNemesis, drawOptions } from './chaos-draw.js'
 import type { Nemesis } from './chaos-draw.js'
 import type { ConfigurationChange } from '../../../src/core/replication/index.js'
-import { Cluster } from './cluster.js'
-import type { Node, PlantedFault } from './virtual-node.js'
+import { SimulatedRaftCluster } from './cluster.js'
+import type { VirtualRaftNode, PlantedFault } from './virtual-node.js'
 
 /** What happened in the run of one seed, for the report. */
 export interface ChaosResult {
@@ -31,7 +31,7 @@ export function runChaos(
   seed: string | number,
   options: { readonly chaosMs?: number; readonly fault?: PlantedFault } = {}
 ): ChaosResult {
-  const chaos = new Chaos(String(seed), options.chaosMs ?? 2500, options.fault ?? 'none')
+  const chaos = new ChaosRunner(String(seed), options.chaosMs ?? 2500, options.fault ?? 'none')
   try {
     return chaos.run()
   } catch (error) {
@@ -40,8 +40,8 @@ export function runChaos(
   }
 }
 
-class Chaos {
-  readonly cluster: Cluster
+class ChaosRunner {
+  readonly cluster: SimulatedRaftCluster
   readonly #random: Prng
   readonly #nemesis: Nemesis
   readonly #chaosMs: number
@@ -51,7 +51,7 @@ class Chaos {
 
   constructor(seed: string, chaosMs: number, fault: PlantedFault) {
     this.#random = new Prng(`chaos ${seed}`)
-    this.cluster = new Cluster(drawOptions(seed, this.#random, fault))
+    this.cluster = new SimulatedRaftCluster(drawOptions(seed, this.#random, fault))
     this.#nemesis = drawNemesis(this.#random)
     this.#chaosMs = chaosMs
     this.#keepEntries = this.#random.chance(1, 2) ? this.#random.between(0, 8) : 200
@@ -70,15 +70,15 @@ class Chaos {
     const absent = this.#absent()
     if (absent.length > 0) {
       for (const node of absent) cluster.crash(node)
-      this.#demandWrite()
+      this.#expectWrite()
       for (const node of absent) cluster.start(node)
     }
-    const isStranded = !this.#demandWrite()
-    if (!isStranded) this.#demandProgress()
+    const isStranded = !this.#expectWrite()
+    if (!isStranded) this.#expectProgress()
     return {
       committed: cluster.invariants.committedCount,
       acknowledged: cluster.acknowledgedCount,
-      reads: cluster.readsAnswered,
+      reads: cluster.readsServed,
       snapshots: cluster.snapshotsInstalled,
       leaderChanges: cluster.leaderChanges,
       changes: this.#changes,
@@ -95,7 +95,7 @@ class Chaos {
   #listen(): void {
     const { hooks, agenda } = this.cluster
     const nemesis = this.#nemesis
-    const soon = (node: Node): void => {
+    const soon = (node: VirtualRaftNode): void => {
       const { life } = node
       agenda.after(this.#random.chance(1, 2) ? 0 : this.#random.below(1000) / 300, () => {
         if (node.life === life) this.#crash(node)
@@ -122,7 +122,7 @@ class Chaos {
     }
   }
 
-  #crash(node: Node): void {
+  #crash(node: VirtualRaftNode): void {
     const { cluster } = this
     if (node.group === undefined || this.#isCalm) return
     cluster.crash(node, this.#random.chance(this.#nemesis.keepsFlight, 1000))
@@ -138,7 +138,7 @@ class Chaos {
     }
   }
 
-  #isolate(node: Node): void {
+  #isolate(node: VirtualRaftNode): void {
     this.cluster.note(`isolate ${node.member}`)
     this.cluster.isolate(node)
     this.#noticeCuts()
@@ -157,11 +157,11 @@ class Chaos {
     }
   }
 
-  #hint(node: Node, lost: Node): void {
+  #hint(node: VirtualRaftNode, lost: VirtualRaftNode): void {
     this.cluster.agenda.after(this.#random.below(5), () => {
-      node.liveness?.disconnected(lost.member)
-      node.group?.memberDisconnected(lost.member, this.cluster.nowMs)
-      this.cluster.carryOut(node)
+      node.liveness?.onDisconnected(lost.member)
+      node.group?.onMemberDisconnected(lost.member, this.cluster.nowMs)
+      this.cluster.scheduleTurn(node)
     })
   }
 
@@ -219,7 +219,7 @@ class Chaos {
         break
       case 10:
         cluster.leader?.group?.transferLeadership(random.chance(1, 3) ? undefined : other.member, cluster.nowMs)
-        if (cluster.leader !== undefined) cluster.carryOut(cluster.leader)
+        if (cluster.leader !== undefined) cluster.scheduleTurn(cluster.leader)
         break
       case 11:
         this.#hint(node, other)
@@ -233,8 +233,8 @@ class Chaos {
       })
   }
 
-  #any(): Node {
-    return this.cluster.nodes[this.#random.below(this.cluster.nodes.length)] as Node
+  #any(): VirtualRaftNode {
+    return this.cluster.nodes[this.#random.below(this.cluster.nodes.length)] as VirtualRaftNode
   }
 
   #loadSoon(): void {
@@ -284,22 +284,22 @@ class Chaos {
             })
         }
         if (node.group?.retiredIndex !== undefined && !node.streaming && random.chance(1, 2)) cluster.wipe(node)
-        else if (node.group?.isMember === false && random.chance(1, 4)) this.#askIfRemoved(node)
+        else if (node.group?.isMember === false && random.chance(1, 4)) this.#queryRemoval(node)
       }
       this.#changeSoon()
     })
   }
 
-  #change(node: Node, change: ConfigurationChange): void {
+  #change(node: VirtualRaftNode, change: ConfigurationChange): void {
     if (this.cluster.change(node, change).kind === 'accepted') this.#changes++
   }
 
-  #askIfRemoved(node: Node): void {
-    node.up.askIfRemoved(
+  #queryRemoval(node: VirtualRaftNode): void {
+    node.up.queryRemoval(
       this.cluster.nodes.map(({ member }) => member),
       this.cluster.nowMs
     )
-    this.cluster.carryOut(node)
+    this.cluster.scheduleTurn(node)
   }
 
   #compactSoon(): void {
@@ -347,14 +347,14 @@ class Chaos {
    * Liveness: a node that was removed from the group but still has a log learns of its removal by querying the other
    * nodes.
    */
-  #demandRemovalNotice(untilMs: number): void {
+  #expectRemovalNotice(untilMs: number): void {
     const { cluster } = this
-    const forgotten = (): Node[] =>
+    const forgotten = (): VirtualRaftNode[] =>
       cluster.nodes.filter(
         (node) => !cluster.members.includes(node) && node.up.lastIndex > 0 && node.up.retiredIndex === undefined
       )
     while (forgotten().length > 0 && cluster.nowMs < untilMs) {
-      for (const node of forgotten()) this.#askIfRemoved(node)
+      for (const node of forgotten()) this.#queryRemoval(node)
       // The write raises the commit index. A node ignores a removal notice whose commit index is below the node's
       // newest configuration entry.
       if (cluster.leader !== undefined) cluster.write(cluster.leader)
@@ -371,7 +371,7 @@ class Chaos {
    * Whether the given nodes are a majority in every configuration that may be in force. Nodes that are waiting for a
    * snapshot do not count, because they do not campaign (`src/core/replication/DESIGN.md`, "Snapshots").
    */
-  #makesQuorums(isThere: (node: Node) => boolean): boolean {
+  #makesQuorums(isThere: (node: VirtualRaftNode) => boolean): boolean {
     const { nodes, invariants } = this.cluster
     const ups = nodes.flatMap(({ group }) => group ?? [])
     const committedIndex = Math.max(...ups.map((group) => group.configurationAt(group.commitIndex).index))
@@ -387,8 +387,8 @@ class Chaos {
   }
 
   /** A random set of nodes without which the others still have a quorum. */
-  #absent(): Node[] {
-    const absent: Node[] = []
+  #absent(): VirtualRaftNode[] {
+    const absent: VirtualRaftNode[] = []
     for (const node of this.#random.shuffle([...this.cluster.nodes])) {
       if (this.#random.chance(1, 3)) continue
       absent.push(node)
@@ -409,7 +409,7 @@ class Chaos {
    * Liveness: within ten election timeouts there is a leader that commits a write. Returns false if there is none
    * because too many voters are waiting for a snapshot.
    */
-  #demandWrite(): boolean {
+  #expectWrite(): boolean {
     const { cluster } = this
     let index: LogIndex | undefined
     const isCommitted = (): boolean => {
@@ -427,7 +427,7 @@ class Chaos {
    * Liveness: all members get all entries and then serve reads. Catching up fails only if ten election timeouts pass
    * without any progress.
    */
-  #demandProgress(): void {
+  #expectProgress(): void {
     const { cluster } = this
     const target = (): number => Math.max(...cluster.members.map((node) => node.up.lastIndex))
     const isCaughtUp = (): boolean =>
@@ -441,13 +441,13 @@ class Chaos {
     for (const node of cluster.nodes) cluster.invariants.checkMachine(node.member, node.machine)
     for (const node of cluster.members) {
       let id: number | undefined
-      const isAnswered = (): boolean => {
-        if (id === undefined || node.readsRefused.includes(id)) id = cluster.read(node)
+      const isServed = (): boolean => {
+        if (id === undefined || node.readsRejected.includes(id)) id = cluster.read(node)
         return node.readsReady.includes(id)
       }
-      if (!cluster.run(untilMs, isAnswered)) throw new Error(`liveness: member ${node.member} serves no read`)
+      if (!cluster.run(untilMs, isServed)) throw new Error(`liveness: member ${node.member} serves no read`)
     }
-    this.#demandRemovalNotice(untilMs)
+    this.#expectRemovalNotice(untilMs)
     if (cluster.anomalies.length > 0) throw new Error(`anomalies: ${cluster.anomalies.join('; ')}`)
   }
 }

@@ -5,7 +5,7 @@ import {
   promiseMsOf,
   NodeLiveness,
   ReplicationGroup,
-  SendWindows
+  SendWindowTable
 } from '../../../src/core/replication/index.js'
 import type {
   ConfigurationChange,
@@ -15,31 +15,31 @@ import type {
   GroupTuning
 } from '../../../src/core/replication/index.js'
 import type { LoggedConfiguration, ReplicationMessage } from '../../../protocols/replication/index.js'
-import { Invariants, payloadOf, writeOf } from './invariants.js'
+import { RaftInvariantChecker, payloadOf, writeOf } from './invariants.js'
 import { streamSnapshot } from './snapshot-stream.js'
 import type { SnapshotCluster } from './snapshot-stream.js'
-import { LogDisk } from './log-disk.js'
-import { Node } from './virtual-node.js'
+import { SimulatedLogDisk } from './log-disk.js'
+import { VirtualRaftNode } from './virtual-node.js'
 import type { ClusterHooks, ClusterOptions } from './virtual-node.js'
-import { Agenda, calmLinks, MessageLinks } from './message-links.js'
+import { EventScheduler, calmLinks, LossyNetwork } from './message-links.js'
 
 /**
  * Runs the replicas of one Raft group as a real node's main loop does, but on a virtual network and disks. Checks
  * invariants at every step.
  */
-export class Cluster implements SnapshotCluster {
-  readonly agenda = new Agenda()
+export class SimulatedRaftCluster implements SnapshotCluster {
+  readonly agenda = new EventScheduler()
   readonly random: Prng
-  readonly network: MessageLinks
-  readonly invariants: Invariants
-  readonly nodes: readonly Node[]
+  readonly network: LossyNetwork
+  readonly invariants: RaftInvariantChecker
+  readonly nodes: readonly VirtualRaftNode[]
   readonly options: ClusterOptions
   /** The group's first configuration. */
-  readonly born: LoggedConfiguration
+  readonly initialConfiguration: LoggedConfiguration
   readonly hooks: ClusterHooks = {}
   readonly log: string[] = []
   acknowledgedCount = 0
-  readsAnswered = 0
+  readsServed = 0
   snapshotsInstalled = 0
   leaderChanges = 0
   /** How many times a leader became quiescent: its group was idle, so it stopped sending Raft heartbeats. */
@@ -50,33 +50,33 @@ export class Cluster implements SnapshotCluster {
   constructor(options: ClusterOptions) {
     this.options = options
     this.random = new Prng(`cluster ${options.seed}`)
-    this.network = new MessageLinks(this.agenda, new Prng(`network ${options.seed}`), options.links ?? calmLinks)
-    this.born = {
+    this.network = new LossyNetwork(this.agenda, new Prng(`network ${options.seed}`), options.links ?? calmLinks)
+    this.initialConfiguration = {
       index: toLogIndex(0),
       voters: Array.from({ length: options.voters }, (_, at) => toMemberId(at + 1)),
       learners: []
     }
-    this.invariants = new Invariants(this.born)
+    this.invariants = new RaftInvariantChecker(this.initialConfiguration)
     this.nodes = Array.from({ length: options.voters + (options.spares ?? 0) }, (_, at) =>
       this.#node(toMemberId(at + 1))
     )
   }
 
-  #node(member: MemberId): Node {
-    const disk: LogDisk = new LogDisk(this.born, (done) => {
+  #node(member: MemberId): VirtualRaftNode {
+    const disk: SimulatedLogDisk = new SimulatedLogDisk(this.initialConfiguration, (done) => {
       const [min, max] = this.options.flushMs ?? [0.1, 0.1]
       const flushMs = node.slowFlushMs ?? min + (this.random.below(1024) / 1024) * (max - min)
       this.agenda.after(flushMs, () => {
         done()
-        this.carryOut(node)
+        this.scheduleTurn(node)
       })
     })
     disk.isGrouping = this.options.groupCommit ?? true
-    const node: Node = new Node(member, disk)
+    const node: VirtualRaftNode = new VirtualRaftNode(member, disk)
     return node
   }
 
-  node(number: number): Node {
+  node(number: number): VirtualRaftNode {
     const node = this.nodes[number - 1]
     if (node === undefined) throw new Error(`there is no member ${number}`)
     return node
@@ -95,12 +95,12 @@ export class Cluster implements SnapshotCluster {
     if (this.log.length > 60) this.log.shift()
   }
 
-  start(node: Node): void {
+  start(node: VirtualRaftNode): void {
     if (node.group !== undefined) return
     const { content } = node.disk
     node.life++
     node.machine = content.machine
-    this.invariants.restarted(node.member)
+    this.invariants.onRestart(node.member)
     const options: GroupOptions = {
       ...this.tuning,
       partition: toPartitionId(7),
@@ -114,10 +114,10 @@ export class Cluster implements SnapshotCluster {
       new Prng(`${this.options.seed} ${node.member} ${node.life}`),
       this.nowMs,
       node.liveness,
-      new SendWindows()
+      new SendWindowTable()
     )
     this.note(`start ${node.member} in term ${node.group.term}`)
-    this.carryOut(node)
+    this.scheduleTurn(node)
   }
 
   startAll(): this {
@@ -125,7 +125,7 @@ export class Cluster implements SnapshotCluster {
     return this
   }
 
-  crash(node: Node, keepsFlight = false): void {
+  crash(node: VirtualRaftNode, keepsFlight = false): void {
     if (node.group === undefined) return
     this.note(`crash ${node.member}`)
     node.group = undefined
@@ -158,8 +158,8 @@ export class Cluster implements SnapshotCluster {
   }
 
   /** The leader with the newest term among the running nodes. */
-  get leader(): Node | undefined {
-    let best: Node | undefined
+  get leader(): VirtualRaftNode | undefined {
+    let best: VirtualRaftNode | undefined
     for (const node of this.nodes) {
       if (node.group?.role === 'leader' && (best === undefined || node.group.term > best.up.term)) best = node
     }
@@ -167,7 +167,7 @@ export class Cluster implements SnapshotCluster {
   }
 
   /** Writes a log to a node's disk before the node starts: one entry for each element of `terms`, from index 1 on. */
-  preload(node: Node, terms: readonly number[], term = terms[terms.length - 1] ?? 0): void {
+  preload(node: VirtualRaftNode, terms: readonly number[], term = terms[terms.length - 1] ?? 0): void {
     const { content } = node.disk
     content.entries = terms.map((each, at) => ({
       term: toTerm(each),
@@ -179,7 +179,7 @@ export class Cluster implements SnapshotCluster {
   }
 
   /** The terms of the log on a disk. */
-  termsOf(node: Node): number[] {
+  termsOf(node: VirtualRaftNode): number[] {
     return node.disk.content.entries.map((entry) => entry.term)
   }
 
@@ -201,7 +201,7 @@ export class Cluster implements SnapshotCluster {
   }
 
   /** Runs until there is a leader that has committed in its term. */
-  elect(withinMs = 20_000): Node {
+  elect(withinMs = 20_000): VirtualRaftNode {
     this.runFor(withinMs, () => this.leader?.up.isLeaderReady === true)
     const { leader } = this
     if (leader?.up.isLeaderReady !== true) throw new Error(`no leader after ${withinMs} ms (seed ${this.options.seed})`)
@@ -209,7 +209,7 @@ export class Cluster implements SnapshotCluster {
   }
 
   /** Cuts every link between the two sides, both ways. */
-  split(one: readonly Node[], other: readonly Node[]): void {
+  split(one: readonly VirtualRaftNode[], other: readonly VirtualRaftNode[]): void {
     for (const a of one) {
       for (const b of other) {
         this.network.cut(a.member, b.member)
@@ -218,7 +218,7 @@ export class Cluster implements SnapshotCluster {
     }
   }
 
-  isolate(node: Node): void {
+  isolate(node: VirtualRaftNode): void {
     this.split(
       [node],
       this.nodes.filter((other) => other !== node)
@@ -226,24 +226,24 @@ export class Cluster implements SnapshotCluster {
   }
 
   /** Proposes a write and returns its number, or undefined if the node rejects. */
-  write(node: Node): number | undefined {
+  write(node: VirtualRaftNode): number | undefined {
     const id = this.#nextId++
     const proposal = node.group?.propose('commands', payloadOf(id), id % 8 !== 0)
     if (proposal?.kind !== 'accepted') return undefined
     const pending = node.writes.get(proposal.index) ?? []
     pending.push({ id, term: proposal.term })
     node.writes.set(proposal.index, pending)
-    if (this.options.fault === 'acknowledges-at-proposal') this.invariants.acknowledged(proposal.index)
-    this.carryOut(node)
+    if (this.options.fault === 'acknowledges-at-proposal') this.invariants.onAcknowledged(proposal.index)
+    this.scheduleTurn(node)
     return id
   }
 
   /** Proposes a change of the group's members. */
-  change(node: Node, change: ConfigurationChange): ConfigurationProposal {
+  change(node: VirtualRaftNode, change: ConfigurationChange): ConfigurationProposal {
     const proposal = node.up.changeConfiguration(change, this.nowMs)
     if (proposal.kind === 'accepted')
       this.note(`${node.member} proposes to ${change.kind} ${change.member} at ${proposal.index}`)
-    this.carryOut(node)
+    this.scheduleTurn(node)
     return proposal
   }
 
@@ -251,58 +251,58 @@ export class Cluster implements SnapshotCluster {
    * Deletes the data of a retired replica (one that its group has removed), as a real node does. The replica restarts
    * at once, empty.
    */
-  wipe(node: Node): void {
+  wipe(node: VirtualRaftNode): void {
     const retiredIndex = node.group?.retiredIndex
     if (retiredIndex === undefined) throw new Error(`member ${node.member} is not retired`)
     this.note(`wipe ${node.member}, retired as of ${retiredIndex}`)
-    this.invariants.deleted(node.member, node.up.configuration)
+    this.invariants.checkDeletion(node.member, node.up.configuration)
     this.crash(node)
-    node.disk.content.retire(retiredIndex, this.born)
+    node.disk.content.retire(retiredIndex, this.initialConfiguration)
     this.start(node)
   }
 
   /** The nodes in the leader's current configuration. */
-  get members(): Node[] {
-    const configuration = this.leader?.up.configuration ?? this.born
+  get members(): VirtualRaftNode[] {
+    const configuration = this.leader?.up.configuration ?? this.initialConfiguration
     return [...configuration.voters, ...configuration.learners].map((member) => this.node(member))
   }
 
   /** Requests a linearizable read and returns its number. */
-  read(node: Node): number {
+  read(node: VirtualRaftNode): number {
     const id = this.#nextId++
     node.reads.set(id, { visible: this.invariants.visibleIndex })
-    if (this.options.fault === 'reads-at-once' && node.up.role === 'leader') this.#answer(node, id)
+    if (this.options.fault === 'reads-at-once' && node.up.role === 'leader') this.#serveRead(node, id)
     else node.up.read(id, this.nowMs)
-    this.carryOut(node)
+    this.scheduleTurn(node)
     return id
   }
 
-  #answer(node: Node, id: number): void {
+  #serveRead(node: VirtualRaftNode, id: number): void {
     const read = node.reads.get(id)
     if (read === undefined) throw new Error(`member ${node.member} served read ${id} twice`)
     node.reads.delete(id)
     node.readsReady.push(id)
-    this.readsAnswered++
+    this.readsServed++
     this.invariants.read(node.member, node.machine, read.visible)
   }
 
-  step(node: Node, from: MemberId, message: ReplicationMessage): void {
+  step(node: VirtualRaftNode, from: MemberId, message: ReplicationMessage): void {
     if (node.group === undefined) return
     node.group.step(from, message, this.nowMs)
-    this.carryOut(node)
+    this.scheduleTurn(node)
   }
 
-  compact(node: Node, keepEntries: number): void {
+  compact(node: VirtualRaftNode, keepEntries: number): void {
     const { group } = node
     if (group === undefined || group.isInstalling) return
     const to = Math.min(node.disk.content.machine.index, group.lastIndex - keepEntries)
     if (to < group.firstIndex || node.disk.content.installing) return
     group.compact(toLogIndex(to))
-    this.carryOut(node)
+    this.scheduleTurn(node)
   }
 
   /** Runs a turn after an input: at once, or after a delay in which more inputs are collected. */
-  carryOut(node: Node): void {
+  scheduleTurn(node: VirtualRaftNode): void {
     const { turnMsMax } = this.options
     if (turnMsMax === undefined || turnMsMax === 0) {
       this.turn(node)
@@ -319,9 +319,9 @@ export class Cluster implements SnapshotCluster {
    * One turn: executes the group's effects (the disk writes, messages and other actions that it requests) until none
    * are left.
    */
-  turn(node: Node): void {
-    this.#carryOutLiveness(node)
-    while (node.group?.hasEffects === true) this.#carryOut(node, node.group, node.group.takeEffects())
+  turn(node: VirtualRaftNode): void {
+    this.#executeLivenessEffects(node)
+    while (node.group?.hasEffects === true) this.#executeEffects(node, node.group, node.group.takeEffects())
     const { group, liveness } = node
     if (group === undefined || liveness === undefined) return
     this.invariants.observe(node.member, group)
@@ -341,7 +341,7 @@ export class Cluster implements SnapshotCluster {
         node.group.tick(this.nowMs)
         if (Math.min(node.group.nextDeadlineMs, liveness.nextDeadlineMs) <= this.nowMs)
           throw new Error(`member ${node.member} is due again at once`)
-        this.carryOut(node)
+        this.scheduleTurn(node)
       })
     }
   }
@@ -350,20 +350,20 @@ export class Cluster implements SnapshotCluster {
    * Sends the node-level heartbeats. Wakes the node's quiescent (idle) replica if another member has woken its own
    * replica or has fallen silent.
    */
-  #carryOutLiveness(node: Node): void {
+  #executeLivenessEffects(node: VirtualRaftNode): void {
     const effects = node.liveness?.takeEffects()
     for (const { to, heartbeat } of effects?.heartbeats ?? []) {
       const target = this.node(to)
       this.network.send(node.member, to, () => {
         target.liveness?.step(node.member, heartbeat, this.nowMs)
-        this.carryOut(target)
+        this.scheduleTurn(target)
       })
       this.hooks.sentNodeHeartbeat?.(node, to)
     }
-    for (const wakeUp of effects?.wakeUps ?? []) node.group?.woken(wakeUp, this.nowMs)
+    for (const wakeUp of effects?.wakeUps ?? []) node.group?.onWoken(wakeUp, this.nowMs)
   }
 
-  #carryOut(node: Node, group: ReplicationGroup, effects: GroupEffects): void {
+  #executeEffects(node: VirtualRaftNode, group: ReplicationGroup, effects: GroupEffects): void {
     this.hooks.effects?.(node, effects)
     const { disk } = node
     const { persist } = effects
@@ -372,14 +372,14 @@ export class Cluster implements SnapshotCluster {
       if (node.group !== undefined && node.life === life) call()
     }
     if (persist !== undefined) {
-      this.invariants.stored(persist.entries, (index) => group.termAt(toLogIndex(index)))
+      this.invariants.checkStored(persist.entries, (index) => group.termAt(toLogIndex(index)))
       disk.add((content) => {
         content.store(persist)
         this.hooks.persisted?.(node, persist)
       })
       disk.afterAll(
         whileAlive(() => {
-          group.persisted(persist.token)
+          group.onPersisted(persist.token)
         })
       )
     }
@@ -400,24 +400,24 @@ export class Cluster implements SnapshotCluster {
     if (effects.becameLeader) {
       this.leaderChanges++
       this.note(`${node.member} leads term ${group.term}`)
-      this.invariants.ledBy(node.member, group)
+      this.invariants.checkLeader(node.member, group)
       this.hooks.led?.(node)
       if (node.group !== group) return
     }
-    for (const id of effects.readsReady) this.#answer(node, id)
-    for (const id of effects.readsRefused) {
+    for (const id of effects.readsReady) this.#serveRead(node, id)
+    for (const id of effects.readsRejected) {
       if (!node.reads.delete(id)) throw new Error(`member ${node.member} rejected read ${id} twice`)
-      node.readsRefused.push(id)
+      node.readsRejected.push(id)
     }
     this.anomalies.push(...effects.anomalies)
     for (const to of effects.snapshotsWanted) streamSnapshot(this, node, to)
     if (persist !== undefined && persist.entries.length > 0) this.hooks.appended?.(node)
   }
 
-  #apply(node: Node, { committed }: GroupEffects): void {
+  #apply(node: VirtualRaftNode, { committed }: GroupEffects): void {
     if (committed.length === 0) return
     for (const entry of committed) {
-      node.machine = this.invariants.applied(
+      node.machine = this.invariants.checkApplied(
         node.member,
         node.machine,
         entry,
@@ -432,7 +432,7 @@ export class Cluster implements SnapshotCluster {
         if (!isMine) continue
         if (writeOf(entry) !== id)
           throw new Error(`write ${id} was acknowledged, but ${writeOf(entry)} is at ${entry.index}`)
-        this.invariants.acknowledged(entry.index)
+        this.invariants.onAcknowledged(entry.index)
         this.acknowledgedCount++
       }
     }
@@ -442,9 +442,9 @@ export class Cluster implements SnapshotCluster {
     })
   }
 
-  send(node: Node, to: MemberId, message: ReplicationMessage): void {
+  send(node: VirtualRaftNode, to: MemberId, message: ReplicationMessage): void {
     if (node.group === undefined) return
-    if (message.kind !== 'append') this.invariants.left(node.member, to, message, node.disk.content)
+    if (message.kind !== 'append') this.invariants.checkSent(node.member, to, message, node.disk.content)
     if (this.hooks.drops?.(node, to, message) === true) return
     const target = this.node(to)
     this.network.send(node.member, to, () => {

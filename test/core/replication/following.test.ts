@@ -1,9 +1,9 @@
 import { expect, suite } from '../../harness.js'
 import { toLogIndex, toTerm } from '../../../src/base/index.js'
-import { append, Bench, entriesOf, member, voteRequest } from './bench.js'
+import { append, ReplicaHarness, entriesOf, member, voteRequest } from './bench.js'
 
 /** Terms of the retained log, from its start on. */
-const termsOf = ({ group }: Bench): Array<number | undefined> => {
+const termsOf = ({ group }: ReplicaHarness): Array<number | undefined> => {
   const terms = []
   for (let index: number = group.firstIndex; index <= group.lastIndex; index++)
     terms.push(group.termAt(toLogIndex(index)))
@@ -12,50 +12,50 @@ const termsOf = ({ group }: Bench): Array<number | undefined> => {
 
 suite('following', ({ test }) => {
   test('an append is acknowledged only once it is durable', () => {
-    const bench = new Bench({ boot: { log: [1] } })
-    bench.step(2, append({ term: 1, prev: [1, 1], round: 1 })).flush()
-    bench.sent = []
-    bench.step(2, append({ term: 1, prev: [1, 1], log: [1, 1], round: 1 }))
-    expect.is(bench.sent.length, 0)
-    expect.equal(bench.persists[bench.persists.length - 1]?.entries, entriesOf([1, 1], 1))
-    bench.flush()
+    const harness = new ReplicaHarness({ boot: { log: [1] } })
+    harness.step(2, append({ term: 1, prev: [1, 1], round: 1 })).flush()
+    harness.sent = []
+    harness.step(2, append({ term: 1, prev: [1, 1], log: [1, 1], round: 1 }))
+    expect.is(harness.sent.length, 0)
+    expect.equal(harness.persists[harness.persists.length - 1]?.entries, entriesOf([1, 1], 1))
+    harness.flush()
     expect.equal(
-      bench.takeSent('append-reply', 2).map(({ accepted, index, round }) => [accepted, index, round]),
+      harness.takeSent('append-reply', 2).map(({ accepted, index, round }) => [accepted, index, round]),
       [[true, 3, 1]]
     )
   })
 
   test('a new round is acknowledged at once with the durable part of the log, and the rest is acknowledged after the flush', () => {
-    const bench = new Bench({ boot: { log: [1] } })
-    bench.step(2, append({ term: 1, prev: [1, 1], round: 1 })).flush()
-    bench.sent = []
-    bench.step(2, append({ term: 1, prev: [1, 1], log: [1, 1], round: 2 }))
+    const harness = new ReplicaHarness({ boot: { log: [1] } })
+    harness.step(2, append({ term: 1, prev: [1, 1], round: 1 })).flush()
+    harness.sent = []
+    harness.step(2, append({ term: 1, prev: [1, 1], log: [1, 1], round: 2 }))
     expect.equal(
-      bench.takeSent('append-reply').map(({ accepted, index, round }) => [accepted, index, round]),
+      harness.takeSent('append-reply').map(({ accepted, index, round }) => [accepted, index, round]),
       [[true, 1, 2]]
     )
-    bench.step(2, append({ term: 1, prev: [3, 1], round: 3 }))
+    harness.step(2, append({ term: 1, prev: [3, 1], round: 3 }))
     expect.equal(
-      bench.takeSent('append-reply').map(({ accepted, index, round }) => [accepted, index, round]),
+      harness.takeSent('append-reply').map(({ accepted, index, round }) => [accepted, index, round]),
       [[true, 1, 3]]
     )
-    bench.flush()
-    expect.is(Math.max(...bench.takeSent('append-reply').map(({ index }) => index)), 3)
+    harness.flush()
+    expect.is(Math.max(...harness.takeSent('append-reply').map(({ index }) => index)), 3)
   })
 
   test('a round of a new term is not acknowledged before the term is durable', () => {
-    const bench = new Bench({ boot: { log: [1] } })
-    bench.step(2, append({ term: 4, prev: [1, 1], round: 1 }))
-    expect.is(bench.sent.length, 0)
-    bench.flush()
+    const harness = new ReplicaHarness({ boot: { log: [1] } })
+    harness.step(2, append({ term: 4, prev: [1, 1], round: 1 }))
+    expect.is(harness.sent.length, 0)
+    harness.flush()
     expect.equal(
-      bench.takeSent('append-reply').map(({ term, accepted, index }) => [term, accepted, index]),
+      harness.takeSent('append-reply').map(({ term, accepted, index }) => [term, accepted, index]),
       [[4, true, 1]]
     )
   })
 
   test('committed entries are handed out as slowly as the caller requests, except those that it needs at once', () => {
-    const { group } = new Bench({ boot: { log: [1, 1, 1, 1, 1, 1] } })
+    const { group } = new ReplicaHarness({ boot: { log: [1, 1, 1, 1, 1, 1] } })
     const take = (countMax?: number): number[] => group.takeEffects(countMax).committed.map(({ index }) => index)
     group.step(member(2), append({ term: 1, prev: [6, 1], commit: 6, round: 1 }), 0)
     expect.equal([take(2), take(0), take(1), group.appliedIndex, group.hasUnapplied], [[1, 2], [], [3], 3, true])
@@ -64,7 +64,7 @@ suite('following', ({ test }) => {
   })
 
   test('a follower says that it is unfit to lead until it has taken all committed entries', () => {
-    const { group } = new Bench({ boot: { log: [1, 1, 1, 1, 1, 1] } })
+    const { group } = new ReplicaHarness({ boot: { log: [1, 1, 1, 1, 1, 1] } })
     const unfit = [2, 0, 2, 2, 2].map((countMax, at) => {
       group.step(member(2), append({ term: 1, prev: [6, 1], commit: 6, round: at + 1 }), 0)
       const { sendNow, sendAfter } = group.takeEffects(countMax)
@@ -74,34 +74,34 @@ suite('following', ({ test }) => {
   })
 
   test('appends of one turn are acknowledged together', () => {
-    const bench = new Bench({ boot: { log: [1] } })
-    bench.step(2, append({ term: 1, prev: [1, 1], round: 1 })).flush()
-    bench.sent = []
+    const harness = new ReplicaHarness({ boot: { log: [1] } })
+    harness.step(2, append({ term: 1, prev: [1, 1], round: 1 })).flush()
+    harness.sent = []
     for (let at = 1; at <= 3; at++)
-      bench.group.step(member(2), append({ term: 1, prev: [at, 1], log: [1], round: 1 }), 0)
-    bench.take()
-    bench.flush()
+      harness.group.step(member(2), append({ term: 1, prev: [at, 1], log: [1], round: 1 }), 0)
+    harness.take()
+    harness.flush()
     expect.equal(
-      bench.takeSent('append-reply').map(({ index }) => index),
+      harness.takeSent('append-reply').map(({ index }) => index),
       [4]
     )
   })
 
   test('a repeated append and a heartbeat get a reply, but an append that only raises the commit index does not', () => {
-    const bench = new Bench({ boot: { log: [1] } })
-    bench.step(2, append({ term: 1, prev: [1, 1], log: [1], round: 1 })).flush()
-    bench.sent = []
-    bench.step(2, append({ term: 1, prev: [2, 1], commit: 2, round: 1 })).flush()
-    expect.is(bench.takeSent('append-reply').length, 0)
-    expect.is(bench.group.commitIndex, 2)
-    bench.step(2, append({ term: 1, prev: [1, 1], log: [1], round: 1 }))
+    const harness = new ReplicaHarness({ boot: { log: [1] } })
+    harness.step(2, append({ term: 1, prev: [1, 1], log: [1], round: 1 })).flush()
+    harness.sent = []
+    harness.step(2, append({ term: 1, prev: [2, 1], commit: 2, round: 1 })).flush()
+    expect.is(harness.takeSent('append-reply').length, 0)
+    expect.is(harness.group.commitIndex, 2)
+    harness.step(2, append({ term: 1, prev: [1, 1], log: [1], round: 1 }))
     expect.equal(
-      bench.takeSent('append-reply').map(({ index }) => index),
+      harness.takeSent('append-reply').map(({ index }) => index),
       [2]
     )
-    bench.step(2, append({ term: 1, prev: [2, 1], round: 2 }))
+    harness.step(2, append({ term: 1, prev: [2, 1], round: 2 }))
     expect.equal(
-      bench.takeSent('append-reply').map(({ index, round }) => [index, round]),
+      harness.takeSent('append-reply').map(({ index, round }) => [index, round]),
       [[2, 2]]
     )
   })
@@ -131,32 +131,32 @@ suite('following', ({ test }) => {
       [[], [3, 2], [0, 0]]
     ]
     for (const [log, prev, hint] of table) {
-      const bench = new Bench({ boot: { log, term: 5 } })
-      bench.step(2, append({ term: 5, prev, log: [5] })).flush()
+      const harness = new ReplicaHarness({ boot: { log, term: 5 } })
+      harness.step(2, append({ term: 5, prev, log: [5] })).flush()
       expect.equal(
-        bench.takeSent('append-reply').map(({ accepted, index, hintTerm }) => [accepted, index, hintTerm]),
+        harness.takeSent('append-reply').map(({ accepted, index, hintTerm }) => [accepted, index, hintTerm]),
         [[false, ...hint]],
         `log ${log.join()}`
       )
-      expect.equal(termsOf(bench), log)
+      expect.equal(termsOf(harness), log)
     }
   })
 
   test('an append with the same position but another term is rejected', () => {
-    const bench = new Bench({ boot: { log: [1, 2] } })
-    bench.step(2, append({ term: 3, prev: [2, 1], log: [3] })).flush()
+    const harness = new ReplicaHarness({ boot: { log: [1, 2] } })
+    harness.step(2, append({ term: 3, prev: [2, 1], log: [3] })).flush()
     expect.equal(
-      bench.takeSent('append-reply').map(({ accepted }) => accepted),
+      harness.takeSent('append-reply').map(({ accepted }) => accepted),
       [false]
     )
-    expect.equal(termsOf(bench), [1, 2])
+    expect.equal(termsOf(harness), [1, 2])
   })
 
   test('conflicting entries are replaced, and the disk is told where they begin', () => {
-    const bench = new Bench({ boot: { log: [1, 2, 2, 2] } })
-    bench.step(2, append({ term: 3, prev: [2, 2], log: [3] }))
-    expect.equal(termsOf(bench), [1, 2, 3])
-    const persist = bench.persists[bench.persists.length - 1]
+    const harness = new ReplicaHarness({ boot: { log: [1, 2, 2, 2] } })
+    harness.step(2, append({ term: 3, prev: [2, 2], log: [3] }))
+    expect.equal(termsOf(harness), [1, 2, 3])
+    const persist = harness.persists[harness.persists.length - 1]
     expect.is(persist?.truncateFrom, 3)
     expect.equal(
       persist?.entries.map(({ index, term }) => [index, term]),
@@ -165,36 +165,36 @@ suite('following', ({ test }) => {
   })
 
   test('a shorter or older append removes nothing', () => {
-    const bench = new Bench({ boot: { log: [1] } })
-    bench.step(2, append({ term: 1, prev: [1, 1], log: [1, 1, 1] })).flush()
-    bench
+    const harness = new ReplicaHarness({ boot: { log: [1] } })
+    harness.step(2, append({ term: 1, prev: [1, 1], log: [1, 1, 1] })).flush()
+    harness
       .step(2, append({ term: 1, prev: [1, 1], log: [1] }))
       .step(2, append({ term: 1 }))
       .step(2, append({ term: 1, prev: [1, 1] }))
-    expect.equal(termsOf(bench), [1, 1, 1, 1])
-    expect.ok(bench.persists.every(({ truncateFrom }) => truncateFrom === undefined))
+    expect.equal(termsOf(harness), [1, 1, 1, 1])
+    expect.ok(harness.persists.every(({ truncateFrom }) => truncateFrom === undefined))
   })
 
   test('an append of an older term changes nothing', () => {
-    const bench = new Bench({ boot: { log: [1], term: 3 } })
-    bench.step(2, append({ term: 2, prev: [1, 1], log: [2], commit: 2 })).flush()
-    expect.equal(termsOf(bench), [1])
-    expect.is(bench.group.commitIndex, 0)
+    const harness = new ReplicaHarness({ boot: { log: [1], term: 3 } })
+    harness.step(2, append({ term: 2, prev: [1, 1], log: [2], commit: 2 })).flush()
+    expect.equal(termsOf(harness), [1])
+    expect.is(harness.group.commitIndex, 0)
   })
 
   test("the commit index rises only as far as the log is known to agree with the leader's", () => {
-    const bench = new Bench({ boot: { log: [1, 1, 2, 2] } })
-    bench.step(2, append({ term: 3, prev: [1, 1], log: [1], commit: 4 }))
-    expect.is(bench.group.commitIndex, 2)
+    const harness = new ReplicaHarness({ boot: { log: [1, 1, 2, 2] } })
+    harness.step(2, append({ term: 3, prev: [1, 1], log: [1], commit: 4 }))
+    expect.is(harness.group.commitIndex, 2)
     expect.equal(
-      bench.committed.map(({ index }) => index),
+      harness.committed.map(({ index }) => index),
       [1, 2]
     )
-    bench.step(2, append({ term: 3, prev: [2, 1], commit: 4 }))
-    expect.is(bench.group.commitIndex, 2)
-    bench.step(2, append({ term: 3, prev: [2, 1], log: [3, 3], commit: 3 }))
+    harness.step(2, append({ term: 3, prev: [2, 1], commit: 4 }))
+    expect.is(harness.group.commitIndex, 2)
+    harness.step(2, append({ term: 3, prev: [2, 1], log: [3, 3], commit: 3 }))
     expect.equal(
-      bench.committed.map(({ index, term }) => [index, term]),
+      harness.committed.map(({ index, term }) => [index, term]),
       [
         [1, 1],
         [2, 1],
@@ -204,97 +204,97 @@ suite('following', ({ test }) => {
   })
 
   test('the commit index never falls', () => {
-    const bench = new Bench({ boot: { log: [1, 1, 1], commit: 3 } })
-    bench.step(2, append({ term: 1, prev: [3, 1], commit: 1 }))
-    expect.is(bench.group.commitIndex, 3)
+    const harness = new ReplicaHarness({ boot: { log: [1, 1, 1], commit: 3 } })
+    harness.step(2, append({ term: 1, prev: [3, 1], commit: 1 }))
+    expect.is(harness.group.commitIndex, 3)
   })
 
   test('committed entries are handed out once and in order, including those committed but not applied before a restart', () => {
-    const bench = new Bench({ boot: { log: [1, 1, 1, 1], commit: 3, applied: 1 } })
+    const harness = new ReplicaHarness({ boot: { log: [1, 1, 1, 1], commit: 3, applied: 1 } })
     expect.equal(
-      bench.committed.map(({ index }) => index),
+      harness.committed.map(({ index }) => index),
       [2, 3]
     )
-    bench.step(2, append({ term: 1, prev: [4, 1], commit: 4 })).step(2, append({ term: 1, prev: [4, 1], commit: 4 }))
+    harness.step(2, append({ term: 1, prev: [4, 1], commit: 4 })).step(2, append({ term: 1, prev: [4, 1], commit: 4 }))
     expect.equal(
-      bench.committed.map(({ index }) => index),
+      harness.committed.map(({ index }) => index),
       [2, 3, 4]
     )
   })
 
   test('an append that contradicts a committed entry is ignored', () => {
-    const bench = new Bench({ boot: { log: [1, 1, 1], commit: 2 } })
-    bench.step(2, append({ term: 5, prev: [1, 1], log: [5] })).step(2, append({ term: 5, prev: [2, 3] }))
-    expect.equal(termsOf(bench), [1, 1, 1])
-    expect.is(bench.anomalies.length, 2)
+    const harness = new ReplicaHarness({ boot: { log: [1, 1, 1], commit: 2 } })
+    harness.step(2, append({ term: 5, prev: [1, 1], log: [5] })).step(2, append({ term: 5, prev: [2, 3] }))
+    expect.equal(termsOf(harness), [1, 1, 1])
+    expect.is(harness.anomalies.length, 2)
   })
 
   test('messages that no correct leader sends are ignored', () => {
-    const bench = new Bench({ boot: { log: [1, 1] } })
+    const harness = new ReplicaHarness({ boot: { log: [1, 1] } })
     const good = append({ term: 3, prev: [2, 1], log: [2, 3] })
     const [first, second] = good.entries
     if (first === undefined || second === undefined) throw new Error('two entries')
-    bench.step(2, { ...good, entries: [second, first] })
-    bench.step(2, { ...good, entries: [{ ...first, term: toTerm(4) }] })
-    bench.step(2, {
+    harness.step(2, { ...good, entries: [second, first] })
+    harness.step(2, { ...good, entries: [{ ...first, term: toTerm(4) }] })
+    harness.step(2, {
       ...good,
       entries: [
         { ...first, term: toTerm(3) },
         { ...second, term: toTerm(2) }
       ]
     })
-    bench.step(2, { ...good, entries: [{ ...first, term: toTerm(0) }] })
-    bench.step(2, { ...good, prevTerm: toTerm(4) })
-    bench.step(2, { ...good, prevIndex: toLogIndex(0) })
-    expect.equal(termsOf(bench), [1, 1])
-    expect.ok(bench.anomalies.length >= 4)
-    bench.step(2, good)
-    expect.equal(termsOf(bench), [1, 1, 2, 3])
+    harness.step(2, { ...good, entries: [{ ...first, term: toTerm(0) }] })
+    harness.step(2, { ...good, prevTerm: toTerm(4) })
+    harness.step(2, { ...good, prevIndex: toLogIndex(0) })
+    expect.equal(termsOf(harness), [1, 1])
+    expect.ok(harness.anomalies.length >= 4)
+    harness.step(2, good)
+    expect.equal(termsOf(harness), [1, 1, 2, 3])
   })
 
   test('an append that begins before the compacted position is accepted if it matches from there on', () => {
-    const bench = new Bench({ boot: { start: [3, 1], log: [1] } })
-    bench.step(2, append({ term: 2, prev: [1, 1], log: [1, 1, 1, 2], commit: 5 })).flush()
-    expect.equal(termsOf(bench), [1, 2])
-    bench.takeSent('append-reply')
-    bench.step(2, append({ term: 2, prev: [0, 0], round: 2 })).flush()
+    const harness = new ReplicaHarness({ boot: { start: [3, 1], log: [1] } })
+    harness.step(2, append({ term: 2, prev: [1, 1], log: [1, 1, 1, 2], commit: 5 })).flush()
+    expect.equal(termsOf(harness), [1, 2])
+    harness.takeSent('append-reply')
+    harness.step(2, append({ term: 2, prev: [0, 0], round: 2 })).flush()
     expect.equal(
-      bench.takeSent('append-reply').map(({ accepted, index }) => [accepted, index]),
+      harness.takeSent('append-reply').map(({ accepted, index }) => [accepted, index]),
       [[true, 5]]
     )
-    bench.step(2, append({ term: 2, prev: [1, 1], log: [1, 2] }))
-    expect.is(bench.anomalies.length, 1)
+    harness.step(2, append({ term: 2, prev: [1, 1], log: [1, 2] }))
+    expect.is(harness.anomalies.length, 1)
   })
 
   test('a probe below the commit index is acknowledged with the commit index', () => {
-    const bench = new Bench({ boot: { log: [1, 1, 1, 1], commit: 3 } })
-    bench.step(2, append({ term: 2, prev: [1, 1] })).flush()
+    const harness = new ReplicaHarness({ boot: { log: [1, 1, 1, 1], commit: 3 } })
+    harness.step(2, append({ term: 2, prev: [1, 1] })).flush()
     expect.equal(
-      bench.takeSent('append-reply').map(({ index }) => index),
+      harness.takeSent('append-reply').map(({ index }) => index),
       [3]
     )
   })
 
   test('a vote request between an append and its flush does not cause an early acknowledgement', () => {
-    const bench = new Bench({ boot: { log: [1] } })
-    bench.step(2, append({ term: 1, prev: [1, 1], log: [1] }))
-    bench.nowMs = 5000
-    bench.step(3, voteRequest(2, [2, 1]))
-    expect.is(bench.sent.filter(({ message }) => message.kind === 'append-reply' && message.index === 2).length, 0)
-    bench.flushOne()
-    expect.ok(bench.peekSent('append-reply').some(({ index, term }) => index === 2 && term === 1))
-    expect.is(bench.takeSent('vote-reply').length, 0)
-    bench.flushOne()
+    const harness = new ReplicaHarness({ boot: { log: [1] } })
+    harness.step(2, append({ term: 1, prev: [1, 1], log: [1] }))
+    harness.nowMs = 5000
+    harness.step(3, voteRequest(2, [2, 1]))
+    expect.is(harness.sent.filter(({ message }) => message.kind === 'append-reply' && message.index === 2).length, 0)
+    harness.flushOne()
+    expect.ok(harness.peekSent('append-reply').some(({ index, term }) => index === 2 && term === 1))
+    expect.is(harness.takeSent('vote-reply').length, 0)
+    harness.flushOne()
     expect.equal(
-      bench.takeSent('vote-reply').map(({ granted }) => granted),
+      harness.takeSent('vote-reply').map(({ granted }) => granted),
       [true]
     )
   })
 
   test('a leader that contradicts entries which it has sent before replaces them', () => {
-    const bench = new Bench({ boot: { log: [1] } })
-    bench.step(2, append({ term: 3, prev: [1, 1], log: [3, 3], round: 1 })).flush()
-    bench.step(2, append({ term: 3, prev: [1, 1], log: [2], round: 2 })).flush()
-    expect.equal(termsOf(bench), [1, 2])
+    const harness = new ReplicaHarness({ boot: { log: [1] } })
+    harness.step(2, append({ term: 3, prev: [1, 1], log: [3, 3], round: 1 })).flush()
+    harness.step(2, append({ term: 3, prev: [1, 1], log: [2], round: 2 })).flush()
+    expect.equal(termsOf(harness), [1, 2])
   })
 })

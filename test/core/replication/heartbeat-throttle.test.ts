@@ -1,19 +1,20 @@
 import { toMemberId } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
-import { accepted, Bench } from './bench.js'
+import { accepted, ReplicaHarness } from './bench.js'
 
 /** Counts the heartbeats of 12 intervals. Followers reply at once, and never become quiescent. */
-function countHeartbeats(bench: Bench, peerCount: number, followers = [2, 3]): number {
+function countHeartbeats(harness: ReplicaHarness, peerCount: number, followers = [2, 3]): number {
   let count = 0
   for (let interval = 0; interval < 12; interval++) {
-    bench.sent = []
+    harness.sent = []
     // Other groups of the node replicate to the remaining peers.
-    for (let peer = 4; peer < 2 + peerCount; peer++) bench.windows.of(toMemberId(peer), 1 << 20, bench.nowMs)
-    bench.pass(100 - (bench.nowMs % 100))
-    const round = bench.peekSent('append', 2).at(-1)?.round
+    for (let peer = 4; peer < 2 + peerCount; peer++) harness.windows.of(toMemberId(peer), 1 << 20, harness.nowMs)
+    harness.pass(100 - (harness.nowMs % 100))
+    const round = harness.peekSent('append', 2).at(-1)?.round
     if (round === undefined) continue
     count++
-    for (const follower of followers) bench.step(follower, accepted(bench.group.term, bench.group.lastIndex, round))
+    for (const follower of followers)
+      harness.step(follower, accepted(harness.group.term, harness.group.lastIndex, round))
   }
   return count
 }
@@ -27,15 +28,15 @@ suite('heartbeats of a leader with many peers', ({ test }) => {
     [7, { clockDriftPercentMax: 5 }, 12]
   ] as const)
     test(`are ${expected} in 12 intervals with ${peerCount} peers and ${JSON.stringify(tuning)}`, () => {
-      const bench = new Bench({ tuning }).leadReady()
-      countHeartbeats(bench, peerCount)
-      expect.is(countHeartbeats(bench, peerCount), expected)
+      const harness = new ReplicaHarness({ tuning }).leadReady()
+      countHeartbeats(harness, peerCount)
+      expect.is(countHeartbeats(harness, peerCount), expected)
     })
 
   test('are not throttled while a follower has to be probed', () => {
-    const bench = new Bench().leadReady()
-    countHeartbeats(bench, 7)
-    bench.group.memberDisconnected(toMemberId(3), bench.nowMs)
-    expect.is(countHeartbeats(bench, 7, [2]), 12)
+    const harness = new ReplicaHarness().leadReady()
+    countHeartbeats(harness, 7)
+    harness.group.onMemberDisconnected(toMemberId(3), harness.nowMs)
+    expect.is(countHeartbeats(harness, 7, [2]), 12)
   })
 })

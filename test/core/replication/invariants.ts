@@ -17,7 +17,7 @@ export const writeOf = (entry: LogEntry): number => entry.payload.reduce((value,
 export const mixHash = (hash: number, entry: LogEntry): number =>
   Math.imul(hash ^ (entry.index * 31 + entry.term * 7 + writeOf(entry)), 0x01000193) >>> 0
 
-function demand(condition: boolean, message: () => string): asserts condition {
+function check(condition: boolean, message: () => string): asserts condition {
   if (!condition) throw new AssertionError(message())
 }
 
@@ -29,7 +29,7 @@ interface Seen {
 }
 
 /** Raft's safety properties (Raft paper, figure 3) and those of the implementation, checked after every event. */
-export class Invariants {
+export class RaftInvariantChecker {
   readonly #leaders = new Map<Term, MemberId>()
   readonly #entries = new Map<string, { readonly prevTerm: number; readonly write: number }>()
   readonly #committed: LogEntry[] = []
@@ -41,8 +41,8 @@ export class Invariants {
   /** The highest index whose write was acknowledged to a client or seen by a read. */
   visibleIndex = 0
 
-  constructor(born: Configuration) {
-    this.#configurations = [{ index: 0, configuration: born }]
+  constructor(initialConfiguration: Configuration) {
+    this.#configurations = [{ index: 0, configuration: initialConfiguration }]
   }
 
   get #newest(): { readonly index: number; readonly configuration: Configuration } {
@@ -66,22 +66,22 @@ export class Invariants {
   }
 
   /** Election safety, and leader completeness for the longest prefix known to be committed. */
-  ledBy(member: MemberId, group: ReplicationGroup): void {
+  checkLeader(member: MemberId, group: ReplicationGroup): void {
     const before = this.#leaders.get(group.term)
-    demand(
+    check(
       before === undefined || before === member,
       () => `election safety: ${before} and ${member} both lead term ${group.term}`
     )
     this.#leaders.set(group.term, member)
     const last = this.#committed[this.#committed.length - 1]
     if (last === undefined || last.term > group.term) return
-    demand(
+    check(
       group.lastIndex >= last.index,
       () =>
         `leader completeness: leader ${member} of term ${group.term} ends at ${group.lastIndex}, ${last.index} is committed`
     )
     const term = group.termAt(last.index)
-    demand(
+    check(
       term === undefined || term === last.term,
       () =>
         `leader completeness: leader ${member} of term ${group.term} has term ${term} at committed ${last.index} of term ${last.term}`
@@ -89,7 +89,7 @@ export class Invariants {
   }
 
   /** Log matching, by induction: (index, term) determines the entry and the term of its predecessor. */
-  stored(entries: readonly LogEntry[], prevTermOf: (index: number) => number | undefined): void {
+  checkStored(entries: readonly LogEntry[], prevTermOf: (index: number) => number | undefined): void {
     let prevTerm = entries[0] === undefined ? undefined : prevTermOf(entries[0].index - 1)
     for (const entry of entries) {
       const key = `${entry.index}:${entry.term}`
@@ -97,8 +97,8 @@ export class Invariants {
       if (before === undefined) {
         if (prevTerm !== undefined) this.#entries.set(key, { prevTerm, write: writeOf(entry) })
       } else {
-        demand(before.write === writeOf(entry), () => `log matching: two entries at ${key}`)
-        demand(
+        check(before.write === writeOf(entry), () => `log matching: two entries at ${key}`)
+        check(
           prevTerm === undefined || before.prevTerm === prevTerm,
           () => `log matching: ${key} follows terms ${before.prevTerm} and ${prevTerm}`
         )
@@ -113,17 +113,17 @@ export class Invariants {
    * @param inForce the member's current configuration and its newest committed one. They differ if a leader has
    * proposed a new configuration between committing the entry and applying it
    */
-  applied(
+  checkApplied(
     member: MemberId,
     state: MachineState,
     entry: LogEntry,
     diskOf: (member: MemberId) => DiskContent | undefined,
     inForce: readonly Configuration[]
   ): MachineState {
-    demand(entry.index === state.index + 1, () => `member ${member} applied ${entry.index} after ${state.index}`)
+    check(entry.index === state.index + 1, () => `member ${member} applied ${entry.index} after ${state.index}`)
     const known = this.#committed[entry.index - 1]
     if (known === undefined) {
-      demand(
+      check(
         entry.index === this.#committed.length + 1,
         () => `member ${member} applied ${entry.index}, only ${this.#committed.length} are committed anywhere`
       )
@@ -134,7 +134,7 @@ export class Invariants {
         return disk !== undefined && (disk.termAt(entry.index) === entry.term || disk.start.index >= entry.index)
       }
       const isMajority = ({ voters }: Configuration): boolean => voters.filter(holds).length > voters.length / 2
-      demand(
+      check(
         [this.configuration, ...inForce].some(isMajority),
         () =>
           `entry ${entry.index} of term ${entry.term} was committed with durable replicas at ${[...new Set([...this.configuration.voters, ...inForce.flatMap(({ voters }) => voters)])].filter(holds).join()}, of voters ${this.configuration.voters.join()}`
@@ -142,7 +142,7 @@ export class Invariants {
       this.#committed.push(entry)
       this.#hashes.push(mixHash(this.#hashes[entry.index - 1] as number, entry))
     } else {
-      demand(
+      check(
         known.term === entry.term && writeOf(known) === writeOf(entry),
         () => `state machine safety: member ${member} applied another entry ${entry.index}`
       )
@@ -151,43 +151,43 @@ export class Invariants {
   }
 
   checkMachine(member: MemberId, state: MachineState): void {
-    demand(state.hash === this.#hashes[state.index], () => `member ${member} has another state at ${state.index}`)
+    check(state.hash === this.#hashes[state.index], () => `member ${member} has another state at ${state.index}`)
   }
 
   /**
    * Checks a message as it leaves its sender: any term, vote or acknowledged entry that it reports must already be on
    * the sender's disk.
    */
-  left(from: MemberId, to: MemberId, message: ReplicationMessage, disk: DiskContent): void {
+  checkSent(from: MemberId, to: MemberId, message: ReplicationMessage, disk: DiskContent): void {
     const { hardState } = disk
     const claimsTerm =
       !(message.kind === 'vote-request' && message.preVote) &&
       !(message.kind === 'vote-reply' && message.preVote && message.granted)
-    demand(
+    check(
       !claimsTerm || hardState.term >= message.term,
       () => `member ${from} sent ${message.kind} of term ${message.term}, its disk has ${hardState.term}`
     )
     if (message.kind === 'vote-request' && !message.preVote && hardState.term === message.term) {
-      demand(
+      check(
         hardState.vote === from,
         () => `member ${from} requested votes in term ${message.term} without its own on disk`
       )
     }
     if (message.kind === 'vote-reply' && !message.preVote && message.granted) {
-      demand(
+      check(
         hardState.term > message.term || hardState.vote === to,
         () => `member ${from} sent a vote for ${to} in term ${message.term} that is not on its disk`
       )
       const key = `${from}:${message.term}`
       const before = this.#votes.get(key)
-      demand(
+      check(
         before === undefined || before === to,
         () => `member ${from} voted for ${before} and ${to} in term ${message.term}`
       )
       this.#votes.set(key, to)
     }
     if (message.kind === 'append-reply' && message.accepted && hardState.term === message.term) {
-      demand(
+      check(
         disk.lastIndex >= message.index,
         () => `member ${from} acknowledged ${message.index}, its disk ends at ${disk.lastIndex}`
       )
@@ -202,12 +202,12 @@ export class Invariants {
     const seen = this.#seen.get(member)
     const now: Seen = { term: group.term, commitIndex: group.commitIndex, appliedIndex: group.appliedIndex, vote: 0 }
     if (seen !== undefined) {
-      demand(now.term >= seen.term, () => `member ${member} went from term ${seen.term} to ${now.term}`)
-      demand(
+      check(now.term >= seen.term, () => `member ${member} went from term ${seen.term} to ${now.term}`)
+      check(
         now.commitIndex >= seen.commitIndex,
         () => `member ${member}: commit index ${seen.commitIndex} fell to ${now.commitIndex}`
       )
-      demand(
+      check(
         now.appliedIndex >= seen.appliedIndex,
         () => `member ${member}: applied index ${seen.appliedIndex} fell to ${now.appliedIndex}`
       )
@@ -216,7 +216,7 @@ export class Invariants {
   }
 
   /** A new process begins with what is on its disk. */
-  restarted(member: MemberId): void {
+  onRestart(member: MemberId): void {
     this.#seen.delete(member)
   }
 
@@ -224,21 +224,21 @@ export class Invariants {
    * A voter of the newest committed configuration must not be deleted. Nor must a learner of that configuration once
    * the configuration is in its log, because such a learner might soon be promoted to voter.
    */
-  deleted(member: MemberId, inForce: LoggedConfiguration): void {
+  checkDeletion(member: MemberId, inForce: LoggedConfiguration): void {
     const { index, configuration } = this.#newest
-    demand(
+    check(
       !configuration.voters.includes(member),
       () => `voter ${member} is deleted, and the configuration of entry ${index} has it`
     )
     const knows = inForce.index === index && inForce.learners.includes(member)
-    demand(
+    check(
       !knows || !configuration.learners.includes(member),
       () => `learner ${member} is deleted, and knows that the configuration of entry ${index} has it`
     )
   }
 
-  acknowledged(index: number): void {
-    demand(
+  onAcknowledged(index: number): void {
+    check(
       index <= this.#committed.length,
       () => `write at ${index} was acknowledged, ${this.#committed.length} are committed`
     )
@@ -250,7 +250,7 @@ export class Invariants {
    * another read.
    */
   read(member: MemberId, state: MachineState, visibleBefore: number): void {
-    demand(
+    check(
       state.index >= visibleBefore,
       () =>
         `stale read: member ${member} served it as of ${state.index}, ${visibleBefore} was visible when the read began`

@@ -25,14 +25,14 @@ export class DiskContent {
   machine = emptyMachine
   installing = false
 
-  /** @param born the group's first configuration */
-  constructor(born: LoggedConfiguration) {
-    this.start = { index: toLogIndex(0), term: toTerm(0), configuration: born }
+  /** @param initialConfiguration the group's first configuration */
+  constructor(initialConfiguration: LoggedConfiguration) {
+    this.start = { index: toLogIndex(0), term: toTerm(0), configuration: initialConfiguration }
   }
 
   /** Deletes everything except the term, the vote, and `index`, the last entry that may have been acknowledged. */
-  retire(index: LogIndex, born: LoggedConfiguration): void {
-    this.start = { index: toLogIndex(0), term: toTerm(0), configuration: born }
+  retire(index: LogIndex, initialConfiguration: LoggedConfiguration): void {
+    this.start = { index: toLogIndex(0), term: toTerm(0), configuration: initialConfiguration }
     this.hardState = { ...this.hardState, commitIndex: toLogIndex(0) }
     this.entries = []
     this.machine = emptyMachine
@@ -93,7 +93,7 @@ export class DiskContent {
 }
 
 /** One batch: all of it becomes durable, or none of it. */
-class Batch {
+class WriteBatch {
   readonly operations: Array<(content: DiskContent) => void> = []
   readonly afterDurable: Array<() => void> = []
 }
@@ -107,19 +107,19 @@ class Batch {
  * Unlike the simulator's `VirtualDisk`, which stores keys and bytes for a whole node, this disk stores the log entries
  * and hard state of one replica.
  */
-export class LogDisk {
+export class SimulatedLogDisk {
   readonly content: DiskContent
   /** Whether group commit is on: the writes of all turns during a flush go into one batch. */
   isGrouping = true
-  #gathering = new Batch()
-  #queue: Batch[] = []
+  #gathering = new WriteBatch()
+  #queue: WriteBatch[] = []
   #isFlushing = false
   #life = 0
   readonly #startFlush: (done: () => void) => void
 
   /** @param startFlush calls `done` when the flush is complete */
-  constructor(born: LoggedConfiguration, startFlush: (done: () => void) => void) {
-    this.content = new DiskContent(born)
+  constructor(initialConfiguration: LoggedConfiguration, startFlush: (done: () => void) => void) {
+    this.content = new DiskContent(initialConfiguration)
     this.#startFlush = startFlush
   }
 
@@ -138,7 +138,7 @@ export class LogDisk {
   flush(): void {
     if (this.#gathering.operations.length > 0 && !(this.isGrouping && this.#isFlushing)) {
       this.#queue.push(this.#gathering)
-      this.#gathering = new Batch()
+      this.#gathering = new WriteBatch()
     }
     const [batch] = this.#queue
     if (this.#isFlushing || batch === undefined) return
@@ -162,6 +162,6 @@ export class LogDisk {
       for (const operation of inFlight.operations) operation(this.content)
     this.#isFlushing = false
     this.#queue = []
-    this.#gathering = new Batch()
+    this.#gathering = new WriteBatch()
   }
 }

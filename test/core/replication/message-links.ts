@@ -2,7 +2,7 @@ import type { MemberId, Prng } from '../../../src/base/index.js'
 import { Timeline } from '../../../sim/kernel/event-queue.js'
 
 /** The queue of scheduled events, in virtual milliseconds. */
-export class Agenda extends Timeline {
+export class EventScheduler extends Timeline {
   get nowMs(): number {
     return this.now
   }
@@ -43,14 +43,14 @@ export const calmLinks: LinkBehaviour = {
  * must tolerate. The simulator's `VirtualNetwork` instead models connections between peers, which carry frames of
  * bytes.
  */
-export class MessageLinks {
+export class LossyNetwork {
   behaviour: LinkBehaviour
-  readonly #agenda: Agenda
+  readonly #agenda: EventScheduler
   readonly #random: Prng
   readonly #cut = new Set<string>()
   readonly #lastMs = new Map<string, number>()
 
-  constructor(agenda: Agenda, random: Prng, behaviour: LinkBehaviour) {
+  constructor(agenda: EventScheduler, random: Prng, behaviour: LinkBehaviour) {
     this.#agenda = agenda
     this.#random = random
     this.behaviour = behaviour
@@ -69,7 +69,7 @@ export class MessageLinks {
     this.#lastMs.clear()
   }
 
-  mend(from: MemberId, to: MemberId): void {
+  repair(from: MemberId, to: MemberId): void {
     this.#cut.delete(`${from}>${to}`)
   }
 

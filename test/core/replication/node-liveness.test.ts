@@ -13,7 +13,7 @@ const term = toTerm(3)
  * Seeds for the leader and the follower, chosen so that the leader draws the greater random session number and
  * therefore sends heartbeats first.
  */
-const [BEGINS, ANSWERS] = ['begins', 'answers']
+const [BEGINS, REPLIES] = ['begins', 'answers']
 
 const livenessOf = (seed: string): NodeLiveness => new NodeLiveness(tuning, new Prng(seed))
 
@@ -30,7 +30,7 @@ function beat(liveness: NodeLiveness, nowMs: number): NodeHeartbeat {
  * node leads both.
  */
 function agreed(): { leader: NodeLiveness; follower: NodeLiveness } {
-  const [leader, follower] = [livenessOf(BEGINS), livenessOf(ANSWERS)]
+  const [leader, follower] = [livenessOf(BEGINS), livenessOf(REPLIES)]
   for (const partition of [p, q]) {
     const session = follower.acceptQuiescence(
       LEADER,
@@ -39,7 +39,7 @@ function agreed(): { leader: NodeLiveness; follower: NodeLiveness } {
       term,
       0
     )
-    expect.ok(leader.quiescenceAccepted(FOLLOWER, session, partition, 0))
+    expect.ok(leader.onQuiescenceAccepted(FOLLOWER, session, partition, 0))
   }
   return { leader, follower }
 }
@@ -74,7 +74,7 @@ suite('node heartbeats', ({ test }) => {
     follower.step(LEADER, beat(leader, 400), 401)
     const {
       wakeUps,
-      heartbeats: [answer]
+      heartbeats: [reply]
     } = follower.takeEffects()
     expect.equal(
       wakeUps.map(({ partition, heardMs }) => [partition, heardMs]),
@@ -82,18 +82,18 @@ suite('node heartbeats', ({ test }) => {
     )
     expect.is(follower.heardMs(LEADER, p), -Infinity)
     expect.is(follower.heardMs(LEADER, q), 401)
-    if (answer === undefined) throw new Error('no response')
-    leader.step(FOLLOWER, answer.heartbeat, 402)
+    if (reply === undefined) throw new Error('no response')
+    leader.step(FOLLOWER, reply.heartbeat, 402)
     expect.equal(beat(leader, 600).woken, [])
   })
 
   test('list a group that was woken before the first reply to any offer came', () => {
-    const [leader, follower] = [livenessOf(BEGINS), livenessOf(ANSWERS)]
+    const [leader, follower] = [livenessOf(BEGINS), livenessOf(REPLIES)]
     const [session = 0] = [p, q].map((partition) =>
       follower.acceptQuiescence(LEADER, leader.offerQuiescence(FOLLOWER, partition, term, 0), partition, term, 0)
     )
     leader.announceWake(FOLLOWER, p)
-    expect.ok(leader.quiescenceAccepted(FOLLOWER, session, q, 0))
+    expect.ok(leader.onQuiescenceAccepted(FOLLOWER, session, q, 0))
     expect.equal(beat(leader, 200).woken, [{ partition: p, term }])
   })
 
@@ -102,10 +102,10 @@ suite('node heartbeats', ({ test }) => {
     for (let nowMs = 200; nowMs <= 2000; nowMs += 200) {
       follower.step(LEADER, beat(leader, nowMs), nowMs + 50)
       const {
-        heartbeats: [answer]
+        heartbeats: [reply]
       } = follower.takeEffects()
-      if (answer === undefined) throw new Error(`no reply at ${nowMs}`)
-      leader.step(FOLLOWER, answer.heartbeat, nowMs + 51)
+      if (reply === undefined) throw new Error(`no reply at ${nowMs}`)
+      leader.step(FOLLOWER, reply.heartbeat, nowMs + 51)
       expect.equal(leader.takeEffects().heartbeats, [])
       expect.is(leader.contactMs(FOLLOWER, p), nowMs)
       follower.tick(nowMs + 150)
@@ -156,7 +156,7 @@ suite('node heartbeats', ({ test }) => {
     expect.is(follower.takeEffects().wakeUps.length, 2)
     expect.is(follower.nextDeadlineMs, Infinity)
     const { leader } = agreed()
-    leader.disconnected(FOLLOWER)
+    leader.onDisconnected(FOLLOWER)
     expect.is(leader.takeEffects().wakeUps.length, 2)
   })
 

@@ -2,7 +2,7 @@ import { Prng, toLogIndex, toTerm } from '../../../src/base/index.js'
 import { InflightWindow } from '../../../src/core/replication/inflight.js'
 import { entryBytes, RetainedLog } from '../../../src/core/replication/log.js'
 import { VoterSet } from '../../../src/core/replication/quorum.js'
-import { Rounds } from '../../../src/core/replication/rounds.js'
+import { RoundCounter } from '../../../src/core/replication/rounds.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
 import { expect, suite } from '../../harness.js'
 import { entriesOf, member } from './bench.js'
@@ -44,11 +44,11 @@ suite('replication data structures', ({ test }) => {
         Array.from({ length: count }, (_, at) => member(at + 1)),
         member(1)
       )
-    const verdict = (count: number, granted: number[], refused: number[]): string =>
-      voters(count).verdict(
+    const verdict = (count: number, granted: number[], rejected: number[]): string =>
+      voters(count).voteResult(
         new Map([
           ...granted.map((each) => [member(each), true] as const),
-          ...refused.map((each) => [member(each), false] as const)
+          ...rejected.map((each) => [member(each), false] as const)
         ])
       )
     expect.is(verdict(1, [1], []), 'won')
@@ -205,7 +205,7 @@ suite('replication data structures', ({ test }) => {
   })
 
   test('the recorded beginning of a round is never later than the real one', () => {
-    const rounds = new Rounds(1000)
+    const rounds = new RoundCounter(1000)
     const first = rounds.beginTimed(100)
     const second = rounds.begin()
     const third = rounds.beginTimed(200)

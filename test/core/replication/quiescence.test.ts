@@ -1,9 +1,9 @@
 import { toMemberId } from '../../../src/base/index.js'
 import type { NodeHeartbeat } from '../../../protocols/replication/index.js'
 import { expect, suite } from '../../harness.js'
-import { accepted, append, Bench, member, partition, voteRequest } from './bench.js'
-import { Cluster } from './cluster.js'
-import type { Node } from './virtual-node.js'
+import { accepted, append, ReplicaHarness, member, partition, voteRequest } from './bench.js'
+import { SimulatedRaftCluster } from './cluster.js'
+import type { VirtualRaftNode } from './virtual-node.js'
 
 /**
  * An idle Raft group becomes quiescent: it stops its own heartbeats and relies on node heartbeats, which all groups on
@@ -12,47 +12,47 @@ import type { Node } from './virtual-node.js'
 const SESSION = 77
 
 /** A quiescent follower with one committed entry. Its leader is member 2. */
-function quiescentFollower(): Bench {
-  const bench = new Bench()
-  bench.step(2, append({ term: 1, log: [1] })).flush()
-  bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 2, quiesceSession: SESSION })).flush()
-  expect.is(bench.group.nextDeadlineMs, Infinity)
-  bench.sent = []
-  return bench
+function quiescentFollower(): ReplicaHarness {
+  const harness = new ReplicaHarness()
+  harness.step(2, append({ term: 1, log: [1] })).flush()
+  harness.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 2, quiesceSession: SESSION })).flush()
+  expect.is(harness.group.nextDeadlineMs, Infinity)
+  harness.sent = []
+  return harness
 }
 
 /** Followers 2 and 3 acknowledge every heartbeat, and accept every offer to become quiescent. */
-function keep(bench: Bench, durationMs: number): void {
-  for (const untilMs = bench.nowMs + durationMs; bench.nowMs < untilMs;) {
-    bench.pass(20)
+function acknowledgeHeartbeats(harness: ReplicaHarness, durationMs: number): void {
+  for (const untilMs = harness.nowMs + durationMs; harness.nowMs < untilMs;) {
+    harness.pass(20)
     for (const follower of [2, 3]) {
-      const newest = bench.peekSent('append', follower).at(-1)
+      const newest = harness.peekSent('append', follower).at(-1)
       if (newest !== undefined)
-        bench.step(
+        harness.step(
           follower,
           accepted(
             newest.term,
-            bench.group.lastIndex,
+            harness.group.lastIndex,
             newest.round,
             false,
             newest.quiesceSession === 0 ? 0 : SESSION + follower
           )
         )
     }
-    bench.sent = []
+    harness.sent = []
   }
 }
 
-function quiescentLeader(): Bench {
-  const bench = new Bench().leadReady()
-  keep(bench, 900)
-  expect.is(bench.group.nextDeadlineMs, Infinity)
-  return bench
+function quiescentLeader(): ReplicaHarness {
+  const harness = new ReplicaHarness().leadReady()
+  acknowledgeHeartbeats(harness, 900)
+  expect.is(harness.group.nextDeadlineMs, Infinity)
+  return harness
 }
 
 /** A quiescent cluster and its leader. */
-function quiescentCluster(seed: string, voters = 3): { cluster: Cluster; leader: Node } {
-  const cluster = new Cluster({ voters, seed }).startAll()
+function quiescentCluster(seed: string, voters = 3): { cluster: SimulatedRaftCluster; leader: VirtualRaftNode } {
+  const cluster = new SimulatedRaftCluster({ voters, seed }).startAll()
   const leader = cluster.elect()
   expect.ok(cluster.runFor(3000, () => cluster.quiescences === 1))
   return { cluster, leader }
@@ -61,31 +61,31 @@ function quiescentCluster(seed: string, voters = 3): { cluster: Cluster; leader:
 suite('a quiescent follower', ({ test }) => {
   test('wakes when it has applied its backlog, whether or not it is the preferred voter', () => {
     for (const preferred of [1, 2]) {
-      const bench = new Bench({ preferred, boot: { log: [1, 1, 1] } })
-      bench.step(2, append({ term: 1, prev: [3, 1], round: 1 })).flush()
-      bench.group.step(member(2), append({ term: 1, prev: [3, 1], commit: 3, round: 2, quiesceSession: SESSION }), 0)
+      const harness = new ReplicaHarness({ preferred, boot: { log: [1, 1, 1] } })
+      harness.step(2, append({ term: 1, prev: [3, 1], round: 1 })).flush()
+      harness.group.step(member(2), append({ term: 1, prev: [3, 1], commit: 3, round: 2, quiesceSession: SESSION }), 0)
       const isQuiescent = [1, 1, 1].map((countMax) => {
-        bench.group.takeEffects(countMax)
-        return bench.group.nextDeadlineMs === Infinity
+        harness.group.takeEffects(countMax)
+        return harness.group.nextDeadlineMs === Infinity
       })
       expect.equal(isQuiescent, [true, true, false])
     }
   })
 
   test('accepts an offer to become quiescent only if its entire log is durable and committed', () => {
-    const bench = new Bench()
-    bench.step(2, append({ term: 1, log: [1], commit: 1, quiesceSession: SESSION }))
+    const harness = new ReplicaHarness()
+    harness.step(2, append({ term: 1, log: [1], commit: 1, quiesceSession: SESSION }))
     expect.is(
-      bench.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0),
+      harness.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0),
       false
     )
-    bench.flush()
-    bench.step(2, append({ term: 1, prev: [1, 1], commit: 0, round: 2, quiesceSession: SESSION }))
+    harness.flush()
+    harness.step(2, append({ term: 1, prev: [1, 1], commit: 0, round: 2, quiesceSession: SESSION }))
     expect.ok(
-      bench.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0),
+      harness.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0),
       'it was committed before'
     )
-    const behind = new Bench()
+    const behind = new ReplicaHarness()
     behind.step(2, append({ term: 1, log: [1, 1], commit: 1 })).flush()
     behind.sent = []
     behind.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 2, quiesceSession: SESSION })).flush()
@@ -94,7 +94,7 @@ suite('a quiescent follower', ({ test }) => {
       false
     )
     expect.ok(behind.group.nextDeadlineMs < Infinity)
-    const lacking = new Bench()
+    const lacking = new ReplicaHarness()
     lacking.step(2, append({ term: 1, log: [1], commit: 1 })).flush()
     lacking.sent = []
     lacking.step(2, append({ term: 1, prev: [1, 1], commit: 2, round: 2, quiesceSession: SESSION })).flush()
@@ -106,29 +106,29 @@ suite('a quiescent follower', ({ test }) => {
   })
 
   test('does not accept an offer that a later heartbeat has overtaken, because it may lack entries that were committed since', () => {
-    const bench = quiescentFollower()
-    bench.group.step(member(2), append({ term: 1, prev: [1, 1], commit: 2, round: 30 }), bench.nowMs)
-    bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 3, quiesceSession: SESSION }))
+    const harness = quiescentFollower()
+    harness.group.step(member(2), append({ term: 1, prev: [1, 1], commit: 2, round: 30 }), harness.nowMs)
+    harness.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 3, quiesceSession: SESSION }))
     expect.equal(
-      bench.takeSent('append-reply').map(({ round, quiesceSession }) => [round, quiesceSession]),
+      harness.takeSent('append-reply').map(({ round, quiesceSession }) => [round, quiesceSession]),
       [[30, 0]]
     )
   })
 
   test('is not woken by an append that the offer has overtaken', () => {
-    const bench = quiescentFollower()
-    bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 1 }))
-    expect.is(bench.group.nextDeadlineMs, Infinity)
+    const harness = quiescentFollower()
+    harness.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 1 }))
+    expect.is(harness.group.nextDeadlineMs, Infinity)
   })
 
   test('tells its leader when a node heartbeat wakes it, because the offer may have overtaken that heartbeat', () => {
-    const bench = quiescentFollower()
+    const harness = quiescentFollower()
     const heartbeatAt = (nowMs: number): NodeHeartbeat | undefined => {
-      bench.liveness.tick(nowMs)
-      return bench.liveness.takeEffects().heartbeats[0]?.heartbeat
+      harness.liveness.tick(nowMs)
+      return harness.liveness.takeEffects().heartbeats[0]?.heartbeat
     }
-    const woken = [{ partition, term: bench.group.term }]
-    bench.liveness.step(
+    const woken = [{ partition, term: harness.group.term }]
+    harness.liveness.step(
       member(2),
       {
         kind: 'node-heartbeat',
@@ -140,130 +140,130 @@ suite('a quiescent follower', ({ test }) => {
       },
       410
     )
-    for (const wakeUp of bench.liveness.takeEffects().wakeUps) bench.group.woken(wakeUp, 410)
+    for (const wakeUp of harness.liveness.takeEffects().wakeUps) harness.group.onWoken(wakeUp, 410)
     expect.equal(heartbeatAt(1000)?.woken, woken)
   })
 
   test('starts its election timeout again after an append without an offer to become quiescent', () => {
-    const bench = quiescentFollower()
-    bench.nowMs = 500
-    bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 3 }))
-    expect.ok(bench.group.nextDeadlineMs >= 1500 && bench.group.nextDeadlineMs <= 2500)
+    const harness = quiescentFollower()
+    harness.nowMs = 500
+    harness.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 3 }))
+    expect.ok(harness.group.nextDeadlineMs >= 1500 && harness.group.nextDeadlineMs <= 2500)
   })
 
   test('is woken by any candidate, and still rejects its vote while the leader is alive', () => {
-    const bench = quiescentFollower()
-    bench.nowMs = 500
-    bench.step(3, voteRequest(2, [1, 1], { preVote: true }))
-    expect.is(bench.takeSent('vote-reply').length, 0)
-    expect.ok(bench.group.nextDeadlineMs < Infinity)
+    const harness = quiescentFollower()
+    harness.nowMs = 500
+    harness.step(3, voteRequest(2, [1, 1], { preVote: true }))
+    expect.is(harness.takeSent('vote-reply').length, 0)
+    expect.ok(harness.group.nextDeadlineMs < Infinity)
   })
 
   test('campaigns soon after the connection to its leader closed', () => {
-    const bench = quiescentFollower()
-    bench.nowMs = 50_000
-    bench.group.memberDisconnected(member(2), bench.nowMs)
-    expect.ok(bench.group.nextDeadlineMs <= 50_150)
+    const harness = quiescentFollower()
+    harness.nowMs = 50_000
+    harness.group.onMemberDisconnected(member(2), harness.nowMs)
+    expect.ok(harness.group.nextDeadlineMs <= 50_150)
   })
 
   test('reads without waking up, and repeats the request if no reply comes', () => {
-    const bench = quiescentFollower()
-    bench.read(9)
-    expect.is(bench.takeSent('read-request', 2).length, 1)
-    bench.pass(100)
-    expect.is(bench.takeSent('read-request', 2).length, 1)
+    const harness = quiescentFollower()
+    harness.read(9)
+    expect.is(harness.takeSent('read-request', 2).length, 1)
+    harness.pass(100)
+    expect.is(harness.takeSent('read-request', 2).length, 1)
   })
 })
 
 suite('a quiescent leader', ({ test }) => {
   test('becomes quiescent once all followers are, and not before', () => {
-    const bench = new Bench().leadReady()
+    const harness = new ReplicaHarness().leadReady()
     for (let beat = 0; beat < 20; beat++) {
-      bench.pass(100)
-      const newest = bench.peekSent('append', 2).at(-1)
+      harness.pass(100)
+      const newest = harness.peekSent('append', 2).at(-1)
       if (newest === undefined) throw new Error('a heartbeat is missing')
-      bench
+      harness
         .step(2, accepted(1, 1, newest.round, false, newest.quiesceSession === 0 ? 0 : SESSION))
         .step(3, accepted(1, 1, newest.round))
-      bench.sent = []
+      harness.sent = []
     }
-    expect.ok(bench.group.nextDeadlineMs < Infinity)
-    keep(bench, 300)
-    expect.is(bench.group.nextDeadlineMs, Infinity)
+    expect.ok(harness.group.nextDeadlineMs < Infinity)
+    acknowledgeHeartbeats(harness, 300)
+    expect.is(harness.group.nextDeadlineMs, Infinity)
   })
 
   test('does not offer to become quiescent while leadership should return to the preferred voter', () => {
-    const bench = quiescentLeader()
-    bench.group.setPreferred(member(3))
-    expect.ok(bench.group.nextDeadlineMs < Infinity)
-    bench.pass(200)
-    expect.ok(bench.takeSent('append').every(({ quiesceSession }) => quiesceSession === 0))
+    const harness = quiescentLeader()
+    harness.group.setPreferred(member(3))
+    expect.ok(harness.group.nextDeadlineMs < Infinity)
+    harness.pass(200)
+    expect.ok(harness.takeSent('append').every(({ quiesceSession }) => quiesceSession === 0))
   })
 
   test('sends a proposal at once, and heartbeats again', () => {
-    const bench = quiescentLeader()
-    bench.propose()
+    const harness = quiescentLeader()
+    harness.propose()
     expect.equal(
-      bench.takeSent('append').map(({ entries, quiesceSession }) => [entries.length, quiesceSession]),
+      harness.takeSent('append').map(({ entries, quiesceSession }) => [entries.length, quiesceSession]),
       [
         [1, 0],
         [1, 0]
       ]
     )
-    expect.ok(bench.group.nextDeadlineMs <= bench.nowMs + 100)
+    expect.ok(harness.group.nextDeadlineMs <= harness.nowMs + 100)
   })
 
   test('confirms a read by one round, and stays quiescent', () => {
-    const bench = quiescentLeader()
-    bench.read(5)
-    const rounds = bench.takeSent('append')
+    const harness = quiescentLeader()
+    harness.read(5)
+    const rounds = harness.takeSent('append')
     expect.equal(
       rounds.map(({ quiesceSession }) => quiesceSession !== 0),
       [true, true]
     )
-    bench
+    harness
       .step(2, accepted(1, 1, rounds[0]?.round, false, SESSION + 2))
       .step(3, accepted(1, 1, rounds[0]?.round, false, SESSION + 3))
-    expect.equal(bench.ready, [5])
-    bench.pass(200)
-    expect.is(bench.takeSent('append').length, 0)
-    expect.is(bench.group.nextDeadlineMs, Infinity)
+    expect.equal(harness.ready, [5])
+    harness.pass(200)
+    expect.is(harness.takeSent('append').length, 0)
+    expect.is(harness.group.nextDeadlineMs, Infinity)
   })
 
   test('remains leader while node heartbeats arrive with slow echoes, and gives its next heartbeat a full timeout', () => {
-    const bench = quiescentLeader()
-    bench.nowMs += 900
-    bench.group.woken({ partition, member: member(2), heardMs: bench.nowMs - 500, contactMs: 0 }, bench.nowMs)
-    bench.pass(1000)
-    expect.is(bench.steppedDown, 0)
-    bench.pass(200)
-    expect.is(bench.steppedDown, 1)
+    const harness = quiescentLeader()
+    harness.nowMs += 900
+    harness.group.onWoken({ partition, member: member(2), heardMs: harness.nowMs - 500, contactMs: 0 }, harness.nowMs)
+    harness.pass(1000)
+    expect.is(harness.steppedDown, 0)
+    harness.pass(200)
+    expect.is(harness.steppedDown, 1)
   })
 
   test('steps down at once if it reads old node heartbeats after a long pause', () => {
-    const bench = quiescentLeader()
-    const contactMs = bench.nowMs
-    bench.nowMs += 2000
-    bench.group.woken({ partition, member: member(2), heardMs: bench.nowMs, contactMs }, bench.nowMs)
-    bench.take()
-    expect.is(bench.steppedDown, 1)
+    const harness = quiescentLeader()
+    const contactMs = harness.nowMs
+    harness.nowMs += 2000
+    harness.group.onWoken({ partition, member: member(2), heardMs: harness.nowMs, contactMs }, harness.nowMs)
+    harness.take()
+    expect.is(harness.steppedDown, 1)
   })
 
   test('sends heartbeats to a follower that the heartbeats between nodes no longer cover, and steps down if no quorum replies', () => {
-    const bench = quiescentLeader()
-    const contactMs = bench.nowMs
-    bench.nowMs += 1000
-    bench.group.woken(
-      { partition, member: member(2), heardMs: bench.nowMs - 10, contactMs: bench.nowMs - 20 },
-      bench.nowMs
+    const harness = quiescentLeader()
+    const contactMs = harness.nowMs
+    harness.nowMs += 1000
+    harness.group.onWoken(
+      { partition, member: member(2), heardMs: harness.nowMs - 10, contactMs: harness.nowMs - 20 },
+      harness.nowMs
     )
-    bench.take()
-    expect.is(bench.steppedDown, 0)
-    expect.ok(bench.group.nextDeadlineMs <= bench.nowMs + 100)
-    bench.nowMs += 1000
-    bench.group.woken({ partition, member: member(3), heardMs: contactMs, contactMs }, bench.nowMs)
-    bench.take()
-    expect.is(bench.steppedDown, 1)
+    harness.take()
+    expect.is(harness.steppedDown, 0)
+    expect.ok(harness.group.nextDeadlineMs <= harness.nowMs + 100)
+    harness.nowMs += 1000
+    harness.group.onWoken({ partition, member: member(3), heardMs: contactMs, contactMs }, harness.nowMs)
+    harness.take()
+    expect.is(harness.steppedDown, 1)
   })
 })
 
@@ -279,7 +279,7 @@ suite('a quiescent group', ({ test }) => {
     expect.is(cluster.leaderChanges, 1)
     expect.ok(cluster.nowMs - leader.up.asOfMs < 850)
     for (const follower of leader.up.followers)
-      expect.ok(cluster.nowMs - follower.answeredMs < 450 && follower.isCaughtUp)
+      expect.ok(cluster.nowMs - follower.repliedMs < 450 && follower.isCaughtUp)
     for (const node of cluster.nodes) if (node !== leader) expect.ok(cluster.nowMs - node.up.lastLeaderContactMs < 450)
   })
 
@@ -306,7 +306,7 @@ suite('a quiescent group', ({ test }) => {
     const { cluster, leader } = quiescentCluster('long rest')
     // The group gets no input in this time, so it has not noted the latest node heartbeats when the read begins.
     cluster.runFor(10_000)
-    cluster.read(cluster.nodes.find((node) => node !== leader) as Node)
+    cluster.read(cluster.nodes.find((node) => node !== leader) as VirtualRaftNode)
     cluster.runFor(3000)
     expect.is(cluster.leaderChanges, 1)
   })
@@ -318,9 +318,9 @@ suite('a quiescent group', ({ test }) => {
       cluster.crash(leader)
       for (const node of cluster.nodes) {
         if (!isHinted || node === leader) continue
-        node.liveness?.disconnected(leader.member)
-        node.up.memberDisconnected(leader.member, cluster.nowMs)
-        cluster.carryOut(node)
+        node.liveness?.onDisconnected(leader.member)
+        node.up.onMemberDisconnected(leader.member, cluster.nowMs)
+        cluster.scheduleTurn(node)
       }
       expect.ok(cluster.runFor(isHinted ? 300 : 4000, () => cluster.leader?.up.isLeaderReady === true))
     }
@@ -335,7 +335,7 @@ suite('a quiescent group', ({ test }) => {
       for (const { to, heartbeat } of leader.liveness?.takeEffects().heartbeats ?? []) {
         const node = cluster.node(to)
         node.liveness?.step(leader.member, heartbeat, cluster.nowMs)
-        cluster.carryOut(node)
+        cluster.scheduleTurn(node)
       }
       cluster.agenda.after(100, beat)
     }
@@ -346,7 +346,7 @@ suite('a quiescent group', ({ test }) => {
   test('has no leader on the side of a minority', () => {
     const { cluster, leader } = quiescentCluster('minority', 5)
     cluster.split(
-      [leader, cluster.nodes.find((node) => node !== leader) as Node],
+      [leader, cluster.nodes.find((node) => node !== leader) as VirtualRaftNode],
       cluster.nodes.filter((node) => node !== leader).slice(1)
     )
     cluster.runFor(2500)
@@ -356,7 +356,7 @@ suite('a quiescent group', ({ test }) => {
 
   test('notices a member that restarted without closing its connections', () => {
     const { cluster, leader } = quiescentCluster('restart')
-    const other = cluster.nodes.find((node) => node !== leader) as Node
+    const other = cluster.nodes.find((node) => node !== leader) as VirtualRaftNode
     cluster.crash(other)
     cluster.start(other)
     expect.ok(cluster.runFor(3000, () => other.up.leader === leader.member))
@@ -366,7 +366,7 @@ suite('a quiescent group', ({ test }) => {
   })
 
   test('becomes quiescent without an unreachable member, and includes it as soon as it returns', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'gone', preferred: toMemberId(2) }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'gone', preferred: toMemberId(2) }).startAll()
     cluster.elect()
     for (const number of [3, 2]) {
       const gone = cluster.node(number)
@@ -400,7 +400,7 @@ suite('a quiescent group', ({ test }) => {
   // Simulator seeds 156, 209, 219, 254 and 267 with --moving: the learner stayed empty, because it knew no member to
   // contact and learners never campaign.
   test('includes a learner that is created while the others are quiescent', () => {
-    const cluster = new Cluster({ voters: 3, spares: 1, seed: 'late learner' })
+    const cluster = new SimulatedRaftCluster({ voters: 3, spares: 1, seed: 'late learner' })
     for (const number of [1, 2, 3]) cluster.start(cluster.node(number))
     const leader = cluster.elect()
     cluster.change(leader, { kind: 'add-learner', member: toMemberId(4) })
@@ -411,7 +411,7 @@ suite('a quiescent group', ({ test }) => {
   })
 
   test('returns leadership to the preferred voter before it becomes quiescent', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'preferred', preferred: toMemberId(2) })
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'preferred', preferred: toMemberId(2) })
     for (const number of [1, 3]) cluster.start(cluster.node(number))
     cluster.elect()
     cluster.start(cluster.node(2))

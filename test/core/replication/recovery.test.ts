@@ -1,32 +1,32 @@
 import { toLogIndex, toMemberId, toTerm } from '../../../src/base/index.js'
 import { recoveredStart, recoveryTerm } from '../../../src/core/replication/index.js'
 import { expect, suite } from '../../harness.js'
-import { append, Bench, voteRequest } from './bench.js'
+import { append, ReplicaHarness, voteRequest } from './bench.js'
 
 const FAR = toTerm(1_000_000)
 
 /** One of three replicas. It has just learned that its last two entries are committed, and has applied them. */
-function left(): Bench {
-  const bench = new Bench({ self: 2, boot: { term: 5, log: [4, 5, 5], commit: 1, voteFloor: 7 } })
-  expect.ok(bench.group.learnCommitted(toLogIndex(3), toTerm(5)))
-  bench.take()
-  expect.is(bench.committed.length, 2)
-  return bench
+function left(): ReplicaHarness {
+  const harness = new ReplicaHarness({ self: 2, boot: { term: 5, log: [4, 5, 5], commit: 1, voteFloor: 7 } })
+  expect.ok(harness.group.learnCommitted(toLogIndex(3), toTerm(5)))
+  harness.take()
+  expect.is(harness.committed.length, 2)
+  return harness
 }
 
 suite('a group that has permanently lost its quorum', ({ test }) => {
   test('continues with a single replica once the recovery is on its disk, with a log start beyond all others, and regardless of its vote floor', () => {
-    const bench = left()
-    expect.ok(bench.group.recover(FAR, bench.nowMs))
-    bench.take()
-    expect.is(bench.group.role, 'candidate', 'its own vote is not durable yet')
-    bench.flush().flush()
+    const harness = left()
+    expect.ok(harness.group.recover(FAR, harness.nowMs))
+    harness.take()
+    expect.is(harness.group.role, 'candidate', 'its own vote is not durable yet')
+    harness.flush().flush()
     expect.equal(
-      [bench.group.role, bench.group.isLeaderReady, bench.group.configuration.voters],
+      [harness.group.role, harness.group.isLeaderReady, harness.group.configuration.voters],
       ['leader', true, [toMemberId(2)]]
     )
-    expect.equal([bench.group.commitIndex, bench.group.term], [recoveredStart(FAR).index + 1, FAR + 1])
-    expect.is(bench.sent.length, 0, 'no vote is requested')
+    expect.equal([harness.group.commitIndex, harness.group.term], [recoveredStart(FAR).index + 1, FAR + 1])
+    expect.is(harness.sent.length, 0, 'no vote is requested')
   })
 
   test('starts its log after all entries of any replica, however many there were', () => {
@@ -49,22 +49,22 @@ suite('a group that has permanently lost its quorum', ({ test }) => {
   })
 
   test('recovers only once, and only from a replica with a state', () => {
-    const bench = left()
-    expect.not(bench.group.recover(toTerm(5), bench.nowMs), 'it already has this term')
-    expect.ok(bench.group.recover(FAR, bench.nowMs))
-    bench.flush().flush()
-    expect.not(bench.group.recover(FAR, bench.nowMs), 'a repeated request')
+    const harness = left()
+    expect.not(harness.group.recover(toTerm(5), harness.nowMs), 'it already has this term')
+    expect.ok(harness.group.recover(FAR, harness.nowMs))
+    harness.flush().flush()
+    expect.not(harness.group.recover(FAR, harness.nowMs), 'a repeated request')
     expect.not(
-      new Bench({ self: 2, boot: { term: 5, log: [4, 5], commit: 1, installing: true } }).group.recover(FAR, 0)
+      new ReplicaHarness({ self: 2, boot: { term: 5, log: [4, 5], commit: 1, installing: true } }).group.recover(FAR, 0)
     )
   })
 
   test('ignores members that were declared lost, even if they return', () => {
-    const bench = left()
-    bench.group.recover(FAR, bench.nowMs)
-    bench.take()
-    bench.flush().flush()
-    bench.step(1, append({ term: 7, prev: [3, 5], log: [7] })).step(3, voteRequest(8, [9, 7]))
-    expect.equal([bench.group.role, bench.group.configuration.voters], ['leader', [toMemberId(2)]])
+    const harness = left()
+    harness.group.recover(FAR, harness.nowMs)
+    harness.take()
+    harness.flush().flush()
+    harness.step(1, append({ term: 7, prev: [3, 5], log: [7] })).step(3, voteRequest(8, [9, 7]))
+    expect.equal([harness.group.role, harness.group.configuration.voters], ['leader', [toMemberId(2)]])
   })
 })

@@ -1,20 +1,20 @@
 import { toMemberId } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
-import { Cluster } from './cluster.js'
+import { SimulatedRaftCluster } from './cluster.js'
 
 const preferred = toMemberId(2)
 const MINUTE_MS = 60_000
 
 /** Isolates the preferred voter (the one to which leadership returns when possible) for 2 s, and reconnects it. */
-function interrupt(cluster: Cluster): void {
+function interrupt(cluster: SimulatedRaftCluster): void {
   cluster.isolate(cluster.node(preferred))
   cluster.runFor(2000)
   cluster.network.heal()
 }
 
 /** A group whose preferred voter was isolated once every 8 s, for this many minutes. */
-function flapping(seed: string, minutes: number): Cluster {
-  const cluster = new Cluster({ voters: 3, seed, preferred }).startAll()
+function flapping(seed: string, minutes: number): SimulatedRaftCluster {
+  const cluster = new SimulatedRaftCluster({ voters: 3, seed, preferred }).startAll()
   cluster.elect()
   const untilMs = cluster.nowMs + minutes * MINUTE_MS
   while (cluster.nowMs < untilMs) {
@@ -43,7 +43,7 @@ suite('returns to a preferred voter whose link keeps failing', ({ test }) => {
     expect.is.not(first.member, preferred)
     const other = 6 - preferred - first.member
     first.up.transferLeadership(toMemberId(other), cluster.nowMs)
-    cluster.carryOut(first)
+    cluster.scheduleTurn(first)
     expect.ok(cluster.runFor(1000, () => cluster.leader?.member === other))
     cluster.runFor(5000) // without the backoff, leadership would return to the preferred voter in one second
     expect.is(cluster.leader?.member, other)

@@ -1,18 +1,19 @@
 import { toLogIndex, toMemberId } from '../../../src/base/index.js'
 import type { ConfigurationChange } from '../../../src/core/replication/index.js'
 import { expect, suite } from '../../harness.js'
-import { Cluster } from './cluster.js'
-import type { ClusterOptions, Node } from './virtual-node.js'
+import { SimulatedRaftCluster } from './cluster.js'
+import type { ClusterOptions, VirtualRaftNode } from './virtual-node.js'
 
 type Kind = ConfigurationChange['kind']
 
-const others = (cluster: Cluster, ...nodes: Node[]): Node[] => cluster.nodes.filter((node) => !nodes.includes(node))
-const votersOf = (node: Node): number[] => [...node.up.configuration.voters].sort((a, b) => a - b)
-const learnersOf = (node: Node): number[] => [...node.up.configuration.learners]
+const others = (cluster: SimulatedRaftCluster, ...nodes: VirtualRaftNode[]): VirtualRaftNode[] =>
+  cluster.nodes.filter((node) => !nodes.includes(node))
+const votersOf = (node: VirtualRaftNode): number[] => [...node.up.configuration.voters].sort((a, b) => a - b)
+const learnersOf = (node: VirtualRaftNode): number[] => [...node.up.configuration.learners]
 
 /** A cluster in which member 1 leads and has committed in its term. */
-function ledByOne(options: Partial<ClusterOptions> & Pick<ClusterOptions, 'voters' | 'seed'>): Cluster {
-  const cluster = new Cluster({ preferred: toMemberId(1), ...options }).startAll()
+function ledByOne(options: Partial<ClusterOptions> & Pick<ClusterOptions, 'voters' | 'seed'>): SimulatedRaftCluster {
+  const cluster = new SimulatedRaftCluster({ preferred: toMemberId(1), ...options }).startAll()
   cluster.elect()
   if (!cluster.runFor(5000, () => cluster.leader?.member === 1 && cluster.leader.up.isLeaderReady))
     throw new Error('member 1 does not lead')
@@ -20,7 +21,7 @@ function ledByOne(options: Partial<ClusterOptions> & Pick<ClusterOptions, 'voter
   return cluster
 }
 
-const lead = (cluster: Cluster): Node => {
+const lead = (cluster: SimulatedRaftCluster): VirtualRaftNode => {
   if (cluster.leader === undefined) throw new Error('there is no leader')
   return cluster.leader
 }
@@ -29,7 +30,7 @@ const lead = (cluster: Cluster): Node => {
  * Keeps proposing a change to the current leader until the change is accepted, and waits for the commit, as real
  * callers of the Raft group do.
  */
-function step(cluster: Cluster, kind: Kind, number: number, withinMs = 20_000): void {
+function step(cluster: SimulatedRaftCluster, kind: Kind, number: number, withinMs = 20_000): void {
   const member = toMemberId(number)
   const isDone = (): boolean => {
     const { leader } = cluster
@@ -52,13 +53,13 @@ function step(cluster: Cluster, kind: Kind, number: number, withinMs = 20_000): 
 }
 
 /** Proposes a change to this node, and returns the result. */
-const propose = (cluster: Cluster, node: Node, kind: Kind, number: number): string => {
+const propose = (cluster: SimulatedRaftCluster, node: VirtualRaftNode, kind: Kind, number: number): string => {
   const proposal = cluster.change(node, { kind, member: toMemberId(number) })
   return proposal.kind === 'accepted' ? 'accepted' : proposal.reason
 }
 
 /** Commits a write through the current leader, and waits until all members have it. */
-function settle(cluster: Cluster, withinMs = 20_000): void {
+function settle(cluster: SimulatedRaftCluster, withinMs = 20_000): void {
   let written: number | undefined
   const isWritten = (): boolean => {
     const { leader } = cluster
@@ -79,7 +80,7 @@ function settle(cluster: Cluster, withinMs = 20_000): void {
 }
 
 /** Writes every ms through the current leader, until the test ends. */
-function load(cluster: Cluster): void {
+function load(cluster: SimulatedRaftCluster): void {
   const { leader } = cluster
   if (leader !== undefined && leader.up.lastIndex - leader.up.commitIndex < 100) cluster.write(leader)
   cluster.agenda.after(1, () => {
@@ -178,7 +179,7 @@ suite('scenarios with configuration changes', ({ test }) => {
 
   test('a voter that does not know the commit index still elects a new member, the only other voter that is left', () => {
     const cluster = ledByOne({ voters: 2, spares: 1, seed: 'lagging voter' })
-    const [one, two, three] = cluster.nodes as [Node, Node, Node]
+    const [one, two, three] = cluster.nodes as [VirtualRaftNode, VirtualRaftNode, VirtualRaftNode]
     expect.is(propose(cluster, one, 'add-learner', 3), 'accepted')
     // From now on member 2 receives nothing from member 1. Its log has the entry that adds the learner, but it does not
     // learn of the commit.
@@ -202,7 +203,7 @@ suite('scenarios with configuration changes', ({ test }) => {
 
   test('a learner that is far behind gets a snapshot with the configuration, and restarts with both', () => {
     const cluster = ledByOne({ voters: 3, spares: 1, seed: 'snapshot' })
-    const [one, , , four] = cluster.nodes as [Node, Node, Node, Node]
+    const [one, , , four] = cluster.nodes as [VirtualRaftNode, VirtualRaftNode, VirtualRaftNode, VirtualRaftNode]
     step(cluster, 'remove', 3)
     for (let count = 0; count < 200; count++) cluster.write(one)
     settle(cluster)
@@ -230,7 +231,7 @@ suite('scenarios with configuration changes', ({ test }) => {
       preferred: toMemberId(1),
       tuning: { transferBackAfterMs: 1e9 }
     })
-    const [one] = cluster.nodes as [Node]
+    const [one] = cluster.nodes as [VirtualRaftNode]
     cluster.split([one], others(cluster, one))
     expect.is(propose(cluster, one, 'add-learner', 4), 'accepted')
     expect.equal(learnersOf(one), [4])
@@ -246,7 +247,13 @@ suite('scenarios with configuration changes', ({ test }) => {
 
   test('a leader makes no change before it has committed in its term: two changes of one configuration need not share a quorum (raft-dev, 2015)', () => {
     const cluster = ledByOne({ voters: 4, spares: 1, seed: '2015', tuning: { transferBackAfterMs: 1e9 } })
-    const [one, two, three, four, five] = cluster.nodes as [Node, Node, Node, Node, Node]
+    const [one, two, three, four, five] = cluster.nodes as [
+      VirtualRaftNode,
+      VirtualRaftNode,
+      VirtualRaftNode,
+      VirtualRaftNode,
+      VirtualRaftNode
+    ]
     step(cluster, 'add-learner', 5)
     settle(cluster)
     // Member 1 promotes member 5, and only member 5 receives that entry. In the new configuration, a quorum is three of
@@ -304,7 +311,7 @@ suite('scenarios with configuration changes', ({ test }) => {
 
   test('if all members restart before a removal is committed, a leader is elected only when both remaining members are running', () => {
     const cluster = ledByOne({ voters: 3, seed: 'eligible' })
-    const [one, two, three] = cluster.nodes as [Node, Node, Node]
+    const [one, two, three] = cluster.nodes as [VirtualRaftNode, VirtualRaftNode, VirtualRaftNode]
     cluster.hooks.drops = (from, to, message) => from === one && message.kind === 'append' && to !== two.member
     expect.is(propose(cluster, one, 'remove', 1), 'accepted')
     cluster.runFor(10)

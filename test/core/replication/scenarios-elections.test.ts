@@ -1,21 +1,22 @@
 import { toMemberId } from '../../../src/base/index.js'
 import type { ReplicationMessage } from '../../../protocols/replication/index.js'
 import { expect, suite } from '../../harness.js'
-import { Cluster } from './cluster.js'
-import type { Node } from './virtual-node.js'
+import { SimulatedRaftCluster } from './cluster.js'
+import type { VirtualRaftNode } from './virtual-node.js'
 
 /** The default maximum election timeout. */
 const TIMEOUT_MS = 2000
 
-const others = (cluster: Cluster, ...nodes: Node[]): Node[] => cluster.nodes.filter((node) => !nodes.includes(node))
+const others = (cluster: SimulatedRaftCluster, ...nodes: VirtualRaftNode[]): VirtualRaftNode[] =>
+  cluster.nodes.filter((node) => !nodes.includes(node))
 
 /** Makes node `number` the leader, by a leadership transfer if necessary. */
-function lead(cluster: Cluster, number: number): Node {
+function lead(cluster: SimulatedRaftCluster, number: number): VirtualRaftNode {
   const node = cluster.node(number)
   const leader = cluster.elect()
   if (leader !== node) {
     leader.up.transferLeadership(node.member, cluster.nowMs)
-    cluster.carryOut(leader)
+    cluster.scheduleTurn(leader)
     if (!cluster.runFor(5000, () => cluster.leader === node && node.up.isLeaderReady))
       throw new Error(`member ${number} does not lead`)
   }
@@ -25,7 +26,7 @@ function lead(cluster: Cluster, number: number): Node {
 suite('scenarios of elections', ({ test }) => {
   for (const voters of [1, 2, 3, 4, 5]) {
     test(`a group of ${voters} elects one leader within two timeouts, and keeps it`, () => {
-      const cluster = new Cluster({ voters, seed: `calm ${voters}` }).startAll()
+      const cluster = new SimulatedRaftCluster({ voters, seed: `calm ${voters}` }).startAll()
       cluster.elect(2 * TIMEOUT_MS)
       cluster.runFor(20_000)
       expect.is(cluster.leaderChanges, 1)
@@ -34,14 +35,14 @@ suite('scenarios of elections', ({ test }) => {
   }
 
   test('the preferred voter is elected first', () => {
-    const cluster = new Cluster({ voters: 5, seed: 'preferred', preferred: toMemberId(4) }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 5, seed: 'preferred', preferred: toMemberId(4) }).startAll()
     expect.is(cluster.elect(1000).member, 4)
     cluster.runFor(5000)
     expect.is(cluster.leaderChanges, 1)
   })
 
   test('leadership returns to the preferred voter soon after that has restarted', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'return', preferred: toMemberId(2) }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'return', preferred: toMemberId(2) }).startAll()
     cluster.elect(1000)
     cluster.crash(cluster.node(2))
     const deputy = cluster.elect()
@@ -55,14 +56,14 @@ suite('scenarios of elections', ({ test }) => {
 
   test('a leader that dies is replaced within two timeouts, and much sooner if its connections close', () => {
     for (const isHinted of [false, true]) {
-      const cluster = new Cluster({ voters: 3, seed: `death ${isHinted}` }).startAll()
+      const cluster = new SimulatedRaftCluster({ voters: 3, seed: `death ${isHinted}` }).startAll()
       const leader = cluster.elect()
       cluster.runFor(3000)
       cluster.crash(leader)
       const fromMs = cluster.nowMs
       for (const node of isHinted ? others(cluster, leader) : []) {
-        node.up.memberDisconnected(leader.member, cluster.nowMs)
-        cluster.carryOut(node)
+        node.up.onMemberDisconnected(leader.member, cluster.nowMs)
+        cluster.scheduleTurn(node)
       }
       cluster.elect()
       const tookMs = cluster.nowMs - fromMs
@@ -71,12 +72,12 @@ suite('scenarios of elections', ({ test }) => {
   })
 
   test('a false hint deposes no leader', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'false hint' }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'false hint' }).startAll()
     const leader = cluster.elect()
     const [follower] = others(cluster, leader)
     for (let round = 0; round < 10; round++) {
-      follower?.up.memberDisconnected(leader.member, cluster.nowMs)
-      if (follower !== undefined) cluster.carryOut(follower)
+      follower?.up.onMemberDisconnected(leader.member, cluster.nowMs)
+      if (follower !== undefined) cluster.scheduleTurn(follower)
       cluster.runFor(300)
     }
     expect.is(cluster.leaderChanges, 1)
@@ -84,7 +85,7 @@ suite('scenarios of elections', ({ test }) => {
   })
 
   test('9. a leader that can only receive steps down within a timeout, and the others elect a new one', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'receive only' }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'receive only' }).startAll()
     const leader = cluster.elect()
     for (const node of others(cluster, leader)) cluster.network.cut(leader.member, node.member)
     cluster.runFor(1300)
@@ -101,7 +102,7 @@ suite('scenarios of elections', ({ test }) => {
   })
 
   test('9. a member with a higher term than the others is included again, with at most one election', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'stranded' })
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'stranded' })
     cluster.preload(cluster.node(3), [], 50)
     cluster.start(cluster.node(1))
     cluster.start(cluster.node(2))
@@ -117,7 +118,7 @@ suite('scenarios of elections', ({ test }) => {
   })
 
   test('9. followers with a live leader reject a candidate of any term', () => {
-    const cluster = new Cluster({ voters: 5, seed: 'refusal' }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 5, seed: 'refusal' }).startAll()
     const leader = cluster.elect()
     const [deaf] = others(cluster, leader)
     if (deaf === undefined) throw new Error('five members')
@@ -128,7 +129,7 @@ suite('scenarios of elections', ({ test }) => {
   })
 
   test('10. star: if all others reach only one member, that one leads', () => {
-    const cluster = new Cluster({ voters: 5, seed: 'star' }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 5, seed: 'star' }).startAll()
     const leader = cluster.elect()
     const [hub, ...rest] = others(cluster, leader)
     if (hub === undefined) throw new Error('five members')
@@ -144,7 +145,7 @@ suite('scenarios of elections', ({ test }) => {
   })
 
   test("10. constrained election: the only member that reaches a quorum leads if its log is as new as the others'", () => {
-    const cluster = new Cluster({ voters: 5, seed: 'constrained' }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 5, seed: 'constrained' }).startAll()
     const leader = cluster.elect()
     cluster.write(leader)
     cluster.runFor(500)
@@ -162,7 +163,7 @@ suite('scenarios of elections', ({ test }) => {
 
   test('10. chain: if only neighbours are connected, one leader stays', () => {
     for (const first of [1, 2, 3]) {
-      const cluster = new Cluster({ voters: 3, seed: `chain ${first}` }).startAll()
+      const cluster = new SimulatedRaftCluster({ voters: 3, seed: `chain ${first}` }).startAll()
       lead(cluster, first)
       cluster.connectOnly([
         [1, 2],
@@ -179,7 +180,7 @@ suite('scenarios of elections', ({ test }) => {
 
   test('10. two members with one link each (etcd at Cloudflare, 2020) depose no leader', () => {
     for (const first of [1, 2, 3, 4, 5]) {
-      const cluster = new Cluster({ voters: 5, seed: `hanging ${first}` }).startAll()
+      const cluster = new SimulatedRaftCluster({ voters: 5, seed: `hanging ${first}` }).startAll()
       lead(cluster, first)
       cluster.connectOnly([
         [1, 2],
@@ -200,7 +201,7 @@ suite('scenarios of elections', ({ test }) => {
   test('11. elections succeed although the timeouts are almost equal', () => {
     let slowestMs = 0
     for (let seed = 0; seed < 30; seed++) {
-      const cluster = new Cluster({
+      const cluster = new SimulatedRaftCluster({
         voters: 5,
         seed: `split ${seed}`,
         tuning: { electionTimeoutMsMin: 1000, electionTimeoutMsMax: 1010 },
@@ -221,14 +222,14 @@ suite('scenarios of elections', ({ test }) => {
   })
 
   test('12. leadership transfer to each member during writes loses nothing and takes a few round trips', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'handover' }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'handover' }).startAll()
     for (const target of [1, 2, 3, 1, 3, 2]) {
       const leader = cluster.elect()
       if (leader.member === target) continue
       const fromMs = cluster.nowMs
       for (let count = 0; count < 10; count++) cluster.write(leader)
       leader.up.transferLeadership(toMemberId(target), cluster.nowMs)
-      cluster.carryOut(leader)
+      cluster.scheduleTurn(leader)
       expect.is(cluster.write(leader), undefined)
       expect.ok(
         cluster.runFor(1000, () => cluster.node(target).up.isLeaderReady),
@@ -241,7 +242,7 @@ suite('scenarios of elections', ({ test }) => {
   })
 
   test('12. if the target dies while it is told to campaign, the group soon has a leader again', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'target dies' }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'target dies' }).startAll()
     const leader = cluster.elect()
     const [target] = others(cluster, leader)
     if (target === undefined) throw new Error('three members')
@@ -252,7 +253,7 @@ suite('scenarios of elections', ({ test }) => {
         })
     }
     leader.up.transferLeadership(target.member, cluster.nowMs)
-    cluster.carryOut(leader)
+    cluster.scheduleTurn(leader)
     cluster.runFor(100)
     expect.is(target.group, undefined)
     expect.ok(cluster.write(cluster.elect(3 * TIMEOUT_MS)) !== undefined)

@@ -2,15 +2,16 @@ import type { MemberId } from '../../../src/base/index.js'
 import type { ReplicationMessage } from '../../../protocols/replication/index.js'
 import { toMemberId } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
-import { Cluster } from './cluster.js'
-import type { Node } from './virtual-node.js'
+import { SimulatedRaftCluster } from './cluster.js'
+import type { VirtualRaftNode } from './virtual-node.js'
 
-const others = (cluster: Cluster, ...nodes: Node[]): Node[] => cluster.nodes.filter((node) => !nodes.includes(node))
+const others = (cluster: SimulatedRaftCluster, ...nodes: VirtualRaftNode[]): VirtualRaftNode[] =>
+  cluster.nodes.filter((node) => !nodes.includes(node))
 
 suite('scenarios of the log', ({ test }) => {
   for (const voters of [1, 2, 3, 5]) {
     test(`1. a group of ${voters} acknowledges what is durable on a majority, and all members apply it`, () => {
-      const cluster = new Cluster({ voters, seed: `happy ${voters}`, flushMs: [1, 5] }).startAll()
+      const cluster = new SimulatedRaftCluster({ voters, seed: `happy ${voters}`, flushMs: [1, 5] }).startAll()
       const leader = cluster.elect()
       for (let count = 0; count < 50; count++) {
         cluster.write(leader)
@@ -32,14 +33,14 @@ suite('scenarios of the log', ({ test }) => {
       [1, 1, 1, 4, 4, 4, 4],
       [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3]
     ]
-    const cluster = new Cluster({ voters: 7, seed: 'figure 7', preferred: toMemberId(1) })
+    const cluster = new SimulatedRaftCluster({ voters: 7, seed: 'figure 7', preferred: toMemberId(1) })
     cluster.nodes.forEach((node, at) => {
       cluster.preload(node, logs[at] ?? [], 7)
     })
-    const refusals = new Map<MemberId, number>()
+    const rejections = new Map<MemberId, number>()
     cluster.hooks.sent = (from, _to, message) => {
       if (message.kind === 'append-reply' && !message.accepted)
-        refusals.set(from.member, (refusals.get(from.member) ?? 0) + 1)
+        rejections.set(from.member, (rejections.get(from.member) ?? 0) + 1)
     }
     cluster.startAll()
     cluster.run(1000, () => cluster.node(1).up.role === 'leader')
@@ -53,14 +54,14 @@ suite('scenarios of the log', ({ test }) => {
       expect.equal(cluster.termsOf(node), [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 8])
     }
     expect.ok(
-      [...refusals.values()].every((count) => count <= 3),
-      JSON.stringify([...refusals])
+      [...rejections.values()].every((count) => count <= 3),
+      JSON.stringify([...rejections])
     )
   })
 
   test('4. a vote that was not durable when the voter died has no effect', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'vote durability' })
-    const [one, two, three] = cluster.nodes as [Node, Node, Node]
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'vote durability' })
+    const [one, two, three] = cluster.nodes as [VirtualRaftNode, VirtualRaftNode, VirtualRaftNode]
     three.slowFlushMs = 500
     cluster.start(one)
     cluster.start(three)
@@ -84,7 +85,7 @@ suite('scenarios of the log', ({ test }) => {
 
   test('5. power loss on all members at once, at any moment, loses no acknowledged write', () => {
     for (let seed = 0; seed < 10; seed++) {
-      const cluster = new Cluster({ voters: 3, seed: `power ${seed}`, flushMs: [1, 8] }).startAll()
+      const cluster = new SimulatedRaftCluster({ voters: 3, seed: `power ${seed}`, flushMs: [1, 8] }).startAll()
       let leader = cluster.elect()
       for (let outage = 0; outage < 4; outage++) {
         for (let count = 0; count < 20; count++) {
@@ -101,7 +102,7 @@ suite('scenarios of the log', ({ test }) => {
   })
 
   test('6. all messages of earlier terms, delivered again twice and in reverse order, change nothing', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'stale' }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'stale' }).startAll()
     const recorded: Array<{ from: MemberId; to: MemberId; message: ReplicationMessage }> = []
     cluster.hooks.sent = (from, to, message) => {
       recorded.push({ from: from.member, to, message })
@@ -137,7 +138,7 @@ suite('scenarios of the log', ({ test }) => {
   })
 
   test('6. the messages of this term, delivered again in reverse order, do no harm either', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'again', tuning: { appendEntriesMax: 2 } }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'again', tuning: { appendEntriesMax: 2 } }).startAll()
     const recorded: Array<{ from: MemberId; to: MemberId; message: ReplicationMessage }> = []
     cluster.hooks.sent = (from, to, message) => {
       recorded.push({ from: from.member, to, message })
@@ -158,7 +159,7 @@ suite('scenarios of the log', ({ test }) => {
   })
 
   test('17. a deposed leader in the minority serves no read while the majority writes', () => {
-    const cluster = new Cluster({ voters: 5, seed: 'deposed' }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 5, seed: 'deposed' }).startAll()
     const old = cluster.elect()
     cluster.write(old)
     cluster.runFor(100)
@@ -183,7 +184,7 @@ suite('scenarios of the log', ({ test }) => {
   })
 
   test('18. reads at every member, during writes and leadership transfers, see all writes acknowledged before', () => {
-    const cluster = new Cluster({
+    const cluster = new SimulatedRaftCluster({
       voters: 3,
       seed: 'follower reads',
       flushMs: [0.5, 6],
@@ -204,17 +205,17 @@ suite('scenarios of the log', ({ test }) => {
       cluster.read(cluster.node(1 + (turn % 3)))
       if (turn % 50 === 49) {
         leader?.up.transferLeadership(toMemberId(1 + (turn % 3)), cluster.nowMs)
-        if (leader !== undefined) cluster.carryOut(leader)
+        if (leader !== undefined) cluster.scheduleTurn(leader)
       }
       cluster.runFor(4)
     }
     cluster.runFor(1000)
-    expect.ok(cluster.readsAnswered > 300, `${cluster.readsAnswered} reads served`)
+    expect.ok(cluster.readsServed > 300, `${cluster.readsServed} reads served`)
     expect.ok(cluster.acknowledgedCount > 200, `${cluster.acknowledgedCount} writes acknowledged`)
   })
 
   test("a follower's read does not wait for its own disk", () => {
-    const cluster = new Cluster({ voters: 3, seed: 'read and disk' }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'read and disk' }).startAll()
     const leader = cluster.elect()
     cluster.runFor(300)
     for (const node of others(cluster, leader)) node.slowFlushMs = 500
@@ -229,7 +230,7 @@ suite('scenarios of the log', ({ test }) => {
   })
 
   test('if the disks of both followers stall, no write is acknowledged until they continue, and the leader stays', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'stalled disk' }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'stalled disk' }).startAll()
     const leader = cluster.elect()
     for (const node of others(cluster, leader)) node.slowFlushMs = 4000
     cluster.write(leader)

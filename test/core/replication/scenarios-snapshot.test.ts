@@ -1,14 +1,14 @@
 import { expect, suite } from '../../harness.js'
 import { toMemberId } from '../../../src/base/index.js'
-import { Cluster } from './cluster.js'
-import type { ClusterOptions, Node } from './virtual-node.js'
+import { SimulatedRaftCluster } from './cluster.js'
+import type { ClusterOptions, VirtualRaftNode } from './virtual-node.js'
 
 /** A leader with a compacted log, and a follower that was down since before the compaction. */
-function sleeper(
+function withLaggingFollower(
   seed: string,
   options: Partial<ClusterOptions> = {}
-): { cluster: Cluster; leader: Node; follower: Node } {
-  const cluster = new Cluster({ voters: 3, seed, ...options }).startAll()
+): { cluster: SimulatedRaftCluster; leader: VirtualRaftNode; follower: VirtualRaftNode } {
+  const cluster = new SimulatedRaftCluster({ voters: 3, seed, ...options }).startAll()
   const leader = cluster.elect()
   const follower = cluster.nodes.find((node) => node !== leader)
   if (follower === undefined) throw new Error('three members')
@@ -24,14 +24,14 @@ function sleeper(
   return { cluster, leader, follower }
 }
 
-function compactAll(cluster: Cluster): void {
+function compactAll(cluster: SimulatedRaftCluster): void {
   for (const node of cluster.nodes) cluster.compact(node, 3)
 }
 
 suite('scenarios of snapshots and slow followers', ({ test }) => {
   test('19. a follower that dies at any moment of an installation catches up', () => {
     for (let at = 0; at <= 24; at++) {
-      const { cluster, follower } = sleeper(`dies ${at}`, { snapshotMs: [8, 8], flushMs: [1, 3] })
+      const { cluster, follower } = withLaggingFollower(`dies ${at}`, { snapshotMs: [8, 8], flushMs: [1, 3] })
       cluster.start(follower)
       cluster.runFor(at)
       cluster.crash(follower, at % 2 === 0)
@@ -47,7 +47,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
 
   test('19. a sender that dies at any moment is replaced by the next leader', () => {
     for (let at = 0; at <= 16; at += 2) {
-      const { cluster, leader, follower } = sleeper(`sender ${at}`, { snapshotMs: [8, 8] })
+      const { cluster, leader, follower } = withLaggingFollower(`sender ${at}`, { snapshotMs: [8, 8] })
       cluster.start(follower)
       cluster.runFor(at)
       cluster.crash(leader)
@@ -59,7 +59,10 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
   })
 
   test('19. an installing follower does not hold up the group: it votes and acknowledges', () => {
-    const { cluster, leader, follower } = sleeper('votes', { snapshotMs: [3000, 3000], flushMs: [0.1, 0.1] })
+    const { cluster, leader, follower } = withLaggingFollower('votes', {
+      snapshotMs: [3000, 3000],
+      flushMs: [0.1, 0.1]
+    })
     cluster.start(follower)
     expect.ok(cluster.runFor(1000, () => follower.up.isInstalling))
     cluster.runFor(100)
@@ -73,7 +76,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
   })
 
   test('19. two snapshots in quick succession: the leader compacts again while the first is being sent', () => {
-    const { cluster, leader, follower } = sleeper('two in a row', { snapshotMs: [60, 60] })
+    const { cluster, leader, follower } = withLaggingFollower('two in a row', { snapshotMs: [60, 60] })
     cluster.start(follower)
     cluster.runFor(20)
     for (let round = 0; round < 6; round++) {
@@ -87,7 +90,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
   })
 
   test('19. a snapshot replaces a conflicting part of the log', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'conflict' }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'conflict' }).startAll()
     const old = cluster.elect()
     cluster.write(old)
     cluster.runFor(300)
@@ -108,7 +111,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
   })
 
   test('19. a lost snapshot stream is detected and repeated', () => {
-    const { cluster, leader, follower } = sleeper('lost stream', { snapshotMs: [50, 50] })
+    const { cluster, leader, follower } = withLaggingFollower('lost stream', { snapshotMs: [50, 50] })
     cluster.start(follower)
     expect.ok(cluster.runFor(1000, () => follower.up.isInstalling))
     cluster.network.cut(leader.member, follower.member)
@@ -118,7 +121,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
   })
 
   test('20. with a window and batches of one entry, a follower that is far behind catches up, and no backlog builds up', () => {
-    const cluster = new Cluster({
+    const cluster = new SimulatedRaftCluster({
       voters: 3,
       seed: 'window one',
       tuning: { inflightAppendsMax: 1, appendEntriesMax: 1 }
@@ -132,14 +135,14 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
       cluster.runFor(5)
     }
     cluster.network.heal()
-    let underWay = 0
+    let inFlight = 0
     let most = 0
     cluster.hooks.sent = (_from, to, message) => {
       if (to !== follower.member || message.kind !== 'append' || message.entries.length === 0) return
-      underWay++
-      most = Math.max(most, underWay)
+      inFlight++
+      most = Math.max(most, inFlight)
       cluster.agenda.after(1, () => {
-        underWay--
+        inFlight--
       })
     }
     expect.ok(cluster.runFor(2000, () => cluster.isCaughtUp))
@@ -148,7 +151,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
 
   test('20. messages that are lost without notice are sent again, in every state of the flow control', () => {
     for (let seed = 0; seed < 20; seed++) {
-      const cluster = new Cluster({
+      const cluster = new SimulatedRaftCluster({
         voters: 3,
         seed: `lossy ${seed}`,
         tuning: { inflightAppendsMax: 1 + (seed % 3), appendEntriesMax: 1 + (seed % 4) },
@@ -175,7 +178,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
   })
 
   test('20. a follower with all entries learns a higher commit index without new proposals', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'lagging commit' }).startAll()
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'lagging commit' }).startAll()
     const leader = cluster.elect()
     cluster.runFor(200)
     const [a, b] = cluster.nodes.filter((node) => node !== leader)
@@ -191,7 +194,7 @@ suite('scenarios of snapshots and slow followers', ({ test }) => {
   })
 
   test('a group whose members start one after another has a leader once the second is running', () => {
-    const cluster = new Cluster({ voters: 3, seed: 'one by one', preferred: toMemberId(1) })
+    const cluster = new SimulatedRaftCluster({ voters: 3, seed: 'one by one', preferred: toMemberId(1) })
     cluster.start(cluster.node(1))
     cluster.runFor(10_000)
     expect.is(cluster.leader, undefined)

@@ -1,8 +1,8 @@
 import { toMemberId, toPartitionId } from '../../../src/base/index.js'
 import { defaultGroupOptions } from '../../../src/core/replication/index.js'
-import { SendWindow, SendWindows } from '../../../src/core/replication/send-windows.js'
+import { SendWindow, SendWindowTable } from '../../../src/core/replication/send-windows.js'
 import { expect, suite } from '../../harness.js'
-import { accepted, Bench, member } from './bench.js'
+import { accepted, ReplicaHarness, member } from './bench.js'
 
 const MIB = 1024 * 1024
 const LARGE = 300_000
@@ -41,17 +41,17 @@ suite('the window of one member', ({ test }) => {
 
   test('lets heartbeats overtake only if entries can be what delays them, and is not raised by their quick replies', () => {
     const window = new SendWindow(8 * MIB)
-    window.heartbeatOverdue(0, 200)
+    window.onHeartbeatOverdue(0, 200)
     expect.equal([window.isBackedUp(200), window.isOvertaking(200)], [false, false])
     window.report(a, LARGE, 200)
-    window.heartbeatOverdue(200, 400)
+    window.onHeartbeatOverdue(200, 400)
     expect.equal([window.isBackedUp(400), window.isOvertaking(400), window.isOvertaking(1400)], [true, true, false])
     window.adapt(true, 500, 501)
     expect.ok(!window.admits(b, 501))
   })
 
   test('lets heartbeats and votes overtake fewer bytes too, which take seconds on a slow link', () => {
-    const windows = new SendWindows()
+    const windows = new SendWindowTable()
     const window = windows.of(member(2), 8 * MIB, 0)
     const urgent = (nowMs: number): boolean[] =>
       (['node-heartbeat', 'vote-reply', 'append-reply', 'append'] as const).map((kind) =>
@@ -61,7 +61,7 @@ suite('the window of one member', ({ test }) => {
     expect.equal(urgent(0), [false, false, false, false])
     window.report(a, 100_000, 0)
     expect.equal(urgent(0), [true, true, false, false])
-    window.heartbeatOverdue(0, 200)
+    window.onHeartbeatOverdue(0, 200)
     expect.equal(urgent(200), [true, true, true, false])
     expect.ok(window.isOvertaking(200))
   })
@@ -82,7 +82,7 @@ suite('the window of one member', ({ test }) => {
   })
 
   test('is forgotten a minute after its last use', () => {
-    const windows = new SendWindows()
+    const windows = new SendWindowTable()
     const first = windows.of(toMemberId(1), MIB, 0)
     windows.of(toMemberId(2), MIB, 59_000)
     expect.is(windows.of(toMemberId(1), MIB, 59_000), first)
@@ -92,37 +92,37 @@ suite('the window of one member', ({ test }) => {
 })
 
 suite('a leader whose node leads other groups, too', ({ test }) => {
-  const windowOf = (bench: Bench): SendWindow =>
-    bench.windows.of(member(2), defaultGroupOptions.inflightBytesMax, bench.nowMs)
-  const sentTo2 = (bench: Bench): number[] =>
-    bench.takeSent('append', 2).flatMap(({ entries }) => entries.map(({ payload }) => payload.length))
+  const windowOf = (harness: ReplicaHarness): SendWindow =>
+    harness.windows.of(member(2), defaultGroupOptions.inflightBytesMax, harness.nowMs)
+  const sentTo2 = (harness: ReplicaHarness): number[] =>
+    harness.takeSent('append', 2).flatMap(({ entries }) => entries.map(({ payload }) => payload.length))
 
   test('sends small entries at once, and large ones as soon as the other groups leave room for them', () => {
-    const bench = new Bench().leadReady()
-    const window = windowOf(bench)
-    window.report(b, LARGE, bench.nowMs)
-    bench.propose()
-    expect.equal(sentTo2(bench), [1])
-    bench.step(2, accepted(1, 2)).propose(LARGE)
-    expect.equal(sentTo2(bench), [])
-    window.report(b, 0, bench.nowMs)
-    bench.pass(20)
-    expect.equal(sentTo2(bench), [LARGE])
+    const harness = new ReplicaHarness().leadReady()
+    const window = windowOf(harness)
+    window.report(b, LARGE, harness.nowMs)
+    harness.propose()
+    expect.equal(sentTo2(harness), [1])
+    harness.step(2, accepted(1, 2)).propose(LARGE)
+    expect.equal(sentTo2(harness), [])
+    window.report(b, 0, harness.nowMs)
+    harness.pass(20)
+    expect.equal(sentTo2(harness), [LARGE])
   })
 
   test("does not delay the other groups with entries that a follower ignores, although the follower's node replies to those groups", () => {
-    const bench = new Bench().leadReady()
-    const window = windowOf(bench)
-    bench.propose(LARGE)
-    expect.ok(!window.admits(b, bench.nowMs))
-    const untilMs = bench.nowMs + 1.5 * defaultGroupOptions.electionTimeoutMsMin
-    while (bench.nowMs < untilMs) {
-      bench.pass(50)
-      window.adapt(false, bench.nowMs, bench.nowMs)
-      const rounds = bench.takeSent('append', 3).map(({ round }) => round)
-      if (rounds.length > 0) bench.step(3, accepted(1, 2, Math.max(...rounds)))
+    const harness = new ReplicaHarness().leadReady()
+    const window = windowOf(harness)
+    harness.propose(LARGE)
+    expect.ok(!window.admits(b, harness.nowMs))
+    const untilMs = harness.nowMs + 1.5 * defaultGroupOptions.electionTimeoutMsMin
+    while (harness.nowMs < untilMs) {
+      harness.pass(50)
+      window.adapt(false, harness.nowMs, harness.nowMs)
+      const rounds = harness.takeSent('append', 3).map(({ round }) => round)
+      if (rounds.length > 0) harness.step(3, accepted(1, 2, Math.max(...rounds)))
     }
-    expect.is(bench.group.role, 'leader')
-    expect.ok(window.admits(b, bench.nowMs))
+    expect.is(harness.group.role, 'leader')
+    expect.ok(window.admits(b, harness.nowMs))
   })
 })

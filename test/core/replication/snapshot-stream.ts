@@ -1,28 +1,28 @@
 import type { MemberId, Prng } from '../../../src/base/index.js'
-import type { Invariants } from './invariants.js'
-import type { ClusterHooks, ClusterOptions, Node } from './virtual-node.js'
-import type { Agenda, MessageLinks } from './message-links.js'
+import type { RaftInvariantChecker } from './invariants.js'
+import type { ClusterHooks, ClusterOptions, VirtualRaftNode } from './virtual-node.js'
+import type { EventScheduler, LossyNetwork } from './message-links.js'
 
-/** The parts of the simulated cluster that `streamSnapshot` needs. `Cluster` implements this interface. */
+/** The parts of the simulated cluster that `streamSnapshot` needs. `SimulatedRaftCluster` implements this interface. */
 export interface SnapshotCluster {
   readonly options: ClusterOptions
   readonly random: Prng
-  readonly agenda: Agenda
-  readonly network: MessageLinks
-  readonly invariants: Invariants
+  readonly agenda: EventScheduler
+  readonly network: LossyNetwork
+  readonly invariants: RaftInvariantChecker
   readonly hooks: ClusterHooks
   readonly nowMs: number
   snapshotsInstalled: number
-  node(member: MemberId): Node
-  carryOut(node: Node): void
-  turn(node: Node): void
+  node(member: MemberId): VirtualRaftNode
+  scheduleTurn(node: VirtualRaftNode): void
+  turn(node: VirtualRaftNode): void
 }
 
 /**
  * Simulates a snapshot transfer: the sender offers its durable state, and the receiver clears its old state and, after
  * a delay, has the new one.
  */
-export function streamSnapshot(cluster: SnapshotCluster, sender: Node, to: MemberId): void {
+export function streamSnapshot(cluster: SnapshotCluster, sender: VirtualRaftNode, to: MemberId): void {
   const target = cluster.node(to)
   const { life: senderLife } = sender
   const state = sender.disk.content.machine
@@ -36,8 +36,8 @@ export function streamSnapshot(cluster: SnapshotCluster, sender: Node, to: Membe
   const durationMs = min + (cluster.random.below(1024) / 1024) * (max - min)
   const report = (ok: boolean): void => {
     if (sender.group === undefined || sender.life !== senderLife) return
-    sender.group.snapshotSent(to, ok, cluster.nowMs)
-    cluster.carryOut(sender)
+    sender.group.onSnapshotSent(to, ok, cluster.nowMs)
+    cluster.scheduleTurn(sender)
   }
   const isBroken = (): boolean =>
     sender.life !== senderLife || sender.group === undefined || cluster.network.isCut(sender.member, to)
@@ -48,7 +48,7 @@ export function streamSnapshot(cluster: SnapshotCluster, sender: Node, to: Membe
       target.streaming ||
       !target.group.offerSnapshot(sender.member, position, cluster.nowMs)
     ) {
-      if (target.group !== undefined) cluster.carryOut(target)
+      if (target.group !== undefined) cluster.scheduleTurn(target)
       cluster.agenda.after(1, () => {
         report(false)
       })
@@ -59,7 +59,7 @@ export function streamSnapshot(cluster: SnapshotCluster, sender: Node, to: Membe
     target.disk.add((content) => {
       content.installing = true
     })
-    cluster.carryOut(target)
+    cluster.scheduleTurn(target)
     cluster.hooks.installing?.(target)
     cluster.agenda.after(durationMs, () => {
       if (target.life !== targetLife || target.group === undefined) {
@@ -75,7 +75,7 @@ export function streamSnapshot(cluster: SnapshotCluster, sender: Node, to: Membe
       }
       cluster.invariants.checkMachine(target.member, state)
       target.machine = state
-      target.group.snapshotInstalled(position, cluster.nowMs)
+      target.group.onSnapshotInstalled(position, cluster.nowMs)
       target.disk.add((content) => {
         content.machine = state
         content.installing = false

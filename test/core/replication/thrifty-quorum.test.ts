@@ -1,55 +1,60 @@
 import { toLogIndex, toMemberId } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
-import { accepted, Bench, readRequest } from './bench.js'
-import type { BenchOptions } from './bench.js'
+import { accepted, ReplicaHarness, readRequest } from './bench.js'
+import type { ReplicaHarnessOptions } from './bench.js'
 
 const DELAY_MS = 10
 
 /**
- * Lets `count` heartbeats pass. Each follower acknowledges a heartbeat `afterMs` after it was sent; `answers` must be
+ * Lets `count` heartbeats pass. Each follower acknowledges a heartbeat `afterMs` after it was sent; `replies` must be
  * in the order of `afterMs`.
  */
-function beat(bench: Bench, count: number, answers: ReadonlyArray<readonly [follower: number, afterMs: number]>): void {
+function beat(
+  harness: ReplicaHarness,
+  count: number,
+  replies: ReadonlyArray<readonly [follower: number, afterMs: number]>
+): void {
   for (let beats = 0; beats < count; beats++) {
-    bench.pass(100 - (bench.nowMs % 100))
-    const round = bench.takeSent('append').at(-1)?.round ?? 0
-    const beganMs = bench.nowMs
-    for (const [follower, afterMs] of answers) {
-      bench.pass(beganMs + afterMs - bench.nowMs)
-      bench.step(follower, accepted(bench.group.term, bench.group.lastIndex, round))
+    harness.pass(100 - (harness.nowMs % 100))
+    const round = harness.takeSent('append').at(-1)?.round ?? 0
+    const beganMs = harness.nowMs
+    for (const [follower, afterMs] of replies) {
+      harness.pass(beganMs + afterMs - harness.nowMs)
+      harness.step(follower, accepted(harness.group.term, harness.group.lastIndex, round))
     }
   }
-  bench.sent = []
+  harness.sent = []
 }
 
 /** A leader whose followers have acknowledged some heartbeats. */
 function leading(
-  answers: ReadonlyArray<readonly [follower: number, afterMs: number]> = [
+  replies: ReadonlyArray<readonly [follower: number, afterMs: number]> = [
     [2, 1],
     [3, 1]
   ],
-  options: BenchOptions = {}
-): Bench {
-  const bench = new Bench({ ...options, tuning: { thriftyDelayMs: DELAY_MS } }).leadReady()
-  beat(bench, 4, answers)
-  return bench
+  options: ReplicaHarnessOptions = {}
+): ReplicaHarness {
+  const harness = new ReplicaHarness({ ...options, tuning: { thriftyDelayMs: DELAY_MS } }).leadReady()
+  beat(harness, 4, replies)
+  return harness
 }
 
 /** The number of entries in each append that was sent to one follower. */
-const sentTo = (bench: Bench, to: number): number[] => bench.peekSent('append', to).map(({ entries }) => entries.length)
+const sentTo = (harness: ReplicaHarness, to: number): number[] =>
+  harness.peekSent('append', to).map(({ entries }) => entries.length)
 
 suite('followers that are not needed for a commit', ({ test }) => {
   test('get entries later, many at a time; the others get them at once', () => {
-    const bench = leading()
-    bench.propose()
-    bench.pass(DELAY_MS - 1)
-    bench.propose()
-    expect.equal([sentTo(bench, 2), sentTo(bench, 3)], [[1, 1], []])
-    bench.pass(1)
-    expect.equal([sentTo(bench, 2), sentTo(bench, 3)], [[1, 1], [2]])
-    bench.flush()
-    bench.step(2, accepted(bench.group.term, bench.group.lastIndex))
-    expect.is(bench.group.commitIndex, bench.group.lastIndex)
+    const harness = leading()
+    harness.propose()
+    harness.pass(DELAY_MS - 1)
+    harness.propose()
+    expect.equal([sentTo(harness, 2), sentTo(harness, 3)], [[1, 1], []])
+    harness.pass(1)
+    expect.equal([sentTo(harness, 2), sentTo(harness, 3)], [[1, 1], [2]])
+    harness.flush()
+    harness.step(2, accepted(harness.group.term, harness.group.lastIndex))
+    expect.is(harness.group.commitIndex, harness.group.lastIndex)
   })
 
   test('are the last ones in member order after the leader, so that other leaders choose others', () => {
@@ -57,141 +62,141 @@ suite('followers that are not needed for a commit', ({ test }) => {
       [1, [2, 3, 4, 5], [1, 1, 0, 0]],
       [4, [1, 2, 3, 5], [1, 0, 0, 1]]
     ] as const) {
-      const bench = leading(
+      const harness = leading(
         others.map((other) => [other, 1] as const),
         { self, voters: 5 }
       )
-      bench.propose()
+      harness.propose()
       expect.equal(
-        others.map((to) => sentTo(bench, to).length),
+        others.map((to) => sentTo(harness, to).length),
         counts
       )
     }
   })
 
   test('are the slow ones', () => {
-    const bench = leading([
+    const harness = leading([
       [3, 1],
       [2, 30]
     ])
-    bench.propose()
-    expect.equal([sentTo(bench, 2), sentTo(bench, 3)], [[], [1]])
+    harness.propose()
+    expect.equal([sentTo(harness, 2), sentTo(harness, 3)], [[], [1]])
   })
 
   test('get entries at once when a faster one is disconnected', () => {
-    const bench = leading()
-    bench.group.memberDisconnected(bench.group.followers[0]?.member as never, bench.nowMs)
-    bench.take()
-    bench.sent = []
-    bench.propose()
-    expect.equal(sentTo(bench, 3), [1])
+    const harness = leading()
+    harness.group.onMemberDisconnected(harness.group.followers[0]?.member as never, harness.nowMs)
+    harness.take()
+    harness.sent = []
+    harness.propose()
+    expect.equal(sentTo(harness, 3), [1])
   })
 
   test('are needed once a faster one is silent', () => {
-    const bench = leading()
-    beat(bench, 5, [[3, 1]])
-    bench.propose()
-    expect.equal(sentTo(bench, 3), [1])
+    const harness = leading()
+    beat(harness, 5, [[3, 1]])
+    harness.propose()
+    expect.equal(sentTo(harness, 3), [1])
   })
 
   test('get waiting entries with a heartbeat', () => {
-    const bench = leading()
-    bench.pass(100 - (bench.nowMs % 100) - 1)
-    bench.group.tick(bench.nowMs)
-    bench.propose()
-    expect.equal(sentTo(bench, 3), [])
-    bench.pass(1)
-    expect.equal(sentTo(bench, 3), [1])
+    const harness = leading()
+    harness.pass(100 - (harness.nowMs % 100) - 1)
+    harness.group.tick(harness.nowMs)
+    harness.propose()
+    expect.equal(sentTo(harness, 3), [])
+    harness.pass(1)
+    expect.equal(sentTo(harness, 3), [1])
   })
 
   test('are not delayed while they catch up', () => {
-    const bench = new Bench({
+    const harness = new ReplicaHarness({
       tuning: { thriftyDelayMs: DELAY_MS, inflightAppendsMax: 1, appendEntriesMax: 2 }
     }).leadReady()
-    beat(bench, 4, [
+    beat(harness, 4, [
       [2, 1],
       [3, 1]
     ])
-    for (let count = 0; count < 6; count++) bench.group.propose('commands', new Uint8Array(8))
-    bench.take()
-    bench.pass(DELAY_MS)
-    expect.equal(sentTo(bench, 3), [2])
-    bench.step(3, accepted(bench.group.term, 3))
-    expect.equal(sentTo(bench, 3), [2, 2])
+    for (let count = 0; count < 6; count++) harness.group.propose('commands', new Uint8Array(8))
+    harness.take()
+    harness.pass(DELAY_MS)
+    expect.equal(sentTo(harness, 3), [2])
+    harness.step(3, accepted(harness.group.term, 3))
+    expect.equal(sentTo(harness, 3), [2, 2])
   })
 
   test('are used to confirm reads if the others do not reply', () => {
-    const bench = leading()
-    bench.read(1)
-    expect.equal([sentTo(bench, 2), sentTo(bench, 3)], [[0], []])
-    bench.pass(DELAY_MS - 1)
-    expect.equal(sentTo(bench, 3), [])
-    bench.pass(1)
-    expect.equal(sentTo(bench, 3), [0])
-    const round = bench.takeSent('append').at(-1)?.round ?? 0
-    bench.step(3, accepted(bench.group.term, bench.group.lastIndex, round))
-    expect.equal(bench.ready, [1])
+    const harness = leading()
+    harness.read(1)
+    expect.equal([sentTo(harness, 2), sentTo(harness, 3)], [[0], []])
+    harness.pass(DELAY_MS - 1)
+    expect.equal(sentTo(harness, 3), [])
+    harness.pass(1)
+    expect.equal(sentTo(harness, 3), [0])
+    const round = harness.takeSent('append').at(-1)?.round ?? 0
+    harness.step(3, accepted(harness.group.term, harness.group.lastIndex, round))
+    expect.equal(harness.ready, [1])
   })
 
   test('are not used for reads as long as the others reply', () => {
-    const bench = leading()
+    const harness = leading()
     for (let id = 1; id <= 20; id++) {
-      bench.read(id)
-      const round = bench.peekSent('append', 2).at(-1)?.round ?? 0
-      bench.pass(1)
-      bench.step(2, accepted(bench.group.term, bench.group.lastIndex, round))
+      harness.read(id)
+      const round = harness.peekSent('append', 2).at(-1)?.round ?? 0
+      harness.pass(1)
+      harness.step(2, accepted(harness.group.term, harness.group.lastIndex, round))
     }
-    expect.equal(sentTo(bench, 3), [])
+    expect.equal(sentTo(harness, 3), [])
   })
 })
 
 suite('entries that may lag', ({ test }) => {
   /** Proposes an entry, which the quick follower confirms after 1 ms. */
-  function commit(bench: Bench, size = 1, mayLag = true): void {
-    bench.group.tick(bench.nowMs)
-    bench.propose(size, mayLag)
-    bench.pass(1)
-    bench.flush()
-    bench.step(2, accepted(bench.group.term, bench.group.lastIndex))
+  function commit(harness: ReplicaHarness, size = 1, mayLag = true): void {
+    harness.group.tick(harness.nowMs)
+    harness.propose(size, mayLag)
+    harness.pass(1)
+    harness.flush()
+    harness.step(2, accepted(harness.group.term, harness.group.lastIndex))
   }
 
   test('reach the other followers in one append, with the next heartbeat', () => {
-    const bench = leading()
-    while (bench.nowMs % 100 < 99) commit(bench)
-    expect.equal(sentTo(bench, 3), [])
-    bench.pass(1)
-    expect.equal(sentTo(bench, 3), [98])
+    const harness = leading()
+    while (harness.nowMs % 100 < 99) commit(harness)
+    expect.equal(sentTo(harness, 3), [])
+    harness.pass(1)
+    expect.equal(sentTo(harness, 3), [98])
   })
 
   test('need no commit notice before the next heartbeat, unlike other entries', () => {
     for (const mayLag of [true, false]) {
-      const bench = leading()
-      commit(bench, 1, mayLag)
-      bench.pass(90)
-      expect.equal(sentTo(bench, 2), mayLag ? [1] : [1, 0])
+      const harness = leading()
+      commit(harness, 1, mayLag)
+      harness.pass(90)
+      expect.equal(sentTo(harness, 2), mayLag ? [1] : [1, 0])
     }
   })
 
   test('reach a reading follower together with its read index', () => {
-    const bench = leading()
-    commit(bench)
-    bench.step(3, readRequest(bench.group.term, 1, true))
-    expect.equal([bench.peekSent('read-reply', 3).length, sentTo(bench, 3)], [1, [1]])
+    const harness = leading()
+    commit(harness)
+    harness.step(3, readRequest(harness.group.term, 1, true))
+    expect.equal([harness.peekSent('read-reply', 3).length, sentTo(harness, 3)], [1, [1]])
   })
 
   test('reach them after the short delay if the quick follower stops replying', () => {
-    const bench = leading()
-    for (let count = 0; count < 15; count++) commit(bench)
-    bench.propose(1, true)
-    bench.pass(DELAY_MS - 1)
-    expect.equal(sentTo(bench, 3), [])
-    bench.pass(1)
-    expect.equal(sentTo(bench, 3), [16])
+    const harness = leading()
+    for (let count = 0; count < 15; count++) commit(harness)
+    harness.propose(1, true)
+    harness.pass(DELAY_MS - 1)
+    expect.equal(sentTo(harness, 3), [])
+    harness.pass(1)
+    expect.equal(sentTo(harness, 3), [16])
   })
 
   test('reach a learner after the short delay', () => {
     const configuration = { index: toLogIndex(0), voters: [1, 2, 3].map(toMemberId), learners: [toMemberId(4)] }
-    const bench = leading(
+    const harness = leading(
       [
         [2, 1],
         [3, 1],
@@ -199,46 +204,46 @@ suite('entries that may lag', ({ test }) => {
       ],
       { boot: { configuration } }
     )
-    commit(bench)
-    bench.pass(DELAY_MS)
-    expect.equal([sentTo(bench, 3), sentTo(bench, 4)], [[], [1]])
+    commit(harness)
+    harness.pass(DELAY_MS)
+    expect.equal([sentTo(harness, 3), sentTo(harness, 4)], [[], [1]])
   })
 
   test('include those of a few dozen jobs', () => {
-    const bench = leading()
-    commit(bench, 30_000)
-    bench.pass(DELAY_MS)
-    expect.equal(sentTo(bench, 3), [])
+    const harness = leading()
+    commit(harness, 30_000)
+    harness.pass(DELAY_MS)
+    expect.equal(sentTo(harness, 3), [])
   })
 
   test('do not hold up a single entry that may not lag', () => {
-    const bench = leading()
-    commit(bench, 1, false)
-    bench.pass(DELAY_MS)
-    expect.equal(sentTo(bench, 3), [1])
+    const harness = leading()
+    commit(harness, 1, false)
+    harness.pass(DELAY_MS)
+    expect.equal(sentTo(harness, 3), [1])
   })
 
-  const reasons: Readonly<Record<string, (bench: Bench) => void>> = {
-    'an entry that may not lag': (bench) => {
-      commit(bench, 1, false)
+  const reasons: Readonly<Record<string, (harness: ReplicaHarness) => void>> = {
+    'an entry that may not lag': (harness) => {
+      commit(harness, 1, false)
     },
-    'a large entry': (bench) => {
-      commit(bench, 65_536)
+    'a large entry': (harness) => {
+      commit(harness, 65_536)
     },
-    'a read at a follower': (bench) => {
-      bench.step(3, readRequest(bench.group.term, 1))
+    'a read at a follower': (harness) => {
+      harness.step(3, readRequest(harness.group.term, 1))
     },
-    'a handover': (bench) => {
-      bench.group.transferLeadership(toMemberId(3), bench.nowMs)
-      bench.take()
+    'a handover': (harness) => {
+      harness.group.transferLeadership(toMemberId(3), harness.nowMs)
+      harness.take()
     }
   }
   for (const [name, happen] of Object.entries(reasons)) {
     test(`do not hold up ${name}`, () => {
-      const bench = leading()
-      for (let count = 0; count < 15; count++) commit(bench)
-      happen(bench)
-      expect.is(bench.peekSent('append', 3).at(0)?.entries.at(-1)?.index, bench.group.lastIndex)
+      const harness = leading()
+      for (let count = 0; count < 15; count++) commit(harness)
+      happen(harness)
+      expect.is(harness.peekSent('append', 3).at(0)?.entries.at(-1)?.index, harness.group.lastIndex)
     })
   }
 })

@@ -7,7 +7,7 @@ import type {
   ReplicationGroup
 } from '../../../src/core/replication/index.js'
 import type { ReplicationMessage } from '../../../protocols/replication/index.js'
-import type { MachineState, LogDisk } from './log-disk.js'
+import type { MachineState, SimulatedLogDisk } from './log-disk.js'
 import type { LinkBehaviour } from './message-links.js'
 
 /** Deliberate bugs in the code that drives a Raft group, to test that the checks find them. */
@@ -43,18 +43,18 @@ export interface ClusterOptions {
 /** Events that chaos runs and scenarios react to. */
 export interface ClusterHooks {
   /** Returns true to drop the message. */
-  drops?(from: Node, to: MemberId, message: ReplicationMessage): boolean
-  sent?(from: Node, to: MemberId, message: ReplicationMessage): void
-  appended?(node: Node): void
-  led?(node: Node): void
-  installing?(node: Node): void
+  drops?(from: VirtualRaftNode, to: MemberId, message: ReplicationMessage): boolean
+  sent?(from: VirtualRaftNode, to: MemberId, message: ReplicationMessage): void
+  appended?(node: VirtualRaftNode): void
+  led?(node: VirtualRaftNode): void
+  installing?(node: VirtualRaftNode): void
   /** Called before the effects are executed. */
-  effects?(node: Node, effects: GroupEffects): void
+  effects?(node: VirtualRaftNode, effects: GroupEffects): void
   /** Called when the write is durable. */
-  persisted?(node: Node, persist: PersistEffect): void
-  sentNodeHeartbeat?(from: Node, to: MemberId): void
+  persisted?(node: VirtualRaftNode, persist: PersistEffect): void
+  sentNodeHeartbeat?(from: VirtualRaftNode, to: MemberId): void
   /** Returns true to keep a due timer from firing. The node's next turn schedules the timer again. */
-  pausesTimer?(node: Node): boolean
+  pausesTimer?(node: VirtualRaftNode): boolean
 }
 
 export interface PendingWrite {
@@ -66,9 +66,9 @@ export interface PendingRead {
 }
 
 /** One member: its disk and, while it is running, its group and its state machine. */
-export class Node {
+export class VirtualRaftNode {
   readonly member: MemberId
-  readonly disk: LogDisk
+  readonly disk: SimulatedLogDisk
   group: ReplicationGroup | undefined
   /** The node-level heartbeats of the running process; undefined while the node is down. */
   liveness: NodeLiveness | undefined
@@ -79,7 +79,7 @@ export class Node {
   readonly writes = new Map<number, PendingWrite[]>()
   readonly reads = new Map<number, PendingRead>()
   readonly readsReady: number[] = []
-  readonly readsRefused: number[] = []
+  readonly readsRejected: number[] = []
   ticksAtMs = Infinity
   isTurnDue = false
   /** Whether the node is the leader of a quiescent group: an idle group that sends no heartbeats. */
@@ -87,7 +87,7 @@ export class Node {
   /** Whether a snapshot is being received. */
   streaming = false
 
-  constructor(member: MemberId, disk: LogDisk) {
+  constructor(member: MemberId, disk: SimulatedLogDisk) {
     this.member = member
     this.disk = disk
     this.machine = disk.content.machine

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Backlog } from '../../../src/disk/level/backlog.js'
+import { CompactionBacklog } from '../../../src/disk/level/backlog.js'
 import { openLevelDisk } from '../../../src/disk/level/index.js'
 import type { Database } from '../../../src/disk/level/level-entries.js'
 import { expect, suite } from '../../harness.js'
@@ -19,8 +19,8 @@ function isLarge(memoryBytes: number, firstTableCount: number): boolean {
     'leveldb.num-files-at-level0': firstTableCount
   }
   const database = { status: 'open', getProperty: (name: string) => String(properties[name]) } as Database
-  const backlog = new Backlog(database, { cacheBytes: 10, writeBufferBytes: 1000 })
-  backlog.wrote(100, 1)
+  const backlog = new CompactionBacklog(database, { cacheBytes: 10, writeBufferBytes: 1000 })
+  backlog.recordWrite(100, 1)
   return backlog.isLarge
 }
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Ballast } from '../../../src/disk/level/ballast.js'
+import { BallastFile } from '../../../src/disk/level/ballast.js'
 import { expect, skipped, suite } from '../../harness.js'
 import { mount, unmount } from '../../process/small-disks.js'
 
@@ -19,10 +19,10 @@ suite('the ballast', ({ test }) => {
       [0, 4],
       [0, 9]
     ] as const) {
-      const ballast = await Ballast.find(directory, FULL_BYTES)
+      const ballast = await BallastFile.find(directory, FULL_BYTES)
       await ballast.growTo(FULL_BYTES)
-      await ballast.giveUpSpace(availableBytes * MEBIBYTE, neededBytes * MEBIBYTE)
-      expect.is((await Ballast.find(directory, FULL_BYTES)).sizeBytes, ballast.sizeBytes)
+      await ballast.shrinkForOpen(availableBytes * MEBIBYTE, neededBytes * MEBIBYTE)
+      expect.is((await BallastFile.find(directory, FULL_BYTES)).sizeBytes, ballast.sizeBytes)
       kept.push(ballast.sizeBytes / MEBIBYTE)
     }
     rmSync(directory, { recursive: true })
@@ -32,10 +32,10 @@ suite('the ballast', ({ test }) => {
   test('has its earlier size again if the disk gets full while it is extended', async () => {
     const directory = mount(FULL_BYTES)
     if (directory === undefined) return skipped('small disks can only be made where this test may mount them (root)')
-    const ballast = await Ballast.find(directory, 2 * FULL_BYTES)
+    const ballast = await BallastFile.find(directory, 2 * FULL_BYTES)
     await ballast.growTo(2 * MEBIBYTE)
     await ballast.growTo(2 * FULL_BYTES)
-    const { sizeBytes } = await Ballast.find(directory, 2 * FULL_BYTES)
+    const { sizeBytes } = await BallastFile.find(directory, 2 * FULL_BYTES)
     unmount(directory)
     expect.equal([ballast.sizeBytes, sizeBytes], [2 * MEBIBYTE, 2 * MEBIBYTE])
   })

@@ -27,7 +27,7 @@ function batch(number: number): DiskOperation[] {
  * Writes without end, with two batches in flight at any time. Reports every result, and ends the process at the fourth
  * failure.
  */
-function writeOn(disk: Disk): void {
+function writeForever(disk: Disk): void {
   let failures = 0
   const next = (number: number): void => {
     disk.write(batch(number), (error) => {
@@ -46,7 +46,7 @@ async function main(): Promise<void> {
   try {
     const disk = await openLevelDisk(directory)
     say('open')
-    if (mode === 'write') writeOn(disk)
+    if (mode === 'write') writeForever(disk)
     else await disk.close()
   } catch (error) {
     say(error instanceof DiskError ? `refused ${error.code} ${error.message}` : `threw ${String(error)}`)

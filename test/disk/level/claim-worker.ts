@@ -4,9 +4,9 @@ import type { NodeDisk } from '../../../src/disk/level/index.js'
 import { DiskError } from '../../../src/ports/index.js'
 
 /**
- * A worker thread for claim.test.ts. It posts `loaded`, executes each `Order`, and responds with `open` or the error.
+ * A worker thread for claim.test.ts. It posts `loaded`, executes each `WorkerCommand`, and responds with `open` or the error.
  */
-export type Order = 'open' | 'close' | 'write' | 'work' | 'overflow' | 'exit'
+export type WorkerCommand = 'open' | 'close' | 'write' | 'work' | 'overflow' | 'exit'
 
 const { directory, arrivals } = workerData as { directory: string; arrivals?: Int32Array }
 const ALL = { from: Buffer.alloc(0), to: Buffer.alloc(1, 0xff) }
@@ -33,7 +33,7 @@ function work(opened: NodeDisk, reads: boolean): void {
   if (reads) read()
 }
 
-async function obey(order: Order): Promise<string> {
+async function execute(order: WorkerCommand): Promise<string> {
   if (order === 'exit') process.exit()
   if (order === 'overflow') for (const kept: unknown[] = []; ;) kept.push(Array.from({ length: 100_000 }))
   if (order === 'close') return await (disk?.close() ?? Promise.resolve()).then(() => 'closed')
@@ -52,7 +52,7 @@ async function obey(order: Order): Promise<string> {
   return 'open'
 }
 
-parentPort?.on('message', (order: Order) => {
-  void obey(order).then((answer) => parentPort?.postMessage(answer, []))
+parentPort?.on('message', (order: WorkerCommand) => {
+  void execute(order).then((response) => parentPort?.postMessage(response, []))
 })
 parentPort?.postMessage('loaded', [])

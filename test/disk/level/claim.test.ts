@@ -11,16 +11,16 @@ import type { NodeDisk } from '../../../src/disk/level/index.js'
 import { DiskError } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
-import type { Order } from './claim-worker.js'
+import type { WorkerCommand } from './claim-worker.js'
 
 const TERMINATION_COUNT = Number(process.env['TERMINATIONS'] ?? 3)
-const REFUSED = /is already open in this process/
+const REJECTED = /is already open in this process/
 
-const answerOf = async (worker: Worker): Promise<string> => String((await once(worker, 'message'))[0])
+const nextResponse = async (worker: Worker): Promise<string> => String((await once(worker, 'message'))[0])
 
-function ask(worker: Worker, order: Order): Promise<string> {
+function send(worker: Worker, order: WorkerCommand): Promise<string> {
   worker.postMessage(order, [])
-  return answerOf(worker)
+  return nextResponse(worker)
 }
 
 const inOtherProcess = (directory: string): string =>
@@ -34,7 +34,7 @@ async function openWhenFree(directory: string): Promise<NodeDisk> {
     try {
       return await openNodeDisk(directory)
     } catch (error) {
-      if (!(error instanceof DiskError) || !REFUSED.test(error.message)) throw error
+      if (!(error instanceof DiskError) || !REJECTED.test(error.message)) throw error
     }
   }
 }
@@ -61,7 +61,7 @@ suite('the claim of a directory among threads', ({ test, afterEach }) => {
       resourceLimits: { maxOldGenerationSizeMb: 48 }
     })
     workers.push(worker)
-    await answerOf(worker)
+    await nextResponse(worker)
     return worker
   }
 
@@ -71,17 +71,17 @@ suite('the claim of a directory among threads', ({ test, afterEach }) => {
     const arrivals = new Int32Array(new SharedArrayBuffer(4))
     const both = await Promise.all([thread(directory, arrivals), thread(link, arrivals)])
     for (let round = 0; round < 10; round++) {
-      const answers = await Promise.all(both.map((each) => ask(each, 'open')))
-      expect.equal(answers.map((each) => (REFUSED.test(each) ? 'refused' : each)).sort(), ['open', 'refused'])
+      const responses = await Promise.all(both.map((each) => send(each, 'open')))
+      expect.equal(responses.map((each) => (REJECTED.test(each) ? 'refused' : each)).sort(), ['open', 'refused'])
       if (round === 0) expect.match(inOtherProcess(directory), /^refused locked/)
-      await Promise.all(both.map((each) => ask(each, 'close')))
+      await Promise.all(both.map((each) => send(each, 'close')))
     }
   })
 
   test('the claim holds without an open database, as during a reopening, and is checked before LevelDB is touched', async () => {
     const directory = temporaryDirectory()
     const claim = await claimDirectory(directory)
-    expect.match(await ask(await thread(directory), 'open'), REFUSED)
+    expect.match(await send(await thread(directory), 'open'), REJECTED)
     expect.is(existsSync(join(directory, 'db')), false)
     claim.release()
   })
@@ -96,7 +96,7 @@ suite('the claim of a directory among threads', ({ test, afterEach }) => {
         // "A terminated thread can abort the process").
         const order = round % 3 === 0 ? 'write' : 'work'
         if (round % 3 === 2) worker.postMessage(order, [])
-        else expect.is(await ask(worker, order), 'open')
+        else expect.is(await send(worker, order), 'open')
         await delay(Math.random() * (round % 3 === 2 ? 100 : 300)) // must work at any moment
         const exited = once(worker, 'exit')
         if (order === 'write') void worker.terminate()
@@ -113,8 +113,8 @@ suite('the claim of a directory among threads', ({ test, afterEach }) => {
   test('a thread that runs out of memory leaves the directory free', async () => {
     const directory = temporaryDirectory()
     const worker = await thread(directory)
-    expect.is(await ask(worker, 'work'), 'open')
-    expect.match(await ask(worker, 'overflow').catch(String), /memory limit/)
+    expect.is(await send(worker, 'work'), 'open')
+    expect.match(await send(worker, 'overflow').catch(String), /memory limit/)
     await (await openWhenFree(directory)).close()
   })
 

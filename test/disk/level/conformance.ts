@@ -1,5 +1,5 @@
 import { Prng } from '../../../src/base/index.js'
-import { DiskError, PutOfParts, RANGE_READS_BYTES_MAX } from '../../../src/ports/index.js'
+import { DiskError, MultipartPut, RANGE_READS_BYTES_MAX } from '../../../src/ports/index.js'
 import type {
   Disk,
   DiskEntry,
@@ -59,7 +59,7 @@ const pairs = (entries: readonly DiskEntry[]): string[] =>
   entries.map(({ key, value }) => `${text(key)}=${text(value)}`)
 
 /** Reads a range from its current position to its end. A disk may have read some of it in advance. */
-export async function readOn(begun: AsyncIterator<readonly DiskEntry[]>): Promise<void> {
+export async function readToEnd(begun: AsyncIterator<readonly DiskEntry[]>): Promise<void> {
   while ((await begun.next()).done !== true);
 }
 
@@ -296,7 +296,7 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
       readView.close()
       expect.is(thrown(() => readView.get(Buffer.from('a'))).code, 'closed')
       for (const failure of [
-        await readOn(begun).catch((error: unknown) => error),
+        await readToEnd(begun).catch((error: unknown) => error),
         await collect(readView, ALL, 500).catch((error: unknown) => error)
       ]) {
         expect.ok(failure instanceof DiskError && failure.code === 'closed', String(failure))
@@ -364,7 +364,7 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
       set(await under.reopen())
       await write(
         disk,
-        new PutOfParts(
+        new MultipartPut(
           Buffer.from('b'),
           ['<', large('b'), '>'].map((each) => Buffer.from(each))
         ),

@@ -42,7 +42,7 @@ suite('damage to any one file of a disk', ({ test }) => {
     disk = await open(directory)
     await round('b')
     disk.tick(true)
-    await disk.database.writeSomething()
+    await disk.database.writeNoop()
     const older = copyOf(directory)
     // LevelDB writes a table, and adds that to its manifest.
     const logs = (): string =>
@@ -59,7 +59,7 @@ suite('damage to any one file of a disk', ({ test }) => {
     })
     for (let batch = 0; batch < 4; batch++) model.set(`own b${batch}`, undefined)
     await round('d')
-    await disk.database.writeSomething()
+    await disk.database.writeNoop()
     disk.tick = () => {}
     const noted = (): string => readFileSync(join(directory, 'acknowledged'), 'hex').slice(0, 16)
     await write(disk, put('vote', 'last'))
@@ -124,7 +124,8 @@ suite('a wrong bit in a table of LevelDB', ({ test }) => {
   }
   const flipped = (bytes: Buffer, at: number, bit = 0): Buffer =>
     Buffer.from(bytes).fill((bytes[at] ?? 0) ^ (1 << bit), at, at + 1)
-  const isWhole = (disk: LevelDisk): boolean => keys.every((key) => text(disk.get(Buffer.from(key))) === key.repeat(10))
+  const isIntact = (disk: LevelDisk): boolean =>
+    keys.every((key) => text(disk.get(Buffer.from(key))) === key.repeat(10))
 
   test('is corrected at the start, whether it is in data, the filter, an index or a checksum', async () => {
     const { directory, table, intact } = await withTable()
@@ -152,7 +153,7 @@ suite('a wrong bit in a table of LevelDB', ({ test }) => {
       disk.checkTables()
       return openCount === 1
     })
-    expect.ok(isWhole(disk) && failures.length === 0)
+    expect.ok(isIntact(disk) && failures.length === 0)
     writeFileSync(table, flipped(flipped(intact, 5000), 5001), { flag: 'r+' })
     await eventually('the damage is reported', () => {
       disk.checkTables()
@@ -183,17 +184,21 @@ suite('damage to a file of an open disk that its next start would reject', ({ te
       const disk = await open(directory)
       const identity = join(directory, 'identity.key')
       writeFileSync(identity, 'the key')
-      await disk.startChecks.keep(identity)
+      await disk.startupChecker.keep(identity)
       for (let count = 0; count < 4; count++) await write(disk.database, put(`z${count}`, Buffer.alloc(30_000, 1)))
       for (let count = 0; count < 4; count++) await write(disk, put('vote', `${count}`))
       damage(join(directory, filesOf(directory).find((file) => pattern.test(file)) ?? 'none'))
-      const problem = await disk.startChecks.run()
+      const error = await disk.startupChecker.run()
       const killed = copyOf(directory)
       await disk.close()
-      expect.is(problem === undefined ? 'healed' : 'reported', outcome, problem)
-      if (problem !== undefined) return
+      expect.is(error === undefined ? 'healed' : 'reported', outcome, error)
+      if (error !== undefined) return
       const next = await open(killed)
-      const found = [text(next.get(Buffer.from('vote'))), readFileSync(identity, 'utf8'), await next.startChecks.run()]
+      const found = [
+        text(next.get(Buffer.from('vote'))),
+        readFileSync(identity, 'utf8'),
+        await next.startupChecker.run()
+      ]
       await next.close()
       expect.equal(found, ['3', 'the key', undefined])
     })

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
-import { FirstLevels } from '../../../src/disk/level/first-levels.js'
+import { CompactionSpaceEstimator } from '../../../src/disk/level/first-levels.js'
 import { expect, suite } from '../../harness.js'
 
 const MEBIBYTE = 1024 * 1024
@@ -16,7 +16,10 @@ suite("LevelDB's first levels", ({ test }) => {
       await database.put(Buffer.from('a'), randomBytes(2 * MEBIBYTE))
       await database.close()
       await database.open() // turns the log into a table of the first level
-      expect.equal(new FirstLevels(database, 1).measure(), { compactionBytes: 1 + 2 * MEBIBYTE, isShrinking: false })
+      expect.equal(new CompactionSpaceEstimator(database, 1).measure(), {
+        compactionBytes: 1 + 2 * MEBIBYTE,
+        isShrinking: false
+      })
     } finally {
       await database.close()
       rmSync(directory, { recursive: true })

@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os'
-import type { Ballast } from '../../../src/disk/level/ballast.js'
-import type { FirstLevels } from '../../../src/disk/level/first-levels.js'
+import type { BallastFile } from '../../../src/disk/level/ballast.js'
+import type { CompactionSpaceEstimator } from '../../../src/disk/level/first-levels.js'
 import { FreeSpaceMeter } from '../../../src/disk/level/free-space.js'
 import { expect, suite } from '../../harness.js'
 
@@ -12,8 +12,8 @@ const watched = (): Promise<FreeSpaceMeter> =>
   FreeSpaceMeter.watch(tmpdir(), {
     reserveBytes: RESERVE_BYTES,
     startBytes: 0,
-    firstLevels: { measure: () => ({ compactionBytes: 0 }) } as unknown as FirstLevels,
-    ballast: { sizeBytes: 0, fullSizeBytes: 0, missingBytes: 0, isComplete: true } as unknown as Ballast
+    compactionSpace: { measure: () => ({ compactionBytes: 0 }) } as unknown as CompactionSpaceEstimator,
+    ballast: { sizeBytes: 0, fullSizeBytes: 0, missingBytes: 0, isComplete: true } as unknown as BallastFile
   })
 
 suite('the free space of a file system', ({ test }) => {

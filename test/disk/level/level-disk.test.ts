@@ -35,7 +35,7 @@ import {
   put,
   readRanges,
   range,
-  readOn,
+  readToEnd,
   text,
   thrown,
   write
@@ -68,7 +68,7 @@ const childFile = fileURLToPath(new URL('./child.js', import.meta.url))
  * Collects the output lines of a child process. `until` resolves with the `count`th matching line, or rejects if the
  * process ends first.
  */
-class Child {
+class ChildProcessReader {
   readonly process: ChildProcess
   readonly lines: string[] = []
   readonly ended: Promise<void>
@@ -91,8 +91,8 @@ class Child {
     })
   }
 
-  static node(mode: string, directory: string): Child {
-    return new Child(process.execPath, [childFile, mode, directory])
+  static node(mode: string, directory: string): ChildProcessReader {
+    return new ChildProcessReader(process.execPath, [childFile, mode, directory])
   }
 
   async until(pattern: RegExp, count = 1): Promise<string> {
@@ -160,7 +160,7 @@ function failOnce(): void {
   })
 }
 
-const refusal = async (directory: string): Promise<DiskError> => {
+const rejection = async (directory: string): Promise<DiskError> => {
   const failure = await openLevelDisk(directory).then(
     async (disk) => {
       await disk.close()
@@ -226,14 +226,14 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     symlinkSync(directory, link)
     try {
       for (const path of [directory, `${directory}/.`, link]) {
-        const failure = await refusal(path)
+        const failure = await rejection(path)
         expect.is(failure.code, 'locked')
         expect.ok(failure.message.includes(path), failure.message)
       }
     } finally {
       rmSync(link)
     }
-    expect.match(await Child.node('open', directory).until(/./), /^refused locked/)
+    expect.match(await ChildProcessReader.node('open', directory).until(/./), /^refused locked/)
   })
 
   test('if it is opened twice at the same time, one of the calls is rejected', async () => {
@@ -243,15 +243,15 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
 
   test('another process is rejected, with the directory and the process that has it open', async () => {
     await opened()
-    const line = await Child.node('open', directory).until(/./)
+    const line = await ChildProcessReader.node('open', directory).until(/./)
     expect.match(line, /^refused locked/)
     expect.ok(line.includes(directory) && line.includes(`process ${process.pid}:`), line)
   })
 
   test('the error names another process that has it open', async () => {
-    const child = Child.node('write', directory)
+    const child = ChildProcessReader.node('write', directory)
     await child.until(/^durable/)
-    const failure = await refusal(directory)
+    const failure = await rejection(directory)
     child.process.kill('SIGKILL')
     await child.ended
     expect.is(failure.code, 'locked')
@@ -262,7 +262,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
   test('a closed directory can be opened by another process and again by this one', async () => {
     await (await opened()).close()
     expect.is(existsSync(join(directory, 'node.pid')), false)
-    const child = Child.node('open', directory)
+    const child = ChildProcessReader.node('open', directory)
     expect.is(await child.until(/./), 'open')
     await child.ended
     await opened()
@@ -280,10 +280,10 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     try {
       expect.is(spawnSync('mount', ['-o', 'remount,ro', mounted]).status, 0)
       expect.match(
-        (await refusal(join(mounted, 'data'))).message,
+        (await rejection(join(mounted, 'data'))).message,
         /data cannot be created: its file system is read-only, or this user has no permission/
       )
-      expect.match((await refusal(mounted)).message, /cannot be written to: its file system is read-only/)
+      expect.match((await rejection(mounted)).message, /cannot be written to: its file system is read-only/)
     } finally {
       unmount(mounted)
     }
@@ -292,14 +292,14 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
   test('a directory under /proc is rejected at once', async () => {
     if (process.platform !== 'linux') return skipped('only Linux has /proc')
     expect.match(
-      (await refusal('/proc/d/e')).message,
+      (await rejection('/proc/d/e')).message,
       /\/proc\/d\/e cannot be created: .* choose another one with --data/
     )
   })
 
   test('a path that is not a directory is rejected without a crash', async () => {
     writeFileSync(join(directory, 'file'), '')
-    const failure = await refusal(join(directory, 'file'))
+    const failure = await rejection(join(directory, 'file'))
     expect.is(failure.code, 'read_failed')
     expect.ok(failure.message.includes(directory), failure.message)
   })
@@ -323,25 +323,25 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     rmSync(database('CURRENT'))
     const before = readdirSync(database())
     for (let attempt = 0; attempt < 2; attempt++) {
-      const failure = await refusal(directory)
+      const failure = await rejection(directory)
       expect.is(failure.code, 'lost')
       expect.match(failure.message, /CURRENT is missing.*must not start empty.*move the data directory away/)
     }
     expect.equal(readdirSync(database()), before)
     rmSync(join(directory, 'database-exists.json'))
-    expect.is((await refusal(directory)).code, 'lost', 'without the marker, a log without CURRENT shows the same')
+    expect.is((await rejection(directory)).code, 'lost', 'without the marker, a log without CURRENT shows the same')
   })
 
   test('a missing database counts as lost, and so does an empty one in its place', async () => {
     await write(await opened(), put('a', '1'))
     await open.splice(0)[0]?.close()
     rmSync(database(), { recursive: true })
-    expect.is((await refusal(directory)).code, 'lost')
+    expect.is((await rejection(directory)).code, 'lost')
     mkdirSync(database())
     const empty = new Level(database())
     await empty.open()
     await empty.close()
-    const failure = await refusal(directory)
+    const failure = await rejection(directory)
     expect.is(failure.code, 'lost')
     expect.match(failure.message, /is empty/)
   })
@@ -360,7 +360,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     ]) {
       change()
       expect.match(
-        (await refusal(directory)).message,
+        (await rejection(directory)).message,
         /another version of GoKeyDB wrote it.*gokeydb backup.*gokeydb restore/
       )
     }
@@ -410,7 +410,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     test(`${damage} is corruption, with advice`, async () => {
       await makeTable()
       apply()
-      const failure = await refusal(directory)
+      const failure = await rejection(directory)
       expect.is(failure.code, 'corrupt')
       expect.ok(failure.message.includes(directory) && failure.message.includes('joins as a new one'), failure.message)
     })
@@ -438,7 +438,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     const table = database(tables()[0] ?? '')
     writeFileSync(table, readFileSync(table).fill(0xff, 2000, 4000))
     expect.match(
-      (await refusal(directory)).message,
+      (await rejection(directory)).message,
       /wrong checksum.*move the data directory away.*ignore-damaged-tables/
     )
     writeFileSync(join(directory, 'ignore-damaged-tables'), '')
@@ -457,7 +457,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
 
   test('the thread that writes tables has a lower priority than all others', async () => {
     if (process.platform !== 'linux') return skipped('the priorities of threads are read from /proc')
-    const child = Child.node('write', directory)
+    const child = ChildProcessReader.node('write', directory)
     await child.until(/^open/)
     const threads = `/proc/${child.process.pid}/task`
     const read = (thread: string, file: string): string => readFileSync(`${threads}/${thread}/${file}`, 'utf8')
@@ -489,7 +489,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
   })
 
   test('after a process was killed, every acknowledged batch is there, complete and without gaps', async () => {
-    const child = Child.node('write', directory)
+    const child = ChildProcessReader.node('write', directory)
     await child.until(/^durable/, 100)
     child.process.kill('SIGKILL')
     await child.ended
@@ -504,7 +504,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     if (process.platform === 'win32') return
     // `ulimit` limits each file to 512 KiB or 1 MiB, depending on the shell. LevelDB's log then fails with EFBIG, in
     // the middle of a record.
-    const child = new Child('/bin/sh', [
+    const child = new ChildProcessReader('/bin/sh', [
       '-c',
       'ulimit -f 1024 && exec "$0" "$@"',
       process.execPath,
@@ -582,7 +582,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     const begun = readView.range(ALL, 1000)[Symbol.asyncIterator]()
     await begun.next()
     await disk.close()
-    const failure = await readOn(begun).catch((error: unknown) => error)
+    const failure = await readToEnd(begun).catch((error: unknown) => error)
     expect.ok(failure instanceof DiskError && failure.code === 'closed', String(failure))
     readView.close()
     expect.instance(await collect(readView, ALL, 1).catch((error: unknown) => error), DiskError)

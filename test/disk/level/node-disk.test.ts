@@ -55,7 +55,7 @@ function damage(directory: string, letter: string): void {
   writeFileSync(firstSegment(directory), bytes)
 }
 
-const refusal = (opening: Promise<unknown>): Promise<string> =>
+const rejection = (opening: Promise<unknown>): Promise<string> =>
   opening.then(
     () => 'it opens',
     (error: unknown) => (error instanceof DiskError ? `${error.code}: ${error.message}` : String(error))
@@ -79,11 +79,11 @@ suite('the log in real files', ({ test }) => {
     expect.equal(await lettersOf(await open(other)), ['a', '?', 'c'])
     writeFileSync(firstSegment(directory), readFileSync(firstSegment(directory)).fill(0, 0, 1))
     expect.match(
-      await refusal(open(directory)),
+      await rejection(open(directory)),
       /^corrupt: .*0000000001\.segment has no intact record at byte \d+.*move the data directory away/
     )
     rmSync(join(directory, 'log'), { recursive: true })
-    expect.match(await refusal(open(directory)), /^corrupt: .*0000000001\.segment is missing/)
+    expect.match(await rejection(open(directory)), /^corrupt: .*0000000001\.segment is missing/)
   })
 
   test('the live keys of missing and shortened files are reported before any read, and the files go once the keys have', async () => {

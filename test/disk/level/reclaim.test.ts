@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate as nextPass } from 'node:timers/promises'
 import type { DiskUse } from '../../../src/ports/index.js'
-import { withGaps, worthCompacting } from '../../../src/disk/level/garbage.js'
+import { withGaps, selectRangesToCompact } from '../../../src/disk/level/garbage.js'
 import { openLevelDisk } from '../../../src/disk/level/index.js'
 import type { LevelDisk } from '../../../src/disk/level/index.js'
-import { Reclaimer } from '../../../src/disk/level/reclaimer.js'
+import { SpaceReclaimer } from '../../../src/disk/level/reclaimer.js'
 import { expect, suite } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 import { ALL, clear, put, write } from './conformance.js'
@@ -32,7 +32,7 @@ suite('Garbage in a database', ({ test }) => {
   })
 
   test('is compacted together with its neighbours, and only if it is a quarter of the data', () => {
-    const stretches = [
+    const ranges = [
       { ...use('a', 'b', 0), takenBytes: 10 },
       { ...use('b', 'c', 70), takenBytes: 100 },
       { ...use('c', 'd', 80), takenBytes: 100 },
@@ -40,8 +40,8 @@ suite('Garbage in a database', ({ test }) => {
       { ...use('e', 'f', 200), takenBytes: 100 },
       { ...use('f', 'g', 0), takenBytes: 5 }
     ]
-    expect.equal(worthCompacting(stretches, 45).map(show), ['a-c', 'f-g'])
-    expect.equal(worthCompacting(stretches, 46), [], 'so little is not compacted')
+    expect.equal(selectRangesToCompact(ranges, 45).map(show), ['a-c', 'f-g'])
+    expect.equal(selectRangesToCompact(ranges, 46), [], 'so little is not compacted')
   })
 
   test('is searched for less often while the node only tests its disk', async () => {
@@ -53,7 +53,7 @@ suite('Garbage in a database', ({ test }) => {
     }) as never
     try {
       const free = { spentBytes: 0, isShort: false }
-      void new Reclaimer(
+      void new SpaceReclaimer(
         { database: { approximateSize: async () => 0 }, free, reclaimIntervalMs: 10_000 } as never,
         () => [],
         async () => {}

@@ -24,7 +24,7 @@ suite('the write-ahead log of a process that was killed', ({ test, before, after
   })
 
   /** A directory as the killed process left it, with its log changed by `harm`. */
-  function harmed(name: string, harm: (log: Buffer) => Buffer): string {
+  function withDamagedLog(name: string, harm: (log: Buffer) => Buffer): string {
     const directory = join(home, name)
     cpSync(killed, directory, { recursive: true })
     const log = join(
@@ -46,16 +46,16 @@ suite('the write-ahead log of a process that was killed', ({ test, before, after
   }
 
   test('may end in the middle of a batch that was never acknowledged', async () => {
-    expect.is(await keyCount(harmed('whole', (log) => log)), BATCHES)
-    expect.is(await keyCount(harmed('cut', (log) => log.subarray(0, -100))), BATCHES - 1)
+    expect.is(await keyCount(withDamagedLog('whole', (log) => log)), BATCHES)
+    expect.is(await keyCount(withDamagedLog('cut', (log) => log.subarray(0, -100))), BATCHES - 1)
     expect.is(
-      await keyCount(harmed('unwritten', (log) => Buffer.concat([log.subarray(0, -3000), Buffer.alloc(3000)]))),
+      await keyCount(withDamagedLog('unwritten', (log) => Buffer.concat([log.subarray(0, -3000), Buffer.alloc(3000)]))),
       BATCHES - 1
     )
   })
 
   test('is never replayed with a gap, however often the node is started', async () => {
-    const directory = harmed('damaged', (log) => {
+    const directory = withDamagedLog('damaged', (log) => {
       log.writeUInt8(log.readUInt8(100_000) ^ 1, 100_000)
       return log
     })
@@ -72,7 +72,7 @@ suite('the write-ahead log of a process that was killed', ({ test, before, after
   })
 
   test('is not replayed with a block of zeros, which LevelDB would skip', async () => {
-    const directory = harmed('zeros', (log) => log.fill(0, 32_768, 36_864))
+    const directory = withDamagedLog('zeros', (log) => log.fill(0, 32_768, 36_864))
     expect.match(String(await keyCount(directory).catch(String)), /is missing batches/)
   })
 })

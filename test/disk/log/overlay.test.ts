@@ -1,65 +1,65 @@
-import { Overlay } from '../../../src/disk/log/overlay.js'
+import { Memtable } from '../../../src/disk/log/overlay.js'
 import { expect, suite } from '../../harness.js'
 import { ALL, put, range, remove } from '../level/conformance.js'
 
-const newest = (overlay: Overlay): unknown[] => ['a', 'b'].map((key) => overlay.get(Buffer.from(key)))
+const newest = (memtable: Memtable): unknown[] => ['a', 'b'].map((key) => memtable.get(Buffer.from(key)))
 
 /** A checkpoint with `a` and `b` is being written, and `b` was deleted since. */
-function duringCheckpoint(): Overlay {
-  const overlay = new Overlay()
-  overlay.add([put('a', '1'), put('b', '1')])
-  overlay.take()
-  overlay.add([remove('b')])
-  return overlay
+function duringCheckpoint(): Memtable {
+  const memtable = new Memtable()
+  memtable.add([put('a', '1'), put('b', '1')])
+  memtable.take()
+  memtable.add([remove('b')])
+  return memtable
 }
 
 suite("the memtable's changes that wait for a checkpoint", ({ test }) => {
   test('are the newest of each key, also after earlier ones were read', () => {
-    const overlay = new Overlay()
-    overlay.add([remove('a'), put('a', '1'), put('b', '1')])
-    expect.equal(newest(overlay), [put('a', '1'), put('b', '1')])
-    overlay.add([put('a', '2')])
-    overlay.add([remove('b'), put('a', '')])
-    expect.equal(overlay.take(), [put('a', ''), remove('b')])
+    const memtable = new Memtable()
+    memtable.add([remove('a'), put('a', '1'), put('b', '1')])
+    expect.equal(newest(memtable), [put('a', '1'), put('b', '1')])
+    memtable.add([put('a', '2')])
+    memtable.add([remove('b'), put('a', '')])
+    expect.equal(memtable.take(), [put('a', ''), remove('b')])
   })
 
   test('keep their order around a bulk record, which is not decoded again', () => {
-    const [overlay, bulk] = [new Overlay(3), [put('a', '3'), put('b', '3'), put('c', '3')]]
-    for (const record of [[put('a', '1'), put('a', '2')], bulk, [remove('b')]]) overlay.add(record)
-    const changes = overlay.take()
+    const [memtable, bulk] = [new Memtable(3), [put('a', '3'), put('b', '3'), put('c', '3')]]
+    for (const record of [[put('a', '1'), put('a', '2')], bulk, [remove('b')]]) memtable.add(record)
+    const changes = memtable.take()
     expect.equal(changes, [put('a', '2'), ...bulk, remove('b')])
     expect.is(changes[1], bulk[0])
-    expect.equal(newest(overlay), [put('a', '3'), remove('b')])
+    expect.equal(newest(memtable), [put('a', '3'), remove('b')])
   })
 
   test('keep their order when reads have indexed only a part of a bulk record', () => {
-    const [overlay, [a, b]] = [new Overlay(3), ['a', 'b'].map((key) => Buffer.from(key)) as [Buffer, Buffer]]
+    const [memtable, [a, b]] = [new Memtable(3), ['a', 'b'].map((key) => Buffer.from(key)) as [Buffer, Buffer]]
     for (const record of [[put('b', '0')], [put('a', '1'), put('b', '1'), put('c', '1')], [remove('b')]])
-      overlay.add(record)
-    expect.equal(overlay.get(a), put('a', '1'))
-    expect.equal(overlay.freeze(range('c', 'd')).within(ALL), [put('c', '1')])
-    expect.equal(overlay.take(), [put('b', '0'), put('a', '1'), put('c', '1'), put('b', '1'), remove('b')])
-    expect.equal(overlay.get(b), remove('b'))
+      memtable.add(record)
+    expect.equal(memtable.get(a), put('a', '1'))
+    expect.equal(memtable.freeze(range('c', 'd')).within(ALL), [put('c', '1')])
+    expect.equal(memtable.take(), [put('b', '0'), put('a', '1'), put('c', '1'), put('b', '1'), remove('b')])
+    expect.equal(memtable.get(b), remove('b'))
   })
 
   test('are decoded only once', () => {
-    const overlay = duringCheckpoint()
-    expect.is(newest(overlay)[1], newest(overlay)[1])
+    const memtable = duringCheckpoint()
+    expect.is(newest(memtable)[1], newest(memtable)[1])
   })
 
   test('can be read until their checkpoint is durable', () => {
-    const overlay = duringCheckpoint()
-    expect.equal(newest(overlay), [put('a', '1'), remove('b')])
-    overlay.release()
-    expect.equal(newest(overlay), [undefined, remove('b')])
-    expect.equal(overlay.freeze().within(ALL), [remove('b')])
+    const memtable = duringCheckpoint()
+    expect.equal(newest(memtable), [put('a', '1'), remove('b')])
+    memtable.release()
+    expect.equal(newest(memtable), [undefined, remove('b')])
+    expect.equal(memtable.freeze().within(ALL), [remove('b')])
   })
 
   test('stay as they were for a reader who has frozen them', () => {
-    const overlay = duringCheckpoint()
-    const frozen = [overlay.freeze(), overlay.freeze(range('a', 'b'))]
-    overlay.release()
-    overlay.add([put('b', '2')])
+    const memtable = duringCheckpoint()
+    const frozen = [memtable.freeze(), memtable.freeze(range('a', 'b'))]
+    memtable.release()
+    memtable.add([put('b', '2')])
     expect.equal(
       frozen.map((each) => each.within(ALL)),
       [[put('a', '1'), remove('b')], [put('a', '1')]]

@@ -1,7 +1,7 @@
 import { Prng, toBucket, toLogIndex, toPartitionId } from '../../../src/base/index.js'
 import { dataKey, logKey, logRange } from '../../../src/core/disk-format/index.js'
 import { segmentLogOptions } from '../../../src/disk/log/index.js'
-import { PutOfParts } from '../../../src/ports/index.js'
+import { MultipartPut } from '../../../src/ports/index.js'
 import type { DiskOperation } from '../../../src/ports/index.js'
 import { runLog } from '../../../sim/segment-log/index.js'
 import { expect, suite } from '../../harness.js'
@@ -61,8 +61,8 @@ suite('the log in segments', ({ test, beforeEach }) => {
   /** Writes as a node does: first the log entry, then the value. */
   const set = (number: number): void => {
     const [entry, payload] = [logKey(toPartitionId(1), toLogIndex(++index)), Buffer.alloc(VALUE_BYTES + 20, index)]
-    write(new PutOfParts(entry, [Buffer.from('head'), payload]))
-    write(new PutOfParts(keyOf(number), [Buffer.from('head'), payload.subarray(20)]), remove(entry))
+    write(new MultipartPut(entry, [Buffer.from('head'), payload]))
+    write(new MultipartPut(keyOf(number), [Buffer.from('head'), payload.subarray(20)]), remove(entry))
   }
   const pass = (tickCount: number, isShort: boolean): void => {
     for (let tick = 0; tick < tickCount; tick++) {

@@ -25,7 +25,7 @@ suite('scripts on three real nodes', ({ test }) => {
         ['EVAL', `redis.call('INCR', 'count') ${LONG}`, 1, 'count'],
         ['EVAL_RO', LONG, 1, 'count']
       ]
-      const replies = Array.from({ length: 16 }, (_, at) => connect(at).ask(long[at % 2]!))
+      const replies = Array.from({ length: 16 }, (_, at) => connect(at).call(long[at % 2]!))
       await converse(client, [[counting, '2']])
       for (const reply of await Promise.all(replies)) expect.match(reply, /^-LIMIT the script runs too long/, reply)
       expect.equal(await terms(), before)

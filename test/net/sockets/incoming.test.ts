@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
 import { PassThrough } from 'node:stream'
-import { Incoming } from '../../../src/net/sockets/index.js'
+import { SocketReader } from '../../../src/net/sockets/index.js'
 import { expect, suite } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 
@@ -35,7 +35,7 @@ suite('data from sockets', ({ test, before, after }) => {
       const own: Buffer[] = []
       taken.push(own)
       expect.ok(
-        new Incoming(accepted, (bytes) => {
+        new SocketReader(accepted, (bytes) => {
           own.push(bytes)
         }).isShared,
         `Node.js ${process.version} has changed inside: reads cost a tenth more`
@@ -53,7 +53,7 @@ suite('data from sockets', ({ test, before, after }) => {
   test('stop while a socket is paused, and the rest follows when it is resumed', async () => {
     const { client, accepted } = await pair()
     let size = 0
-    const incoming = new Incoming(accepted, (bytes) => {
+    const incoming = new SocketReader(accepted, (bytes) => {
       size += bytes.length
       accepted.pause()
     })
@@ -74,7 +74,7 @@ suite('data from sockets', ({ test, before, after }) => {
   test('can be read as from any other stream, to the end, after the socket is released', async () => {
     const { client, accepted } = await pair()
     const taken: Buffer[] = []
-    const incoming = new Incoming(accepted, (bytes) => {
+    const incoming = new SocketReader(accepted, (bytes) => {
       taken.push(bytes)
     })
     client.write('first')
@@ -89,7 +89,7 @@ suite('data from sockets', ({ test, before, after }) => {
   test('are read through events if the stream has no socket internals', async () => {
     const stream = new PassThrough()
     const taken: Buffer[] = []
-    const incoming = new Incoming(stream as unknown as Socket, (bytes) => {
+    const incoming = new SocketReader(stream as unknown as Socket, (bytes) => {
       taken.push(bytes)
     })
     expect.not(incoming.isShared)

@@ -1,4 +1,9 @@
-import { BULK_BYTES_FIRST, BULK_BYTES_MAX, BULK_BYTES_MIN, BulkWindow } from '../../../src/net/transport/bulk-window.js'
+import {
+  BULK_BYTES_FIRST,
+  BULK_BYTES_MAX,
+  BULK_BYTES_MIN,
+  BulkCongestionWindow
+} from '../../../src/net/transport/bulk-window.js'
 import { channelTable, ECHO_PROTOCOL } from '../../../src/net/transport/channel-table.js'
 import { SNAPSHOT_PROTOCOL } from '../../../protocols/index.js'
 import type { Stream } from '@libp2p/interface'
@@ -6,11 +11,11 @@ import { expect, suite } from '../../harness.js'
 import { startHostileNode, stopHostileNodes } from './hostile-node.js'
 import { addressOf, bytes, startTestNode, stopTestNodes, until } from './transport-helpers.js'
 
-const PIECE_BYTES = 16 * 1024
+const CHUNK_BYTES = 16 * 1024
 
 /** A link with a queue in front of it, on which a sender keeps its window full. */
-class Link {
-  readonly window = new BulkWindow()
+class SimulatedLink {
+  readonly window = new BulkCongestionWindow()
   #nowMs = 0
   /** When the last byte will have left the queue. */
   #emptyMs = 0
@@ -20,17 +25,17 @@ class Link {
   run(forMs: number, bytesPerMs: number, roundTripMs: number): { rate: number; queueMs: number } {
     let [sentBytes, queueMs] = [0, 0]
     const mark = (): void => {
-      this.window.marked(this.#nowMs)
+      this.window.recordMarker(this.#nowMs)
       this.#echoesMs.push(Math.max(this.#emptyMs, this.#nowMs) + roundTripMs)
     }
     if (this.#nowMs === 0) mark()
-    for (const endMs = this.#nowMs + forMs; this.#nowMs < endMs; this.window.echoed(this.#nowMs)) {
+    for (const endMs = this.#nowMs + forMs; this.#nowMs < endMs; this.window.recordEcho(this.#nowMs)) {
       while (this.window.isMarkerDue || this.window.freeBytes > 0) {
         if (this.window.isMarkerDue) mark()
         else {
-          this.window.sent(PIECE_BYTES)
-          sentBytes += PIECE_BYTES
-          this.#emptyMs = Math.max(this.#emptyMs, this.#nowMs) + PIECE_BYTES / bytesPerMs
+          this.window.recordSent(CHUNK_BYTES)
+          sentBytes += CHUNK_BYTES
+          this.#emptyMs = Math.max(this.#emptyMs, this.#nowMs) + CHUNK_BYTES / bytesPerMs
           queueMs = Math.max(queueMs, this.#emptyMs - this.#nowMs)
         }
       }
@@ -47,19 +52,19 @@ suite('the window for bulk data', ({ test, afterEach }) => {
   })
 
   test('keeps a slow link busy, with a short queue', () => {
-    const { rate, queueMs } = new Link().run(20_000, 500, 20)
+    const { rate, queueMs } = new SimulatedLink().run(20_000, 500, 20)
     expect.ok(rate > 490 && queueMs < 250, `${rate} bytes per ms, ${queueMs} ms`)
   })
 
   test('grows to its limit on a high-latency, high-bandwidth link', () => {
-    const link = new Link()
+    const link = new SimulatedLink()
     link.run(2000, 100_000, 150)
     const { rate } = link.run(15_000, 100_000, 150)
     expect.ok(Math.abs(rate / (BULK_BYTES_MAX / 150) - 1) < 0.1, `${rate} bytes per ms`)
   })
 
   test('shrinks when a fast link has become slow', () => {
-    const link = new Link()
+    const link = new SimulatedLink()
     link.run(100, 100_000, 1)
     link.run(6000, 500, 1)
     const { rate, queueMs } = link.run(10_000, 500, 1)
@@ -67,12 +72,12 @@ suite('the window for bulk data', ({ test, afterEach }) => {
   })
 
   test('shrinks only after a second of late echoes, and not below its minimum', () => {
-    const window = new BulkWindow()
+    const window = new BulkCongestionWindow()
     const trips = [0, 1, 10, 5000, 5000, 5999, 6000, 7000]
     const free = [0, 2, 4, 6].map((index) => {
-      window.sent(PIECE_BYTES)
-      window.marked(trips[index]!)
-      window.echoed(trips[index + 1]!)
+      window.recordSent(CHUNK_BYTES)
+      window.recordMarker(trips[index]!)
+      window.recordEcho(trips[index + 1]!)
       return window.freeBytes
     })
     expect.equal(free, [BULK_BYTES_FIRST, BULK_BYTES_FIRST, BULK_BYTES_FIRST, BULK_BYTES_MIN])
@@ -109,7 +114,7 @@ suite('the window for bulk data', ({ test, afterEach }) => {
     await until('the window is full', () => bulkBytes >= BULK_BYTES_FIRST && markers > 0)
     node.transport.send(other.peer, 'urgent', bytes('vote'))
     await until('the urgent frame has arrived', () => urgentBytes > 0)
-    expect.ok(bulkBytes <= BULK_BYTES_FIRST + PIECE_BYTES, `${bulkBytes} bytes`)
+    expect.ok(bulkBytes <= BULK_BYTES_FIRST + CHUNK_BYTES, `${bulkBytes} bytes`)
     await until('everything has arrived', () => {
       if (markers > 0) echoes?.send(new Uint8Array(markers))
       markers = 0

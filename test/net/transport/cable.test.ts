@@ -1,4 +1,4 @@
-import { Cable } from '../../../src/net/transport/index.js'
+import { NetworkIsolator } from '../../../src/net/transport/index.js'
 import { expect, suite } from '../../harness.js'
 import {
   addressOf,
@@ -26,9 +26,9 @@ suite('an isolated node', ({ test, afterEach }) => {
   afterEach(() => stopTestNodes())
 
   test('loses frames, snapshots and handshakes in both directions, and nodes connect again afterwards', async () => {
-    const cable = new Cable()
+    const isolator = new NetworkIsolator()
     const [cut, known, caller, called] = await Promise.all([
-      startTestNode({ cable, limits }),
+      startTestNode({ isolator, limits }),
       startTestNode({ limits }),
       startTestNode({ limits }),
       startTestNode({ limits })
@@ -41,7 +41,7 @@ suite('an isolated node', ({ test, afterEach }) => {
     exchange('before')
     await until('both have a frame', () => framesOf(cut).length + framesOf(known).length === 2)
 
-    cable.setCut(true)
+    isolator.setIsolated(true)
     exchange('lost')
     for (const [from, to] of [
       [cut, known],
@@ -63,7 +63,7 @@ suite('an isolated node', ({ test, afterEach }) => {
     )
     expect.equal([caller.transport.isConnected(cut.peer), called.transport.isConnected(cut.peer)], [false, false])
 
-    cable.setCut(false)
+    isolator.setIsolated(false)
     await until(
       'the old connection has ended',
       () => !cut.transport.isConnected(known.peer) && !known.transport.isConnected(cut.peer)

@@ -321,7 +321,7 @@ suite('transport secret', ({ test, afterEach }) => {
     await stopTestNodes()
   })
 
-  async function refused(from: TestNode, to: TestNode): Promise<void> {
+  async function expectRejected(from: TestNode, to: TestNode): Promise<void> {
     from.transport.dial(bare(addressOf(to)))
     await until('a result', () => from.of('dial-failed').length > 0)
     expect.equal(
@@ -337,9 +337,9 @@ suite('transport secret', ({ test, afterEach }) => {
       startTestNode({ secret: 'one' }),
       startTestNode({ secret: 'two' })
     ])
-    await refused(open, secret)
-    await refused(other, secret)
-    await refused(secret, open)
+    await expectRejected(open, secret)
+    await expectRejected(other, secret)
+    await expectRejected(secret, open)
   })
 
   test('a frame for a peer with another secret fails with the same reason', async () => {
@@ -363,9 +363,9 @@ suite('transport secret', ({ test, afterEach }) => {
         { secret: after }
       ]
       const dialling = await Promise.all(rounds.map(startTestNode))
-      const answering = await Promise.all(rounds.map(startTestNode))
+      const listeners = await Promise.all(rounds.map(startTestNode))
       for (const [round, from] of dialling.entries()) {
-        for (const to of answering.slice(Math.max(0, round - 1), round + 2)) await connect(from, to)
+        for (const to of listeners.slice(Math.max(0, round - 1), round + 2)) await connect(from, to)
         expect.equal(from.of('dial-failed'), [])
       }
     })
@@ -377,9 +377,9 @@ suite('transport secret', ({ test, afterEach }) => {
       startTestNode(),
       startTestNode({ secret: 'other' })
     ])
-    await refused(open, changing)
-    await refused(other, changing)
-    await refused(changing, open)
+    await expectRejected(open, changing)
+    await expectRejected(other, changing)
+    await expectRejected(changing, open)
   })
 
   test('a node goes back to its own secret when the node at an address has changed to it', async () => {

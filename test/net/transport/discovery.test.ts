@@ -1,6 +1,6 @@
 import { mock } from 'node:test'
 import { silentLogger } from '../../../src/base/index.js'
-import { Discovery } from '../../../src/net/transport/discovery.js'
+import { DhtDiscovery } from '../../../src/net/transport/discovery.js'
 import { createIdentity, transportLimits } from '../../../src/net/transport/index.js'
 import type { Node } from '../../../src/net/transport/libp2p-node.js'
 import { expect, suite } from '../../harness.js'
@@ -126,7 +126,7 @@ suite('transport discovery', ({ test, afterEach }) => {
       expect.is(signal.aborted, false)
       yield { name: 'PEER_RESPONSE' }
     }
-    const discovery = new Discovery({
+    const discovery = new DhtDiscovery({
       node: { services: { dht: { findPeer } } } as unknown as Node,
       limits: { ...transportLimits, lookupSpacingMs: 0 },
       log: silentLogger,

@@ -1,7 +1,7 @@
 import { createIdentity } from '../../../src/net/transport/index.js'
 import type { Multiaddr } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
-import { closeLinks, Link } from './links.js'
+import { closeLinks, FaultyLinkProxy } from './links.js'
 import { addressOf, bytes, connect, framesOf, pause, startTestNode, stopTestNodes, until } from './transport-helpers.js'
 
 const portOf = (multiaddr: Multiaddr): number => Number(/\/tcp\/(\d+)/.exec(multiaddr)?.[1])
@@ -28,7 +28,7 @@ suite('two processes with one identity', ({ test, afterEach }) => {
     const [doubled] = member.of('duplicate-connected')
     expect.is(doubled?.peer, original.peer)
     expect.is(portOf(doubled?.remote as Multiaddr), portOf(addressOf(copy)))
-    doubled?.refuse(bytes('go away'))
+    doubled?.reject(bytes('go away'))
     await until('the copy is notified', () => framesOf(copy).includes('go away'))
     await until('the copy is disconnected', () => copy.of('peer-disconnected').length === 1)
     original.transport.send(member.peer, 'kv', bytes('after'))
@@ -44,12 +44,12 @@ suite('two processes with one identity', ({ test, afterEach }) => {
 
   test('a broken connection is replaced by a newer one of the same process', async () => {
     const [member, other] = await Promise.all([startTestNode(), startTestNode()])
-    const wire = await Link.make({ to: portOf(addressOf(member)) })
+    const wire = await FaultyLinkProxy.make({ to: portOf(addressOf(member)) })
     other.transport.dial(`/ip4/127.0.0.1/tcp/${wire.port}` as Multiaddr)
     await until('they are connected', () => member.of('peer-connected').length === 1)
     member.transport.send(other.peer, 'kv', bytes('before'))
     await until('a frame arrives from it', () => framesOf(other).includes('before'))
-    wire.swallow() // like a firewall that has forgotten the connection
+    wire.blackhole() // like a firewall that has forgotten the connection
     other.transport.hangUp(member.peer)
     await until('one side reports the connection as closed', () => other.of('peer-disconnected').length === 1)
     other.transport.dial(addressOf(member))
@@ -66,8 +66,8 @@ suite('two processes with one identity', ({ test, afterEach }) => {
   test('two broken connections are both replaced by a new one', async () => {
     const [member, other] = await Promise.all([startTestNode(), startTestNode()])
     const [there, back] = await Promise.all([
-      Link.make({ to: portOf(addressOf(member)) }),
-      Link.make({ to: portOf(addressOf(other)) })
+      FaultyLinkProxy.make({ to: portOf(addressOf(member)) }),
+      FaultyLinkProxy.make({ to: portOf(addressOf(other)) })
     ])
     other.transport.dial(`/ip4/127.0.0.1/tcp/${there.port}` as Multiaddr) // both dial at the same time, and both connections stay open
     member.transport.dial(`/ip4/127.0.0.1/tcp/${back.port}` as Multiaddr)
@@ -78,7 +78,7 @@ suite('two processes with one identity', ({ test, afterEach }) => {
     await pause(1000)
     member.transport.send(other.peer, 'kv', bytes('before'))
     await until('a frame arrives from it', () => framesOf(other).includes('before'))
-    for (const wire of [there, back]) wire.swallow()
+    for (const wire of [there, back]) wire.blackhole()
     other.transport.hangUp(member.peer)
     await until('one side reports the connections as closed', () => other.of('peer-disconnected').length === 1)
     other.transport.dial(addressOf(member))
@@ -95,10 +95,10 @@ suite('two processes with one identity', ({ test, afterEach }) => {
   test('a restarted node soon replaces a connection of its previous process that still seems open', async () => {
     const { privateKey } = await createIdentity()
     const [member, before] = await Promise.all([startTestNode(), startTestNode({ privateKey })])
-    const wire = await Link.make({ to: portOf(addressOf(member)) })
+    const wire = await FaultyLinkProxy.make({ to: portOf(addressOf(member)) })
     before.transport.dial(`/ip4/127.0.0.1/tcp/${wire.port}` as Multiaddr)
     await until('they are connected', () => member.of('peer-connected').length === 1)
-    wire.swallow() // the machine has failed without closing its connections
+    wire.blackhole() // the machine has failed without closing its connections
     const after = await startTestNode({ privateKey })
     after.transport.setAddresses(member.peer, member.transport.multiaddrs())
     after.transport.send(member.peer, 'kv', bytes('back'))

@@ -1,4 +1,4 @@
-import { joinBytes, Prng } from '../../../src/base/index.js'
+import { concatBytes, Prng } from '../../../src/base/index.js'
 import { decodeFrames, FrameDecoder, FrameTooLongError } from '../../../src/net/transport/frame-decoder.js'
 import { FrameQueue } from '../../../src/net/transport/frame-queue.js'
 import { expect, suite } from '../../harness.js'
@@ -109,10 +109,10 @@ suite('transport frames', ({ test }) => {
     const decoder = new FrameDecoder(16 << 20, () => false)
     const begin = Buffer.alloc(4)
     begin.writeUInt32BE(16 << 20)
-    const piece = Buffer.alloc(65_536)
+    const chunk = Buffer.alloc(65_536)
     const before = process.memoryUsage().arrayBuffers
     decoder.push(begin, () => {})
-    for (let left = (16 << 20) - 1; left > 0; left -= piece.length) decoder.push(piece.subarray(0, left), () => {})
+    for (let left = (16 << 20) - 1; left > 0; left -= chunk.length) decoder.push(chunk.subarray(0, left), () => {})
     const keptBytes = process.memoryUsage().arrayBuffers - before
     expect.not(decoder.atBoundary)
     expect.ok(keptBytes < 16 * 1024, `${keptBytes} bytes`)
@@ -173,7 +173,7 @@ suite('transport frames', ({ test }) => {
       const prng = new Prng(`queue-${seed}`)
       const queue = new FrameQueue()
       const pushed: Buffer[] = []
-      const pieces: Uint8Array[] = []
+      const chunks: Uint8Array[] = []
       const bytesMax = prng.between(5, 200)
       for (let step = 0; step < 3000; step++) {
         if (prng.chance(1, 2)) {
@@ -191,21 +191,21 @@ suite('transport frames', ({ test }) => {
                 }
           )
         } else if (queue.count > 0) {
-          pieces.push(Buffer.concat(queue.take(bytesMax).parts))
+          chunks.push(Buffer.concat(queue.take(bytesMax).parts))
         }
         expect.is(
           queue.bytes,
-          pushed.reduce((sum, { length }) => sum + 4 + length, 0) - pieces.reduce((sum, { length }) => sum + length, 0),
+          pushed.reduce((sum, { length }) => sum + 4 + length, 0) - chunks.reduce((sum, { length }) => sum + length, 0),
           `seed ${seed}`
         )
         if (step > 60 && prng.chance(1, 30)) break
       }
-      while (queue.count > 0) pieces.push(Buffer.concat(queue.take(bytesMax).parts))
+      while (queue.count > 0) chunks.push(Buffer.concat(queue.take(bytesMax).parts))
       expect.ok(
-        pieces.every(({ length }) => length > 0 && length <= bytesMax),
+        chunks.every(({ length }) => length > 0 && length <= bytesMax),
         `seed ${seed}`
       )
-      expect.ok(Buffer.concat(pieces).equals(Buffer.concat(pushed.map(framed))), `seed ${seed}`)
+      expect.ok(Buffer.concat(chunks).equals(Buffer.concat(pushed.map(framed))), `seed ${seed}`)
     }
   })
 
@@ -229,7 +229,7 @@ suite('transport frames', ({ test }) => {
     expect.is(queue.bytes, 54 + 304)
     queue.rewind()
     expect.equal(
-      decode([joinBytes(queue.take(1000))]).map(({ length }) => length),
+      decode([concatBytes(queue.take(1000))]).map(({ length }) => length),
       [100, 300]
     )
     expect.is(queue.dropOldest(), false)

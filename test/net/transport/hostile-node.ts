@@ -61,26 +61,26 @@ export async function stopHostileNodes(): Promise<void> {
 }
 
 /** Sends a `HopMessage` of circuit relay v2. @returns its stream, if the response ends with the status OK */
-async function askRelay(relay: Connection, request: Uint8Array): Promise<Stream | undefined> {
+async function sendHopMessage(relay: Connection, request: Uint8Array): Promise<Stream | undefined> {
   try {
     const messages = lpStream(await relay.newStream(HOP_PROTOCOL))
     await messages.write(request)
-    const answer = (await messages.read()).subarray()
-    return Buffer.of(0x28, 100).equals(answer.subarray(-2)) ? messages.unwrap() : undefined
+    const response = (await messages.read()).subarray()
+    return Buffer.of(0x28, 100).equals(response.subarray(-2)) ? messages.unwrap() : undefined
   } catch {
     return undefined
   }
 }
 
-export const askForReservation = (relay: Connection): Promise<Stream | undefined> =>
-  askRelay(relay, Uint8Array.of(0x08, 0))
+export const requestReservation = (relay: Connection): Promise<Stream | undefined> =>
+  sendHopMessage(relay, Uint8Array.of(0x08, 0))
 
-export function askForCircuit(relay: Connection, to: HostileNode): Promise<Stream | undefined> {
+export function requestCircuit(relay: Connection, to: HostileNode): Promise<Stream | undefined> {
   const id = to.node.peerId.toMultihash().bytes
-  return askRelay(relay, Uint8Array.of(0x08, 1, 0x12, id.length + 2, 0x0a, id.length, ...id))
+  return sendHopMessage(relay, Uint8Array.of(0x08, 1, 0x12, id.length + 2, 0x0a, id.length, ...id))
 }
 
-class NoMuxer extends TypedEventEmitter<StreamMuxerEvents> implements StreamMuxer {
+class StubMuxer extends TypedEventEmitter<StreamMuxerEvents> implements StreamMuxer {
   readonly protocol = '/yamux/1.0.0'
   readonly streams: Stream[] = []
   readonly status = 'open'
@@ -100,7 +100,7 @@ export function rawMuxer(onConnection: (connection: MessageStream) => void): () 
     createStreamMuxer: (connection) => {
       connection.addEventListener('message', () => {})
       onConnection(connection)
-      return new NoMuxer()
+      return new StubMuxer()
     }
   })
 }

@@ -1,8 +1,8 @@
-import { IdleTurns } from '../../../src/net/transport/idle-turns.js'
+import { EventLoopIdleWaiter } from '../../../src/net/transport/idle-turns.js'
 import { expect, suite } from '../../harness.js'
 
 /** An event loop with turns whose duration the test determines. */
-class SlowLoop {
+class FakeEventLoop {
   #nowMs = 0
   #calls: Array<() => void> = []
 
@@ -28,9 +28,9 @@ class SlowLoop {
   }
 }
 
-function start(): { loop: SlowLoop; done: string[]; wait: (name: string) => void } {
-  const loop = new SlowLoop()
-  const idleTurns = new IdleTurns(loop)
+function start(): { loop: FakeEventLoop; done: string[]; wait: (name: string) => void } {
+  const loop = new FakeEventLoop()
+  const idleTurns = new EventLoopIdleWaiter(loop)
   const done: string[] = []
   return {
     loop,

@@ -14,7 +14,7 @@ export interface LinkOptions {
   readonly rate?: number
 }
 
-const links = new Set<Link>()
+const links = new Set<FaultyLinkProxy>()
 
 /** Closes all links that were made. */
 export async function closeLinks(): Promise<void> {
@@ -29,11 +29,11 @@ export async function closeLinks(): Promise<void> {
  * A TCP proxy in front of a node on this machine. It simulates a network link that can be slow, drop everything
  * silently, or be cut.
  */
-export class Link {
+export class FaultyLinkProxy {
   #to: number
   readonly #rate: number
   readonly #sockets = new Set<Socket>()
-  readonly #pipes = new Set<Pipe>()
+  readonly #pipes = new Set<ThrottledPipe>()
   #server: Server | undefined
   #port = 0
   #swallows = false
@@ -44,8 +44,8 @@ export class Link {
     links.add(this)
   }
 
-  static async make(options: LinkOptions): Promise<Link> {
-    const link = new Link(options)
+  static async make(options: LinkOptions): Promise<FaultyLinkProxy> {
+    const link = new FaultyLinkProxy(options)
     await link.listen()
     return link
   }
@@ -81,7 +81,7 @@ export class Link {
   }
 
   /** Drops all data without notice: existing connections stay open, and new ones get no response. */
-  swallow(): void {
+  blackhole(): void {
     this.#swallows = true
     for (const pipe of this.#pipes) pipe.stop()
   }
@@ -93,7 +93,7 @@ export class Link {
 
   async close(): Promise<void> {
     links.delete(this)
-    this.swallow()
+    this.blackhole()
     for (const socket of this.#sockets) socket.destroy()
     const server = this.#server
     if (server !== undefined)
@@ -118,8 +118,8 @@ export class Link {
     far.once('close', () => {
       if (!this.#swallows) near.destroySoon()
     })
-    this.#pipes.add(new Pipe(near, far, this.#rate))
-    this.#pipes.add(new Pipe(far, near, this.#rate))
+    this.#pipes.add(new ThrottledPipe(near, far, this.#rate))
+    this.#pipes.add(new ThrottledPipe(far, near, this.#rate))
   }
 
   #keep(socket: Socket): void {
@@ -133,7 +133,7 @@ export class Link {
 }
 
 /** One direction of one connection. Data are passed on in order, after the time that the link needs for them. */
-class Pipe {
+class ThrottledPipe {
   readonly #from: Socket
   readonly #to: Socket
   readonly #bytesPerMs: number

@@ -8,17 +8,17 @@ import { expect, suite } from '../../harness.js'
 
 /** A name server with these records. The name `down` gets no response. */
 function serviceOf(recordsOf: (name: string) => string[] | undefined): NameService {
-  const ask = async (name: string): Promise<string[]> => {
+  const lookUp = async (name: string): Promise<string[]> => {
     const records = recordsOf(name)
     if (records !== undefined) return records
     throw Object.assign(new Error(name), { code: name.endsWith('down') ? 'EAI_AGAIN' : 'ENOTFOUND' })
   }
   return {
     addresses: async (name, family) =>
-      (await ask(name))
+      (await lookUp(name))
         .map((address) => ({ address, family: address.includes(':') ? 6 : 4 }))
         .filter((each) => family === 0 || each.family === family),
-    texts: async (name) => (await ask(name)).map((text) => [text.slice(0, 10), text.slice(10)])
+    texts: async (name) => (await lookUp(name)).map((text) => [text.slice(0, 10), text.slice(10)])
   }
 }
 
@@ -66,10 +66,10 @@ suite('resolving a name', ({ test }) => {
     const { lookup } = dns
     const waiting: Array<(error: null, found: unknown[]) => void> = []
     Object.assign(dns, { lookup: (_name: string, _options: unknown, done: (typeof waiting)[0]) => waiting.push(done) })
-    const asked = [1, 2, 3].map((port) => resolveName(`/dns4/slow/tcp/${port}`))
+    const lookups = [1, 2, 3].map((port) => resolveName(`/dns4/slow/tcp/${port}`))
     Object.assign(dns, { lookup })
     expect.is(waiting.length, 1)
     waiting[0]?.(null, [{ address: '10.0.0.1', family: 4 }])
-    expect.is((await Promise.all(asked)).flatMap(({ multiaddrs }) => multiaddrs).length, 3)
+    expect.is((await Promise.all(lookups)).flatMap(({ multiaddrs }) => multiaddrs).length, 3)
   })
 })

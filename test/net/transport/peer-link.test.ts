@@ -12,7 +12,7 @@ import { expect, suite } from '../../harness.js'
 import { until } from './transport-helpers.js'
 
 /** A connection that this node has opened. No stream is ever opened on it. */
-class Outbound extends EventTarget {
+class FakeOutboundConnection extends EventTarget {
   readonly status = 'open'
   readonly direction = 'outbound'
   readonly direct = true
@@ -35,10 +35,10 @@ suite('a peer with several addresses', ({ test }) => {
     /** One entry per dial: the networks (third octets) of the dialled addresses, in order. */
     const dials: string[] = []
     let reachable = 0
-    let connection: Outbound | undefined
+    let connection: FakeOutboundConnection | undefined
     const dial = async (dialled: readonly Libp2pMultiaddr[]): Promise<void> => {
       dials.push(dialled.map((address) => address.toString().split('.')[2]).join(' '))
-      connection = new Outbound(
+      connection = new FakeOutboundConnection(
         dialled.find((address) => address.toString().startsWith(`/ip4/10.0.${reachable}.`)) as Libp2pMultiaddr
       )
       link.add(connection as unknown as Connection)
@@ -73,7 +73,7 @@ suite('a peer with several addresses', ({ test }) => {
     const allowed = ['127.0.0.1', '203.0.113.1'].map((ip) => {
       const host = { limits: transportLimits, deliver() {}, nextAnnouncement: () => 1 }
       const link = new PeerLink(peer, host as unknown as LinkHost)
-      link.add(new Outbound(multiaddr(`/ip4/${ip}/tcp/1`)) as unknown as Connection)
+      link.add(new FakeOutboundConnection(multiaddr(`/ip4/${ip}/tcp/1`)) as unknown as Connection)
       return link.mayDial(loopback)
     })
     expect.equal(allowed, [true, false])

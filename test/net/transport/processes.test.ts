@@ -7,13 +7,13 @@ import type { Node } from '../../../src/net/transport/libp2p-node.js'
 import { transportLimits } from '../../../src/net/transport/options.js'
 import { PeerLink } from '../../../src/net/transport/peer-link.js'
 import type { LinkHost } from '../../../src/net/transport/peer-link.js'
-import { Processes } from '../../../src/net/transport/processes.js'
+import { PeerProcessIdentifier } from '../../../src/net/transport/processes.js'
 import { peerOf } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { until } from './transport-helpers.js'
 
 /** A fake connection that responds to every ping. */
-class Answering extends EventTarget {
+class ResponsiveConnection extends EventTarget {
   readonly status = 'open'
   newStream(): Promise<EventTarget> {
     const stream = Object.assign(new EventTarget(), {
@@ -33,9 +33,9 @@ const identified = (connection: Connection, agentVersion: string): Event =>
 
 suite("the process at the other end of a peer's second connection", ({ test }) => {
   const node = new EventTarget()
-  const processes = new Processes(node as Node, { ...transportLimits, streamOpenTimeoutMs: 20 })
+  const processes = new PeerProcessIdentifier(node as Node, { ...transportLimits, streamOpenTimeoutMs: 20 })
   const connected = (agentVersion?: string): Connection => {
-    const connection = new Answering() as unknown as Connection
+    const connection = new ResponsiveConnection() as unknown as Connection
     if (agentVersion !== undefined) node.dispatchEvent(identified(connection, agentVersion))
     return connection
   }
@@ -52,16 +52,19 @@ suite("the process at the other end of a peer's second connection", ({ test }) =
   }
 
   test('ends all comparisons that wait for it as soon as it identifies itself', async () => {
-    const patient = new Processes(node as Node, { ...transportLimits, streamOpenTimeoutMs: 1_000_000 })
-    const [incumbent, newcomer] = [connected('one'), connected()]
-    const compared = [patient.compare(incumbent, newcomer), patient.compare(incumbent, newcomer)]
-    node.dispatchEvent(identified(newcomer, 'one'))
+    const withLongTimeout = new PeerProcessIdentifier(node as Node, {
+      ...transportLimits,
+      streamOpenTimeoutMs: 1_000_000
+    })
+    const [incumbent, newer] = [connected('one'), connected()]
+    const compared = [withLongTimeout.compare(incumbent, newer), withLongTimeout.compare(incumbent, newer)]
+    node.dispatchEvent(identified(newer, 'one'))
     expect.equal(await Promise.all(compared), ['same', 'same'])
   })
 })
 
 /** A fake connection from the named process. Either side can close it. */
-class Closing extends EventTarget {
+class ClosableConnection extends EventTarget {
   status = 'open'
   readonly direction = 'inbound'
   readonly remoteAddr = multiaddr('/ip4/127.0.0.1/tcp/1')
@@ -81,11 +84,11 @@ class Closing extends EventTarget {
 suite('connections of two processes with one identity', ({ test }) => {
   test('are never in use at the same time, whichever of them closes during the check', async () => {
     const processes = {
-      compare: async (one: Closing, other: Closing): Promise<string> => {
+      compare: async (one: ClosableConnection, other: ClosableConnection): Promise<string> => {
         await new Promise(setImmediate)
         return one.process === other.process ? 'same' : 'rival'
       },
-      answers: () => Promise.resolve(true),
+      responses: () => Promise.resolve(true),
       addressOf: () => '/ip4/127.0.0.1/tcp/1'
     }
     const told: string[] = []
@@ -103,7 +106,11 @@ suite('connections of two processes with one identity', ({ test }) => {
       forget() {}
     }
     const link = new PeerLink(peerOf(1), host as unknown as LinkHost)
-    const [first, copy, second] = [new Closing('node'), new Closing('copy'), new Closing('node')]
+    const [first, copy, second] = [
+      new ClosableConnection('node'),
+      new ClosableConnection('copy'),
+      new ClosableConnection('node')
+    ]
     for (const connection of [first, copy, second]) link.add(connection as unknown as Connection)
     first.abort()
     await until(
@@ -111,7 +118,7 @@ suite('connections of two processes with one identity', ({ test }) => {
       () => told.includes('duplicate-connected') || link.connections.size > 1
     )
     expect.equal(
-      [...link.connections].map((connection) => (connection as unknown as Closing).process),
+      [...link.connections].map((connection) => (connection as unknown as ClosableConnection).process),
       ['copy']
     )
     expect.equal(told, ['peer-connected', 'peer-disconnected', 'peer-connected', 'duplicate-connected'])

@@ -6,7 +6,7 @@ import { createIdentity } from '../../../src/net/transport/index.js'
 import type { TransportOptions } from '../../../src/net/transport/index.js'
 import type { Multiaddr } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
-import { askForCircuit, askForReservation, startHostileNode, stopHostileNodes } from './hostile-node.js'
+import { requestCircuit, requestReservation, startHostileNode, stopHostileNodes } from './hostile-node.js'
 import {
   addressOf,
   bytes,
@@ -166,35 +166,35 @@ suite('relays', ({ test, afterEach }) => {
 
   test('serve only members, and drop one that no longer is', async () => {
     const { relay, source, destination, ofSource, ofDestination } = await rawPeers()
-    expect.is(await askForReservation(ofDestination), undefined)
+    expect.is(await requestReservation(ofDestination), undefined)
     relay.transport.trust(destination.peer, false)
-    expect.is(await askForReservation(ofDestination), undefined)
+    expect.is(await requestReservation(ofDestination), undefined)
     relay.transport.trust(destination.peer)
-    expect.ok(await askForReservation(ofDestination))
-    expect.is(await askForCircuit(ofSource, destination), undefined)
+    expect.ok(await requestReservation(ofDestination))
+    expect.is(await requestCircuit(ofSource, destination), undefined)
     relay.transport.trust(source.peer)
-    const circuit = await askForCircuit(ofSource, destination)
+    const circuit = await requestCircuit(ofSource, destination)
     expect.is(circuit?.status, 'open')
     relay.transport.trust(destination.peer, false)
     await until('the circuit has ended', () => circuit?.status !== 'open')
     relay.transport.trust(destination.peer)
-    expect.is(await askForCircuit(ofSource, destination), undefined)
+    expect.is(await requestCircuit(ofSource, destination), undefined)
   })
 
   test('reset a circuit on which data still arrive after its other end has gone', async () => {
     const { relay, source, destination, ofSource, ofDestination } = await rawPeers()
     for (const { peer } of [source, destination]) relay.transport.trust(peer)
-    await askForReservation(ofDestination)
-    const circuit = (await askForCircuit(ofSource, destination)) as Stream
+    await requestReservation(ofDestination)
+    const circuit = (await requestCircuit(ofSource, destination)) as Stream
     await ofDestination.close()
     await until('the destination is gone', () => !relay.transport.isConnected(destination.peer))
-    const piece = new Uint8Array(1024 * 1024)
-    let pieces = 0
+    const chunk = new Uint8Array(1024 * 1024)
+    let chunks = 0
     await until('the circuit is reset, or the relay has taken too much', () => {
-      if (circuit.status !== 'open' || pieces > 8) return true
+      if (circuit.status !== 'open' || chunks > 8) return true
       if (circuit.writeBufferLength > 0) return false
-      circuit.send(piece)
-      pieces++
+      circuit.send(chunk)
+      chunks++
       return false
     })
     expect.is(circuit.status, 'reset')
@@ -203,13 +203,13 @@ suite('relays', ({ test, afterEach }) => {
   test('slow the sender down while the receiver does not read', async () => {
     const { relay, source, destination, ofSource, ofDestination, accepted } = await rawPeers()
     for (const { peer } of [source, destination]) relay.transport.trust(peer)
-    await askForReservation(ofDestination)
-    const circuit = (await askForCircuit(ofSource, destination)) as Stream
-    const piece = new Uint8Array(64 * 1024)
+    await requestReservation(ofDestination)
+    const circuit = (await requestCircuit(ofSource, destination)) as Stream
+    const chunk = new Uint8Array(64 * 1024)
     const totalBytes = 16 * 1024 * 1024
     let sentBytes = 0
     const sending = (async () => {
-      for (; sentBytes < totalBytes; sentBytes += piece.length) if (!circuit.send(piece)) await once(circuit, 'drain')
+      for (; sentBytes < totalBytes; sentBytes += chunk.length) if (!circuit.send(chunk)) await once(circuit, 'drain')
     })()
     for (let before = -1; sentBytes !== before; await pause(300)) before = sentBytes
     expect.ok(sentBytes < totalBytes / 2, `the relay took ${sentBytes} bytes`)

@@ -56,7 +56,7 @@ async function socketTo(node: TestNode): Promise<{ socket: Socket; closed: () =>
 }
 
 /** Checks that the node still works. */
-async function works(node: TestNode): Promise<void> {
+async function expectWorking(node: TestNode): Promise<void> {
   const other = await startTestNode()
   await connect(other, node)
   other.transport.send(node.peer, 'kv', bytes(`from ${other.peer}`))
@@ -104,7 +104,7 @@ suite('transport robustness', ({ test, afterEach }) => {
     expect.ok(slowestMs < 1000 * slowness(), `one pass of the event loop took ${Math.round(slowestMs)} ms of CPU time`)
     expect.ok(heldMb() - before < 80, `memory grew by ${Math.round(heldMb() - before)} MB`)
     expect.is(node.inputs.length, 0)
-    await works(node)
+    await expectWorking(node)
   })
 
   test('sockets that send nothing, or close in the middle of a handshake, are released', async () => {
@@ -113,7 +113,7 @@ suite('transport robustness', ({ test, afterEach }) => {
     const hangers = await Promise.all(Array.from({ length: 5 }, async () => await socketTo(node)))
     for (const { socket } of hangers) socket.end('\x13/multistream')
     await until('all are closed', () => [...silent, ...hangers].every(({ closed }) => closed()))
-    await works(node)
+    await expectWorking(node)
   })
 
   test('a hostile length resets its stream, but not the connection or other channels', async () => {
@@ -219,7 +219,7 @@ suite('transport robustness', ({ test, afterEach }) => {
       later.join()
     )
     expect.is(node.of('peer-disconnected').length, 0)
-    await works(node)
+    await expectWorking(node)
   })
 
   test('a peer that hangs up on every connection is not dialled in a tight loop', async () => {
@@ -278,7 +278,7 @@ suite('transport robustness', ({ test, afterEach }) => {
     await until('the connection is closed', () => !node.transport.isConnected(hostile.peer))
     expect.ok(heldMb() - before < 60, `memory grew by ${Math.round(heldMb() - before)} MB`)
     expect.is(node.of('peer-disconnected').length, 1)
-    await works(node)
+    await expectWorking(node)
   })
 
   test('a snapshot with a hostile length, or an incomplete one, only causes an error', async () => {
@@ -315,9 +315,9 @@ suite('transport robustness', ({ test, afterEach }) => {
     node.transport.trust(hostile.peer)
     const before = heldMb()
     const stream = await connection.newStream(SNAPSHOT_PROTOCOL)
-    const piece = Buffer.concat([lengthOf(50_000), Buffer.alloc(50_000)])
+    const chunk = Buffer.concat([lengthOf(50_000), Buffer.alloc(50_000)])
     for (let i = 0; i < 1000 && !stream.writableNeedsDrain; i++) {
-      stream.send(piece)
+      stream.send(chunk)
       await pause(1)
     }
     await pause(300)

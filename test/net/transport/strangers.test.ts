@@ -12,7 +12,7 @@ import { expect, suite } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 import { addressOf, connect, pause, startTestNode, stopTestNodes, until } from './transport-helpers.js'
 
-const STRANGERS = 40
+const NON_MEMBERS = 40
 
 /** Creates a DHT node that announces an address, as a provider must, but cannot be dialled. */
 const createDhtNode = async (): Promise<Node> =>
@@ -36,14 +36,14 @@ suite('the data that a transport keeps about disconnected peers', ({ test, after
       const friend = await startTestNode()
       await connect(friend, node)
       node.transport.setAddresses(friend.peer, [addressOf(friend)])
-      for (let count = 0; count < STRANGERS; count++) {
-        const stranger = await startTestNode({ listen: [] })
-        await connect(stranger, node)
-        await stopTestNodes(stranger)
+      for (let count = 0; count < NON_MEMBERS; count++) {
+        const nonMember = await startTestNode({ listen: [] })
+        await connect(nonMember, node)
+        await stopTestNodes(nonMember)
       }
       await until(
         'every unauthenticated peer has disconnected',
-        () => node.of('peer-disconnected').length === STRANGERS
+        () => node.of('peer-disconnected').length === NON_MEMBERS
       )
       let remembered = await node.transport.remembered()
       for (
@@ -62,9 +62,9 @@ suite('the data that a transport keeps about disconnected peers', ({ test, after
     async () => {
       const node = await startTestNode()
       node.transport.send('2'.repeat(52) as PeerId, 'membership', Buffer.from('ping'))
-      const stranger = await startTestNode({ listen: [] })
-      await connect(stranger, node)
-      await stopTestNodes(stranger)
+      const nonMember = await startTestNode({ listen: [] })
+      await connect(nonMember, node)
+      await stopTestNodes(nonMember)
       let remembered = await node.transport.remembered()
       for (
         const limitMs = Date.now() + 20_000;
@@ -113,8 +113,8 @@ suite('the data that a transport keeps about disconnected peers', ({ test, after
     const node = await startTestNode({ limits: { peersMax: 8 } })
     for (let count = 0; count < 20; count++)
       node.transport.setAddresses((await createIdentity()).peer, ['/ip4/127.0.0.1/tcp/9' as Multiaddr])
-    const newcomer = await startTestNode()
-    await connect(newcomer, node)
+    const newPeer = await startTestNode()
+    await connect(newPeer, node)
     expect.is((await node.transport.remembered()).peers, 8)
   })
 })

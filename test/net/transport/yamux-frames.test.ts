@@ -6,7 +6,7 @@ import type { SendResult } from '@libp2p/utils'
 import { yamux } from '@libp2p/yamux'
 import { HandshakeGuard } from '../../../src/net/transport/handshake-guard.js'
 import { channelTable } from '../../../src/net/transport/index.js'
-import { FRAMES_WHILE_FULL_MAX, JOINED_BYTES_MAX, muxer } from '../../../src/net/transport/muxer.js'
+import { FRAMES_WHILE_FULL_MAX, COALESCED_BYTES_MAX, muxer } from '../../../src/net/transport/muxer.js'
 import { HELD_WINDOW_BYTES_MAX } from '../../../src/net/transport/window-updates.js'
 import { FLAG, FrameParser, TYPE, WINDOW_BYTES_MAX } from '../../../src/net/transport/yamux-frames.js'
 import { expect, suite } from '../../harness.js'
@@ -28,7 +28,7 @@ const ignore = (): void => {}
 const log: Logger = Object.assign(() => {}, { error: ignore, trace: ignore, enabled: false, newScope: () => log })
 
 /** A connection without a socket, which records its writes. */
-class Connection extends AbstractMessageStream {
+class RecordingConnection extends AbstractMessageStream {
   readonly sent: Buffer[] = []
   isFull = false
   constructor() {
@@ -45,11 +45,11 @@ class Connection extends AbstractMessageStream {
   async close(): Promise<void> {}
 }
 
-const connections: Connection[] = []
+const connections: RecordingConnection[] = []
 
 /** A muxer on which the peer has opened the streams 1 and 3 of a channel. Its windows do not grow. */
-async function opened(): Promise<{ connection: Connection; one: Stream; three: Stream; read: Buffer[] }> {
-  const connection = new Connection()
+async function openStreams(): Promise<{ connection: RecordingConnection; one: Stream; three: Stream; read: Buffer[] }> {
+  const connection = new RecordingConnection()
   connections.push(connection)
   const { streams } = muxer({ yamux })().createStreamMuxer(connection)
   connection.onData(Buffer.concat([frame(1, FLAG.syn, 1, 0), frame(1, FLAG.syn, 3, 0)]))
@@ -66,9 +66,9 @@ async function opened(): Promise<{ connection: Connection; one: Stream; three: S
   return { connection, one: streams[0]!, three: streams[1]!, read }
 }
 
-/** Like `opened`, but the connection takes no more bytes. */
-async function full(): ReturnType<typeof opened> {
-  const all = await opened()
+/** Like `openStreams`, but the connection takes no more bytes. */
+async function openStreamsOnFullConnection(): ReturnType<typeof openStreams> {
+  const all = await openStreams()
   all.connection.isFull = true
   all.one.send(Buffer.from('a'))
   await nextPass()
@@ -81,7 +81,7 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
   })
 
   test('everything from one microtask is written together, in order', async () => {
-    const { connection, one, three } = await opened()
+    const { connection, one, three } = await openStreams()
     one.send(Buffer.from('a'))
     three.send(Buffer.from('b'))
     one.abort(new Error('enough'))
@@ -90,13 +90,13 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
   })
 
   test('many bytes are written without waiting for the end of the microtask', async () => {
-    const { connection, one } = await opened()
-    one.send(Buffer.alloc(JOINED_BYTES_MAX))
+    const { connection, one } = await openStreams()
+    one.send(Buffer.alloc(COALESCED_BYTES_MAX))
     expect.is(connection.sent.length, 1)
   })
 
   test('window updates wait until they grant enough, and add up for each stream', async () => {
-    const { connection, one } = await opened()
+    const { connection, one } = await openStreams()
     connection.onData(Buffer.concat([data(1, 'ab'), data(3, 'c'), data(1, 'def')]))
     one.send(Buffer.from('x'))
     await nextPass()
@@ -107,14 +107,14 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
   })
 
   test('window updates are sent alone before a sender would have to wait for them', async () => {
-    const { connection } = await opened()
+    const { connection } = await openStreams()
     connection.onData(data(1, 'x'.repeat(HELD_WINDOW_BYTES_MAX)))
     await nextPass()
     expect.equal(connection.sent, [update(1, HELD_WINDOW_BYTES_MAX)])
   })
 
   test('window updates wait while the connection is full', async () => {
-    const { connection } = await full()
+    const { connection } = await openStreamsOnFullConnection()
     for (let i = 0; i < 2; i++) {
       connection.onData(data(1, 'x'.repeat(HELD_WINDOW_BYTES_MAX)))
       await nextPass()
@@ -126,16 +126,16 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
   })
 
   test('a peer that sends on without waiting for window updates loses its connection', async () => {
-    const { connection } = await full()
-    const piece = data(1, 'x'.repeat(WINDOW_BYTES_MAX / 16))
-    for (let i = 0; i < 16; i++) connection.onData(piece)
+    const { connection } = await openStreamsOnFullConnection()
+    const chunk = data(1, 'x'.repeat(WINDOW_BYTES_MAX / 16))
+    for (let i = 0; i < 16; i++) connection.onData(chunk)
     expect.is(connection.status, 'open')
-    connection.onData(piece)
+    connection.onData(chunk)
     expect.is(connection.status, 'aborted')
   })
 
   test('a peer that keeps sending requests, but does not read the responses, loses its connection', async () => {
-    const { connection } = await full()
+    const { connection } = await openStreamsOnFullConnection()
     const ping = frame(TYPE.ping, FLAG.syn, 0, 7)
     for (let i = 0; i < FRAMES_WHILE_FULL_MAX; i++) connection.onData(ping)
     expect.is(connection.status, 'open')
@@ -144,7 +144,7 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
   })
 
   test('a write that fails ends the connection, and throws no error', async () => {
-    const { connection, one } = await opened()
+    const { connection, one } = await openStreams()
     connection.sendData = () => {
       throw new Error('broken')
     }
@@ -154,7 +154,7 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
   })
 
   test('a frame is passed on as it arrives, and ends its stream only after its last byte', async () => {
-    const { connection, one, read } = await opened()
+    const { connection, one, read } = await openStreams()
     const last = frame(TYPE.data, FLAG.fin, 1, 4, 'abcd')
     connection.onData(last.subarray(0, 14))
     expect.equal([read.join(), one.remoteWriteStatus], ['ab', 'writable'])
@@ -163,7 +163,7 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
   })
 
   test('a stream that is not read holds a limited number of chunks', async () => {
-    const { connection, one } = await opened()
+    const { connection, one } = await openStreams()
     one.maxReadBufferLength = 1280
     one.pause()
     for (let i = 0; i < 10; i++) connection.onData(data(1, 'x'))
@@ -177,7 +177,7 @@ suite('the layers around noise and yamux', ({ test, afterEach }) => {
     units.push(`\x00\x10${'a'.repeat(16)}`, `\x01\x01${'b'.repeat(257)}`)
     const all = Buffer.from(units.join(''))
     for (const size of [1, 2, 7, all.length]) {
-      const connection = new Connection()
+      const connection = new RecordingConnection()
       const read: string[] = []
       const guarded = await new HandshakeGuard().protect(connection)
       guarded.addEventListener('message', (event) => {

@@ -96,12 +96,12 @@ suite('a connection with another libp2p program', ({ test, afterEach }) => {
 
   test('a peer that proposes TLS first is told no, and may then choose noise', async () => {
     const socket = connect(Number(/tcp\/(\d+)/.exec(addressOf(await startTestNode()))?.[1]), '127.0.0.1')
-    let answers = ''
-    socket.on('error', () => {}).on('data', (bytes) => (answers += String(bytes)))
+    let responses = ''
+    socket.on('error', () => {}).on('data', (bytes) => (responses += String(bytes)))
     socket.write('\x13/multistream/1.0.0\n\x0b/tls/1.0.0\n')
-    await until('TLS is rejected', () => answers.endsWith('\x03na\n'))
+    await until('TLS is rejected', () => responses.endsWith('\x03na\n'))
     socket.write('\x07/noise\n')
-    await until('noise is accepted', () => answers.endsWith('\x07/noise\n'))
+    await until('noise is accepted', () => responses.endsWith('\x07/noise\n'))
     socket.destroy()
   })
 
@@ -196,8 +196,8 @@ suite('a connection with another libp2p program', ({ test, afterEach }) => {
     )
     raw.send(header(TYPE.ping, FLAG.syn, 0))
     await until('all is read', () => headers.some(({ type, flags }) => type === TYPE.ping && flags === FLAG.ack))
-    const refused = headers.filter(({ flags }) => flags === FLAG.reset).map(({ streamId }) => streamId)
-    expect.equal(refused, [2 * STREAMS_MAX + 1])
+    const rejected = headers.filter(({ flags }) => flags === FLAG.reset).map(({ streamId }) => streamId)
+    expect.equal(rejected, [2 * STREAMS_MAX + 1])
   })
 
   test('a peer that says goodbye but leaves its socket open does not stay connected', async () => {

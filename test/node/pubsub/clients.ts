@@ -1,5 +1,12 @@
-import type { GapCause, PublishAnswer, PubSubApi, Requester, Subscriber, TopicKind } from '../../../src/ports/index.js'
-import { leftBehind } from '../../../sim/run/verify.js'
+import type {
+  GapCause,
+  PublishResponse,
+  PubSubApi,
+  Requester,
+  Subscriber,
+  TopicKind
+} from '../../../src/ports/index.js'
+import { describeLeaks } from '../../../sim/run/verify.js'
 import type { VirtualNode, World } from '../../../sim/world/world.js'
 import { expect } from '../../harness.js'
 
@@ -39,26 +46,26 @@ export async function subscribe(
 }
 
 /** @returns an array that receives the result when it arrives */
-export function publish(node: VirtualNode, text: string, sizeBytes = 8): PublishAnswer[] {
-  const answers: PublishAnswer[] = []
+export function publish(node: VirtualNode, text: string, sizeBytes = 8): PublishResponse[] {
+  const responses: PublishResponse[] = []
   const payload = Buffer.alloc(sizeBytes, ' ')
   payload.write(text)
-  pubsubOf(node).publish({ kind: 'channel', channel: Buffer.from('news'), payload }, { timeoutMs: 5000 }, (answer) =>
-    answers.push(answer)
+  pubsubOf(node).publish({ kind: 'channel', channel: Buffer.from('news'), payload }, { timeoutMs: 5000 }, (response) =>
+    responses.push(response)
   )
-  return answers
+  return responses
 }
 
-export const reached = (receiverCount: number): PublishAnswer[] => [{ kind: 'published', receiverCount }]
+export const reached = (receiverCount: number): PublishResponse[] => [{ kind: 'published', receiverCount }]
 
-export async function guestOf(world: World, name: string): Promise<VirtualNode> {
-  const node = world.startWithoutCopies(name)
+export async function joinWithoutReplicas(world: World, name: string): Promise<VirtualNode> {
+  const node = world.startWithoutReplicas(name)
   expect.ok(await world.until(() => node.driver?.readiness().ready === true, 10_000))
   return node
 }
 
 export async function expectClean(world: World, nodes: readonly VirtualNode[]): Promise<void> {
-  const left = (): unknown[] => nodes.flatMap(({ driver }) => leftBehind(driver?.counts()) || [])
+  const left = (): unknown[] => nodes.flatMap(({ driver }) => describeLeaks(driver?.counts()) || [])
   await world.until(() => left().length === 0, 10_000)
   expect.equal(left(), [])
 }

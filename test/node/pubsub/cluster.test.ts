@@ -1,13 +1,13 @@
 import type { KvErrorDetail } from '../../../src/base/index.js'
 import { ownHolder } from '../../../src/ports/index.js'
-import type { PublishAnswer } from '../../../src/ports/index.js'
+import type { PublishResponse } from '../../../src/ports/index.js'
 import { encodePubSubFrame } from '../../../protocols/pubsub/index.js'
 import { expect, suite } from '../../harness.js'
-import { grown } from '../scaling-world.js'
+import { startGrownCluster } from '../scaling-world.js'
 import {
   countAt,
   expectClean,
-  guestOf,
+  joinWithoutReplicas,
   nodesOf,
   numbers,
   publish,
@@ -19,7 +19,7 @@ import {
 
 suite('publish/subscribe in a cluster', ({ test }) => {
   test('sends one copy to each node with a match, counts all, and sends nothing without subscribers', async () => {
-    const world = await grown('counts', 'abc', 1)
+    const world = await startGrownCluster('counts', 'abc', 1)
     const [a, b, c] = nodesOf(world)
     let frameCount = 0
     world.network.isLost = (_from, _to, channel) => channel === 'pubsub' && ++frameCount < 0
@@ -45,7 +45,7 @@ suite('publish/subscribe in a cluster', ({ test }) => {
   })
 
   test('delivers everything once and in order although frames are lost, repeated and late', async () => {
-    const world = await grown('faults', 'abc', 1)
+    const world = await startGrownCluster('faults', 'abc', 1)
     const [a, b] = nodesOf(world)
     const client = await subscribe(world, b)
     let frameCount = 0
@@ -64,7 +64,7 @@ suite('publish/subscribe in a cluster', ({ test }) => {
   })
 
   test('catches up after a restart, a reset and a half-open connection, and forgets a node that has crashed', async () => {
-    const world = await grown('returns', 'abc', 1)
+    const world = await startGrownCluster('returns', 'abc', 1)
     const [a, b, c] = nodesOf(world)
     const client = await subscribe(world, b)
     const faults = [
@@ -90,7 +90,7 @@ suite('publish/subscribe in a cluster', ({ test }) => {
 
   test('waits only once for a peer that is frozen, or lacks the protocol', async () => {
     for (const isFrozen of [true, false]) {
-      const world = await grown('frozen', 'abc', 1)
+      const world = await startGrownCluster('frozen', 'abc', 1)
       const [a, , c] = nodesOf(world)
       if (isFrozen) world.pause('c', 8_000_000)
       else world.network.isLost = (_from, to, channel) => channel === 'pubsub' && to === c.transport?.self
@@ -106,7 +106,7 @@ suite('publish/subscribe in a cluster', ({ test }) => {
   })
 
   test('loses nothing on a link that takes seconds for one message', async () => {
-    const world = await grown('slow', 'abc', 1)
+    const world = await startGrownCluster('slow', 'abc', 1)
     const [a, b] = nodesOf(world)
     const client = await subscribe(world, b)
     world.network.setLink(a.address, b.address, { bandwidth: 300_000 })
@@ -116,7 +116,7 @@ suite('publish/subscribe in a cluster', ({ test }) => {
   })
 
   test('loses nothing while clients change their subscriptions faster than a link carries that', async () => {
-    const world = await grown('changes', 'abc', 1)
+    const world = await startGrownCluster('changes', 'abc', 1)
     const [a, b] = nodesOf(world)
     const client = await subscribe(world, b)
     const [gone, long, last] = [[topicOf('gone')], [topicOf('x'.repeat(1024))], [topicOf('last')]]
@@ -129,35 +129,35 @@ suite('publish/subscribe in a cluster', ({ test }) => {
     pubsubOf(a).unsubscribe(restless, gone)
     let confirmed: number[] = []
     pubsubOf(a).subscribe(restless, last, () => (confirmed = counts()))
-    const answers = publish(a, 'kept')
+    const responses = publish(a, 'kept')
     await world.run(500)
-    expect.equal([answers, client.got, confirmed], [reached(1), ['kept'], [0, 0, 1]])
+    expect.equal([responses, client.got, confirmed], [reached(1), ['kept'], [0, 0, 1]])
   })
 
   test('lets a frozen node hold publishers back for seconds only, with or without replicas', async () => {
-    for (const hasCopies of [true, false]) {
-      const world = await grown('held', 'abc', 1)
-      const node = hasCopies ? world.node('b') : await guestOf(world, 'guest-x')
+    for (const hasReplicas of [true, false]) {
+      const world = await startGrownCluster('held', 'abc', 1)
+      const node = hasReplicas ? world.node('b') : await joinWithoutReplicas(world, 'guest-x')
       await subscribe(world, node)
       node.pausedUntilUs = (world.nowMs + 60_000) * 1000
-      const answers = numbers(3).map((text) => publish(world.node('a'), text, 1024 * 1024))
-      expect.ok(await world.until(() => answers.flat().length === 3, 2500))
+      const responses = numbers(3).map((text) => publish(world.node('a'), text, 1024 * 1024))
+      expect.ok(await world.until(() => responses.flat().length === 3, 2500))
     }
   })
 
   test('holds a publisher back while a link is full, and closes the connection if it stays so', async () => {
-    const world = await grown('full', 'abc', 1)
+    const world = await startGrownCluster('full', 'abc', 1)
     const [a, b, c] = nodesOf(world)
     const [stuck, healthy] = [await subscribe(world, b), await subscribe(world, c)]
-    const burst = (): PublishAnswer[][] => numbers(4).map((text) => publish(a, text, 1024 * 1024))
-    let answers = burst()
-    expect.is(answers.flat().length, 1)
-    expect.ok(await world.until(() => answers.flat().length === 4 && stuck.got.length === 4, 1000))
+    const burst = (): PublishResponse[][] => numbers(4).map((text) => publish(a, text, 1024 * 1024))
+    let responses = burst()
+    expect.is(responses.flat().length, 1)
+    expect.ok(await world.until(() => responses.flat().length === 4 && stuck.got.length === 4, 1000))
 
     world.network.isLost = (_from, to, channel) => channel === 'pubsub' && to === b.transport?.self
     const connectionCount = (): number | undefined => b.transport && a.transport?.peer(b.transport.self).connectionCount
     const before = connectionCount()
-    answers = burst()
+    responses = burst()
     expect.ok(await world.until(() => countAt(a) === 1, 22_000))
     expect.equal([a.driver?.measurements().pubsub.linksGivenUp, publish(a, 'next')], [1, reached(1)])
     expect.ok(await world.until(() => connectionCount() !== before, 3000))
@@ -168,9 +168,9 @@ suite('publish/subscribe in a cluster', ({ test }) => {
   })
 
   test('links a member without replicas that no other member lists', async () => {
-    const world = await grown('own guest', 'a', 1)
+    const world = await startGrownCluster('own guest', 'a', 1)
     const client = await subscribe(world, world.node('a'))
-    const guest = await guestOf(world, 'guest-x')
+    const guest = await joinWithoutReplicas(world, 'guest-x')
     await world.run(100)
     publish(guest, 'one')
     await world.run(100)
@@ -178,8 +178,8 @@ suite('publish/subscribe in a cluster', ({ test }) => {
   })
 
   test('lets members without replicas reach each other, also after any member has crashed', async () => {
-    const world = await grown('guests', 'abc', 1)
-    const [x, y] = [await guestOf(world, 'guest-x'), await guestOf(world, 'guest-y')]
+    const world = await startGrownCluster('guests', 'abc', 1)
+    const [x, y] = [await joinWithoutReplicas(world, 'guest-x'), await joinWithoutReplicas(world, 'guest-y')]
     const client = await subscribe(world, x)
     expect.ok(client.waitedMs < 200)
     expect.equal([publish(y, '0'), publish(world.node('a'), '0')], [reached(1), reached(1)])
@@ -192,16 +192,16 @@ suite('publish/subscribe in a cluster', ({ test }) => {
       await world.run(4000)
     }
     expect.equal(client.got, ['0', '0', 'a', 'b', 'c'])
-    world.endWithoutCopies(x)
+    world.endWithoutReplicas(x)
     await world.run(500)
     await expectClean(world, [y, ...nodesOf(world)])
   })
 
   test('gives nothing to a subscriber whose permissions were invalidated, and nothing that is newer than the map', async () => {
-    const world = await grown('rights', 'abc', 1)
+    const world = await startGrownCluster('rights', 'abc', 1)
     const [a, b] = nodesOf(world)
-    let lapse: KvErrorDetail | undefined
-    const client = await subscribe(world, b, undefined, { client: ownHolder(), lapse: () => lapse })
+    let invalidation: KvErrorDetail | undefined
+    const client = await subscribe(world, b, undefined, { client: ownHolder(), invalidation: () => invalidation })
     // Without its epoch, this frame would replace the link.
     const frame = { session: 2 ** 52, peerSession: 0, receivedCount: 0, sentCount: 0, round: 1, lostRound: 0 }
     const rest = {
@@ -216,7 +216,7 @@ suite('publish/subscribe in a cluster', ({ test }) => {
     for (const text of ['before', 'after', 'later']) {
       publish(a, text)
       await world.run(100)
-      lapse = { code: 'unauthorized', reason: 'revoked' }
+      invalidation = { code: 'unauthorized', reason: 'revoked' }
     }
     expect.equal([client.got, countAt(a)], [['before', 'unauthorized'], 0])
   })

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto'
-import type { ProgramAnswer } from '../../../src/ports/index.js'
+import type { ProgramResponse } from '../../../src/ports/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
-import { grown } from '../scaling-world.js'
-import { countAt, guestOf, nodesOf, publish, pubsubOf, subscribe, topicOf } from './clients.js'
+import { startGrownCluster } from '../scaling-world.js'
+import { countAt, joinWithoutReplicas, nodesOf, publish, pubsubOf, subscribe, topicOf } from './clients.js'
 
 /** Publishes through `a` every 100 ms. @returns the number of messages */
 async function publishFor(world: World, durationMs: number): Promise<number> {
@@ -16,11 +16,11 @@ async function publishFor(world: World, durationMs: number): Promise<number> {
 
 suite('gaps in subscriptions', ({ test }) => {
   test('do not occur while nodes join, and clients come and go', async () => {
-    const world = await grown('healthy', 'abc', 1)
+    const world = await startGrownCluster('healthy', 'abc', 1)
     const [a, b] = nodesOf(world)
     publish(a, 'x')
     const client = await subscribe(world, b)
-    const guest = await guestOf(world, 'guest-x')
+    const guest = await joinWithoutReplicas(world, 'guest-x')
     world.add('d', { kind: 'joiner' }, [a.address])
     world.start('d')
     await publishFor(world, 3000)
@@ -32,7 +32,7 @@ suite('gaps in subscriptions', ({ test }) => {
 
   for (const fault of ['paused', 'cut off'])
     test(`are local only at the node that was ${fault}, however briefly`, async () => {
-      const world = await grown(fault, 'abc', 1)
+      const world = await startGrownCluster(fault, 'abc', 1)
       const [healthy, victim] = [await subscribe(world, world.node('b')), await subscribe(world, world.node('c'))]
       for (const durationMs of [1500, 2000, 2500, 8000]) {
         victim.got.length = victim.gaps.length = 0
@@ -48,7 +48,7 @@ suite('gaps in subscriptions', ({ test }) => {
     })
 
   test('are local if a pause has broken only one link', async () => {
-    const world = await grown('one link', 'abcde', 1)
+    const world = await startGrownCluster('one link', 'abcde', 1)
     const [a, , c] = nodesOf(world)
     const [healthy, victim] = [await subscribe(world, a), await subscribe(world, c)]
     world.pause('c', 1_200_000)
@@ -58,7 +58,7 @@ suite('gaps in subscriptions', ({ test }) => {
   })
 
   test('are local once when isolation begins, and again when it ends', async () => {
-    const world = await grown('isolated', 'abc', 1)
+    const world = await startGrownCluster('isolated', 'abc', 1)
     const c = world.node('c')
     const first = await subscribe(world, c)
     world.partition(['a', 'b'], ['c'])
@@ -78,7 +78,7 @@ suite('gaps in subscriptions', ({ test }) => {
       ['abc', 'b'],
       ['abc', 'bc']
     ] as const) {
-      const world = await grown('crashes', names, 1)
+      const world = await startGrownCluster('crashes', names, 1)
       const { gaps } = await subscribe(world, world.node('a'))
       for (const name of crashing) world.crash(name)
       await world.run(15_000)
@@ -91,7 +91,7 @@ suite('gaps in subscriptions', ({ test }) => {
   })
 
   test('follow a late confirmation, only for the subscriber that the peer did not know', async () => {
-    const world = await grown('late', 'abc', 1)
+    const world = await startGrownCluster('late', 'abc', 1)
     const [a, b] = nodesOf(world)
     const known = await subscribe(world, b, [topicOf('other')])
     world.network.isLost = (_from, to, channel) => channel === 'pubsub' && to === a.transport?.self
@@ -103,7 +103,7 @@ suite('gaps in subscriptions', ({ test }) => {
   })
 
   test('follow a script with an unknown outcome, and again its late commit', async () => {
-    const world = await grown('unknown', 'abc', 1)
+    const world = await startGrownCluster('unknown', 'abc', 1)
     await world.run(2000)
     const [a, b] = nodesOf(world)
     const clients = [await subscribe(world, a), await subscribe(world, b)]
@@ -117,7 +117,7 @@ suite('gaps in subscriptions', ({ test }) => {
         tag: 'key',
         originReplies: []
       }
-      const results: ProgramAnswer[] = []
+      const results: ProgramResponse[] = []
       a.driver?.store.run(
         { database: 0, protocol: 2, steps: [step], scripts: [{ sum, text }] },
         { timeoutMs: 200 },
@@ -142,7 +142,7 @@ suite('gaps in subscriptions', ({ test }) => {
   })
 
   test('follow the last of many reported losses, which do not fill a link', async () => {
-    const world = await grown('losses', 'ab', 1)
+    const world = await startGrownCluster('losses', 'ab', 1)
     const a = world.node('a')
     const client = await subscribe(world, world.node('b'))
     client.gap = () => client.got.push('gap')
@@ -155,13 +155,13 @@ suite('gaps in subscriptions', ({ test }) => {
   })
 
   test('follow a member without replicas that has published and left before it was linked', async () => {
-    const world = await grown('brief', 'abc', 1)
-    const x = await guestOf(world, 'guest-x')
+    const world = await startGrownCluster('brief', 'abc', 1)
+    const x = await joinWithoutReplicas(world, 'guest-x')
     const client = await subscribe(world, x)
     world.network.isLost = (_from, to, channel) => channel === 'pubsub' && to === x.transport?.self
-    const y = await guestOf(world, 'guest-y')
+    const y = await joinWithoutReplicas(world, 'guest-y')
     publish(y, 'missed')
-    world.endWithoutCopies(y)
+    world.endWithoutReplicas(y)
     await world.run(100)
     world.network.isLost = () => false
     await world.run(2000)

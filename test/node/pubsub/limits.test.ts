@@ -6,14 +6,14 @@ import { lonePubSub } from './lone-pubsub.js'
 const topicsOf = (kind: TopicKind, count: number, nameOf: (index: number) => string): Topic[] =>
   Array.from({ length: count }, (_, index) => ({ kind, name: Buffer.from(nameOf(index)) }))
 
-function problemOf(pubsub: PubSubApi, topics: readonly Topic[]): string {
-  let problem = ''
+function errorOf(pubsub: PubSubApi, topics: readonly Topic[]): string {
+  let error = ''
   pubsub.subscribe(
     { deliver: () => {}, gap: () => {} },
     topics,
-    (failure) => (problem = failure ? describeKvError(failure.detail) : '')
+    (failure) => (error = failure ? describeKvError(failure.detail) : '')
   )
-  return problem
+  return error
 }
 
 suite('the limits of publish/subscribe', ({ test }) => {
@@ -26,16 +26,16 @@ suite('the limits of publish/subscribe', ({ test }) => {
       // The table's limits come first, so that no more patterns are compiled than it can hold.
       [topicsOf('pattern', 20_000, (index) => `__keyspace@0__:${index}*`), /too long to match/]
     ]
-    for (const [topics, problem] of table) {
+    for (const [topics, error] of table) {
       const pubsub = lonePubSub()
-      expect.match(problemOf(pubsub, topics), problem)
-      expect.equal(pubsub.underWay, { subscriptions: 0, subscribedTopics: 0, pubsubCalls: 0 })
+      expect.match(errorOf(pubsub, topics), error)
+      expect.equal(pubsub.inFlight, { subscriptions: 0, subscribedTopics: 0, pubsubCalls: 0 })
     }
   })
 
   test('allow thousands of usual patterns', () => {
     expect.is(
-      problemOf(
+      errorOf(
         lonePubSub(),
         topicsOf('pattern', 5000, (index) => `user:${index}:*:events`)
       ),

@@ -1,10 +1,10 @@
 import { expect, suite } from '../../harness.js'
-import { grown } from '../scaling-world.js'
+import { startGrownCluster } from '../scaling-world.js'
 import { countAt, publish, subscribe } from './clients.js'
 
 suite('publish/subscribe in a large cluster', ({ test }) => {
   test('keeps links to all members of a cluster that is not fully connected', async () => {
-    const world = await grown('overlay', 'abcdefghijkl', 1, { tuning: { meshMembersMax: 4 } })
+    const world = await startGrownCluster('overlay', 'abcdefghijkl', 1, { tuning: { meshMembersMax: 4 } })
     const client = await subscribe(world, world.node('l'))
     expect.equal(new Set(world.running().map(countAt)), new Set([1]))
     await world.run(80_000)

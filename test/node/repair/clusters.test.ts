@@ -1,17 +1,17 @@
 import { toRevision } from '../../../src/base/index.js'
-import { decodeRecordHead, encodeHole, isDataKey, isHole } from '../../../src/core/disk-format/index.js'
-import type { ScanAnswer } from '../../../src/ports/index.js'
+import { decodeRecordHeader, encodeHole, isDataKey, isHole } from '../../../src/core/disk-format/index.js'
+import type { ScanResponse } from '../../../src/ports/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
-import { grown } from '../scaling-world.js'
+import { startGrownCluster } from '../scaling-world.js'
 import { nodeWith, recordOn, recordsOn, valueOn } from '../scrub/scrub-world.js'
-import { called, transact, valueAt } from '../store-world.js'
+import { callStore, transact, valueAt } from '../store-world.js'
 
 const X = Buffer.from('x')
 
 /** A cluster without caches, with the keys w, x and y on all its disks. */
-async function filled(names: string, lazyFlushMs = 10): Promise<World> {
-  const world = await grown(`repair-${names}`, names, 1, {
+async function startFilledCluster(names: string, lazyFlushMs = 10): Promise<World> {
+  const world = await startGrownCluster(`repair-${names}`, names, 1, {
     tuning: { lazyFlushMs, valueCacheBytes: 0, scrubIntervalMs: 0 }
   })
   for (const key of 'wxy') expect.is((await world.set('a', key, '1')).kind, 'set')
@@ -30,21 +30,21 @@ async function zero(world: World, name: string): Promise<void> {
   await world.run(50)
 }
 
-const scan = (world: World, withValues: boolean, cursor?: string): Promise<ScanAnswer> =>
-  called(world, 'a', (store, answer) => {
+const scan = (world: World, withValues: boolean, cursor?: string): Promise<ScanResponse> =>
+  callStore(world, 'a', (store, callback) => {
     const request = { database: 0, reverse: false, order: 'bytes', withValues, limit: 10, cursor } as const
-    store.scan(request, { timeoutMs: 5000 }, answer)
+    store.scan(request, { timeoutMs: 5000 }, callback)
   })
 
-const keysOf = (answer: ScanAnswer): string =>
-  answer.kind === 'page' ? answer.keys.map(({ key }) => Buffer.from(key).toString()).join('') : answer.detail.code
+const keysOf = (response: ScanResponse): string =>
+  response.kind === 'page' ? response.keys.map(({ key }) => Buffer.from(key).toString()).join('') : response.detail.code
 
 const repairedOn = (world: World, name: string): number | undefined =>
   world.node(name).driver?.status().integrity.repaired
 
 suite('a damaged record with a good copy', ({ test }) => {
   test('is repaired for a read, a scan and a transaction, by checksum or by position', async () => {
-    const world = await filled('abc')
+    const world = await startFilledCluster('abc')
     const master = nodeWith(world, 'master')
     flip(world, 'ab')
     expect.equal([await valueAt(world, 'a', 'x'), await valueAt(world, 'b', 'x', { consistency: 'local' })], ['1', '1'])
@@ -57,7 +57,7 @@ suite('a damaged record with a good copy', ({ test }) => {
   })
 
   test('lets a slave that has stopped at it continue from its own disk', async () => {
-    const world = await filled('abc', 2000)
+    const world = await startFilledCluster('abc', 2000)
     const slave = nodeWith(world, 'slave')
     flip(world, slave)
     await transact(world, nodeWith(world, 'master'), [{ op: 'add', key: X, by: 1n }])
@@ -70,14 +70,14 @@ suite('a damaged record with a good copy', ({ test }) => {
   })
 
   test('is not written over a newer value that is on its way to the disk', async () => {
-    const world = await filled('abc', 300)
+    const world = await startFilledCluster('abc', 300)
     const [master, slave] = [nodeWith(world, 'master'), nodeWith(world, 'slave')]
     const [late = ''] = [...'abc'].filter((name) => name !== master && name !== slave)
     for (const name of [master, slave]) {
       const { key, value } = recordOn(world, name, 'x')
       world
         .node(name)
-        .disk.write([{ kind: 'put', key, value: encodeHole(key, decodeRecordHead(key, value)) }], () => {})
+        .disk.write([{ kind: 'put', key, value: encodeHole(key, decodeRecordHeader(key, value)) }], () => {})
     }
     await world.run(50)
     world.pause(late, 700_000)
@@ -92,7 +92,7 @@ suite('a damaged record with a good copy', ({ test }) => {
   })
 
   test('is not lost while the member that has the copy is away', async () => {
-    const world = await filled('abc')
+    const world = await startFilledCluster('abc')
     world.crash('c')
     flip(world, 'ab')
     expect.match(await valueAt(world, 'a', 'x', { timeoutMs: 8000 }), /no_quorum|read_timeout/)
@@ -104,7 +104,7 @@ suite('a damaged record with a good copy', ({ test }) => {
 suite('a record without a good copy', ({ test }) => {
   for (const names of ['a', 'abc']) {
     test(`fails what needs it, and is healed by a set or delete, on ${names.length} nodes`, async () => {
-      const world = await filled(names)
+      const world = await startFilledCluster(names)
       flip(world, names)
       expect.match(await valueAt(world, 'a', 'x'), /value_lost.*x/)
       expect.match(JSON.stringify(await transact(world, 'a', [{ op: 'add', key: X, by: 1n }])), 'value_lost')
@@ -126,7 +126,7 @@ suite('a record without a good copy', ({ test }) => {
     })
 
     test(`still expires and is removed, on ${names.length} nodes`, async () => {
-      const world = await filled(names)
+      const world = await startFilledCluster(names)
       await transact(world, 'a', [{ op: 'expire', key: X, expiry: { kind: 'after', ms: 3000 } }])
       await world.run(500)
       flip(world, names)

@@ -6,8 +6,8 @@ import { SegmentDisk } from '../../../sim/disk/segment-disk.js'
 import type { World } from '../../../sim/world/world.js'
 import type { WorldOptions } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
-import { recover, takesWrites } from '../recovery-life.js'
-import { grown } from '../scaling-world.js'
+import { recover, expectWritable } from '../recovery-life.js'
+import { startGrownCluster } from '../scaling-world.js'
 import { recordOn } from '../scrub/scrub-world.js'
 import { transact, valueAt } from '../store-world.js'
 
@@ -18,7 +18,7 @@ const large = (key: string): string => key.repeat(5000)
 /** A cluster that has stored the key `old`, and stores nothing more for a long time. */
 async function cluster(names: string, options: Partial<WorldOptions> = {}): Promise<World> {
   const tuning = { lazyFlushMs: 4000, valueCacheBytes: 0 }
-  const world = await grown(`logs-${names}`, names, 1, { tuning, ...options })
+  const world = await startGrownCluster(`logs-${names}`, names, 1, { tuning, ...options })
   expect.is((await world.set('a', 'old', '1')).kind, 'set')
   await world.run(9000)
   return world
@@ -53,7 +53,7 @@ function damage(world: World, name: string, key: string): void {
 }
 
 async function keysLeft(world: World, names: string): Promise<string> {
-  await takesWrites(world, [...names])
+  await expectWritable(world, [...names])
   expect.equal([await valueAt(world, 'a', 'old'), await valueAt(world, 'a', 'last')], ['1', '1'])
   let left = ''
   for (const key of 'xyz') if ((await valueAt(world, 'a', `{one bucket}${key}`)) === large(key)) left += key
@@ -151,7 +151,7 @@ suite('a recovery without lost members', ({ test }) => {
       await world.run(5000)
       expect.not.ok((await valueAt(world, 'a', 'last')) === '1')
       expect.is(await recover(world, 'a', []), undefined)
-      await takesWrites(world, [...names])
+      await expectWritable(world, [...names])
       expect.match(await valueAt(world, 'a', 'old'), 'value_lost')
       await world.set('a', 'old', '1')
       expect.is(await keysLeft(world, names), 'xyz')

@@ -1,10 +1,10 @@
 import { keyText } from '../../../src/base/index.js'
 import { describeKey, isDataKey, verifiedPayload } from '../../../src/core/disk-format/index.js'
 import { expect, suite } from '../../harness.js'
-import { isReady } from '../scaling-world.js'
+import { waitUntilReady } from '../scaling-world.js'
 import { run } from '../program-world.js'
 import {
-  filled,
+  startFilledCluster,
   findingsOf,
   forge,
   integrityOf,
@@ -18,7 +18,7 @@ import {
 
 suite('a scrub that is requested', ({ test }) => {
   test('repairs a damaged value by itself, and compares its bucket afterwards', async () => {
-    const world = await filled('abc')
+    const world = await startFilledCluster('abc')
     world.node('b').disk.corrupt(recordOn(world, 'b', 'x').key, 70)
     const members = await scrub(world)
     expect.equal(findingsOf(members), ['b damaged repaired x'])
@@ -28,7 +28,7 @@ suite('a scrub that is requested', ({ test }) => {
 
   for (const role of ['slave', 'master'] as const) {
     test(`repairs a record of a collection's tree on a ${role}, and a command that meets one waits for it`, async () => {
-      const world = await filled('abc')
+      const world = await startFilledCluster('abc')
       const elements = Array.from({ length: 100 }, (_, at) => String(at).padStart(100, '.'))
       const before = new Set(recordsOn(world, 'a').map(({ key }) => keyText(key)))
       await run(world, 'a', 'rpush', 'q', ...elements)
@@ -53,7 +53,7 @@ suite('a scrub that is requested', ({ test }) => {
       await damage()
       world.crash(name)
       world.start(name)
-      await isReady(world, name)
+      await waitUntilReady(world, name)
       expect.is(await run(world, name, 'linsert', 'q', 'after', elements[15]!, 'x'), 101)
       expect.equal(await run(world, name, 'lrange', 'q', '0', '-1'), elements.toSpliced(16, 0, 'x'))
       await scrub(world)
@@ -66,14 +66,14 @@ suite('a scrub that is requested', ({ test }) => {
   }
 
   test('tells the database of a collection that has lost a record, and a delete heals that', async () => {
-    const world = await filled('a')
+    const world = await startFilledCluster('a')
     await run(world, 'a', 'rpush', 'q', ...Array.from({ length: 50 }, () => '.'.repeat(100)), 'doomed')
     await world.run(3000)
     const leaf = recordsOn(world, 'a').find(({ key, value }) => isDataKey(key) && keyText(value).includes('doomed'))
     world.node('a').disk.corrupt(leaf!.key, 700)
     world.crash('a')
     world.start('a')
-    await isReady(world, 'a')
+    await waitUntilReady(world, 'a')
     const [finding] = (await scrub(world))[0]?.progress?.findings ?? []
     expect.equal([finding?.state, finding?.database, finding?.key], ['lost', 1, undefined])
     await run(world, 'a', 'del', 'q')
@@ -86,7 +86,7 @@ suite('a scrub that is requested', ({ test }) => {
     ['slave', undefined]
   ] as const) {
     test(`resyncs a ${role} that has ${value === undefined ? 'lost a key' : 'another value'}`, async () => {
-      const world = await filled('abc')
+      const world = await startFilledCluster('abc')
       const name = nodeWith(world, role)
       await forge(world, name, 'x', value)
       expect.equal(findingsOf(await scrub(world)), [`${name} differing repaired`])
@@ -95,7 +95,7 @@ suite('a scrub that is requested', ({ test }) => {
   }
 
   test('resyncs a slave only from a master that is right in all buckets', async () => {
-    const world = await filled('abc')
+    const world = await startFilledCluster('abc')
     await forge(world, nodeWith(world, 'master'), 'x', 'evil')
     await forge(world, nodeWith(world, 'slave'), 'y', 'evil')
     await scrub(world)
@@ -103,7 +103,7 @@ suite('a scrub that is requested', ({ test }) => {
   })
 
   test('overwrites nothing if two replicas differ, and still knows that after a restart', async () => {
-    const world = await filled('abc')
+    const world = await startFilledCluster('abc')
     world.crash('c')
     await forge(world, 'b', 'x', 'evil')
     expect.equal(findingsOf(await scrub(world)), ['a differing open', 'b differing open'])
@@ -111,7 +111,7 @@ suite('a scrub that is requested', ({ test }) => {
     await world.run(100)
     world.crash('b')
     world.start('b')
-    await isReady(world, 'b')
+    await waitUntilReady(world, 'b')
     expect.is(integrityOf(world, 'b').differingBuckets, 1)
     world.start('c')
     expect.ok(await world.until(() => integrityOf(world, 'b').differingBuckets === 0, 30_000))
@@ -119,14 +119,14 @@ suite('a scrub that is requested', ({ test }) => {
   })
 
   test('writes each damaged record outside the buckets again, or drops it', async () => {
-    const world = await filled('abc')
+    const world = await startFilledCluster('abc')
     const own = (): ReturnType<typeof recordsOn> => recordsOn(world, 'b').filter(({ key }) => !isDataKey(key))
     for (const { key } of own()) world.node('b').disk.corrupt(key)
     expect.equal([...new Set(findingsOf(await scrub(world)))], ['b damaged repaired'])
     for (const { key, value } of own()) expect.ok(verifiedPayload(key, value), describeKey(key))
     world.crash('b')
     world.start('b')
-    await isReady(world, 'b')
+    await waitUntilReady(world, 'b')
     expect.is((await world.set('b', 'x', 'later', 20_000)).kind, 'set')
   })
 })

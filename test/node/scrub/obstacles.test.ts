@@ -1,12 +1,22 @@
 import { DiskError } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
-import { ask } from '../scaling-world.js'
+import { requestScaling } from '../scaling-world.js'
 import { valueAt } from '../store-world.js'
-import { filled, findingsOf, forge, integrityOf, KEYS, nodeWith, recordOn, scrub, valueOn } from './scrub-world.js'
+import {
+  startFilledCluster,
+  findingsOf,
+  forge,
+  integrityOf,
+  KEYS,
+  nodeWith,
+  recordOn,
+  scrub,
+  valueOn
+} from './scrub-world.js'
 
 suite('the background scrub', ({ test }) => {
   test('completes a cycle on a node that restarts more often than its period', async () => {
-    const world = await filled('a', 30_000)
+    const world = await startFilledCluster('a', 30_000)
     expect.is(integrityOf(world, 'a').readBytes, 0, 'a new replica is not due')
     world.node('a').disk.corrupt(recordOn(world, 'a', 'x').key, 70)
     for (let count = 0; count < 6 && integrityOf(world, 'a').found === 0; count++) {
@@ -18,7 +28,7 @@ suite('the background scrub', ({ test }) => {
   })
 
   test('continues while a slave is down, and compares that one when it is back', async () => {
-    const world = await filled('abc', 10_000)
+    const world = await startFilledCluster('abc', 10_000)
     world.crash('c')
     await forge(world, 'c', 'x', 'evil')
     await world.run(25_000)
@@ -30,7 +40,7 @@ suite('the background scrub', ({ test }) => {
   })
 
   test('keeps a master that is outvoted from resyncing a slave', async () => {
-    const world = await filled('abc', 10_000)
+    const world = await startFilledCluster('abc', 10_000)
     const [master, slave] = [nodeWith(world, 'master'), nodeWith(world, 'slave')]
     const [other = ''] = [...'abc'].filter((name) => name !== master && name !== slave)
     await forge(world, master, 'x', 'evil')
@@ -49,9 +59,9 @@ suite('the background scrub', ({ test }) => {
   })
 
   test('finds no difference while keys change, and partitions split and merge', async () => {
-    const world = await filled('abc', 300, 2)
+    const world = await startFilledCluster('abc', 300, 2)
     for (const partitions of [4, 1]) {
-      expect.is(await ask(world, 'a', partitions), undefined)
+      expect.is(await requestScaling(world, 'a', partitions), undefined)
       for (let at = 0; at < 20 || world.node('a').driver?.partitions().length !== partitions; at++) {
         await world.set('b', `key ${at % 50}`, `value ${at}`)
         await world.run(200)
@@ -66,7 +76,7 @@ suite('the background scrub', ({ test }) => {
 
 suite('a scrub that is requested', ({ test }) => {
   test('does not end before the only good copy of a value was compared with the repaired ones', async () => {
-    const world = await filled('abc')
+    const world = await startFilledCluster('abc')
     // Uses many keys, so that one falls into the last scrub pass, after which no other work is left.
     const keys = Array.from({ length: 16 }, (_, at) => `key ${at}`)
     for (const key of keys) await world.set('a', key, 'good')
@@ -74,8 +84,8 @@ suite('a scrub that is requested', ({ test }) => {
     for (const key of keys) for (const name of 'ab') world.node(name).disk.corrupt(recordOn(world, name, key).key, 70)
     for (const { disk } of world.running()) disk.flushFactor = 200 // so that the second comparison takes a while
     // The members respond at different times, so each response must be correct by itself.
-    const members = await scrub(world, undefined, (answers) => {
-      for (const { name, progress } of answers)
+    const members = await scrub(world, undefined, (responses) => {
+      for (const { name, progress } of responses)
         if (progress?.leftCount === 0) expect.is(progress.uncomparedCount, 0, name)
     })
     for (const key of keys) for (const name of 'ab') expect.is(valueOn(world, name, key), 'good')
@@ -84,21 +94,21 @@ suite('a scrub that is requested', ({ test }) => {
   })
 
   test('overwrites nothing if each replica is wrong in another bucket', async () => {
-    const world = await filled('abc')
+    const world = await startFilledCluster('abc')
     for (const [at, key] of KEYS.entries()) await forge(world, 'abc'.charAt(at), key, 'evil')
     expect.equal(findingsOf(await scrub(world)), ['a differing open', 'b differing open', 'c differing open'])
     for (const [at, key] of KEYS.entries()) expect.is(valueOn(world, 'abc'.charAt(at), key), 'evil')
   })
 
   test('ends although the master is lost meanwhile', async () => {
-    const world = await filled('abc')
+    const world = await startFilledCluster('abc')
     const master = nodeWith(world, 'master')
     const members = await scrub(world, () => world.crash(master))
     for (const { name, progress } of members) expect.is(progress?.uncomparedCount, name === master ? undefined : 0)
   })
 
   test('reads a partition that has no master, and compares it once it has one', async () => {
-    const world = await filled('abc')
+    const world = await startFilledCluster('abc')
     for (const name of 'bc') world.crash(name)
     expect.is((await scrub(world))[0]?.progress?.uncomparedCount, 1024)
     const { readBytes } = integrityOf(world, 'a')
@@ -107,7 +117,7 @@ suite('a scrub that is requested', ({ test }) => {
   })
 
   test('lists a value without a good copy as lost, until it is set again', async () => {
-    const world = await filled('abc')
+    const world = await startFilledCluster('abc')
     for (const name of 'abc') world.node(name).disk.corrupt(recordOn(world, name, 'x').key, 70)
     expect.equal(findingsOf(await scrub(world)), ['a damaged lost x', 'b damaged lost x', 'c damaged lost x'])
     expect.is((await world.set('a', 'x', 'new')).kind, 'set')

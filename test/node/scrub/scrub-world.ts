@@ -1,14 +1,16 @@
 import { decodeValueRecord, encodeValueRecord, isDataKey, parseDataKey } from '../../../src/core/disk-format/index.js'
-import type { DiskEntry, IntegrityReport, ScrubAnswer, ScrubbedMember } from '../../../src/ports/index.js'
+import type { DiskEntry, IntegrityReport, ScrubResponse, ScrubbedMember } from '../../../src/ports/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect } from '../../harness.js'
-import { grown } from '../scaling-world.js'
+import { startGrownCluster } from '../scaling-world.js'
 
 export const KEYS = ['x', 'y', 'z']
 
 /** A cluster with `KEYS` on all its disks. */
-export async function filled(names: string, scrubIntervalMs = 0, partitions = 1): Promise<World> {
-  const world = await grown(`scrub-${names}`, names, partitions, { tuning: { lazyFlushMs: 10, scrubIntervalMs } })
+export async function startFilledCluster(names: string, scrubIntervalMs = 0, partitions = 1): Promise<World> {
+  const world = await startGrownCluster(`scrub-${names}`, names, partitions, {
+    tuning: { lazyFlushMs: 10, scrubIntervalMs }
+  })
   for (const key of KEYS) expect.is((await world.set('a', key, 'good')).kind, 'set')
   await world.run(1500)
   return world
@@ -63,15 +65,15 @@ export async function scrub(
 ): Promise<readonly ScrubbedMember[]> {
   let run: number | undefined
   for (let count = 0; count < (watch ? 20_000 : 200); count++) {
-    let answer: ScrubAnswer | undefined
-    world.running()[0]?.driver?.scrub(run, (given) => (answer = given))
-    expect.ok(await world.until(() => answer !== undefined, 2000))
-    expect.ok(answer?.kind === 'scrub')
-    watch?.(answer.members)
-    if (answer.members.every((member) => member.response === 'absent' || member.progress?.leftCount === 0))
-      return answer.members
+    let response: ScrubResponse | undefined
+    world.running()[0]?.driver?.scrub(run, (given) => (response = given))
+    expect.ok(await world.until(() => response !== undefined, 2000))
+    expect.ok(response?.kind === 'scrub')
+    watch?.(response.members)
+    if (response.members.every((member) => member.response === 'absent' || member.progress?.leftCount === 0))
+      return response.members
     if (run === undefined) meanwhile?.()
-    run = answer.run
+    run = response.run
     await world.run(watch ? 1 : 250)
   }
   throw new Error('the scrub does not end')

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { toMemberId, toRevision } from '../../../src/base/index.js'
 import type { BucketRecord } from '../../../src/node/persistence/range-reader.js'
 import { finishHash, hashRecords } from '../../../src/node/scrub/bucket-hash.js'
-import { MISCOUNTED, NO_VOTE, OUTCOME, outcomesOf, sourcesFor } from '../../../src/node/scrub/verdict.js'
+import { MISCOUNTED, NO_VOTE, OUTCOME, computeOutcomes, findResyncSources } from '../../../src/node/scrub/verdict.js'
 import type { Votes } from '../../../src/node/scrub/verdict.js'
 import { storedValue } from '../../../protocols/kv/index.js'
 import { expect, suite } from '../../harness.js'
@@ -40,7 +40,7 @@ suite('the verdict on the first replica', ({ test }) => {
       ['b a a', 2, 'undecided'] // the third is a learner
     ] as const
     for (const [votes, count, outcome] of table)
-      expect.equal(outcomesOf(toMemberId(1), votesOf(votes), voters(count)), [OUTCOME[outcome]], votes)
+      expect.equal(computeOutcomes(toMemberId(1), votesOf(votes), voters(count)), [OUTCOME[outcome]], votes)
   })
 
   test('names as sources only those that are right in all buckets', () => {
@@ -52,7 +52,7 @@ suite('the verdict on the first replica', ({ test }) => {
       ['baa aba aab', []]
     ] as const
     for (const [votes, sources] of table)
-      expect.equal(sourcesFor(toMemberId(1), votesOf(votes), voters(3)), sources, votes)
+      expect.equal(findResyncSources(toMemberId(1), votesOf(votes), voters(3)), sources, votes)
   })
 })
 

@@ -13,12 +13,12 @@ import {
   temporaryDirectory
 } from '../../process/processes.js'
 import { hasTerminals } from '../../process/terminal.js'
-import { type Seen, StreamReader } from '../stream-reader.js'
+import { type ReceivedOverview, OverviewStreamReader } from '../stream-reader.js'
 
 const LEAVE_SCREEN = '\u001b[?25h\u001b[?1049l'
 
 /** `gokeydb top` in a pseudo-terminal. */
-class Top {
+class TopTerminal {
   screen = ''
   readonly #directory = temporaryDirectory()
   readonly #terminal
@@ -59,15 +59,16 @@ suite('watching the sample cluster', ({ before, test, after }) => {
   let environment: Record<string, string> = {}
   let nodes: NodeProcess[] = []
   let urls: string[] = []
-  let readers: StreamReader[] = []
-  let top: Top | undefined
+  let readers: OverviewStreamReader[] = []
+  let top: TopTerminal | undefined
   /**
    * The master of partition 0, which is killed, and the other two of its group. On a busy machine, the master is not
    * the preferred one.
    */
   let [victim, second, third] = [1, 2, 3]
   const urlOf = (number: number): string => urls[number - 1] as string
-  const mastersIn = ({ partitions }: Seen): string => partitions.map(({ master }) => master?.slice(-1) ?? '-').join('')
+  const mastersIn = ({ partitions }: ReceivedOverview): string =>
+    partitions.map(({ master }) => master?.slice(-1) ?? '-').join('')
 
   async function run(...args: string[]): Promise<{ readonly code: number | null; readonly out: string }> {
     const command = new NodeProcess(args, environment)
@@ -86,7 +87,7 @@ suite('watching the sample cluster', ({ before, test, after }) => {
       (number) => new NodeProcess([`-config=${config}`, `-node=node${number}`], environment)
     )
     urls = (await Promise.all(nodes.map((node) => node.ready()))).map(({ http }) => http)
-    readers = [4, 5, 6].map((number) => new StreamReader(urlOf(number)))
+    readers = [4, 5, 6].map((number) => new OverviewStreamReader(urlOf(number)))
     for (const reader of readers)
       await reader.until(
         'the cluster is healthy',
@@ -123,12 +124,12 @@ suite('watching the sample cluster', ({ before, test, after }) => {
 
   test('top follows the size of its terminal', async () => {
     victim = Number(
-      mastersIn(await (readers[0] as StreamReader).until('a master', (seen) => /^\d/.test(mastersIn(seen))))[0]
+      mastersIn(await (readers[0] as OverviewStreamReader).until('a master', (seen) => /^\d/.test(mastersIn(seen))))[0]
     )
     second = victim === 1 ? 2 : 1
     third = 6 - victim - second
     if (!hasTerminals()) return skipped('script from util-linux is not installed')
-    top = new Top(urlOf(victim))
+    top = new TopTerminal(urlOf(victim))
     await top.shows('\u001b[40;1H\u001b[2Kq quits')
     execFileSync('stty', ['-F', top.file('tty'), 'rows', '30'])
     await top.shows('\u001b[30;1H\u001b[2Kq quits')
@@ -137,7 +138,7 @@ suite('watching the sample cluster', ({ before, test, after }) => {
   test('a killed master and its successors are seen on the nodes that have no replica of its partitions', async () => {
     const killedMs = performance.now()
     await nodes[victim - 1]?.kill()
-    const isOver = (seen: Seen): boolean =>
+    const isOver = (seen: ReceivedOverview): boolean =>
       new RegExp(`^([${second}${third}][456]){2}$`).test(mastersIn(seen)) &&
       seen.members[victim - 1]?.health !== 'alive' &&
       seen.health.status === 'warning'
@@ -152,7 +153,7 @@ suite('watching the sample cluster', ({ before, test, after }) => {
     await top.shows(`as seen by node${second}`)
     top.press('q')
     await top.hasRestored()
-    const other = new Top(urlOf(third))
+    const other = new TopTerminal(urlOf(third))
     await other.shows('WARNING: ')
     process.kill(Number(other.file('pid')), 'SIGTERM')
     await other.hasRestored()

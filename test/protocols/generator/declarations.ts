@@ -129,7 +129,7 @@ function interfaces(type: Type, context: Context): string {
       const text = (isEncoded ? undefined : option(field, 'property')) ?? property(field, context)
       return text === '' ? [] : `${doc(isEncoded ? null : field.comment)}readonly ${text}`
     })
-  const whole = (isEncoded: boolean): string[] => [
+  const integer = (isEncoded: boolean): string[] => [
     ...(kind === undefined ? [] : [`readonly kind: '${kind}'`]),
     ...lines(fieldsOf(undefined), isEncoded),
     ...groups.map(({ name, as, absent }) => {
@@ -140,8 +140,8 @@ function interfaces(type: Type, context: Context): string {
   const body = (name: string, comment: string | null, members: readonly string[]): string =>
     `${doc(comment)}export interface ${name} {${members.join(';')}}\n`
   return [
-    body(type.name, type.comment, whole(false)),
-    ...(hasEncodedType(type) ? [body(`Encoded${type.name}`, `\`${type.name}\` as it is sent.`, whole(true))] : []),
+    body(type.name, type.comment, integer(false)),
+    ...(hasEncodedType(type) ? [body(`Encoded${type.name}`, `\`${type.name}\` as it is sent.`, integer(true))] : []),
     ...groups
       .filter(({ as }) => !context.sharedTypes.has(as))
       .map(({ name, as }) => body(as, `The \`${name}\` of \`${type.name}\`.`, lines(fieldsOf(name))))

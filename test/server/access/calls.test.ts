@@ -1,7 +1,7 @@
-import { lateApi } from '../../../src/program/late-api.js'
+import { createDeferredApi } from '../../../src/program/late-api.js'
 import { CALLS, REPORTS, STARTING } from '../../../src/ports/index.js'
 import type { CallName, CallOptions, NodeApi } from '../../../src/ports/index.js'
-import { Client, guardedApi, Principal } from '../../../src/server/access/index.js'
+import { ClientUsage, guardedApi, Principal } from '../../../src/server/access/index.js'
 import { expect, suite } from '../../harness.js'
 
 const ADMIN = { isAdmin: true, read: [], write: [], databases: [] }
@@ -18,9 +18,9 @@ const OPEN = ['plan', 'settings', 'watchMap', 'surveyMembers', 'surveyPartitions
  * @returns its responses
  */
 function make(api: NodeApi, name: CallName, options: object = {}): unknown[] {
-  const answers: unknown[] = []
-  Reflect.apply(api[name], api, [{ timeoutMs: 1, ...options }, (answer: unknown) => answers.push(answer)])
-  return answers
+  const responses: unknown[] = []
+  Reflect.apply(api[name], api, [{ timeoutMs: 1, ...options }, (response: unknown) => responses.push(response)])
+  return responses
 }
 
 /** A guarded node that records the options of the calls that reach it, and what the client is charged. */
@@ -28,7 +28,7 @@ function guarded(principal: Principal): { api: NodeApi; reached: Map<unknown, Ca
   const reached = new Map<unknown, CallOptions>()
   const charged: number[] = []
   const node = new Proxy({} as NodeApi, { get: (_node, name) => (options: CallOptions) => reached.set(name, options) })
-  const api = guardedApi(node, principal, new Client('web'), { charge: (ms) => charged.push(ms) })
+  const api = guardedApi(node, principal, new ClientUsage('web'), { charge: (ms) => charged.push(ms) })
   return { api, reached, charged }
 }
 
@@ -37,10 +37,10 @@ suite('the table of calls', ({ test }) => {
     const reader = new Principal('web', { ...ADMIN, isAdmin: false, read: ['*'] })
     for (const principal of [reader, new Principal('web', ADMIN, () => REVOKED)]) {
       const { api, reached } = guarded(principal)
-      const detail = principal.adminProblem() ?? REVOKED
+      const detail = principal.authorizeAdmin() ?? REVOKED
       expect.equal(make(api, 'plan', { partitions: 4 }), [{ kind: 'failed', detail }], 'a preview')
       for (const name of NAMES)
-        expect.equal(make(api, name), OPEN.includes(name) ? [] : [CALLS[name].refusal(detail)], name)
+        expect.equal(make(api, name), OPEN.includes(name) ? [] : [CALLS[name].rejection(detail)], name)
       expect.equal([...reached.keys()], OPEN)
     }
   })
@@ -49,17 +49,17 @@ suite('the table of calls', ({ test }) => {
     const principal = new Principal('web', ADMIN, () => undefined)
     const { api, reached, charged } = guarded(principal)
     for (const name of NAMES) {
-      make(api, name, { requester: { lapse: undefined } })
-      expect.is(reached.get(name)?.requester?.lapse, principal.lapse, name)
+      make(api, name, { requester: { invalidation: undefined } })
+      expect.is(reached.get(name)?.requester?.invalidation, principal.invalidation, name)
     }
     expect.equal(charged, [1])
   })
 
   test('a node that is starting responds to every call once, and every report', () => {
-    const api = lateApi(() => undefined)
-    for (const name of NAMES) expect.equal(make(api, name), [CALLS[name].refusal(STARTING)], name)
+    const api = createDeferredApi(() => undefined)
+    for (const name of NAMES) expect.equal(make(api, name), [CALLS[name].rejection(STARTING)], name)
     for (const [name, row] of Object.entries(REPORTS))
-      expect.equal(api[name as keyof typeof REPORTS](), row.refusal(STARTING), name)
+      expect.equal(api[name as keyof typeof REPORTS](), row.rejection(STARTING), name)
     expect.equal([make(api, 'cancelPlan'), api.readiness().ready], [[STARTING], false])
     api.watchMap({ after: 0, timeoutMs: 1 }, () => {})()
   })

@@ -2,8 +2,8 @@
  * Both front ends in this process, in front of a real node with a simulated disk and clock. The test decides which
  * tokens exist, and every client needs one.
  */
-import { Gate, Limits, newSecret } from '../../../src/server/access/index.js'
-import type { ClientQuota, GateOptions } from '../../../src/server/access/index.js'
+import { Authenticator, ClientLimiter, newSecret } from '../../../src/server/access/index.js'
+import type { ClientQuota, AuthenticatorOptions } from '../../../src/server/access/index.js'
 import { silentLogger } from '../../../src/base/index.js'
 import type { Logger } from '../../../src/base/index.js'
 import { createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
@@ -12,19 +12,19 @@ import type { Middleware } from '../../../src/server/http/middleware/hooks.js'
 import { RedisServer, redisOptionsDefault } from '../../../src/server/redis/index.js'
 import type { RedisOptions } from '../../../src/server/redis/index.js'
 import type { MapToken } from '../../../protocols/cluster/index.js'
-import { startGatedNode } from '../redis/fixture.js'
-import type { GatedNode } from '../redis/gated-node.js'
+import { startInterceptingNode } from '../redis/fixture.js'
+import type { InterceptingNode } from '../redis/gated-node.js'
 import { RespClient } from '../redis/resp-client.js'
 
-export interface Guarded {
-  readonly node: GatedNode
+export interface AuthFixture {
+  readonly node: InterceptingNode
   readonly redis: RedisServer
-  readonly limits: Limits
+  readonly limits: ClientLimiter
   readonly port: number
   /** The audit lines so far, as `WHO: ACT: OUTCOME`. */
   readonly audited: readonly string[]
   /** Makes a token, and returns its secret. */
-  readonly grant: (name: string, rights: Partial<MapToken>) => string
+  readonly grant: (name: string, permissions: Partial<MapToken>) => string
   readonly revoke: (name: string) => void
   /** A new client. It is closed when the test ends. */
   readonly connect: () => RespClient
@@ -38,18 +38,18 @@ interface Options {
   readonly requestsMax?: number
   readonly redis?: Partial<RedisOptions>
   readonly http?: Partial<HttpOptions>
-  readonly node?: GatedNode
-  readonly gate?: Pick<GateOptions, 'timeMs' | 'verify'>
+  readonly node?: InterceptingNode
+  readonly gate?: Pick<AuthenticatorOptions, 'timeMs' | 'verify'>
   readonly middleware?: readonly Middleware[]
   /** The logger of both servers. */
   readonly log?: Logger
 }
 
-export async function withGuarded(
+export async function withAuth(
   { trusts = 'none', quota = {}, requestsMax = 10_000, ...options }: Options,
-  body: (guarded: Guarded) => Promise<void>
+  body: (guarded: AuthFixture) => Promise<void>
 ): Promise<void> {
-  const node = options.node ?? (await startGatedNode())
+  const node = options.node ?? (await startInterceptingNode())
   let tokens: readonly MapToken[] = []
   const audited: string[] = []
   const log: Logger = {
@@ -59,10 +59,10 @@ export async function withGuarded(
     }
   }
   const members = node.accessList()?.members ?? []
-  const gate = new Gate({ accessList: () => ({ members, tokens }) }, log, {
+  const gate = new Authenticator({ accessList: () => ({ members, tokens }) }, log, {
     ...options.gate,
     trusts,
-    limits: new Limits({ quota, requestsMax })
+    limits: new ClientLimiter({ quota, requestsMax })
   })
   const redis = new RedisServer(node, { ...redisOptionsDefault, ...options.redis }, options.log ?? silentLogger, gate)
   const http = createHttpServer(
@@ -82,7 +82,7 @@ export async function withGuarded(
       port,
       audited,
       limits: gate.limits,
-      grant: (name, rights) => {
+      grant: (name, permissions) => {
         const { secret, hash } = newSecret()
         tokens = [
           ...tokens,
@@ -95,7 +95,7 @@ export async function withGuarded(
             read: [],
             write: [],
             databases: [],
-            ...rights
+            ...permissions
           }
         ]
         return secret

@@ -6,7 +6,7 @@ import type { Prng } from '../../../src/base/index.js'
 import { crc32 } from '../../../src/core/disk-format/index.js'
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../../../src/ports/index.js'
 import { mutate } from '../../protocols/mutate.js'
-import { encoded } from '../redis/resp-client.js'
+import { encodeCommands } from '../redis/resp-client.js'
 import type { HttpSample } from './fuzz-samples.js'
 
 const NUMBERS = [
@@ -151,11 +151,11 @@ export function redisBytes(commands: Commands, form: (typeof REDIS_FORMS)[number
   if (form === 'inline')
     return bytesOf([login, ...commands].map((words) => `${words.map(quoted).join(' ')}\r\n`).join(''))
   return form.startsWith('MULTI')
-    ? encoded(login, `SELECT ${form === 'MULTI' ? 0 : 1}`, 'MULTI', ...commands, 'EXEC')
-    : encoded(login, ...commands)
+    ? encodeCommands(login, `SELECT ${form === 'MULTI' ? 0 : 1}`, 'MULTI', ...commands, 'EXEC')
+    : encodeCommands(login, ...commands)
 }
 
-export class Mutator {
+export class RequestMutator {
   readonly #prng: Prng
 
   constructor(prng: Prng) {
@@ -170,22 +170,22 @@ export class Mutator {
   http(sample: HttpSample, other: HttpSample): Buffer {
     const form = this.pick(HTTP_FORMS)
     if (this.#prng.chance(1, 6)) return mutate(this.#prng, httpBytes(sample, form), httpBytes(other, form))
-    let mutant = this.#changedRequest(sample, other)
-    while (this.#prng.chance(1, 3)) mutant = this.#changedRequest(mutant, other)
+    let mutant = this.#mutateRequest(sample, other)
+    while (this.#prng.chance(1, 3)) mutant = this.#mutateRequest(mutant, other)
     return httpBytes(mutant, form)
   }
 
   /** @param other a second sample, from which words and bytes are spliced in. It may also be appended */
   redis(sample: Commands, other: Commands, token: string): Buffer {
     const form = this.pick(REDIS_FORMS)
-    if (this.#prng.chance(1, 6)) return mutate(this.#prng, redisBytes(sample, form, token), encoded(...other))
+    if (this.#prng.chance(1, 6)) return mutate(this.#prng, redisBytes(sample, form, token), encodeCommands(...other))
     const mutant = [...sample, ...(this.#prng.chance(1, 2) ? other : [])].map((words) => [...words])
     do {
       const words = this.pick(mutant)
       const at = this.#prng.between(1, Math.max(1, words.length - 1))
-      if (this.#prng.chance(2, 3)) words[at] = this.#changed(words[at] ?? '')
+      if (this.#prng.chance(2, 3)) words[at] = this.#mutate(words[at] ?? '')
       else if (this.#prng.chance(1, 6))
-        words.push(...this.#repeated(shortened(words.slice(-this.#prng.between(1, 2)))).flat())
+        words.push(...this.#repeat(shortened(words.slice(-this.#prng.between(1, 2)))).flat())
       else
         words.splice(
           this.#prng.between(0, words.length),
@@ -193,14 +193,14 @@ export class Mutator {
           ...this.pick(other).slice(at, at + this.#prng.below(3))
         )
     } while (this.#prng.chance(1, 3))
-    if (this.#prng.chance(1, 50)) mutant.push(...this.#repeated(shortened(this.pick(mutant))))
+    if (this.#prng.chance(1, 50)) mutant.push(...this.#repeat(shortened(this.pick(mutant))))
     return redisBytes(mutant, form, token)
   }
 
-  #changedRequest(sample: HttpSample, other: HttpSample): HttpSample {
+  #mutateRequest(sample: HttpSample, other: HttpSample): HttpSample {
     const { target, headers, body } = sample
     const changes: Array<() => Partial<HttpSample>> = [
-      () => ({ headers: this.#changedHeaders(headers) }),
+      () => ({ headers: this.#mutateHeaders(headers) }),
       () => {
         const added = this.pick([...other.headers, this.pick(ODD_HEADERS)])
         return {
@@ -219,63 +219,63 @@ export class Mutator {
         ])
     ]
     const inTarget = (): Partial<HttpSample> => ({
-      target: this.#replaced(target, /(?<==|\/kv\/|\/databases\/)[^?&]*/g, (old) => this.#inForm(old))
+      target: this.#replace(target, /(?<==|\/kv\/|\/databases\/)[^?&]*/g, (old) => this.#inForm(old))
     })
     if (/=|\/kv\//.test(target)) changes.push(inTarget, inTarget, inTarget, inTarget)
-    const inBody = (): Partial<HttpSample> => ({ body: this.#changedBody(body, other.body) })
+    const inBody = (): Partial<HttpSample> => ({ body: this.#mutateBody(body, other.body) })
     if (body !== '') changes.push(inBody, inBody, inBody, inBody, inBody, inBody)
     return { ...sample, ...this.pick(changes)() }
   }
 
-  #changedHeaders(headers: readonly string[]): string[] {
+  #mutateHeaders(headers: readonly string[]): string[] {
     const chosen = this.pick(headers)
     const pattern = this.pick([/(?<=: ).*/g, /(?<=: .{0,99})[\w-]+/g])
     return headers.map((header) =>
-      header === chosen ? this.#replaced(header, pattern, (old) => this.#changed(old)) : header
+      header === chosen ? this.#replace(header, pattern, (old) => this.#mutate(old)) : header
     )
   }
 
-  #changedBody(body: string, other: string): string {
+  #mutateBody(body: string, other: string): string {
     if (this.#prng.chance(1, 5)) return mutate(this.#prng, bytesOf(body), bytesOf(other)).toString('latin1')
     // A field of a form, or the item of a list in JSON.
     if (this.#prng.chance(1, 10))
-      return this.#replaced(body, /\b\w+=\w*&|(?<=\[)(?:\{[^{}]*\}|[^{},]*),/g, (old) =>
-        this.#repeated(old.slice(0, 999)).join('')
+      return this.#replace(body, /\b\w+=\w*&|(?<=\[)(?:\{[^{}]*\}|[^{},]*),/g, (old) =>
+        this.#repeat(old.slice(0, 999)).join('')
       )
-    if (body.startsWith('--')) return this.#replaced(body, WORD, (old) => this.#changed(old))
-    if (!body.startsWith('{')) return this.#replaced(body, WORD, (old) => this.#inForm(old))
-    return this.#replaced(body, this.pick([JSON_VALUE, /(?<=[:[,])(?:"[^"]*"(?!:)|[\w.-]+)/g]), (old) => {
+    if (body.startsWith('--')) return this.#replace(body, WORD, (old) => this.#mutate(old))
+    if (!body.startsWith('{')) return this.#replace(body, WORD, (old) => this.#inForm(old))
+    return this.#replace(body, this.pick([JSON_VALUE, /(?<=[:[,])(?:"[^"]*"(?!:)|[\w.-]+)/g]), (old) => {
       return this.pick([
         this.pick(JSON_VALUES),
         this.pick(NUMBERS),
-        JSON.stringify(this.#changed(old.replaceAll('"', '')))
+        JSON.stringify(this.#mutate(old.replaceAll('"', '')))
       ])
     })
   }
 
-  #repeated<Item>(item: Item): Item[] {
+  #repeat<Item>(item: Item): Item[] {
     return Array.from({ length: this.pick(REPETITIONS) }, () => item)
   }
 
   #inForm(old: string): string {
-    return this.#prng.chance(1, 8) ? this.#changed(old) : escaped(this.#changed(old))
+    return this.#prng.chance(1, 8) ? this.#mutate(old) : escaped(this.#mutate(old))
   }
 
   /** Replaces one of the matches. */
-  #replaced(text: string, pattern: RegExp, change: (old: string) => string): string {
+  #replace(text: string, pattern: RegExp, change: (old: string) => string): string {
     const matches = [...text.matchAll(pattern)]
     if (matches.length === 0) return text
     const { index, 0: old } = this.pick(matches)
     return text.slice(0, index) + change(old) + text.slice(index + old.length)
   }
 
-  #changed(old: string): string {
+  #mutate(old: string): string {
     // A long run with a mismatching end triggers catastrophic backtracking in a careless regular expression.
     if (this.#prng.chance(1, 30))
       return (
         this.pick(['a', '1', ' ']).repeat(this.#prng.chance(1, 8) ? VALUE_BYTES_MAX : 7000) + this.pick(['', 'a"b'])
       )
-    if (/^[\w-]{12,200}$/.test(old) && this.#prng.chance(2, 3)) return this.#forged(old)
+    if (/^[\w-]{12,200}$/.test(old) && this.#prng.chance(2, 3)) return this.#forge(old)
     if (/^-?[\d.]+$/.test(old) && this.#prng.chance(2, 3)) return this.pick(NUMBERS)
     const odd = this.pick(this.#prng.chance(1, 4) ? NUMBERS : TEXTS)
     return this.pick([odd, odd, old + odd, odd + old, old.replace(/\d{1,20}$/, () => odd)])
@@ -285,7 +285,7 @@ export class Mutator {
    * Damages base64url. A scan's cursor ends with a checksum of four bytes, and a watch's position with one of two. Any
    * client can compute those.
    */
-  #forged(old: string): string {
+  #forge(old: string): string {
     const bytes = Buffer.from(old, 'base64url')
     const checksumOf = (content: Buffer, size: number): Buffer =>
       Buffer.from(crc32(content).toString(16).padStart(8, '0'), 'hex').subarray(4 - size)

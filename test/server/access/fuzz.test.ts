@@ -6,21 +6,21 @@
 import { createHash } from 'node:crypto'
 import { connect } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { signedProof } from '../../../src/server/access/index.js'
+import { signProof } from '../../../src/server/access/index.js'
 import { Prng, silentLogger } from '../../../src/base/index.js'
 import type { Logger } from '../../../src/base/index.js'
 import { HeadReader } from '../../../src/server/http/fast/head.js'
-import { WebPages } from '../../../src/server/http/middleware/web-pages.js'
+import { CorsGuard } from '../../../src/server/http/middleware/web-pages.js'
 import { splitPath } from '../../../src/server/http/paths.js'
 import { paths } from '../../../src/server/http/routes/index.js'
 import { newInvite } from '../../../src/program/invites.js'
 import { COMMANDS } from '../../../src/server/redis/commands/table.js'
 import { expect, suite } from '../../harness.js'
-import { grown } from '../../node/scaling-world.js'
-import { GatedNode } from '../redis/gated-node.js'
-import { RandomCommands } from '../redis/random-commands.js'
-import { withGuarded } from './fixture.js'
-import { HTTP_FORMS, Mutator, commandsOf, httpBytes, redisBytes } from './fuzz-mutants.js'
+import { startGrownCluster } from '../../node/scaling-world.js'
+import { InterceptingNode } from '../redis/gated-node.js'
+import { RandomCommandGenerator } from '../redis/random-commands.js'
+import { withAuth } from './fixture.js'
+import { HTTP_FORMS, RequestMutator, commandsOf, httpBytes, redisBytes } from './fuzz-mutants.js'
 import { HTTP_SAMPLES, ISSUED, ORIGIN, PREPARATION, REDIS_SAMPLES, http } from './fuzz-samples.js'
 import type { HttpSample } from './fuzz-samples.js'
 
@@ -37,7 +37,7 @@ const CUT_TURNS = 3
  * A client without a response after this many turns half-closes its connection. The node must then end incomplete
  * requests.
  */
-const PATIENCE_TURNS = 20
+const TIMEOUT_TURNS = 20
 /** The timeout after which a request counts as hung. Long enough for any machine. */
 const HANG_MS = 30_000
 const INTERNAL_ERROR = /HTTP\/1\.1 500 |"code":"internal"|an internal error: /
@@ -46,18 +46,18 @@ const TOKENS = { admin: `gkdb_${'a'.repeat(43)}`, limited: `gkdb_${'l'.repeat(43
 const shown = (text: string): string =>
   JSON.stringify(text.replace(/(.)\1{99,}/gs, (run, byte: string) => `<${run.length} times ${byte}>`).slice(0, 3000))
 /** The status code of the last response. */
-const statusOf = (answers: string): number => Number([...answers.matchAll(/HTTP\/1\.1 (\d+) /g)].at(-1)?.[1])
+const statusOf = (responses: string): number => Number([...responses.matchAll(/HTTP\/1\.1 (\d+) /g)].at(-1)?.[1])
 
 /** The node of one round, as its clients see it. */
-class Target {
-  readonly #node: GatedNode
+class FuzzTarget {
+  readonly #node: InterceptingNode
   readonly #port: number
   readonly #faults: readonly string[]
   readonly #seed: number
   readonly values: Record<string, string> = { ...TOKENS }
 
   constructor(
-    { node, port }: { readonly node: GatedNode; readonly port: number },
+    { node, port }: { readonly node: InterceptingNode; readonly port: number },
     faults: readonly string[],
     seed: number
   ) {
@@ -71,19 +71,19 @@ class Target {
    * Sends bytes on a new connection, and returns all that comes back. Fails on anything that the node must never do.
    * @param cutAt the bytes from here on are sent later
    */
-  async send(bytes: Buffer, cutAt = bytes.length, patienceTurns = PATIENCE_TURNS): Promise<string> {
-    let answers = ''
+  async send(bytes: Buffer, cutAt = bytes.length, timeoutTurns = TIMEOUT_TURNS): Promise<string> {
+    let responses = ''
     const socket = connect({ port: this.#port, host: '127.0.0.1', noDelay: true }).on('error', () => {})
     socket
       .on('data', (chunk) => {
-        answers += chunk.toString('latin1')
+        responses += chunk.toString('latin1')
       })
       .write(bytes.subarray(0, cutAt))
     const endMs = performance.now() + HANG_MS
     for (let turn = 0; !socket.closed && this.#faults.length === 0 && performance.now() < endMs; turn++) {
       await nextTurn()
       if (turn === CUT_TURNS && socket.writable) socket.write(bytes.subarray(cutAt))
-      if (turn > CUT_TURNS && socket.writable && (answers !== '' || turn > patienceTurns)) socket.end()
+      if (turn > CUT_TURNS && socket.writable && (responses !== '' || turn > timeoutTurns)) socket.end()
       this.#node.advance(1)
     }
     const isHanging = !socket.closed || performance.now() > endMs // the node may have blocked the event loop meanwhile
@@ -93,30 +93,30 @@ class Target {
     const [fault] = [
       ...this.#faults,
       ...ended,
-      ...(INTERNAL_ERROR.test(answers) ? ['an internal error'] : []),
+      ...(INTERNAL_ERROR.test(responses) ? ['an internal error'] : []),
       ...(isHanging ? ['the request hangs'] : [])
     ]
     socket.destroy()
-    if (fault === undefined) return answers
+    if (fault === undefined) return responses
     throw new Error(
-      `FUZZ_SEED=${this.#seed}: ${fault}\nsent, cut at ${cutAt}: ${shown(bytes.toString('latin1'))}\nreceived: ${shown(answers)}`
+      `FUZZ_SEED=${this.#seed}: ${fault}\nsent, cut at ${cutAt}: ${shown(bytes.toString('latin1'))}\nreceived: ${shown(responses)}`
     )
   }
 
   /** Sends a request that is complete, and waits for its response. */
-  async ask(bytes: Buffer): Promise<string> {
+  async request(bytes: Buffer): Promise<string> {
     return await this.send(bytes, bytes.length, Infinity)
   }
 
   /** Restores the keys, and has the node issue the values that a sample names. */
   async prepare(sample: HttpSample | string): Promise<void> {
-    await this.ask(redisBytes(commandsOf(PREPARATION), 'RESP2', TOKENS.admin))
+    await this.request(redisBytes(commandsOf(PREPARATION), 'RESP2', TOKENS.admin))
     this.#node.advance(200) // until local reads see them too
     for (const [name, [request, pattern]] of Object.entries(ISSUED)) {
       if (!JSON.stringify(sample).includes(`$${name}`)) continue
-      const answer = await this.ask(httpBytes(this.filled(request), 'plain'))
-      this.values[name] = pattern.exec(answer)?.[1] ?? ''
-      expect.ok(this.values[name], `there is no ${name} in ${answer}`)
+      const response = await this.request(httpBytes(this.filled(request), 'plain'))
+      this.values[name] = pattern.exec(response)?.[1] ?? ''
+      expect.ok(this.values[name], `there is no ${name} in ${response}`)
     }
   }
 
@@ -131,14 +131,14 @@ class Target {
   async methodsOf(target: string): Promise<string[]> {
     return (
       /Allow: (.*)/
-        .exec(await this.ask(httpBytes(this.filled(http(204, `OPTIONS ${target}`)), 'plain')))?.[1]
+        .exec(await this.request(httpBytes(this.filled(http(204, `OPTIONS ${target}`)), 'plain')))?.[1]
         ?.split(', ') ?? []
     )
   }
 }
 
 /** Three nodes, so that what a client has sent is also encoded for other nodes, and decoded by them. */
-async function withTarget(seed: number, body: (target: Target) => Promise<void>): Promise<void> {
+async function withTarget(seed: number, body: (target: FuzzTarget) => Promise<void>): Promise<void> {
   const faults: string[] = []
   const log: Logger = {
     ...silentLogger,
@@ -146,8 +146,8 @@ async function withTarget(seed: number, body: (target: Target) => Promise<void>)
       faults.push(`logged: ${text} ${JSON.stringify(fields)}`)
     }
   }
-  const node = new GatedNode(
-    await grown(`fuzz ${seed}`, 'abc', 4, { flushUsMin: 1, flushUsMax: 2, turnUs: 1, log: () => log })
+  const node = new InterceptingNode(
+    await startGrownCluster(`fuzz ${seed}`, 'abc', 4, { flushUsMin: 1, flushUsMax: 2, turnUs: 1, log: () => log })
   )
   node.advance(2000) // until the node accepts every kind of request
   const signatures = node.world.signaturesOf('a')
@@ -156,19 +156,19 @@ async function withTarget(seed: number, body: (target: Target) => Promise<void>)
     node,
     log,
     gate: { timeMs: () => signedAtMs, verify: signatures.verify },
-    middleware: [new WebPages([ORIGIN], [])],
+    middleware: [new CorsGuard([ORIGIN], [])],
     http: {
       timeMs: () => node.timeMs(),
       newInvite: () => newInvite({ api: node.api, signatures, secret: undefined }),
       lingerMs: 1,
       lab: {
         isAvailable: true,
-        call: (_call, answer) => {
-          answer({ kind: 'scenario', yaml: '' })
+        call: (_call, callback) => {
+          callback({ kind: 'scenario', yaml: '' })
         }
       }
     }
-  } satisfies Parameters<typeof withGuarded>[0]
+  } satisfies Parameters<typeof withAuth>[0]
   const onUncaught = (error: Error): void => {
     faults.push(`uncaught: ${error.stack}`)
   }
@@ -178,13 +178,13 @@ async function withTarget(seed: number, body: (target: Target) => Promise<void>)
   }
   process.on('uncaughtException', onUncaught)
   try {
-    await withGuarded(options, async (guarded) => {
+    await withAuth(options, async (guarded) => {
       // The secrets are fixed, so that a seed always produces the same bytes.
       const hashOf = (secret: string): string => createHash('sha256').update(secret).digest('hex')
       guarded.grant('admin', { hash: hashOf(TOKENS.admin), isAdmin: true })
       guarded.grant('limited', { hash: hashOf(TOKENS.limited), read: ['k*', 'n'], write: ['k*'], databases: [0, 1] })
-      const target = new Target(guarded, faults, seed)
-      target.values['proof'] = signedProof(node.world.node('a').peer, signatures, signedAtMs)
+      const target = new FuzzTarget(guarded, faults, seed)
+      target.values['proof'] = signProof(node.world.node('a').peer, signatures, signedAtMs)
       await body(target)
     })
   } finally {
@@ -193,8 +193,8 @@ async function withTarget(seed: number, body: (target: Target) => Promise<void>)
   }
 }
 
-async function fuzzHttp(target: Target, prng: Prng): Promise<void> {
-  const mutator = new Mutator(prng)
+async function fuzzHttp(target: FuzzTarget, prng: Prng): Promise<void> {
+  const mutator = new RequestMutator(prng)
   for (const template of HTTP_SAMPLES) {
     await target.prepare(template)
     const sample = target.filled(template)
@@ -205,8 +205,12 @@ async function fuzzHttp(target: Target, prng: Prng): Promise<void> {
         { ...sample, method },
         mutator.pick(HTTP_FORMS.filter((form) => form === 'plain' || form === 'chunked'))
       )
-      const answer = await target.ask(bytes)
-      expect.is(statusOf(answer), sample.status, `${shown(bytes.toString('latin1'))} is not valid: ${shown(answer)}`)
+      const response = await target.request(bytes)
+      expect.is(
+        statusOf(response),
+        sample.status,
+        `${shown(bytes.toString('latin1'))} is not valid: ${shown(response)}`
+      )
     }
     const count = MUTANT_COUNT * (1 + Number(sample.target.includes('=')) + 2 * Number(sample.body !== ''))
     for (let index = 0; index < count; index++) {
@@ -216,9 +220,9 @@ async function fuzzHttp(target: Target, prng: Prng): Promise<void> {
   }
 }
 
-async function fuzzRedis(target: Target, prng: Prng): Promise<void> {
-  const mutator = new Mutator(prng)
-  const random = new RandomCommands(String(prng.uint32()), {
+async function fuzzRedis(target: FuzzTarget, prng: Prng): Promise<void> {
+  const mutator = new RequestMutator(prng)
+  const random = new RandomCommandGenerator(String(prng.uint32()), {
     keys: ['k', 'n', 'e', '{t}a', '{t}b'],
     timeMs: 0,
     isForRedis: false
@@ -227,7 +231,7 @@ async function fuzzRedis(target: Target, prng: Prng): Promise<void> {
     const sample = commandsOf(target.filled(template))
     for (const form of ['RESP2', 'RESP3', 'inline'] as const) {
       await target.prepare(template)
-      const replies = await target.ask(redisBytes(sample, form, TOKENS.admin))
+      const replies = await target.request(redisBytes(sample, form, TOKENS.admin))
       expect.ok(
         replies !== '' && replies.split('\r\n').every((line) => !line.startsWith('-')),
         `${template} is not valid: ${replies}`

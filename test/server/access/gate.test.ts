@@ -1,15 +1,15 @@
 import type { Socket } from 'node:net'
 import {
   callerOf,
-  Client,
-  Gate,
+  ClientUsage,
+  Authenticator,
   guardedApi,
   newSecret,
   Principal,
-  signedProof,
-  transactionProblem
+  signProof,
+  authorizeTransaction
 } from '../../../src/server/access/index.js'
-import type { Caller, GateOptions, Presented } from '../../../src/server/access/index.js'
+import type { Caller, AuthenticatorOptions, PresentedCredentials } from '../../../src/server/access/index.js'
 import { silentLogger, toMemberId, toNodeName } from '../../../src/base/index.js'
 import type { AccessList, NodeApi } from '../../../src/ports/index.js'
 import { createIdentity, createSignatures } from '../../../src/net/transport/index.js'
@@ -36,15 +36,18 @@ const WEB: MapToken = {
 /**
  * Creates an authenticator whose state the test can change. `who` returns the principal's name or the rejection's code.
  */
-function gateOf(options: GateOptions = {}): {
+function createAuthenticator(options: AuthenticatorOptions = {}): {
   list: AccessList | undefined
   nowMs: number
-  gate: Gate
-  who: (caller: Caller, presented?: Presented) => string
+  gate: Authenticator
+  who: (caller: Caller, presented?: PresentedCredentials) => string
 } {
   const state = { list: { members: [], tokens: [WEB] } as AccessList | undefined, nowMs: 0 }
-  const gate = new Gate({ accessList: () => state.list }, silentLogger, { timeMs: () => state.nowMs, ...options })
-  const who = (caller: Caller, presented: Presented = {}): string => {
+  const gate = new Authenticator({ accessList: () => state.list }, silentLogger, {
+    timeMs: () => state.nowMs,
+    ...options
+  })
+  const who = (caller: Caller, presented: PresentedCredentials = {}): string => {
     const found = gate.identify(caller, presented)
     return found instanceof Principal ? found.name : found.code
   }
@@ -65,7 +68,7 @@ suite('client authentication', ({ test }) => {
 
   test('without a token: this machine by default, nobody if one is required, anybody if insecure', () => {
     const rows = (['local', 'none', 'all'] as const)
-      .map((trusts) => gateOf({ trusts }).who)
+      .map((trusts) => createAuthenticator({ trusts }).who)
       .map((who) =>
         [
           who(NEAR),
@@ -85,13 +88,13 @@ suite('client authentication', ({ test }) => {
 
   test('a damaged token is rejected even where none is needed', () => {
     expect.equal(
-      [` ${secret}`, `"${secret}"`].map((text) => gateOf().who(NEAR, { secret: text })),
+      [` ${secret}`, `"${secret}"`].map((text) => createAuthenticator().who(NEAR, { secret: text })),
       ['unauthorized', 'unauthorized']
     )
   })
 
   test('a token counts with its own name or "default", until it expires or is revoked; its hash is no password', () => {
-    const state = gateOf()
+    const state = createAuthenticator()
     const { who, gate } = state
     const principal = gate.identify(FAR, { secret }) as Principal
     expect.equal(
@@ -101,48 +104,48 @@ suite('client authentication', ({ test }) => {
     expect.equal([who(FAR, { secret: hash }), who(FAR, { secret: `gkdb_${hash}` })], ['unauthorized', 'unauthorized'])
     state.list = { members: [], tokens: [{ ...WEB }] }
     state.nowMs = 999
-    expect.equal([who(FAR, { secret }), principal.lapse?.()], ['web', undefined])
+    expect.equal([who(FAR, { secret }), principal.invalidation?.()], ['web', undefined])
     state.nowMs = 1000
-    expect.equal([who(FAR, { secret }), principal.lapse?.()?.code], ['unauthorized', 'unauthorized'])
+    expect.equal([who(FAR, { secret }), principal.invalidation?.()?.code], ['unauthorized', 'unauthorized'])
     state.nowMs = 0
     state.list = { members: [], tokens: [{ ...WEB, hash: newSecret().hash }] }
-    expect.equal([principal.lapse?.()?.code, who(FAR, { secret })], ['unauthorized', 'unauthorized'])
+    expect.equal([principal.invalidation?.()?.code, who(FAR, { secret })], ['unauthorized', 'unauthorized'])
     state.list = undefined
     expect.is(who(FAR, { secret }), 'not_ready')
   })
 
   test('without a clock, a token that expires counts as expired', () => {
     expect.not.ok(
-      new Gate({ accessList: () => ({ members: [], tokens: [WEB] }) }, silentLogger).identify(FAR, {
+      new Authenticator({ accessList: () => ({ members: [], tokens: [WEB] }) }, silentLogger).identify(FAR, {
         secret
       }) instanceof Principal
     )
   })
 
   test('a long-lived request is ended by a revocation also after another one has finished', async () => {
-    const state = gateOf()
+    const state = createAuthenticator()
     const principal = state.gate.identify(FAR, { secret }) as Principal
     const ended: string[] = []
-    state.gate.whenLapsed(principal, () => ended.push('lasting'))
-    state.gate.whenLapsed(principal, () => ended.push('finished'))()
+    state.gate.whenInvalidated(principal, () => ended.push('lasting'))
+    state.gate.whenInvalidated(principal, () => ended.push('finished'))()
     state.list = { members: [] }
     await until('it is ended', () => ended.length > 0)
     expect.equal(ended, ['lasting'])
   })
 
   test('a proof counts for a minute, if a member has signed it', async () => {
-    const [member, stranger] = [await createIdentity(), await createIdentity()]
-    const [own, foreign] = [createSignatures(member.privateKey), createSignatures(stranger.privateKey)]
-    const state = gateOf({ verify: own.verify })
+    const [member, nonMember] = [await createIdentity(), await createIdentity()]
+    const [own, foreign] = [createSignatures(member.privateKey), createSignatures(nonMember.privateKey)]
+    const state = createAuthenticator({ verify: own.verify })
     state.list = { members: [{ id: toMemberId(1), name: toNodeName('a'), peer: member.peer, leaving: false }] }
     state.nowMs = 100_000
     const proofs = [
-      signedProof(member.peer, own, 40_000),
-      signedProof(member.peer, own, 39_999),
-      signedProof(member.peer, own, 160_001),
-      signedProof(member.peer, foreign, 100_000),
-      signedProof(stranger.peer, foreign, 100_000),
-      signedProof(member.peer, own, 10_000).replace('.10000.', '.100000.')
+      signProof(member.peer, own, 40_000),
+      signProof(member.peer, own, 39_999),
+      signProof(member.peer, own, 160_001),
+      signProof(member.peer, foreign, 100_000),
+      signProof(nonMember.peer, foreign, 100_000),
+      signProof(member.peer, own, 10_000).replace('.10000.', '.100000.')
     ]
     expect.equal(
       proofs.map((proof) => state.who(FAR, { secret: proof })),
@@ -150,11 +153,11 @@ suite('client authentication', ({ test }) => {
     )
     const principal = state.gate.identify(FAR, { secret: proofs[0] }) as Principal
     state.nowMs++
-    expect.is(principal.lapse?.()?.code, 'unauthorized', 'also on a connection that it has opened in time')
+    expect.is(principal.invalidation?.()?.code, 'unauthorized', 'also on a connection that it has opened in time')
     state.nowMs--
-    expect.is(principal.lapse?.(), undefined)
+    expect.is(principal.invalidation?.(), undefined)
     state.list = { members: [] }
-    expect.is(principal.lapse?.()?.code, 'unauthorized')
+    expect.is(principal.invalidation?.()?.code, 'unauthorized')
   })
 })
 
@@ -194,12 +197,12 @@ suite('what a token may do', ({ test }) => {
         { checks: keys.map((key) => ({ kind: 'absent', key })), operations: [] }
       ])
     for (const each of transactions)
-      expect.is(transactionProblem(web, { ...each, database: 0, onFailure: 'abort' })?.code, 'forbidden')
+      expect.is(authorizeTransaction(web, { ...each, database: 0, onFailure: 'abort' })?.code, 'forbidden')
   })
 
   test('idempotency keys differ with write permissions', () => {
     const keyOf = (write: string): Uint8Array =>
-      new Principal('a', { isAdmin: false, read: [], write: [write], databases: [] }).ownIdempotencyKey(
+      new Principal('a', { isAdmin: false, read: [], write: [write], databases: [] }).scopeIdempotencyKey(
         0,
         bytes('order-1')
       )
@@ -211,7 +214,7 @@ suite('what a token may do', ({ test }) => {
     const api = guardedApi(
       new Proxy({} as NodeApi, { get: (_target, name) => () => reached.push(name) }),
       web,
-      new Client('web'),
+      new ClientUsage('web'),
       { charge() {} }
     )
     const [options, ignore] = [{ timeoutMs: 1 }, (): void => {}]
@@ -228,18 +231,18 @@ suite('what a token may do', ({ test }) => {
   test('prefixes and databases', () => {
     expect.equal(
       ['', 'sess', 'session:', 'session:a', 'motd'].filter(
-        (prefix) => web.prefixProblem('read', 0, bytes(prefix)) === undefined
+        (prefix) => web.authorizePrefix('read', 0, bytes(prefix)) === undefined
       ),
       ['session:', 'session:a']
     )
-    const whole = (databases: number[]): unknown[] =>
+    const onDatabases = (databases: number[]): unknown[] =>
       ([1, 2, 'all'] as const).filter(
         (database) =>
-          new Principal('all', { isAdmin: false, read: [], write: ['*'], databases }).prefixProblem(
+          new Principal('all', { isAdmin: false, read: [], write: ['*'], databases }).authorizePrefix(
             'write',
             database
           ) === undefined
       )
-    expect.equal([whole([]), whole([1])], [[1, 2, 'all'], [1]])
+    expect.equal([onDatabases([]), onDatabases([1])], [[1, 2, 'all'], [1]])
   })
 })

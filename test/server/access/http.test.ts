@@ -2,7 +2,7 @@ import { crc32 } from '../../../src/core/disk-format/index.js'
 import { encodeSavedKeys, encodeSentBlocks, type SentBlock } from '../../../protocols/kv/index.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
-import { withGuarded } from './fixture.js'
+import { withAuth } from './fixture.js'
 
 const MIB = 1024 * 1024
 
@@ -22,7 +22,7 @@ function edited(cursor: string, key: string): string {
 
 suite('tokens over HTTP', ({ test }) => {
   test('an idempotency key is shared only by tokens with the same permissions', () =>
-    withGuarded({}, async ({ grant, send }) => {
+    withAuth({}, async ({ grant, send }) => {
       const add = (token: string, key: string): Promise<string> =>
         send('POST /v1/batch', token, JSON.stringify({ db: 1, operations: [{ op: 'add', key, by: 1 }] }), {
           'idempotency-key': 'order-1'
@@ -36,7 +36,7 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('each batched transaction needs its own permissions, and an idempotency slot is shared only by tokens with the same permissions', () =>
-    withGuarded({}, async ({ grant, send }) => {
+    withAuth({}, async ({ grant, send }) => {
       const add = (token: string, ...keys: string[]): Promise<string> => {
         const transactions = keys.map((key, slot) => ({ slot, sequence: 1, db: 1, operations: [{ op: 'add', key }] }))
         return send('POST /v1/transactions', token, JSON.stringify({ session: 'the-same-session', transactions }))
@@ -49,7 +49,7 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('commands need the permissions to all their keys, and none of them runs otherwise', () =>
-    withGuarded({}, async ({ grant, send }) => {
+    withAuth({}, async ({ grant, send }) => {
       const token = grant('a', { write: ['a*'], read: ['r*'] })
       const run = (...lines: string[]): Promise<string> =>
         send('POST /v1/commands', token, JSON.stringify({ db: 1, commands: lines.map((line) => line.split(' ')) }))
@@ -62,7 +62,7 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('a block needs permission to write each of its keys, and fails alone', () =>
-    withGuarded({}, async ({ grant, send }) => {
+    withAuth({}, async ({ grant, send }) => {
       // Bucket 512 has database 1. The deadline has passed, and all bytes are ASCII.
       const blockOf = (...names: string[]): SentBlock => {
         const [place, value] = [{ bucket: 512, database: 1, expiresAtMs: undefined }, Buffer.from('v')]
@@ -78,7 +78,7 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('neither bounds nor an edited cursor lead a scan out of its prefix', () =>
-    withGuarded({}, async ({ grant, send }) => {
+    withAuth({}, async ({ grant, send }) => {
       const [root, web] = [grant('root', { isAdmin: true }), grant('web', { read: ['{m}*'] })]
       for (const db of [0, 1]) {
         for (const key of ['a{m}', '{m}1', '{m}2', '~{m}']) await send(`PUT /v1/kv?db=${db}&key=${key}`, root, 'v')
@@ -96,7 +96,7 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('permissions hold only in their databases, a key is no prefix, and a reader clears nothing', () =>
-    withGuarded({}, async ({ grant, send }) => {
+    withAuth({}, async ({ grant, send }) => {
       const [reader, one] = [
         grant('reader', { read: ['*'], write: ['own'], databases: [0] }),
         grant('one', { read: ['motd'] })
@@ -117,7 +117,7 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('a clear of a whole database is audited, whichever permission is missing', () =>
-    withGuarded({}, async ({ grant, send, audited }) => {
+    withAuth({}, async ({ grant, send, audited }) => {
       for (const token of [
         undefined,
         grant('reader', { read: ['*'] }),
@@ -133,7 +133,7 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('a write that has waited, and a pipelined read that has waited for it, are rejected after a revocation', () =>
-    withGuarded({}, async ({ grant, revoke, connect, node }) => {
+    withAuth({}, async ({ grant, revoke, connect, node }) => {
       const token = grant('web', { write: ['a'] })
       node.hold()
       const client = connect().write(get('/v1/kv/a', token).replace('GET', 'DELETE') + get('/get?key=a', token))
@@ -145,7 +145,7 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('a watch gets no change that follows the revocation, however soon', () =>
-    withGuarded({}, async ({ grant, revoke, connect, send, node }) => {
+    withAuth({}, async ({ grant, revoke, connect, send, node }) => {
       const root = grant('root', { isAdmin: true })
       const client = connect().write(get('/v1/watch?key=a', grant('web', { read: ['a'] })))
       await until('the watch has begun', () => {
@@ -163,7 +163,7 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('channels need their permissions, and a subscription ends with its token', () =>
-    withGuarded({}, async ({ grant, revoke, connect, send }) => {
+    withAuth({}, async ({ grant, revoke, connect, send }) => {
       const writer = grant('writer', { write: ['a*'] })
       const reader = grant('web', { read: ['a*'] })
       expect.match(await send('GET /v1/subscribe?channel=a&pattern=*', reader), /^403/)
@@ -183,7 +183,7 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('a wait for the map ends when its token is revoked', () =>
-    withGuarded({}, async ({ grant, revoke, connect, node }) => {
+    withAuth({}, async ({ grant, revoke, connect, node }) => {
       const token = grant('web', { read: ['a'] })
       const client = connect().write(get('/v1/cluster/map?after=1000&timeout=60000', token) + get('/get?key=a', token))
       await until('both requests are admitted', () => node.callCount > 0)
@@ -192,7 +192,7 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('a request whose body arrives after the revocation is rejected', () =>
-    withGuarded({}, async ({ grant, revoke, connect }) => {
+    withAuth({}, async ({ grant, revoke, connect }) => {
       const requests = [
         ['PUT /v1/kv/a?db=1', '1'],
         ['POST /set', 'key=a&value=1'],
@@ -213,17 +213,17 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('health checks tell their details only to clients that are admitted', () =>
-    withGuarded({}, async ({ grant, send }) => {
+    withAuth({}, async ({ grant, send }) => {
       expect.match(await send('GET /readyz?verbose', grant('web', { read: ['a'] })), /^200.*epoch \d/)
       for (const token of [undefined, 'gkdb_wrong']) {
-        const answer = await send('GET /readyz?verbose', token)
-        expect.match(answer, /^200.*"name":"cluster","ok":true/)
-        expect.not.match(answer, /epoch|member|batch/)
+        const response = await send('GET /readyz?verbose', token)
+        expect.match(response, /^200.*"name":"cluster","ok":true/)
+        expect.not.match(response, /epoch|member|batch/)
       }
     }))
 
   test('unauthenticated clients that request the OpenAPI document and do not read it leave room for the responses to others', () =>
-    withGuarded({ http: { answersBytesMax: 4 * MIB } }, async ({ grant, send, connect, node }) => {
+    withAuth({ http: { responsesBytesMax: 4 * MIB } }, async ({ grant, send, connect, node }) => {
       const root = grant('root', { isAdmin: true })
       await send('PUT /v1/kv/a', root, 'x'.repeat(MIB))
       node.hold() // the held first request blocks the responses, as full kernel buffers would
@@ -239,7 +239,7 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('any of the headers that proxies add makes a request on this machine need a token, in both parsers', () =>
-    withGuarded({ trusts: 'local' }, async ({ send }) => {
+    withAuth({ trusts: 'local' }, async ({ send }) => {
       for (const request of ['GET /get?key=a', 'HEAD /get?key=a']) {
         expect.match(await send(request), /^404/)
         for (const name of [
@@ -257,37 +257,37 @@ suite('tokens over HTTP', ({ test }) => {
     }))
 
   test('a dry run of a plan needs an administrator, and the running plan does not', () =>
-    withGuarded({}, async ({ grant, send, node }) => {
+    withAuth({}, async ({ grant, send, node }) => {
       const [root, web] = [grant('root', { isAdmin: true }), grant('web', { write: ['*'] })]
       const running = setInterval(() => {
         node.advance(10)
       }, 1)
-      const answers = await Promise.all([
+      const responses = await Promise.all([
         send('GET /v1/cluster/plan?partitions=8', root),
         send('GET /v1/cluster/plan?partitions=8', web),
         send('GET /v1/cluster/plan', web)
       ])
       clearInterval(running)
       expect.equal(
-        answers.map((answer) => answer.slice(0, 3)),
+        responses.map((response) => response.slice(0, 3)),
         ['200', '403', '200']
       )
     }))
 
   test('a token learns its own permissions, and nothing of its secret', () =>
-    withGuarded({}, async ({ grant, send }) => {
-      const answer = await send(
+    withAuth({}, async ({ grant, send }) => {
+      const response = await send(
         'GET /v1/rights',
         grant('web', { read: ['motd'], write: ['session:*'], databases: [1] })
       )
       expect.match(
-        answer,
+        response,
         /^200.*\{"name":"web","admin":false,"read":\["motd"\],"write":\["session:\*"\],"scripts":false,"db":\[1\]\}\s*$/
       )
     }))
 
   test('no token gets a secret as its name, or all databases from an empty list', () =>
-    withGuarded({}, async ({ grant, send }) => {
+    withAuth({}, async ({ grant, send }) => {
       const root = grant('root', { isAdmin: true })
       expect.match(
         await send('POST /v1/tokens', root, JSON.stringify({ name: root, admin: true })),

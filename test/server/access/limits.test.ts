@@ -1,19 +1,19 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Socket } from 'node:net'
-import { ANONYMOUS, Client, Limits, Principal, Slot } from '../../../src/server/access/index.js'
+import { ANONYMOUS, ClientUsage, ClientLimiter, Principal, ConnectionPermit } from '../../../src/server/access/index.js'
 import { FairQueue } from '../../../src/base/index.js'
-import { Budget, RESOURCES } from '../../../src/ports/index.js'
-import { TimeSlice } from '../../../src/server/access/time-slice.js'
+import { ResourceBudget, RESOURCES } from '../../../src/ports/index.js'
+import { TimeSliceScheduler } from '../../../src/server/access/time-slice.js'
 import { addressBlockOf } from '../../../src/net/sockets/index.js'
 import { expect, suite } from '../../harness.js'
-import { RawClient } from '../http/fixture.js'
+import { RawHttpClient } from '../http/fixture.js'
 import { converse } from '../redis/fixture.js'
 import { until } from '../../waiting.js'
-import { withGuarded } from './fixture.js'
+import { withAuth } from './fixture.js'
 
-const RIGHTS = { isAdmin: true, read: [], write: [], databases: [] }
-const token = (name: string): Principal => new Principal(name, RIGHTS, () => undefined)
-const LOCAL = new Principal('(local)', RIGHTS)
+const PERMISSIONS = { isAdmin: true, read: [], write: [], databases: [] }
+const token = (name: string): Principal => new Principal(name, PERMISSIONS, () => undefined)
+const LOCAL = new Principal('(local)', PERMISSIONS)
 const ALL = { write: ['*'] }
 const put = (secret: string, key: string, sizeBytes: number, body = 'v'.repeat(sizeBytes)): string =>
   `PUT /v1/kv/${key} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${secret}\r\nContent-Length: ${sizeBytes}\r\n\r\n${body}`
@@ -36,34 +36,33 @@ suite('who counts as one client', ({ test }) => {
   })
 
   test('a token from any address, and what a connection holds moves with it', () => {
-    const limits = new Limits()
-    const [first, second] = ['10.0.0.1', '10.0.0.2'].map((address) => new Slot(limits, { address }, () => {})) as [
-      Slot,
-      Slot
-    ]
+    const limits = new ClientLimiter()
+    const [first, second] = ['10.0.0.1', '10.0.0.2'].map(
+      (address) => new ConnectionPermit(limits, { address }, () => {})
+    ) as [ConnectionPermit, ConnectionPermit]
     first.assign(LOCAL)
     first.hold(limits.requests, 5)
     const byAddress = first.client
     for (const slot of [first, second]) slot.assign(token('web'))
     expect.is(first.client, second.client)
     expect.equal(
-      [byAddress.name, byAddress.isAtRest(0), first.client.held.slice(0, 2)],
+      [byAddress.name, byAddress.isIdle(0), first.client.held.slice(0, 2)],
       ['the address 10.0.0.1', true, [2, 5]]
     )
   })
 
   test('clients that have left are forgotten, but not what they have used of their rates', () => {
-    const limits = new Limits({ quota: { bytesPerSecond: 1 } })
-    const debtor = limits.clientNamed('debtor')
+    const limits = new ClientLimiter({ quota: { bytesPerSecond: 1 } })
+    const debtor = limits.getOrAddClient('debtor')
     debtor.countBytes(1000)
     for (let at = 0; at < 10_000; at++) {
-      const slot = new Slot(limits, { address: `10.0.${at >> 8}.${at & 255}` }, () => {})
+      const slot = new ConnectionPermit(limits, { address: `10.0.${at >> 8}.${at & 255}` }, () => {})
       slot.assign(LOCAL)
       slot.release()
     }
     expect.ok(limits.clientCount <= 1024)
     expect.equal(
-      [limits.clientNamed('debtor') === debtor, limits.connections.held, limits.anonymous.size],
+      [limits.getOrAddClient('debtor') === debtor, limits.connections.held, limits.anonymous.size],
       [true, 0, 0]
     )
   })
@@ -71,9 +70,9 @@ suite('who counts as one client', ({ test }) => {
 
 suite('limits', ({ test }) => {
   test('a lone client may take a whole budget, two others still get their reserve, and after them an administrator', () => {
-    const budget = new Budget(RESOURCES.bodyBytes, 160)
+    const budget = new ResourceBudget(RESOURCES.bodyBytes, 160)
     const taken = ['greedy', 'second', 'third', 'fourth', 'admin'].map((name) => {
-      const client = Object.assign(new Client(name), { isAdmin: name === 'admin' })
+      const client = Object.assign(new ClientUsage(name), { isAdmin: name === 'admin' })
       while (budget.take(client, 1));
       return client.held[RESOURCES.bodyBytes]
     })
@@ -81,17 +80,17 @@ suite('limits', ({ test }) => {
   })
 
   test('a rate allows a burst of one second, and rejected requests do not count', () => {
-    const client = new Client('web', { requestsPerSecond: 4 })
+    const client = new ClientUsage('web', { requestsPerSecond: 4 })
     const admitted = (nowMs: number): number =>
-      Array.from({ length: 100 }, () => client.countRequest(nowMs)).filter((problem) => problem === undefined).length
+      Array.from({ length: 100 }, () => client.countRequest(nowMs)).filter((error) => error === undefined).length
     expect.equal([0, 100, 500, 60_000].map(admitted), [4, 0, 2, 4])
   })
 
   test('the anonymous connection that makes room is the oldest of the address that has most', () => {
-    const limits = new Limits()
+    const limits = new ClientLimiter()
     const evicted: number[] = []
     const slots = ['10.0.0.1', '10.0.0.2', '10.0.0.2', '10.0.0.2', '10.0.0.2'].map(
-      (address, at) => new Slot(limits, { address }, () => evicted.push(at))
+      (address, at) => new ConnectionPermit(limits, { address }, () => evicted.push(at))
     )
     slots[1]?.assign(token('web'))
     slots[2]?.assign(ANONYMOUS)
@@ -109,7 +108,7 @@ suite('limits', ({ test }) => {
   })
 
   test('under overload, the client with the long queue is rejected and still served in part, and another is served at once', async () => {
-    const slice = new TimeSlice()
+    const slice = new TimeSliceScheduler()
     const done: string[] = []
     const work = (name: string) => (): void => {
       done.push(`${name} ${slice.isShedding ? 'rejected' : 'served'}`)
@@ -134,15 +133,15 @@ suite('limits', ({ test }) => {
 
 suite('a client that has taken all of a budget', ({ test }) => {
   test('for waiting requests gets 429, while another token is served', () =>
-    withGuarded({ requestsMax: 38 }, async ({ port, grant, node }) => {
+    withAuth({ requestsMax: 38 }, async ({ port, grant, node }) => {
       const [greedy, modest] = [grant('greedy', ALL), grant('modest', ALL)]
       const secrets = [...Array<string>(40).fill(greedy), modest] // as from a proxy
       node.hold()
-      const client = new RawClient(port).send(secrets.map((secret, at) => put(secret, `k${at}`, 1)).join(''))
+      const client = new RawHttpClient(port).send(secrets.map((secret, at) => put(secret, `k${at}`, 1)).join(''))
       await until('the last request waits', () => String(node.held.at(-1)?.transaction?.operations[0]?.key) === 'k40')
       node.release()
       const statuses: number[] = []
-      while (statuses.length < secrets.length) statuses.push((await client.answer()).status)
+      while (statuses.length < secrets.length) statuses.push((await client.readResponse()).status)
       expect.equal(statuses, [...Array<number>(32).fill(201), ...Array<number>(8).fill(429), 201])
       client.close()
     }))
@@ -152,33 +151,33 @@ suite('a client that has taken all of a budget', ({ test }) => {
     ['http_streams', '/v1/cluster/map?after=1000&timeout=']
   ] as const) {
     test(`for ${queue} gets 429, while another token is served`, () =>
-      withGuarded({ http: { connectionsMax: 64 } }, async ({ port, grant, limits, node }) => {
-        const ask = (secret: string, count: number): RawClient =>
-          new RawClient(port).send(
+      withAuth({ http: { connectionsMax: 64 } }, async ({ port, grant, limits, node }) => {
+        const sendRequests = (secret: string, count: number): RawHttpClient =>
+          new RawHttpClient(port).send(
             Array.from({ length: count }, (_, at) => get(secret, '').replace('/v1/kv/', `${target}${1000 + at}`)).join(
               ''
             )
           )
         const used = (): number | undefined => limits.uses().find(({ name }) => name === queue)?.used
-        const greedy = ask(grant('greedy', ALL), 49)
+        const greedy = sendRequests(grant('greedy', ALL), 49)
         await until('the budget is used up', () => used() === 48)
-        const modest = ask(grant('modest', ALL), 1)
+        const modest = sendRequests(grant('modest', ALL), 1)
         await until('the other token has its place', () => used() === 49)
         node.advance(2000)
         const statuses: number[] = []
-        while (statuses.length < 49) statuses.push((await greedy.answer()).status)
-        expect.equal([...statuses.slice(-2), (await modest.answer()).status], [200, 429, 200])
+        while (statuses.length < 49) statuses.push((await greedy.readResponse()).status)
+        expect.equal([...statuses.slice(-2), (await modest.readResponse()).status], [200, 429, 200])
         for (const client of [greedy, modest]) client.close()
       }))
   }
 
   test('for bodies gets 429, while another token is served', () =>
-    withGuarded({ http: { bodiesBytesMax: 100_000 } }, async ({ limits, port, grant, send }) => {
+    withAuth({ http: { bodiesBytesMax: 100_000 } }, async ({ limits, port, grant, send }) => {
       const [greedy, modest] = [grant('greedy', ALL), grant('modest', ALL)]
-      const slow = new RawClient(port).send(put(greedy, 'slow', 100_000, 'v'.repeat(99_000)))
+      const slow = new RawHttpClient(port).send(put(greedy, 'slow', 100_000, 'v'.repeat(99_000)))
       await until(
         'the budget is used up',
-        () => limits.clientNamed('the token greedy').held[RESOURCES.bodyBytes] === 99_000
+        () => limits.getOrAddClient('the token greedy').held[RESOURCES.bodyBytes] === 99_000
       )
       expect.match(await send('PUT /v1/kv/a', greedy, 'v'.repeat(6000)), /^429/)
       expect.match(await send('PUT /v1/kv/a', modest, 'v'.repeat(6000)), /^201/)
@@ -186,15 +185,15 @@ suite('a client that has taken all of a budget', ({ test }) => {
     }))
 
   test('for responses is not told that a batch has changed nothing, if it has, and loses no popped element', () =>
-    withGuarded({ http: { answersBytesMax: 100_000 } }, async ({ limits, port, grant, send }) => {
+    withAuth({ http: { responsesBytesMax: 100_000 } }, async ({ limits, port, grant, send }) => {
       const web = grant('web', ALL)
       expect.match(await send('PUT /v1/kv/big?db=1', web, 'v'.repeat(80_000)), /^201/)
-      const holder = new RawClient(port).send(
+      const holder = new RawHttpClient(port).send(
         `GET /v1/watch?key=a HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${web}\r\n\r\n${get(web, 'big?db=1')}`
       )
       await until(
         'a response waits behind the watch',
-        () => limits.clientNamed('the token web').held[RESOURCES.responseBytes] === 80_000
+        () => limits.getOrAddClient('the token web').held[RESOURCES.responseBytes] === 80_000
       )
       const batch = (atomic: boolean, ...writes: object[]): Promise<string> =>
         send(
@@ -226,14 +225,14 @@ suite('a client that has taken all of a budget', ({ test }) => {
       for (const element of elements.slice(1)) {
         await until(
           'no response is held',
-          () => limits.clientNamed('the token web').held[RESOURCES.responseBytes] === 0
+          () => limits.getOrAddClient('the token web').held[RESOURCES.responseBytes] === 0
         )
         expect.ok((await command('LPOP', 'l')).includes(`["${element}"]`))
       }
     }))
 
   test('for Redis commands gets BUSY, while another token is served', () =>
-    withGuarded({ redis: { commandsBytesMax: 1_000_000, timeoutMs: 50 } }, async ({ redis, connect, grant }) => {
+    withAuth({ redis: { commandsBytesMax: 1_000_000, timeoutMs: 50 } }, async ({ redis, connect, grant }) => {
       const [greedy, modest] = [grant('greedy', ALL), grant('modest', ALL)]
       connect()
         .send(['AUTH', greedy])
@@ -251,7 +250,7 @@ suite('a client that has taken all of a budget', ({ test }) => {
 
 suite('a Redis client over its rate', ({ test }) => {
   test('loses its whole transaction, and never only the MULTI', () =>
-    withGuarded({ quota: { bytesPerSecond: 1000 } }, async ({ connect, grant, send }) => {
+    withAuth({ quota: { bytesPerSecond: 1000 } }, async ({ connect, grant, send }) => {
       const client = connect()
       await converse(client, [
         [`AUTH ${grant('web', ALL)}`, '+OK'],
@@ -269,7 +268,7 @@ suite('a Redis client over its rate', ({ test }) => {
  * Makes each task use up a time slice, and adds two other clients that always have work, until the returned function is
  * called.
  */
-function crowd(slice: TimeSlice): () => void {
+function crowd(slice: TimeSliceScheduler): () => void {
   const spend = slice.spend.bind(slice)
   let isCrowded = true
   slice.spend = (sinceMs) => spend(isCrowded ? sinceMs - 20 : sinceMs)
@@ -289,17 +288,17 @@ suite('a connection that waits for time slices', ({ test }) => {
   const request = 'GET /a HTTP/1.1\r\nHost: x\r\n\r\n'
 
   test('gets all its responses after it has closed its sending side', () =>
-    withGuarded({}, async ({ limits, port, grant }) => {
+    withAuth({}, async ({ limits, port, grant }) => {
       const web = grant('web', ALL)
       const calm = crowd(limits.slice)
-      const client = new RawClient(port)
+      const client = new RawHttpClient(port)
       client.socket.end(get(web, 'a') + request.repeat(40))
       await client.closed.finally(calm)
       expect.is(client.rest.toString().match(/HTTP\/1.1 \d+/g)?.length, 41)
     }))
 
   test('has its requests rejected while the node sheds load, except those of an administrator', () =>
-    withGuarded({}, async ({ limits, grant, send }) => {
+    withAuth({}, async ({ limits, grant, send }) => {
       const root = grant('root', { isAdmin: true })
       Object.defineProperty(limits.slice, 'isShedding', { value: true })
       expect.match(await send('PUT /v1/kv/a', root, 'v'), /^429.*more requests than it has time for/)
@@ -307,16 +306,16 @@ suite('a connection that waits for time slices', ({ test }) => {
     }))
 
   test('is read no faster than it is served', () =>
-    withGuarded({}, async ({ limits, port }) => {
+    withAuth({}, async ({ limits, port }) => {
       const accepted: Socket[] = []
       const note = (message: unknown): void => {
         accepted.push((message as { socket: Socket }).socket)
       }
       subscribe('net.server.socket', note)
-      const client = new RawClient(port)
+      const client = new RawHttpClient(port)
       await client
         .send(request)
-        .answer()
+        .readResponse()
         .finally(() => unsubscribe('net.server.socket', note))
       const socket = accepted.find(({ localPort }) => localPort === port) as Socket
       const calm = crowd(limits.slice)
@@ -324,7 +323,7 @@ suite('a connection that waits for time slices', ({ test }) => {
         // The rest arrives while a small chunk waits, so that the stream holds two chunks.
         socket.prependOnceListener('data', () => client.send(request.repeat(100_000)))
         client.send(request.repeat(100))
-        for (let count = 0; count < 400; count++) await client.answer()
+        for (let count = 0; count < 400; count++) await client.readResponse()
         expect.ok(socket.readableLength < 256 * 1024, `${socket.readableLength} bytes are buffered`)
       } finally {
         calm()
@@ -339,19 +338,19 @@ suite('a connection whose token is revoked', ({ test }) => {
     ['node:http', 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n']
   ] as const) {
     test(`is closed by ${path} after the earlier responses, and runs no later request`, () =>
-      withGuarded({}, async ({ limits, node, port, grant, revoke, send }) => {
+      withAuth({}, async ({ limits, node, port, grant, revoke, send }) => {
         const [web, other] = [grant('web', ALL), grant('other', ALL)]
-        const client = new RawClient(port)
-        if (first !== '') await client.send(first).answer()
-        expect.is((await client.send(get(web, 'a')).answer()).status, 404)
-        const record = limits.clientNamed('the token web')
+        const client = new RawHttpClient(port)
+        if (first !== '') await client.send(first).readResponse()
+        expect.is((await client.send(get(web, 'a')).readResponse()).status, 404)
+        const record = limits.getOrAddClient('the token web')
         node.onCall = (call) => {
           revoke('web')
-          call.answer({ kind: 'committed', revision: 1, results: [{ kind: 'delete', deleted: false }], ageMsMax: 0 })
+          call.reply({ kind: 'committed', revision: 1, results: [{ kind: 'delete', deleted: false }], ageMsMax: 0 })
         }
         client.send(get(web, 'a').replace('GET', 'DELETE') + get(web, 'a') + put(other, 'b', 1))
-        expect.is((await client.answer()).status, 200)
-        const { status, headers } = await client.answer()
+        expect.is((await client.readResponse()).status, 200)
+        const { status, headers } = await client.readResponse()
         expect.equal([status, headers.get('connection')], [401, 'close'])
         await until('the connection is given back', () => record.held[RESOURCES.connections] === 0)
         node.release()
@@ -362,11 +361,11 @@ suite('a connection whose token is revoked', ({ test }) => {
 
 suite('what a client holds', ({ test }) => {
   test('is all given back when its connections are reset in mid-request, also after a change of token', () =>
-    withGuarded({}, async ({ limits, node, port, connect, grant }) => {
+    withAuth({}, async ({ limits, node, port, connect, grant }) => {
       const [first, second] = [grant('first', ALL), grant('second', ALL)]
-      const held = (name: string): readonly number[] => limits.clientNamed(`the token ${name}`).held
+      const held = (name: string): readonly number[] => limits.getOrAddClient(`the token ${name}`).held
       node.hold()
-      const http = new RawClient(port).send(put(first, 'a', 1) + put(second, 'b', 100_000, 'v'))
+      const http = new RawHttpClient(port).send(put(first, 'a', 1) + put(second, 'b', 100_000, 'v'))
       const redis = connect()
         .send(['AUTH', first], ['AUTH', second], 'SET c 1')
         .write('*3\r\n$3\r\nSET\r\n$1\r\nd\r\n$100000\r\nv')
@@ -381,23 +380,23 @@ suite('what a client holds', ({ test }) => {
     }))
 
   test('has a watch among the long-lived requests, and not among those that wait for the node', () =>
-    withGuarded({}, async ({ limits, port, grant }) => {
-      const client = new RawClient(port).send(
+    withAuth({}, async ({ limits, port, grant }) => {
+      const client = new RawHttpClient(port).send(
         `GET /v1/watch?key=a HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${grant('web', ALL)}\r\n\r\n`
       )
       await until(
         'the watch has begun',
-        () => limits.clientNamed('the token web').held[RESOURCES.lastingRequests] === 1
+        () => limits.getOrAddClient('the token web').held[RESOURCES.longLivedRequests] === 1
       )
       expect.is(limits.requests.held, 0)
       client.close()
     }))
 
   test('has no connection beyond its limit: the fast path closes it', () =>
-    withGuarded({ quota: { connectionsMax: 1 } }, async ({ port, connect, grant }) => {
+    withAuth({ quota: { connectionsMax: 1 } }, async ({ port, connect, grant }) => {
       const web = grant('web', ALL)
       await converse(connect(), [[`AUTH ${web}`, '+OK']])
-      const { status, headers } = await new RawClient(port).send(get(web, 'a')).answer()
+      const { status, headers } = await new RawHttpClient(port).send(get(web, 'a')).readResponse()
       expect.equal([status, headers.get('connection')], [429, 'close'])
     }))
 })

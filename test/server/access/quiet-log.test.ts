@@ -1,9 +1,9 @@
-import { QuietLog } from '../../../src/server/access/index.js'
+import { RateLimitedLogger } from '../../../src/server/access/index.js'
 import { silentLogger } from '../../../src/base/index.js'
 import type { Logger } from '../../../src/base/index.js'
 import { AccessLog } from '../../../src/server/http/middleware/access-log.js'
 import { expect, suite } from '../../harness.js'
-import { withGuarded } from './fixture.js'
+import { withAuth } from './fixture.js'
 
 const times = (count: number, text: (at: number) => string): string[] =>
   Array.from({ length: count }, (_, at) => text(at))
@@ -20,7 +20,7 @@ function recording(lines: string[]): Logger {
 suite('log lines that clients cause', ({ test }) => {
   test('are written ten times in a period, and then counted', () => {
     const lines: string[] = []
-    const log = new QuietLog(recording(lines))
+    const log = new RateLimitedLogger(recording(lines))
     for (const count of [1000, 10]) {
       for (let at = 0; at < count; at++) log.info('again')
       log.endPeriod()
@@ -29,7 +29,7 @@ suite('log lines that clients cause', ({ test }) => {
   })
 
   test("a reader's rejected actions are summarized in both protocols, and hide no action of an administrator", () =>
-    withGuarded({}, async ({ grant, connect, send, audited }) => {
+    withAuth({}, async ({ grant, connect, send, audited }) => {
       const [reader, root] = [grant('reader', { read: ['a'] }), grant('root', { isAdmin: true })]
       const flushes = times(50, (at) => `SELECT ${at}`).flatMap((select) => [select, 'FLUSHDB'])
       await connect().pipeline([`AUTH ${reader}`, ...flushes])
@@ -45,8 +45,12 @@ suite('log lines that clients cause', ({ test }) => {
   test('the access log has every request that is served, but only a few unauthenticated or rejected ones', () => {
     const lines: string[] = []
     const log = recording(lines)
-    const options = { log, middleware: [new AccessLog(log, new QuietLog(log), 'info')], redis: { hasAccessLog: true } }
-    return withGuarded(options, async ({ grant, connect, send, audited }) => {
+    const options = {
+      log,
+      middleware: [new AccessLog(log, new RateLimitedLogger(log), 'info')],
+      redis: { hasAccessLog: true }
+    }
+    return withAuth(options, async ({ grant, connect, send, audited }) => {
       const web = grant('web', { read: ['a'] })
       for (let at = 0; at < 30; at++)
         await Promise.all([send('GET /livez'), send('GET /get?key=b', web), send('GET /get?key=a', web)])
@@ -64,11 +68,11 @@ suite('log lines that clients cause', ({ test }) => {
     const log = recording(lines)
     const options = {
       log,
-      middleware: [new AccessLog(log, new QuietLog(log), 'info')],
+      middleware: [new AccessLog(log, new RateLimitedLogger(log), 'info')],
       redis: { hasAccessLog: true },
       quota: { requestsPerSecond: 2 }
     }
-    return withGuarded(options, async ({ grant, connect, send, audited }) => {
+    return withAuth(options, async ({ grant, connect, send, audited }) => {
       const web = grant('web', { read: ['a'] })
       for (let at = 0; at < 30; at++) await send('GET /livez', web)
       await connect().pipeline([`AUTH ${web}`, ...times(30, () => 'PING')])
@@ -77,7 +81,7 @@ suite('log lines that clients cause', ({ test }) => {
   })
 
   test("a rejected Redis command counts against its client's rate", () =>
-    withGuarded({ quota: { requestsPerSecond: 2 } }, async ({ grant, connect }) => {
+    withAuth({ quota: { requestsPerSecond: 2 } }, async ({ grant, connect }) => {
       const replies = await connect().pipeline([
         `AUTH ${grant('reader', { read: ['a'] })}`,
         ...times(20, () => 'FLUSHALL'),

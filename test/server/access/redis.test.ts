@@ -3,13 +3,13 @@ import { converse } from '../redis/fixture.js'
 import { CLOSED } from '../redis/resp-client.js'
 import type { Words } from '../redis/resp-client.js'
 import { until } from '../../waiting.js'
-import { withGuarded } from './fixture.js'
+import { withAuth } from './fixture.js'
 
 const [KIB, MIB] = [1024, 1024 * 1024]
 
 suite('tokens over the Redis protocol', ({ test }) => {
   test('commands behind a rejected token are rejected too, also on the machine itself or after a better token', () =>
-    withGuarded({ trusts: 'local' }, async ({ grant, connect }) => {
+    withAuth({ trusts: 'local' }, async ({ grant, connect }) => {
       const [root, web] = [grant('root', { isAdmin: true }), grant('web', { write: ['a'] })]
       for (const attempt of ['AUTH gkdb_revoked', 'HELLO 2 AUTH web gkdb_revoked', `AUTH other ${web}`]) {
         for (const before of ['PING', `AUTH ${root}`]) {
@@ -26,7 +26,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
 
   for (const trusts of ['local', 'none'] as const)
     test(`any rejected AUTH ends the connection's permissions, if it trusts ${trusts}`, () =>
-      withGuarded({ trusts }, async ({ grant, connect }) => {
+      withAuth({ trusts }, async ({ grant, connect }) => {
         const web = grant('web', { write: ['a'] })
         const attempts: ReadonlyArray<readonly Words[]> = [
           ...[` ${web}`, `"${web}"`, web.slice(1), web.slice(0, -1), '', 'x'.repeat(2 * MIB)].flatMap((text) => [
@@ -60,7 +60,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
       }))
 
   test('administrative commands of a known client are audited, also if they are rejected', () =>
-    withGuarded({}, async ({ grant, connect, audited }) => {
+    withAuth({}, async ({ grant, connect, audited }) => {
       const commands = ['SELECT 3', 'FLUSHDB', 'FLUSHALL', 'SLOWLOG RESET', 'SLOWLOG LEN', 'DBSIZE']
       await connect().pipeline([
         ...commands,
@@ -77,7 +77,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
     }))
 
   test('only an administrator changes the keyspace notifications, and others may request those that are on', () =>
-    withGuarded({}, async ({ grant, connect, audited }) => {
+    withAuth({}, async ({ grant, connect, audited }) => {
       const [root, web] = [`AUTH ${grant('root', { isAdmin: true })}`, `AUTH ${grant('web', { read: ['a'] })}`]
       await converse(connect(), [
         [root, '+OK'],
@@ -94,7 +94,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
     }))
 
   test('a handshake with a wrong token gets all its replies, without which ioredis 6 shows no error', () =>
-    withGuarded({}, async ({ connect }) => {
+    withAuth({}, async ({ connect }) => {
       const replies = await connect().pipeline([
         'HELLO 3 AUTH default gkdb_wrong',
         'SELECT 1',
@@ -107,7 +107,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
     }))
 
   test('permissions hold only in their databases, also for runs of GETs and for scripts', () =>
-    withGuarded({}, async ({ grant, connect }) => {
+    withAuth({}, async ({ grant, connect }) => {
       const script = ['EVAL', "return redis.call('del', 'a')", 0]
       await converse(connect(), [
         [`AUTH ${grant('web', { write: ['*'], databases: [0], mayRunScripts: true })}`, '+OK'],
@@ -123,14 +123,14 @@ suite('tokens over the Redis protocol', ({ test }) => {
     }))
 
   test('after a revocation, a listing gets no further page and a GET no value, and the connection is closed later', () =>
-    withGuarded({ redis: { stalledMsMax: 200 } }, async ({ grant, revoke, connect, node }) => {
+    withAuth({ redis: { stalledMsMax: 200 } }, async ({ grant, revoke, connect, node }) => {
       const client = connect()
       node.hold()
       client.send(`AUTH ${grant('web', { read: ['*'] })}`, 'KEYS *', 'GET a')
       const scan = await node.nextHeld()
       revoke('web')
       node.release()
-      scan.answer({ kind: 'page', keys: [], cursor: 'next' })
+      scan.reply({ kind: 'page', keys: [], cursor: 'next' })
       expect.equal(
         (await client.replies(4)).map((reply) => reply.split(' ')[0]),
         ['+OK', '-NOAUTH', '-NOAUTH', CLOSED]
@@ -138,7 +138,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
     }))
 
   test('an unauthenticated client that reads no replies takes almost none of the budget for replies and commands', () =>
-    withGuarded({}, async ({ grant, connect, redis }) => {
+    withAuth({}, async ({ grant, connect, redis }) => {
       connect().send('PING').write('a\n'.repeat(MIB)).socket.pause()
       await until('the kernel takes no more replies', () => redis.held.replyBytes > 0)
       const other = connect()
@@ -148,7 +148,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
     }))
 
   test('an unauthenticated client keeps no more of an unfinished command than the longest HELLO takes', () =>
-    withGuarded({}, async ({ grant, connect, redis }) => {
+    withAuth({}, async ({ grant, connect, redis }) => {
       const name = 'n'.repeat(64)
       await converse(connect(), [
         [`HELLO 3 AUTH ${name} ${grant(name, { read: ['a'] })} SETNAME ${'x'.repeat(256)}`, /redis/]
@@ -166,7 +166,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
     }))
 
   test('a client cannot defer its reads beyond a revocation by not reading', () =>
-    withGuarded({ redis: { repliesBytesMax: 4 * MIB } }, async ({ grant, revoke, connect, redis }) => {
+    withAuth({ redis: { repliesBytesMax: 4 * MIB } }, async ({ grant, revoke, connect, redis }) => {
       const root = grant('root', { isAdmin: true })
       await converse(connect(), [
         [`AUTH ${root}`, '+OK'],
@@ -197,7 +197,7 @@ suite('tokens over the Redis protocol', ({ test }) => {
     }))
 
   test('a command that waits is authorized when it is executed, and by the token with which it was sent', () =>
-    withGuarded({}, async ({ grant, revoke, connect, node }) => {
+    withAuth({}, async ({ grant, revoke, connect, node }) => {
       const [web, other] = [grant('web', { write: ['*'] }), grant('other', { write: ['*'] })]
       const client = connect()
       node.hold()

@@ -1,5 +1,5 @@
 import { Principal } from '../../../src/server/access/index.js'
-import type { Right } from '../../../src/server/access/index.js'
+import type { Permission } from '../../../src/server/access/index.js'
 import type { TopicKind } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 
@@ -7,10 +7,10 @@ const token = (read: string[], write: string[] = [], databases: number[] = []): 
   new Principal('app', { isAdmin: false, read, write, databases })
 
 /** Filters `names` down to those that the principal may use. */
-const allowed = (principal: Principal, right: Right, kind: TopicKind, names: string): string =>
+const allowed = (principal: Principal, permission: Permission, kind: TopicKind, names: string): string =>
   names
     .split(' ')
-    .filter((name) => principal.topicProblem(right, { kind, name: Buffer.from(name) }) === undefined)
+    .filter((name) => principal.authorizeTopic(permission, { kind, name: Buffer.from(name) }) === undefined)
     .join(' ')
 
 suite('permissions for channels', ({ test }) => {

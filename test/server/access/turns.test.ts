@@ -5,18 +5,18 @@
  * turn.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { needOf } from '../../../src/server/http/router.js'
+import { requiredPermissionOf } from '../../../src/server/http/router.js'
 import { paths } from '../../../src/server/http/routes/index.js'
 import { splitPath } from '../../../src/server/http/paths.js'
 import { SCAN_LIMIT_MAX, WATCH_TARGET_COUNT_MAX } from '../../../src/ports/index.js'
 import { COMMANDS } from '../../../src/server/redis/commands/table.js'
 import { expect, suite } from '../../harness.js'
-import { RawClient } from '../http/fixture.js'
-import { converse, startGatedNode } from '../redis/fixture.js'
-import { GatedNode } from '../redis/gated-node.js'
+import { RawHttpClient } from '../http/fixture.js'
+import { converse, startInterceptingNode } from '../redis/fixture.js'
+import { InterceptingNode } from '../redis/gated-node.js'
 import { until } from '../../waiting.js'
-import { withGuarded } from './fixture.js'
-import type { Guarded } from './fixture.js'
+import { withAuth } from './fixture.js'
+import type { AuthFixture } from './fixture.js'
 import { commandsOf } from './fuzz-mutants.js'
 import { REDIS_SAMPLES } from './fuzz-samples.js'
 
@@ -40,7 +40,7 @@ interface Flood {
   /** How many calls of the node one request makes. Default: 1. */
   readonly callCount?: number
   /** Set for a long-lived request, which never completes. */
-  readonly lasts?: true
+  readonly isLongLived?: true
 }
 
 const HTTP_FLOODS: readonly Flood[] = [
@@ -74,12 +74,17 @@ const HTTP_FLOODS: readonly Flood[] = [
   ].map((target) => ({ request: `GET /v1/${target}` })),
   { request: 'GET /metrics', callCount: 2 },
   { request: 'GET /v1/kv?prefix=k', header: 'Accept: application/x-ndjson' },
-  { request: 'GET /v1/kv/absent?wait=600', header: 'If-None-Match: "0"', callCount: 3, lasts: true },
-  { request: 'GET /v1/overview', header: 'Accept: text/event-stream', lasts: true },
-  { request: 'GET /v1/cluster/map?after=1000&timeout=60000', lasts: true },
-  { request: 'GET /v1/watch?since=start', lasts: true },
-  { request: 'GET /v1/subscribe?channel=a', lasts: true },
-  { request: 'POST /v1/subscribe', header: FORM, body: KEYS.map((key) => `pattern=${key}*`).join('&'), lasts: true },
+  { request: 'GET /v1/kv/absent?wait=600', header: 'If-None-Match: "0"', callCount: 3, isLongLived: true },
+  { request: 'GET /v1/overview', header: 'Accept: text/event-stream', isLongLived: true },
+  { request: 'GET /v1/cluster/map?after=1000&timeout=60000', isLongLived: true },
+  { request: 'GET /v1/watch?since=start', isLongLived: true },
+  { request: 'GET /v1/subscribe?channel=a', isLongLived: true },
+  {
+    request: 'POST /v1/subscribe',
+    header: FORM,
+    body: KEYS.map((key) => `pattern=${key}*`).join('&'),
+    isLongLived: true
+  },
   { request: 'POST /v1/publish?channel=b', body: 'v' },
   {
     request: 'POST /v1/publish/batch',
@@ -90,7 +95,7 @@ const HTTP_FLOODS: readonly Flood[] = [
     request: 'POST /v1/watch?since=start',
     header: FORM,
     body: times(WATCH_TARGET_COUNT_MAX, (at) => `prefix=${at}`).join('&'),
-    lasts: true
+    isLongLived: true
   },
   {
     request: 'POST /v1/batch',
@@ -143,11 +148,11 @@ const REDIS_FLOODS: ReadonlyArray<ReadonlyArray<readonly string[]>> = [
 /**
  * Counts what the greedy client makes the node do. The other client's write is a call of `write` for the key `mine`.
  */
-class CountingNode extends GatedNode {
+class CountingNode extends InterceptingNode {
   readonly calls = new Map<string, number>()
   workCount = 0
 
-  override get api(): GatedNode['api'] {
+  override get api(): InterceptingNode['api'] {
     const counting = <Api extends object>(api: Api): Api =>
       new Proxy(api, {
         get: (target, name) => {
@@ -165,11 +170,11 @@ class CountingNode extends GatedNode {
   }
 }
 
-interface Scene extends Guarded {
+interface Scene extends AuthFixture {
   readonly node: CountingNode
   readonly greedy: string
   /** The greedy client's HTTP requests so far. */
-  readonly counts: { answered: number; failed: number }
+  readonly counts: { responded: number; failed: number }
   /**
    * Runs turns until `isOver`, with the clock that moves by readings, while the other client keeps writing.
    * @param spent each returns a count of the greedy client's requests so far
@@ -183,27 +188,35 @@ interface Scene extends Guarded {
 }
 
 async function withScene(body: (scene: Scene) => Promise<void>): Promise<void> {
-  const node = new CountingNode((await startGatedNode()).world)
-  const counts = { answered: 0, failed: 0 }
+  const node = new CountingNode((await startInterceptingNode()).world)
+  const counts = { responded: 0, failed: 0 }
   const middleware = [
     {
-      onAnswer: ({ principal, status }: { readonly principal: { readonly name: string }; readonly status: number }) => {
+      onResponse: ({
+        principal,
+        status
+      }: {
+        readonly principal: { readonly name: string }
+        readonly status: number
+      }) => {
         if (principal.name !== 'greedy') return
-        counts.answered++
+        counts.responded++
         if (status >= 400 && status !== 429 && status !== 499) counts.failed++
       }
     }
   ]
   const { now } = performance
-  await withGuarded({ node, middleware }, async (guarded) => {
+  await withAuth({ node, middleware }, async (guarded) => {
     const [greedy, modest] = [guarded.grant('greedy', { write: ['*'] }), guarded.grant('modest', { write: ['mine'] })]
     await converse(guarded.connect(), [
       [`AUTH ${greedy}`, '+OK'],
       [['MSET', 'big', 'x'.repeat(20_000), ...KEYS.flatMap((key) => [key, 'v'])], '+OK']
     ])
-    const writer = new RawClient(guarded.port)
+    const writer = new RawHttpClient(guarded.port)
     const write = (): Promise<{ readonly status: number }> =>
-      writer.send(`DELETE /delete?key=mine HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${modest}\r\n\r\n`).answer()
+      writer
+        .send(`DELETE /delete?key=mine HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${modest}\r\n\r\n`)
+        .readResponse()
     await write()
     let nowMs = performance.now()
     const watch: Scene['watch'] = async (what, spent, isOver, msPerReading = MS_PER_READING) => {
@@ -214,8 +227,8 @@ async function withScene(body: (scene: Scene) => Promise<void>): Promise<void> {
         const writtenCount = node.calls.get('mine')
         let status: number | undefined
         write().then(
-          (answer) => {
-            status = answer.status
+          (response) => {
+            status = response.status
           },
           () => {
             status = 0
@@ -253,15 +266,15 @@ const bytesOf = ({ request, header, body = '' }: Flood, token: string): string =
 
 suite('a pipeline of 128 requests', ({ test }) => {
   test('is tried for every route and command that needs no administrator', () =>
-    withGuarded({}, async ({ port }) => {
+    withAuth({}, async ({ port }) => {
       const tried = new Set(
         HTTP_FLOODS.map(({ request }) => request.split(/[ ?]/)).map(
           ([method, path = '']) => `${method} ${splitPath(path)[0]}`
         )
       )
-      const client = new RawClient(port)
+      const client = new RawHttpClient(port)
       for (const path of paths) {
-        const { headers } = await client.send(`OPTIONS ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).answer()
+        const { headers } = await client.send(`OPTIONS ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).readResponse()
         const methods =
           headers
             .get('allow')
@@ -269,7 +282,7 @@ suite('a pipeline of 128 requests', ({ test }) => {
             .filter((method) => method !== 'HEAD' && method !== 'OPTIONS') ?? []
         expect.ok(methods.length > 0, path)
         expect.equal(
-          methods.filter((method) => needOf(method, path) !== 'admin' && !tried.has(`${method} ${path}`)),
+          methods.filter((method) => requiredPermissionOf(method, path) !== 'admin' && !tried.has(`${method} ${path}`)),
           [],
           path
         )
@@ -285,15 +298,17 @@ suite('a pipeline of 128 requests', ({ test }) => {
   test("over HTTP is spread over many turns, and another client's write waits for two at most", () =>
     withScene(async ({ node, counts, connect, limits, watch, grant, revoke }) => {
       for (const flood of HTTP_FLOODS) {
-        const { request, callCount = 1, lasts = false } = flood
+        const { request, callCount = 1, isLongLived = false } = flood
         const first = { ...counts }
         const { socket } = connect().write(bytesOf(flood, grant('greedy', { write: ['*'] })).repeat(PIPELINE_COUNT))
         socket.removeAllListeners('data').resume()
         let roundCount = 0
         // Not all streams begin: node:http stops reading when the events of those behind the first fill its buffer.
         const isOver = (): boolean =>
-          lasts ? heldStreams(limits) > 0 && ++roundCount > 50 : counts.answered - first.answered === PIPELINE_COUNT
-        await watch(request, [() => node.workCount / callCount, () => counts.answered], isOver)
+          isLongLived
+            ? heldStreams(limits) > 0 && ++roundCount > 50
+            : counts.responded - first.responded === PIPELINE_COUNT
+        await watch(request, [() => node.workCount / callCount, () => counts.responded], isOver)
         expect.is(counts.failed, first.failed, request)
         revoke('greedy')
         await until('all requests have ended', () => heldStreams(limits) === 0)
@@ -330,17 +345,17 @@ suite('a pipeline of 128 requests', ({ test }) => {
         '/v1/cluster/map': 'map'
       }
       for (const [target, call] of Object.entries(calls)) {
-        const endCount = counts.answered + PIPELINE_COUNT
+        const endCount = counts.responded + PIPELINE_COUNT
         node.calls.delete(call)
         connect()
           .write(bytesOf({ request: `GET ${target}` }, greedy).repeat(PIPELINE_COUNT))
           .socket.removeAllListeners('data')
           .resume()
-        await watch(target, [], () => counts.answered === endCount, 0)
+        await watch(target, [], () => counts.responded === endCount, 0)
         expect.equal([node.calls.get(call), counts.failed], [1, 0], target)
       }
     }))
 })
 
-const heldStreams = (limits: Guarded['limits']): number =>
+const heldStreams = (limits: AuthFixture['limits']): number =>
   limits.uses().find(({ name }) => name === 'http_streams')?.used ?? 0

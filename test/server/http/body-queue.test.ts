@@ -4,9 +4,9 @@ import { expect, suite } from '../../harness.js'
 const MIB = 1024 * 1024
 
 /** A queue with a capacity of 2 MiB and fake timers, which the test fires by hand. */
-class Rig {
+class BodyQueueFixture {
   readonly paused = new Set<string>()
-  readonly refused: string[] = []
+  readonly rejected: string[] = []
   /** Bodies that are not listed have arrived completely. */
   readonly readBytes = new Map<string, number>()
   readonly timers = new Set<{ readonly ms: number; readonly body: () => void }>()
@@ -24,7 +24,7 @@ class Rig {
       resume: () => this.paused.delete(name),
       readBytes: () => this.readBytes.get(name) ?? sizeBytes
     }
-    return this.#queue.enter(body, sizeBytes, () => this.refused.push(name))
+    return this.#queue.enter(body, sizeBytes, () => this.rejected.push(name))
   }
 
   /** Fires the oldest timer of this length. */
@@ -37,7 +37,7 @@ class Rig {
 
 suite('the queue of large bodies', ({ test }) => {
   test('admits them in order of arrival as others complete, and leaves no timer behind', () => {
-    const rig = new Rig()
+    const rig = new BodyQueueFixture()
     const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((name) => rig.enter(name, MIB))
     expect.equal([...rig.paused], ['c', 'd'])
     b?.()
@@ -48,13 +48,13 @@ suite('the queue of large bodies', ({ test }) => {
   })
 
   test('lets a body in that is larger than the whole queue, and never holds a small one or one of unknown size', () => {
-    const rig = new Rig()
+    const rig = new BodyQueueFixture()
     rig.enter('huge', 6 * MIB)
     expect.equal([rig.enter('small', 1000), rig.enter('chunked', NaN), rig.paused.size], [undefined, undefined, 0])
   })
 
   test('gives the place of a slow request to the next, and rejects a body that has waited too long', () => {
-    const rig = new Rig()
+    const rig = new BodyQueueFixture()
     for (const name of ['slow', 'next', 'last']) rig.enter(name, 2 * MIB)
     for (let ms = 0; ms < 2000; ms += 250) {
       expect.is(rig.paused.size, 2)
@@ -62,11 +62,11 @@ suite('the queue of large bodies', ({ test }) => {
     }
     expect.equal([...rig.paused], ['last'])
     rig.fire(5000)
-    expect.equal(rig.refused, ['last'])
+    expect.equal(rig.rejected, ['last'])
   })
 
   test('gives the place of a body to the next as soon as it stops arriving', () => {
-    const rig = new Rig()
+    const rig = new BodyQueueFixture()
     rig.readBytes.set('stalled', 0)
     for (const name of ['stalled', 'next']) rig.enter(name, 2 * MIB)
     rig.readBytes.set('stalled', 100_000)
@@ -78,8 +78,8 @@ suite('the queue of large bodies', ({ test }) => {
   })
 
   test('holds a limited number of bodies, and rejects the others', () => {
-    const rig = new Rig()
+    const rig = new BodyQueueFixture()
     for (let i = 0; i < 1000; i++) rig.enter(String(i), MIB)
-    expect.equal([rig.paused.size, rig.refused.length], [64, 934])
+    expect.equal([rig.paused.size, rig.rejected.length], [64, 934])
   })
 })

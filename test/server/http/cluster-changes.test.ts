@@ -12,13 +12,13 @@ suite('leaving and staying, over HTTP', ({ test, before, after, beforeEach }) =>
     fixture.node.calls.length = 0
   })
 
-  const ask = (path: string, method = 'POST'): Promise<Response> =>
+  const send = (path: string, method = 'POST'): Promise<Response> =>
     fetch(`${fixture.url}/v1/cluster/${path}`, { method })
 
   test('leave and stay apply to the named member, or to the node that gets the request, with the given deadline', async () => {
-    expect.equal(await (await ask('leave?member=node1&timeout=700')).json(), { member: 'node1', leaving: true })
-    expect.equal(await (await ask('stay?member=node1')).json(), { member: 'node1', leaving: false })
-    expect.equal(await (await ask('leave')).json(), { member: 'node1', leaving: true })
+    expect.equal(await (await send('leave?member=node1&timeout=700')).json(), { member: 'node1', leaving: true })
+    expect.equal(await (await send('stay?member=node1')).json(), { member: 'node1', leaving: false })
+    expect.equal(await (await send('leave')).json(), { member: 'node1', leaving: true })
     expect.equal(
       fixture.node.calls.map(({ kind, timeoutMs }) => [kind, timeoutMs]),
       [
@@ -36,12 +36,12 @@ suite('leaving and staying, over HTTP', ({ test, before, after, beforeEach }) =>
       [{ code: 'member_unknown', name: 'node1' }, 404]
     ] as const) {
       fixture.node.mode = { kind: 'fails', detail }
-      const answer = await ask('leave')
-      expect.is(answer.status, status)
-      expect.is(errorOf(await answer.text()).code, detail.code)
+      const response = await send('leave')
+      expect.is(response.status, status)
+      expect.is(errorOf(await response.text()).code, detail.code)
     }
     fixture.node.mode = { kind: 'at-once' }
-    expect.is((await ask('leave?member=nobody')).status, 404)
+    expect.is((await send('leave?member=nobody')).status, 404)
   })
 
   test('bad requests change nothing', async () => {
@@ -50,16 +50,16 @@ suite('leaving and staying, over HTTP', ({ test, before, after, beforeEach }) =>
       ['leave?timeout=soon', 400],
       ['leave?name=x', 400]
     ] as const)
-      expect.is((await ask(path)).status, status, path)
-    expect.is((await ask('leave', 'GET')).status, 405)
+      expect.is((await send(path)).status, status, path)
+    expect.is((await send('leave', 'GET')).status, 405)
     expect.equal(fixture.node.calls, [])
   })
 
   test('a recovery names the lost members, separated by commas', async () => {
-    expect.is((await ask('recover?lost=a,%20b,a&timeout=9000')).status, 200)
+    expect.is((await send('recover?lost=a,%20b,a&timeout=9000')).status, 200)
     expect.equal(fixture.node.calls, [{ kind: 'recover', lost: ['a', 'b'], timeoutMs: 9000 }])
-    for (const path of ['recover?lost=,', 'recover?lost=%ff']) expect.is((await ask(path)).status, 400, path)
-    expect.is((await ask('recover?timeout=9000')).status, 200)
+    for (const path of ['recover?lost=,', 'recover?lost=%ff']) expect.is((await send(path)).status, 400, path)
+    expect.is((await send('recover?timeout=9000')).status, 200)
     expect.equal(fixture.node.calls.slice(1), [{ kind: 'recover', lost: [], timeoutMs: 9000 }])
   })
 

@@ -27,8 +27,8 @@ suite('a collection', ({ test, before, after }) => {
 
   /** The status and the body. */
   async function send(path: string, body?: object): Promise<string> {
-    const answer = await fetch(url + path, body && { method: 'POST', body: JSON.stringify(body) })
-    return `${answer.status} ${await answer.text()}`
+    const response = await fetch(url + path, body && { method: 'POST', body: JSON.stringify(body) })
+    return `${response.status} ${await response.text()}`
   }
   const commands = (...all: unknown[][]): Promise<string> => send('/v1/commands', { commands: all })
 
@@ -46,7 +46,7 @@ suite('a collection', ({ test, before, after }) => {
       { key: '{c}n', absent: true }
     ]
     expect.match(await send('/v1/commands', { checks, commands: [['DEL', '{c}h']] }), /^412 .*"check":1,"revision":\d/)
-    for (const [command, problem] of [
+    for (const [command, error] of [
       [['FLUSHALL'], /commands\[1\]: begins with/],
       [['HGET', '{c}h'], /wrong number of arguments for HGET key field/],
       [['HGET', '{c}h', null], /commands\[1\]\[2\]: must be a string/],
@@ -55,15 +55,15 @@ suite('a collection', ({ test, before, after }) => {
       [['HGET', 'other', 'f'], /keys_apart/],
       [['SRANDMEMBER', '{c}s', -1e9], /exceed a limit/]
     ] as const) {
-      const answer = await commands(['SADD', '{c}s', 'x'], [...command])
-      expect.match(answer, /^400/)
-      expect.match(answer, problem)
+      const response = await commands(['SADD', '{c}s', 'x'], [...command])
+      expect.match(response, /^400/)
+      expect.match(response, error)
     }
     expect.match(await commands(['EXISTS', '{c}h', '{c}s']), /\[1\]/)
   })
 
   test('is no value over HTTP, for GET, the command line or a level database', async () => {
-    await redis.ask('RPUSH list secret')
+    await redis.call('RPUSH list secret')
     for (const path of ['/get?key=list', '/get?key=list&consistency=local', '/v1/kv/list', '/v1/kv/list?wait=5'])
       expect.match(await send(path), /^409 .*"wrong_type".*holds a list.*"type":"list"}$/)
     const batch = (operation: object, checks?: object[]): Promise<string> =>
@@ -75,9 +75,9 @@ suite('a collection', ({ test, before, after }) => {
       expect.match(await send(`/v1/kv?prefix=list&order=${order}`), /\[{"key":"list","revision":\d+,"type":"list"}\]/)
 
     for (const reply of await redis.pipeline(['GET list', 'GET list', 'GET list'])) expect.match(reply, /^-WRONGTYPE/)
-    expect.is(await redis.ask('MGET list'), '[nil]')
-    expect.is(await redis.ask('SCAN 0 TYPE list COUNT 1000'), '["0", ["list"]]')
-    expect.is(await redis.ask('SCAN 0 TYPE string MATCH list COUNT 1000'), '["0", []]')
+    expect.is(await redis.call('MGET list'), '[nil]')
+    expect.is(await redis.call('SCAN 0 TYPE list COUNT 1000'), '["0", ["list"]]')
+    expect.is(await redis.call('SCAN 0 TYPE string MATCH list COUNT 1000'), '["0", []]')
 
     const command = async (line: string): Promise<string> => {
       const { code, out, err } = await runInProcess([...line.split(' '), '--url', url])
@@ -100,7 +100,7 @@ suite('a collection', ({ test, before, after }) => {
   for (const way of ['opened', 'connected']) {
     test(`has a type in a database that is ${way}, which can replace, expire and delete it`, async () => {
       const db = way === 'opened' ? node : connected
-      await redis.ask(['ZADD', way, 1, 'secret'])
+      await redis.call(['ZADD', way, 1, 'secret'])
       const entry = await db.getEntry(way)
       equal([entry?.type, entry?.value, await db.has(way)], ['zset', undefined, true])
       equal(await take(db.list({ prefix: way }), 1), [entry])
@@ -126,7 +126,7 @@ suite('a collection', ({ test, before, after }) => {
       })()
       await eventually(() => Promise.resolve(events.some((event) => event.startsWith('current'))))
       await db.expire(way, 60_000)
-      expect.is(await redis.ask(['ZADD', way, 2, 'more']), '1')
+      expect.is(await redis.call(['ZADD', way, 2, 'more']), '1')
       await db.set(way, 'text')
       await commands(['DEL', way], ['SADD', way, 'x'])
       equal(await db.delete(way), true)
@@ -148,8 +148,8 @@ suite('a collection', ({ test, before, after }) => {
 
   test('has keyspace notifications of its type', async () => {
     const subscriber = new RespClient(Number(new URL(url).port))
-    await redis.ask('CONFIG SET notify-keyspace-events Kh')
-    await subscriber.ask('SUBSCRIBE __keyspace@0__:told')
+    await redis.call('CONFIG SET notify-keyspace-events Kh')
+    await subscriber.call('SUBSCRIBE __keyspace@0__:told')
     await redis.pipeline(['SADD told x', 'DEL told', 'HSET told f v'])
     expect.is(await subscriber.reply(), '["message", "__keyspace@0__:told", "hchange"]')
     subscriber.socket.destroy()
@@ -160,15 +160,15 @@ suite('a collection', ({ test, before, after }) => {
     const growth = async (series: string): Promise<number> =>
       (samplesOf(await send('/metrics')).get(`gokeydb_${series}`) ?? NaN) - (first.get(`gokeydb_${series}`) ?? NaN)
     const [worker, leaver] = [0, 1].map(() => new RespClient(Number(new URL(url).port))) as [RespClient, RespClient]
-    const popped = worker.ask('BLPOP queue 0')
-    void leaver.ask('BLPOP never 0')
+    const popped = worker.call('BLPOP queue 0')
+    void leaver.call('BLPOP never 0')
     await eventually(async () => (await growth('blocked_commands')) === 2)
     leaver.socket.destroy()
-    await redis.ask(['RPUSH', 'queue', 'job', 'x'.repeat(5000)])
+    await redis.call(['RPUSH', 'queue', 'job', 'x'.repeat(5000)])
     await popped
     worker.socket.destroy()
-    await redis.ask('HLEN queue')
-    expect.match(await redis.ask(['EVAL', 'return #string.rep("x", 2^30)', 0]), /runs too long/)
+    await redis.call('HLEN queue')
+    expect.match(await redis.call(['EVAL', 'return #string.rep("x", 2^30)', 0]), /runs too long/)
     await commands(['SADD', 'few', 'x'], ['SRANDMEMBER', 'few', -1e9])
     await eventually(async () => (await growth('blocked_commands')) === 0)
     const expected = {

@@ -1,10 +1,13 @@
 import { Socket } from 'node:net'
-import { Connections, keepOpen } from '../../../src/server/http/connection/connections.js'
+import { ConnectionRegistry, keepOpen } from '../../../src/server/http/connection/connections.js'
 import type { Connection } from '../../../src/server/http/connection/connections.js'
 import { expect, suite } from '../../harness.js'
 
 /** Opens a connection that needs no network, and that has been idle since `activeAtMs`. */
-function idle(connections: Connections, activeAtMs: number): { readonly connection: Connection; bytesRead: number } {
+function idle(
+  connections: ConnectionRegistry,
+  activeAtMs: number
+): { readonly connection: Connection; bytesRead: number } {
   const socket = new Socket()
   const record = { connection: connections.open(socket), bytesRead: 1 }
   Object.defineProperty(socket, 'bytesRead', { get: () => record.bytesRead })
@@ -14,7 +17,7 @@ function idle(connections: Connections, activeAtMs: number): { readonly connecti
 }
 
 /** A socket that records the options that are set on it. */
-class NotingSocket extends Socket {
+class RecordingSocket extends Socket {
   readonly set: string[] = []
 
   override setNoDelay(on?: boolean): this {
@@ -35,8 +38,8 @@ const nextTurn = (): Promise<void> =>
 
 suite('kept-alive connections', ({ test }) => {
   test('send each response at once, and get their socket options only once', () => {
-    const socket = new NotingSocket()
-    const connection = new Connections().open(socket)
+    const socket = new RecordingSocket()
+    const connection = new ConnectionRegistry().open(socket)
     expect.equal(socket.set, [])
     keepOpen(connection)
     keepOpen(connection)
@@ -46,7 +49,7 @@ suite('kept-alive connections', ({ test }) => {
 
 suite('a connection with unread responses', ({ test }) => {
   test('is closed only if its client reads nothing, not if each check finds an equal page of a stream', () => {
-    const connections = new Connections()
+    const connections = new ConnectionRegistry()
     const socket = new Socket()
     let writtenBytes = 0
     Object.defineProperties(socket, { writableLength: { value: 1000 }, bytesWritten: { get: () => writtenBytes } })
@@ -60,22 +63,22 @@ suite('a connection with unread responses', ({ test }) => {
 
 suite('idle connections', ({ test }) => {
   test('are closed unless unread data have arrived', async () => {
-    const connections = new Connections()
-    const [silent, asking] = [idle(connections, 0), idle(connections, 0)]
+    const connections = new ConnectionRegistry()
+    const [silent, requester] = [idle(connections, 0), idle(connections, 0)]
     connections.endAllIdle()
     expect.is(connections.count, 0)
-    asking.bytesRead += 20
+    requester.bytesRead += 20
     await nextTurn()
     expect.equal(
-      [silent, asking].map(({ connection }) => connection.socket.destroyed),
+      [silent, requester].map(({ connection }) => connection.socket.destroyed),
       [true, false]
     )
     expect.is(connections.count, 1)
-    asking.connection.socket.destroy()
+    requester.connection.socket.destroy()
   })
 
   test('do not include new connections, because their first request is on its way', () => {
-    const connections = new Connections()
+    const connections = new ConnectionRegistry()
     const fresh = idle(connections, performance.now())
     fresh.bytesRead = 0
     expect.is(connections.freeCapacity(1), 0)
@@ -85,25 +88,25 @@ suite('idle connections', ({ test }) => {
   })
 
   test('of node:http include those whose last bytes began no request, once such a request would be late', () => {
-    const connections = new Connections()
+    const connections = new ConnectionRegistry()
     const record = idle(connections, 0)
     const { connection } = record
-    const answeredAt = (nowMs: number): number => {
+    const respondedAt = (nowMs: number): number => {
       connections.forgetStrayBytes(nowMs, 100)
-      return connection.bytesAnswered
+      return connection.bytesReadAtLastResponse
     }
     connection.requestCount = 1
-    expect.equal([answeredAt(1000), answeredAt(1100), answeredAt(1101)], [0, 0, 1])
+    expect.equal([respondedAt(1000), respondedAt(1100), respondedAt(1101)], [0, 0, 1])
     record.bytesRead++
-    connection.unansweredCount = 1
-    expect.equal([answeredAt(2000), answeredAt(3000)], [1, 1])
-    connection.unansweredCount = 0
-    expect.equal([answeredAt(3100), answeredAt(3101)], [1, 2])
+    connection.pendingCount = 1
+    expect.equal([respondedAt(2000), respondedAt(3000)], [1, 1])
+    connection.pendingCount = 0
+    expect.equal([respondedAt(3100), respondedAt(3101)], [1, 2])
     connection.socket.destroy()
   })
 
   test('are kept if they were used again after they were selected for closing', async () => {
-    const connections = new Connections()
+    const connections = new ConnectionRegistry()
     const all = [1, 2, 3, 4].map((activeAtMs) => idle(connections, activeAtMs))
     expect.is(connections.freeCapacity(4), 1)
     const [, second] = all

@@ -1,5 +1,5 @@
 import { expect, suite } from '../../harness.js'
-import { type Fixture, RawClient, errorOf, post, startFixture } from './fixture.js'
+import { type Fixture, RawHttpClient, errorOf, post, startFixture } from './fixture.js'
 
 suite('set, get and delete', ({ test, before, after, beforeEach }) => {
   let fixture: Fixture
@@ -22,10 +22,10 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     for (const kind of ['at-once', 'later'] as const) {
       fixture.node.mode = { kind }
       const key = `ä "q" \\ ${kind}`
-      const answer = await form(key, 'x + y & z')
-      expect.is(answer.status, 200)
-      expect.is(answer.headers.get('content-type'), 'application/json')
-      const { key: given, revision } = (await answer.json()) as { key: string; revision: number }
+      const response = await form(key, 'x + y & z')
+      expect.is(response.status, 200)
+      expect.is(response.headers.get('content-type'), 'application/json')
+      const { key: given, revision } = (await response.json()) as { key: string; revision: number }
       expect.is(given, key)
       const read = await get(new URLSearchParams({ key }).toString())
       expect.is(read.status, 200)
@@ -64,8 +64,8 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
   })
 
   test('a body without a content type is read as a form', async () => {
-    const answer = await set(Buffer.from('key=bare&value=1'))
-    expect.is(answer.status, 200)
+    const response = await set(Buffer.from('key=bare&value=1'))
+    expect.is(response.status, 200)
   })
 
   test('a value of 1 MiB is accepted, even if every byte is escaped; one byte more is rejected', async () => {
@@ -151,22 +151,22 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
 
   test('a HEAD has the headers of a GET, but no body', async () => {
     await form('head', 'x'.repeat(100_000))
-    const client = new RawClient(fixture.port)
+    const client = new RawHttpClient(fixture.port)
     client.send('HEAD /get?key=head HTTP/1.1\r\nHost: x\r\n\r\nGET /get?key=head HTTP/1.1\r\nHost: x\r\n\r\n')
-    const head = await client.answer({ head: true })
+    const head = await client.readResponse({ head: true })
     expect.is(head.status, 200)
     expect.is(head.headers.get('content-length'), '100000')
-    const read = await client.answer()
+    const read = await client.readResponse()
     expect.is(read.body.length, 100_000)
     expect.is(read.headers.get('etag'), head.headers.get('etag'))
     client.send('HEAD /get?key=nothing HTTP/1.1\r\nHost: x\r\n\r\nHEAD /livez HTTP/1.1\r\nHost: x\r\n\r\n')
-    expect.is((await client.answer({ head: true })).status, 404)
-    expect.is((await client.answer({ head: true })).status, 200)
+    expect.is((await client.readResponse({ head: true })).status, 404)
+    expect.is((await client.readResponse({ head: true })).status, 200)
     client.close()
   })
 
   test('a body can arrive in many small chunks', async () => {
-    const client = new RawClient(fixture.port)
+    const client = new RawHttpClient(fixture.port)
     const bytes = post('/set', 'key=pieces&value=0123456789')
     for (const byte of bytes) {
       client.send(Buffer.from([byte]))
@@ -174,10 +174,10 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
         setImmediate(resolve)
       })
     }
-    expect.is((await client.answer()).status, 200)
+    expect.is((await client.readResponse()).status, 200)
     const chunks = [...'key=chunks&value=abc'].map((character) => `1\r\n${character}\r\n`).join('')
     client.send(`POST /set HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n${chunks}0\r\n\r\n`)
-    expect.is((await client.answer()).status, 200)
+    expect.is((await client.readResponse()).status, 200)
     expect.is(await (await get('key=pieces')).text(), '0123456789')
     expect.is(await (await get('key=chunks')).text(), 'abc')
     client.close()
@@ -190,8 +190,8 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
       body.set('key', 'multipart-ü')
       if (filename === undefined) body.set('value', 'text ü')
       else body.set('value', new Blob([value], { type: 'text/plain; charset=latin1' }), filename)
-      const answer = await fetch(`${fixture.url}/set`, { method: 'POST', body })
-      expect.is(answer.status, 200, await answer.clone().text())
+      const response = await fetch(`${fixture.url}/set`, { method: 'POST', body })
+      expect.is(response.status, 200, await response.clone().text())
       const read = await get('key=multipart-%C3%BC')
       expect.is(
         read.headers.get('content-type'),
@@ -263,13 +263,13 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
       ['text/plain', 'key=a&value=b', 415, /"Content-Type: application\/x-www-form-urlencoded"/]
     ]
     for (const [contentType, body, status, says] of table) {
-      const answer = await fetch(`${fixture.url}/set`, {
+      const response = await fetch(`${fixture.url}/set`, {
         method: 'POST',
         headers: { 'Content-Type': contentType },
         body
       })
-      const text = await answer.text()
-      expect.is(answer.status, status, text)
+      const text = await response.text()
+      expect.is(response.status, status, text)
       expect.match((JSON.parse(text) as { error: { message: string } }).error.message, says)
     }
   })
@@ -277,29 +277,29 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
   test('pipelined requests get their responses in order', async () => {
     fixture.node.mode = { kind: 'later' }
     await form('p', '0')
-    const client = new RawClient(fixture.port)
+    const client = new RawHttpClient(fixture.port)
     client.send(
       post('/set', 'key=p&value=1'),
       'GET /get?key=p HTTP/1.1\r\nHost: x\r\n\r\n',
       'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n'
     )
-    expect.match((await client.answer()).body.toString(), '"key":"p"')
-    expect.is((await client.answer()).headers.get('content-type'), 'text/plain; charset=utf-8')
-    expect.match((await client.answer()).body.toString(), 'live')
+    expect.match((await client.readResponse()).body.toString(), '"key":"p"')
+    expect.is((await client.readResponse()).headers.get('content-type'), 'text/plain; charset=utf-8')
+    expect.match((await client.readResponse()).body.toString(), 'live')
     client.close()
   })
 
   test('a request target in absolute form is accepted', async () => {
-    const client = new RawClient(fixture.port)
+    const client = new RawHttpClient(fixture.port)
     client.send('GET http://somewhere:80/livez HTTP/1.1\r\nHost: somewhere\r\n\r\n')
-    expect.is((await client.answer()).status, 200)
+    expect.is((await client.readResponse()).status, 200)
     client.close()
   })
 
   test('an HTTP/1.0 client without Host is served', async () => {
-    const client = new RawClient(fixture.port)
+    const client = new RawHttpClient(fixture.port)
     client.send('GET /livez HTTP/1.0\r\n\r\n')
-    expect.is((await client.answer()).status, 200)
+    expect.is((await client.readResponse()).status, 200)
     await client.closed
   })
 })

@@ -1,7 +1,7 @@
 import { AssertionError, type KvErrorDetail, describeKvError, outcomeByCode } from '../../../src/base/index.js'
 import { statusByCode } from '../../../src/server/http/index.js'
 import { expect, suite } from '../../harness.js'
-import { type Fixture, RawClient, errorOf, post, startFixture, withFixture } from './fixture.js'
+import { type Fixture, RawHttpClient, errorOf, post, startFixture, withFixture } from './fixture.js'
 
 /** One example of each error. This file does not compile if an error code has no example. */
 const details: { readonly [Code in KvErrorDetail['code']]: Extract<KvErrorDetail, { code: Code }> } = {
@@ -55,7 +55,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
     fixture.node.calls.length = 0
   })
 
-  const ask = async (
+  const send = async (
     method: string,
     path: string,
     init: RequestInit = {}
@@ -105,12 +105,12 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       '/get/key',
       `/${'x'.repeat(8000)}`
     ]) {
-      const { status, code, message } = await ask('GET', path)
+      const { status, code, message } = await send('GET', path)
       expect.is(status, 404, path)
       expect.is(code, 'route_unknown', path)
       expect.ok(message.length < 200)
     }
-    expect.is((await ask('GET', '/get?key=missing')).code, 'key_missing')
+    expect.is((await send('GET', '/get?key=missing')).code, 'key_missing')
   })
 
   test('a wrong method gets a response with the allowed ones', async () => {
@@ -126,7 +126,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       ['DELETE', '/readyz', 'GET, HEAD']
     ]
     for (const [method, path, allow] of table) {
-      const { status, code, headers } = await ask(method, path)
+      const { status, code, headers } = await send(method, path)
       expect.is(status, 405, path)
       expect.is(code, 'method_not_allowed', path)
       expect.is(headers.get('allow'), allow, path)
@@ -148,10 +148,10 @@ suite('errors', ({ test, before, after, beforeEach }) => {
         path
       )
     }
-    expect.is((await ask('OPTIONS', '/nothing')).status, 404)
+    expect.is((await send('OPTIONS', '/nothing')).status, 404)
     // the default health checks of HAProxy and of cloud load balancers
     const check = async (line: string): Promise<number> =>
-      (await new RawClient(fixture.port).send(`${line} HTTP/1.0\r\n\r\n`).answer()).status
+      (await new RawHttpClient(fixture.port).send(`${line} HTTP/1.0\r\n\r\n`).readResponse()).status
     const checks = async (): Promise<number[]> => [
       await check('OPTIONS /'),
       await check('OPTIONS *'),
@@ -176,7 +176,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       ['POST', '/v1/cluster/leave', 'If-Match'],
       ['POST', '/v1/cluster/cancel', 'If-None-Match']
     ]) {
-      const { status, message } = await ask(method, path, { headers: { [header]: '"1"' } })
+      const { status, message } = await send(method, path, { headers: { [header]: '"1"' } })
       expect.equal([status, message], [501, `${header} is not implemented yet`])
     }
     expect.equal(fixture.node.calls, [])
@@ -215,7 +215,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       ['DELETE', '/delete?key=a&timeout=1.5', {}, 'timeout']
     ]
     for (const [method, path, init, field] of table) {
-      const { status, code, message } = await ask(method, path, init)
+      const { status, code, message } = await send(method, path, init)
       const name = `${method} ${path} ${String(init.body)}: ${message}`
       expect.is(status, 400, name)
       expect.is(code, 'bad_request', name)
@@ -232,7 +232,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       ['POST', '/delete', formOf(`key=${key}`)],
       ['POST', '/set', formOf(`value=&key=${key}`)]
     ] as const) {
-      const { status, code, message } = await ask(method, path, init)
+      const { status, code, message } = await send(method, path, init)
       expect.is(status, 413, path)
       expect.is(code, 'key_too_large')
       expect.match(message, '1024')
@@ -249,17 +249,17 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       'multipart/mixed; boundary=x',
       'application/x-www-form-urlencoded; charset=ISO-8859-1'
     ]) {
-      const { status, message } = await ask('POST', '/set', {
+      const { status, message } = await send('POST', '/set', {
         body: 'key=a&value=%FC',
         headers: { 'content-type': type }
       })
       expect.is(status, 415)
       expect.match(message, 'application/json')
     }
-    expect.is((await ask('POST', '/delete', { body: 'x', headers: { 'content-encoding': 'gzip' } })).status, 415)
+    expect.is((await send('POST', '/delete', { body: 'x', headers: { 'content-encoding': 'gzip' } })).status, 415)
     expect.is(
       (
-        await ask('POST', '/delete', {
+        await send('POST', '/delete', {
           body: 'key=%FC',
           headers: { 'content-type': 'application/x-www-form-urlencoded; charset=ISO-8859-1' }
         })
@@ -269,7 +269,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
   })
 
   test('a connection remains usable after an error', async () => {
-    const client = new RawClient(fixture.port)
+    const client = new RawHttpClient(fixture.port)
     for (const [request, status] of [
       [post('/set', 'key=%ZZ&value=1'), 400],
       [post('/set', 'key=a&value=1', { 'Content-Type': 'text/plain' }), 415],
@@ -281,9 +281,9 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       [post('/set', 'key=a&value=1'), 200]
     ] as const) {
       client.send(request)
-      const answer = await client.answer()
-      expect.is(answer.status, status)
-      expect.is(answer.headers.get('connection'), 'keep-alive')
+      const response = await client.readResponse()
+      expect.is(response.status, status)
+      expect.is(response.headers.get('connection'), 'keep-alive')
     }
     client.close()
   })
@@ -294,7 +294,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       ['GET', '/get?key=a', {}],
       ['POST', '/set', formOf('key=a&value=b')]
     ] as const) {
-      const { status, code, message } = await ask(method, path, init)
+      const { status, code, message } = await send(method, path, init)
       expect.is(status, 500)
       expect.is(code, 'internal')
       expect.not.match(message, 'secret')
@@ -309,11 +309,11 @@ suite('errors', ({ test, before, after, beforeEach }) => {
   test('a second response to a request is not sent', () =>
     withFixture({}, async ({ port, node }) => {
       node.mode = { kind: 'twice' }
-      const client = new RawClient(port).send(post('/set', 'key=a&value=b'), post('/set', 'key=c&value=d'))
-      for (const key of ['a', 'c']) expect.match((await client.answer()).body.toString(), `"key":"${key}"`)
+      const client = new RawHttpClient(port).send(post('/set', 'key=a&value=b'), post('/set', 'key=c&value=d'))
+      for (const key of ['a', 'c']) expect.match((await client.readResponse()).body.toString(), `"key":"${key}"`)
       client.send('GET /get?key=z HTTP/1.1\r\nHost: x\r\n\r\n', 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n')
-      expect.is((await client.answer()).status, 404)
-      expect.match((await client.answer()).body.toString(), 'live')
+      expect.is((await client.readResponse()).status, 404)
+      expect.match((await client.readResponse()).body.toString(), 'live')
       client.close()
     }))
 

@@ -2,12 +2,12 @@ import { type KvErrorDetail, toPartitionId, toRevision } from '../../../src/base
 import type {
   ActivityCallback,
   ActivityReport,
-  AnswerCallback,
+  ResponseCallback,
   ChangeCallback,
   AccessList,
   TokenChange,
-  KvAnswer,
-  MapAnswer,
+  KvResponse,
+  MapResponse,
   MapCallback,
   MapReport,
   ClusterState,
@@ -18,7 +18,7 @@ import type {
   PlanCallback,
   PlanReport,
   ReadinessReport,
-  ScrubAnswer,
+  ScrubResponse,
   StatusReport,
   SurveyedMember,
   SurveyedPartition
@@ -58,7 +58,7 @@ export class FakeNode implements NodeApi {
   mode: FakeMode = { kind: 'at-once' }
   readonly calls: FakeCall[] = []
   /** In `never` mode: functions that complete the pending calls. */
-  readonly unanswered: Array<() => void> = []
+  readonly pending: Array<() => void> = []
   /**
    * How many more calls of `status` leave `failureTolerance` undefined, as a real node does until it knows the value.
    */
@@ -75,11 +75,11 @@ export class FakeNode implements NodeApi {
   get(
     key: Uint8Array,
     options: { readonly consistency: Consistency; readonly timeoutMs: number },
-    answer: AnswerCallback
+    callback: ResponseCallback
   ): void {
     const name = Buffer.from(key).toString()
     this.calls.push({ kind: 'get', key: name, consistency: options.consistency, timeoutMs: options.timeoutMs })
-    this.#answer(answer, () => {
+    this.#respond(callback, () => {
       const found = this.#values.get(name)
       if (found === undefined) return { kind: 'missing', ageMsMax: 17 }
       return { kind: 'value', value: found.value, revision: toRevision(found.revision), ageMsMax: 17 }
@@ -90,18 +90,18 @@ export class FakeNode implements NodeApi {
     throw new Error('HTTP does not use this')
   }
 
-  write(operation: WriteOperation, { timeoutMs }: { readonly timeoutMs: number }, answer: AnswerCallback): void {
+  write(operation: WriteOperation, { timeoutMs }: { readonly timeoutMs: number }, callback: ResponseCallback): void {
     const key = Buffer.from(operation.key).toString()
     if (operation.op === 'set') {
       const value = Buffer.from(operation.value)
       this.calls.push({ kind: 'set', key, value, timeoutMs })
-      this.#answer(answer, () => {
+      this.#respond(callback, () => {
         this.#values.set(key, { value, revision: ++this.#revision })
         return { kind: 'set', revision: toRevision(this.#revision) }
       })
     } else {
       this.calls.push({ kind: 'delete', key, timeoutMs })
-      this.#answer(answer, () => {
+      this.#respond(callback, () => {
         const deleted = this.#values.delete(key)
         return { kind: 'delete', deleted, revision: toRevision(deleted ? ++this.#revision : this.#revision) }
       })
@@ -112,17 +112,17 @@ export class FakeNode implements NodeApi {
     name: string | undefined,
     change: 'leave' | 'stay',
     { timeoutMs }: { readonly timeoutMs: number },
-    answer: ChangeCallback
+    callback: ChangeCallback
   ): void {
     this.calls.push({ kind: change, key: name ?? '', timeoutMs })
-    if (this.mode.kind === 'fails') answer(this.mode.detail)
-    else if (name !== undefined && name !== 'node1') answer({ code: 'member_unknown', name })
-    else answer(undefined)
+    if (this.mode.kind === 'fails') callback(this.mode.detail)
+    else if (name !== undefined && name !== 'node1') callback({ code: 'member_unknown', name })
+    else callback(undefined)
   }
 
-  recover(lost: readonly string[], { timeoutMs }: { readonly timeoutMs: number }, answer: ChangeCallback): void {
+  recover(lost: readonly string[], { timeoutMs }: { readonly timeoutMs: number }, callback: ChangeCallback): void {
     this.calls.push({ kind: 'recover', lost, timeoutMs })
-    answer(this.mode.kind === 'fails' ? this.mode.detail : undefined)
+    callback(this.mode.kind === 'fails' ? this.mode.detail : undefined)
   }
 
   plan_: PlanReport = {
@@ -139,33 +139,33 @@ export class FakeNode implements NodeApi {
     left: [{ kind: 'move', partition: 7, from: ['node1', 'node2'], to: ['node1', 'node3'], bytes: 3000 }]
   }
 
-  plan(options: { readonly partitions: number | undefined; readonly timeoutMs: number }, answer: PlanCallback): void {
+  plan(options: { readonly partitions: number | undefined; readonly timeoutMs: number }, callback: PlanCallback): void {
     this.calls.push({ kind: 'plan', partitions: options.partitions, timeoutMs: options.timeoutMs })
-    if (this.mode.kind === 'fails') answer({ kind: 'failed', detail: this.mode.detail })
-    else answer({ kind: 'plan', plan: this.plan_ })
+    if (this.mode.kind === 'fails') callback({ kind: 'failed', detail: this.mode.detail })
+    else callback({ kind: 'plan', plan: this.plan_ })
   }
 
-  scale(partitions: number, { timeoutMs }: { readonly timeoutMs: number }, answer: ChangeCallback): void {
+  scale(partitions: number, { timeoutMs }: { readonly timeoutMs: number }, callback: ChangeCallback): void {
     this.calls.push({ kind: 'scale', partitions, timeoutMs })
-    answer(this.mode.kind === 'fails' ? this.mode.detail : undefined)
+    callback(this.mode.kind === 'fails' ? this.mode.detail : undefined)
   }
 
-  scrub(run: number | undefined, answer: (answer: ScrubAnswer) => void): void {
-    if (this.mode.kind === 'fails') answer({ kind: 'failed', detail: this.mode.detail })
-    else answer({ kind: 'scrub', run: run ?? 1, members: [{ name: 'a', response: 'silent' }] })
+  scrub(run: number | undefined, callback: (response: ScrubResponse) => void): void {
+    if (this.mode.kind === 'fails') callback({ kind: 'failed', detail: this.mode.detail })
+    else callback({ kind: 'scrub', run: run ?? 1, members: [{ name: 'a', response: 'silent' }] })
   }
 
-  cancelPlan({ timeoutMs }: { readonly timeoutMs: number }, answer: ChangeCallback): void {
+  cancelPlan({ timeoutMs }: { readonly timeoutMs: number }, callback: ChangeCallback): void {
     this.calls.push({ kind: 'cancel', timeoutMs })
-    answer(this.mode.kind === 'fails' ? this.mode.detail : undefined)
+    callback(this.mode.kind === 'fails' ? this.mode.detail : undefined)
   }
 
-  changeTokens(_change: TokenChange, _options: { readonly timeoutMs: number }, answer: ChangeCallback): void {
-    answer(this.mode.kind === 'fails' ? this.mode.detail : undefined)
+  changeTokens(_change: TokenChange, _options: { readonly timeoutMs: number }, callback: ChangeCallback): void {
+    callback(this.mode.kind === 'fails' ? this.mode.detail : undefined)
   }
 
-  changeAdmission(_change: unknown, _options: { readonly timeoutMs: number }, answer: ChangeCallback): void {
-    answer(this.mode.kind === 'fails' ? this.mode.detail : undefined)
+  changeAdmission(_change: unknown, _options: { readonly timeoutMs: number }, callback: ChangeCallback): void {
+    callback(this.mode.kind === 'fails' ? this.mode.detail : undefined)
   }
 
   accessList(): AccessList {
@@ -199,44 +199,44 @@ export class FakeNode implements NodeApi {
   /** Callbacks that wait for the map to change. */
   readonly watchers = new Set<MapCallback>()
 
-  watchMap(options: { readonly after: number; readonly timeoutMs: number }, answer: MapCallback): () => void {
+  watchMap(options: { readonly after: number; readonly timeoutMs: number }, callback: MapCallback): () => void {
     this.calls.push({ kind: 'watch', after: options.after, timeoutMs: options.timeoutMs })
-    this.watchers.add(answer)
+    this.watchers.add(callback)
     return () => {
-      this.watchers.delete(answer)
+      this.watchers.delete(callback)
     }
   }
 
   /** Notifies all waiting watchers. */
-  mapChanged(answer: MapAnswer): void {
+  mapChanged(response: MapResponse): void {
     for (const watcher of this.watchers) {
       this.watchers.delete(watcher)
-      watcher(answer)
+      watcher(response)
     }
   }
 
-  #answer(answer: AnswerCallback, result: () => KvAnswer): void {
+  #respond(callback: ResponseCallback, result: () => KvResponse): void {
     const { mode } = this
     switch (mode.kind) {
       case 'at-once':
-        answer(result())
+        callback(result())
         break
       case 'later':
         setImmediate(() => {
-          answer(result())
+          callback(result())
         })
         break
       case 'never':
-        this.unanswered.push(() => {
-          answer(result())
+        this.pending.push(() => {
+          callback(result())
         })
         break
       case 'twice':
-        answer(result())
-        answer(result())
+        callback(result())
+        callback(result())
         break
       case 'fails':
-        answer({ kind: 'failed', detail: mode.detail })
+        callback({ kind: 'failed', detail: mode.detail })
         break
       case 'throws':
         throw mode.error
@@ -244,8 +244,8 @@ export class FakeNode implements NodeApi {
   }
 
   /** Completes all pending calls. */
-  answerAll(): void {
-    for (const answer of this.unanswered.splice(0)) answer()
+  respondToAll(): void {
+    for (const respond of this.pending.splice(0)) respond()
   }
 
   status(): StatusReport {
@@ -349,9 +349,9 @@ export class FakeNode implements NodeApi {
     ]
   }
 
-  settings(_options: unknown, answer: (report: undefined) => void): void {
+  settings(_options: unknown, callback: (report: undefined) => void): void {
     setImmediate(() => {
-      answer(undefined)
+      callback(undefined)
     })
   }
 
@@ -359,9 +359,9 @@ export class FakeNode implements NodeApi {
     return this.state
   }
 
-  surveyMasters(_members: readonly string[], answer: (news: readonly MasterNews[]) => void): void {
+  surveyMasters(_members: readonly string[], callback: (news: readonly MasterNews[]) => void): void {
     setImmediate(() => {
-      answer([])
+      callback([])
     })
   }
 
@@ -369,11 +369,11 @@ export class FakeNode implements NodeApi {
     return undefined
   }
 
-  namedClients(answer: Parameters<NodeApi['namedClients']>[0]): void {
-    answer({ ownName: 'node1', members: [] })
+  namedClients(callback: Parameters<NodeApi['namedClients']>[0]): void {
+    callback({ ownName: 'node1', members: [] })
   }
 
-  activity(answer: ActivityCallback): void {
+  activity(callback: ActivityCallback): void {
     const rates = {
       readsPerSecond: 2,
       writesPerSecond: 0,
@@ -399,13 +399,13 @@ export class FakeNode implements NodeApi {
       slowPartitions: [{ partition: 0, meanMs: 0.2, maxMs: 1 }]
     }
     setImmediate(() => {
-      answer(report)
+      callback(report)
     })
   }
 
-  surveyMembers(answer: (members: readonly SurveyedMember[]) => void): void {
+  surveyMembers(callback: (members: readonly SurveyedMember[]) => void): void {
     setImmediate(() => {
-      answer(
+      callback(
         this.members().map((member) => ({
           ...member,
           response: 'given',
@@ -419,9 +419,9 @@ export class FakeNode implements NodeApi {
     })
   }
 
-  surveyPartitions(answer: (partitions: readonly SurveyedPartition[]) => void): void {
+  surveyPartitions(callback: (partitions: readonly SurveyedPartition[]) => void): void {
     setImmediate(() => {
-      answer(this.partitions().map((partition) => ({ ...partition, masterState: 'unknown' })))
+      callback(this.partitions().map((partition) => ({ ...partition, masterState: 'unknown' })))
     })
   }
 

@@ -58,7 +58,7 @@ suite('request heads that the fast path reads itself', ({ test }) => {
       return reader.isLast
     }
     const old = (text: string): string => text.replace('HTTP/1.1', 'HTTP/1.0')
-    const asked = [
+    const cases = [
       get(),
       get('Connection: keep-alive'),
       get('Connection: close'),
@@ -67,7 +67,7 @@ suite('request heads that the fast path reads itself', ({ test }) => {
       old(get('Connection: Keep-Alive')),
       old(get('Connection: close'))
     ]
-    expect.equal(asked.map(isLast), [false, false, true, true, true, false, true])
+    expect.equal(cases.map(isLast), [false, false, true, true, true, false, true])
   })
 
   test('determine where the query, the body and the next request are', () => {

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { toRevision } from '../../../src/base/index.js'
-import { type StoreCall, refuseCall } from '../../../src/ports/index.js'
+import { type StoreCall, rejectCall } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import type { FakeMode } from './fake-node.js'
-import { RawClient, post, startFixture, withFixture } from './fixture.js'
+import { RawHttpClient, post, startFixture, withFixture } from './fixture.js'
 import { until } from '../../waiting.js'
 
 const SEED = 20261217
@@ -68,7 +68,7 @@ const offers = fc
     withHeader(withHeader(bytes, 'HTTP2-Settings: AAEA\r\nUpgrade: h2c'), 'Connection: Upgrade, HTTP2-Settings')
   )
 /** Requests with a header that tells the server to close the connection after the response. */
-const farewells = fc
+const closingRequests = fc
   .tuple(plainGets, fc.constantFrom('Connection: close', 'Connection: TE, close', 'connection: Close'))
   .map(([bytes, header]) => withHeader(bytes, header))
 const olds = fc
@@ -126,15 +126,15 @@ const others = fc.constantFrom(
   post('/delete', 'key=none')
 )
 /** Requests that may be corrupted at any position. */
-const mutilated = fc
+const corrupted = fc
   .tuple(fc.oneof(plain, others), fc.nat(), fc.uint8Array({ maxLength: 2 }))
-  .map(([bytes, at, piece]) =>
-    Buffer.concat([bytes.subarray(0, at % bytes.length), piece, bytes.subarray((at % bytes.length) + piece.length)])
+  .map(([bytes, at, chunk]) =>
+    Buffer.concat([bytes.subarray(0, at % bytes.length), chunk, bytes.subarray((at % bytes.length) + chunk.length)])
   )
 
 /** Responds to a transaction with a conflict if it has a check, and otherwise as if its key was missing. */
-function answerByChecks(call: StoreCall): void {
-  if (call.call !== 'transact') return refuseCall(call, { code: 'stopping' })
+function respondByChecks(call: StoreCall): void {
+  if (call.call !== 'transact') return rejectCall(call, { code: 'stopping' })
   const {
     checks,
     operations: [first]
@@ -146,7 +146,7 @@ function answerByChecks(call: StoreCall): void {
         ? ({ kind: 'delete', deleted: false } as const)
         : ({ kind: 'missing' } as const)
   const revision = toRevision(3)
-  call.answer(
+  call.respond(
     checks.length > 0
       ? { kind: 'conflict', check: 0, revision, ageMsMax: 0 }
       : { kind: 'committed', revision, results: [result], ageMsMax: 0 }
@@ -155,9 +155,9 @@ function answerByChecks(call: StoreCall): void {
 
 interface Talk {
   readonly mode: FakeMode
-  /** Pipelined requests, sent in chunks that end at `borders`. */
+  /** Pipelined requests, sent in chunks that end at `boundaries`. */
   readonly requests: readonly Buffer[]
-  readonly borders: readonly number[]
+  readonly boundaries: readonly number[]
   /**
    * Sent only when all `requests` have their responses, because it may be malformed, and node:http closes the
    * connection after a malformed request.
@@ -166,21 +166,24 @@ interface Talk {
 }
 
 /** Sends the requests, and returns everything that was received, without the values of the `Date` headers. */
-async function talk(client: RawClient, { requests, borders, last }: Talk): Promise<string> {
-  await sendPieces(client, Buffer.concat(requests), borders)
+async function talk(client: RawHttpClient, { requests, boundaries, last }: Talk): Promise<string> {
+  await sendChunks(client, Buffer.concat(requests), boundaries)
   await until(
     'all get a response',
     () => client.rest.toString('latin1').split('HTTP/1.1 ').length > requests.length || client.socket.destroyed
   )
-  await sendPieces(client, last, borders)
+  await sendChunks(client, last, boundaries)
   client.socket.end()
   await client.closed
   return client.rest.toString('latin1').replaceAll(/^Date: .*$/gm, 'Date')
 }
 
-async function sendPieces(client: RawClient, bytes: Buffer, borders: readonly number[]): Promise<void> {
+async function sendChunks(client: RawHttpClient, bytes: Buffer, boundaries: readonly number[]): Promise<void> {
   let sent = 0
-  for (const border of [...borders.map((border) => border % (bytes.length + 1)).sort((a, b) => a - b), bytes.length]) {
+  for (const border of [
+    ...boundaries.map((border) => border % (bytes.length + 1)).sort((a, b) => a - b),
+    bytes.length
+  ]) {
     if (border > sent) client.send(bytes.subarray(sent, border))
     sent = Math.max(sent, border)
     await new Promise((resolve) => {
@@ -198,10 +201,10 @@ async function compare(said: Talk): Promise<void> {
   const fixtures = await Promise.all([startFixture({ lingerMs: 50 }), startFixture({ lingerMs: 50 })])
   const heard = await Promise.all(
     fixtures.map(async ({ port, node }, index) => {
-      node.scripted.onCall = answerByChecks
-      const client = new RawClient(port)
-      if (index === 1) await client.send('GET /livez HTTP/1.1\r\nHost: x\r\n\r\n').answer()
-      await client.send(post('/set', 'key=a&value=first')).answer()
+      node.scripted.onCall = respondByChecks
+      const client = new RawHttpClient(port)
+      if (index === 1) await client.send('GET /livez HTTP/1.1\r\nHost: x\r\n\r\n').readResponse()
+      await client.send(post('/set', 'key=a&value=first')).readResponse()
       node.mode = said.mode
       return talk(client, said)
     })
@@ -219,13 +222,13 @@ suite('the fast path responds like node:http', ({ test }) => {
   const requests = fc.array(fc.oneof({ weight: 6, arbitrary: plain }, { weight: 1, arbitrary: others }), {
     maxLength: 6
   })
-  const borders = fc.array(fc.nat(), { maxLength: 4 })
+  const boundaries = fc.array(fc.nat(), { maxLength: 4 })
 
   test('pipelined requests in chunks, the last of which may be corrupted', async () => {
     const mode = fc.constantFrom<FakeMode>({ kind: 'at-once' }, { kind: 'later' })
     await fc.assert(
       fc.asyncProperty(
-        fc.record({ mode, requests, borders, last: fc.oneof(plain, mutilated, offers, farewells, olds) }),
+        fc.record({ mode, requests, boundaries, last: fc.oneof(plain, corrupted, offers, closingRequests, olds) }),
         async (said) => {
           await compare(said)
         }
@@ -239,7 +242,7 @@ suite('the fast path responds like node:http', ({ test }) => {
     await compare({
       mode: { kind: 'at-once' },
       requests: bytes.map((byte) => get(`a${byte}`)),
-      borders: [],
+      boundaries: [],
       last: Buffer.alloc(0)
     })
   })
@@ -253,7 +256,12 @@ suite('the fast path responds like node:http', ({ test }) => {
       { kind: 'fails', detail: { code: 'disk_full', reason: '1 byte' } }
     ]
     for (const mode of modes)
-      await compare({ mode, requests: [get('a'), post('/set', 'key=b&value=b')], borders: [], last: Buffer.alloc(0) })
+      await compare({
+        mode,
+        requests: [get('a'), post('/set', 'key=b&value=b')],
+        boundaries: [],
+        last: Buffer.alloc(0)
+      })
   })
 })
 
@@ -261,27 +269,27 @@ suite('the fast path', ({ test }) => {
   test('responds to a thousand pipelined requests in order', () =>
     withFixture({}, async ({ port, node }) => {
       node.mode = { kind: 'later' }
-      const client = new RawClient(port)
+      const client = new RawHttpClient(port)
       client.send(
         Buffer.concat(Array.from({ length: 1000 }, (_, index) => post('/set', `key=${index}&value=${'v'.repeat(100)}`)))
       )
       for (let index = 0; index < 1000; index++)
-        expect.is((await client.answer()).body.toString(), `{"key":"${index}","revision":${index + 1}}`)
+        expect.is((await client.readResponse()).body.toString(), `{"key":"${index}","revision":${index + 1}}`)
       client.close()
     }))
 
   test('passes a request to node:http only when the requests before it have completed', () =>
     withFixture({}, async ({ port, node }) => {
       node.mode = { kind: 'never' }
-      const client = new RawClient(port).send(get('a'), 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n', get('b'))
+      const client = new RawHttpClient(port).send(get('a'), 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n', get('b'))
       await until('the first waits', () => node.calls.length === 1)
       await new Promise((resolve) => {
         setTimeout(resolve, 20)
       })
       expect.is(client.rest.length, 0)
       node.mode = { kind: 'at-once' }
-      node.answerAll()
-      for (const status of [404, 200, 404]) expect.is((await client.answer()).status, status)
+      node.respondToAll()
+      for (const status of [404, 200, 404]) expect.is((await client.readResponse()).status, status)
       client.close()
     }))
 
@@ -290,9 +298,9 @@ suite('the fast path', ({ test }) => {
       { headersTimeoutMs: 100, keepAliveTimeoutMs: 200, checkIntervalMs: 20, connectionsMax: 2 },
       async ({ port }) => {
         const startMs = performance.now()
-        const silent = new RawClient(port)
-        const kept = new RawClient(port).send(get('a'))
-        await kept.answer()
+        const silent = new RawHttpClient(port)
+        const kept = new RawHttpClient(port).send(get('a'))
+        await kept.readResponse()
         await Promise.race([kept.closed, silent.closed])
         const tookMs = performance.now() - startMs
         expect.ok(tookMs >= 199, `${tookMs} ms`)
@@ -303,23 +311,23 @@ suite('the fast path', ({ test }) => {
 
   test('still closes an idle connection after a request that came just before the end of the idle time', () =>
     withFixture({ keepAliveTimeoutMs: 60, checkIntervalMs: 20 }, async ({ port }) => {
-      const client = new RawClient(port).send(get('a'))
-      await client.answer()
+      const client = new RawHttpClient(port).send(get('a'))
+      await client.readResponse()
       client.send(get('a'))
       const endMs = performance.now() + 100
       while (performance.now() < endMs); // the server is busy, so it checks the idle time before it reads the request
-      expect.is((await client.answer()).status, 404)
+      expect.is((await client.readResponse()).status, 404)
       await client.closed
     }))
 
   test('does not treat a line end after a body as a request', () =>
     withFixture({ headersTimeoutMs: 60, requestTimeoutMs: 60, checkIntervalMs: 20 }, async ({ port }) => {
-      const client = new RawClient(port).send(post('/set', 'key=a&value=b'), '\r\n')
-      expect.is((await client.answer()).status, 200)
+      const client = new RawHttpClient(port).send(post('/set', 'key=a&value=b'), '\r\n')
+      expect.is((await client.readResponse()).status, 200)
       await new Promise((resolve) => {
         setTimeout(resolve, 300)
       })
-      expect.is((await client.send(get('a')).answer()).body.toString(), 'b')
+      expect.is((await client.send(get('a')).readResponse()).body.toString(), 'b')
       client.close()
     }))
 })

@@ -50,7 +50,7 @@ export async function withFixture(
   }
 }
 
-export interface RawAnswer {
+export interface RawResponse {
   readonly status: number
   readonly headers: ReadonlyMap<string, string>
   readonly body: Buffer
@@ -65,7 +65,7 @@ export function errorOf(body: Buffer | string): { code: string; message: string;
 }
 
 /** A client that sends exactly the given bytes, and reads responses one by one. */
-export class RawClient {
+export class RawHttpClient {
   readonly socket: Socket
   /** Resolves when the connection has closed, for any reason. */
   readonly closed: Promise<void>
@@ -95,16 +95,16 @@ export class RawClient {
     return this
   }
 
-  /** Received bytes that `answer` has not returned yet. */
+  /** Received bytes that `readResponse` has not returned yet. */
   get rest(): Buffer {
     return this.#received
   }
 
   /** Waits for the next response. Set `head` if the request was a HEAD, whose response has no body. */
-  async answer(options: { readonly head?: boolean } = {}): Promise<RawAnswer> {
+  async readResponse(options: { readonly head?: boolean } = {}): Promise<RawResponse> {
     for (;;) {
-      const answer = this.#parse(options.head ?? false)
-      if (answer !== undefined) return answer
+      const response = this.#parse(options.head ?? false)
+      if (response !== undefined) return response
       if (this.#ended)
         throw new Error(
           `the connection closed without a response, after ${JSON.stringify(this.#received.toString('latin1', 0, 200))}`
@@ -115,7 +115,7 @@ export class RawClient {
     }
   }
 
-  #parse(head: boolean): RawAnswer | undefined {
+  #parse(head: boolean): RawResponse | undefined {
     const headEnd = this.#received.indexOf('\r\n\r\n')
     if (headEnd < 0) return undefined
     const [statusLine = '', ...lines] = this.#received.toString('latin1', 0, headEnd).split('\r\n')

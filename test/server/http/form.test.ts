@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { formFields, parseForm } from '../../../src/server/http/request/form.js'
-import { Refusal } from '../../../src/server/http/request/refusal.js'
+import { RequestError } from '../../../src/server/http/request/refusal.js'
 import { expect, suite } from '../../harness.js'
 
 const fields = formFields('key', 'value', 'ttl')
@@ -26,15 +26,15 @@ function encode(bytes: Uint8Array, choose: (at: number) => number): Buffer {
 
 function parsed(form: string | Buffer): Array<string | undefined> {
   const values = parseForm(Buffer.from(form), fields)
-  if (values instanceof Refusal) throw new Error(`rejected: ${JSON.stringify(values.detail)}`)
+  if (values instanceof RequestError) throw new Error(`rejected: ${JSON.stringify(values.detail)}`)
   return values.map((value) => value?.toString('latin1'))
 }
 
-function refused(form: string | Buffer): { field: string; reason: string } {
-  const refusal = parseForm(Buffer.from(form), fields)
-  if (!(refusal instanceof Refusal) || refusal.detail.code !== 'bad_request')
+function rejected(form: string | Buffer): { field: string; reason: string } {
+  const rejection = parseForm(Buffer.from(form), fields)
+  if (!(rejection instanceof RequestError) || rejection.detail.code !== 'bad_request')
     throw new Error(`not rejected: ${form.toString('latin1')}`)
-  return refusal.detail
+  return rejection.detail
 }
 
 suite('form parser', ({ test }) => {
@@ -54,7 +54,7 @@ suite('form parser', ({ test }) => {
           encode(key, choose)
         ])
         const values = parseForm(form, fields)
-        if (values instanceof Refusal) throw new Error(JSON.stringify(values.detail))
+        if (values instanceof RequestError) throw new Error(JSON.stringify(values.detail))
         expect.equal(values[0]?.toString('hex'), Buffer.from(key).toString('hex'))
         expect.equal(values[1]?.toString('hex'), Buffer.from(value).toString('hex'))
       }),
@@ -67,7 +67,7 @@ suite('form parser', ({ test }) => {
     fc.assert(
       fc.property(text, text, (key, value) => {
         const values = parseForm(Buffer.from(new URLSearchParams({ key, value }).toString()), fields)
-        if (values instanceof Refusal) throw new Error(JSON.stringify(values.detail))
+        if (values instanceof RequestError) throw new Error(JSON.stringify(values.detail))
         expect.equal(
           values.map((bytes) => bytes?.toString()),
           [key, value, undefined]
@@ -78,7 +78,7 @@ suite('form parser', ({ test }) => {
   })
 
   test('every accepted form has the same meaning as in URLSearchParams, and hostile bytes never throw', () => {
-    const piece = fc.constantFrom(
+    const chunk = fc.constantFrom(
       'key',
       'value',
       'ttl',
@@ -98,10 +98,10 @@ suite('form parser', ({ test }) => {
       'k%65y'
     )
     fc.assert(
-      fc.property(fc.array(piece, { maxLength: 12 }), (pieces) => {
-        const form = pieces.join('')
+      fc.property(fc.array(chunk, { maxLength: 12 }), (chunks) => {
+        const form = chunks.join('')
         const values = parseForm(Buffer.from(form), fields)
-        if (values instanceof Refusal) return
+        if (values instanceof RequestError) return
         const oracle = new URLSearchParams(form)
         const expected = fields.names.map((name) => oracle.get(name) ?? undefined)
         expect.equal(
@@ -149,10 +149,10 @@ suite('form parser', ({ test }) => {
         `key=%41${escape}`,
         `${escape}=a`
       ]) {
-        expect.match(refused(form).reason, 'malformed escape')
+        expect.match(rejected(form).reason, 'malformed escape')
       }
     }
-    expect.equal(refused('key=ab%ZZc'), {
+    expect.equal(rejected('key=ab%ZZc'), {
       code: 'bad_request',
       field: 'key',
       reason: 'malformed escape "%ZZ" at byte 2'
@@ -160,42 +160,42 @@ suite('form parser', ({ test }) => {
   })
 
   test('a repeated field is rejected, even with an escaped name', () => {
-    expect.equal(refused('key=a&key=a'), { code: 'bad_request', field: 'key', reason: 'comes twice' })
-    expect.is(refused('value=&k%65y=a&key=').field, 'key')
-    expect.is(refused('value=&value=').field, 'value')
+    expect.equal(rejected('key=a&key=a'), { code: 'bad_request', field: 'key', reason: 'comes twice' })
+    expect.is(rejected('value=&k%65y=a&key=').field, 'key')
+    expect.is(rejected('value=&value=').field, 'value')
   })
 
   test('an unknown field is rejected by name, so that a typo is not lost', () => {
-    expect.is(refused('key=a&value=b&tll=5').field, 'tll')
-    expect.is(refused('Key=a').field, 'Key')
-    expect.is(refused('=a').field, '')
-    expect.match(refused('key=a&keyy=b').reason, 'key, value, ttl')
+    expect.is(rejected('key=a&value=b&tll=5').field, 'tll')
+    expect.is(rejected('Key=a').field, 'Key')
+    expect.is(rejected('=a').field, '')
+    expect.match(rejected('key=a&keyy=b').reason, 'key, value, ttl')
   })
 
   test('a pair without = is rejected', () => {
-    expect.equal(refused('value&key=a'), { code: 'bad_request', field: 'value', reason: 'has no "="' })
-    expect.equal(refused('key=a&value'), { code: 'bad_request', field: 'value', reason: 'has no "="' })
+    expect.equal(rejected('value&key=a'), { code: 'bad_request', field: 'value', reason: 'has no "="' })
+    expect.equal(rejected('key=a&value'), { code: 'bad_request', field: 'value', reason: 'has no "="' })
   })
 
   test('JSON that is sent as a form is rejected with the content type that it needs', () => {
     for (const body of ['{"key":"a","value":"1"}', '{"key":"a","value":"x=1&y"}'])
-      expect.match(refused(body).reason, 'content-type: application/json')
+      expect.match(rejected(body).reason, 'content-type: application/json')
     expect.equal(parsed('key={a}&value={"b":1}'), ['{a}', '{"b":1}', undefined])
   })
 
   test('a long name is truncated in the message', () => {
-    expect.ok(refused(`${'x'.repeat(100_000)}=1`).field.length < 100)
-    expect.ok(refused('x'.repeat(100_000)).field.length < 100)
+    expect.ok(rejected(`${'x'.repeat(100_000)}=1`).field.length < 100)
+    expect.ok(rejected('x'.repeat(100_000)).field.length < 100)
   })
 
   test('a value without escapes is a view of the form, a value with escapes keeps only its own memory', () => {
     const form = Buffer.from(`key=a%62&value=${'v'.repeat(10_000)}`)
     const values = parseForm(form, fields)
-    if (values instanceof Refusal) throw new Error('refused')
+    if (values instanceof RequestError) throw new Error('refused')
     expect.is(values[1]?.buffer, form.buffer)
     expect.is(values[1]?.byteOffset, form.byteOffset + form.indexOf('v', 8) + 6)
     const escaped = parseForm(Buffer.from(`value=${'%41'.repeat(100_000)}`), fields)
-    if (escaped instanceof Refusal) throw new Error('refused')
+    if (escaped instanceof RequestError) throw new Error('refused')
     expect.is(escaped[1]?.buffer.byteLength, 100_000)
   })
 

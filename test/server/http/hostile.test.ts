@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import fc from 'fast-check'
 import { expect, suite } from '../../harness.js'
-import { RawClient, errorOf, post, withFixture } from './fixture.js'
+import { RawHttpClient, errorOf, post, withFixture } from './fixture.js'
 import { until } from '../../waiting.js'
 
 const SEED = 20261102
@@ -9,13 +9,13 @@ const MIB = 1024 * 1024
 const livez = 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n'
 
 /** Expects one JSON error and then the end of the connection. */
-async function expectRefused(client: RawClient, status: number, code = 'bad_request'): Promise<string> {
-  const answer = await client.answer()
-  expect.is(answer.status, status)
-  expect.is(answer.headers.get('connection'), 'close')
-  expect.is(answer.headers.get('content-type'), 'application/json')
-  expect.is(answer.headers.get('cache-control'), 'no-store')
-  const error = errorOf(answer.body)
+async function expectRejected(client: RawHttpClient, status: number, code = 'bad_request'): Promise<string> {
+  const response = await client.readResponse()
+  expect.is(response.status, status)
+  expect.is(response.headers.get('connection'), 'close')
+  expect.is(response.headers.get('content-type'), 'application/json')
+  expect.is(response.headers.get('cache-control'), 'no-store')
+  const error = errorOf(response.body)
   expect.is(error.code, code)
   expect.is(error.outcome, 'unchanged')
   await client.closed
@@ -45,13 +45,16 @@ suite('a malformed request', ({ test }) => {
         [`GET /livez HTTP/1.1\r\nHost: x\r\n${'X: 1\r\n'.repeat(200_000)}\r\n`, 431],
         [`GET /livez HTTP/1.1\r\nHost: x\r\nX: ${'x'.repeat(MIB)}\r\n\r\n`, 431]
       ]
-      for (const [bytes, status] of table) await expectRefused(new RawClient(port).send(bytes), status)
+      for (const [bytes, status] of table) await expectRejected(new RawHttpClient(port).send(bytes), status)
       expect.is((await fetch(`${url}/livez`)).status, 200)
     }))
 
   test('of HTTP/2 is told the version to use', () =>
     withFixture({}, async ({ port }) => {
-      expect.match(await expectRefused(new RawClient(port).send('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'), 400), 'HTTP/1.1')
+      expect.match(
+        await expectRejected(new RawHttpClient(port).send('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'), 400),
+        'HTTP/1.1'
+      )
     }))
 
   test('does no harm if its client disconnects before the response', () =>
@@ -60,44 +63,44 @@ suite('a malformed request', ({ test }) => {
       const connect = 'CONNECT somewhere:443 HTTP/1.1\r\nHost: somewhere:443\r\n\r\n'
       for (const before of ['', 'DELETE /delete?key=a HTTP/1.1\r\nHost: x\r\n\r\n']) {
         node.mode = { kind: 'never' }
-        const client = new RawClient(port)
+        const client = new RawHttpClient(port)
         await once(client.socket, 'connect')
         await new Promise((resolve) => {
           client.socket.write(before + connect, resolve)
         })
-        if (before !== '') await until('the delete is begun', () => node.unanswered.length > 0)
+        if (before !== '') await until('the delete is begun', () => node.pending.length > 0)
         client.socket.resetAndDestroy()
-        node.answerAll()
+        node.respondToAll()
       }
       expect.is((await fetch(`${url}/livez`)).status, 200)
     }))
 
   test('gets a response even if the client sends all of it before it reads', () =>
     withFixture({}, async ({ port }) => {
-      const client = new RawClient(port)
+      const client = new RawHttpClient(port)
       client.socket.pause()
       client.send('GET /livez HTTP/1.1\r\nHost: x\r\nX: ', Buffer.alloc(16 * MIB, 'x'))
       await until('everything is sent', () => client.socket.writableLength === 0 || client.socket.destroyed)
       client.socket.resume()
-      await expectRefused(client, 431)
+      await expectRejected(client, 431)
     }))
 
   test('an HTTP/1.1 request without Host is 400', () =>
     withFixture({}, async ({ port }) => {
-      const client = new RawClient(port).send('GET /livez HTTP/1.1\r\n\r\n')
-      const answer = await client.answer()
-      expect.is(answer.status, 400)
-      expect.match(errorOf(answer.body).message, 'Host')
+      const client = new RawHttpClient(port).send('GET /livez HTTP/1.1\r\n\r\n')
+      const response = await client.readResponse()
+      expect.is(response.status, 400)
+      expect.match(errorOf(response.body).message, 'Host')
       client.close()
     }))
 
   test('headers after the thousandth still count', () =>
     withFixture({}, async ({ port }) => {
-      const client = new RawClient(port)
+      const client = new RawHttpClient(port)
       client.send(
         `POST /set HTTP/1.1\r\nHost: x\r\n${'a:b\r\n'.repeat(2500)}Content-Type: text/plain\r\nContent-Length: 3\r\n\r\nabc`
       )
-      expect.is((await client.answer()).status, 415)
+      expect.is((await client.readResponse()).status, 415)
       client.close()
     }))
 
@@ -110,18 +113,18 @@ suite('a malformed request', ({ test }) => {
       ]
       const mutilated = fc
         .tuple(fc.constantFrom(...valid), fc.nat(), fc.uint8Array({ maxLength: 4 }))
-        .map(([bytes, at, piece]) =>
+        .map(([bytes, at, chunk]) =>
           Buffer.concat([
             bytes.subarray(0, at % bytes.length),
-            piece,
-            bytes.subarray((at % bytes.length) + piece.length)
+            chunk,
+            bytes.subarray((at % bytes.length) + chunk.length)
           ])
         )
       const arbitrary = fc.array(fc.oneof(mutilated, fc.uint8Array({ maxLength: 40 })), { minLength: 1, maxLength: 4 })
       await fc.assert(
-        fc.asyncProperty(arbitrary, async (pieces) => {
-          const client = new RawClient(port)
-          client.send(...pieces)
+        fc.asyncProperty(arbitrary, async (chunks) => {
+          const client = new RawHttpClient(port)
+          client.send(...chunks)
           client.socket.end()
           await client.closed
         }),
@@ -138,12 +141,12 @@ suite('a malformed request', ({ test }) => {
     withFixture(
       { headersTimeoutMs: 150, requestTimeoutMs: 300, checkIntervalMs: 30, bodiesBytesMax: 1000 },
       async ({ port, url, node }) => {
-        const slowHeaders = new RawClient(port).send('GET /livez HTTP/1.1\r\nHost')
-        const slowBody = new RawClient(port).send(
+        const slowHeaders = new RawHttpClient(port).send('GET /livez HTTP/1.1\r\nHost')
+        const slowBody = new RawHttpClient(port).send(
           'POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: 990\r\n\r\nkey=',
           'x'.repeat(900)
         )
-        await Promise.all([expectRefused(slowHeaders, 408), expectRefused(slowBody, 408)])
+        await Promise.all([expectRejected(slowHeaders, 408), expectRejected(slowBody, 408)])
         expect.is(
           (
             await fetch(`${url}/set`, {
@@ -164,18 +167,18 @@ suite('a malformed request', ({ test }) => {
     test(`is rejected only once the set request before it has completed, through the ${way}`, () =>
       withFixture({}, async ({ port, node }) => {
         for (const malformed of ['garbage\r\n\r\n', 'GE']) {
-          const client = new RawClient(port)
-          if (first !== '') await client.send(first).answer()
+          const client = new RawHttpClient(port)
+          if (first !== '') await client.send(first).readResponse()
           node.mode = { kind: 'never' }
           client.send(Buffer.concat([post('/set', 'key=a&value=b'), Buffer.from(malformed)]))
           if (malformed === 'GE') client.socket.end()
-          await until('the set is with the node', () => node.unanswered.length === 1)
+          await until('the set is with the node', () => node.pending.length === 1)
           await new Promise((resolve) => {
             setTimeout(resolve, 20)
           })
-          node.answerAll()
-          expect.is((await client.answer()).status, 200)
-          await expectRefused(client, 400)
+          node.respondToAll()
+          expect.is((await client.readResponse()).status, 200)
+          await expectRejected(client, 400)
         }
       }))
 
@@ -185,13 +188,13 @@ suite('a malformed request', ({ test }) => {
           post('/set', 'key=a&value=b', { Connection: 'close' }),
           Buffer.from('DELETE /delete?key=a HTTP/1.0\r\n\r\n')
         ]) {
-          const client = new RawClient(port)
-          if (first !== '') await client.send(first).answer()
+          const client = new RawHttpClient(port)
+          if (first !== '') await client.send(first).readResponse()
           node.mode = { kind: 'later' }
           node.calls.length = 0
           client.send(Buffer.concat([last, post('/set', 'key=b&value=b')]))
-          const answer = await client.answer()
-          expect.equal([answer.status, answer.headers.get('connection')], [200, 'close'])
+          const response = await client.readResponse()
+          expect.equal([response.status, response.headers.get('connection')], [200, 'close'])
           await client.closed
           expect.equal([node.calls.length, client.rest.length], [1, 0])
         }
@@ -201,8 +204,8 @@ suite('a malformed request', ({ test }) => {
   test('gets no second response if it was rejected before its body, and the body does not come', () =>
     withFixture({ headersTimeoutMs: 60, requestTimeoutMs: 60, checkIntervalMs: 20 }, async ({ port }) => {
       for (const endsItsSide of [false, true]) {
-        const client = new RawClient(port).send('POST /nowhere HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\n')
-        expect.is((await client.answer()).status, 404)
+        const client = new RawHttpClient(port).send('POST /nowhere HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\n')
+        expect.is((await client.readResponse()).status, 404)
         if (endsItsSide) client.socket.end()
         await client.closed
         expect.is(client.rest.toString(), '')
@@ -211,103 +214,107 @@ suite('a malformed request', ({ test }) => {
 
   test('gets its time limit only when earlier requests have completed, because it is not read before then', () =>
     withFixture({ headersTimeoutMs: 60, requestTimeoutMs: 60, checkIntervalMs: 20 }, async ({ port, node }) => {
-      const client = new RawClient(port)
-      await client.send(livez).answer()
+      const client = new RawHttpClient(port)
+      await client.send(livez).readResponse()
       node.mode = { kind: 'never' }
       const requests = Buffer.concat(Array.from({ length: 200 }, (_, index) => post('/set', `key=${index}&value=`)))
       client.send(requests.subarray(0, requests.length - 1500))
-      await until('many wait', () => node.unanswered.length === 128)
+      await until('many wait', () => node.pending.length === 128)
       client.send(requests.subarray(requests.length - 1500))
       await new Promise((resolve) => {
         setTimeout(resolve, 200)
       })
       node.mode = { kind: 'at-once' }
-      node.answerAll()
-      for (let answers = 0; answers < 200; answers++) expect.is((await client.answer()).status, 200)
+      node.respondToAll()
+      for (let responses = 0; responses < 200; responses++) expect.is((await client.readResponse()).status, 200)
       client.send(Buffer.concat([post('/set', 'key=a&value='), Buffer.from('GET /li')]))
-      expect.is((await client.answer()).status, 200)
-      await expectRefused(client, 408)
+      expect.is((await client.readResponse()).status, 200)
+      await expectRejected(client, 408)
     }))
 
   test('that follows a completed request gets 400', () =>
     withFixture({}, async ({ port }) => {
-      const client = new RawClient(port).send(post('/set', 'key=a&value=b'))
-      expect.is((await client.answer()).status, 200)
+      const client = new RawHttpClient(port).send(post('/set', 'key=a&value=b'))
+      expect.is((await client.readResponse()).status, 200)
       client.send('garbage\r\n\r\n')
-      await expectRefused(client, 400)
+      await expectRejected(client, 400)
     }))
 })
 
 suite('request bodies that are too large', ({ test }) => {
   test('are rejected because of the announced length, before they are read', () =>
     withFixture({ lingerMs: 50 }, async ({ port, node }) => {
-      const client = new RawClient(port).send(`POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: ${4 * MIB}\r\n\r\n`)
-      expect.match(await expectRefused(client, 413, 'body_too_large'), String((MIB + 1024) * 3 + 1024))
-      const huge = new RawClient(port).send('POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: 9007199254740993\r\n\r\n')
-      await expectRefused(huge, 413, 'body_too_large')
-      const small = new RawClient(port).send('POST /delete HTTP/1.1\r\nHost: x\r\nContent-Length: 4200\r\n\r\n')
-      await expectRefused(small, 413, 'body_too_large')
+      const client = new RawHttpClient(port).send(`POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: ${4 * MIB}\r\n\r\n`)
+      expect.match(await expectRejected(client, 413, 'body_too_large'), String((MIB + 1024) * 3 + 1024))
+      const huge = new RawHttpClient(port).send(
+        'POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: 9007199254740993\r\n\r\n'
+      )
+      await expectRejected(huge, 413, 'body_too_large')
+      const small = new RawHttpClient(port).send('POST /delete HTTP/1.1\r\nHost: x\r\nContent-Length: 4200\r\n\r\n')
+      await expectRejected(small, 413, 'body_too_large')
       expect.is(node.calls.length, 0)
     }))
 
   test('are rejected with a response even if the client sends all of the body before it reads', () =>
     withFixture({}, async ({ port }) => {
-      const client = new RawClient(port)
+      const client = new RawHttpClient(port)
       client.socket.pause()
       client.send(`POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: ${16 * MIB}\r\n\r\n`, Buffer.alloc(16 * MIB, 'x'))
       await until('everything is sent', () => client.socket.writableLength === 0 || client.socket.destroyed)
       client.socket.resume()
-      await expectRefused(client, 413, 'body_too_large')
+      await expectRejected(client, 413, 'body_too_large')
     }))
 
   test('end the connection: requests after them are not executed', () =>
     withFixture({ lingerMs: 50 }, async ({ port, node }) => {
-      const client = new RawClient(port)
+      const client = new RawHttpClient(port)
       client.send(
         'POST /nowhere HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n',
         post('/set', 'key=a&value=b')
       )
-      await expectRefused(client, 404, 'route_unknown')
+      await expectRejected(client, 404, 'route_unknown')
       expect.is(node.calls.length, 0)
     }))
 
   test('are rejected by counting the bytes if they come in chunks', () =>
     withFixture({ lingerMs: 50 }, async ({ port, node }) => {
-      const client = new RawClient(port).send('POST /set HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n')
+      const client = new RawHttpClient(port).send('POST /set HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n')
       const chunk = Buffer.concat([Buffer.from('100000\r\n'), Buffer.alloc(MIB, 'x'), Buffer.from('\r\n')])
       client.send(chunk, chunk, chunk, chunk)
-      await expectRefused(client, 413, 'body_too_large')
+      await expectRejected(client, 413, 'body_too_large')
       expect.is(node.calls.length, 0)
     }))
 
   test('are rejected with a response even if the client sends slowly and reads only afterwards', () =>
     withFixture({ lingerMs: 500 }, async ({ port }) => {
-      const pieces = 50
-      const client = new RawClient(port).send(
-        `POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: ${pieces * MIB}\r\n\r\n`
+      const chunks = 50
+      const client = new RawHttpClient(port).send(
+        `POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: ${chunks * MIB}\r\n\r\n`
       )
       let isOver = false
       void client.closed.then(() => {
         isOver = true
       })
-      for (let piece = 0; piece < pieces; piece++) {
-        expect.ok(!isOver, `the connection ended before chunk ${piece} of ${pieces}`)
+      for (let chunk = 0; chunk < chunks; chunk++) {
+        expect.ok(!isOver, `the connection ended before chunk ${chunk} of ${chunks}`)
         client.send(Buffer.alloc(MIB, 'x'))
         await new Promise((resolve) => {
           setTimeout(resolve, 20)
         })
       }
-      await expectRefused(client, 413, 'body_too_large')
+      await expectRejected(client, 413, 'body_too_large')
     }))
 
   test('do not keep the connection open if the client never stops sending', () =>
     withFixture({ checkIntervalMs: 100, headersTimeoutMs: 100, requestTimeoutMs: 100 }, async ({ port }) => {
-      const client = new RawClient(port).send('POST /nowhere HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n')
+      const client = new RawHttpClient(port).send(
+        'POST /nowhere HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n'
+      )
       const chunk = Buffer.concat([Buffer.from('1000\r\n'), Buffer.alloc(4096, 'x'), Buffer.from('\r\n')])
       const timer = setInterval(() => {
         client.send(chunk)
       }, 1)
-      await expectRefused(client, 404, 'route_unknown')
+      await expectRejected(client, 404, 'route_unknown')
       clearInterval(timer)
     }))
 
@@ -315,12 +322,12 @@ suite('request bodies that are too large', ({ test }) => {
     withFixture({}, async ({ port }) => {
       const size = 200_000
       const heapBefore = process.memoryUsage().heapUsed
-      const client = new RawClient(port).send('POST /set HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n')
+      const client = new RawHttpClient(port).send('POST /set HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n')
       client.send('c\r\nkey=a&value=\r\n', '1\r\nx\r\n'.repeat(size), '0\r\n\r\n')
-      expect.is((await client.answer()).status, 200)
+      expect.is((await client.readResponse()).status, 200)
       expect.ok(process.memoryUsage().heapUsed - heapBefore < 200 * MIB)
       client.send('GET /get?key=a HTTP/1.1\r\nHost: x\r\n\r\n')
-      expect.is((await client.answer()).body.length, size)
+      expect.is((await client.readResponse()).body.length, size)
       client.close()
     }))
 })
@@ -331,33 +338,33 @@ suite('Expect: 100-continue', ({ test }) => {
 
   test('gets 100 if the body is wanted', () =>
     withFixture({}, async ({ port }) => {
-      const client = new RawClient(port).send(expecting('/set', 13))
-      expect.is((await client.answer()).status, 100)
+      const client = new RawHttpClient(port).send(expecting('/set', 13))
+      expect.is((await client.readResponse()).status, 100)
       client.send('key=a&value=b')
-      expect.is((await client.answer()).status, 200)
+      expect.is((await client.readResponse()).status, 200)
       client.send(livez)
-      expect.is((await client.answer()).status, 200)
+      expect.is((await client.readResponse()).status, 200)
       client.close()
     }))
 
   test('is rejected at once if the request is invalid, and the connection ends, because the client may still send the body', () =>
     withFixture({ lingerMs: 50 }, async ({ port }) => {
-      await expectRefused(new RawClient(port).send(expecting('/set', 4 * MIB)), 413, 'body_too_large')
-      await expectRefused(new RawClient(port).send(expecting('/nowhere', 13)), 404, 'route_unknown')
-      await expectRefused(new RawClient(port).send(expecting('/get', 13)), 405, 'method_not_allowed')
+      await expectRejected(new RawHttpClient(port).send(expecting('/set', 4 * MIB)), 413, 'body_too_large')
+      await expectRejected(new RawHttpClient(port).send(expecting('/nowhere', 13)), 404, 'route_unknown')
+      await expectRejected(new RawHttpClient(port).send(expecting('/get', 13)), 405, 'method_not_allowed')
     }))
 
   test('is not confused by requests that are sent after it', () =>
     withFixture({ lingerMs: 50 }, async ({ port, node }) => {
       const next = post('/set', 'key=a&value=b')
-      const client = new RawClient(port).send(
+      const client = new RawHttpClient(port).send(
         Buffer.concat([Buffer.from('GET /get?key= HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\n\r\n'), next])
       )
-      for (const status of [100, 400, 200]) expect.is((await client.answer()).status, status)
+      for (const status of [100, 400, 200]) expect.is((await client.readResponse()).status, status)
       client.send(
         Buffer.concat([post('/set', 'key=a&value=b', { Expect: '100-continue', 'Content-Type': 'text/html' }), next])
       )
-      await expectRefused(client, 415, 'unsupported_media_type')
+      await expectRejected(client, 415, 'unsupported_media_type')
       expect.is(node.calls.length, 1)
     }))
 })
@@ -365,7 +372,7 @@ suite('Expect: 100-continue', ({ test }) => {
 suite('a long pipeline of requests through node:http', ({ test }) => {
   test('is not read beyond the limit for pipelined requests', () =>
     withFixture({}, async ({ port, node }) => {
-      const client = new RawClient(port)
+      const client = new RawHttpClient(port)
       client.send('GET /v1/cluster/map?after=7 HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(20_000))
       await until('some wait', () => node.watchers.size >= 128)
       await new Promise((resolve) => {
@@ -377,8 +384,8 @@ suite('a long pipeline of requests through node:http', ({ test }) => {
 
   test('is served completely, even if bodies arrive in chunks', () =>
     withFixture({}, async ({ port, node }) => {
-      const client = new RawClient(port)
-      await client.send(livez).answer()
+      const client = new RawHttpClient(port)
+      await client.send(livez).readResponse()
       node.mode = { kind: 'later' }
       const count = 3000
       client.send(
@@ -388,7 +395,7 @@ suite('a long pipeline of requests through node:http', ({ test }) => {
           )
         )
       )
-      for (let answered = 0; answered < count; answered++) expect.is((await client.answer()).status, 200)
+      for (let responded = 0; responded < count; responded++) expect.is((await client.readResponse()).status, 200)
       client.close()
     }))
 })

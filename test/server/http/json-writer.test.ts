@@ -55,6 +55,6 @@ suite('the JSON writer', ({ test }) => {
 
   test('writes numbers at the boundaries of their lengths', () => {
     for (const number of [0, 9, 10, 99, 100, 1e15 - 1, 1e15, Number.MAX_SAFE_INTEGER])
-      expect.is(new JsonWriter().whole(number).bytes.toString(), String(number))
+      expect.is(new JsonWriter().integer(number).bytes.toString(), String(number))
   })
 })

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import fc from 'fast-check'
 import { toRevision } from '../../../src/base/index.js'
-import { keyLines, PageWriter } from '../../../src/server/http/store/key-list.js'
+import { keyLines, ScanPageWriter } from '../../../src/server/http/store/key-list.js'
 import type { ScannedKey } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 
@@ -41,7 +41,7 @@ const objectOf = ({ key, revision, value, expiresAtMs }: ScannedKey): object => 
  * Writes a page often enough for it to be cached.
  * @returns a function that says whether the page is still cached, by changing a value as the node never would
  */
-function keep(writer: PageWriter, keys: readonly ScannedKey[]): () => boolean {
+function keep(writer: ScanPageWriter, keys: readonly ScannedKey[]): () => boolean {
   writer.write(keys, undefined)
   writer.write(keys, undefined)
   return () => {
@@ -77,12 +77,12 @@ suite('the keys of a scan as JSON', ({ test }) => {
     )
     fc.assert(
       fc.property(fc.array(edit, { maxLength: 8 }), (edits) => {
-        const writer = new PageWriter(MIB)
+        const writer = new ScanPageWriter(MIB)
         let keys = plainKeys(400)
         keep(writer, keys)
         for (const [at, removedCount, added, cursor] of edits) {
           keys = keys.toSpliced(at, removedCount, ...added)
-          expect.is(writer.write(keys, cursor).toString(), new PageWriter(0).write(keys, cursor).toString())
+          expect.is(writer.write(keys, cursor).toString(), new ScanPageWriter(0).write(keys, cursor).toString())
           expect.is(
             JSON.stringify(JSON.parse(writer.write(keys, cursor).toString())),
             JSON.stringify({ keys: keys.map(objectOf), cursor })
@@ -98,7 +98,7 @@ suite('the keys of a scan as JSON', ({ test }) => {
       [1, true],
       [3, false]
     ] as const) {
-      const writer = new PageWriter(MIB)
+      const writer = new ScanPageWriter(MIB)
       const isStillKept = keep(writer, plainKeys(1000))
       for (let other = 0; other < otherCount; other++) keep(writer, plainKeys(1000))
       expect.is(isStillKept(), isKept)
@@ -106,7 +106,7 @@ suite('the keys of a scan as JSON', ({ test }) => {
   })
 
   test('of a long scan, or of a page beyond the limit, displace nothing', () => {
-    const writer = new PageWriter(MIB)
+    const writer = new ScanPageWriter(MIB)
     const isStillKept = keep(writer, plainKeys(1000))
     for (let page = 0; page < 20; page++) writer.write(plainKeys(1000), 'more')
     expect.is(keep(writer, plainKeys(5000))(), false)

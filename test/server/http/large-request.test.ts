@@ -1,13 +1,13 @@
 import { Semaphore } from '../../../src/base/index.js'
-import { LargeRequest } from '../../../src/server/http/fast/large-request.js'
+import { LargeRequestBuffer } from '../../../src/server/http/fast/large-request.js'
 import { expect, suite } from '../../harness.js'
-import { RawClient, post, withFixture } from './fixture.js'
+import { RawHttpClient, post, withFixture } from './fixture.js'
 
 suite('a request that takes several reads', ({ test }) => {
   test('shows only the bytes that have arrived, and releases them', () => {
     const budget = new Semaphore((held, sizeBytes) => held + sizeBytes <= 10)
-    const request = new LargeRequest(budget, 6, () => {})
-    expect.equal([LargeRequest.fits(budget, 4), LargeRequest.fits(budget, 5)], [true, false])
+    const request = new LargeRequestBuffer(budget, 6, () => {})
+    expect.equal([LargeRequestBuffer.fits(budget, 4), LargeRequestBuffer.fits(budget, 5)], [true, false])
     expect.equal([String(request.add(Buffer.from('abcd'))), request.isComplete], ['abcd', false])
     expect.equal([String(request.add(Buffer.from('efgh'))), request.isComplete], ['abcdefgh', true])
     request.end()
@@ -17,7 +17,7 @@ suite('a request that takes several reads', ({ test }) => {
   test('keeps its bytes and its place in a pipeline', () =>
     withFixture({}, async ({ port }) => {
       const values = [70_000, 200_000, 5000, 300_000].map((size) => `${size}-`.repeat(size).slice(0, size))
-      const client = new RawClient(port).send(
+      const client = new RawHttpClient(port).send(
         Buffer.concat(
           values.flatMap((value) => [
             post('/set', `key=a&value=${value}`),
@@ -26,15 +26,15 @@ suite('a request that takes several reads', ({ test }) => {
         )
       )
       for (const value of values) {
-        expect.is((await client.answer()).status, 200)
-        expect.ok(String((await client.answer()).body) === value)
+        expect.is((await client.readResponse()).status, 200)
+        expect.ok(String((await client.readResponse()).body) === value)
       }
     }))
 
   test('is rejected by its head if the body does not come', () =>
     withFixture({}, async ({ port }) => {
-      const client = new RawClient(port).send(post('/set?timeout=0', 'v'.repeat(20_000)).subarray(0, 10_000))
-      expect.is((await client.answer()).status, 400)
+      const client = new RawHttpClient(port).send(post('/set?timeout=0', 'v'.repeat(20_000)).subarray(0, 10_000))
+      expect.is((await client.readResponse()).status, 400)
       client.socket.destroy()
     }))
 })

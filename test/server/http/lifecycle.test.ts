@@ -6,7 +6,7 @@ import { createHttpServer, httpOptionsDefault } from '../../../src/server/http/i
 import { ListenError } from '../../../src/net/sockets/index.js'
 import { expect, skipped, suite } from '../../harness.js'
 import { FakeNode } from './fake-node.js'
-import { RawClient, errorOf, post, startFixture, withFixture } from './fixture.js'
+import { RawHttpClient, errorOf, post, startFixture, withFixture } from './fixture.js'
 import { until } from '../../waiting.js'
 
 const COUNT = 1000
@@ -63,19 +63,19 @@ suite('listening', ({ test }) => {
   test('options that contradict each other are rejected', () => {
     const create = (options: object) => () =>
       createHttpServer(new FakeNode(), { ...httpOptionsDefault, ...options }, silentLogger)
-    const refused = (error: Error): boolean => error instanceof AssertionError
-    expect.throws(create({ headersTimeoutMs: 40_000 }), refused)
-    expect.throws(create({ checkIntervalMs: 20_000 }), refused)
-    expect.throws(create({ connectionsMax: 0 }), refused)
-    expect.throws(create({ bodiesBytesMax: Number.NaN }), refused)
+    const rejected = (error: Error): boolean => error instanceof AssertionError
+    expect.throws(create({ headersTimeoutMs: 40_000 }), rejected)
+    expect.throws(create({ checkIntervalMs: 20_000 }), rejected)
+    expect.throws(create({ connectionsMax: 0 }), rejected)
+    expect.throws(create({ bodiesBytesMax: Number.NaN }), rejected)
   })
 
   for (const path of ['/get?key=a', '/livez']) {
     test(`at the maximum, connections that have been idle since ${path} are closed to admit new ones`, () =>
       withFixture({ connectionsMax: 2 }, async ({ port, log }) => {
-        const idle = [new RawClient(port), new RawClient(port)] as const
-        for (const client of idle) await client.send(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).answer()
-        await new RawClient(port).send(get('a')).answer()
+        const idle = [new RawHttpClient(port), new RawHttpClient(port)] as const
+        for (const client of idle) await client.send(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).readResponse()
+        await new RawHttpClient(port).send(get('a')).readResponse()
         await Promise.race(idle.map(({ closed }) => closed))
         expect.is(idle.filter(({ socket }) => socket.writable).length, 1)
         expect.equal(
@@ -92,13 +92,13 @@ suite('listening', ({ test }) => {
   for (const [what, [request, stray]] of Object.entries(strays)) {
     test(`at the maximum, idle connections are also closed if the last input was ${what}`, () =>
       withFixture({ connectionsMax: 2, headersTimeoutMs: 20, checkIntervalMs: 5 }, async ({ port }) => {
-        const idle = [new RawClient(port), new RawClient(port)] as const
+        const idle = [new RawHttpClient(port), new RawHttpClient(port)] as const
         for (const client of idle) {
-          await client.send(request).answer()
+          await client.send(request).readResponse()
           client.send(stray)
         }
         await until('one is closed for a new connection', () => {
-          new RawClient(port).send(get('a'))
+          new RawHttpClient(port).send(get('a'))
           return idle.some(({ socket }) => !socket.writable)
         })
         expect.equal(
@@ -111,25 +111,22 @@ suite('listening', ({ test }) => {
   test('if all connections are busy, a few more connections are served, and any further ones are closed', () =>
     withFixture({ connectionsMax: 1 }, async ({ port, node }) => {
       node.mode = { kind: 'never' }
-      const busy: RawClient[] = []
+      const busy: RawHttpClient[] = []
       let isFull = false
       while (!isFull) {
-        const client = new RawClient(port).send(get('a'))
+        const client = new RawHttpClient(port).send(get('a'))
         void client.closed.then(() => {
           isFull = true
         })
-        await until(
-          'the request waits, or its connection is closed',
-          () => isFull || node.unanswered.length > busy.length
-        )
+        await until('the request waits, or its connection is closed', () => isFull || node.pending.length > busy.length)
         if (!isFull) busy.push(client)
       }
       expect.ok(busy.length > 1 && busy.length < 100, `${busy.length} were served`)
-      node.answerAll()
-      for (const client of busy) await client.answer()
+      node.respondToAll()
+      for (const client of busy) await client.readResponse()
       node.mode = { kind: 'at-once' }
-      const next = new RawClient(port).send(get('a'))
-      await next.answer()
+      const next = new RawHttpClient(port).send(get('a'))
+      await next.readResponse()
       for (const client of [next, ...busy]) client.close()
     }))
 })
@@ -139,15 +136,15 @@ suite('connections', ({ test }) => {
     withFixture({}, async ({ port, node }) => {
       for (const first of ['', livez]) {
         node.mode = { kind: 'never' }
-        const client = new RawClient(port).send(first, get('a'), get('b'))
+        const client = new RawHttpClient(port).send(first, get('a'), get('b'))
         client.socket.end()
-        await until('both wait', () => node.unanswered.length === 2)
+        await until('both wait', () => node.pending.length === 2)
         await new Promise((resolve) => {
           setTimeout(resolve, 20)
         })
-        for (const answer of node.unanswered.splice(0)) answer()
-        if (first !== '') await client.answer()
-        expect.equal([(await client.answer()).status, (await client.answer()).status], [404, 404])
+        for (const respond of node.pending.splice(0)) respond()
+        if (first !== '') await client.readResponse()
+        expect.equal([(await client.readResponse()).status, (await client.readResponse()).status], [404, 404])
         await client.closed
       }
     }))
@@ -158,17 +155,17 @@ suite('connections', ({ test }) => {
   ] as const) {
     test(`get an error if the client closes its side in the middle of a request, however long the previous request takes, through the ${way}`, () =>
       withFixture({ headersTimeoutMs: 20, checkIntervalMs: 5 }, async ({ port, node }) => {
-        const client = new RawClient(port)
-        if (first !== '') await client.send(first).answer()
+        const client = new RawHttpClient(port)
+        if (first !== '') await client.send(first).readResponse()
         node.mode = { kind: 'never' }
         client.send(get('a'), 'GET /get?key=b')
         client.socket.end()
-        await until('the first waits', () => node.unanswered.length === 1)
+        await until('the first waits', () => node.pending.length === 1)
         await new Promise((resolve) => {
           setTimeout(resolve, 50)
         })
-        node.answerAll()
-        expect.equal([(await client.answer()).status, (await client.answer()).status], [404, 400])
+        node.respondToAll()
+        expect.equal([(await client.readResponse()).status, (await client.readResponse()).status], [404, 400])
         await client.closed
       }))
   }
@@ -191,12 +188,12 @@ suite('connections', ({ test }) => {
 
   test('of node:http serve a request that came just before the end of the idle time, and are closed later', () =>
     withFixture({ keepAliveTimeoutMs: 60 }, async ({ port }) => {
-      const client = new RawClient(port)
-      await client.send(livez).answer()
+      const client = new RawHttpClient(port)
+      await client.send(livez).readResponse()
       client.send(get('a'))
       const endMs = performance.now() + 1200 // node:http adds a second to the idle time
       while (performance.now() < endMs); // the server is busy, so it checks the idle time before it reads the request
-      expect.is((await client.answer()).status, 404)
+      expect.is((await client.readResponse()).status, 404)
       await client.closed
     }))
 
@@ -204,8 +201,8 @@ suite('connections', ({ test }) => {
   for (const [kind, request] of Object.entries(kinds)) {
     test(`use TCP keep-alive while they are idle ${kind}`, () =>
       withFixture(request === '' ? { checkIntervalMs: 5 } : {}, async ({ port }) => {
-        const client = new RawClient(port).send(request)
-        if (request !== '') await client.answer()
+        const client = new RawHttpClient(port).send(request)
+        if (request !== '') await client.readResponse()
         else await once(client.socket, 'connect')
         const sides = [port, client.socket.localPort ?? 0]
           .map((side) => `0100007F:${side.toString(16).toUpperCase().padStart(4, '0')}`)
@@ -221,15 +218,15 @@ suite('connections', ({ test }) => {
 
   test('that have been idle for longest are closed first', () =>
     withFixture({ connectionsMax: 3, checkIntervalMs: 5 }, async ({ port }) => {
-      const clients = [new RawClient(port), new RawClient(port), new RawClient(port)]
+      const clients = [new RawHttpClient(port), new RawHttpClient(port), new RawHttpClient(port)]
       for (const index of [0, 1, 2, 0, 1]) {
-        await clients[index]?.send(get('a')).answer()
+        await clients[index]?.send(get('a')).readResponse()
         await new Promise((resolve) => {
           setTimeout(resolve, 30)
         })
       }
-      const next = new RawClient(port).send(get('a'))
-      await next.answer()
+      const next = new RawHttpClient(port).send(get('a'))
+      await next.readResponse()
       await clients[2]?.closed
       expect.equal(
         clients.map(({ socket }) => socket.writable),
@@ -249,16 +246,16 @@ suite('stopping', ({ test }) => {
 
   test('a draining server serves all requests, and closes each connection after its response', async () => {
     const { server, port } = await startFixture()
-    const kept = new RawClient(port).send(get('a'))
-    await kept.answer()
+    const kept = new RawHttpClient(port).send(get('a'))
+    await kept.readResponse()
     server.drain()
     for (const [client, request] of [
       [kept, get('a')],
-      [new RawClient(port), get('a')],
-      [new RawClient(port), `${get('a')}\r\n`]
+      [new RawHttpClient(port), get('a')],
+      [new RawHttpClient(port), `${get('a')}\r\n`]
     ] as const) {
       client.send(request)
-      expect.is((await client.answer()).headers.get('connection'), 'close')
+      expect.is((await client.readResponse()).headers.get('connection'), 'close')
       await client.closed
     }
     await server.stop(1000)
@@ -266,27 +263,27 @@ suite('stopping', ({ test }) => {
 
   test('connections that open after a limited drain stay open, and are closed after their last response when the server stops', async () => {
     const { server, port } = await startFixture()
-    const client = new RawClient(port).send(get('a'))
-    await client.answer()
+    const client = new RawHttpClient(port).send(get('a'))
+    await client.readResponse()
     server.drainFor(20)
-    expect.is((await client.send(get('a')).answer()).headers.get('connection'), 'close')
+    expect.is((await client.send(get('a')).readResponse()).headers.get('connection'), 'close')
     await new Promise((resolve) => {
       setTimeout(resolve, 50)
     })
-    const back = [get('a'), livez].map((request) => new RawClient(port).send(request))
-    for (const each of back) expect.is((await each.answer()).headers.get('connection'), 'keep-alive')
+    const back = [get('a'), livez].map((request) => new RawHttpClient(port).send(request))
+    for (const each of back) expect.is((await each.readResponse()).headers.get('connection'), 'keep-alive')
     const stopped = server.stop(10_000, 5000)
     await new Promise((resolve) => {
       setTimeout(resolve, 200)
     })
-    for (const each of back) expect.is((await each.send(get('a')).answer()).headers.get('connection'), 'close')
+    for (const each of back) expect.is((await each.send(get('a')).readResponse()).headers.get('connection'), 'close')
     await stopped
   })
 
   test('idle connections are closed at once, used or not', async () => {
     const { server, port } = await startFixture()
-    const [used, fresh] = [new RawClient(port).send(get('a')), new RawClient(port)]
-    await used.answer()
+    const [used, fresh] = [new RawHttpClient(port).send(get('a')), new RawHttpClient(port)]
+    await used.readResponse()
     const startMs = performance.now()
     await server.stop(10_000)
     await Promise.all([used.closed, fresh.closed])
@@ -307,13 +304,13 @@ suite('stopping', ({ test }) => {
       await new Promise((resolve) => {
         setTimeout(resolve, 60)
       })
-      expect.is((await new RawClient(port).send(get('a')).answer()).headers.get('connection'), 'close')
+      expect.is((await new RawHttpClient(port).send(get('a')).readResponse()).headers.get('connection'), 'close')
     }))
 
   test('a line end without a request does not delay the stop', async () => {
     const { server, port } = await startFixture()
-    const client = new RawClient(port)
-    await client.send(post('/delete', 'key=a')).answer()
+    const client = new RawHttpClient(port)
+    await client.send(post('/delete', 'key=a')).readResponse()
     client.send('\r\n')
     await new Promise((resolve) => {
       setTimeout(resolve, 20)
@@ -325,10 +322,10 @@ suite('stopping', ({ test }) => {
 
   test('a client that connected before the port was closed can still send a request', async () => {
     const { server, port } = await startFixture()
-    const client = new RawClient(port)
+    const client = new RawHttpClient(port)
     await once(client.socket, 'connect')
     const stopped = server.stop(10_000)
-    expect.is((await client.send(get('a')).answer()).headers.get('connection'), 'close')
+    expect.is((await client.send(get('a')).readResponse()).headers.get('connection'), 'close')
     await stopped
   })
 
@@ -336,11 +333,11 @@ suite('stopping', ({ test }) => {
     const { server, port, node } = await startFixture()
     node.mode = { kind: 'never' }
     const [setting, reading] = [
-      new RawClient(port).send(post('/set', 'key=a&value=b')),
-      new RawClient(port).send(get('a'))
+      new RawHttpClient(port).send(post('/set', 'key=a&value=b')),
+      new RawHttpClient(port).send(get('a'))
     ]
     const half = post('/set', 'key=half&value=1')
-    const sending = new RawClient(port).send(half.subarray(0, half.length - 1))
+    const sending = new RawHttpClient(port).send(half.subarray(0, half.length - 1))
     await until('two requests wait', () => node.calls.length === 2)
     await new Promise((resolve) => {
       setTimeout(resolve, 20)
@@ -348,11 +345,11 @@ suite('stopping', ({ test }) => {
     const stopped = server.stop(10_000)
     sending.send(half.subarray(half.length - 1))
     await until('three requests wait', () => node.calls.length === 3)
-    node.answerAll()
+    node.respondToAll()
     for (const client of [setting, reading, sending]) {
-      const answer = await client.answer()
-      expect.is(answer.status, 200)
-      expect.is(answer.headers.get('connection'), 'close')
+      const response = await client.readResponse()
+      expect.is(response.status, 200)
+      expect.is(response.headers.get('connection'), 'close')
       await client.closed
     }
     await stopped
@@ -361,13 +358,13 @@ suite('stopping', ({ test }) => {
   test('all pipelined requests get responses, even if the node completes the last one first', async () => {
     const { server, port, node } = await startFixture()
     node.mode = { kind: 'never' }
-    const client = new RawClient(port).send(post('/set', 'key=a&value=b'), get('z'), post('/set', 'key=c&value=d'))
+    const client = new RawHttpClient(port).send(post('/set', 'key=a&value=b'), get('z'), post('/set', 'key=c&value=d'))
     await until('all wait', () => node.calls.length === 3)
     const stopped = server.stop(10_000)
-    for (const answer of node.unanswered.splice(0).toReversed()) answer()
-    expect.match((await client.answer()).body.toString(), '"revision":2')
-    expect.is((await client.answer()).status, 404)
-    expect.match((await client.answer()).body.toString(), '"revision":1')
+    for (const respond of node.pending.splice(0).toReversed()) respond()
+    expect.match((await client.readResponse()).body.toString(), '"revision":2')
+    expect.is((await client.readResponse()).status, 404)
+    expect.match((await client.readResponse()).body.toString(), '"revision":1')
     await client.closed
     await stopped
   })
@@ -375,14 +372,14 @@ suite('stopping', ({ test }) => {
   test('slow readers get all of their large responses, and then their connections end', async () => {
     const size = 1024 * 1024
     const { server, port, node } = await startFixture()
-    const setter = new RawClient(port).send(post('/set', `key=a&value=${'v'.repeat(size)}`)) // from here on node:http handles this connection
-    await setter.answer()
+    const setter = new RawHttpClient(port).send(post('/set', `key=a&value=${'v'.repeat(size)}`)) // from here on node:http handles this connection
+    await setter.readResponse()
     node.mode = { kind: 'never' }
-    const readers = [setter, new RawClient(port)]
+    const readers = [setter, new RawHttpClient(port)]
     for (const { socket } of readers) socket.pause()
     for (const reader of readers) reader.send(...Array.from({ length: 8 }, () => get('a')))
-    await until('all wait', () => node.unanswered.length === 16)
-    node.answerAll()
+    await until('all wait', () => node.pending.length === 16)
+    node.respondToAll()
     const stopped = server.stop(60_000)
     await new Promise((resolve) => {
       setTimeout(resolve, 200)
@@ -390,7 +387,7 @@ suite('stopping', ({ test }) => {
     const startMs = performance.now()
     for (const reader of readers) {
       reader.socket.resume()
-      for (let answers = 0; answers < 8; answers++) expect.is((await reader.answer()).body.length, size)
+      for (let responses = 0; responses < 8; responses++) expect.is((await reader.readResponse()).body.length, size)
       await reader.closed
     }
     await stopped
@@ -398,18 +395,18 @@ suite('stopping', ({ test }) => {
   })
 
   test('a CONNECT does not delay the stop, even if the client has not read the responses before it', async () => {
-    const answerTimeoutMs = 60_000
-    const { server, port, node } = await startFixture({ answerTimeoutMs })
-    const client = new RawClient(port)
-    await client.send(livez, post('/set', `key=a&value=${'v'.repeat(1024 * 1024)}`)).answer()
-    await client.answer()
+    const responseTimeoutMs = 60_000
+    const { server, port, node } = await startFixture({ responseTimeoutMs })
+    const client = new RawHttpClient(port)
+    await client.send(livez, post('/set', `key=a&value=${'v'.repeat(1024 * 1024)}`)).readResponse()
+    await client.readResponse()
     client.socket.pause()
     client.send(`${get('a').repeat(16)}CONNECT somewhere:443 HTTP/1.1\r\nHost: somewhere:443\r\n\r\n`)
     await until('all are read', () => node.calls.length === 17)
     const startMs = performance.now()
     await server.stop(100)
     expect.ok(
-      performance.now() - startMs < answerTimeoutMs,
+      performance.now() - startMs < responseTimeoutMs,
       'the server does not wait until the client has read its responses'
     )
     client.close()
@@ -418,27 +415,30 @@ suite('stopping', ({ test }) => {
   test('requests that are pending after the grace period are aborted, and the responses say whether they may have taken effect', async () => {
     const { server, port, node } = await startFixture()
     node.mode = { kind: 'never' }
-    const first = new RawClient(port).send(post('/set', 'key=a&value=1'), get('a'), post('/set', 'key=a&value=2'))
-    const second = new RawClient(port).send(post('/delete', 'key=b'), 'HEAD /get?key=b HTTP/1.1\r\nHost: x\r\n\r\n')
-    const sending = new RawClient(port).send('POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\nkey')
+    const first = new RawHttpClient(port).send(post('/set', 'key=a&value=1'), get('a'), post('/set', 'key=a&value=2'))
+    const second = new RawHttpClient(port).send(post('/delete', 'key=b'), 'HEAD /get?key=b HTTP/1.1\r\nHost: x\r\n\r\n')
+    const sending = new RawHttpClient(port).send('POST /set HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\nkey')
     await until('two wait', () => node.calls.length === 2)
     const startMs = performance.now()
     await server.stop(200)
     const tookMs = performance.now() - startMs
     expect.ok(tookMs >= 190, `${tookMs} ms`)
-    const outcomes = [await first.answer(), await first.answer(), await first.answer(), await second.answer()].map(
-      ({ status, body }) => [status, errorOf(body).outcome]
-    )
+    const outcomes = [
+      await first.readResponse(),
+      await first.readResponse(),
+      await first.readResponse(),
+      await second.readResponse()
+    ].map(({ status, body }) => [status, errorOf(body).outcome])
     expect.equal(outcomes, [
       [504, 'unknown'],
       [503, 'unchanged'],
       [503, 'unchanged'],
       [504, 'unknown']
     ])
-    expect.is((await second.answer({ head: true })).status, 503)
+    expect.is((await second.readResponse({ head: true })).status, 503)
     await Promise.all([first, second, sending].map(({ closed }) => closed))
     expect.is(node.calls.length, 2)
-    node.answerAll()
+    node.respondToAll()
   })
 
   for (const [way, first] of [
@@ -447,15 +447,15 @@ suite('stopping', ({ test }) => {
   ] as const) {
     test(`no further request is started after the grace period, through the ${way}`, async () => {
       const { server, port, node } = await startFixture()
-      const client = new RawClient(port)
-      if (first !== '') await client.send(first).answer()
+      const client = new RawHttpClient(port)
+      if (first !== '') await client.send(first).readResponse()
       node.mode = { kind: 'never' }
       client.send(Buffer.concat(Array.from({ length: 300 }, (_, index) => post('/set', `key=${index}&value=`))))
       await until('128 wait', () => node.calls.length === 128)
       await server.stop(50)
       await client.closed
       expect.is(node.calls.length, 128)
-      for (let answers = 0; answers < 128; answers++) expect.is((await client.answer()).status, 504)
+      for (let responses = 0; responses < 128; responses++) expect.is((await client.readResponse()).status, 504)
     })
   }
 
@@ -463,17 +463,17 @@ suite('stopping', ({ test }) => {
     withFixture({}, async ({ port, url, node, log }) => {
       node.mode = { kind: 'never' }
       const clients = [
-        new RawClient(port).send(get('a')),
-        new RawClient(port).send(post('/set', 'key=a&value=b')),
-        new RawClient(port).send(get('a'), get('b'))
+        new RawHttpClient(port).send(get('a')),
+        new RawHttpClient(port).send(post('/set', 'key=a&value=b')),
+        new RawHttpClient(port).send(get('a'), get('b'))
       ]
       await until('all wait', () => node.calls.length === 4)
       for (const client of clients) client.close()
       await Promise.all(clients.map((client) => client.closed))
-      node.answerAll()
+      node.respondToAll()
       node.mode = { kind: 'at-once' }
       expect.is((await fetch(`${url}/livez`)).status, 200)
-      node.answerAll()
+      node.respondToAll()
       expect.equal(log, [])
     }))
 })

@@ -1,7 +1,7 @@
 import { connect } from 'node:net'
-import type { MapAnswer } from '../../../src/ports/index.js'
+import type { MapResponse } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
-import { type Fixture, RawClient, errorOf, post, startFixture } from './fixture.js'
+import { type Fixture, RawHttpClient, errorOf, post, startFixture } from './fixture.js'
 import { until } from '../../waiting.js'
 
 suite('the cluster map over HTTP', ({ test, before, after, beforeEach }) => {
@@ -14,19 +14,19 @@ suite('the cluster map over HTTP', ({ test, before, after, beforeEach }) => {
     fixture.node.calls.length = 0
   })
 
-  const ask = (query = ''): Promise<Response> => fetch(`${fixture.url}/v1/cluster/map${query}`)
+  const send = (query = ''): Promise<Response> => fetch(`${fixture.url}/v1/cluster/map${query}`)
   const isWatched = (count = 1): Promise<void> => until('watchers wait', () => fixture.node.watchers.size === count)
 
-  async function watched(answer: MapAnswer): Promise<Response> {
-    const response = ask('?after=7&timeout=900')
+  async function watched(reply: MapResponse): Promise<Response> {
+    const response = send('?after=7&timeout=900')
     await isWatched()
-    fixture.node.mapChanged(answer)
+    fixture.node.mapChanged(reply)
     return await response
   }
 
   test('has every field, with null for unknown ones', async () => {
     const { map_: map } = fixture.node
-    expect.equal(await (await ask()).json(), {
+    expect.equal(await (await send()).json(), {
       ...map,
       replicas: null,
       plan: null,
@@ -65,25 +65,25 @@ suite('the cluster map over HTTP', ({ test, before, after, beforeEach }) => {
   test('is rejected with the reason if there is none, or if there are too many watchers', async () => {
     const { map_: map } = fixture.node
     fixture.node.map_ = undefined
-    expect.is((await ask()).status, 503)
+    expect.is((await send()).status, 503)
     fixture.node.map_ = map
-    const refused = await watched({
+    const rejected = await watched({
       kind: 'failed',
       detail: { code: 'overloaded', reason: 'too many', retryAfterSeconds: 1 }
     })
-    expect.equal([refused.status, refused.headers.get('retry-after')], [429, '1'])
+    expect.equal([rejected.status, rejected.headers.get('retry-after')], [429, '1'])
   })
 
   test('requires an epoch after `after`', async () => {
     for (const after of ['', '-1', '1.5', 'x', '9'.repeat(16), '1'.repeat(17)]) {
-      const answer = await ask(`?after=${after}`)
-      expect.is(answer.status, 400, after)
-      expect.match(errorOf(await answer.text()).message, /^after: must be the epoch/)
+      const response = await send(`?after=${after}`)
+      expect.is(response.status, 400, after)
+      expect.match(errorOf(await response.text()).message, /^after: must be the epoch/)
     }
   })
 
   test('is sent soon if the client has closed its side, and the requests before and after it are served too', async () => {
-    const client = new RawClient(fixture.port).send(
+    const client = new RawHttpClient(fixture.port).send(
       post('/delete', 'key=a'),
       'GET /v1/cluster/map?after=7 HTTP/1.1\r\nHost: x\r\n\r\n',
       post('/delete', 'key=b')
@@ -95,7 +95,7 @@ suite('the cluster map over HTTP', ({ test, before, after, beforeEach }) => {
     )
     fixture.node.mapChanged({ kind: 'changes', epoch: 7, changes: [] })
     for (const expected of ['"deleted":false', '"changes":[]', '"deleted":false'])
-      expect.match((await client.answer()).body.toString(), expected)
+      expect.match((await client.readResponse()).body.toString(), expected)
     await client.closed
   })
 

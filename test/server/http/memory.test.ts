@@ -1,11 +1,11 @@
 import { Socket } from 'node:net'
-import { Client } from '../../../src/server/access/index.js'
-import { Budget, RESOURCES } from '../../../src/ports/index.js'
-import { Connections } from '../../../src/server/http/connection/connections.js'
+import { ClientUsage } from '../../../src/server/access/index.js'
+import { ResourceBudget, RESOURCES } from '../../../src/ports/index.js'
+import { ConnectionRegistry } from '../../../src/server/http/connection/connections.js'
 import { httpOptionsDefault } from '../../../src/server/http/index.js'
-import { awaitLargeAnswer } from '../../../src/server/http/answer/large-answer.js'
+import { awaitLargeResponse } from '../../../src/server/http/answer/large-answer.js'
 import { expect, suite } from '../../harness.js'
-import { type Fixture, RawClient, errorOf, post, withFixture } from './fixture.js'
+import { type Fixture, RawHttpClient, errorOf, post, withFixture } from './fixture.js'
 import { until } from '../../waiting.js'
 
 const get = 'GET /get?key=a HTTP/1.1\r\nHost: x\r\n\r\n'
@@ -14,8 +14,8 @@ const setOf = (size: number): Buffer => post('/set', `key=a&value=${'x'.repeat(s
 
 /** Sends a `/set` request over a new connection, and returns the status of the response. */
 async function trySet({ port }: Fixture, size: number): Promise<number> {
-  const client = new RawClient(port).send(setOf(size))
-  const { status, headers, body } = await client.answer()
+  const client = new RawHttpClient(port).send(setOf(size))
+  const { status, headers, body } = await client.readResponse()
   client.close()
   if (status === 429) {
     expect.is(errorOf(body).code, 'overloaded')
@@ -39,7 +39,7 @@ suite('the memory of request bodies', ({ test }) => {
       const { node, port } = fixture
       const { mode } = node
       node.mode = { kind: 'never' }
-      const stuck = new RawClient(port).send(setOf(100_000))
+      const stuck = new RawHttpClient(port).send(setOf(100_000))
       await until('the first write reaches the node', () => node.calls.length > 0)
       node.mode = mode
       expect.is(await trySet(fixture, 100_000), 200)
@@ -49,21 +49,21 @@ suite('the memory of request bodies', ({ test }) => {
   test('is not kept from large writes by clients that announce a large body, and send next to nothing', () =>
     withFixture({ queuedBodiesBytesMax: 150_000 }, async (fixture) => {
       const request = setOf(100_000)
-      const silent = Array.from({ length: 10 }, () => new RawClient(fixture.port).send(request.subarray(0, 500)))
+      const silent = Array.from({ length: 10 }, () => new RawHttpClient(fixture.port).send(request.subarray(0, 500)))
       expect.is(await trySet(fixture, 100), 200) // by now the server has read the headers of all ten requests
       expect.is(await trySet(fixture, 100_000), 200)
-      expect.is((await silent[0]?.send(request.subarray(500)).answer())?.status, 200)
+      expect.is((await silent[0]?.send(request.subarray(500)).readResponse())?.status, 200)
       for (const client of silent) client.close()
     }))
 
   test('is limited: more bytes are 429, until the client that uses them is done or has disconnected', () =>
     withFixture({ bodiesBytesMax: 10_000 }, async (fixture) => {
       const request = setOf(6000)
-      const first = new RawClient(fixture.port).send(request.subarray(0, request.length - 1))
+      const first = new RawHttpClient(fixture.port).send(request.subarray(0, request.length - 1))
       await untilStatus(fixture, 6000, 429)
       expect.is(await trySet(fixture, 1000), 200)
       first.send(request.subarray(request.length - 1))
-      expect.is((await first.answer()).status, 200)
+      expect.is((await first.readResponse()).status, 200)
       expect.is(await trySet(fixture, 9000), 200)
 
       first.send(request.subarray(0, request.length - 1))
@@ -76,8 +76,8 @@ suite('the memory of request bodies', ({ test }) => {
 
   test('is not reserved for a body that could never fit, which gets 413', () =>
     withFixture({ bodiesBytesMax: 300_000 }, async (fixture) => {
-      const client = new RawClient(fixture.port).send(setOf(300_001).subarray(0, 1000))
-      expect.is((await client.answer()).status, 413)
+      const client = new RawHttpClient(fixture.port).send(setOf(300_001).subarray(0, 1000))
+      expect.is((await client.readResponse()).status, 413)
       client.close()
     }))
 
@@ -85,15 +85,15 @@ suite('the memory of request bodies', ({ test }) => {
     withFixture({ bodiesBytesMax: 10_000 }, async (fixture) => {
       const { node, port } = fixture
       node.mode = { kind: 'never' }
-      const clients = [new RawClient(port).send(setOf(4000)), new RawClient(port).send(setOf(4000))]
+      const clients = [new RawHttpClient(port).send(setOf(4000)), new RawHttpClient(port).send(setOf(4000))]
       await until('both are with the node', () => node.calls.length === 2)
       node.mode = { kind: 'at-once' }
       expect.is(await trySet(fixture, 4000), 429)
       clients[0]?.close()
       await clients[0]?.closed
       expect.is(await trySet(fixture, 4000), 429)
-      node.answerAll()
-      expect.is((await clients[1]?.answer())?.status, 200)
+      node.respondToAll()
+      expect.is((await clients[1]?.readResponse())?.status, 200)
       expect.is(await trySet(fixture, 10_000), 200)
       clients[1]?.close()
     }))
@@ -103,7 +103,7 @@ suite('the memory of request bodies', ({ test }) => {
       const request = setOf(3000)
       for (let round = 0; round < 60; round++) {
         fixture.node.mode = { kind: (['at-once', 'later', 'never'] as const)[round % 3] ?? 'later' }
-        const client = new RawClient(fixture.port)
+        const client = new RawHttpClient(fixture.port)
         client.send(request, request, request.subarray(0, 1 + ((round * 53) % (request.length - 1))))
         if (round % 2 === 0)
           await new Promise((resolve) => {
@@ -112,10 +112,10 @@ suite('the memory of request bodies', ({ test }) => {
         if (round % 5 === 0) client.socket.resetAndDestroy()
         else client.close()
         await client.closed
-        fixture.node.answerAll()
+        fixture.node.respondToAll()
       }
       fixture.node.mode = { kind: 'at-once' }
-      fixture.node.answerAll()
+      fixture.node.respondToAll()
       await untilStatus(fixture, 100_000, 200)
       expect.equal(fixture.log, [])
     }))
@@ -125,16 +125,16 @@ suite('the memory of large responses', ({ test }) => {
   const SIZE = 1024 * 1024
 
   test('is limited: more bytes are 429, until the readers that use them have disconnected', () =>
-    withFixture({ answersBytesMax: SIZE * 2 }, async (fixture) => {
+    withFixture({ responsesBytesMax: SIZE * 2 }, async (fixture) => {
       const { port } = fixture
-      const setter = new RawClient(port).send(post('/set', `key=a&value=${'v'.repeat(SIZE)}`))
-      expect.is((await setter.answer()).status, 200)
+      const setter = new RawHttpClient(port).send(post('/set', `key=a&value=${'v'.repeat(SIZE)}`))
+      expect.is((await setter.readResponse()).status, 200)
       // Two clients, because the server reads no further request from a client that does not read its responses.
-      const stalled = [new RawClient(port), new RawClient(port)]
+      const stalled = [new RawHttpClient(port), new RawHttpClient(port)]
       for (const client of stalled) client.socket.pause()
       const read = async (): Promise<number> => {
-        const client = new RawClient(port).send(get)
-        const { status } = await client.answer()
+        const client = new RawHttpClient(port).send(get)
+        const { status } = await client.readResponse()
         client.close()
         return status
       }
@@ -150,70 +150,70 @@ suite('the memory of large responses', ({ test }) => {
     }))
 
   test('is freed if the client disconnects while the responses wait for another one', () =>
-    withFixture({ answersBytesMax: SIZE * 2 }, async ({ port, node }) => {
-      const other = new RawClient(port).send(post('/set', `key=a&value=${'v'.repeat(SIZE)}`))
-      expect.is((await other.answer()).status, 200)
+    withFixture({ responsesBytesMax: SIZE * 2 }, async ({ port, node }) => {
+      const other = new RawHttpClient(port).send(post('/set', `key=a&value=${'v'.repeat(SIZE)}`))
+      expect.is((await other.readResponse()).status, 200)
       node.mode = { kind: 'never' }
-      const client = new RawClient(port).send(get)
-      await until('the first waits', () => node.unanswered.length === 1)
+      const client = new RawHttpClient(port).send(get)
+      await until('the first waits', () => node.pending.length === 1)
       node.mode = { kind: 'at-once' }
       client.send(get, get)
       await until('the others are served', () => node.calls.length === 4)
       other.send(get)
-      expect.is((await other.answer()).status, 429)
+      expect.is((await other.readResponse()).status, 429)
       client.socket.resetAndDestroy()
       await client.closed
       // Node.js stops reading from a connection that has this much unsent data (back-pressure). So it notices the
       // disconnect only at its next write.
-      node.answerAll()
+      node.respondToAll()
       node.mode = { kind: 'never' }
-      const readers = [other, new RawClient(port)]
+      const readers = [other, new RawHttpClient(port)]
       for (const reader of readers) {
         reader.socket.pause()
         reader.send(get)
       }
-      await until('both wait', () => node.unanswered.length === 2)
-      node.answerAll()
+      await until('both wait', () => node.pending.length === 2)
+      node.respondToAll()
       for (const reader of readers) {
         reader.socket.resume()
-        expect.is((await reader.answer()).status, 200)
+        expect.is((await reader.readResponse()).status, 200)
         reader.close()
       }
     }))
 
   test('is used only for a limited time, which begins when the responses before are sent', () =>
-    withFixture({ answerTimeoutMs: 100 }, async ({ port, node }) => {
+    withFixture({ responseTimeoutMs: 100 }, async ({ port, node }) => {
       for (const first of ['', 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n']) {
         node.mode = { kind: 'at-once' }
-        const client = new RawClient(port).send(post('/set', `key=a&value=${'v'.repeat(SIZE)}`), first)
-        for (let count = first === '' ? 1 : 2; count > 0; count--) expect.is((await client.answer()).status, 200)
+        const client = new RawHttpClient(port).send(post('/set', `key=a&value=${'v'.repeat(SIZE)}`), first)
+        for (let count = first === '' ? 1 : 2; count > 0; count--) expect.is((await client.readResponse()).status, 200)
         node.mode = { kind: 'never' }
         client.send('GET /get?key=slow HTTP/1.1\r\nHost: x\r\n\r\n', get)
-        await until('both wait', () => node.unanswered.length === 2)
-        const [slow, large] = node.unanswered.splice(0)
+        await until('both wait', () => node.pending.length === 2)
+        const [slow, large] = node.pending.splice(0)
         large?.()
         await new Promise((resolve) => {
           setTimeout(resolve, 250)
         })
         slow?.()
-        expect.is((await client.answer()).status, 404)
+        expect.is((await client.readResponse()).status, 404)
         client.close()
       }
     }))
 
   test('is used for a limited time, which starts again whenever an earlier response has been read', () => {
-    const connection = new Connections().open(new Socket())
-    const shared = { answers: new Budget(RESOURCES.responseBytes, 2), options: httpOptionsDefault }
-    const client = new Client('one')
-    shared.answers.take(client, 2)
+    const connection = new ConnectionRegistry().open(new Socket())
+    const shared = { responses: new ResourceBudget(RESOURCES.responseBytes, 2), options: httpOptionsDefault }
+    const client = new ClientUsage('one')
+    shared.responses.take(client, 2)
     const [first, second] = [
-      awaitLargeAnswer(connection, client, 1, shared),
-      awaitLargeAnswer(connection, client, 1, shared)
+      awaitLargeResponse(connection, client, 1, shared),
+      awaitLargeResponse(connection, client, 1, shared)
     ]
     first.onWriteStart()
     second.onWriteStart()
     let refreshed = 0
-    for (const timer of connection.largeAnswers) {
+    for (const timer of connection.largeResponses) {
       const refresh = timer.refresh.bind(timer)
       timer.refresh = () => {
         refreshed++
@@ -221,16 +221,16 @@ suite('the memory of large responses', ({ test }) => {
       }
     }
     first.onFlushed()
-    expect.equal([refreshed, connection.largeAnswers.size, shared.answers.take(client, 1)], [1, 1, true])
+    expect.equal([refreshed, connection.largeResponses.size, shared.responses.take(client, 1)], [1, 1, true])
     second.onFlushed()
-    expect.equal([refreshed, connection.largeAnswers.size], [1, 0])
+    expect.equal([refreshed, connection.largeResponses.size], [1, 0])
   })
 
   test('is freed by closing the connection if the client does not read in time', () =>
-    withFixture({ answerTimeoutMs: 200 }, async ({ port }) => {
-      const setter = new RawClient(port).send(post('/set', `key=a&value=${'v'.repeat(SIZE)}`))
-      expect.is((await setter.answer()).status, 200)
-      const stalled = new RawClient(port)
+    withFixture({ responseTimeoutMs: 200 }, async ({ port }) => {
+      const setter = new RawHttpClient(port).send(post('/set', `key=a&value=${'v'.repeat(SIZE)}`))
+      expect.is((await setter.readResponse()).status, 200)
+      const stalled = new RawHttpClient(port)
       stalled.socket.pause()
       stalled.send(...Array.from({ length: 16 }, () => get))
       await new Promise((resolve) => {
@@ -240,7 +240,7 @@ suite('the memory of large responses', ({ test }) => {
       await stalled.closed
       expect.ok(stalled.rest.length < SIZE * 16)
       setter.send(get)
-      expect.is((await setter.answer()).body.length, SIZE)
+      expect.is((await setter.readResponse()).body.length, SIZE)
       setter.close()
     }))
 })
@@ -251,10 +251,10 @@ suite('the memory of small responses', ({ test }) => {
     ['node:http', 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n']
   ] as const) {
     test(`is freed by closing the connection, too, if the client reads none of them, through the ${way}`, () =>
-      withFixture({ answerTimeoutMs: 100, checkIntervalMs: 20 }, async ({ port }) => {
-        const client = new RawClient(port)
-        if (first !== '') await client.send(first).answer()
-        await client.send(setOf(10_000)).answer()
+      withFixture({ responseTimeoutMs: 100, checkIntervalMs: 20 }, async ({ port }) => {
+        const client = new RawHttpClient(port)
+        if (first !== '') await client.send(first).readResponse()
+        await client.send(setOf(10_000)).readResponse()
         client.socket.pause()
         client.send(get.repeat(2000))
         await new Promise((resolve) => {

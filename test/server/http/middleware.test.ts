@@ -1,19 +1,19 @@
-import { QuietLog } from '../../../src/server/access/index.js'
+import { RateLimitedLogger } from '../../../src/server/access/index.js'
 import type { KvErrorDetail } from '../../../src/base/index.js'
-import { WebPages, createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
+import { CorsGuard, createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
 import { AccessLog } from '../../../src/server/http/middleware/access-log.js'
-import type { AnsweredRequest, ArrivingRequest, Middleware } from '../../../src/server/http/middleware/hooks.js'
+import type { CompletedRequest, ArrivingRequest, Middleware } from '../../../src/server/http/middleware/hooks.js'
 import { expect, suite } from '../../harness.js'
 import { FakeNode } from './fake-node.js'
-import { RawClient, post } from './fixture.js'
+import { RawHttpClient, post } from './fixture.js'
 import { until } from '../../waiting.js'
 
 /**
  * A stand-in for future middlewares (access tokens, quotas, metrics). It rejects requests without the right token, and
  * records all responses.
  */
-class Planted implements Middleware {
-  readonly answered: string[] = []
+class RecordingMiddleware implements Middleware {
+  readonly responded: string[] = []
   readonly durationsMs: number[] = []
 
   onRequest(request: ArrivingRequest): KvErrorDetail | undefined {
@@ -23,21 +23,21 @@ class Planted implements Middleware {
       : { code: 'origin_rejected', origin: 'nowhere' }
   }
 
-  onAnswer({ method, path, status, durationMs }: AnsweredRequest): void {
-    this.answered.push(`${method} ${path} ${status}`)
+  onResponse({ method, path, status, durationMs }: CompletedRequest): void {
+    this.responded.push(`${method} ${path} ${status}`)
     this.durationsMs.push(durationMs)
   }
 }
 
 interface Parts {
-  readonly planted: Planted
+  readonly planted: RecordingMiddleware
   readonly node: FakeNode
   readonly port: number
   readonly lines: string[]
 }
 
-async function withPlanted(body: (parts: Parts) => Promise<void>): Promise<void> {
-  const planted = new Planted()
+async function withMiddleware(body: (parts: Parts) => Promise<void>): Promise<void> {
+  const planted = new RecordingMiddleware()
   const node = new FakeNode()
   const lines: string[] = []
   const say = (message: string, fields: object = {}): void => {
@@ -45,9 +45,9 @@ async function withPlanted(body: (parts: Parts) => Promise<void>): Promise<void>
   }
   const log = { debug: say, info: say, warn: say, error: say }
   const server = createHttpServer(node, { ...httpOptionsDefault, lingerMs: 50 }, log, [
-    new WebPages([], []),
+    new CorsGuard([], []),
     planted,
-    new AccessLog(log, new QuietLog(log))
+    new AccessLog(log, new RateLimitedLogger(log))
   ])
   const { port } = await server.listen('127.0.0.1', 0)
   try {
@@ -66,8 +66,8 @@ const chunked = 'POST /set HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n
 
 suite('a middleware', ({ test }) => {
   test('can reject, count and measure the requests of both paths', () =>
-    withPlanted(async ({ planted, node, port }) => {
-      const asked = [
+    withMiddleware(async ({ planted, node, port }) => {
+      const requests = [
         // served by the fast path, which bypasses node:http
         get('GET /get?key=a'),
         post('/set', 'key=a&value=b'),
@@ -80,15 +80,15 @@ suite('a middleware', ({ test }) => {
         get('GET /nowhere'),
         get('PUT /set')
       ]
-      for (const request of asked) {
-        const client = new RawClient(port)
-        const { status, headers } = await client.send(request).answer({ head: request.includes('HEAD') })
+      for (const request of requests) {
+        const client = new RawHttpClient(port)
+        const { status, headers } = await client.send(request).readResponse({ head: request.includes('HEAD') })
         client.close()
         expect.is(status, 403, String(request))
         expect.is(headers.get('x-planted'), /\/[^ ?]*/.exec(String(request))?.[0])
       }
       expect.equal(node.calls, [])
-      expect.equal(planted.answered, [
+      expect.equal(planted.responded, [
         'GET /get 403',
         'POST /set 403',
         'POST /set 403',
@@ -102,20 +102,20 @@ suite('a middleware', ({ test }) => {
     }))
 
   test('lets accepted requests through, on both paths', () =>
-    withPlanted(async ({ planted, port }) => {
-      const client = new RawClient(port).send(
+    withMiddleware(async ({ planted, port }) => {
+      const client = new RawHttpClient(port).send(
         post('/set', 'key=a&value=b', RIGHT),
         get('GET /get?key=a', RIGHT),
         get('GET /livez', RIGHT),
         get('GET /get?key=none', RIGHT)
       )
-      for (const status of [200, 200, 200, 404]) expect.is((await client.answer()).status, status)
-      expect.equal(planted.answered, ['POST /set 200', 'GET /get 200', 'GET /livez 200', 'GET /get 404'])
+      for (const status of [200, 200, 200, 404]) expect.is((await client.readResponse()).status, status)
+      expect.equal(planted.responded, ['POST /set 200', 'GET /get 200', 'GET /livez 200', 'GET /get 404'])
       client.close()
     }))
 
   test('receives one report for each request, even if the request was malformed or the client has disconnected', () =>
-    withPlanted(async ({ planted, node, port }) => {
+    withMiddleware(async ({ planted, node, port }) => {
       const malformed = [
         'nonsense\r\n\r\n',
         get('CONNECT /'),
@@ -123,38 +123,38 @@ suite('a middleware', ({ test }) => {
         `${get('POST /set', { ...RIGHT, 'Transfer-Encoding': 'chunked' })}nonsense\r\n`
       ]
       for (const request of malformed) {
-        const client = new RawClient(port).send(request)
-        await client.answer()
+        const client = new RawHttpClient(port).send(request)
+        await client.readResponse()
         await client.closed
       }
-      expect.equal(planted.answered.splice(0), ['  400', '  405', 'POST /set 400'])
+      expect.equal(planted.responded.splice(0), ['  400', '  405', 'POST /set 400'])
       node.mode = { kind: 'never' }
       for (const before of ['', get('GET /livez', RIGHT)]) {
-        const client = new RawClient(port)
-        if (before !== '') await client.send(before).answer()
+        const client = new RawHttpClient(port)
+        if (before !== '') await client.send(before).readResponse()
         client.send(get('GET /get?key=a', RIGHT))
-        await until('the node receives the request', () => node.unanswered.length === 1)
+        await until('the node receives the request', () => node.pending.length === 1)
         client.socket.resetAndDestroy()
         await new Promise((resolve) => {
           setTimeout(resolve, 50)
         })
-        node.answerAll()
+        node.respondToAll()
       }
-      expect.equal(planted.answered, ['GET /get 499', 'GET /livez 200', 'GET /get 499'])
+      expect.equal(planted.responded, ['GET /get 499', 'GET /livez 200', 'GET /get 499'])
     }))
 
   test('receives the time that the node took', () =>
-    withPlanted(async ({ planted, node, port }) => {
+    withMiddleware(async ({ planted, node, port }) => {
       node.mode = { kind: 'never' }
-      const client = new RawClient(port)
+      const client = new RawHttpClient(port)
       for (const request of [get('GET /get?key=a', RIGHT), get('HEAD /get?key=a', RIGHT)]) {
         client.send(request)
-        await until('the node receives the request', () => node.unanswered.length === 1)
+        await until('the node receives the request', () => node.pending.length === 1)
         await new Promise((resolve) => {
           setTimeout(resolve, 30)
         })
-        node.answerAll()
-        await client.answer({ head: request.startsWith('HEAD') })
+        node.respondToAll()
+        await client.readResponse({ head: request.startsWith('HEAD') })
       }
       expect.ok(
         planted.durationsMs.length === 2 && planted.durationsMs.every((ms) => ms >= 25),
@@ -166,13 +166,13 @@ suite('a middleware', ({ test }) => {
 
 suite('the access log', ({ test }) => {
   test('has a line for each request, without keys and values', () =>
-    withPlanted(async ({ port, lines }) => {
-      const client = new RawClient(port).send(
+    withMiddleware(async ({ port, lines }) => {
+      const client = new RawHttpClient(port).send(
         post('/set', 'key=secret&value=secret', RIGHT),
         get('GET /get?key=secret', RIGHT),
         get('HEAD /get?key=secret', RIGHT)
       )
-      for (const head of [false, false, true]) await client.answer({ head })
+      for (const head of [false, false, true]) await client.readResponse({ head })
       client.close()
       expect.is(lines.length, 3)
       expect.ok(lines.every((line) => !line.includes('secret')))
@@ -183,10 +183,10 @@ suite('the access log', ({ test }) => {
     }))
 
   test('counts the bytes of an error, not its characters', () =>
-    withPlanted(async ({ node, port, lines }) => {
+    withMiddleware(async ({ node, port, lines }) => {
       node.mode = { kind: 'fails', detail: { code: 'read_timeout', reason: 'zu spät' } }
-      const client = new RawClient(port).send(get('GET /get?key=a', RIGHT))
-      const { headers } = await client.answer()
+      const client = new RawHttpClient(port).send(get('GET /get?key=a', RIGHT))
+      const { headers } = await client.readResponse()
       client.close()
       expect.match(lines[0] ?? '', `"responseBytes":${headers.get('content-length')},`)
     }))

@@ -5,7 +5,7 @@ import { expect, suite } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 
 /** Records the calls of the methods that only a socket has. */
-class NotingStream extends Duplex {
+class RecordingStream extends Duplex {
   readonly calls: string[] = []
   override _read(): void {}
   override _write(_chunk: Buffer, _encoding: string, done: () => void): void {
@@ -19,21 +19,21 @@ class NotingStream extends Duplex {
   }
 }
 
-// Tests undocumented behaviour of node:http on which `HttpStream` and `HttpServer` rely.
+// Tests undocumented behaviour of node:http on which `ThrottledSocketStream` and `HttpServer` rely.
 suite('node:http with a stream instead of a socket', ({ test }) => {
   for (const [connection, method] of [
     ['keep-alive', 'setTimeout'],
     ['close', 'destroySoon']
   ] as const)
     test(`calls ${method} after a response with Connection: ${connection}`, async () => {
-      const stream = new NotingStream()
+      const stream = new RecordingStream()
       createServer((_request, response) => response.end()).emit('connection', stream)
       stream.push(`GET / HTTP/1.1\r\nHost: a\r\nConnection: ${connection}\r\n\r\n`)
       await eventually('it is called', () => stream.calls.includes(method))
     })
 
   test('times a request out after the event `listening`', async () => {
-    const stream = new NotingStream()
+    const stream = new RecordingStream()
     const server = createServer({ requestTimeout: 1, connectionsCheckingInterval: 1 })
     server.emit('listening')
     server.emit('connection', stream)

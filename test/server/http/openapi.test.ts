@@ -84,11 +84,11 @@ async function send(base: string, method: string, path: string, call: Call): Pro
     headers,
     body: body === undefined ? null : encodeBody(body)
   })
-  await checkAnswer(operation, response, what)
+  await checkResponse(operation, response, what)
   return response.status
 }
 
-async function checkAnswer({ responses }: Operation, response: Response, what: string): Promise<void> {
+async function checkResponse({ responses }: Operation, response: Response, what: string): Promise<void> {
   const documented = responses[response.status]
   if (documented === undefined)
     throw new Error(`${what}: status ${response.status} is not documented: ${await response.text()}`)

@@ -1,16 +1,16 @@
 import { gunzipSync } from 'node:zlib'
 import { silentLogger } from '../../../src/base/index.js'
-import { WebPages, createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
+import { CorsGuard, createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
 import { expect, suite } from '../../harness.js'
 import { FakeNode } from './fake-node.js'
-import { type RawAnswer, RawClient } from './fixture.js'
+import { type RawResponse, RawHttpClient } from './fixture.js'
 
 const BROWSER = { Accept: 'text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8' }
 const LINK = { ...BROWSER, 'Sec-Fetch-Site': 'cross-site', 'Sec-Fetch-Mode': 'navigate' }
 
 suite('the files of the web UI', ({ before, after, test }) => {
   const node = new FakeNode()
-  const server = createHttpServer(node, httpOptionsDefault, silentLogger, [new WebPages([], [])])
+  const server = createHttpServer(node, httpOptionsDefault, silentLogger, [new CorsGuard([], [])])
   let port = 0
   before(async () => {
     ;({ port } = await server.listen('127.0.0.1', 0))
@@ -19,13 +19,13 @@ suite('the files of the web UI', ({ before, after, test }) => {
     await server.stop(0)
   })
 
-  async function get(path: string, headers: Readonly<Record<string, string>> = {}): Promise<RawAnswer> {
+  async function get(path: string, headers: Readonly<Record<string, string>> = {}): Promise<RawResponse> {
     const lines = Object.entries({ Host: 'localhost', ...headers })
       .map(([name, value]) => `${name}: ${value}\r\n`)
       .join('')
-    const client = new RawClient(port).send(`GET ${path} HTTP/1.1\r\n${lines}\r\n`)
+    const client = new RawHttpClient(port).send(`GET ${path} HTTP/1.1\r\n${lines}\r\n`)
     try {
-      return await client.answer()
+      return await client.readResponse()
     } finally {
       client.close()
     }
@@ -71,9 +71,9 @@ suite('the files of the web UI', ({ before, after, test }) => {
     node.readiness = () => ({ ready: false, checks: [], behindCount: 0 })
     expect.is((await get('/', BROWSER)).status, 200)
     for (const headers of [{}, { Accept: '*/*' }, { Accept: 'text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2' }]) {
-      const answer = await get('/', headers)
+      const response = await get('/', headers)
       expect.equal(
-        [answer.status, answer.headers.get('content-type'), answer.headers.get('vary')],
+        [response.status, response.headers.get('content-type'), response.headers.get('vary')],
         [503, 'application/json', 'Accept']
       )
     }

@@ -8,19 +8,19 @@ import {
 } from '../../../src/server/http/request/fields.js'
 import { statusByCode } from '../../../src/server/http/index.js'
 import { parseJsonDelete, parseJsonSet } from '../../../src/server/http/request/json-body.js'
-import { bodyFormat, charsetProblem, wantsJson } from '../../../src/server/http/request/media.js'
-import { Refusal } from '../../../src/server/http/request/refusal.js'
+import { bodyFormat, validateCharset, wantsJson } from '../../../src/server/http/request/media.js'
+import { RequestError } from '../../../src/server/http/request/refusal.js'
 import { expect, suite } from '../../harness.js'
 import { slowness } from '../../slowness.js'
 
-function refusal(result: unknown): Record<string, unknown> {
-  if (!(result instanceof Refusal)) throw new Error(`accepted: ${JSON.stringify(result)}`)
+function rejection(result: unknown): Record<string, unknown> {
+  if (!(result instanceof RequestError)) throw new Error(`accepted: ${JSON.stringify(result)}`)
   return { ...result.detail }
 }
 
 function setOf(body: string): { key: string; value: string } {
   const result = parseJsonSet(Buffer.from(body))
-  if (result instanceof Refusal) throw new Error(JSON.stringify(result.detail))
+  if (result instanceof RequestError) throw new Error(JSON.stringify(result.detail))
   return { key: result.key.toString(), value: result.value.toString('latin1') }
 }
 
@@ -44,18 +44,18 @@ suite('content types', ({ test }) => {
 
   test('other types and compressed bodies are rejected', () => {
     for (const contentType of ['text/plain', 'multipart/mixed; boundary=x', 'application/jsonx']) {
-      expect.is(refusal(bodyFormat(contentType, undefined))['code'], 'unsupported_media_type', contentType)
+      expect.is(rejection(bodyFormat(contentType, undefined))['code'], 'unsupported_media_type', contentType)
     }
-    expect.is(refusal(bodyFormat('application/json', 'gzip'))['code'], 'unsupported_media_type')
+    expect.is(rejection(bodyFormat('application/json', 'gzip'))['code'], 'unsupported_media_type')
   })
 
   test('a long run of spaces or digits does not stall the parser', () => {
     const start = process.cpuUsage()
     expect.is(
-      refusal(charsetProblem(`application/json; charset=${' '.repeat(4000)}a"b`, 'json', Buffer.from('ü')))['code'],
+      rejection(validateCharset(`application/json; charset=${' '.repeat(4000)}a"b`, 'json', Buffer.from('ü')))['code'],
       'unsupported_media_type'
     )
-    expect.is(refusal(checkTtl(`${'1'.repeat(200_000)}x`))['field'], 'ttl')
+    expect.is(rejection(checkTtl(`${'1'.repeat(200_000)}x`))['field'], 'ttl')
     const tookMs = process.cpuUsage(start).user / 1000
     expect.ok(tookMs < 1000 * slowness(), `it took ${tookMs} ms`)
   })
@@ -72,7 +72,7 @@ suite('content types', ({ test }) => {
     for (const [charset, format, body, isTaken] of table) {
       const type = format === 'form' ? 'application/x-www-form-urlencoded' : 'application/json'
       expect.is(
-        charsetProblem(`${type}; charset=${charset}`, format, Buffer.from(body, 'latin1')) === undefined,
+        validateCharset(`${type}; charset=${charset}`, format, Buffer.from(body, 'latin1')) === undefined,
         isTaken,
         `${charset} ${body}`
       )
@@ -104,9 +104,9 @@ suite('fields', ({ test }) => {
   test('a key has 1 to 1024 arbitrary bytes', () => {
     expect.instance(checkKey(Buffer.alloc(1024, 'k')), Buffer)
     expect.instance(checkKey(Buffer.from('\u0000')), Buffer)
-    expect.is(refusal(checkKey(undefined))['reason'], 'is absent')
-    expect.is(refusal(checkKey(Buffer.alloc(0)))['reason'], 'is empty')
-    expect.equal(refusal(checkKey(Buffer.alloc(1025, 'k'))), {
+    expect.is(rejection(checkKey(undefined))['reason'], 'is absent')
+    expect.is(rejection(checkKey(Buffer.alloc(0)))['reason'], 'is empty')
+    expect.equal(rejection(checkKey(Buffer.alloc(1025, 'k'))), {
       code: 'key_too_large',
       sizeBytes: 1025,
       sizeBytesMax: 1024
@@ -119,8 +119,8 @@ suite('fields', ({ test }) => {
   test('a value has 0 to 1 MiB of any bytes', () => {
     expect.instance(checkValue(Buffer.alloc(0)), Buffer)
     expect.instance(checkValue(Buffer.alloc(1024 * 1024, 0xff)), Buffer)
-    expect.is(refusal(checkValue(undefined))['field'], 'value')
-    expect.equal(refusal(checkValue(Buffer.alloc(1024 * 1024 + 1))), {
+    expect.is(rejection(checkValue(undefined))['field'], 'value')
+    expect.equal(rejection(checkValue(Buffer.alloc(1024 * 1024 + 1))), {
       code: 'value_too_large',
       sizeBytes: 1048577,
       sizeBytesMax: 1048576
@@ -147,7 +147,7 @@ suite('fields', ({ test }) => {
       '5000x',
       '1'.repeat(40)
     ]) {
-      expect.is(refusal(checkTimeout(Buffer.from(text), 5000))['field'], 'timeout', text)
+      expect.is(rejection(checkTimeout(Buffer.from(text), 5000))['field'], 'timeout', text)
     }
   })
 
@@ -156,7 +156,7 @@ suite('fields', ({ test }) => {
     expect.is(checkConsistency(Buffer.from('linearizable')), 'linearizable')
     expect.is(checkConsistency(Buffer.from('local')), 'local')
     for (const text of ['', 'Local', 'eventual', 'linearizable '.repeat(3)]) {
-      expect.is(refusal(checkConsistency(Buffer.from(text)))['field'], 'consistency', text)
+      expect.is(rejection(checkConsistency(Buffer.from(text)))['field'], 'consistency', text)
     }
   })
 })
@@ -200,17 +200,17 @@ suite('JSON bodies', ({ test }) => {
       table.push([`{"key":"a","value":"${base64}","encoding":"base64"}`, 'value'])
     }
     for (const [body, field] of table) {
-      const detail = refusal(parseJsonSet(Buffer.from(body)))
+      const detail = rejection(parseJsonSet(Buffer.from(body)))
       expect.is(detail['code'], 'bad_request', body)
       expect.is(detail['field'], field, body)
     }
-    expect.is(refusal(parseJsonSet(Buffer.from([0x7b, 0xff, 0x7d])))['field'], 'body')
-    expect.is(refusal(parseJsonDelete(Buffer.from('{"key":"a","value":"b"}')))['field'], 'value')
+    expect.is(rejection(parseJsonSet(Buffer.from([0x7b, 0xff, 0x7d])))['field'], 'body')
+    expect.is(rejection(parseJsonDelete(Buffer.from('{"key":"a","value":"b"}')))['field'], 'value')
   })
 
   test('a ttl is never silently ignored, whatever its value', () => {
     for (const ttl of ['0', '-5', '"five"', 'null', '{}', '[5]', '1e99']) {
-      expect.is(refusal(parseJsonSet(Buffer.from(`{"key":"a","value":"b","ttl":${ttl}}`)))['field'], 'ttl')
+      expect.is(rejection(parseJsonSet(Buffer.from(`{"key":"a","value":"b","ttl":${ttl}}`)))['field'], 'ttl')
     }
   })
 
@@ -219,7 +219,7 @@ suite('JSON bodies', ({ test }) => {
     expect.equal(setOf(JSON.stringify({ key: '\\"\\\\', value: nested })), { key: '\\"\\\\', value: nested })
     const long = `"${'x'.repeat(5000)}"${'\\\\'.repeat(5000)}"`
     expect.is(setOf(JSON.stringify({ key: 'a', value: long })).value, long)
-    expect.is(refusal(parseJsonSet(Buffer.from('{"key":"a\\"')))['field'], 'body')
+    expect.is(rejection(parseJsonSet(Buffer.from('{"key":"a\\"')))['field'], 'body')
   })
 
   test('megabytes of brackets, fields, strings or escapes are rejected or read within a moment', () => {
@@ -238,7 +238,7 @@ suite('JSON bodies', ({ test }) => {
     for (const body of bodies) {
       const bytes = Buffer.from(body)
       const start = process.cpuUsage()
-      expect.is(refusal(parseJsonSet(bytes))['field'], 'body')
+      expect.is(rejection(parseJsonSet(bytes))['field'], 'body')
       const tookMs = process.cpuUsage(start).user / 1000
       expect.ok(tookMs < 1000 * slowness(), `${body.slice(0, 10)}… took ${tookMs} ms`)
     }

@@ -12,7 +12,7 @@ suite('scaling over HTTP', ({ test, before, after, beforeEach }) => {
     fixture.node.calls.length = 0
   })
 
-  const ask = (path: string, init: RequestInit = { method: 'POST' }): Promise<Response> =>
+  const send = (path: string, init: RequestInit = { method: 'POST' }): Promise<Response> =>
     fetch(`${fixture.url}/v1/cluster/${path}`, init)
   const form = (text: string): RequestInit => ({ method: 'POST', body: new URLSearchParams(text) })
   const json = (text: string): RequestInit => ({
@@ -29,9 +29,9 @@ suite('scaling over HTTP', ({ test, before, after, beforeEach }) => {
       ['scale', json('{"partitions":"8"}')],
       ['scale?timeout=700', form('partitions=8')]
     ] as const) {
-      const answer = await ask(path, init)
-      expect.is(answer.status, 200, path)
-      expect.equal(await answer.json(), { partitions: 8, scaling: true })
+      const response = await send(path, init)
+      expect.is(response.status, 200, path)
+      expect.equal(await response.json(), { partitions: 8, scaling: true })
     }
     expect.equal(
       fixture.node.calls,
@@ -40,10 +40,10 @@ suite('scaling over HTTP', ({ test, before, after, beforeEach }) => {
   })
 
   test('the running plan has every field, with null for unknown ones', async () => {
-    const answer = await ask('plan', {})
-    expect.is(answer.status, 200)
+    const response = await send('plan', {})
+    expect.is(response.status, 200)
     const { plan_: plan } = fixture.node
-    expect.equal(await answer.json(), {
+    expect.equal(await response.json(), {
       ...plan,
       stages: plan.stages.map((stage) => ({ ...stage, deadlineMs: stage.deadlineMs ?? null }))
     })
@@ -51,13 +51,13 @@ suite('scaling over HTTP', ({ test, before, after, beforeEach }) => {
   })
 
   test('a plan can be shown without starting it', async () => {
-    expect.is((await ask('plan?partitions=16&timeout=900', {})).status, 200)
+    expect.is((await send('plan?partitions=16&timeout=900', {})).status, 200)
     expect.equal(fixture.node.calls, [{ kind: 'plan', partitions: 16, timeoutMs: 900 }])
   })
 
   test('a plan can be cancelled', async () => {
-    expect.equal(await (await ask('cancel')).json(), { cancelling: true })
-    expect.equal(await (await ask('cancel', form('timeout=800'))).json(), { cancelling: true })
+    expect.equal(await (await send('cancel')).json(), { cancelling: true })
+    expect.equal(await (await send('cancel', form('timeout=800'))).json(), { cancelling: true })
     expect.equal(
       fixture.node.calls,
       [5000, 800].map((timeoutMs) => ({ kind: 'cancel', timeoutMs }))
@@ -85,21 +85,21 @@ suite('scaling over HTTP', ({ test, before, after, beforeEach }) => {
       ['scale', json('{"partitions":[8]}'), 'partitions: must be a string'],
       ['plan?partitions=3', {}, 'partitions: must be a power of two from 1 to 1024 (the nearest are 2 and 4), found 3']
     ] as const) {
-      const answer = await ask(path, init)
-      expect.is(answer.status, 400, path)
-      expect.is(errorOf(await answer.text()).message, message)
+      const response = await send(path, init)
+      expect.is(response.status, 400, path)
+      expect.is(errorOf(await response.text()).message, message)
     }
-    expect.is((await ask('scale?partitions=8', {})).status, 405)
-    expect.is((await ask('plan')).status, 405)
+    expect.is((await send('scale?partitions=8', {})).status, 405)
+    expect.is((await send('plan')).status, 405)
     expect.equal(fixture.node.calls, [])
   })
 
   test('a rejection has its status and the reason', async () => {
     fixture.node.mode = { kind: 'fails', detail: { code: 'change_rejected', reason: 'a plan runs already' } }
     for (const [path, init] of [['scale?partitions=8'], ['cancel'], ['plan', {}]] as const) {
-      const answer = await ask(path, init)
-      expect.is(answer.status, 409)
-      expect.match(errorOf(await answer.text()).message, 'a plan runs already')
+      const response = await send(path, init)
+      expect.is(response.status, 409)
+      expect.match(errorOf(await response.text()).message, 'a plan runs already')
     }
   })
 })

@@ -1,7 +1,7 @@
 import type { PubSubApi, Topic } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
-import { RawClient, errorOf, withFixture } from './fixture.js'
+import { RawHttpClient, errorOf, withFixture } from './fixture.js'
 import { EventReader } from './server-events.js'
 
 const NEWS: Topic = { kind: 'channel', name: Buffer.from('news') }
@@ -48,7 +48,7 @@ suite('channels over HTTP', ({ test }) => {
           done(failure)
         })
       }
-      const { socket } = new RawClient(port).send('GET /v1/subscribe?channel=news HTTP/1.1\r\nHost: x\r\n\r\n')
+      const { socket } = new RawHttpClient(port).send('GET /v1/subscribe?channel=news HTTP/1.1\r\nHost: x\r\n\r\n')
       let text = ''
       socket.on('data', (chunk: Buffer) => (text += chunk.toString()))
       await until('a sign of life has come', () => text.includes(': alive'))
@@ -58,7 +58,7 @@ suite('channels over HTTP', ({ test }) => {
     }))
 
   test('disconnect a subscriber that does not read, after a gapless beginning, and no other', () =>
-    withFixture({ answersBytesMax: 1024 * 1024 }, async ({ url, node: { pubsub } }) => {
+    withFixture({ responsesBytesMax: 1024 * 1024 }, async ({ url, node: { pubsub } }) => {
       const open = async (): Promise<EventReader> => new EventReader(await fetch(`${url}/v1/subscribe?channel=news`))
       const [slow, fast] = [await open(), await open()]
       await fast.next()

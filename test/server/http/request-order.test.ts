@@ -1,7 +1,7 @@
-import { RequestOrder } from '../../../src/server/http/connection/request-order.js'
+import { PipelineSequencer } from '../../../src/server/http/connection/request-order.js'
 import type { OrderedRequest } from '../../../src/server/http/connection/request-order.js'
 import { expect, suite } from '../../harness.js'
-import { RawClient, post, withFixture } from './fixture.js'
+import { RawHttpClient, post, withFixture } from './fixture.js'
 import { until } from '../../waiting.js'
 
 const get = (key: string): string => `GET /get?key=${key} HTTP/1.1\r\nHost: x\r\n\r\n`
@@ -18,7 +18,7 @@ interface Pipeline {
  * (to the cluster).
  */
 function begin(requests: string): Pipeline {
-  const order = new RequestOrder()
+  const order = new PipelineSequencer()
   const begun: string[] = []
   let keyReads = 0
   const all = [...requests].map((each, place) => {
@@ -111,15 +111,19 @@ suite('pipelined requests on one connection', ({ test }) => {
   ] as const) {
     test(`all get responses, even if an exception is thrown when one of them starts, through the ${way}`, () =>
       withFixture({}, async ({ port, node, log }) => {
-        const client = new RawClient(port)
-        if (first !== '') await client.send(first).answer()
+        const client = new RawHttpClient(port)
+        if (first !== '') await client.send(first).readResponse()
         node.mode = { kind: 'never' }
         client.send(Buffer.concat([post('/set', 'key=a&value=b'), Buffer.from(get('a') + get('b'))]))
-        await until('two wait for the node', () => node.unanswered.length === 2)
+        await until('two wait for the node', () => node.pending.length === 2)
         node.mode = { kind: 'throws', error: new Error('a bug') }
-        node.answerAll()
+        node.respondToAll()
         expect.equal(
-          [(await client.answer()).status, (await client.answer()).status, (await client.answer()).status],
+          [
+            (await client.readResponse()).status,
+            (await client.readResponse()).status,
+            (await client.readResponse()).status
+          ],
           [200, 500, 404]
         )
         expect.equal(
@@ -137,8 +141,8 @@ suite('pipelined requests on one connection', ({ test }) => {
     test(`see the earlier writes, through the ${way}`, () =>
       withFixture({}, async ({ port, node }) => {
         node.mode = { kind: 'later' }
-        const client = new RawClient(port)
-        if (first !== '') await client.send(first).answer()
+        const client = new RawHttpClient(port)
+        if (first !== '') await client.send(first).readResponse()
         client.send(
           Buffer.concat(
             Array.from({ length: 20 }, (_, value) =>
@@ -151,9 +155,9 @@ suite('pipelined requests on one connection', ({ test }) => {
           )
         )
         for (let value = 0; value < 20; value++) {
-          expect.is((await client.answer()).status, 200)
-          expect.is((await client.answer()).body.toString(), `${value}`)
-          expect.is((await client.answer()).status, 200)
+          expect.is((await client.readResponse()).status, 200)
+          expect.is((await client.readResponse()).body.toString(), `${value}`)
+          expect.is((await client.readResponse()).status, 200)
         }
         client.close()
       }))
@@ -161,8 +165,8 @@ suite('pipelined requests on one connection', ({ test }) => {
 
   test('do not start a change of the cluster before the earlier writes have completed', () =>
     withFixture({}, async ({ port, node }) => {
-      const client = new RawClient(port)
-      await client.send('GET /livez HTTP/1.1\r\nHost: x\r\n\r\n').answer()
+      const client = new RawHttpClient(port)
+      await client.send('GET /livez HTTP/1.1\r\nHost: x\r\n\r\n').readResponse()
       node.mode = { kind: 'never' }
       client.send(Buffer.concat([post('/set', 'key=a&value=1'), post('/v1/cluster/scale', 'partitions=8')]))
       await until('the first waits', () => node.calls.length > 0)
@@ -173,20 +177,20 @@ suite('pipelined requests on one connection', ({ test }) => {
         node.calls.map(({ kind }) => kind),
         ['set']
       )
-      node.answerAll()
-      expect.equal([(await client.answer()).status, (await client.answer()).status], [200, 200])
+      node.respondToAll()
+      expect.equal([(await client.readResponse()).status, (await client.readResponse()).status], [200, 200])
       client.close()
     }))
 
   test('continue if their client has disconnected', () =>
     withFixture({}, async ({ port, node }) => {
       node.mode = { kind: 'never' }
-      const client = new RawClient(port).send(post('/set', 'key=a&value=1'), post('/set', 'key=a&value=2'))
+      const client = new RawHttpClient(port).send(post('/set', 'key=a&value=1'), post('/set', 'key=a&value=2'))
       await until('the first waits', () => node.calls.length === 1)
       client.close()
       await client.closed
-      node.answerAll()
+      node.respondToAll()
       await until('the second is begun', () => node.calls.length === 2)
-      node.answerAll()
+      node.respondToAll()
     }))
 })

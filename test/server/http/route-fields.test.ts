@@ -8,12 +8,12 @@ suite('the fields of a route', ({ test, before, after }) => {
   })
   after(() => fixture.server.stop(0))
 
-  async function refusalOf(request: string, json?: object): Promise<string> {
+  async function rejectionOf(request: string, json?: object): Promise<string> {
     const [method = '', target = ''] = request.split(' ')
     const body = json === undefined ? null : new Blob([JSON.stringify(json)], { type: 'application/json' })
-    const answer = await fetch(`${fixture.url}${target}`, { method, body })
-    const text = await answer.text()
-    expect.is(answer.status, 400, `${request}: ${text}`)
+    const response = await fetch(`${fixture.url}${target}`, { method, body })
+    const text = await response.text()
+    expect.is(response.status, 400, `${request}: ${text}`)
     return errorOf(text).message
   }
 
@@ -34,16 +34,16 @@ suite('the fields of a route', ({ test, before, after }) => {
         { x: 1 }
       ]
     ]
-    for (const [request, message, json] of cases) expect.is(await refusalOf(request, json), message)
+    for (const [request, message, json] of cases) expect.is(await rejectionOf(request, json), message)
   })
 
   test('a flag in the JSON body of a change may be a boolean', async () => {
     // The fields are checked in their order, so `force` has passed.
-    expect.match(await refusalOf('POST /v1/cluster/revoke', { member: 'a', force: true, timeout: 0 }), /^timeout:/)
+    expect.match(await rejectionOf('POST /v1/cluster/revoke', { member: 'a', force: true, timeout: 0 }), /^timeout:/)
   })
 
   test('schemas reject in the same words as the parsers of the frequent routes', async () => {
     for (const field of ['timeout=0', 'timeout=60001', 'timeout=1.5', 'timeout=', 'consistency=x', 'db=-1', 'db=1e3'])
-      expect.is(await refusalOf(`GET /v1/kv?${field}`), await refusalOf(`GET /v1/kv/a?${field}`))
+      expect.is(await rejectionOf(`GET /v1/kv?${field}`), await rejectionOf(`GET /v1/kv/a?${field}`))
   })
 })

@@ -1,4 +1,4 @@
-import { type StoreCall, type WatchEvent, storeApiOf } from '../../../src/ports/index.js'
+import { type StoreCall, type WatchEvent, createStoreApi } from '../../../src/ports/index.js'
 import { until } from '../../waiting.js'
 
 type CallOf<Name> = Extract<StoreCall, { call: Name }>
@@ -7,7 +7,7 @@ type CallOf<Name> = Extract<StoreCall, { call: Name }>
 export class ScriptedStore {
   readonly calls: StoreCall[] = []
   onCall: (call: StoreCall) => void = () => {}
-  readonly api = storeApiOf((call) => {
+  readonly api = createStoreApi((call) => {
     this.calls.push(call)
     this.onCall(call)
   })

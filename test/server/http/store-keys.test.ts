@@ -1,18 +1,18 @@
 import { toRevision } from '../../../src/base/index.js'
-import type { TransactionAnswer } from '../../../src/ports/index.js'
+import type { TransactionResponse } from '../../../src/ports/index.js'
 import type { OperationResult, Transaction } from '../../../protocols/kv/index.js'
 import { expect, suite } from '../../harness.js'
-import { type Fixture, RawClient, errorOf, startFixture } from './fixture.js'
+import { type Fixture, RawHttpClient, errorOf, startFixture } from './fixture.js'
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
-const committed = (...results: OperationResult[]): TransactionAnswer => ({
+const committed = (...results: OperationResult[]): TransactionResponse => ({
   kind: 'committed',
   revision: toRevision(9),
   results,
   ageMsMax: 0
 })
-const resultLost: TransactionAnswer = { kind: 'committed', revision: toRevision(9), results: undefined, ageMsMax: 0 }
-const valueAt = (revision: number): TransactionAnswer =>
+const resultLost: TransactionResponse = { kind: 'committed', revision: toRevision(9), results: undefined, ageMsMax: 0 }
+const valueAt = (revision: number): TransactionResponse =>
   committed({ kind: 'value', value: bytes('v'), revision: toRevision(revision), expiresAtMs: 1234 })
 const batchOf = (body: object | string, headers = {}): RequestInit => ({
   method: 'POST',
@@ -28,21 +28,21 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
   afterEach(() => fixture.server.stop(0))
 
   /** Sends a request, and completes the resulting transaction with the given result. */
-  async function ask(
+  async function send(
     path: string,
     init: RequestInit,
-    answer: TransactionAnswer
+    reply: TransactionResponse
   ): Promise<{ transaction: Transaction; response: Response; text: string }> {
-    const asked = fetch(`${fixture.url}${path}`, init)
+    const pending = fetch(`${fixture.url}${path}`, init)
     const call = await fixture.node.scripted.next('transact')
-    call.answer(answer)
-    const response = await asked
+    call.respond(reply)
+    const response = await pending
     return { transaction: call.transaction, response, text: await response.text() }
   }
 
   test('a PUT has its key, database, ttl, conditions and idempotency key in one transaction, and a new key is 201', async () => {
     const init = { method: 'PUT', body: 'a=b+c', headers: { 'if-match': '"7"', 'idempotency-key': 'once' } }
-    const { transaction, response, text } = await ask(
+    const { transaction, response, text } = await send(
       '/v1/kv/a/b+%FF?db=3&ttl=1.5',
       init,
       committed({ kind: 'set', created: true, expiresAtMs: 1234 })
@@ -78,7 +78,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     ] as const) {
       for (const [name, value, check] of table) {
         const init = { method, headers: { [name]: value }, body: body === '' ? null : new URLSearchParams(body) }
-        const { transaction, response, text } = await ask(path, init, {
+        const { transaction, response, text } = await send(path, init, {
           kind: 'conflict',
           check: 0,
           revision: toRevision(8),
@@ -96,7 +96,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
   })
 
   test('/set, /get and /delete use a transaction for a ttl and for a key that is not UTF-8', async () => {
-    const set = await ask(
+    const set = await send(
       '/set',
       { method: 'POST', body: new URLSearchParams('key=a&value=b&ttl=keep') },
       committed({ kind: 'set', created: true })
@@ -106,11 +106,11 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
       [[{ op: 'set', key: bytes('a'), value: bytes('b'), expiry: 'keep' }], 200, '{"key":"a","revision":9}']
     )
     expect.is(
-      (await ask('/get?key=%FF', { headers: { accept: 'application/json' } }, valueAt(4))).text,
+      (await send('/get?key=%FF', { headers: { accept: 'application/json' } }, valueAt(4))).text,
       '{"key":"/w==","keyEncoding":"base64","value":"v","revision":4,"expiresAt":1234}'
     )
     expect.is(
-      (await ask('/delete?key=%FF', { method: 'DELETE' }, committed({ kind: 'delete', deleted: true }))).text,
+      (await send('/delete?key=%FF', { method: 'DELETE' }, committed({ kind: 'delete', deleted: true }))).text,
       '{"deleted":true,"revision":9}'
     )
     expect.equal(fixture.node.calls, [])
@@ -122,7 +122,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
       ['/v1/kv/a', { method: 'DELETE' }],
       ['/v1/batch', batchOf({ operations: [{ op: 'add', key: 'a' }] })]
     ] as const) {
-      const { response, text } = await ask(path, init, resultLost)
+      const { response, text } = await send(path, init, resultLost)
       expect.is(response.status, 200)
       expect.match(text, '"revision":9,"resultLost":true}')
     }
@@ -142,7 +142,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     ] as const
     for (const method of ['GET', 'HEAD']) {
       for (const [headers, status] of table) {
-        const { response, text } = await ask('/v1/kv/a?db=1', { method, headers }, valueAt(4))
+        const { response, text } = await send('/v1/kv/a?db=1', { method, headers }, valueAt(4))
         expect.equal([response.status, response.headers.get('etag')], [status, '"4"'])
         if (status !== 412)
           expect.equal(
@@ -155,15 +155,15 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
 
   test('a long-poll read reads again when its watch has begun and at each change, and returns the first new state', async () => {
     const { scripted } = fixture.node
-    const asked = fetch(`${fixture.url}/v1/kv/a?db=1&wait=600`, { headers: { 'if-none-match': '"4"' } })
-    ;(await scripted.next('transact')).answer(valueAt(4))
+    const pending = fetch(`${fixture.url}/v1/kv/a?db=1&wait=600`, { headers: { 'if-none-match': '"4"' } })
+    ;(await scripted.next('transact')).respond(valueAt(4))
     const { reader } = await scripted.watch({ kind: 'mark', position: '4' }, { kind: 'mark', position: '4' })
     const second = await scripted.next('transact')
     // This change arrives during the second read, which may miss it.
     reader.event({ kind: 'changes', changes: [], position: '5' })
-    second.answer(valueAt(4))
-    ;(await scripted.next('transact')).answer(committed({ kind: 'missing' }))
-    expect.is((await asked).status, 404)
+    second.respond(valueAt(4))
+    ;(await scripted.next('transact')).respond(committed({ kind: 'missing' }))
+    expect.is((await pending).status, 404)
     expect.equal(
       scripted.calls.map(({ call }) => call),
       ['cancel-watch']
@@ -174,7 +174,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     const { scripted } = fixture.node
     let watchCount = 0
     scripted.onCall = (call) => {
-      if (call.call === 'transact') call.answer(valueAt(4))
+      if (call.call === 'transact') call.respond(valueAt(4))
       if (call.call !== 'watch') return
       call.reader.event({ kind: 'mark', position: '4' })
       if (++watchCount === 2)
@@ -193,11 +193,11 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     await fixture.server.stop(0)
     fixture = await startFixture({ timeMs: () => 1000 })
     const { scripted } = fixture.node
-    const ending = (): TransactionAnswer =>
+    const ending = (): TransactionResponse =>
       committed({ kind: 'value', value: bytes('v'), revision: toRevision(4), expiresAtMs: 1030 })
-    const answers = [ending, ending, () => committed({ kind: 'missing' })]
+    const responses = [ending, ending, () => committed({ kind: 'missing' })]
     scripted.onCall = (call) => {
-      if (call.call === 'transact') call.answer(answers.shift()?.() ?? valueAt(5))
+      if (call.call === 'transact') call.respond(responses.shift()?.() ?? valueAt(5))
     }
     expect.is((await fetch(`${fixture.url}/v1/kv/a?db=1&wait=5`, { headers: { 'if-none-match': '"4"' } })).status, 404)
   })
@@ -207,25 +207,25 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     const wait = (): Promise<Response> =>
       fetch(`${fixture.url}/v1/kv/a?db=1&wait=600&consistency=local`, { headers: { 'if-none-match': '"4"' } })
     for (const past of [valueAt(3), committed({ kind: 'missing' })]) {
-      const asked = wait()
-      ;(await scripted.next('transact')).answer(past)
+      const pending = wait()
+      ;(await scripted.next('transact')).respond(past)
       const second = await scripted.next('transact')
       expect.is(second.options.consistency, 'linearizable')
-      second.answer(valueAt(4))
+      second.respond(valueAt(4))
       await scripted.watch({ kind: 'mark', position: '5' })
-      ;(await scripted.next('transact')).answer(valueAt(5))
-      expect.is((await asked).headers.get('etag'), '"5"')
+      ;(await scripted.next('transact')).respond(valueAt(5))
+      expect.is((await pending).headers.get('etag'), '"5"')
       await scripted.next('cancel-watch')
     }
-    const asked = wait()
+    const pending = wait()
     const only = await scripted.next('transact')
-    only.answer(valueAt(5))
-    expect.equal([only.options.consistency, (await asked).status], ['local', 200])
+    only.respond(valueAt(5))
+    expect.equal([only.options.consistency, (await pending).status], ['local', 200])
   })
 
   test('a long-poll read for a missing key ends its watch when the client is gone', async () => {
     const { scripted } = fixture.node
-    const client = new RawClient(fixture.port).send('GET /v1/kv/a?wait=600 HTTP/1.1\r\nHost: x\r\n\r\n')
+    const client = new RawHttpClient(fixture.port).send('GET /v1/kv/a?wait=600 HTTP/1.1\r\nHost: x\r\n\r\n')
     await scripted.watch()
     client.socket.resetAndDestroy()
     await scripted.next('cancel-watch')
@@ -240,7 +240,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
       { kind: 'value', value: bytes('\xfe'), revision: toRevision(2) },
       { kind: 'missing' }
     ]
-    const { transaction, text } = await ask('/v1/batch', batchOf(body), committed(...results))
+    const { transaction, text } = await send('/v1/batch', batchOf(body), committed(...results))
     expect.equal(transaction, {
       database: 2,
       checks: [
@@ -260,7 +260,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
       text,
       '{"revision":9,"results":[{"revision":9},{"value":"9223372036854775807"},{"value":"/g==","encoding":"base64","revision":2},{"missing":true}]}'
     )
-    const invalid = await ask('/v1/batch', batchOf(body), {
+    const invalid = await send('/v1/batch', batchOf(body), {
       kind: 'invalid',
       operation: 1,
       reason: 'overflow',
@@ -274,7 +274,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
 
   test('a batch passes on its idempotency key, and a renewed key is returned with its own revision, which is a fencing token', async () => {
     const init = batchOf({ operations: [{ op: 'expire', key: 'lock', ttl: 1 }] }, { 'idempotency-key': 'once' })
-    const { transaction, text } = await ask(
+    const { transaction, text } = await send(
       '/v1/batch',
       init,
       committed({ kind: 'expiry', revision: toRevision(4), hadExpiry: true, expiresAtMs: 1234 })
@@ -289,7 +289,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     const checks = [{ absent: true }, { absent: false }, { present: true }, { present: false }, { revision: 0 }].map(
       (check) => ({ key: 'a', ...check })
     )
-    const { transaction } = await ask('/v1/batch', batchOf({ checks }), committed())
+    const { transaction } = await send('/v1/batch', batchOf({ checks }), committed())
     expect.equal(
       transaction.checks.map(({ kind }) => kind),
       ['absent', 'present', 'present', 'absent', 'absent']
@@ -297,15 +297,15 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
   })
 
   test('a batch that is not atomic has a transaction for each key, and is 207 if some fail', async () => {
-    const asked = fetch(
+    const pending = fetch(
       `${fixture.url}/v1/batch`,
       batchOf({ atomic: false, operations: ['a', 'b', 'a'].map((key) => ({ op: 'add', key })) })
     )
     const [first, second] = [await fixture.node.scripted.next('transact'), await fixture.node.scripted.next('transact')]
     expect.equal([first.transaction.operations.length, first.transaction.onFailure], [2, 'continue'])
-    second.answer({ kind: 'failed', detail: { code: 'write_unknown', reason: '' } })
-    first.answer(committed({ kind: 'add', sum: 1n }, { kind: 'invalid', reason: 'overflow' }))
-    const response = await asked
+    second.respond({ kind: 'failed', detail: { code: 'write_unknown', reason: '' } })
+    first.respond(committed({ kind: 'add', sum: 1n }, { kind: 'invalid', reason: 'overflow' }))
+    const response = await pending
     const { results } = (await response.json()) as { results: Array<{ value?: string; error?: { code: string } }> }
     expect.equal(
       [response.status, ...results.map(({ value, error }) => value ?? error?.code)],
@@ -316,7 +316,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
   test('a batch that is not atomic reads no more than an atomic one', async () => {
     fixture.node.scripted.onCall = (call) => {
       if (call.call === 'transact')
-        call.answer(committed({ kind: 'value', value: Buffer.alloc(1024 * 1024, 'v'), revision: toRevision(1) }))
+        call.respond(committed({ kind: 'value', value: Buffer.alloc(1024 * 1024, 'v'), revision: toRevision(1) }))
     }
     const response = await fetch(
       `${fixture.url}/v1/batch`,
@@ -333,24 +333,24 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     const chunked = (target: string, chunks: string): string =>
       `DELETE ${target} HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n${chunks}0\r\n\r\n`
     fixture.node.scripted.onCall = (call) => {
-      if (call.call === 'transact') call.answer(committed({ kind: 'delete', deleted: true }))
+      if (call.call === 'transact') call.respond(committed({ kind: 'delete', deleted: true }))
     }
-    const client = new RawClient(fixture.port)
+    const client = new RawHttpClient(fixture.port)
     for (const target of ['/v1/kv/a', '/v1/kv?prefix=a'])
       expect.match(
-        errorOf((await client.send(chunked(target, '4\r\ndb=1\r\n')).answer()).body).message,
+        errorOf((await client.send(chunked(target, '4\r\ndb=1\r\n')).readResponse()).body).message,
         'body: must be empty'
       )
     expect.equal(fixture.node.scripted.calls, [])
-    expect.is((await client.send(chunked('/v1/kv/a', '')).answer()).status, 200)
+    expect.is((await client.send(chunked('/v1/kv/a', '')).readResponse()).status, 200)
   })
 
   test('two Idempotency-Key headers are rejected, but one may have a comma', async () => {
-    const client = new RawClient(fixture.port).send(
+    const client = new RawHttpClient(fixture.port).send(
       'DELETE /v1/kv/a HTTP/1.1\r\nHost: x\r\nIdempotency-Key: a\r\nidempotency-key: b\r\n\r\n'
     )
-    expect.match(errorOf((await client.answer()).body).message, 'Idempotency-Key: comes twice')
-    const { transaction } = await ask(
+    expect.match(errorOf((await client.readResponse()).body).message, 'Idempotency-Key: comes twice')
+    const { transaction } = await send(
       '/delete?key=a',
       { method: 'DELETE', headers: { 'idempotency-key': 'a, b' } },
       resultLost
@@ -363,7 +363,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     multipart.set('key', 'a')
     multipart.set('value', 'b')
     for (const body of [new URLSearchParams('key=a&value=b'), multipart]) {
-      const { transaction } = await ask(
+      const { transaction } = await send(
         '/set?ttl=60',
         { method: 'POST', body },
         committed({ kind: 'set', created: true })
@@ -375,7 +375,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
   })
 
   test('a batch may have the content type that fetch gives a string', async () => {
-    const { response } = await ask(
+    const { response } = await send(
       '/v1/batch',
       { method: 'POST', body: '{"operations":[{"op":"get","key":"a"}]}' },
       valueAt(4)
@@ -526,28 +526,32 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
         { op: 'add', key: 'b' }
       ]
     })
-    const client = new RawClient(fixture.port).send(
+    const client = new RawHttpClient(fixture.port).send(
       `POST /v1/batch HTTP/1.1\r\nHost: x\r\nContent-Length: ${body.length}\r\n\r\n${body}GET /v1/kv/b HTTP/1.1\r\nHost: x\r\n\r\n`
     )
     await fixture.node.scripted.next('transact')
     await fixture.server.stop(0)
     expect.equal(
-      [errorOf((await client.answer()).body).code, errorOf((await client.answer()).body).code, fixture.node.calls],
+      [
+        errorOf((await client.readResponse()).body).code,
+        errorOf((await client.readResponse()).body).code,
+        fixture.node.calls
+      ],
       ['write_unknown', 'stopping', []]
     )
   })
 
   test('a pipelined write waits for a batch before it that only checks its key', async () => {
     const body = JSON.stringify({ checks: [{ key: 'b', absent: true }], operations: [{ op: 'add', key: 'a' }] })
-    const client = new RawClient(fixture.port).send(
+    const client = new RawHttpClient(fixture.port).send(
       `POST /v1/batch HTTP/1.1\r\nHost: x\r\nContent-Length: ${body.length}\r\n\r\n${body}DELETE /v1/kv/b?db=1 HTTP/1.1\r\nHost: x\r\n\r\n`
     )
     await fixture.node.scripted.next('transact')
     await fixture.server.stop(0)
     expect.equal(
       [
-        errorOf((await client.answer()).body).code,
-        errorOf((await client.answer()).body).code,
+        errorOf((await client.readResponse()).body).code,
+        errorOf((await client.readResponse()).body).code,
         fixture.node.scripted.calls
       ],
       ['write_unknown', 'stopping', []]
@@ -567,7 +571,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
         hops,
         replica: { ms: 2, master: 'c', term: 3, acknowledgements: 2, voters: 3 }
       })
-      call.answer(committed({ kind: 'missing' }))
+      call.respond(committed({ kind: 'missing' }))
     }
     const timingOf = async (path: string, headers: Record<string, string>): Promise<string | undefined> =>
       (await fetch(`${fixture.url}${path}`, { headers })).headers

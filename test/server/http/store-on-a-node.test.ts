@@ -25,10 +25,10 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
   })
   after(() => node.stop())
 
-  const ask = (method: string, path: string, body: string | null = null, headers = {}): Promise<Response> =>
+  const send = (method: string, path: string, body: string | null = null, headers = {}): Promise<Response> =>
     fetch(`${node.http}/v1/${path}`, { method, body, headers })
   const batch = (body: object): Promise<Response> =>
-    ask('POST', 'batch', JSON.stringify(body), { 'content-type': 'application/json' })
+    send('POST', 'batch', JSON.stringify(body), { 'content-type': 'application/json' })
   const nextChange = async (
     reader: EventReader
   ): Promise<{ readonly id: string | undefined; readonly text: string }> => {
@@ -37,8 +37,11 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
   }
 
   /** Sends a batch of transactions, and returns the lines of the response by index. */
-  const joined = async (transactions: readonly unknown[], session = 'session-of-the-test'): Promise<Line[]> => {
-    const response = await ask('POST', 'transactions', JSON.stringify({ session, transactions }))
+  const sendTransactions = async (
+    transactions: readonly unknown[],
+    session = 'session-of-the-test'
+  ): Promise<Line[]> => {
+    const response = await send('POST', 'transactions', JSON.stringify({ session, transactions }))
     expect.is(response.headers.get('content-type'), 'application/x-ndjson')
     const lines = (await response.text())
       .trimEnd()
@@ -57,7 +60,10 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
       sequence: number,
       { slot = 0, by = 1, session = 'session-of-the-test' } = {}
     ): Promise<unknown> => {
-      const [line] = await joined([{ slot, sequence, operations: [{ op: 'add', key: 'slots', by }] }], session)
+      const [line] = await sendTransactions(
+        [{ slot, sequence, operations: [{ op: 'add', key: 'slots', by }] }],
+        session
+      )
       return line?.results?.[0]?.value ?? `${line?.error?.code} ${line?.error?.outcome}`
     }
     expect.equal([await add(1), await add(1), await add(5), await add(5)], ['1', '1', '2', '2'])
@@ -68,7 +74,7 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
 
   test('each batched transaction succeeds or fails alone', async () => {
     const set = { op: 'set', key: 'alone', value: 'text' }
-    const lines = await joined([
+    const lines = await sendTransactions([
       { slot: 7, sequence: 1, operations: [set] },
       null,
       { slot: 8, operations: [set] },
@@ -88,13 +94,13 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
       [400, { transactions: [] }],
       [413, { transactions: Array.from({ length: 1001 }, () => ({})) }]
     ] as const)
-      expect.is((await ask('POST', 'transactions', JSON.stringify(body))).status, status)
+      expect.is((await send('POST', 'transactions', JSON.stringify(body))).status, status)
   })
 
   test('a thousand batched reads are all served, also if some values are large', async () => {
-    await ask('PUT', 'kv/large', 'x'.repeat(100_000))
+    await send('PUT', 'kv/large', 'x'.repeat(100_000))
     const keys = Array.from({ length: 1000 }, (_, index) => (index % 20 === 0 ? 'large' : 'never'))
-    const lines = await joined(keys.map((key) => ({ operations: [{ op: 'get', key }] })))
+    const lines = await sendTransactions(keys.map((key) => ({ operations: [{ op: 'get', key }] })))
     expect.equal(
       lines.map(({ results }) => results?.map(({ value }) => value?.length)),
       keys.map((key) => [key === 'large' ? 100_000 : undefined])
@@ -102,14 +108,14 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
   })
 
   test('a long-poll read sees a key appear, change and expire', async () => {
-    const created = ask('GET', 'kv/waited?wait=60')
-    await ask('PUT', 'kv/waited', 'first')
+    const created = send('GET', 'kv/waited?wait=60')
+    await send('PUT', 'kv/waited', 'first')
     const etag = (await created).headers.get('etag') ?? ''
-    const changed = ask('GET', 'kv/waited?wait=60', null, { 'if-none-match': etag })
-    await ask('PUT', 'kv/waited', 'second', { 'if-match': etag })
+    const changed = send('GET', 'kv/waited?wait=60', null, { 'if-none-match': etag })
+    await send('PUT', 'kv/waited', 'second', { 'if-match': etag })
     expect.is(await (await changed).text(), 'second')
-    await ask('PUT', 'kv/waited?ttl=0.2', 'last')
-    expect.is((await ask('GET', 'kv/waited?wait=60', null, { 'if-none-match': '*' })).status, 404)
+    await send('PUT', 'kv/waited?ttl=0.2', 'last')
+    expect.is((await send('GET', 'kv/waited?wait=60', null, { 'if-none-match': '*' })).status, 404)
   })
 
   test('keys of any bytes are written anywhere by one batch, and come back in byte order, in pages and as a stream', async () => {
@@ -125,13 +131,13 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
     )
     const paged: string[] = []
     for (let cursor: string | undefined = ''; cursor !== undefined;) {
-      const page = (await (await ask('GET', `kv?prefix=%FF&limit=50&cursor=${cursor}`)).json()) as Page
+      const page = (await (await send('GET', `kv?prefix=%FF&limit=50&cursor=${cursor}`)).json()) as Page
       paged.push(...page.keys.map(({ key }) => key))
       cursor = page.cursor
     }
     expect.equal(paged, keys)
     const lines = await (
-      await ask('GET', 'kv?prefix=%FF&reverse=true', null, { accept: 'application/x-ndjson' })
+      await send('GET', 'kv?prefix=%FF&reverse=true', null, { accept: 'application/x-ndjson' })
     ).text()
     expect.equal(
       lines
@@ -144,7 +150,7 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
   })
 
   test('what the node rejects has the status of the contract', async () => {
-    await ask('PUT', 'kv/text', 'abc', { 'idempotency-key': 'k' })
+    await send('PUT', 'kv/text', 'abc', { 'idempotency-key': 'k' })
     const table: Array<[Response, number, RegExp]> = [
       [
         await batch({
@@ -157,28 +163,28 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
         /"a" and "b".*\{tag\}.*database/
       ],
       [await batch({ operations: [{ op: 'add', key: 'text' }] }), 409, /not a signed 64-bit integer/],
-      [await ask('PUT', 'kv/text', 'other', { 'idempotency-key': 'k' }), 422, /another request/],
-      [await ask('PUT', 'kv/text', 'other', { 'if-match': '"1-gzip"' }), 400, /^If-Match: .* found '"1-gzip"'/],
-      [await ask('PUT', 'kv/text', 'other', { 'if-match': '"999"' }), 412, /"text"/],
-      [await ask('GET', 'kv?cursor=nonsense'), 400, /^cursor: .*nonsense/],
-      [await ask('GET', 'watch?since=nonsense'), 400, /^since: .*nonsense/],
-      [await ask('GET', `kv?prefix=${'p'.repeat(1025)}`), 400, /^prefix: .*1024/]
+      [await send('PUT', 'kv/text', 'other', { 'idempotency-key': 'k' }), 422, /another request/],
+      [await send('PUT', 'kv/text', 'other', { 'if-match': '"1-gzip"' }), 400, /^If-Match: .* found '"1-gzip"'/],
+      [await send('PUT', 'kv/text', 'other', { 'if-match': '"999"' }), 412, /"text"/],
+      [await send('GET', 'kv?cursor=nonsense'), 400, /^cursor: .*nonsense/],
+      [await send('GET', 'watch?since=nonsense'), 400, /^since: .*nonsense/],
+      [await send('GET', `kv?prefix=${'p'.repeat(1025)}`), 400, /^prefix: .*1024/]
     ]
     for (const [response, status, message] of table) {
       expect.match(errorOf(await response.text()).message, message)
       expect.is(response.status, status, String(message))
     }
-    expect.is(await (await ask('GET', 'kv/text')).text(), 'abc')
+    expect.is(await (await send('GET', 'kv/text')).text(), 'abc')
   })
 
   test('a cursor and a position of another cluster are rejected', async () => {
     const other = await startRealNode('node1', '--partitions', '4')
     try {
-      const reader = new EventReader(await ask('GET', 'watch?prefix=own/'))
-      for (const key of ['own/a', 'own/b']) await ask('PUT', `kv/${key}`, '')
+      const reader = new EventReader(await send('GET', 'watch?prefix=own/'))
+      for (const key of ['own/a', 'own/b']) await send('PUT', `kv/${key}`, '')
       const { id = '' } = await nextChange(reader)
       await reader.close()
-      const { cursor = '' } = (await (await ask('GET', 'kv?prefix=own/&limit=1')).json()) as Page
+      const { cursor = '' } = (await (await send('GET', 'kv?prefix=own/&limit=1')).json()) as Page
       const table = [
         [`kv?prefix=own/&cursor=${cursor}`, {}],
         [`watch?prefix=own/&since=${encodeURIComponent(id)}`, {}],
@@ -195,12 +201,12 @@ suite("the store's routes on a real node", ({ test, before, after }) => {
   })
 
   test('a watch continues after Last-Event-ID, and ends with its position when the node stops', async () => {
-    const first = new EventReader(await ask('GET', 'watch?prefix=feed/'))
-    await ask('PUT', 'kv/feed/a', '1')
+    const first = new EventReader(await send('GET', 'watch?prefix=feed/'))
+    await send('PUT', 'kv/feed/a', '1')
     const { id } = await nextChange(first)
     await first.close()
-    await ask('PUT', 'kv/feed/b', '2')
-    const second = new EventReader(await ask('GET', 'watch?prefix=feed/', null, { 'last-event-id': id }))
+    await send('PUT', 'kv/feed/b', '2')
+    const second = new EventReader(await send('GET', 'watch?prefix=feed/', null, { 'last-event-id': id }))
     expect.match((await nextChange(second)).text, '"key":"feed/b"')
     const stopped = node.stop()
     const ended = (await second.until('ended')).at(-1)

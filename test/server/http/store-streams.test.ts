@@ -1,15 +1,15 @@
 import { toBucket, toRevision } from '../../../src/base/index.js'
-import { changesData } from '../../../src/server/http/store/event-data.js'
-import type { KeyChange, ScanAnswer, WatchEvent } from '../../../src/ports/index.js'
+import { encodeChanges } from '../../../src/server/http/store/event-data.js'
+import type { KeyChange, ScanResponse, WatchEvent } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import { pause, until } from '../../waiting.js'
-import { RawClient, errorOf, withFixture } from './fixture.js'
+import { RawHttpClient, errorOf, withFixture } from './fixture.js'
 import { EventReader } from './server-events.js'
 
 const MIB = 1024 * 1024
 const NDJSON = { headers: { accept: 'application/x-ndjson' } }
 const FORM = { 'content-type': 'application/x-www-form-urlencoded' }
-const page = (cursor: string | undefined, value: Buffer, ...keys: string[]): ScanAnswer => ({
+const page = (cursor: string | undefined, value: Buffer, ...keys: string[]): ScanResponse => ({
   kind: 'page',
   cursor,
   keys: keys.map((key) => ({ key: Buffer.from(key), revision: toRevision(9), value }))
@@ -25,8 +25,8 @@ const change = (value: Buffer): KeyChange => ({
 const mark: WatchEvent = { kind: 'mark', position: '8' }
 
 /** A client that has sent a GET, and reads nothing. */
-function stalledClient(port: number, path: string): RawClient {
-  const client = new RawClient(port).send(`GET ${path} HTTP/1.1\r\nHost: x\r\nAccept: application/x-ndjson\r\n\r\n`)
+function stalledClient(port: number, path: string): RawHttpClient {
+  const client = new RawHttpClient(port).send(`GET ${path} HTTP/1.1\r\nHost: x\r\nAccept: application/x-ndjson\r\n\r\n`)
   client.socket.pause()
   return client
 }
@@ -34,19 +34,19 @@ function stalledClient(port: number, path: string): RawClient {
 suite('scans and clears over HTTP', ({ test }) => {
   test('a stream is rejected over HTTP/1.0, where a client could not tell its end from a crash', () =>
     withFixture({}, async ({ port }) => {
-      const { status, body } = await new RawClient(port)
+      const { status, body } = await new RawHttpClient(port)
         .send('GET /v1/kv HTTP/1.0\r\nAccept: application/x-ndjson\r\n\r\n')
-        .answer()
+        .readResponse()
       expect.is(status, 400)
       expect.match(errorOf(body).message, 'proxy_http_version 1.1')
     }))
 
   test('a page has the shape of the contract', () =>
     withFixture({}, async ({ url, node }) => {
-      const asked = fetch(
+      const pending = fetch(
         `${url}/v1/kv?db=2&prefix=%FF&after=a&through=b&reverse=1&values=true&limit=2&cursor=c1&order=any`
       )
-      const { request, answer } = await node.scripted.next('scan')
+      const { request, respond } = await node.scripted.next('scan')
       expect.equal(request, {
         database: 2,
         prefix: Buffer.from([0xff]),
@@ -58,9 +58,9 @@ suite('scans and clears over HTTP', ({ test }) => {
         limit: 2,
         cursor: 'c1'
       })
-      answer(page('c2', one, 'a', 'ä'))
+      respond(page('c2', one, 'a', 'ä'))
       expect.is(
-        await (await asked).text(),
+        await (await pending).text(),
         '{"keys":[{"key":"a","revision":9,"value":"1"},{"key":"ä","revision":9,"value":"1"}],"cursor":"c2"}'
       )
     }))
@@ -73,7 +73,7 @@ suite('scans and clears over HTTP', ({ test }) => {
         ['c2', page(undefined, one, 'ä')]
       ])
       node.scripted.onCall = (call) => {
-        if (call.call === 'scan') call.answer(pages.get(call.request.cursor) as ScanAnswer)
+        if (call.call === 'scan') call.respond(pages.get(call.request.cursor) as ScanResponse)
       }
       expect.is(
         await (await fetch(`${url}/v1/kv`, NDJSON)).text(),
@@ -91,17 +91,17 @@ suite('scans and clears over HTTP', ({ test }) => {
     withFixture({}, async ({ port, node }) => {
       const client = stalledClient(port, '/v1/kv')
       client.socket.resume()
-      ;(await node.scripted.next('scan')).answer(page('c1', one, 'a'))
-      ;(await node.scripted.next('scan')).answer({ kind: 'failed', detail: { code: 'stopping' } })
+      ;(await node.scripted.next('scan')).respond(page('c1', one, 'a'))
+      ;(await node.scripted.next('scan')).respond({ kind: 'failed', detail: { code: 'stopping' } })
       await client.closed
       expect.match(client.rest.toString(), /"key":"a".*\{"error":\{"code":"stopping".*"cursor":"c1"\}\n\r\n$/s)
     }))
 
   test('a stream reads no further while its client does not read, and frees its memory when the client is gone', () =>
-    withFixture({ answersBytesMax: 1.5 * MIB }, async ({ url, port, node }) => {
+    withFixture({ responsesBytesMax: 1.5 * MIB }, async ({ url, port, node }) => {
       const { calls } = node.scripted
       node.scripted.onCall = (call) => {
-        if (call.call === 'scan') call.answer(page('more', Buffer.alloc(MIB, 'v'), 'a'))
+        if (call.call === 'scan') call.respond(page('more', Buffer.alloc(MIB, 'v'), 'a'))
       }
       const client = stalledClient(port, '/v1/kv')
       await until('the scan has begun', () => calls.length > 0)
@@ -135,11 +135,11 @@ suite('scans and clears over HTTP', ({ test }) => {
         ['db=1&all=true', { database: 1, prefix: undefined }],
         ['db=all&all=true', { database: 'all' }]
       ] as const) {
-        const asked = fetch(`${url}/v1/kv?${query}`, { method: 'DELETE' })
+        const pending = fetch(`${url}/v1/kv?${query}`, { method: 'DELETE' })
         const call = await node.scripted.next('clear')
         expect.equal(call.request, request)
-        call.answer({ kind: 'cleared', keyCount: 3 })
-        expect.is(await (await asked).text(), '{"deleted":3}')
+        call.respond({ kind: 'cleared', keyCount: 3 })
+        expect.is(await (await pending).text(), '{"deleted":3}')
       }
     }))
 
@@ -163,7 +163,7 @@ suite('scans and clears over HTTP', ({ test }) => {
 suite('watches over HTTP', ({ test }) => {
   test('events have the shapes of the contract, and Last-Event-ID wins over since', () =>
     withFixture({}, async ({ url, node }) => {
-      const asked = fetch(`${url}/v1/watch?key=a&prefix=b&key=c&db=2&since=1&previous=1`, {
+      const pending = fetch(`${url}/v1/watch?key=a&prefix=b&key=c&db=2&since=1&previous=1`, {
         headers: { 'last-event-id': '7' }
       })
       const { request } = await node.scripted.watch(
@@ -190,7 +190,7 @@ suite('watches over HTTP', ({ test }) => {
         latestOnly: false,
         requester: request.requester
       })
-      expect.equal((await (await asked).text()).split('\n\n'), [
+      expect.equal((await (await pending).text()).split('\n\n'), [
         'event: mark\nid: 8\ndata: {"position":"8"}',
         'id: 9\ndata: {"changes":[{"key":"a","kind":"set","value":"1","revision":9}]}',
         'event: reset\nid: start\ndata: {"position":"start"}',
@@ -207,9 +207,9 @@ suite('watches over HTTP', ({ test }) => {
         method: 'POST',
         body: new URLSearchParams(Array.from({ length: count }, (_, index) => ['key', String(index).padStart(50, 'k')]))
       })
-      const asked = fetch(`${url}/v1/watch?db=3`, form(1000))
+      const pending = fetch(`${url}/v1/watch?db=3`, form(1000))
       const { request } = await node.scripted.watch(mark)
-      expect.equal([request.targets.length, request.targets[999]?.database, (await asked).status], [1000, 3, 200])
+      expect.equal([request.targets.length, request.targets[999]?.database, (await pending).status], [1000, 3, 200])
       expect.match(errorOf(await (await fetch(`${url}/v1/watch`, form(1001))).text()).message, 'at most 1000')
     }))
 
@@ -218,12 +218,12 @@ suite('watches over HTTP', ({ test }) => {
       const body = `${`key=${'%FF'.repeat(1024)}&`.repeat(1000)}since=${'A'.repeat(14_000)}`
       const responses: Response[] = [] // `fetch` closes the stream of a response that is garbage collected
       for (let count = 0; count < 2; count++) {
-        const asked = fetch(`${url}/v1/watch`, { method: 'POST', headers: FORM, body })
+        const pending = fetch(`${url}/v1/watch`, { method: 'POST', headers: FORM, body })
         const {
           request: { targets, since }
         } = await node.scripted.watch(mark)
         expect.equal([targets.length, targets[999]?.key.length, since?.length], [1000, 1024, 14_000])
-        responses.push(await asked)
+        responses.push(await pending)
       }
       expect.equal(
         responses.map(({ status }) => status),
@@ -236,14 +236,14 @@ suite('watches over HTTP', ({ test }) => {
       const post = (body: string): Promise<Response> =>
         fetch(`${url}/v1/watch`, { method: 'POST', headers: FORM, body })
       expect.match(errorOf(await (await post(`${'key=a&'.repeat(2000)}unread`)).text()).message, 'at most 1000')
-      const asked = post(`${'db=1&'.repeat(1000)}prefix=${'p'.repeat(100_000)}`)
+      const pending = post(`${'db=1&'.repeat(1000)}prefix=${'p'.repeat(100_000)}`)
       const { request } = await node.scripted.watch({
         kind: 'ended',
         detail: { code: 'key_too_large', sizeBytes: 100_000, sizeBytesMax: 1024 },
         position: undefined
       })
       expect.is(new Set(request.targets.map(({ key }) => key.buffer)).size, 1)
-      await asked
+      await pending
     }))
 
   test('a silent reset sends keep-alives until it is current', () =>
@@ -262,20 +262,20 @@ suite('watches over HTTP', ({ test }) => {
 
   test('a watch that is rejected is an ordinary error', () =>
     withFixture({}, async ({ url, node }) => {
-      const asked = fetch(`${url}/v1/watch`)
+      const pending = fetch(`${url}/v1/watch`)
       await node.scripted.watch({
         kind: 'ended',
         detail: { code: 'not_implemented', feature: 'watch' },
         position: undefined
       })
-      expect.is((await asked).status, 501)
+      expect.is((await pending).status, 501)
     }))
 
   test('a server that stops ends its watches with their position, long before its grace period is over', () =>
     withFixture({}, async ({ url, node, server }) => {
-      const asked = fetch(`${url}/v1/watch`)
+      const pending = fetch(`${url}/v1/watch`)
       await node.scripted.watch(mark, { kind: 'changes', changes: [change(one)], position: '9' })
-      const reader = new EventReader(await asked)
+      const reader = new EventReader(await pending)
       const stopped = server.stop(600_000)
       expect.is((await reader.until('ended')).at(-1)?.id, '9')
       expect.is(await reader.next(), undefined)
@@ -307,10 +307,10 @@ suite('watches over HTTP', ({ test }) => {
     }))
 
   test('an event is encoded once, and counts once against the limit for responses, however many readers it has', () =>
-    withFixture({ answersBytesMax: 1.5 * MIB }, async ({ url, node }) => {
+    withFixture({ responsesBytesMax: 1.5 * MIB }, async ({ url, node }) => {
       const large = change(Buffer.alloc(MIB, 'v'))
-      expect.is(changesData([large]), changesData([large]))
-      const asked = [1, 2, 3].map(async () => new EventReader(await fetch(`${url}/v1/watch`)).until('ended'))
+      expect.is(encodeChanges([large]), encodeChanges([large]))
+      const pending = [1, 2, 3].map(async () => new EventReader(await fetch(`${url}/v1/watch`)).until('ended'))
       const watches = [
         await node.scripted.watch(mark),
         await node.scripted.watch(mark),
@@ -319,7 +319,7 @@ suite('watches over HTTP', ({ test }) => {
       for (const { reader } of watches) reader.event({ kind: 'changes', changes: [large], position: '9' })
       for (const { reader } of watches)
         reader.event({ kind: 'changes', changes: [change(Buffer.alloc(MIB, 'w'))], position: '10' })
-      for (const events of await Promise.all(asked))
+      for (const events of await Promise.all(pending))
         expect.equal(
           events.map(({ name, id }) => `${name} ${id}`),
           ['mark 8', 'message 9', 'ended 9']
@@ -327,30 +327,30 @@ suite('watches over HTTP', ({ test }) => {
     }))
 
   test('an event or a page that alone exceeds the limit for responses is sent, or its client could never get past it', () =>
-    withFixture({ answersBytesMax: MIB }, async ({ url, node }) => {
+    withFixture({ responsesBytesMax: MIB }, async ({ url, node }) => {
       const value = Buffer.alloc(MIB, 'v')
-      const asked = fetch(`${url}/v1/watch`)
+      const pending = fetch(`${url}/v1/watch`)
       const { reader } = await node.scripted.watch(mark)
       reader.event({ kind: 'changes', changes: [change(value)], position: '9' })
       reader.event({ kind: 'ended', detail: { code: 'stopping' }, position: '9' })
       expect.equal(
-        (await new EventReader(await asked).until('ended')).map(({ name }) => name),
+        (await new EventReader(await pending).until('ended')).map(({ name }) => name),
         ['mark', 'message', 'ended']
       )
       node.scripted.onCall = (call) => {
-        if (call.call === 'scan') call.answer(page(undefined, value, 'a'))
+        if (call.call === 'scan') call.respond(page(undefined, value, 'a'))
       }
       expect.ok((await (await fetch(`${url}/v1/kv`)).text()).length > MIB)
     }))
 
   test('readers with different parts of one transaction do not share its encoding', () => {
     const [first, second, third] = [change(one), change(one), change(one)]
-    expect.is(new Set([[first, second], [first, third], [first]].map(changesData)).size, 3)
+    expect.is(new Set([[first, second], [first, third], [first]].map(encodeChanges)).size, 3)
   })
 
   test('a clear of database 0 names its buckets, because the keys of the others stay', () =>
     withFixture({}, async ({ url, node }) => {
-      const asked = fetch(`${url}/v1/watch`)
+      const pending = fetch(`${url}/v1/watch`)
       const cleared: KeyChange = {
         database: 0,
         key: Buffer.alloc(0),
@@ -364,16 +364,16 @@ suite('watches over HTTP', ({ test }) => {
         { kind: 'ended', detail: { code: 'stopping' }, position: '9' }
       )
       expect.match(
-        await (await asked).text(),
+        await (await pending).text(),
         '{"key":"","kind":"cleared","revision":9,"buckets":{"first":0,"last":511}}'
       )
     }))
 
   test('a client that closes its connection ends its watch', () =>
     withFixture({}, async ({ url, node }) => {
-      const asked = fetch(`${url}/v1/watch`)
+      const pending = fetch(`${url}/v1/watch`)
       await node.scripted.watch(mark)
-      await new EventReader(await asked).close()
+      await new EventReader(await pending).close()
       await node.scripted.next('cancel-watch')
     }))
 

@@ -1,8 +1,8 @@
 import { describeKvError, silentLogger } from '../../../src/base/index.js'
-import { WebPages, createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
+import { CorsGuard, createHttpServer, httpOptionsDefault } from '../../../src/server/http/index.js'
 import { expect, suite } from '../../harness.js'
 import { FakeNode } from './fake-node.js'
-import { RawClient, errorOf } from './fixture.js'
+import { RawHttpClient, errorOf } from './fixture.js'
 
 const SHOP = 'https://shop.example'
 
@@ -10,28 +10,28 @@ const SHOP = 'https://shop.example'
  * Sends a request with these headers on a new connection, and returns the status. Connections are not reused: after one
  * request that the server's own fast parser does not support, node:http handles all later requests on that connection.
  */
-type Ask = (headers: Readonly<Record<string, string>>, line?: string) => Promise<number>
+type Send = (headers: Readonly<Record<string, string>>, line?: string) => Promise<number>
 
 async function withPages(
   origins: readonly string[],
-  body: (ask: Ask, client: RawClient) => Promise<void>
+  body: (send: Send, client: RawHttpClient) => Promise<void>
 ): Promise<void> {
   const server = createHttpServer(new FakeNode(), httpOptionsDefault, silentLogger, [
-    new WebPages(origins, ['db.internal'])
+    new CorsGuard(origins, ['db.internal'])
   ])
   const { port } = await server.listen('127.0.0.1', 0)
-  const client = new RawClient(port)
+  const client = new RawHttpClient(port)
   try {
     await body(async (headers, line = 'GET /get?key=a') => {
-      const asking = new RawClient(port).send(
+      const requester = new RawHttpClient(port).send(
         `${line} HTTP/1.1\r\n${Object.entries({ Host: `127.0.0.1:${port}`, 'Content-Length': '0', ...headers })
           .map(([name, value]) => `${name}: ${value}\r\n`)
           .join('')}\r\n`
       )
-      const answer = await asking.answer()
-      asking.close()
-      if (answer.status === 403 || answer.status === 421) expect.is(errorOf(answer.body).outcome, 'unchanged')
-      return answer.status
+      const response = await requester.readResponse()
+      requester.close()
+      if (response.status === 403 || response.status === 421) expect.is(errorOf(response.body).outcome, 'unchanged')
+      return response.status
     }, client)
   } finally {
     client.close()
@@ -43,7 +43,7 @@ const FOUND = 404 // the request was allowed; the key just does not exist
 
 suite('web pages', ({ test }) => {
   test('of other sites can neither read nor write', () =>
-    withPages([], async (ask) => {
+    withPages([], async (send) => {
       for (const line of [
         'GET /get?key=a',
         'POST /set',
@@ -52,15 +52,15 @@ suite('web pages', ({ test }) => {
         'OPTIONS /set',
         'DELETE /delete?key=a'
       ]) {
-        expect.is(await ask({ 'Sec-Fetch-Site': 'cross-site' }, line), 403, line)
-        expect.is(await ask({ 'Sec-Fetch-Site': 'same-site', Origin: 'http://127.0.0.1:1' }, line), 403, line)
-        expect.is(await ask({ Origin: 'http://evil.example' }, line), 403, line)
-        expect.is(await ask({ Origin: 'null' }, line), 403, line)
+        expect.is(await send({ 'Sec-Fetch-Site': 'cross-site' }, line), 403, line)
+        expect.is(await send({ 'Sec-Fetch-Site': 'same-site', Origin: 'http://127.0.0.1:1' }, line), 403, line)
+        expect.is(await send({ Origin: 'http://evil.example' }, line), 403, line)
+        expect.is(await send({ Origin: 'null' }, line), 403, line)
       }
     }))
 
   test('that are rejected are named in the error, or the error says that they hide their origin', () =>
-    withPages([], async (_ask, client) => {
+    withPages([], async (_send, client) => {
       for (const [header, named] of [
         ['Origin: http://a.example', 'http://a.example'],
         ['Referer: http://a.example/b', 'http://a.example'],
@@ -69,7 +69,7 @@ suite('web pages', ({ test }) => {
       ] as const) {
         const { body } = await client
           .send(`GET /get?key=a HTTP/1.1\r\nHost: localhost\r\nSec-Fetch-Site: cross-site\r\n${header}\r\n\r\n`)
-          .answer()
+          .readResponse()
         expect.is(errorOf(body).message, describeKvError({ code: 'origin_rejected', origin: named }), header)
         expect.ok(
           errorOf(body).message.startsWith(
@@ -81,21 +81,21 @@ suite('web pages', ({ test }) => {
     }))
 
   test('of this node itself are allowed, and so are requests that a user makes in a browser', () =>
-    withPages([], async (ask) => {
-      expect.is(await ask({ 'Sec-Fetch-Site': 'none', 'Accept-Language': 'de' }), FOUND)
-      expect.is(await ask({ 'Sec-Fetch-Site': 'same-origin' }), FOUND)
-      expect.is(await ask({ Host: '10.0.0.7:8080', Origin: 'http://10.0.0.7:8080', 'Accept-Language': 'de' }), FOUND)
+    withPages([], async (send) => {
+      expect.is(await send({ 'Sec-Fetch-Site': 'none', 'Accept-Language': 'de' }), FOUND)
+      expect.is(await send({ 'Sec-Fetch-Site': 'same-origin' }), FOUND)
+      expect.is(await send({ Host: '10.0.0.7:8080', Origin: 'http://10.0.0.7:8080', 'Accept-Language': 'de' }), FOUND)
     }))
 
   test('can use this node only under its own names, since any other name could be made to point to it', () =>
-    withPages([], async (ask) => {
+    withPages([], async (send) => {
       for (const browser of [
         { 'Accept-Language': 'en' },
         { 'Sec-Fetch-Site': 'same-origin' },
         { Origin: 'http://evil.example' }
       ]) {
         for (const host of ['evil.example', 'evil.example:80', 'localhost.evil.example', '127.0.0.1.evil.example', ''])
-          expect.is(await ask({ Host: host, ...browser }), 421, host)
+          expect.is(await send({ Host: host, ...browser }), 421, host)
       }
       for (const host of [
         'localhost',
@@ -106,19 +106,19 @@ suite('web pages', ({ test }) => {
         '[::1]:8080',
         'db.internal:8080'
       ])
-        expect.is(await ask({ Host: host, 'Accept-Language': 'en' }), FOUND, host)
+        expect.is(await send({ Host: host, 'Accept-Language': 'en' }), FOUND, host)
     }))
 
   test('are recognised by their headers, so other clients may use any host name', () =>
-    withPages([], async (ask) => {
-      expect.is(await ask({ Host: 'gokeydb' }), FOUND)
+    withPages([], async (send) => {
+      expect.is(await send({ Host: 'gokeydb' }), FOUND)
       expect.is(
-        await ask({ Host: 'gokeydb', 'accept-language': '*', 'sec-fetch-mode': 'cors' }),
+        await send({ Host: 'gokeydb', 'accept-language': '*', 'sec-fetch-mode': 'cors' }),
         FOUND,
         'the fetch of Node.js'
       )
       expect.is(
-        await ask({
+        await send({
           Host: 'gokeydb',
           accept: '*/*',
           'accept-language': '*',
@@ -129,23 +129,23 @@ suite('web pages', ({ test }) => {
         'the fetch of Deno'
       )
       for (const encodings of ['gzip, deflate', 'gzip, deflate, br', 'identity', 'gzip'])
-        expect.is(await ask({ Host: 'gokeydb', 'accept-language': '*', 'accept-encoding': encodings }), 421, encodings)
-      expect.is(await ask({ Host: 'gokeydb', 'User-Agent': 'Mozilla/5.0', Referer: 'http://x' }), FOUND)
+        expect.is(await send({ Host: 'gokeydb', 'accept-language': '*', 'accept-encoding': encodings }), 421, encodings)
+      expect.is(await send({ Host: 'gokeydb', 'User-Agent': 'Mozilla/5.0', Referer: 'http://x' }), FOUND)
     }))
 
   test('that are allowed can read a stream', async () => {
     const node = new FakeNode()
-    const server = createHttpServer(node, httpOptionsDefault, silentLogger, [new WebPages([SHOP], [])])
+    const server = createHttpServer(node, httpOptionsDefault, silentLogger, [new CorsGuard([SHOP], [])])
     const { port } = await server.listen('127.0.0.1', 0)
-    const asked = fetch(`http://127.0.0.1:${port}/v1/watch`, { headers: { origin: SHOP } })
+    const pending = fetch(`http://127.0.0.1:${port}/v1/watch`, { headers: { origin: SHOP } })
     await node.scripted.watch({ kind: 'mark', position: '1' })
-    const { headers } = await asked
+    const { headers } = await pending
     await server.stop(0)
     expect.is(headers.get('access-control-allow-origin'), SHOP)
   })
 
   test('that are allowed can read all responses including errors, and learn what they may send', () =>
-    withPages([SHOP], async (ask, client) => {
+    withPages([SHOP], async (send, client) => {
       const headersOf = async (
         line: string,
         headers: Readonly<Record<string, string>>
@@ -155,7 +155,7 @@ suite('web pages', ({ test }) => {
             .map(([name, value]) => `${name}: ${value}\r\n`)
             .join('')}\r\n`
         )
-        return (await client.answer()).headers
+        return (await client.readResponse()).headers
       }
       const read = await headersOf('GET /get?key=a', { Origin: SHOP })
       expect.equal(
@@ -176,18 +176,18 @@ suite('web pages', ({ test }) => {
         ['DELETE', 'content-type', 'true', 'true']
       )
       expect.is(
-        await ask({ Origin: SHOP, 'Access-Control-Request-Method': 'PUT' }, 'OPTIONS /nowhere'),
+        await send({ Origin: SHOP, 'Access-Control-Request-Method': 'PUT' }, 'OPTIONS /nowhere'),
         204,
         'so that the page can read the 404'
       )
       expect.is(
-        await ask({ Host: 'shop.example', 'Sec-Fetch-Site': 'same-origin' }),
+        await send({ Host: 'shop.example', 'Sec-Fetch-Site': 'same-origin' }),
         FOUND,
         'behind a proxy that keeps the host name'
       )
       for (const line of ['GET /get?key=a', 'OPTIONS /delete'])
         expect.ok(
-          (await ask(
+          (await send(
             {
               Host: 'db.example',
               Origin: SHOP,
@@ -199,28 +199,28 @@ suite('web pages', ({ test }) => {
           'with any host name of this node'
         )
       expect.is(
-        await ask({ Host: 'db.example', 'Accept-Language': 'en' }),
+        await send({ Host: 'db.example', 'Accept-Language': 'en' }),
         421,
         'the request does not say which page it is from'
       )
       expect.is(
-        await ask({ 'Sec-Fetch-Site': 'cross-site', Referer: `${SHOP}/a` }),
+        await send({ 'Sec-Fetch-Site': 'cross-site', Referer: `${SHOP}/a` }),
         FOUND,
         'a link or an image, for which browsers send no Origin'
       )
       expect.is(
-        await ask({ Host: 'evil.example', 'Sec-Fetch-Site': 'cross-site', Referer: `${SHOP}/a` }),
+        await send({ Host: 'evil.example', 'Sec-Fetch-Site': 'cross-site', Referer: `${SHOP}/a` }),
         421,
         'a link to a host name that may have been made to point here: other pages of that name could read the response'
       )
-      expect.is(await ask({ 'Sec-Fetch-Site': 'cross-site', Referer: `http://evil.example/${SHOP}` }), 403)
-      expect.is(await ask({ Origin: 'null', Referer: SHOP }, 'POST /set'), 403)
-      expect.is(await ask({ Origin: 'https://shop.example.evil.example' }), 403)
-      expect.is(await ask({ Origin: 'http://shop.example' }), 403)
+      expect.is(await send({ 'Sec-Fetch-Site': 'cross-site', Referer: `http://evil.example/${SHOP}` }), 403)
+      expect.is(await send({ Origin: 'null', Referer: SHOP }, 'POST /set'), 403)
+      expect.is(await send({ Origin: 'https://shop.example.evil.example' }), 403)
+      expect.is(await send({ Origin: 'http://shop.example' }), 403)
     }))
 
   test('are rejected for a `Referer` that is no URL, also when the check has been optimized', () => {
-    const pages = new WebPages([], [])
+    const pages = new CorsGuard([], [])
     // The bytes of this host name would be valid as UTF-8, but headers are Latin-1.
     const headers: Record<string, string> = {
       host: 'localhost',
@@ -228,41 +228,41 @@ suite('web pages', ({ test }) => {
       referer: 'http://\xc3\x80/'
     }
     const request = { method: 'GET', path: '/get', header: (name: string) => headers[name] } as Parameters<
-      WebPages['onRequest']
+      CorsGuard['onRequest']
     >[0]
     for (let count = 0; count < 50_000; count++) expect.is(pages.onRequest(request)?.code, 'origin_rejected')
   })
 
   test('of an app can be allowed, although its origin names no host', () =>
-    withPages(['app://notes.example'], async (ask) => {
-      expect.is(await ask({ Origin: 'app://notes.example' }), FOUND)
-      expect.is(await ask({ Host: 'notes.example', 'Accept-Language': 'en' }), 421)
+    withPages(['app://notes.example'], async (send) => {
+      expect.is(await send({ Origin: 'app://notes.example' }), FOUND)
+      expect.is(await send({ Host: 'notes.example', 'Accept-Language': 'en' }), 421)
     }))
 
   test('can all be allowed', () =>
-    withPages(['*'], async (ask, client) => {
+    withPages(['*'], async (send, client) => {
       const { headers } = await client
         .send('GET /get?key=a HTTP/1.1\r\nHost: a\r\nOrigin: http://evil.example\r\n\r\n')
-        .answer()
+        .readResponse()
       expect.equal(
         ['origin', 'credentials'].map((name) => headers.get(`access-control-allow-${name}`)),
         ['http://evil.example', undefined],
         'but without the credentials by which a proxy recognises users'
       )
       expect.is(
-        await ask({ Host: 'any.example', Origin: 'http://evil.example', 'Sec-Fetch-Site': 'cross-site' }),
+        await send({ Host: 'any.example', Origin: 'http://evil.example', 'Sec-Fetch-Site': 'cross-site' }),
         FOUND
       )
-      expect.is(await ask({ Host: 'any.example', 'Sec-Fetch-Site': 'cross-site' }), FOUND, 'a link')
+      expect.is(await send({ Host: 'any.example', 'Sec-Fetch-Site': 'cross-site' }), FOUND, 'a link')
     }))
 })
 
 suite('the Host header', ({ test }) => {
   test('must occur once, and be a host', () =>
-    withPages([], async (ask) => {
+    withPages([], async (send) => {
       for (const host of ['bad host', 'a/b', 'a@b', '[::1', '::1', 'a:b', 'a:1:2', 'a\r\nhost: a'])
-        expect.is(await ask({ Host: host }), 400, host)
+        expect.is(await send({ Host: host }), 400, host)
       for (const host of ['a_b.c-d:1', '[fe80::1]', '[fe80::1%eth0]:80', 'xn--mnchen-3ya.de', 'a:'])
-        expect.is(await ask({ Host: host }), FOUND, host)
+        expect.is(await send({ Host: host }), FOUND, host)
     }))
 })

@@ -10,11 +10,11 @@ suite('GET /v1/activity', ({ test }) => {
   test('has the requests of HTTP and of Redis, and only the keys that the token may read', async () => {
     const node = await startRealNode()
     const redis = new RespClient(Number(new URL(node.http).port))
-    const seenWith = async (name: string, rights: object): Promise<Activity> => {
+    const seenWith = async (name: string, permissions: object): Promise<Activity> => {
       const made = await fetch(`${node.http}/v1/tokens`, {
         method: 'POST',
         headers: { 'content-type': 'application/json' },
-        body: JSON.stringify({ name, ...rights })
+        body: JSON.stringify({ name, ...permissions })
       })
       const { token } = (await made.json()) as { token: string }
       return (await (
@@ -24,7 +24,7 @@ suite('GET /v1/activity', ({ test }) => {
     try {
       for (const path of ['app:1', 'app:1?db=2', 'secret'])
         expect.ok((await fetch(`${node.http}/v1/kv/${path}`, { method: 'PUT', body: 'v' })).ok)
-      await redis.ask(['SET', Buffer.of(0xff), 'v'])
+      await redis.call(['SET', Buffer.of(0xff), 'v'])
       await redis.pipeline(Array.from({ length: 200 }, () => ['GET', 'app:2']))
       const all = await seenWith('root', { admin: true })
       expect.is(all.hotKeys[0]?.key, 'app:2')

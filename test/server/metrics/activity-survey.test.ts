@@ -4,7 +4,7 @@ import type { ActivityReport } from '../../../src/ports/index.js'
 import { decodeClusterFrame } from '../../../protocols/cluster/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
-import { grown } from '../../node/scaling-world.js'
+import { startGrownCluster } from '../../node/scaling-world.js'
 
 async function activityAt(world: World, name: string, withinMs: number): Promise<ActivityReport> {
   let report: ActivityReport | undefined
@@ -19,28 +19,28 @@ async function activityAt(world: World, name: string, withinMs: number): Promise
  * Counts the activity RPCs that reach a node. With `isOld` they are dropped, as by a version that skips unknown
  * messages.
  */
-function watchQuestions(world: World, name: string): { count: number; isOld: boolean } {
+function countRpcs(world: World, name: string): { count: number; isOld: boolean } {
   const { driver } = world.node(name)
   expect.ok(driver)
   const input = driver.input.bind(driver)
   const watched = { count: 0, isOld: false }
   driver.input = (given) => {
-    const isQuestion =
+    const isRpc =
       given.kind === 'frame' &&
       given.channel === 'cluster' &&
       decodeClusterFrame(given.payload).some(({ kind }) => kind === 'activity-request')
-    if (isQuestion) watched.count++
-    if (!isQuestion || !watched.isOld) input(given)
+    if (isRpc) watched.count++
+    if (!isRpc || !watched.isOld) input(given)
   }
   return watched
 }
 
-const answered = ({ nodes }: ActivityReport): string =>
+const responded = ({ nodes }: ActivityReport): string =>
   nodes.map(({ name, rates }) => (rates === undefined ? '-' : name)).join('')
 
 suite('the activity of a cluster', ({ test }) => {
   test('is added up over all nodes, through any of them', async () => {
-    const world = await grown('activity', 'abc', 4)
+    const world = await startGrownCluster('activity', 'abc', 4)
     for (let tick = 0; tick < 250; tick++) {
       for (const name of 'ab')
         world.node(name).driver?.get(Buffer.from('hot'), { consistency: 'linearizable', timeoutMs: 5000 }, () => {})
@@ -77,24 +77,24 @@ suite('the activity of a cluster', ({ test }) => {
   })
 
   test('costs one RPC a second however many clients poll, none while no client polls, and an unresponsive member delays one round', async () => {
-    const world = await grown('activity rounds', 'abc', 1)
-    const questions = watchQuestions(world, 'b')
+    const world = await startGrownCluster('activity rounds', 'abc', 1)
+    const rpcs = countRpcs(world, 'b')
     await world.run(3000)
-    expect.is(questions.count, 0)
+    expect.is(rpcs.count, 0)
     for (let i = 0; i < 300; i++) world.node('a').driver?.activity(() => {})
     await world.run(100)
-    expect.equal([answered(await activityAt(world, 'a', 20)), questions.count], ['abc', 1])
-    questions.isOld = true
+    expect.equal([responded(await activityAt(world, 'a', 20)), rpcs.count], ['abc', 1])
+    rpcs.isOld = true
     await world.run(REPLY_AGE_MS_MAX)
-    expect.is(answered(await activityAt(world, 'a', ROUND_MS_MAX + 20)), 'a-c')
+    expect.is(responded(await activityAt(world, 'a', ROUND_MS_MAX + 20)), 'a-c')
     await world.run(ROUND_EVERY_MS)
-    expect.is(answered(await activityAt(world, 'a', 100)), 'a-c')
-    questions.isOld = false
+    expect.is(responded(await activityAt(world, 'a', 100)), 'a-c')
+    rpcs.isOld = false
     world.crash('c')
     for (let round = 0; round < 4; round++) {
       await world.run(ROUND_EVERY_MS)
       await activityAt(world, 'a', ROUND_MS_MAX + 20)
     }
-    expect.is(answered(await activityAt(world, 'a', 100)), 'ab-')
+    expect.is(responded(await activityAt(world, 'a', 100)), 'ab-')
   })
 })

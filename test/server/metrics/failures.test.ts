@@ -1,7 +1,7 @@
 import { metricsText } from '../../../src/server/metrics/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
-import { grown } from '../../node/scaling-world.js'
+import { startGrownCluster } from '../../node/scaling-world.js'
 import { samplesOf } from './samples.js'
 
 /** The values of series, added up over the running nodes. */
@@ -18,7 +18,7 @@ async function sums(world: World, ...series: string[]): Promise<number[]> {
 
 suite('the metrics of a cluster', ({ test }) => {
   test('show the loss of a node, the elections, the lag, and then the loss of the quorum', async () => {
-    const world = await grown('metrics', 'abc', 4)
+    const world = await startGrownCluster('metrics', 'abc', 4)
     await world.run(30_000)
     expect.equal(
       await sums(

@@ -70,7 +70,7 @@ suite('the metrics of a real node', ({ test, before, after }) => {
       ['GET', 'b'],
       ['GET', 'c']
     ])
-    await redis.ask(['INCR', 'n'])
+    await redis.call(['INCR', 'n'])
     await new Promise((resolve) => {
       node.api.get(Buffer.from('a'), { consistency: 'linearizable', timeoutMs: 5000 }, resolve)
     })
@@ -128,7 +128,7 @@ suite('the metrics of a real node', ({ test, before, after }) => {
   })
 
   test('are in INFO all, and not in the plain INFO that clients send when they connect', async () => {
-    const all = await redis.ask(['INFO', 'all'])
+    const all = await redis.call(['INFO', 'all'])
     const text = await scrape()
     expect.equal(
       familiesOf(text)
@@ -151,7 +151,7 @@ suite('the metrics of a real node', ({ test, before, after }) => {
         .filter((line) => !/^(# \w+|\w+:[^:\s]+|)$/.test(line)),
       []
     )
-    expect.equal((await redis.ask(['INFO'])).match(/(?<=# )\w+/g), [
+    expect.equal((await redis.call(['INFO'])).match(/(?<=# )\w+/g), [
       'Server',
       'Clients',
       'Memory',
@@ -162,7 +162,7 @@ suite('the metrics of a real node', ({ test, before, after }) => {
       'Cluster',
       'Keyspace'
     ])
-    expect.equal((await redis.ask(['INFO', 'GOSSIP', 'cpu'])).match(/(?<=# )\w+/g), ['CPU', 'Gossip'])
+    expect.equal((await redis.call(['INFO', 'GOSSIP', 'cpu'])).match(/(?<=# )\w+/g), ['CPU', 'Gossip'])
   })
 
   test('are fewer than 1,000 series with 1,024 partitions, and have the details of those in trouble', async () => {

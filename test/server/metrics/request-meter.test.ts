@@ -2,16 +2,16 @@ import { Histogram, Prng } from '../../../src/base/index.js'
 import { activityReport } from '../../../src/node/status/activity-report.js'
 import { WINDOW_MS } from '../../../src/node/requests/recent-keys.js'
 import { RequestMeter } from '../../../src/node/requests/request-meter.js'
-import type { Answered } from '../../../src/node/requests/request-meter.js'
+import type { CompletedRequest } from '../../../src/node/requests/request-meter.js'
 import type { ActivityReport } from '../../../src/ports/index.js'
 import { decodeClusterFrame, encodeClusterFrame } from '../../../protocols/cluster/index.js'
 import { expect, suite } from '../../harness.js'
 import { map } from '../../protocols/samples.js'
 
-const get = (key: string, arrivedMs: number, answer: unknown = { kind: 'missing' }): Answered => ({
-  asked: { kind: 'get', key: Buffer.from(key), consistency: 'linearizable', timeoutMs: 1, answer: () => {} },
+const get = (key: string, arrivedMs: number, response: unknown = { kind: 'missing' }): CompletedRequest => ({
+  request: { kind: 'get', key: Buffer.from(key), consistency: 'linearizable', timeoutMs: 1, respond: () => {} },
   arrivedMs,
-  answer
+  response
 })
 
 /** The activity report that another node would build from this meter. */

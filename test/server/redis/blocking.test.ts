@@ -17,7 +17,7 @@ suite('a Redis command that blocks', ({ test, before, after, beforeEach }) => {
   beforeEach(() => converse(other, [['FLUSHDB', '+OK']]))
 
   async function untilBlocked(): Promise<void> {
-    while (!(await other.ask('CLIENT LIST')).includes('flags=b'));
+    while (!(await other.call('CLIENT LIST')).includes('flags=b'));
   }
 
   async function blocked(...commands: Words[]): Promise<RespClient> {
@@ -29,7 +29,7 @@ suite('a Redis command that blocks', ({ test, before, after, beforeEach }) => {
   test('follows the commands before it, holds up those behind it, and comes before the next of its waker', async () => {
     const client = await blocked('SET a 1', 'BLPOP none l 0', 'INCR a')
     expect.is(await client.reply(), '+OK')
-    expect.match(await other.ask('INFO clients'), /blocked_clients:1\r/)
+    expect.match(await other.call('INFO clients'), /blocked_clients:1\r/)
     await converse(other, [
       ['GET a', '"1"'],
       ['RPUSH l x y', '2'],
@@ -90,15 +90,15 @@ suite('a Redis command that blocks', ({ test, before, after, beforeEach }) => {
 
   test('is ended by CLIENT UNBLOCK', async () => {
     const client = fixture.connect()
-    const id = await client.ask('CLIENT ID')
+    const id = await client.call('CLIENT ID')
     for (const [how, reply] of [
       ['TIMEOUT', /^nil\[\]$/],
       ['ERROR', /^-UNBLOCKED/]
     ] as const) {
-      expect.is(await other.ask(`CLIENT UNBLOCK ${id}`), '0')
+      expect.is(await other.call(`CLIENT UNBLOCK ${id}`), '0')
       client.send('XREAD BLOCK 0 STREAMS s $')
       await untilBlocked()
-      expect.is(await other.ask(`CLIENT UNBLOCK ${id} ${how}`), '1')
+      expect.is(await other.call(`CLIENT UNBLOCK ${id} ${how}`), '1')
       expect.match(await client.reply(), reply)
     }
   })

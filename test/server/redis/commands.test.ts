@@ -391,10 +391,10 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['EXEC', /^\[\+OK, -ERR .*overflow, 1\]$/]
   ],
   'a transaction that lacks a command is not executed': ['NOSUCH', 'GET', 'GET ', 'DBSIZE', 'HELLO 3'].flatMap(
-    (refused): Dialogue => [
+    (rejected): Dialogue => [
       ['MULTI', OK],
       ['SET a 1', QUEUED],
-      [refused, /^-(ERR|LIMIT|UNSUPPORTED) /],
+      [rejected, /^-(ERR|LIMIT|UNSUPPORTED) /],
       ['SET a 2', QUEUED],
       ['EXEC', EXECABORT],
       ['MULTI', OK],
@@ -463,7 +463,7 @@ suite('Redis commands', ({ test, before, after, beforeEach, afterEach }) => {
 
   test('EXEC fails if another client has changed a watched key or its expiry, or the key has expired', async () => {
     const other = fixture.connect()
-    await other.ask('SELECT 1')
+    await other.call('SELECT 1')
     const table = [
       ['SET a 1 KEEPTTL', 'nil[]'],
       ['DEL a', 'nil[]'],
@@ -480,7 +480,7 @@ suite('Redis commands', ({ test, before, after, beforeEach, afterEach }) => {
         ['SET a 1 EX 1', OK],
         ['WATCH a new', OK]
       ])
-      await other.ask(change)
+      await other.call(change)
       if (change === 'PING') fixture.node.advance(1000)
       await converse(client, [
         ['WATCH a', OK],
@@ -501,7 +501,7 @@ suite('Redis commands', ({ test, before, after, beforeEach, afterEach }) => {
   })
 
   test('EXEC fails if a watched collection has changed, also deep in its tree', async () => {
-    await client.ask(['RPUSH', 'l', ...numbered(1000)])
+    await client.call(['RPUSH', 'l', ...numbered(1000)])
     const table = [
       ['LSET l 500 same', 'nil[]'],
       ['LINDEX l 500', '[1000]'],
@@ -528,11 +528,11 @@ suite('Redis commands', ({ test, before, after, beforeEach, afterEach }) => {
       const scanned: string[] = []
       let cursor = '0'
       do {
-        const reply = await client.ask(['SCAN', cursor, 'COUNT', 200])
+        const reply = await client.call(['SCAN', cursor, 'COUNT', 200])
         cursor = /\d+/.exec(reply)?.[0] ?? '0'
         expect.ok(scanned.push(...listed(reply)) <= keys.length && listed(reply).length <= 200)
       } while (cursor !== '0')
-      expect.equal([scanned.sort(), listed(await client.ask('KEYS *')).sort()], [keys, keys])
+      expect.equal([scanned.sort(), listed(await client.call('KEYS *')).sort()], [keys, keys])
       expect.ok(new Set(await client.pipeline(Array.from({ length: 6 }, () => 'RANDOMKEY'))).size > 1)
     })
   }
@@ -543,7 +543,7 @@ suite('Redis commands', ({ test, before, after, beforeEach, afterEach }) => {
     expect.equal(listed.map(([, name]) => name?.toLowerCase() ?? '').sort(), [...COMMANDS.keys()].sort())
     for (const [, name, subcommands] of listed.filter((found) => found[2]?.startsWith('`'))) {
       expect.equal(
-        /GoKeyDB has \w+ (.*)\.$/.exec(await client.ask(`${name} nosuch`))?.[1],
+        /GoKeyDB has \w+ (.*)\.$/.exec(await client.call(`${name} nosuch`))?.[1],
         subcommands?.replaceAll('`', ''),
         name
       )

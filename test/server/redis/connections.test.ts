@@ -1,7 +1,7 @@
 import { expect, suite } from '../../harness.js'
 import { pause, until } from '../../waiting.js'
 import { converse, withRedis } from './fixture.js'
-import { CLOSED, encoded } from './resp-client.js'
+import { CLOSED, encodeCommands } from './resp-client.js'
 
 const [KIB, MIB] = [1024, 1024 * 1024]
 const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
@@ -28,11 +28,11 @@ suite('the ports for Redis clients', ({ test }) => {
         ['GET a', '\n']
       ] as const) {
         const client = connect().write(first)
-        await connect().ask('PING')
+        await connect().call('PING')
         expect.is(await client.write(second).reply(), '"http"')
       }
       const client = connect().write('GET ')
-      await connect().ask('SET a redis')
+      await connect().call('SET a redis')
       await client.write('/v1/kv/a HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n').closed
       expect.match(client.rest, /^HTTP\/1.1 200 [^]*\r\n\r\nredis$/)
     }))
@@ -47,7 +47,7 @@ suite('the ports for Redis clients', ({ test }) => {
           expect.match(client.rest, to === port ? /^HTTP\/1.1 / : /^-ERR Protocol error: [^\n]*\n$/, line)
         }
       }
-      expect.is(await connect().ask('DBSIZE'), '0')
+      expect.is(await connect().call('DBSIZE'), '0')
     }))
 
   test('a connection begins in the configured database on both ports, and RESET returns there', () =>
@@ -74,14 +74,14 @@ suite('the ports for Redis clients', ({ test }) => {
         ['SELECT 65536\r\n', '-ERR DB index is out of range']
       ]) {
         expect.equal(await connect().write(`SET a 1\r\n${last}SET a 2\r\n`).replies(3), ['+OK', reply, CLOSED])
-        expect.is(await connect().ask('GET a'), '"1"')
+        expect.is(await connect().call('GET a'), '"1"')
       }
     }))
 
   test('a client that has half-closed its connection gets all replies, each in the protocol of its time', () =>
     withRedis({}, async ({ connect }) => {
       const client = connect()
-      client.socket.end(encoded('GET a', 'HELLO 3', 'GET a', 'RESET', 'GET a'))
+      client.socket.end(encodeCommands('GET a', 'HELLO 3', 'GET a', 'RESET', 'GET a'))
       await client.closed
       expect.match(client.rest, /^\$-1\r\n%7\r\n[^]*\r\n_\r\n\+RESET\r\n\$-1\r\n$/)
     }))
@@ -96,7 +96,7 @@ suite('the ports for Redis clients', ({ test }) => {
 
   test('one client too many is told so', () =>
     withRedis({ connectionsMax: 1 }, async ({ connect, ownPort }) => {
-      await connect().ask('PING')
+      await connect().call('PING')
       expect.equal(await connect(ownPort).send('PING', 'PING').replies(2), [
         '-ERR max number of clients reached',
         CLOSED
@@ -106,7 +106,7 @@ suite('the ports for Redis clients', ({ test }) => {
   test('a stopping server replies to what it has read, and gives UNKNOWN to what takes too long', () =>
     withRedis({}, async ({ connect, node, redis, ownPort }) => {
       const idle = connect()
-      await idle.ask('PING')
+      await idle.call('PING')
       node.hold()
       const quick = connect().send('INCR a')
       const call = await node.nextHeld()
@@ -116,7 +116,7 @@ suite('the ports for Redis clients', ({ test }) => {
       quick.send('INCR a')
       call.pass()
       expect.equal(
-        [await quick.replies(2), await idle.reply(), await connect(ownPort).ask('PING')],
+        [await quick.replies(2), await idle.reply(), await connect(ownPort).call('PING')],
         [['1', CLOSED], CLOSED, CLOSED]
       )
       expect.match((await slow.replies(2)).join(), /^-UNKNOWN this node stopped .*,closed$/)
@@ -131,7 +131,7 @@ suite('pipelines and their memory', ({ test }) => {
       node.hold()
       const client = connect().send('INCRBY a 1', 'PING', 'INCRBY b 2', 'INCRBY c 3')
       await until('all are in flight', () => node.held.length === 3)
-      for (const call of node.held.splice(0).reverse()) (await call.carryOut())()
+      for (const call of node.held.splice(0).reverse()) (await call.execute())()
       expect.equal(await client.replies(4), ['1', '+PONG', '2', '3'])
     }))
 
@@ -182,7 +182,7 @@ suite('pipelines and their memory', ({ test }) => {
       client.socket.pause()
       client.send(...times(60, (at) => `GET k${at % 10}`), 'DEL k9')
       expect.ok((await settled(() => redis.held.replyBytes, MIB)) <= 3 * MIB)
-      expect.ok((await other.ask('GET k0')) === `"${valueOf(0)}"`)
+      expect.ok((await other.call('GET k0')) === `"${valueOf(0)}"`)
       client.socket.resume()
       for (let at = 0; at < 60; at++) {
         const reply = await client.reply()
@@ -195,7 +195,7 @@ suite('pipelines and their memory', ({ test }) => {
     withRedis({ repliesBytesMax: 256 * KIB, database: 1 }, async ({ connect, node, redis }) => {
       const client = connect()
       const values = times(6, (at) => String(at).repeat(100 * KIB))
-      await client.ask(['MSET', ...values.flatMap((value, at) => [at, value])])
+      await client.call(['MSET', ...values.flatMap((value, at) => [at, value])])
       node.hold()
       client.send('SET first 1', ...times(6, (at) => `GET ${at}`))
       await until('all are read', () => redis.held.commandCount === 7)
@@ -209,12 +209,12 @@ suite('pipelines and their memory', ({ test }) => {
   test('a write is not done again if its reply is short of capacity', () =>
     withRedis({ repliesBytesMax: 256 * KIB }, async ({ connect, node }) => {
       const client = connect()
-      await client.ask(['SET', 'a', 'v'.repeat(200 * KIB)])
+      await client.call(['SET', 'a', 'v'.repeat(200 * KIB)])
       node.hold()
       client.send('GET slow', 'GETDEL a')
       await until('both are in flight', () => node.held.length === 2)
-      const answer = await node.held.pop()?.carryOut()
-      answer?.()
+      const reply = await node.held.pop()?.execute()
+      reply?.()
       node.release()
       expect.equal(
         (await client.replies(2)).map((reply) => reply.slice(0, 3)),
@@ -225,17 +225,17 @@ suite('pipelines and their memory', ({ test }) => {
   test('a write gets its reply even if there is no capacity for it at all', () =>
     withRedis({ repliesBytesMax: 150 * KIB }, async ({ connect, node }) => {
       const client = connect()
-      await client.ask(['MSET', ...['a', 'b'].flatMap((key) => [key, 'v'.repeat(200 * KIB)])])
+      await client.call(['MSET', ...['a', 'b'].flatMap((key) => [key, 'v'.repeat(200 * KIB)])])
       node.hold()
       client.send('GET slow', 'GETDEL a', 'GETDEL b')
       await until('all are in flight', () => node.held.length === 3)
-      for (const call of node.held.splice(1)) (await call.carryOut())()
+      for (const call of node.held.splice(1)) (await call.execute())()
       node.release()
       expect.equal(
         (await client.replies(3)).map((reply) => reply.slice(0, 4)),
         ['nil', '"vvv', '"vvv']
       )
-      expect.is(await client.ask('EXISTS a b'), '0')
+      expect.is(await client.call('EXISTS a b'), '0')
     }))
 
   test('one connection has about 4 MiB of commands in flight, those of its transactions included', () =>
@@ -263,9 +263,9 @@ suite('pipelines and their memory', ({ test }) => {
       const fill = (prefix: string): Promise<unknown> =>
         client.pipeline(times(16, (at) => ['MSET', ...times(125, (key) => [`${prefix}${at}-${key}`, 1]).flat()]))
       await fill('a')
-      expect.is((await client.ask('KEYS *')).match(/"a/g)?.length, 2000)
+      expect.is((await client.call('KEYS *')).match(/"a/g)?.length, 2000)
       await fill('b')
-      expect.match(await client.ask('KEYS *'), /^-LIMIT the reply does not fit.*use SCAN/)
+      expect.match(await client.call('KEYS *'), /^-LIMIT the reply does not fit.*use SCAN/)
     }))
 
   test('clients that neither read nor finish a large command are disconnected, and idle ones are not', () =>
@@ -274,11 +274,11 @@ suite('pipelines and their memory', ({ test }) => {
       await idle.pipeline(['SETRANGE a 1000000 v'])
       await connect().write('*2\r\n$4\r\nECHO\r\n$100000\r\nv').closed
       const deaf = connect()
-      await deaf.ask('PING')
+      await deaf.call('PING')
       deaf.socket.pause()
       deaf.send(...times(30, () => 'GET a'))
       await until('only the idle client is left', () => redis.connectionCount === 1, 20_000)
-      expect.is(await idle.ask('PING'), '+PONG')
+      expect.is(await idle.call('PING'), '+PONG')
       expect.match(log.join(), /are disconnected/)
     }))
 
@@ -291,6 +291,6 @@ suite('pipelines and their memory', ({ test }) => {
       await client.closed
       node.release()
       await until('nothing is held', () => redis.held.commandCount + redis.held.commandBytes === 0, 20_000)
-      expect.is(await connect().ask('GET a'), '"2"')
+      expect.is(await connect().call('GET a'), '"2"')
     }))
 })

@@ -1,5 +1,5 @@
 import type { KvErrorDetail } from '../../../src/base/index.js'
-import { TimeSlice } from '../../../src/server/access/time-slice.js'
+import { TimeSliceScheduler } from '../../../src/server/access/time-slice.js'
 import { expect, suite } from '../../harness.js'
 import { pause, until } from '../../waiting.js'
 import { converse, withRedis } from './fixture.js'
@@ -16,7 +16,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
         node.hold(({ isWrite }) => isWrite)
         client.send(...commands)
         const call = await node.nextHeld()
-        await call.carryOut()
+        await call.execute()
         node.release()
         call.fail(UNKNOWN)
         expect.is(
@@ -24,7 +24,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
           '-UNKNOWN the write may or may not take effect: the master is gone'
         )
       }
-      expect.is(await client.ask('GET a'), '"11"')
+      expect.is(await client.call('GET a'), '"11"')
     }))
 
   test('all commands that share a transaction share its unknown outcome', () =>
@@ -42,12 +42,12 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
   test('SCAN does not end at a page that made no progress', () =>
     withRedis({}, async ({ connect, node }) => {
       const client = connect()
-      await client.ask('SET a 1')
+      await client.call('SET a 1')
       node.hold()
       client.send('SCAN 0')
       const call = await node.nextHeld()
       node.release()
-      call.answer({ kind: 'page', keys: [], cursor: '0' })
+      call.reply({ kind: 'page', keys: [], cursor: '0' })
       expect.is(await client.reply(), '["0", ["a"]]')
     }))
 
@@ -59,7 +59,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       await pause(110)
       node.release()
       expect.is(await client.reply(), '1')
-      expect.match(await client.ask('SLOWLOG GET'), /^\[\[0, \d+, \d{6,}, \["incr"\], "127.0.0.1:\d+", ""\]\]$/)
+      expect.match(await client.call('SLOWLOG GET'), /^\[\[0, \d+, \d{6,}, \["incr"\], "127.0.0.1:\d+", ""\]\]$/)
     }))
 
   test('the code says whether to try again, for every kind of command', () =>
@@ -99,12 +99,12 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
 
   test('a call that the node rejects temporarily is retried', () =>
     withRedis({}, async ({ connect, node }) => {
-      const refusals: KvErrorDetail[] = [OVERLOADED, { code: 'not_ready', reason: '' }]
+      const rejections: KvErrorDetail[] = [OVERLOADED, { code: 'not_ready', reason: '' }]
       node.onCall = (call) => {
-        if (refusals.length > 0) call.fail(refusals.pop() as KvErrorDetail)
+        if (rejections.length > 0) call.fail(rejections.pop() as KvErrorDetail)
         else call.pass()
       }
-      expect.is(await connect().ask('INCR a'), '1')
+      expect.is(await connect().call('INCR a'), '1')
       expect.is(node.callCount, 3)
     }))
 
@@ -122,13 +122,13 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       node.onCall = (call) => {
         call.fail(String(call.transaction?.operations[0]?.key) === 'a' ? NO_QUORUM : UNKNOWN)
       }
-      expect.match(await connect().ask('MSET a 1 b 2'), /^-UNKNOWN 0 of 2/)
+      expect.match(await connect().call('MSET a 1 b 2'), /^-UNKNOWN 0 of 2/)
     }))
 
   test('a write whose results were lost in a failover says that it was executed', () =>
     withRedis({ database: 1 }, async ({ connect, node }) => {
       node.onCall = (call) => {
-        call.answer({ kind: 'committed', revision: 1, results: undefined, ageMsMax: 0 })
+        call.reply({ kind: 'committed', revision: 1, results: undefined, ageMsMax: 0 })
       }
       await converse(connect(), [
         ['DEL a', /^-REPLYLOST /],
@@ -145,8 +145,8 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
         expect.is(replies.map((reply) => reply.split(' ')[0]).join(), '+OK,+QUEUED,-TRYAGAIN,-TRYAGAIN,+PONG')
       }
       await expectErrors()
-      const { spend } = TimeSlice.prototype
-      TimeSlice.prototype.spend = function (sinceMs) {
+      const { spend } = TimeSliceScheduler.prototype
+      TimeSliceScheduler.prototype.spend = function (sinceMs) {
         return spend.call(this, sinceMs - 11) // each command uses up a slice
       }
       try {
@@ -154,7 +154,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
         client.socket.write('MULTI\r\nINCR a\r\nEX')
         expect.equal(await client.replies(2), ['+OK', '+QUEUED'])
       } finally {
-        TimeSlice.prototype.spend = spend
+        TimeSliceScheduler.prototype.spend = spend
       }
     }))
 
@@ -164,7 +164,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       node.onCall = (call) => {
         call.fail(NO_QUORUM)
       }
-      expect.match(await client.ask('WATCH a'), /^-TRYAGAIN/)
+      expect.match(await client.call('WATCH a'), /^-TRYAGAIN/)
       node.release()
       await converse(client, [
         ['WATCH {a}b', '+OK'],
@@ -218,10 +218,10 @@ suite('commands that read before they write', ({ test }) => {
         client.send(...commands)
         const write = await node.nextHeld()
         node.release()
-        await other.ask(meanwhile)
+        await other.call(meanwhile)
         write.pass()
         expect.equal(
-          [(await client.replies(commands.length)).join(), await client.ask('MGET a b')],
+          [(await client.replies(commands.length)).join(), await client.call('MGET a b')],
           [replies, after],
           commands.join()
         )
@@ -233,7 +233,7 @@ suite('commands that read before they write', ({ test }) => {
       const [client, counter] = [connect(), connect()]
       node.onCall = (call) => {
         if (call.program?.steps[0]?.commands[0]?.[0] === 'incr') call.pass()
-        else void counter.ask('INCR hits').then(() => call.pass())
+        else void counter.call('INCR hits').then(() => call.pass())
       }
       await converse(client, [
         ['EXPIRE hits 600 NX', '1'],

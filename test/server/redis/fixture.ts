@@ -16,14 +16,14 @@ import { createHttpServer, httpOptionsDefault } from '../../../src/server/http/i
 import { RedisServer, redisOptionsDefault } from '../../../src/server/redis/index.js'
 import type { RedisOptions } from '../../../src/server/redis/index.js'
 import { expect } from '../../harness.js'
-import { grown } from '../../node/scaling-world.js'
+import { startGrownCluster } from '../../node/scaling-world.js'
 import { until } from '../../waiting.js'
-import { GatedNode } from './gated-node.js'
+import { InterceptingNode } from './gated-node.js'
 import { RespClient } from './resp-client.js'
 import type { Words } from './resp-client.js'
 
 export interface RedisFixture {
-  readonly node: GatedNode
+  readonly node: InterceptingNode
   readonly redis: RedisServer
   /** The port that Redis clients share with HTTP, and their own. */
   readonly port: number
@@ -37,15 +37,17 @@ export interface RedisFixture {
 }
 
 /** A node with four partitions whose disk takes almost no time. */
-export async function startGatedNode(): Promise<GatedNode> {
-  const node = new GatedNode(await grown('redis', 'a', 4, { flushUsMin: 1, flushUsMax: 2, turnUs: 1 }))
+export async function startInterceptingNode(): Promise<InterceptingNode> {
+  const node = new InterceptingNode(
+    await startGrownCluster('redis', 'a', 4, { flushUsMin: 1, flushUsMax: 2, turnUs: 1 })
+  )
   node.advance(2000) // until the node accepts every kind of request
   return node
 }
 
 /** @param given a node that exists already, to share it between servers */
-export async function startRedis(options: Partial<RedisOptions> = {}, given?: GatedNode): Promise<RedisFixture> {
-  const node = given ?? (await startGatedNode())
+export async function startRedis(options: Partial<RedisOptions> = {}, given?: InterceptingNode): Promise<RedisFixture> {
+  const node = given ?? (await startInterceptingNode())
   const log: string[] = []
   const note = (message: string): void => {
     log.push(message)
@@ -91,7 +93,7 @@ export type Dialogue = ReadonlyArray<readonly [command: Words, reply: string | R
 /** Sends the commands one by one, and compares the replies. */
 export async function converse(client: RespClient, dialogue: Dialogue): Promise<void> {
   for (const [at, [command, expected]] of dialogue.entries()) {
-    const reply = await client.ask(command)
+    const reply = await client.call(command)
     const isRight = typeof expected === 'string' ? reply === expected : expected.test(reply)
     if (!isRight)
       expect.unreachable(

@@ -25,11 +25,11 @@ export interface StoreCall {
   /** Lets the store execute the call, and delivers the result. */
   pass(): void
   /** Lets the store execute the call. @returns a function that delivers the result */
-  carryOut(): Promise<() => void>
-  /** Fails the call without executing it. After `carryOut`, the failure replaces the store's result. */
+  execute(): Promise<() => void>
+  /** Fails the call without executing it. After `execute`, the failure replaces the store's result. */
   fail(detail: KvErrorDetail): void
   /** Like `fail`, but with an arbitrary result. */
-  answer(answer: unknown): void
+  reply(reply: unknown): void
 }
 
 /** A pending call to `getNearby`. */
@@ -37,7 +37,7 @@ export interface HeldBurst {
   readonly request: NearbyRequest
   /** Lets the node read the keys, and delivers the result. */
   pass(): void
-  answer(values: readonly NearbyValue[]): void
+  reply(values: readonly NearbyValue[]): void
 }
 
 /** Enough of the cluster's time for a blocked command to be woken, and to take its element. */
@@ -51,7 +51,7 @@ const pass = (call: StoreCall): void => {
  * The node `a` of a simulated world, for servers that run in real time. The world runs only while the node has pending
  * calls, so its clock almost stands still. Every call but a blocking one goes through `onCall` first.
  */
-export class GatedNode implements RedisNode {
+export class InterceptingNode implements RedisNode {
   readonly world: World
   /** Decides what happens to each call. */
   onCall: (call: StoreCall) => void = pass
@@ -62,7 +62,7 @@ export class GatedNode implements RedisNode {
   #onBurst: ((burst: HeldBurst) => void) | undefined
   #openCount = 0
   #blockedCount = 0
-  #answers: Array<() => void> = []
+  #replies: Array<() => void> = []
   #isScheduled = false
 
   constructor(world: World) {
@@ -100,7 +100,7 @@ export class GatedNode implements RedisNode {
   advance(ms: number): void {
     const endUs = this.world.events.nowUs + ms * 1000
     while (this.world.events.step(endUs));
-    if (this.#answers.length > 0) this.#schedule()
+    if (this.#replies.length > 0) this.#schedule()
   }
 
   timeMs(): number {
@@ -112,23 +112,23 @@ export class GatedNode implements RedisNode {
   readonly status: NodeApi['status'] = () => this.#driver.status()
   readiness: NodeApi['readiness'] = () => this.#driver.readiness()
   members: NodeApi['members'] = () => this.#driver.members()
-  surveyMembers: NodeApi['surveyMembers'] = (answer) => {
-    this.#driver.surveyMembers(answer)
+  surveyMembers: NodeApi['surveyMembers'] = (callback) => {
+    this.#driver.surveyMembers(callback)
     this.advance(1)
   }
 
-  readonly namedClients: NodeApi['namedClients'] = (answer) => {
-    this.#call('count', undefined, {}, answer, (told) => {
+  readonly namedClients: NodeApi['namedClients'] = (callback) => {
+    this.#call('count', undefined, {}, callback, (told) => {
       this.#driver.namedClients(told)
     })
   }
 
-  readonly get: NodeApi['get'] = (key, options, answer) => {
+  readonly get: NodeApi['get'] = (key, options, callback) => {
     this.#call(
       'transact',
       { database: 0, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' },
       options,
-      answer,
+      callback,
       (told) => {
         this.#driver.get(key, options, told)
       }
@@ -136,12 +136,12 @@ export class GatedNode implements RedisNode {
   }
 
   /** While a test intercepts calls, this serves no key, so that each read reaches `onCall` as a transaction. */
-  readonly getNearby: NodeApi['getNearby'] = (request, answer) => {
+  readonly getNearby: NodeApi['getNearby'] = (request, reply) => {
     const burst = {
       request,
-      answer,
+      reply,
       pass: () => {
-        this.#call('transact', undefined, request, answer, (told) => {
+        this.#call('transact', undefined, request, reply, (told) => {
           this.#driver.getNearby(request, told)
         })
       }
@@ -149,16 +149,16 @@ export class GatedNode implements RedisNode {
     const onBurst = this.#onBurst
     this.#onBurst = undefined
     if (onBurst !== undefined) onBurst(burst)
-    else if (this.onCall !== pass) answer(request.keys.map(() => undefined))
+    else if (this.onCall !== pass) reply(request.keys.map(() => undefined))
     else burst.pass()
   }
 
-  readonly write: NodeApi['write'] = (operation, options, answer) => {
+  readonly write: NodeApi['write'] = (operation, options, callback) => {
     this.#call(
       'transact',
       { database: 0, checks: [], operations: [operation], onFailure: 'abort' },
       options,
-      answer,
+      callback,
       (told) => {
         this.#driver.write(operation, options, told)
       }
@@ -166,21 +166,21 @@ export class GatedNode implements RedisNode {
   }
 
   readonly store: StoreApi = {
-    transact: (transaction, options, answer) => {
-      this.#call('transact', transaction, options, answer, (told) => {
+    transact: (transaction, options, callback) => {
+      this.#call('transact', transaction, options, callback, (told) => {
         this.#driver.store.transact(transaction, options, told)
       })
     },
-    run: (request, options, answer) => {
-      this.#call('run', request, options, answer, (told) => {
+    run: (request, options, callback) => {
+      this.#call('run', request, options, callback, (told) => {
         this.#driver.store.run(request, options, told)
       })
     },
-    runBlocking: (request, options, answer) => {
+    runBlocking: (request, options, callback) => {
       this.#blockedCount++
       const cancel = this.#driver.store.runBlocking(request, options, (given) => {
         this.#blockedCount--
-        this.#answers.push(() => answer(given))
+        this.#replies.push(() => callback(given))
       })
       this.#schedule()
       return () => {
@@ -188,28 +188,28 @@ export class GatedNode implements RedisNode {
         this.#schedule()
       }
     },
-    scan: (request, options, answer) => {
-      this.#call('scan', undefined, options, answer, (told) => {
+    scan: (request, options, callback) => {
+      this.#call('scan', undefined, options, callback, (told) => {
         this.#driver.store.scan(request, options, told)
       })
     },
-    clear: (request, options, answer) => {
-      this.#call('clear', undefined, options, answer, (told) => {
+    clear: (request, options, callback) => {
+      this.#call('clear', undefined, options, callback, (told) => {
         this.#driver.store.clear(request, options, told)
       })
     },
-    count: (database, options, answer) => {
-      this.#call('count', undefined, options, answer, (told) => {
+    count: (database, options, callback) => {
+      this.#call('count', undefined, options, callback, (told) => {
         this.#driver.store.count(database, options, told)
       })
     },
-    writeBlock: (block, options, answer) => {
-      this.#call('transact', undefined, options, answer, (told) => {
+    writeBlock: (block, options, callback) => {
+      this.#call('transact', undefined, options, callback, (told) => {
         this.#driver.store.writeBlock(block, options, told)
       })
     },
-    export: (request, options, answer) => {
-      this.#driver.store.export(request, options, answer)
+    export: (request, options, callback) => {
+      this.#driver.store.export(request, options, callback)
     },
     watch: (request, reader) => this.#driver.store.watch(request, reader)
   }
@@ -235,20 +235,20 @@ export class GatedNode implements RedisNode {
     return driver
   }
 
-  #call<Answer>(
+  #call<Reply>(
     kind: StoreCall['kind'],
     request: Transaction | ProgramRequest | undefined,
     { requester }: { readonly requester?: Requester | undefined },
-    answer: (answer: Answer) => void,
-    send: (told: (answer: Answer) => void) => void
+    callback: (reply: Reply) => void,
+    send: (told: (reply: Reply) => void) => void
   ): void {
     this.callCount++
     const [program, transaction] = request !== undefined && 'steps' in request ? [request] : [undefined, request]
-    const run = (told: (answer: Answer) => void): void => {
+    const run = (told: (reply: Reply) => void): void => {
       this.#openCount++
       send((given) => {
         this.#openCount--
-        this.#answers.push(() => {
+        this.#replies.push(() => {
           told(given)
         })
       })
@@ -264,21 +264,21 @@ export class GatedNode implements RedisNode {
         hasWrites(program?.steps ?? []) ||
         transaction?.operations.some(({ op }) => op !== 'get') === true,
       pass: () => {
-        run(answer)
+        run(callback)
       },
-      carryOut: () =>
+      execute: () =>
         new Promise((resolve) => {
           run((given) => {
             resolve(() => {
-              answer(given)
+              callback(given)
             })
           })
         }),
       fail: (detail) => {
-        answer({ kind: 'failed', detail } as Answer)
+        callback({ kind: 'failed', detail } as Reply)
       },
-      answer: (given) => {
-        answer(given as Answer)
+      reply: (given) => {
+        callback(given as Reply)
       }
     })
   }
@@ -289,13 +289,13 @@ export class GatedNode implements RedisNode {
     this.#isScheduled = true
     setImmediate(() => {
       this.#isScheduled = false
-      while (this.#answers.length === 0 && this.#openCount > 0 && this.#driver !== undefined)
+      while (this.#replies.length === 0 && this.#openCount > 0 && this.#driver !== undefined)
         this.world.events.step(Infinity)
       if (this.#blockedCount > 0) this.advance(WAKING_MS)
-      const answers = this.#answers
-      this.#answers = []
+      const replies = this.#replies
+      this.#replies = []
       if (this.#openCount > 0) this.#schedule()
-      for (const answer of answers) answer()
+      for (const reply of replies) reply()
     })
   }
 }

@@ -44,7 +44,7 @@ suite('bursts of GET', ({ test }) => {
       client.send('SET a new', 'GET a')
       await seen(other)
       await converse(other, [['GET a', '"old"']])
-      burst.answer([found('near'), undefined])
+      burst.reply([found('near'), undefined])
       expect.equal(await client.replies(4), ['"near"', '"old"', '+OK', '"new"'])
     }))
 
@@ -79,7 +79,7 @@ suite('bursts of GET', ({ test }) => {
       expect.is(burst.request.database, 1)
       client.send('HELLO 3', 'GET none', 'SELECT 0', 'GET a')
       await seen(connect())
-      burst.answer([found('one'), null, undefined])
+      burst.reply([found('one'), null, undefined])
       const raws: string[] = []
       while (raws.length < 7) raws.push((await client.next()).raw)
       expect.equal(raws.toSpliced(3, 1), [
@@ -97,11 +97,11 @@ suite('bursts of GET', ({ test }) => {
       const [client, other] = [connect(), connect()]
       const get = '*2\r\n$3\r\ngEt\r\n$10\r\n0123456789\r\n'
       for (let cut = 1; cut < get.length; cut++) {
-        for (const piece of [get + get.slice(0, cut), get.slice(cut)]) {
-          client.socket.write(piece)
+        for (const chunk of [get + get.slice(0, cut), get.slice(cut)]) {
+          client.socket.write(chunk)
           const burst = await node.nextBurst()
           expect.equal(burst.request.keys.map(String), ['0123456789'])
-          burst.answer([null])
+          burst.reply([null])
           expect.equal(await client.replies(1), ['nil'])
           await seen(other)
         }
@@ -118,7 +118,7 @@ suite('bursts of GET', ({ test }) => {
         const client = connect()
         await client.pipeline([`HELLO ${protocol}`])
         client.send('GET none', ...values.map(() => 'GET a'))
-        ;(await node.nextBurst()).answer([null, ...values.map(found)])
+        ;(await node.nextBurst()).reply([null, ...values.map(found)])
         for (const raw of [missing, ...values.map((value) => `$${value.length}\r\n${value}\r\n`)])
           expect.ok((await client.next()).raw === raw)
       }
@@ -148,7 +148,7 @@ suite('bursts of GET', ({ test }) => {
       client.send('SET b 1')
       await seen(connect())
       node.hold()
-      burst.answer([undefined])
+      burst.reply([undefined])
       await until('the read and the write are in flight', () => node.held.length === 2)
       node.release()
       expect.equal(await client.replies(2), ['nil', '+OK'])
@@ -165,7 +165,7 @@ suite('bursts of GET', ({ test }) => {
       node.hold((call) => call.isWrite)
       greedy.send('SET c 1', ['ECHO', value])
       await until('a reply that cannot be sent fills the budget', () => redis.held.replyBytes > MIB)
-      burst.answer([found(value), found('read too early')])
+      burst.reply([found(value), found('read too early')])
       greedy.socket.resume()
       node.release()
       expect.equal(
@@ -182,7 +182,7 @@ suite('bursts of GET', ({ test }) => {
       const other = connect()
       await seen(other)
       other.socket.destroy()
-      burst.answer([found('1'), undefined])
+      burst.reply([found('1'), undefined])
       await until('the connections are gone', () => redis.connectionCount === 0)
       expect.equal(redis.held, { commandCount: 0, commandBytes: 0, replyBytes: 0 })
     }))
@@ -207,6 +207,6 @@ suite('bursts of GET', ({ test }) => {
         (await client.replies(3)).map((reply) => reply.slice(0, 8)),
         ['-UNKNOWN', '-UNKNOWN', CLOSED]
       )
-      burst.answer([found('1'), undefined])
+      burst.reply([found('1'), undefined])
     }))
 })

@@ -9,7 +9,7 @@ import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { converse, withRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
-import { CLOSED, encoded } from './resp-client.js'
+import { CLOSED, encodeCommands } from './resp-client.js'
 import type { RespClient } from './resp-client.js'
 
 const [KIB, MIB] = [1024, 1024 * 1024]
@@ -112,7 +112,7 @@ suite('Redis clients while others hold the budget for commands', ({ test }) => {
       const call = await node.nextHeld()
       client.socket.resetAndDestroy()
       await client.closed
-      expect.is(await connect().ask('PING'), '-ERR max number of clients reached')
+      expect.is(await connect().call('PING'), '-ERR max number of clients reached')
       call.pass()
       await until('the connection is forgotten', () => redis.connectionCount === 0)
     }))
@@ -125,7 +125,7 @@ suite('Redis commands that are short, but cost much', ({ test }) => {
       await converse(other, [['PING', '+PONG']])
       const { socket } = connect().send(...times(1000, () => 'COMMAND DOCS'))
       await until('the pipeline has begun', () => socket.bytesRead > 0)
-      const count = Number(/total_commands_processed:(\d+)/.exec(await other.ask('INFO stats'))?.[1])
+      const count = Number(/total_commands_processed:(\d+)/.exec(await other.call('INFO stats'))?.[1])
       expect.ok(count < 1000, `${count} commands came first, and ${redis.held.replyBytes} bytes of replies`)
     }))
 
@@ -136,10 +136,10 @@ suite('Redis commands that are short, but cost much', ({ test }) => {
       node.hold()
       // Only a run between two stars is tried at every position of a key.
       client.send(['KEYS', `*${'a'.repeat(512)}b*`])
-      const deliver = await (await node.nextHeld()).carryOut()
+      const deliver = await (await node.nextHeld()).execute()
       node.release()
       deliver()
-      expect.is(await Promise.race([client.reply(), connect().ask('PING')]), '+PONG')
+      expect.is(await Promise.race([client.reply(), connect().call('PING')]), '+PONG')
     }))
 
   test('EXEC makes no costly replies', () =>
@@ -219,7 +219,7 @@ suite('what a Redis client can keep in memory', ({ test }) => {
         const operation = call.transaction?.operations[0]
         if (operation?.op !== 'set') return void node.held.push(call)
         values.push(new WeakRef(operation.value))
-        call.answer({ kind: 'set' })
+        call.reply({ kind: 'set' })
       }
       connect().send('GET slow', ['SET', 'a', 'x'.repeat(100 * KIB)])
       await until(
@@ -241,7 +241,7 @@ suite('what a Redis client can keep in memory', ({ test }) => {
         const operation = call.transaction?.operations[0]
         if (operation?.op !== 'set') return void node.held.push(call)
         chunk = new WeakRef(operation.value.buffer)
-        call.answer({ kind: 'set' })
+        call.reply({ kind: 'set' })
       }
       const client = connect().send('GET slow')
       await until('it waits', () => redis.held.commandCount === 1)
@@ -307,9 +307,9 @@ suite('what a Redis client can keep in memory', ({ test }) => {
       await converse(client, [[['SET', 'a', 'x'.repeat(MIB)], '+OK']])
       const deaf = connect()
       deaf.socket.pause()
-      deaf.write(encoded(['MGET', ...times(31, () => 'a')]))
+      deaf.write(encodeCommands(['MGET', ...times(31, () => 'a')]))
       await until('the reply is made', () => redis.held.commandCount === 0 && redis.held.replyBytes > 0)
-      expect.is((await client.ask('GET a')).length, MIB + 2)
+      expect.is((await client.call('GET a')).length, MIB + 2)
     }))
 
   test('a connection that begins with neither protocol is closed', () =>

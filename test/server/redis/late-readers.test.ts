@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { expect, suite } from '../../harness.js'
 import { pause, until } from '../../waiting.js'
 import { converse, withRedis } from './fixture.js'
-import { CLOSED, encoded } from './resp-client.js'
+import { CLOSED, encodeCommands } from './resp-client.js'
 
 const [KIB, MIB] = [1024, 1024 * 1024]
 const STALLED_MS = 200
@@ -14,7 +14,7 @@ suite('Redis clients that read late', ({ test }) => {
       const client = connect()
       // More than the kernel's buffers take.
       const echoes = Array.from({ length: 300 }, (_each, at) => String(at).padEnd(64 * KIB, '.'))
-      client.socket.pause().end(encoded(...echoes.map((text) => ['ECHO', text])))
+      client.socket.pause().end(encodeCommands(...echoes.map((text) => ['ECHO', text])))
       await once(client.socket, 'finish')
       client.socket.resume()
       for (const text of echoes) expect.ok((await client.reply()) === `"${text}"`)
@@ -38,7 +38,7 @@ suite('Redis clients that read late', ({ test }) => {
       // Meanwhile the pipeline fills.
       for (let round = 0; round < 20; round++) await converse(other, [['PING', '+PONG']])
       client.send(['ECHO', 'x'.repeat(MIB)])
-      read.answer({ kind: 'value', value: Buffer.alloc(2 * MIB), revision: 1 })
+      read.reply({ kind: 'value', value: Buffer.alloc(2 * MIB), revision: 1 })
       await until('input is read ahead', () => redis.held.commandBytes > MIB)
     }))
 
@@ -47,7 +47,7 @@ suite('Redis clients that read late', ({ test }) => {
       const reply = `$${40 * MIB}\r\n${'x'.repeat(40 * MIB)}\r\n`
       node.hold()
       connect().send('LPOP l').socket.pause()
-      ;(await node.nextHeld()).answer({ kind: 'ran', revision: 1, hasOffers: false, replies: [reply], messages: [] })
+      ;(await node.nextHeld()).reply({ kind: 'ran', revision: 1, hasOffers: false, replies: [reply], messages: [] })
       await until('the client is disconnected', () => redis.connectionCount === 0)
       expect.match(log.join(), /^unread replies take too much memory/)
     }))

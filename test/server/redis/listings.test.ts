@@ -29,9 +29,9 @@ suite('a listing in a script or transaction', ({ test, before, after, beforeEach
   test('is atomic: eight clients take three seats', async () => {
     for (const count of ["#redis.call('keys', '*')", "#redis.call('scan', 0)[2]", "redis.call('dbsize')"]) {
       const take = `if ${count} >= 3 then return 0 end return redis.call('setnx', KEYS[1], 1)`
-      const seats = [...'abcdefgh'].map((seat) => fixture.connect().ask(['EVAL', take, 1, seat]))
+      const seats = [...'abcdefgh'].map((seat) => fixture.connect().call(['EVAL', take, 1, seat]))
       expect.is((await Promise.all(seats)).sort().join(''), '00000111', count)
-      await client.ask('FLUSHDB')
+      await client.call('FLUSHDB')
     }
   })
 
@@ -71,7 +71,7 @@ suite('a listing in a script or transaction', ({ test, before, after, beforeEach
       await client.pipeline(['MSET k1 1 k2 1', 'SET k3 1 EX 5'])
       let runCount = 0
       node.hold(({ kind }) => kind === 'run' && ++runCount === 2)
-      const listed = fixture.connect().ask(script("return redis.call('keys', 'k*')"))
+      const listed = fixture.connect().call(script("return redis.call('keys', 'k*')"))
       const rerun = await node.nextHeld()
       await client.pipeline(commands)
       node.advance(5001)
@@ -83,7 +83,7 @@ suite('a listing in a script or transaction', ({ test, before, after, beforeEach
   test('is made again if its mark is from another node, or older than the journal', () => {
     const journal = new KeyJournal('a')
     const write = (database: number, key: string): void =>
-      journal.written({
+      journal.onWrite({
         bucket: toBucket(0),
         key: valueRecordKey(database, 0, Buffer.from(key)),
         text: '',

@@ -31,10 +31,10 @@ suite('a Redis pipeline of reads and writes', ({ test }) => {
         await connect().pipeline(times(3, (at) => ['SET', `k${at}`, 'v'.repeat(valueBytes)]))
         const logged: string[] = []
         const { run } = node.store
-        node.store.run = (request, options, answer) =>
+        node.store.run = (request, options, callback) =>
           run(request, options, (given) => {
             if (given.kind === 'ran' && hasWrites(request.steps)) logged.push(given.replies.join(''))
-            answer(given)
+            callback(given)
           })
         const replies = await together(fixture, times(12, (at) => [`EXPIRE k${at % 3} 100`, `GET k${at % 3}`]).flat())
         expect.equal(short(replies), times(12, () => ['1', `${valueBytes} bytes`]).flat())
@@ -44,14 +44,14 @@ suite('a Redis pipeline of reads and writes', ({ test }) => {
 
   test('has a reply that would be too large for the log', () =>
     withRedis({ database: 1 }, async (fixture) => {
-      await fixture.connect().ask(['SET', 'a', 'v'.repeat(1024 * KIB)])
+      await fixture.connect().call(['SET', 'a', 'v'.repeat(1024 * KIB)])
       const replies = await together(fixture, [...times(8, () => 'INCR n'), 'MGET a a a', ...times(8, () => 'INCR n')])
       expect.equal(short(replies).slice(7, 10), ['8', `${3 * 1024 * KIB + 10} bytes`, '9'])
     }))
 
   test('divides an MGET that is too large for one reply of the store, also between writes', () =>
     withRedis({ database: 1 }, async (fixture) => {
-      await fixture.connect().ask(['SET', 'a', 'v'.repeat(1024 * KIB)])
+      await fixture.connect().call(['SET', 'a', 'v'.repeat(1024 * KIB)])
       const replies = await together(fixture, [...times(8, () => 'INCR n'), 'MGET a a a a a a a', 'INCR n'])
       expect.equal(short(replies).slice(7), ['8', `${7 * 1024 * KIB + 26} bytes`, '9'])
     }))
@@ -67,14 +67,14 @@ suite('a Redis pipeline of reads and writes', ({ test }) => {
         ['SET', 'a', 'v'.repeat(300), 'EX', 100],
         ...times(8, () => 'PEXPIRETIME a')
       ])
-      expect.equal(replies.slice(1), Array<string>(8).fill(await client.ask('PEXPIRETIME a')))
+      expect.equal(replies.slice(1), Array<string>(8).fill(await client.call('PEXPIRETIME a')))
     }))
 
   for (const write of ['EXPIRE a 100', 'SETNX a v']) {
     test(`lets large values wait for capacity, also behind ${write}`, () =>
       withRedis({ repliesBytesMax: 512 * KIB }, async ({ connect, node, redis }) => {
         const client = connect()
-        await client.ask(['SET', 'a', 'v'.repeat(100 * KIB)])
+        await client.call(['SET', 'a', 'v'.repeat(100 * KIB)])
         node.hold(({ program }) => program?.steps[0]?.tag === 'slow')
         const replies = client.pipeline(['INCR slow', write, ...times(12, () => 'GET a')])
         await until('the replies fill their share', () => redis.held.replyBytes > 200 * KIB)

@@ -2,7 +2,7 @@ import { errorReply, NO_ARRAY, OK } from '../../../src/core/programs/index.js'
 import fc from 'fast-check'
 import { VALUE_BYTES_MAX } from '../../../src/ports/index.js'
 import { addDecimals, parseDecimal } from '../../../src/core/programs/commands/decimal.js'
-import { globOf } from '../../../src/server/redis/commands/glob.js'
+import { compileGlob } from '../../../src/server/redis/commands/glob.js'
 import { beginsRedis } from '../../../src/server/redis/first-bytes.js'
 import { CommandReader } from '../../../src/server/redis/resp/command-reader.js'
 import type { CommandBudget } from '../../../src/server/redis/resp/command-reader.js'
@@ -10,7 +10,7 @@ import { mapReply, TextReply, utf8 } from '../../../src/server/redis/resp/outgoi
 import type { Reply } from '../../../src/server/redis/resp/outgoing.js'
 import { ReplyWriter } from '../../../src/server/redis/resp/reply-writer.js'
 import { expect, suite } from '../../harness.js'
-import { encoded } from './resp-client.js'
+import { encodeCommands } from './resp-client.js'
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
 const textOf = (alphabet: readonly string[], maxLength: number): fc.Arbitrary<string> =>
@@ -27,8 +27,8 @@ function read(
 ): Array<string | string[]> {
   const reader = new CommandReader(budget)
   const found: Array<string | string[]> = []
-  for (let [at, piece] = [0, 0]; at < input.length; piece++) {
-    reader.push(Buffer.from(input.subarray(at, (at += sizes[piece % sizes.length] as number))))
+  for (let [at, chunk] = [0, 0]; at < input.length; chunk++) {
+    reader.push(Buffer.from(input.subarray(at, (at += sizes[chunk % sizes.length] as number))))
     for (let next = reader.next(); next !== undefined; next = reader.next()) {
       found.push(
         next.kind === 'command' ? next.args.map((arg) => arg.toString('latin1')) : `${next.kind}: ${next.reason}`
@@ -39,18 +39,18 @@ function read(
   return found
 }
 
-const pieceSizes = fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1 })
+const chunkSizes = fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1 })
 
 suite('the reader of commands', ({ test }) => {
   test('finds the commands that were sent, however the input is divided', () => {
     const array = fc
       .array(textOf(['a', '\r', '\n', '$', '*', '\0', '\xff'], 20), { minLength: 1, maxLength: 12 })
-      .map((words) => ({ words, input: encoded(words) }))
+      .map((words) => ({ words, input: encodeCommands(words) }))
     const inline = fc
       .array(fc.stringMatching(/^[a-c\d]{1,6}$/), { minLength: 1 })
       .map((words) => ({ words, input: bytes(`\r\n ${words.join('  ')}\r\n*0\r\n`) }))
     fc.assert(
-      fc.property(fc.array(fc.oneof(array, inline)), pieceSizes, (commands, sizes) => {
+      fc.property(fc.array(fc.oneof(array, inline)), chunkSizes, (commands, sizes) => {
         expect.equal(
           read(Buffer.concat(commands.map(({ input }) => input)), sizes),
           commands.map(({ words }) => words)
@@ -84,7 +84,7 @@ suite('the reader of commands', ({ test }) => {
       '*1\r\n$1\r\na\r\n'
     )
     fc.assert(
-      fc.property(fc.array(part, { maxLength: 12 }), pieceSizes, (parts, sizes) => {
+      fc.property(fc.array(part, { maxLength: 12 }), chunkSizes, (parts, sizes) => {
         const input = bytes(`${parts.join('')}\r\n\r\n`)
         expect.equal(read(input, sizes), read(input))
         expect.equal(read(input, [1]), read(input))
@@ -137,12 +137,12 @@ suite('the reader of commands', ({ test }) => {
   test('skips a command with too large an argument or without capacity, and continues after it', () => {
     const largest = 'v'.repeat(VALUE_BYTES_MAX)
     for (const size of [4099, 1e9]) {
-      expect.equal(read(encoded(['set', `${largest}v`, 'x'], ['echo', largest]), [size]), [
+      expect.equal(read(encodeCommands(['set', `${largest}v`, 'x'], ['echo', largest]), [size]), [
         'skipped: argument_too_large',
         ['echo', largest]
       ])
       expect.equal(
-        read(encoded(['a', 'v'.repeat(5000), 'c'], ['d']), [size], (sizeBytes) =>
+        read(encodeCommands(['a', 'v'.repeat(5000), 'c'], ['d']), [size], (sizeBytes) =>
           sizeBytes > 5000 ? 'over_budget' : undefined
         ),
         ['skipped: over_budget', ['d']]
@@ -232,7 +232,7 @@ suite('patterns', ({ test }) => {
       ['', '', [], ['a']]
     ]
     for (const [pattern, prefix, matching, others] of table) {
-      const glob = globOf(bytes(pattern))
+      const glob = compileGlob(bytes(pattern))
       expect.equal(
         [glob.prefix.toString(), [...matching, ...others].filter((key) => glob.matches(bytes(key)))],
         [prefix, matching],
@@ -244,7 +244,7 @@ suite('patterns', ({ test }) => {
   test('match what the regular expression of the same meaning does', () => {
     fc.assert(
       fc.property(textOf(['a', 'b', '*', '*', '?', '[ab]', '[^a]'], 6), textOf(['a', 'b', 'c'], 7), (pattern, key) => {
-        const glob = globOf(bytes(pattern))
+        const glob = compileGlob(bytes(pattern))
         const matches = new RegExp(`^${pattern.replaceAll('?', '.').replaceAll('*', '.*')}$`).test(key)
         expect.is(glob.matches(bytes(key)), matches)
         expect.ok(!matches || key.startsWith(glob.prefix.toString()))
@@ -254,8 +254,8 @@ suite('patterns', ({ test }) => {
   })
 
   test('with many stars do not take exponential time, and long ones are rejected', () => {
-    expect.is(globOf(bytes(`${'*a'.repeat(100)}b`)).matches(bytes('a'.repeat(1024))), false)
-    expect.throws(() => globOf(bytes('a'.repeat(4097))), /at most 4096/)
+    expect.is(compileGlob(bytes(`${'*a'.repeat(100)}b`)).matches(bytes('a'.repeat(1024))), false)
+    expect.throws(() => compileGlob(bytes('a'.repeat(4097))), /at most 4096/)
   })
 })
 

@@ -3,9 +3,9 @@ import { Prng } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
 import { startRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
-import { isSameReply, RandomCommands, shownCommand } from './random-commands.js'
+import { isSameReply, RandomCommandGenerator, formatCommand } from './random-commands.js'
 import type { Command } from './random-commands.js'
-import { encoded } from './resp-client.js'
+import { encodeCommands } from './resp-client.js'
 import type { RespClient } from './resp-client.js'
 
 const SEED_COUNT = Number(process.env['REDIS_SEEDS'] ?? 4)
@@ -49,15 +49,15 @@ suite('random pipelines', ({ test, before, after }) => {
     if (isShuffled)
       fixture.node.onCall = (call) => {
         later(chance.between(-3, 3), () => {
-          void call.carryOut().then((answer) => {
-            later(chance.between(-3, 3), answer)
+          void call.execute().then((callback) => {
+            later(chance.between(-3, 3), callback)
           })
         })
       }
-    const bytes = encoded(...commands)
-    const pieceBytesMax = 10 ** chance.between(2, 5)
+    const bytes = encodeCommands(...commands)
+    const chunkBytesMax = 10 ** chance.between(2, 5)
     for (let at = 0; at < bytes.length; await nextTurn())
-      client.write(bytes.subarray(at, (at += chance.between(1, pieceBytesMax))))
+      client.write(bytes.subarray(at, (at += chance.between(1, chunkBytesMax))))
     const replies = await client.replies(commands.length)
     fixture.node.release()
     return replies
@@ -71,7 +71,7 @@ suite('random pipelines', ({ test, before, after }) => {
         const calls = { single: 0, pipelined: 0 }
         for (let number = 0; number < SEED_COUNT; number++) {
           const seed = `${what} ${number}`
-          const random = new RandomCommands(seed, { keys, timeMs: node.timeMs(), isForRedis: false })
+          const random = new RandomCommandGenerator(seed, { keys, timeMs: node.timeMs(), isForRedis: false })
           const commands = [
             ['HELLO', 2],
             ['SELECT', database],
@@ -83,7 +83,7 @@ suite('random pipelines', ({ test, before, after }) => {
           const client = fixture.connect()
           const expected: string[] = []
           calls.single -= node.callCount
-          for (const command of commands) expected.push(await client.ask(command))
+          for (const command of commands) expected.push(await client.call(command))
           calls.single += node.callCount
           calls.pipelined -= node.callCount
           const replies = await pipelined(client, commands, new Prng(seed), number % 2 === 0)
@@ -94,7 +94,7 @@ suite('random pipelines', ({ test, before, after }) => {
           )
           const history = commands
             .slice(0, at + 1)
-            .map((command, index) => `${shownCommand(command)} → ${expected[index]}`)
+            .map((command, index) => `${formatCommand(command)} → ${expected[index]}`)
             .slice(-25)
             .join('\n')
           expect.ok(at < 0, `seed "${seed}":\n${history}\nbut in the pipeline → ${replies[at]}`)

@@ -1,14 +1,14 @@
 import type { PubSubApi, Subscriber } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
-import { withGuarded } from '../access/fixture.js'
-import type { Guarded } from '../access/fixture.js'
-import { converse, startGatedNode } from './fixture.js'
-import { GatedNode } from './gated-node.js'
+import { withAuth } from '../access/fixture.js'
+import type { AuthFixture } from '../access/fixture.js'
+import { converse, startInterceptingNode } from './fixture.js'
+import { InterceptingNode } from './gated-node.js'
 import { CLOSED } from './resp-client.js'
 
 /** A node that can delay the pub/sub results that depend on other nodes. */
-class LateNode extends GatedNode {
+class DelayedReplyNode extends InterceptingNode {
   /** While defined, collects the delayed callbacks. */
   late: Array<() => void> | undefined
   lastSubscriber: Subscriber | undefined
@@ -16,16 +16,16 @@ class LateNode extends GatedNode {
   override get pubsub(): PubSubApi {
     const real = super.pubsub
     const later =
-      <Answer>(answer: (given: Answer) => void) =>
-      (given: Answer): void => {
-        if (this.late === undefined) return answer(given)
+      <Result>(callback: (given: Result) => void) =>
+      (given: Result): void => {
+        if (this.late === undefined) return callback(given)
         this.late.push(() => {
-          answer(given)
+          callback(given)
         })
       }
     return {
       subscribe: (subscriber, topics, done) => real.subscribe((this.lastSubscriber = subscriber), topics, later(done)),
-      publish: (publication, options, answer) => real.publish(publication, options, later(answer)),
+      publish: (publication, options, callback) => real.publish(publication, options, later(callback)),
       unsubscribe: real.unsubscribe.bind(real),
       reportLoss: real.reportLoss.bind(real),
       subscriberCount: real.subscriberCount.bind(real),
@@ -42,18 +42,18 @@ class LateNode extends GatedNode {
     await until(`the node has ${count} calls`, () => late.length === count)
     this.late = undefined
     return () => {
-      for (const answer of late) answer()
+      for (const reply of late) reply()
     }
   }
 }
 
 const MIB = 1024 * 1024
-let shared: LateNode | undefined
+let shared: DelayedReplyNode | undefined
 
-async function withNode(body: (guarded: Guarded, node: LateNode) => Promise<void>): Promise<void> {
-  const node = (shared ??= new LateNode((await startGatedNode()).world))
-  let ended: Guarded | undefined
-  await withGuarded({ node, trusts: 'local', redis: { repliesBytesMax: 4 * MIB } }, (guarded) =>
+async function withNode(body: (guarded: AuthFixture, node: DelayedReplyNode) => Promise<void>): Promise<void> {
+  const node = (shared ??= new DelayedReplyNode((await startInterceptingNode()).world))
+  let ended: AuthFixture | undefined
+  await withAuth({ node, trusts: 'local', redis: { repliesBytesMax: 4 * MIB } }, (guarded) =>
     body((ended = guarded), node)
   )
   expect.is(ended?.redis.held.replyBytes, 0)
@@ -64,11 +64,11 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
   test('a subscriber is disconnected by a gap at its own node, but not by one at another', () =>
     withNode(async ({ connect }, node) => {
       const reader = connect()
-      await reader.ask('SUBSCRIBE a')
+      await reader.call('SUBSCRIBE a')
       node.lastSubscriber?.gap('remote')
-      expect.is(await reader.ask('PING'), '["pong", ""]')
+      expect.is(await reader.call('PING'), '["pong", ""]')
       node.lastSubscriber?.gap('local')
-      expect.is(await reader.ask('PING'), CLOSED)
+      expect.is(await reader.call('PING'), CLOSED)
     }))
 
   test('a subscriber in RESP2 gets messages of all three kinds, and may only manage its subscriptions', () =>
@@ -112,7 +112,7 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
         ['SUBSCRIBE a', '["subscribe", "a", 1]'],
         ['QUIT', '+OK']
       ])
-      expect.is(await writer.ask('PUBLISH a 1'), '0')
+      expect.is(await writer.call('PUBLISH a 1'), '0')
     }))
 
   test('a listing whose pattern would hold up the node is rejected', () =>
@@ -134,7 +134,7 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
       node.hold()
       client.send('INCR passed')
       const call = await node.nextHeld()
-      await connect().ask('PUBLISH a 1')
+      await connect().call('PUBLISH a 1')
       expect.is(await client.reply(), '>["message", "a", "1"]')
       node.release()
       call.pass()
@@ -150,10 +150,10 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
   test('a message that comes before all nodes have confirmed follows the confirmation, and keeps its place', () =>
     withNode(async ({ connect }, node) => {
       const [reader, writer] = [connect(), connect()]
-      await reader.ask('SUBSCRIBE old')
+      await reader.call('SUBSCRIBE old')
       reader.send('SUBSCRIBE new', 'UNSUBSCRIBE new')
       const confirm = await node.gather(1)
-      await writer.ask('PUBLISH old 1')
+      await writer.call('PUBLISH old 1')
       expect.is(await reader.reply(), '["message", "old", "1"]')
       expect.equal(await writer.pipeline(['PUBLISH new 2', 'PUBLISH old 3']), ['1', '1'])
       confirm()
@@ -168,15 +168,15 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
   test('PUBLISH waits for the writes before it, but not for the replies to other messages', () =>
     withNode(async ({ connect }, node) => {
       const [reader, writer] = [connect(), connect()]
-      await reader.ask('SUBSCRIBE a')
+      await reader.call('SUBSCRIBE a')
       node.hold()
       writer.send('PUBLISH a 1', 'SET k v', 'PUBLISH a 2', 'PUBLISH a 3', 'MULTI', 'PUBLISH a 4', 'EXEC')
       const call = await node.nextHeld()
       expect.equal(await reader.send('PING').replies(2), ['["message", "a", "1"]', '["pong", ""]'])
       const gathered = node.gather(2)
       call.pass()
-      const answer = await gathered
-      answer()
+      const reply = await gathered
+      reply()
       expect.equal(await writer.replies(7), ['1', '+OK', '1', '1', '+OK', '+QUEUED', '[1]'])
       expect.equal(
         await reader.replies(3),
@@ -187,53 +187,53 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
   test('messages are dropped with the writes of a client that has left during an outage', () =>
     withNode(async ({ connect }, node) => {
       const [reader, writer] = [connect(), connect()]
-      await reader.ask('SUBSCRIBE a')
+      await reader.call('SUBSCRIBE a')
       node.hold()
       writer.send('SET k v', 'PUBLISH a 1', 'MULTI', 'PUBLISH a 2', 'EXEC', 'PUBLISH a 3').socket.end()
       const call = await node.nextHeld()
       await until('the node has noticed the end', () => call.requester?.hasLeft?.() === true)
       call.fail({ code: 'write_unknown', reason: 'test' })
       await writer.closed
-      expect.is(await reader.ask('PING'), '["pong", ""]')
+      expect.is(await reader.call('PING'), '["pong", ""]')
     }))
 
   test('PUBLISH in MULTI takes effect after the commit, and not without one', () =>
     withNode(async ({ connect }, node) => {
       const [reader, writer] = [connect(), connect()]
-      await reader.ask('SUBSCRIBE a')
+      await reader.call('SUBSCRIBE a')
       await writer.pipeline(['WATCH w', 'SET w 1'])
       expect.is((await writer.pipeline(['MULTI', 'PUBLISH a lost', 'EXEC'])).at(-1), 'nil[]')
       expect.match((await writer.pipeline(['MULTI', 'PUBLISH a lost', 'SUBSCRIBE a', 'EXEC']))[3] ?? '', /^-EXECABORT/)
       node.hold()
       writer.send('MULTI', 'PUBLISH a 1', 'SET k v', 'SPUBLISH a 2', 'EXEC')
       const call = await node.nextHeld()
-      expect.is(await reader.ask('PING'), '["pong", ""]')
+      expect.is(await reader.call('PING'), '["pong", ""]')
       const gathered = node.gather(1)
       call.pass()
-      const answer = await gathered
+      const reply = await gathered
       expect.is(await reader.reply(), '["message", "a", "1"]')
-      answer()
+      reply()
       expect.is((await writer.replies(5)).at(-1), '[1, +OK, 0]')
     }))
 
   test('subscribers that do not read share their messages in memory, and are disconnected while another gets all', () =>
     withNode(async ({ connect, redis }) => {
       const [writer, reader, ...slow] = [connect(), connect(), connect(), connect(), connect()] as const
-      for (const client of [reader, ...slow]) await client.ask('SUBSCRIBE a')
+      for (const client of [reader, ...slow]) await client.call('SUBSCRIBE a')
       for (const { socket } of slow) socket.pause()
       const payload = 'x'.repeat(MIB / 4)
       let mostOwedBytes = 0
-      while ((await writer.ask(['PUBLISH', 'a', payload])) !== '1') {
+      while ((await writer.call(['PUBLISH', 'a', payload])) !== '1') {
         expect.is((await reader.reply()).length, payload.length + 20)
         expect.ok(redis.held.replyBytes <= 2 * MIB)
-        const owed = [...(await writer.ask('CLIENT LIST')).matchAll(/omem=(\d+)/g)]
+        const owed = [...(await writer.call('CLIENT LIST')).matchAll(/omem=(\d+)/g)]
         mostOwedBytes = Math.max(
           mostOwedBytes,
           owed.reduce((sum, [, bytes]) => sum + Number(bytes), 0)
         )
       }
       expect.ok(mostOwedBytes > 2 * MIB)
-      expect.match(await writer.ask('INFO stats'), /client_output_buffer_limit_disconnections:3\r/)
+      expect.match(await writer.call('INFO stats'), /client_output_buffer_limit_disconnections:3\r/)
     }))
 
   test("a token's permissions apply to channels, and its subscriptions end with them", () =>
@@ -249,11 +249,11 @@ suite('publish/subscribe over the Redis protocol', ({ test }) => {
         ['PSUBSCRIBE news:*', '["psubscribe", "news:*", 1]']
       ])
       await changed.pipeline([`HELLO 3 AUTH default ${token}`, 'SUBSCRIBE news:a'])
-      expect.is(await changed.ask(`AUTH ${grant('next', { read: ['news:a'] })}`), '+OK')
+      expect.is(await changed.call(`AUTH ${grant('next', { read: ['news:a'] })}`), '+OK')
       revoke('reader')
       expect.is(await revoked.reply(), CLOSED)
-      await connect().ask('PUBLISH news:a 1')
+      await connect().call('PUBLISH news:a 1')
       expect.is(await changed.reply(), '>["message", "news:a", "1"]')
-      expect.is(await changed.ask(`AUTH ${grant('other', { read: ['other'] })}`), CLOSED)
+      expect.is(await changed.call(`AUTH ${grant('other', { read: ['other'] })}`), CLOSED)
     }))
 })

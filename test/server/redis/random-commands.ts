@@ -106,7 +106,7 @@ const PLAIN = [
   'PERSIST'
 ]
 
-export class RandomCommands {
+export class RandomCommandGenerator {
   readonly #chance: Prng
   readonly #mix: Mix
   #timeCount = 0
@@ -182,7 +182,7 @@ export class RandomCommands {
       ['KEYS', this.#mix.keys[0] as string],
       ['KEYS', `*${this.#pick(['a', '[a]', '[^b-z\n]', '\\a', '[a-a', '[\\a]', '[]', '\\', '[a-]'])}`]
     ])
-    return command[0] === 'CLIENT' ? command : this.#spoiled(command)
+    return command[0] === 'CLIENT' ? command : this.#mutate(command)
   }
 
   #command(): Command {
@@ -233,7 +233,7 @@ export class RandomCommands {
         ? []
         : [() => this.#newerCommand(key, keys()), () => this.#script(keys()), () => this.#onList(key)])
     ]
-    return this.#spoiled(this.#pick(makers)())
+    return this.#mutate(this.#pick(makers)())
   }
 
   /** Generates a command that Redis 7.0 does not have. */
@@ -319,7 +319,7 @@ export class RandomCommands {
   }
 
   /** Now and then a word is dropped, added or replaced, or the name is in another case. */
-  #spoiled(command: Command): Command {
+  #mutate(command: Command): Command {
     if (!this.#mix.isForRedis || !this.#oneIn(6)) return command
     const [name, ...args] = command
     if (name === 'INCRBYFLOAT' || name === 'KEYS' || name === 'NOSUCH') return command.slice(0, 1)
@@ -373,5 +373,5 @@ export function isSameReply(a: string, b: string): boolean {
   )
 }
 
-export const shownCommand = (command: Command): string =>
+export const formatCommand = (command: Command): string =>
   command.map((word) => (/^[!-~]+$/.test(String(word)) ? String(word) : JSON.stringify(word))).join(' ')

@@ -7,7 +7,7 @@ export type Word = string | number | bigint | Uint8Array
 export type Words = string | readonly Word[]
 
 /** Commands as arrays of bulk strings. */
-export function encoded(...commands: readonly Words[]): Buffer {
+export function encodeCommands(...commands: readonly Words[]): Buffer {
   const bulk = (word: Word): string => {
     const text = word instanceof Uint8Array ? Buffer.from(word).toString('latin1') : String(word)
     return `$${text.length}\r\n${text}\r\n`
@@ -109,16 +109,16 @@ export class RespClient {
 
   /** Sends commands in one write. */
   send(...commands: readonly Words[]): this {
-    return this.write(encoded(...commands))
+    return this.write(encodeCommands(...commands))
   }
 
-  async ask(command: Words): Promise<string> {
+  async call(command: Words): Promise<string> {
     return await this.send(command).reply()
   }
 
   /** Sends all commands in one write, and returns their replies. */
   async pipeline(commands: readonly Words[]): Promise<string[]> {
-    return await this.write(Buffer.concat(commands.map((command) => encoded(command)))).replies(commands.length)
+    return await this.write(Buffer.concat(commands.map((command) => encodeCommands(command)))).replies(commands.length)
   }
 
   async replies(count: number): Promise<string[]> {

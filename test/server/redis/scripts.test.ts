@@ -40,7 +40,7 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
     ]))
 
   test('count with their texts while they wait in a transaction', async () => {
-    const sum = (await client.ask(['SCRIPT', 'LOAD', `--${'x'.repeat(100_000)}`])).slice(1, -1)
+    const sum = (await client.call(['SCRIPT', 'LOAD', `--${'x'.repeat(100_000)}`])).slice(1, -1)
     await client.pipeline(['MULTI', `EVALSHA ${sum} 0`, `EVALSHA ${sum} 0`])
     expect.is(Math.floor(fixture.redis.held.commandBytes / 100_000), 1)
     await converse(client, [['DISCARD', '+OK']])
@@ -66,7 +66,7 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
 
   test('may list keys a few times, and then write and publish only once', async () => {
     const subscriber = fixture.connect()
-    await subscriber.ask('SUBSCRIBE news')
+    await subscriber.call('SUBSCRIBE news')
     const listing = `redis.call('publish', 'news', redis.call('incr', '{t}n'))
       return {redis.call('scan', 0, 'match', '{t}a*'), redis.call('keys', 'b*')}`
     await converse(client, [
@@ -82,7 +82,7 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
 
   test('publish in order with PUBLISH: in a transaction, in a pipeline, and across partitions', async () => {
     const subscriber = fixture.connect()
-    await subscriber.ask('SUBSCRIBE order')
+    await subscriber.call('SUBSCRIBE order')
     const script = (key: string, text: number): Words => ['EVAL', `redis.call('publish', 'order', ${text})`, 1, key]
     const commands = ['INCR a', 'PUBLISH order 1', script('a', 2), 'PUBLISH order 3', script('a', 4)]
     const slow: Words = ['EVAL', "redis.call('ping') redis.call('publish', 'order', 1)", 1, 'a']
@@ -98,7 +98,7 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
 
   test('of different connections publish in the order of their commits', async () => {
     const subscriber = fixture.connect()
-    await subscriber.ask('SUBSCRIBE count')
+    await subscriber.call('SUBSCRIBE count')
     const { pubsub } = fixture.node
     const publish = pubsub.publish.bind(pubsub)
     pubsub.publish = (publication, options, done) => {
@@ -112,8 +112,8 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
       'n'
     ]
     const clients = [fixture.connect(), fixture.connect(), fixture.connect()]
-    await Promise.all(clients.map((each) => each.ask('PING')))
-    await Promise.all(clients.map((each) => each.ask(script)))
+    await Promise.all(clients.map((each) => each.call('PING')))
+    await Promise.all(clients.map((each) => each.call(script)))
     pubsub.publish = publish
     expect.is((await subscriber.replies(9)).join().replace(/\D/g, ''), '123456789')
   })
@@ -131,7 +131,7 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
       if (count === 3) done({ kind: 'failed', detail: { code: 'overloaded', reason: 'test', retryAfterSeconds: 1 } })
       else publish(publication, options, done)
     }
-    const reply = await client.ask(withoutKeys("for at = 1, 3 do redis.call('publish', 'c', at) end return 7"))
+    const reply = await client.call(withoutKeys("for at = 1, 3 do redis.call('publish', 'c', at) end return 7"))
     pubsub.publish = publish
     expect.equal([reply, events.filter((event) => event !== 'yield').length], ['7', 4])
     expect.equal(
@@ -146,7 +146,7 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
       const { gaps } = await subscribe(node.world, node.world.node('a'))
       node.pubsub.publish = (_publication, _options, done) =>
         done({ kind: 'failed', detail: { code: 'overloaded', reason: 'test', retryAfterSeconds: 1 } })
-      expect.is(await connect().ask(withoutKeys("redis.call('publish', 'news', 1) return 7")), '7')
+      expect.is(await connect().call(withoutKeys("redis.call('publish', 'news', 1) return 7")), '7')
       node.advance(10)
       expect.equal(gaps, ['remote'])
     }))
@@ -168,12 +168,12 @@ suite('scripts at the Redis port', ({ test, before, after, beforeEach }) => {
 
   test('keep no write if their listing fails with TRYAGAIN, which clients send again', async () => {
     fixture.node.hold(({ kind }) => kind === 'scan')
-    const reply = client.ask(withoutKeys("redis.call('incr', 'n') return redis.call('keys', '*')"))
+    const reply = client.call(withoutKeys("redis.call('incr', 'n') return redis.call('keys', '*')"))
     const scan = await fixture.node.nextHeld()
     fixture.node.release()
     scan.fail({ code: 'no_quorum', partition: 1, reason: 'test' })
     expect.match(await reply, /^-TRYAGAIN /)
-    expect.is(await client.ask('GET n'), 'nil')
+    expect.is(await client.call('GET n'), 'nil')
   })
 
   test('are evicted in LRU order, but never the newest', () => {

@@ -1,11 +1,11 @@
 import type { Socket } from 'node:net'
 import type { MemberReport, SurveyedMember } from '../../../src/ports/index.js'
-import { Addresses } from '../../../src/server/redis/sentinel/addresses.js'
-import { outlookOf } from '../../../src/server/redis/sentinel/outlook.js'
+import { NodeAddressResolver } from '../../../src/server/redis/sentinel/addresses.js'
+import { computeReadiness } from '../../../src/server/redis/sentinel/outlook.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { converse, withRedis } from './fixture.js'
-import type { GatedNode } from './gated-node.js'
+import type { InterceptingNode } from './gated-node.js'
 
 /** A surveyed member with only the fields that matter here. The client queries node `a`. */
 const member = (name: string, fields: Partial<SurveyedMember> = {}): SurveyedMember =>
@@ -26,11 +26,11 @@ const member = (name: string, fields: Partial<SurveyedMember> = {}): SurveyedMem
 const SILENT = { health: 'dead', ready: undefined } as const
 const KILLED = { ...SILENT, isDown: true } as const
 
-function pretend(node: GatedNode, isReady: boolean, ...others: SurveyedMember[]): void {
+function pretend(node: InterceptingNode, isReady: boolean, ...others: SurveyedMember[]): void {
   const members = [member('a'), ...others]
   node.readiness = () => ({ ready: isReady, checks: [], behindCount: 0 })
   node.members = () => members
-  node.surveyMembers = (answer) => answer(members)
+  node.surveyMembers = (callback) => callback(members)
 }
 
 suite('where the clients of a node belong', ({ test }) => {
@@ -46,21 +46,21 @@ suite('where the clients of a node belong', ({ test }) => {
   for (const [when, isReady, b, c, expected] of cases)
     test(`if ${when}`, () => {
       const members = [member('a'), member('b', b), member('c', c)]
-      const { place, ready } = outlookOf(isReady, members, members)
+      const { place, ready } = computeReadiness(isReady, members, members)
       expect.is(`${place} ${ready.map(({ name }) => name).join()}`, expected)
     })
 
   test('if it leaves, and the survey is late', () => {
     const members = [member('a', { leaving: true }), member('b', { reached: false }), member('c')]
-    expect.equal(outlookOf(true, members, undefined).ready, [members[2]])
-    expect.is(outlookOf(true, members, undefined).place, 'ready')
+    expect.equal(computeReadiness(true, members, undefined).ready, [members[2]])
+    expect.is(computeReadiness(true, members, undefined).place, 'ready')
   })
 })
 
 suite('the addresses that a client is told', ({ test }) => {
   const self = member('a', { multiaddrs: ['/ip4/127.0.0.1/tcp/9080', '/ip4/10.0.0.1/tcp/9080'] })
-  const at = (localAddress: string, given?: { host: string; port: number }): Addresses =>
-    new Addresses({ localAddress, localPort: 6379 } as Socket, self, given)
+  const at = (localAddress: string, given?: { host: string; port: number }): NodeAddressResolver =>
+    new NodeAddressResolver({ localAddress, localPort: 6379 } as Socket, self, given)
   const other = (http: string, ip = '127.0.0.1'): MemberReport =>
     member('b', { http, multiaddrs: [`/ip4/${ip}/tcp/1`] })
 
@@ -108,7 +108,7 @@ suite('SENTINEL', ({ test }) => {
   test('of a draining node names another, and closes each connection once, after its replies', () =>
     withRedis({}, async ({ connect, node, redis }) => {
       const [busy, idle] = [connect(), connect()]
-      await idle.ask('PING')
+      await idle.call('PING')
       node.hold()
       busy.send('INCR n')
       const held = await node.nextHeld()
@@ -123,13 +123,13 @@ suite('SENTINEL', ({ test }) => {
       expect.is(await busy.reply(), '1')
       expect.is(await later.reply(), '["b.example", "8080"]')
       await until('the busy connection is closed', () => busy.socket.readableEnded)
-      expect.is(await later.ask('PING'), '+PONG')
+      expect.is(await later.call('PING'), '+PONG')
     }))
 
   test('of a node with nowhere better to go names itself, and keeps its connections', () =>
     withRedis({}, async ({ connect, node, redis, port }) => {
       const client = connect()
-      await client.ask('PING')
+      await client.call('PING')
       pretend(node, false, member('b', KILLED), member('c', KILLED))
       redis.drain()
       await converse(client, [

@@ -1,7 +1,7 @@
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { converse, withRedis } from './fixture.js'
-import { CLOSED, encoded } from './resp-client.js'
+import { CLOSED, encodeCommands } from './resp-client.js'
 
 const increments = (count: number): string[] => Array.from({ length: count }, () => 'INCR n')
 
@@ -24,7 +24,7 @@ suite('Redis clients of a node that stops', ({ test }) => {
 
   test('a pipeline that has begun to arrive gets all its replies', () =>
     withRedis({}, async ({ connect, node, redis }) => {
-      const last = encoded('INCR n')
+      const last = encodeCommands('INCR n')
       node.hold()
       const client = connect()
         .send(...increments(1500))

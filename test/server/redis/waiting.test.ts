@@ -1,12 +1,12 @@
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { withRedis } from './fixture.js'
-import type { GatedNode } from './gated-node.js'
-import { encoded } from './resp-client.js'
+import type { InterceptingNode } from './gated-node.js'
+import { encodeCommands } from './resp-client.js'
 
 const DROPPED =
   '-TRYAGAIN the client closed its side of the connection while the command had to wait; nothing was changed'
-const hasLeft = (node: GatedNode): Promise<void> =>
+const hasLeft = (node: InterceptingNode): Promise<void> =>
   until('the node knows that the client has left', () => node.held.some(({ requester }) => requester?.hasLeft?.()))
 
 suite('a Redis client that leaves', ({ test }) => {
@@ -14,7 +14,7 @@ suite('a Redis client that leaves', ({ test }) => {
     withRedis({ database: 1 }, async ({ connect, node }) => {
       node.hold()
       const client = connect()
-      client.socket.end(encoded('SET a 1', 'GET a', 'INCR a'))
+      client.socket.end(encodeCommands('SET a 1', 'GET a', 'INCR a'))
       await hasLeft(node)
       node.release()
       expect.equal(await client.replies(3), ['+OK', '"1"', '2'])
@@ -24,7 +24,7 @@ suite('a Redis client that leaves', ({ test }) => {
     withRedis({ database: 1 }, async ({ connect, node }) => {
       node.hold()
       const client = connect()
-      client.socket.end(encoded('SET a 1', 'GET a', 'APPEND a 2', 'FLUSHDB'))
+      client.socket.end(encodeCommands('SET a 1', 'GET a', 'APPEND a 2', 'FLUSHDB'))
       await hasLeft(node)
       const call = await node.nextHeld()
       node.release()
@@ -37,11 +37,11 @@ suite('a Redis client that leaves', ({ test }) => {
       node.hold()
       const client = connect().send('SET a 1', 'DBSIZE', 'SET a 2')
       await until('the store is called', () => node.held.length > 0)
-      client.socket.end(encoded('SET a 3'))
+      client.socket.end(encodeCommands('SET a 3'))
       await hasLeft(node)
       node.release()
       expect.equal(await client.replies(4), ['+OK', '1', DROPPED, DROPPED])
-      expect.is(await connect().ask('GET a'), '"1"')
+      expect.is(await connect().call('GET a'), '"1"')
     }))
 
   test('has its writes executed behind a long FLUSHDB, unless it has left because of the wait', () =>
@@ -49,19 +49,19 @@ suite('a Redis client that leaves', ({ test }) => {
       node.hold()
       const script = connect().send('FLUSHDB', 'SET a 1')
       await until('the store is called', () => node.held.length === 1)
-      script.socket.end(encoded('SET b 1'))
-      const impatient = connect().send('FLUSHDB', 'SET c 1')
+      script.socket.end(encodeCommands('SET b 1'))
+      const leaving = connect().send('FLUSHDB', 'SET c 1')
       await until('the store is called', () => node.held.length === 2)
       // The node notices the end of this paused connection only after a second.
       const clock = connect().send('SET d 1', 'DBSIZE', 'PING')
       await until('the store is called', () => node.held.length === 3)
-      clock.socket.end(encoded('PING'))
+      clock.socket.end(encodeCommands('PING'))
       await until('a second has passed', () => node.held[2]?.requester?.hasLeft?.() === true)
-      impatient.socket.end()
+      leaving.socket.end()
       await until('all have left', () => node.held.every(({ requester }) => requester?.hasLeft?.()))
       node.release()
       expect.equal(await script.replies(3), ['+OK', '+OK', '+OK'])
-      expect.equal(await impatient.replies(2), ['+OK', DROPPED])
+      expect.equal(await leaving.replies(2), ['+OK', DROPPED])
     }))
 
   test('is how a stopping node treats a client whose commands still wait', () =>

@@ -40,7 +40,7 @@ suite('EXEC after WATCH k', ({ test, before, after }) => {
   for (const [earlier, between, reply] of CASES)
     test(`${reply === COMMITS ? 'commits' : 'aborts'}: ${[...earlier, 'WATCH k', ...between].join(', ')}`, async () => {
       for (const select of ['SELECT 0', 'SELECT 1']) {
-        for (const command of [select, 'FLUSHDB', ...earlier]) await other.ask(command)
+        for (const command of [select, 'FLUSHDB', ...earlier]) await other.call(command)
         await client.pipeline([select, 'WATCH k'])
         for (const commands of between)
           if (commands === WAIT) fixture.node.advance(3000)

@@ -20,13 +20,13 @@ suite('startCluster', ({ test, afterEach }) => {
   })
 
   test('names a wrong option', async () => {
-    const refusalOf = (options: unknown): Promise<string> => failureOf(startCluster(options as ClusterOptions))
-    expect.match(await refusalOf(3), /^invalid_argument: options must be an object/)
-    expect.match(await refusalOf({ nodes: 0 }), /^invalid_argument: options\.nodes must be/)
-    expect.match(await refusalOf({ node: 3 }), /^invalid_argument: options\.node is unknown/)
-    expect.match(await refusalOf({ path: 'data' }), /^invalid_argument: options\.path /)
-    expect.match(await refusalOf({ port: 8080 }), /^invalid_argument: options\.port must be 0/)
-    expect.match(await refusalOf({ partitions: 3 }), /^invalid_argument: .*partitions/)
+    const rejectionOf = (options: unknown): Promise<string> => failureOf(startCluster(options as ClusterOptions))
+    expect.match(await rejectionOf(3), /^invalid_argument: options must be an object/)
+    expect.match(await rejectionOf({ nodes: 0 }), /^invalid_argument: options\.nodes must be/)
+    expect.match(await rejectionOf({ node: 3 }), /^invalid_argument: options\.node is unknown/)
+    expect.match(await rejectionOf({ path: 'data' }), /^invalid_argument: options\.path /)
+    expect.match(await rejectionOf({ port: 8080 }), /^invalid_argument: options\.port must be 0/)
+    expect.match(await rejectionOf({ partitions: 3 }), /^invalid_argument: .*partitions/)
   })
 
   test('gives nodes that keep their data, objects and addresses through kills', async () => {

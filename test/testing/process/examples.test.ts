@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { startCluster } from '../../../src/testing.js'
 import type { TestCluster } from '../../../src/testing.js'
 import { expect, suite } from '../../harness.js'
-import { ask, eventually, freePorts, NodeProcess, temporaryDirectory } from '../../process/processes.js'
+import { sendHttp, eventually, freePorts, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { until } from '../../waiting.js'
 
 suite('the examples', ({ test, before, after, afterEach }) => {
@@ -34,7 +34,7 @@ suite('the examples', ({ test, before, after, afterEach }) => {
     const db = cluster.nodes[0]!
     const port = await freePorts(1)
     const flagsAre = (expected: string): Promise<void> =>
-      eventually(expected, async () => (await ask(`http://127.0.0.1:${port}`, 'GET', '/ann')).body === expected)
+      eventually(expected, async () => (await sendHttp(`http://127.0.0.1:${port}`, 'GET', '/ann')).body === expected)
     await db.json().setMany([
       ['flag:old', { percent: 100 }],
       ['flag:off', { percent: 0 }]
@@ -79,10 +79,10 @@ suite('the examples', ({ test, before, after, afterEach }) => {
       })
     )
     await Promise.all(instances.map((each) => prints(each, /serving/)))
-    const { headers } = await ask(`http://127.0.0.1:${port}`, 'POST', '/login?user=ann')
+    const { headers } = await sendHttp(`http://127.0.0.1:${port}`, 'POST', '/login?user=ann')
     const cookie = String(headers['set-cookie']).split(';')[0]!
     const page = async (index: number, method = 'GET', path = '/'): Promise<string> =>
-      (await ask(`http://127.0.0.1:${port + index}`, method, path, undefined, { cookie })).body
+      (await sendHttp(`http://127.0.0.1:${port + index}`, method, path, undefined, { cookie })).body
     expect.is(await page(1), 'Hello, ann. This is visit 1.\n')
     expect.is(await page(2), 'Hello, ann. This is visit 2.\n')
     await page(2, 'POST', '/logout')

@@ -1,10 +1,10 @@
 /** A running etcd, 3.4 or newer, through the JSON gateway on its client port. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { pauseMs } from '../../database/index.js'
-import { parseObject, senderOf } from '../../http/index.js'
+import { backoffMs } from '../../database/index.js'
+import { parseObject, createSender } from '../../http/index.js'
 import type { JsonObject } from '../../http/index.js'
-import { Batch, prefixEnd } from '../batch.js'
-import { connectionProblemOf, hostText, PASSWORD_ADVICE } from './source.js'
+import { ImportBatch, prefixEnd } from '../batch.js'
+import { explainConnectionError, hostText, PASSWORD_ADVICE } from './source.js'
 import type { Batches, Server, SourceOptions } from './source.js'
 
 /**
@@ -14,7 +14,7 @@ import type { Batches, Server, SourceOptions } from './source.js'
 const PAGE_KEY_COUNT = { first: 16, max: 2048 }
 const PAGE_BYTES_TARGET = 8 * 1024 * 1024
 /** A larger response is dropped, and fewer keys are requested. etcd advises against values above 10 MiB. */
-const ANSWER_BYTES_MAX = 4 * PAGE_BYTES_TARGET
+const RESPONSE_BYTES_MAX = 4 * PAGE_BYTES_TARGET
 const LEASE_REQUEST_COUNT_MAX = 16
 const LEASES_REMEMBERED_MAX = 100_000
 /** The status codes of gRPC. */
@@ -41,7 +41,7 @@ class EtcdError extends Error {
 }
 
 export async function* read(server: Server, options: SourceOptions): Batches {
-  const gateway = new Gateway(server, options)
+  const gateway = new EtcdGatewayClient(server, options)
   const expiries = new Map<string, number | undefined>()
   const end = (prefixEnd(options.prefix) ?? ZERO).toString('base64')
   let from = options.prefix.length === 0 ? ZERO : options.prefix
@@ -51,7 +51,7 @@ export async function* read(server: Server, options: SourceOptions): Batches {
     await gateway.logIn()
     for (;;) {
       const request = { key: from.toString('base64'), range_end: end, limit, revision }
-      const answer = await gateway.ask('/v3/kv/range', request).catch((error: unknown) => {
+      const response = await gateway.request('/v3/kv/range', request).catch((error: unknown) => {
         if (!(error instanceof EtcdError)) throw error
         if (error.code === CODE.exhausted && limit > 1) limit = Math.ceil(limit / 8)
         else if (error.code === CODE.outOfRange && revision !== undefined && error.message.includes('compacted')) {
@@ -61,11 +61,11 @@ export async function* read(server: Server, options: SourceOptions): Batches {
           revision = undefined
         } else throw error
       })
-      if (answer === undefined) continue
-      const { header, kvs = [], more = false, count = '0' } = answer.json as unknown as Page
+      if (response === undefined) continue
+      const { header, kvs = [], more = false, count = '0' } = response.json as unknown as Page
       revision ??= header.revision
       await learnExpiries(gateway, kvs, expiries)
-      const batch = new Batch(options)
+      const batch = new ImportBatch(options)
       for (const { key, value = '', lease } of kvs) {
         const expiresAtMs = lease === undefined ? undefined : expiries.get(lease)
         if (lease !== undefined && expiresAtMs === undefined) batch.vanishedCount++
@@ -78,7 +78,7 @@ export async function* read(server: Server, options: SourceOptions): Batches {
       const last = kvs.at(-1)
       if (!more || last === undefined) return
       from = Buffer.concat([Buffer.from(last.key, 'base64'), ZERO])
-      limit = Math.min(PAGE_KEY_COUNT.max, 2 * limit, Math.ceil((limit * PAGE_BYTES_TARGET) / answer.sizeBytes))
+      limit = Math.min(PAGE_KEY_COUNT.max, 2 * limit, Math.ceil((limit * PAGE_BYTES_TARGET) / response.sizeBytes))
     }
   } finally {
     gateway.close()
@@ -87,37 +87,37 @@ export async function* read(server: Server, options: SourceOptions): Batches {
 
 /** Adds the times at which the leases of a page expire, or undefined for those that are gone. */
 async function learnExpiries(
-  gateway: Gateway,
+  gateway: EtcdGatewayClient,
   kvs: NonNullable<Page['kvs']>,
   expiries: Map<string, number | undefined>
 ): Promise<void> {
   if (expiries.size > LEASES_REMEMBERED_MAX) expiries.clear()
   const unknown = [...new Set(kvs.flatMap(({ lease }) => (lease === undefined || expiries.has(lease) ? [] : lease)))]
   const learn = async (lease: string): Promise<void> => {
-    const seconds = Number((await gateway.ask('/v3/lease/timetolive', { ID: lease })).json['TTL'] ?? 0)
+    const seconds = Number((await gateway.request('/v3/lease/timetolive', { ID: lease })).json['TTL'] ?? 0)
     // etcd rounds down, and a key must not expire early.
     expiries.set(lease, seconds < 0 ? undefined : Date.now() + 1000 * (seconds + 1))
   }
   while (unknown.length > 0) await Promise.all(unknown.splice(0, LEASE_REQUEST_COUNT_MAX).map(learn))
 }
 
-interface Answer {
+interface EtcdResponse {
   readonly json: JsonObject
   readonly sizeBytes: number
 }
 
-class Gateway {
+class EtcdGatewayClient {
   readonly #server: Server
   readonly #timeoutMs: number
-  readonly #sender: ReturnType<typeof senderOf>
+  readonly #sender: ReturnType<typeof createSender>
   #token: string | undefined
-  #hasAnswered = false
+  #hasResponded = false
   #isClosed = false
 
   constructor(server: Server, { ca, certificate, timeoutMs }: SourceOptions) {
     this.#server = server
     this.#timeoutMs = timeoutMs
-    this.#sender = senderOf({ ca, certificate })
+    this.#sender = createSender({ ca, certificate })
   }
 
   async logIn(): Promise<void> {
@@ -128,7 +128,7 @@ class Gateway {
   }
 
   /** Retries a request while etcd restarts or elects a leader, and after its token has expired. */
-  async ask(path: string, body: object): Promise<Answer> {
+  async request(path: string, body: object): Promise<EtcdResponse> {
     const endMs = performance.now() + this.#timeoutMs
     let isTokenStale = false
     for (let attempt = 1; ; attempt++) {
@@ -137,11 +137,11 @@ class Gateway {
         isTokenStale = false
         return await this.#post(path, body)
       } catch (error) {
-        if (!(error instanceof EtcdError) || !this.#hasAnswered || this.#isClosed || performance.now() > endMs)
+        if (!(error instanceof EtcdError) || !this.#hasResponded || this.#isClosed || performance.now() > endMs)
           throw error
         if (error.code === CODE.unauthenticated || /auth store|auth token/.test(error.message)) isTokenStale = true
         else if (error.code !== CODE.unavailable && error.code !== CODE.deadline) throw error
-        await sleep(pauseMs(attempt))
+        await sleep(backoffMs(attempt))
       }
     }
   }
@@ -151,7 +151,7 @@ class Gateway {
     this.#sender.close()
   }
 
-  async #post(path: string, body: object): Promise<Answer> {
+  async #post(path: string, body: object): Promise<EtcdResponse> {
     const { isTls } = this.#server
     const headers = this.#token === undefined ? {} : { authorization: this.#token }
     const signal = AbortSignal.timeout(this.#timeoutMs)
@@ -166,22 +166,22 @@ class Gateway {
       )
       status = incoming.status
       for await (const chunk of incoming.body) {
-        if ((sizeBytes += chunk.length) > ANSWER_BYTES_MAX) break
+        if ((sizeBytes += chunk.length) > RESPONSE_BYTES_MAX) break
         chunks.push(chunk)
       }
     } catch (error) {
-      const problem = signal.aborted
+      const reason = signal.aborted
         ? `it has not responded within ${this.#timeoutMs / 1000} s`
-        : connectionProblemOf((error as Error).cause ?? error)
-      const advice = !isTls && /hang up|ECONNRESET|Parse Error/.test(problem) ? '; if it wants TLS, write etcds://' : ''
-      throw new EtcdError(CODE.unavailable, `${problem}${advice}`, error)
+        : explainConnectionError((error as Error).cause ?? error)
+      const advice = !isTls && /hang up|ECONNRESET|Parse Error/.test(reason) ? '; if it wants TLS, write etcds://' : ''
+      throw new EtcdError(CODE.unavailable, `${reason}${advice}`, error)
     }
-    if (sizeBytes > ANSWER_BYTES_MAX)
-      throw new EtcdError(CODE.exhausted, `one of its values has more than ${ANSWER_BYTES_MAX} bytes`)
+    if (sizeBytes > RESPONSE_BYTES_MAX)
+      throw new EtcdError(CODE.exhausted, `one of its values has more than ${RESPONSE_BYTES_MAX} bytes`)
     const text = Buffer.concat(chunks)
     const json = parseObject(text)
     if (status === 200 && json?.['header'] !== undefined) {
-      this.#hasAnswered = true
+      this.#hasResponded = true
       return { json, sizeBytes }
     }
     const { code, message } = json ?? {}

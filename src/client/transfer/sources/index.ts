@@ -55,7 +55,7 @@ function serverSource(text: string, scheme: string, passwordDefault: string): So
   if (!URL.canParse(text)) return wrong
   const url = new URL(text)
   const path = (kind.hasDatabases ? /^(?:\/(\d{1,9})?)?$/ : /^\/?$/).exec(url.pathname)
-  const [user, password] = [decoded(url.username), decoded(url.password)]
+  const [user, password] = [tryDecode(url.username), tryDecode(url.password)]
   if (path === null || url.hostname === '' || /[?#]/.test(text) || user === undefined || password === undefined)
     return wrong
   const server: Server = {
@@ -76,7 +76,7 @@ function serverSource(text: string, scheme: string, passwordDefault: string): So
   }
 }
 
-function decoded(text: string): string | undefined {
+function tryDecode(text: string): string | undefined {
   try {
     return decodeURIComponent(text)
   } catch {
@@ -91,7 +91,7 @@ function pathSource(path: string): Source {
     hasManyDatabases: false,
     isTls: false,
     async *read(options) {
-      const isDirectory = path !== '-' && (await stat(path).catch(refusePath)).isDirectory()
+      const isDirectory = path !== '-' && (await stat(path).catch(rejectPath)).isDirectory()
       const kind = SOURCES.find((each) => 'isDirectory' in each && each.isDirectory === isDirectory) as PathKind
       yield* (await kind.load()).read(path, options)
     }
@@ -99,7 +99,7 @@ function pathSource(path: string): Source {
 }
 
 /** The system's message would quote the path. */
-function refusePath(error: unknown): never {
+function rejectPath(error: unknown): never {
   const { code } = error as NodeJS.ErrnoException
   throw new Error(
     code === 'ENOENT'

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import { withSpaceAdvice } from '../../backup/index.js'
-import { Batch, prefixEnd } from '../batch.js'
+import { ImportBatch, prefixEnd } from '../batch.js'
 import type { Batches, SourceOptions } from './source.js'
 
 const BATCH_KEY_COUNT = 2000
@@ -29,7 +29,7 @@ export async function* read(path: string, options: SourceOptions): Batches {
   }
   for (const signal of SIGNALS) process.once(signal, onSignal)
   try {
-    yield* batchesIn(await copied(path, scratch), options)
+    yield* readBatches(await copyDatabase(path, scratch), options)
   } catch (cause) {
     // `level` keeps LevelDB's own message in the cause.
     throw new Error(withSpaceAdvice((cause as Error).cause ?? cause).replaceAll(join(scratch, 'copy'), path), { cause })
@@ -40,7 +40,7 @@ export async function* read(path: string, options: SourceOptions): Batches {
 }
 
 /** The data files with their sizes and times. */
-async function filesOf(path: string): Promise<Array<readonly [name: string, size?: number, changedMs?: number]>> {
+async function listFiles(path: string): Promise<Array<readonly [name: string, size?: number, changedMs?: number]>> {
   const files = []
   for (const name of (await readdir(path)).filter((each) => DATA_FILE.test(each)).sort()) {
     const { size, mtimeMs } = await stat(join(path, name))
@@ -53,15 +53,15 @@ async function filesOf(path: string): Promise<Array<readonly [name: string, size
  * Copies the database. Links would be quicker. But LevelDB overwrites a table that a crash has left, and would do so
  * through its link.
  */
-async function copied(path: string, scratch: string): Promise<string> {
+async function copyDatabase(path: string, scratch: string): Promise<string> {
   const copy = join(scratch, 'copy')
   await mkdir(copy)
-  const lock = await locked(path, join(scratch, 'lock'))
+  const lock = await lockSource(path, join(scratch, 'lock'))
   try {
-    const files = await filesOf(path)
+    const files = await listFiles(path)
     for (const [name] of files) await copyFile(join(path, name), join(copy, name), constants.COPYFILE_FICLONE)
     // Detects a concurrent writer: the lock may be missing, and LevelDB's ports to other languages use another kind.
-    if (String(await filesOf(path)) !== String(files)) throw new Error(IN_USE)
+    if (String(await listFiles(path)) !== String(files)) throw new Error(IN_USE)
   } finally {
     await lock?.close()
   }
@@ -72,7 +72,7 @@ async function copied(path: string, scratch: string): Promise<string> {
  * Takes the lock of the source, by opening an empty database whose lock file is a link to it. Undefined if this user
  * cannot lock it, as on a disk that is read-only.
  */
-async function locked(path: string, empty: string): Promise<ClassicLevel | undefined> {
+async function lockSource(path: string, empty: string): Promise<ClassicLevel | undefined> {
   await mkdir(empty)
   try {
     await access(join(path, 'LOCK'), constants.W_OK)
@@ -87,7 +87,7 @@ async function locked(path: string, empty: string): Promise<ClassicLevel | undef
   return lock
 }
 
-async function* batchesIn(copy: string, options: SourceOptions): Batches {
+async function* readBatches(copy: string, options: SourceOptions): Batches {
   const level = new ClassicLevel<Buffer, Buffer>(copy, {
     createIfMissing: false,
     keyEncoding: 'buffer',
@@ -103,13 +103,13 @@ async function* batchesIn(copy: string, options: SourceOptions): Batches {
       ...(end && { lt: end }),
       highWaterMarkBytes: BATCH_BYTES
     })
-    let batch = new Batch(options)
+    let batch = new ImportBatch(options)
     // LevelDB skips damage in its log, and says so only in this file.
     for (const [, name, bytes] of (await readFile(join(copy, 'LOG'), 'latin1')).matchAll(
       /(\d+\.log): dropping (\d+) bytes/g
     ))
-      batch.refuse({}, 'malformed', `${bytes} bytes of ${name} are damaged, and their writes are missing`)
-    for (let found; (found = await iterator.nextv(BATCH_KEY_COUNT)).length > 0; batch = new Batch(options)) {
+      batch.reject({}, 'malformed', `${bytes} bytes of ${name} are damaged, and their writes are missing`)
+    for (let found; (found = await iterator.nextv(BATCH_KEY_COUNT)).length > 0; batch = new ImportBatch(options)) {
       for (const [key, value] of found) batch.add({ database: 0, key, value, expiresAtMs: undefined })
       for (const [key] of found.filter(([each]) => each.length > 0 && each.every((byte) => byte === 0)))
         options.note(

@@ -2,8 +2,8 @@
 import { isUtf8 } from 'node:buffer'
 import { open, stat } from 'node:fs/promises'
 import { isSameKey } from '../../backup/index.js'
-import { Batch } from '../batch.js'
-import { entryIn, LINE_BYTES_MAX, NOT_JSON } from '../ndjson.js'
+import { ImportBatch } from '../batch.js'
+import { parseEntry, LINE_BYTES_MAX, NOT_JSON } from '../ndjson.js'
 import type { CollectionLine } from '../ndjson.js'
 import type { Batches, SourceOptions } from './source.js'
 
@@ -20,8 +20,8 @@ const OTHER_FORMATS: ReadonlyArray<readonly [beginning: RegExp, advice: string]>
 
 export async function* read(path: string, options: SourceOptions): Batches {
   const sizeBytes = path === '-' ? 0 : (await stat(path)).size
-  const chunks = path === '-' ? options.stdin : chunksOf(path)
-  const lines = new Lines()
+  const chunks = path === '-' ? options.stdin : readChunks(path)
+  const lines = new NdjsonParser()
   let doneBytes = 0
   for await (const chunk of chunks) {
     if (doneBytes === 0) {
@@ -29,18 +29,18 @@ export async function* read(path: string, options: SourceOptions): Batches {
       if (other !== undefined) throw new Error(other[1])
     }
     doneBytes += chunk.length
-    const batch = new Batch(options)
+    const batch = new ImportBatch(options)
     lines.add(chunk, batch)
     batch.share = sizeBytes === 0 ? undefined : doneBytes / sizeBytes
     yield batch
   }
-  const batch = new Batch(options)
+  const batch = new ImportBatch(options)
   lines.end(batch)
   yield batch
 }
 
 /** All chunks are views of one buffer. New buffers would make V8 collect its whole heap more often. */
-async function* chunksOf(path: string): AsyncGenerator<Buffer, void> {
+async function* readChunks(path: string): AsyncGenerator<Buffer, void> {
   const [file, buffer] = [await open(path), Buffer.allocUnsafe(CHUNK_BYTES)]
   try {
     for (let size; (size = (await file.read(buffer, 0, CHUNK_BYTES, null)).bytesRead) > 0;)
@@ -51,24 +51,25 @@ async function* chunksOf(path: string): AsyncGenerator<Buffer, void> {
 }
 
 /** Cuts chunks into lines. Of a line that is too long, it keeps only the size. */
-class Lines {
+class NdjsonParser {
   #number = 0
   #begun: Buffer[] = []
   #begunBytes = 0
   /** The latest line of an unfinished collection. Unless `isTaken`, its remaining lines are skipped. */
   #open: { readonly last: CollectionLine; readonly line: number; readonly isTaken: boolean } | undefined
 
-  add(chunk: Buffer, batch: Batch): void {
+  add(chunk: Buffer, batch: ImportBatch): void {
     const [first, last] = [chunk.indexOf(LF), chunk.lastIndexOf(LF)]
     if (first >= 0) {
       this.#keep(chunk.subarray(0, first))
       this.#finish(batch, NOT_JSON)
     }
     if (last > first) {
-      const whole = chunk.subarray(first + 1, last)
-      if (isUtf8(whole)) for (const line of whole.toString().split('\n')) this.#take(line, batch, NOT_JSON)
+      const completeLines = chunk.subarray(first + 1, last)
+      if (isUtf8(completeLines))
+        for (const line of completeLines.toString().split('\n')) this.#take(line, batch, NOT_JSON)
       else
-        for (const line of whole.toString('latin1').split('\n')) {
+        for (const line of completeLines.toString('latin1').split('\n')) {
           this.#keep(Buffer.from(line, 'latin1'))
           this.#finish(batch, NOT_JSON)
         }
@@ -77,7 +78,7 @@ class Lines {
   }
 
   /** A last line without a line break counts if it is complete. */
-  end(batch: Batch): void {
+  end(batch: ImportBatch): void {
     this.#finish(batch, 'it is truncated, so the rest of the input is probably missing')
     this.#close(batch)
   }
@@ -88,43 +89,43 @@ class Lines {
     else this.#begun.push(Buffer.from(part))
   }
 
-  #finish(batch: Batch, ifNotJson: string): void {
+  #finish(batch: ImportBatch, ifNotJson: string): void {
     const [bytes, sizeBytes] = [Buffer.concat(this.#begun), this.#begunBytes]
     this.#begun = []
     this.#begunBytes = 0
     if (sizeBytes > LINE_BYTES_MAX)
-      batch.refuse({ line: ++this.#number }, 'value_too_large', `it has ${sizeBytes} bytes, more than any key needs`)
+      batch.reject({ line: ++this.#number }, 'value_too_large', `it has ${sizeBytes} bytes, more than any key needs`)
     else if (isUtf8(bytes)) this.#take(bytes.toString().replace(/^\ufeff/, ''), batch, ifNotJson)
-    else batch.refuse({ line: ++this.#number }, 'malformed', ifNotJson === NOT_JSON ? 'it is not UTF-8' : ifNotJson)
+    else batch.reject({ line: ++this.#number }, 'malformed', ifNotJson === NOT_JSON ? 'it is not UTF-8' : ifNotJson)
   }
 
-  #take(text: string, batch: Batch, ifNotJson: string): void {
+  #take(text: string, batch: ImportBatch, ifNotJson: string): void {
     const line = ++this.#number
     if (text.trim() === '') return
-    const entry = entryIn(text)
-    if (typeof entry === 'string') return batch.refuse({ line }, 'malformed', entry === NOT_JSON ? ifNotJson : entry)
+    const entry = parseEntry(text)
+    if (typeof entry === 'string') return batch.reject({ line }, 'malformed', entry === NOT_JSON ? ifNotJson : entry)
     if ('elements' in entry) return this.#takeElements(entry, line, batch)
     this.#close(batch)
     batch.add(entry, line)
   }
 
   /** A collection may begin again, as it does in an export during which a node has failed. */
-  #takeElements(given: CollectionLine, line: number, batch: Batch): void {
+  #takeElements(given: CollectionLine, line: number, batch: ImportBatch): void {
     const open = this.#open !== undefined && isSameKey(this.#open.last, given) ? this.#open : undefined
     if (open === undefined) this.#close(batch)
     const { database, key, number, type, isFirst } = given
     const isDue = isFirst || (open?.isTaken === true && open.last.number === number - 1 && open.last.type === type)
     if (!isDue && open?.isTaken !== false && batch.admits(given, 0, line))
-      batch.refuse({ line, database, key }, 'incomplete', `part ${number - 1} of the collection is not the line before`)
+      batch.reject({ line, database, key }, 'incomplete', `part ${number - 1} of the collection is not the line before`)
     const isTaken = isDue && batch.addElements(given, line)
     this.#open = given.isLast ? undefined : { last: given, line, isTaken }
   }
 
-  #close(batch: Batch): void {
+  #close(batch: ImportBatch): void {
     const open = this.#open
     this.#open = undefined
     if (open?.isTaken !== true) return
     const { database, key } = open.last
-    batch.refuse({ line: open.line, database, key }, 'incomplete', 'the rest of the collection does not follow')
+    batch.reject({ line: open.line, database, key }, 'incomplete', 'the rest of the collection does not follow')
   }
 }

@@ -2,12 +2,12 @@
 import { VALUE_SIZE_BYTES_MAX, VALUE_TYPES } from '../../../../protocols/kv/index.js'
 import type { CollectionType, Element } from '../../../../protocols/kv/index.js'
 import { keyName } from '../../backup/index.js'
-import { Batch } from '../batch.js'
-import { Refused } from './redis-connection.js'
+import { ImportBatch } from '../batch.js'
+import { ErrorReply } from './redis-connection.js'
 import type { Command, Reply } from './redis-connection.js'
 import { expiryOf, isWrongType, MISSING, PIPELINE_BYTES_TARGET, wordOf } from './redis-reading.js'
-import type { Reading } from './redis-reading.js'
-import { accepted, textOf } from './redis-servers.js'
+import type { ReadContext } from './redis-reading.js'
+import { expectSuccess, textOf } from './redis-servers.js'
 import type { Batches } from './source.js'
 
 /** One command requests at most this many elements, and about this many bytes. */
@@ -18,13 +18,13 @@ const ELEMENT_BYTES_GUESS = 4096
 type Replies = readonly Reply[]
 
 /** The commands that read one collection type. */
-interface Way {
+interface CollectionReader {
   readonly length: string
-  whole(key: string): Command
+  readAll(key: string): Command
   /** @param cursor from the page before */
   page(key: string, count: number, cursor: string | undefined): Command
   /** The page's items, and the next cursor, unless it was the last. */
-  turn(reply: Replies, count: number, cursor: string | undefined): readonly [Replies, string | undefined]
+  parsePage(reply: Replies, count: number, cursor: string | undefined): readonly [Replies, string | undefined]
   elements(items: Replies): Element[]
 }
 
@@ -34,9 +34,9 @@ const pairs = (items: Replies): Element[] =>
   Array.from({ length: items.length / 2 }, (_, at) => wordsOf(items.slice(2 * at, 2 * at + 2)))
 
 /** A scan returns each element that exists throughout. Duplicates are added only once. */
-const scanned = (name: string): Pick<Way, 'page' | 'turn'> => ({
+const scanReader = (name: string): Pick<CollectionReader, 'page' | 'parsePage'> => ({
   page: (key, count, cursor = '0') => [name, key, cursor, 'COUNT', String(count)],
-  turn: ([next, items]) => [items as Replies, textOf(next) === '0' ? undefined : textOf(next)]
+  parsePage: ([next, items]) => [items as Replies, textOf(next) === '0' ? undefined : textOf(next)]
 })
 
 function idNumber(id: string): bigint {
@@ -50,27 +50,33 @@ function idAfter(id: string): string | undefined {
   return next >> 128n === 0n ? `${next >> 64n}-${BigInt.asUintN(64, next)}` : undefined
 }
 
-const WAYS: Readonly<Record<CollectionType, Way>> = {
-  hash: { length: 'HLEN', whole: (key) => ['HGETALL', key], ...scanned('HSCAN'), elements: pairs },
-  set: { length: 'SCARD', whole: (key) => ['SMEMBERS', key], ...scanned('SSCAN'), elements: singles },
+const READERS: Readonly<Record<CollectionType, CollectionReader>> = {
+  hash: { length: 'HLEN', readAll: (key) => ['HGETALL', key], ...scanReader('HSCAN'), elements: pairs },
+  set: { length: 'SCARD', readAll: (key) => ['SMEMBERS', key], ...scanReader('SSCAN'), elements: singles },
   zset: {
     length: 'ZCARD',
-    whole: (key) => ['ZRANGE', key, '0', '-1', 'WITHSCORES'],
-    ...scanned('ZSCAN'),
+    readAll: (key) => ['ZRANGE', key, '0', '-1', 'WITHSCORES'],
+    ...scanReader('ZSCAN'),
     elements: pairs
   },
   list: {
     length: 'LLEN',
-    whole: (key) => ['LRANGE', key, '0', '-1'],
+    readAll: (key) => ['LRANGE', key, '0', '-1'],
     page: (key, count, cursor = '0') => ['LRANGE', key, cursor, String(Number(cursor) + count - 1)],
-    turn: (items, count, cursor = '0') => [items, items.length < count ? undefined : String(Number(cursor) + count)],
+    parsePage: (items, count, cursor = '0') => [
+      items,
+      items.length < count ? undefined : String(Number(cursor) + count)
+    ],
     elements: singles
   },
   stream: {
     length: 'XLEN',
-    whole: (key) => ['XRANGE', key, '-', '+'],
+    readAll: (key) => ['XRANGE', key, '-', '+'],
     page: (key, count, cursor = '-') => ['XRANGE', key, cursor, '+', 'COUNT', String(count)],
-    turn: (items, count) => [items, items.length < count ? undefined : idAfter(textOf((items.at(-1) as Replies)[0]))],
+    parsePage: (items, count) => [
+      items,
+      items.length < count ? undefined : idAfter(textOf((items.at(-1) as Replies)[0]))
+    ],
     elements: (items) =>
       (items as readonly Replies[]).map(([id, fields]) => wordsOf([id as Reply, ...(fields as Replies)]))
   }
@@ -85,31 +91,31 @@ const isCollection = (type: string): type is CollectionType =>
   type !== 'string' && (VALUE_TYPES as readonly string[]).includes(type)
 
 /** Reads keys that were not strings a moment ago. A small collection is read by one command, and so atomically. */
-export async function* collectionsOf(keys: readonly Buffer[], reading: Reading): Batches {
+export async function* readCollections(keys: readonly Buffer[], reading: ReadContext): Batches {
   if (keys.length === 0) return
   const { connection, database, options } = reading
   const types = await connection.send(keys.map((key) => ['TYPE', wordOf(key)]))
-  const others = new Batch(options)
+  const others = new ImportBatch(options)
   const found: Found[] = []
   for (const [index, key] of keys.entries()) {
-    const type = textOf(accepted(types[index], 'TYPE'))
+    const type = textOf(expectSuccess(types[index], 'TYPE'))
     if (type === 'none') others.vanishedCount++
-    else if (type === 'string') refuseChanged(key, others, reading)
+    else if (type === 'string') rejectChanged(key, others, reading)
     else if (!isCollection(type))
-      others.refuse({ database, key }, 'type_unsupported', `it has the type ${type} of a module`)
+      others.reject({ database, key }, 'type_unsupported', `it has the type ${type} of a module`)
     else if (others.admits({ database, key }, 0)) found.push({ key, type })
   }
   yield others
   const sizes = await connection.send(
     found.flatMap(({ key, type }) => [
-      [WAYS[type].length, wordOf(key)],
+      [READERS[type].length, wordOf(key)],
       ['MEMORY', 'USAGE', wordOf(key)]
     ])
   )
   let [small, smallBytes]: [Found[], number] = [[], 0]
   for (const [index, each] of found.entries()) {
     const [counted, usage] = [sizes[2 * index], sizes[2 * index + 1]]
-    const length = isWrongType(counted) ? 0 : Number(accepted(counted, WAYS[each.type].length))
+    const length = isWrongType(counted) ? 0 : Number(expectSuccess(counted, READERS[each.type].length))
     const sizeBytes = typeof usage === 'number' ? usage : length * ELEMENT_BYTES_GUESS
     const count = Math.min(PAGE_MAX.count, Math.ceil((length * PAGE_MAX.bytes) / Math.max(1, sizeBytes)))
     if (length > count) yield* readLarge(each, length, count, reading)
@@ -121,55 +127,56 @@ export async function* collectionsOf(keys: readonly Buffer[], reading: Reading):
   yield await readSmall(small, reading)
 }
 
-const refuseChanged = (
+const rejectChanged = (
   key: Buffer,
-  batch: Batch,
-  { database }: Reading,
-  problem = 'its type has changed meanwhile'
-): void => batch.refuse({ database, key }, 'changed', problem)
+  batch: ImportBatch,
+  { database }: ReadContext,
+  error = 'its type has changed meanwhile'
+): void => batch.reject({ database, key }, 'changed', error)
 
 /** The commands that are sent after a collection's last elements. */
-const closingOf = ({ key, type }: Found, { expiryCommand }: Reading): Command[] => [
+const closingCommands = ({ key, type }: Found, { expiryCommand }: ReadContext): Command[] => [
   [expiryCommand, wordOf(key)],
   ...(type === 'stream' ? [['XINFO', 'STREAM', wordOf(key)]] : [])
 ]
 
-async function readSmall(found: readonly Found[], reading: Reading): Promise<Batch> {
-  const batch = new Batch(reading.options)
-  const asked = found.map((each) => [WAYS[each.type].whole(wordOf(each.key)), ...closingOf(each, reading)])
-  const replies = await reading.connection.send(asked.flat())
+async function readSmall(found: readonly Found[], reading: ReadContext): Promise<ImportBatch> {
+  const batch = new ImportBatch(reading.options)
+  const queried = found.map((each) => [READERS[each.type].readAll(wordOf(each.key)), ...closingCommands(each, reading)])
+  const replies = await reading.connection.send(queried.flat())
   for (const [index, each] of found.entries()) {
-    const commands = asked[index] as Command[]
+    const commands = queried[index] as Command[]
     const [items, ...closing] = replies.splice(0, commands.length)
-    if (isWrongType(items)) refuseChanged(each.key, batch, reading)
-    else addPage(each, accepted(items, commands[0]?.[0] ?? '') as Replies, { takenCount: 0, closing }, batch, reading)
+    if (isWrongType(items)) rejectChanged(each.key, batch, reading)
+    else
+      addPage(each, expectSuccess(items, commands[0]?.[0] ?? '') as Replies, { takenCount: 0, closing }, batch, reading)
   }
   return batch
 }
 
 /** Positions in a list shift with each pop, so a list that changes between two pages is rejected. */
-async function* readLarge(found: Found, length: number, count: number, reading: Reading): Batches {
+async function* readLarge(found: Found, length: number, count: number, reading: ReadContext): Batches {
   const { connection, options } = reading
-  const [way, word] = [WAYS[found.type], wordOf(found.key)]
-  const isWatched = found.type === 'list' && !((await connection.ask('WATCH', word)) instanceof Refused)
+  const [way, word] = [READERS[found.type], wordOf(found.key)]
+  const isWatched = found.type === 'list' && !((await connection.request('WATCH', word)) instanceof ErrorReply)
   let takenCount = 0
   let lastTaken: Element | undefined
   for (let cursor: string | undefined, isGoing = true; isGoing;) {
-    const batch = new Batch(options)
+    const batch = new ImportBatch(options)
     const command = way.page(word, count, cursor)
-    const reply = await connection.ask(...command)
+    const reply = await connection.request(...command)
     const [items, next] = isWrongType(reply)
       ? []
-      : way.turn(accepted(reply, command[0] ?? '') as Replies, count, cursor)
-    const closing = next === undefined ? await connection.send(closingOf(found, reading)) : undefined
+      : way.parsePage(expectSuccess(reply, command[0] ?? '') as Replies, count, cursor)
+    const closing = next === undefined ? await connection.send(closingCommands(found, reading)) : undefined
     isGoing = false
-    if (items === undefined) refuseChanged(found.key, batch, reading)
+    if (items === undefined) rejectChanged(found.key, batch, reading)
     else if (
       closing !== undefined &&
       found.type === 'list' &&
       (isWatched ? await hasChanged(reading) : takenCount + items.length !== length)
     )
-      refuseChanged(
+      rejectChanged(
         found.key,
         batch,
         reading,
@@ -187,17 +194,17 @@ async function* readLarge(found: Found, length: number, count: number, reading: 
     cursor = next
     yield batch
   }
-  if (isWatched) await connection.ask('UNWATCH')
+  if (isWatched) await connection.request('UNWATCH')
 }
 
-const hasChanged = async ({ connection }: Reading): Promise<boolean> =>
-  accepted((await connection.send([['MULTI'], ['EXEC']]))[1], 'EXEC') === null
+const hasChanged = async ({ connection }: ReadContext): Promise<boolean> =>
+  expectSuccess((await connection.send([['MULTI'], ['EXEC']]))[1], 'EXEC') === null
 
 interface Page {
   /** The number of elements in the pages before, and the last of them. */
   readonly takenCount: number
   readonly lastTaken?: Element | undefined
-  /** The replies to `closingOf`, if this is the last page. */
+  /** The replies to `closingCommands`, if this is the last page. */
   readonly closing: Replies | undefined
 }
 
@@ -206,40 +213,40 @@ function addPage(
   { key, type }: Found,
   items: Replies,
   { takenCount, lastTaken, closing }: Page,
-  batch: Batch,
-  reading: Reading
+  batch: ImportBatch,
+  reading: ReadContext
 ): boolean {
   const { database } = reading
   const [isFirst, isLast] = [takenCount === 0, closing !== undefined]
-  const elements = WAYS[type].elements(items)
+  const elements = READERS[type].elements(items)
   const expiresAtMs = closing && expiryOf(closing[0], reading)
   const info = closing?.[1]
   const isGone =
     type === 'stream'
-      ? info instanceof Refused && /^(ERR no such key|WRONGTYPE)/.test(info.text)
+      ? info instanceof ErrorReply && /^(ERR no such key|WRONGTYPE)/.test(info.text)
       : isFirst && elements.length === 0
   if (expiresAtMs === MISSING || (isLast && isGone)) {
     batch.vanishedCount++
     return false
   }
   if (elements.some((element) => element.some(({ length }) => length > VALUE_SIZE_BYTES_MAX))) {
-    batch.refuse({ database, key }, 'value_too_large', `an element has more than ${VALUE_SIZE_BYTES_MAX} bytes`)
+    batch.reject({ database, key }, 'value_too_large', `an element has more than ${VALUE_SIZE_BYTES_MAX} bytes`)
     return false
   }
   const history =
     info === undefined
       ? undefined
-      : historyOf(key, accepted(info, 'XINFO STREAM') as Replies, takenCount + elements.length, reading)
+      : parseHistory(key, expectSuccess(info, 'XINFO STREAM') as Replies, takenCount + elements.length, reading)
   const [newestId = '0-0'] = elements.at(-1) ?? lastTaken ?? []
   if (history !== undefined && idNumber(history[0] as string) < idNumber(newestId)) {
-    refuseChanged(key, batch, reading, 'the stream has begun again with lower ids while it was read; retry the import')
+    rejectChanged(key, batch, reading, 'the stream has begun again with lower ids while it was read; retry the import')
     return false
   }
   return batch.addElements({ database, key, expiresAtMs, type, elements, history, isFirst, isLast })
 }
 
 /** Redis before 7.0 knows only the last id. */
-function historyOf(key: Buffer, info: Replies, entryCount: number, { database, options }: Reading): Element {
+function parseHistory(key: Buffer, info: Replies, entryCount: number, { database, options }: ReadContext): Element {
   const field = (name: string): Reply | undefined => info.find((_, at) => at % 2 === 1 && textOf(info[at - 1]) === name)
   if (Number(field('groups')) > 0)
     options.note(

@@ -3,11 +3,11 @@ import { connect, isIP } from 'node:net'
 import type { Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { VALUE_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
-import { connectionProblemOf, hostText } from './source.js'
+import { explainConnectionError, hostText } from './source.js'
 import type { Server, SourceOptions } from './source.js'
 
 /** An error reply. It is no `Error`, whose stack would cost more than all else that is done for a key. */
-export class Refused {
+export class ErrorReply {
   readonly text: string
 
   constructor(text: string) {
@@ -16,7 +16,7 @@ export class Refused {
 }
 
 /** A status is a string, and a bulk string is a `Buffer`. */
-export type Reply = string | number | Buffer | null | Refused | readonly Reply[]
+export type Reply = string | number | Buffer | null | ErrorReply | readonly Reply[]
 /** A command and its arguments as Latin-1 strings: one character per byte. */
 export type Command = readonly string[]
 
@@ -61,7 +61,7 @@ export class ReplyReader {
   #begin(type: string, line: string, bytes: Buffer, at: number): number {
     const number = Number(line)
     if (type === '+') this.#complete(line)
-    else if (type === '-') this.#complete(new Refused(line))
+    else if (type === '-') this.#complete(new ErrorReply(line))
     else if (!Number.isInteger(number) || !':$*'.includes(type)) throw new Error(NOT_REDIS)
     else if (type === ':') this.#complete(number)
     else if (number < 0) this.#complete(null)
@@ -137,19 +137,19 @@ export class RedisConnection {
       const { isTls } = this.#server
       const last = replies.at(-1)
       // Redis closes a connection after "DENIED" and after "ERR max number of clients reached".
-      const problem =
-        last instanceof Refused && /^(DENIED|ERR max)/.test(last.text) ? last.text : connectionProblemOf(cause)
+      const error =
+        last instanceof ErrorReply && /^(DENIED|ERR max)/.test(last.text) ? last.text : explainConnectionError(cause)
       const advice =
-        !isTls && this.#socket.bytesRead === 0 && /closed|ECONNRESET/.test(problem)
+        !isTls && this.#socket.bytesRead === 0 && /closed|ECONNRESET/.test(error)
           ? '; if it wants TLS, write rediss://'
           : ''
-      throw new Error(`${hostText(this.#server)}: ${problem}${advice}`, { cause })
+      throw new Error(`${hostText(this.#server)}: ${error}${advice}`, { cause })
     }
     this.#socket.setTimeout(0)
     return replies.splice(0, commands.length)
   }
 
-  async ask(...command: Command): Promise<Reply> {
+  async request(...command: Command): Promise<Reply> {
     return (await this.send([command]))[0] as Reply
   }
 

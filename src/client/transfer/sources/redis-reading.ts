@@ -1,16 +1,16 @@
 /** What reading strings and reading collections of a Redis have in common. */
-import { Refused } from './redis-connection.js'
+import { ErrorReply } from './redis-connection.js'
 import type { RedisConnection, Reply } from './redis-connection.js'
-import { accepted } from './redis-servers.js'
+import { expectSuccess } from './redis-servers.js'
 import type { SourceOptions } from './source.js'
 
 /** One pipeline requests values until they have this many bytes. */
 export const PIPELINE_BYTES_TARGET = 4 * 1024 * 1024
 /** Special replies of `PTTL` and `PEXPIRETIME`. */
-const LASTING = -1
+const NO_EXPIRY = -1
 export const MISSING = -2
 
-export interface Reading {
+export interface ReadContext {
   readonly connection: RedisConnection
   readonly database: number
   /** `PEXPIRETIME` came with Redis 7.0. */
@@ -20,11 +20,11 @@ export interface Reading {
 
 export const wordOf = (key: Buffer): string => key.toString('latin1')
 export const isWrongType = (reply: Reply | undefined): boolean =>
-  reply instanceof Refused && reply.text.startsWith('WRONGTYPE')
+  reply instanceof ErrorReply && reply.text.startsWith('WRONGTYPE')
 
 /** When a key expires, as Unix time in ms, or `MISSING`. Undefined if it does not. */
-export function expiryOf(reply: Reply | undefined, { expiryCommand }: Reading): number | undefined {
-  const expiry = Number(accepted(reply, expiryCommand))
-  if (expiry === LASTING) return undefined
+export function expiryOf(reply: Reply | undefined, { expiryCommand }: ReadContext): number | undefined {
+  const expiry = Number(expectSuccess(reply, expiryCommand))
+  if (expiry === NO_EXPIRY) return undefined
   return expiry === MISSING || expiryCommand === 'PEXPIRETIME' ? expiry : Date.now() + expiry
 }

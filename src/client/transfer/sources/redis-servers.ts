@@ -1,5 +1,5 @@
 /** Logs in at a Redis, and finds out which servers and databases have its keys. */
-import { RedisConnection, Refused } from './redis-connection.js'
+import { RedisConnection, ErrorReply } from './redis-connection.js'
 import type { Reply } from './redis-connection.js'
 import { hostText, PASSWORD_ADVICE } from './source.js'
 import type { Server, SourceOptions } from './source.js'
@@ -8,7 +8,7 @@ const SLOT_COUNT = 16_384
 const RESHARDING = 'retry the import when its slots have stopped moving'
 
 /** One server with keys: a Redis by itself, or a master of a cluster. */
-export interface Holder {
+export interface Shard {
   readonly server: Server
   /** The server's hash slots as `CLUSTER NODES` lists them. Undefined outside a cluster. */
   readonly slots: string | undefined
@@ -16,8 +16,8 @@ export interface Holder {
 }
 
 /** @throws {Error} if the reply is an error */
-export function accepted(reply: Reply | undefined, command: string): Exclude<Reply, Refused> {
-  if (!(reply instanceof Refused)) return reply ?? null
+export function expectSuccess(reply: Reply | undefined, command: string): Exclude<Reply, ErrorReply> {
+  if (!(reply instanceof ErrorReply)) return reply ?? null
   const advice = reply.text.startsWith('NOAUTH')
     ? `; ${PASSWORD_ADVICE}`
     : reply.text.startsWith('NOPERM')
@@ -38,8 +38,8 @@ export async function logIn(server: Server, options: SourceOptions): Promise<Red
   // As in redis-cli, a single word before the @ is the password.
   const words = [user, password].filter((word) => word !== '').map((word) => Buffer.from(word).toString('latin1'))
   try {
-    const reply = await connection.ask('AUTH', ...words)
-    if (!(reply instanceof Refused)) return connection
+    const reply = await connection.request('AUTH', ...words)
+    if (!(reply instanceof ErrorReply)) return connection
     // The reply is not quoted, because a server without AUTH repeats the arguments.
     throw new Error(
       reply.text.startsWith('DENIED')
@@ -65,34 +65,34 @@ async function withConnection<Result>(
   }
 }
 
-const infoOf = async (connection: RedisConnection): Promise<string> =>
-  textOf(accepted(await connection.ask('INFO'), 'INFO'))
+const fetchInfo = async (connection: RedisConnection): Promise<string> =>
+  textOf(expectSuccess(await connection.request('INFO'), 'INFO'))
 
 /** The masters that own hash slots. A node shows only its own migrating slots, in brackets. */
-async function mastersOf(
+async function fetchMasters(
   connection: RedisConnection,
-  asked: Server
-): Promise<Array<{ readonly server: Server; readonly slots: string; readonly isAsked: boolean }>> {
-  const lines = textOf(accepted(await connection.ask('CLUSTER', 'NODES'), 'CLUSTER NODES')).split(/\r?\n/)
+  queried: Server
+): Promise<Array<{ readonly server: Server; readonly slots: string; readonly isQueried: boolean }>> {
+  const lines = textOf(expectSuccess(await connection.request('CLUSTER', 'NODES'), 'CLUSTER NODES')).split(/\r?\n/)
   return lines.flatMap((line) => {
     const [, address = '', flags = '', , , , , , ...slots] = line.trim().split(' ')
     if (slots.length === 0 || !flags.split(',').includes('master')) return []
     const [, ip = '', port, name = ''] = /^([^@,]*):(\d+)(?:@\d+)?(?:,([^,]*))?/.exec(address) ?? []
-    const isAsked = flags.includes('myself')
-    const server = isAsked ? asked : { ...asked, host: name || ip, port: Number(port) }
-    return [{ server, slots: slots.join(' '), isAsked }]
+    const isQueried = flags.includes('myself')
+    const server = isQueried ? queried : { ...queried, host: name || ip, port: Number(port) }
+    return [{ server, slots: slots.join(' '), isQueried }]
   })
 }
 
 /** @throws {Error} unless a master of a cluster has exactly the slots that it had, and none of them moves */
-export async function checkSlots({ server, slots }: Omit<Holder, 'databases'>, options: SourceOptions): Promise<void> {
+export async function checkSlots({ server, slots }: Omit<Shard, 'databases'>, options: SourceOptions): Promise<void> {
   if (slots === undefined) return
-  const masters = await withConnection(server, options, (connection) => mastersOf(connection, server))
-  if (slots.includes('[') || masters.find(({ isAsked }) => isAsked)?.slots !== slots)
+  const masters = await withConnection(server, options, (connection) => fetchMasters(connection, server))
+  if (slots.includes('[') || masters.find(({ isQueried }) => isQueried)?.slots !== slots)
     throw new Error(`slots of ${hostText(server)} are moving or have moved, so keys may be missed; ${RESHARDING}`)
 }
 
-function holderOf(server: Server, slots: string | undefined, info: string): Holder {
+function parseShard(server: Server, slots: string | undefined, info: string): Shard {
   const databases = [...info.matchAll(/^db(\d+):keys=(\d+)/gm)].map(([, database, keyCount]) => ({
     database: Number(database),
     keyCount: Number(keyCount)
@@ -107,10 +107,10 @@ function holderOf(server: Server, slots: string | undefined, info: string): Hold
 }
 
 /** Finds the servers that hold keys. @throws {Error} unless they cover all keys */
-export async function holdersOf(first: Server, options: SourceOptions): Promise<Holder[]> {
+export async function discoverShards(first: Server, options: SourceOptions): Promise<Shard[]> {
   const { info, masters } = await withConnection(first, options, async (connection) => {
-    const info = await infoOf(connection)
-    return { info, masters: /^cluster_enabled:1/m.test(info) ? await mastersOf(connection, first) : undefined }
+    const info = await fetchInfo(connection)
+    return { info, masters: /^cluster_enabled:1/m.test(info) ? await fetchMasters(connection, first) : undefined }
   })
   if (/^\w+_mode:sentinel/m.test(info)) throw new Error('this is a Sentinel; name the master that it watches')
   if (masters === undefined) {
@@ -119,12 +119,12 @@ export async function holdersOf(first: Server, options: SourceOptions): Promise<
     // Another GoKeyDB lists only the connection's database, and some proxies list none.
     if (first.database === undefined && (!/^# Keyspace/m.test(info) || /^gokeydb_version:/m.test(info)))
       throw new Error('this server does not list its databases; name one, as in redis://HOST/0')
-    return [holderOf(first, undefined, info)]
+    return [parseShard(first, undefined, info)]
   }
-  const holders: Holder[] = []
+  const holders: Shard[] = []
   for (const master of masters) {
     await checkSlots(master, options)
-    holders.push(holderOf(master.server, master.slots, await withConnection(master.server, options, infoOf)))
+    holders.push(parseShard(master.server, master.slots, await withConnection(master.server, options, fetchInfo)))
   }
   const slotCount = masters
     .flatMap(({ slots }) => slots.split(' ').map((range) => range.split('-').map(Number)))

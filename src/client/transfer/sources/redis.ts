@@ -1,32 +1,37 @@
 /** A running Redis or Valkey, or a whole cluster of them. */
-import { Batch } from '../batch.js'
-import { collectionsOf } from './redis-collections.js'
-import { Refused } from './redis-connection.js'
+import { ImportBatch } from '../batch.js'
+import { readCollections } from './redis-collections.js'
+import { ErrorReply } from './redis-connection.js'
 import { expiryOf, isWrongType, MISSING, PIPELINE_BYTES_TARGET, wordOf } from './redis-reading.js'
-import type { Reading } from './redis-reading.js'
-import { accepted, checkSlots, holdersOf, logIn, textOf } from './redis-servers.js'
+import type { ReadContext } from './redis-reading.js'
+import { expectSuccess, checkSlots, discoverShards, logIn, textOf } from './redis-servers.js'
 import type { Batches, Server, SourceOptions } from './source.js'
 
 /** The keys of one `SCAN`. Redis serves its other clients between any two commands, and this one takes about 1 ms. */
 const SCAN_COUNT = 1000
 
 export async function* read(first: Server, options: SourceOptions): Batches {
-  const holders = await holdersOf(first, options)
+  const holders = await discoverShards(first, options)
   const keyCount = holders.flatMap(({ databases }) => databases).reduce((sum, each) => sum + each.keyCount, 0)
   let doneCount = 0
   for (const { server, databases } of holders) {
     const connection = await logIn(server, options)
     try {
-      const probe = await connection.ask('PEXPIRETIME', `${wordOf(options.prefix)}?`)
-      const isUnknown = probe instanceof Refused && probe.text.startsWith('ERR')
+      const probe = await connection.request('PEXPIRETIME', `${wordOf(options.prefix)}?`)
+      const isUnknown = probe instanceof ErrorReply && probe.text.startsWith('ERR')
       for (const { database, keyCount: count } of databases) {
-        if (database !== 0) accepted(await connection.ask('SELECT', String(database)), `SELECT ${database}`)
-        const reading: Reading = { connection, database, expiryCommand: isUnknown ? 'PTTL' : 'PEXPIRETIME', options }
+        if (database !== 0) expectSuccess(await connection.request('SELECT', String(database)), `SELECT ${database}`)
+        const reading: ReadContext = {
+          connection,
+          database,
+          expiryCommand: isUnknown ? 'PTTL' : 'PEXPIRETIME',
+          options
+        }
         const endCount = doneCount + count
         for await (const keys of scan(reading)) {
           // A `SCAN` step examines about `SCAN_COUNT` keys, however few of them have the prefix.
           doneCount = Math.min(endCount, doneCount + SCAN_COUNT)
-          for await (const batch of batchesOf(keys, reading)) {
+          for await (const batch of readBatches(keys, reading)) {
             batch.share = doneCount / Math.max(1, keyCount)
             yield batch
           }
@@ -40,11 +45,11 @@ export async function* read(first: Server, options: SourceOptions): Batches {
 }
 
 /** Lists each key that exists throughout at least once. */
-async function* scan({ connection, options }: Reading): AsyncGenerator<readonly Buffer[]> {
+async function* scan({ connection, options }: ReadContext): AsyncGenerator<readonly Buffer[]> {
   const match = options.prefix.length === 0 ? [] : ['MATCH', `${wordOf(options.prefix).replace(/[\\*?[\]]/g, '\\$&')}*`]
   let cursor = '0'
   do {
-    const reply = accepted(await connection.ask('SCAN', cursor, 'COUNT', String(SCAN_COUNT), ...match), 'SCAN')
+    const reply = expectSuccess(await connection.request('SCAN', cursor, 'COUNT', String(SCAN_COUNT), ...match), 'SCAN')
     const [next, keys] = reply as readonly [Buffer, readonly Buffer[]]
     cursor = textOf(next)
     yield keys
@@ -52,29 +57,29 @@ async function* scan({ connection, options }: Reading): AsyncGenerator<readonly 
 }
 
 /** Reads the sizes first, so that a value that is too large is never fetched, and a pipeline has a known size. */
-async function* batchesOf(keys: readonly Buffer[], reading: Reading): Batches {
+async function* readBatches(keys: readonly Buffer[], reading: ReadContext): Batches {
   const { connection, database, options } = reading
   const sizes = await connection.send(keys.map((key) => ['STRLEN', wordOf(key)]))
-  let batch = new Batch(options)
+  let batch = new ImportBatch(options)
   const others = keys.filter((_, index) => isWrongType(sizes[index]))
   let [wanted, wantedBytes]: [Buffer[], number] = [[], 0]
   for (const [index, key] of keys.entries()) {
     if (isWrongType(sizes[index])) continue
-    const sizeBytes = Number(accepted(sizes[index], 'STRLEN'))
+    const sizeBytes = Number(expectSuccess(sizes[index], 'STRLEN'))
     if (!batch.admits({ database, key }, sizeBytes)) continue
     wanted.push(key)
     if ((wantedBytes += sizeBytes) < PIPELINE_BYTES_TARGET) continue
     others.push(...(await addStrings(wanted, batch, reading)))
     yield batch
-    ;[batch, wanted, wantedBytes] = [new Batch(options), [], 0]
+    ;[batch, wanted, wantedBytes] = [new ImportBatch(options), [], 0]
   }
   others.push(...(await addStrings(wanted, batch, reading)))
   yield batch
-  yield* collectionsOf(others, reading)
+  yield* readCollections(others, reading)
 }
 
 /** @returns the keys that are no longer strings */
-async function addStrings(keys: readonly Buffer[], batch: Batch, reading: Reading): Promise<Buffer[]> {
+async function addStrings(keys: readonly Buffer[], batch: ImportBatch, reading: ReadContext): Promise<Buffer[]> {
   const { connection, database, expiryCommand } = reading
   const replies = await connection.send(
     keys.map(wordOf).flatMap((word) => [
@@ -88,7 +93,7 @@ async function addStrings(keys: readonly Buffer[], batch: Batch, reading: Readin
       changed.push(key)
       continue
     }
-    const value = accepted(replies[2 * index], 'GET')
+    const value = expectSuccess(replies[2 * index], 'GET')
     const expiresAtMs = expiryOf(replies[2 * index + 1], reading)
     if (!Buffer.isBuffer(value) || expiresAtMs === MISSING) batch.vanishedCount++
     else batch.add({ database, key, value, expiresAtMs })

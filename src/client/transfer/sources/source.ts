@@ -1,5 +1,5 @@
 import type { ClientCertificate } from '../../http/index.js'
-import type { Batch, Selection } from '../batch.js'
+import type { ImportBatch, Selection } from '../batch.js'
 
 /** A server's address and credentials. */
 export interface Server {
@@ -26,7 +26,7 @@ export interface SourceOptions extends Selection {
 }
 
 /** Reads only as fast as its batches are taken. It throws an `Error` whose message has no password. */
-export type Batches = AsyncGenerator<Batch, void>
+export type Batches = AsyncGenerator<ImportBatch, void>
 
 export const PASSWORD_VARIABLE = 'GOKEYDB_SOURCE_PASSWORD'
 export const PASSWORD_ADVICE = `give the user and the password in the address, as USER:PASSWORD@HOST, or the password in ${PASSWORD_VARIABLE}`
@@ -34,7 +34,7 @@ export const PASSWORD_ADVICE = `give the user and the password in the address, a
 export const hostText = ({ host, port }: Server): string => `${host.includes(':') ? `[${host}]` : host}:${port}`
 
 /** The message of a socket's error, with advice if TLS has failed. */
-export function connectionProblemOf(error: unknown): string {
+export function explainConnectionError(error: unknown): string {
   const { code = '', message } = error as NodeJS.ErrnoException
   if (/CERT|SIGNATURE/.test(code) && !code.startsWith('ERR_SSL'))
     return `${message}; give the authority of its certificate with --source-ca, and a host name that the certificate has`

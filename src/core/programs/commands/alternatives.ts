@@ -27,7 +27,7 @@ const remedyByName: ReadonlyMap<string, string> = new Map(
 )
 
 /** Adds a suggested alternative to the error, if the step has a single command. */
-export function advised(error: LimitError, { commands }: ProgramStep): LimitError {
+export function withAlternative(error: LimitError, { commands }: ProgramStep): LimitError {
   const remedy = commands.length === 1 ? remedyByName.get(commands[0]?.[0] ?? '') : undefined
   return remedy === undefined ? error : new LimitError(error.what, remedy, error.limit)
 }

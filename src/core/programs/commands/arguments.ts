@@ -16,7 +16,7 @@ export const word = (arg: ByteString | undefined): string =>
   arg === undefined || arg.length > 32 ? '' : arg.toLowerCase()
 
 /** Truncates an argument for an error message. */
-export const shown = (arg: ByteString | undefined): ByteString => arg?.slice(0, 128) ?? ''
+export const truncateForError = (arg: ByteString | undefined): ByteString => arg?.slice(0, 128) ?? ''
 
 /** The value of an option, which must be there. */
 export function required(arg: ByteString | undefined): ByteString {
@@ -25,7 +25,7 @@ export function required(arg: ByteString | undefined): ByteString {
 }
 
 /** Undefined unless the text is a signed 64-bit integer. */
-export function bigintOf(text: ByteString): bigint | undefined {
+export function parseBigint(text: ByteString): bigint | undefined {
   const found = INTEGER.test(text) ? BigInt(text) : undefined
   return found === undefined || found < INTEGER_MIN || found > INTEGER_MAX ? undefined : found
 }
@@ -33,19 +33,19 @@ export function bigintOf(text: ByteString): bigint | undefined {
 /** A signed 64-bit integer, as a position or a count. Beyond 2^53 it is rounded. */
 export function integer(arg: ByteString | undefined, error = NOT_AN_INTEGER): number {
   const text = required(arg)
-  if (text.length < 19 ? !INTEGER.test(text) : bigintOf(text) === undefined) throw new CommandError(error)
+  if (text.length < 19 ? !INTEGER.test(text) : parseBigint(text) === undefined) throw new CommandError(error)
   return Number(text)
 }
 
 /** A signed 64-bit integer, exactly. */
 export function bigint(arg: ByteString | undefined, error = NOT_AN_INTEGER): bigint {
-  const found = bigintOf(required(arg))
+  const found = parseBigint(required(arg))
   if (found === undefined) throw new CommandError(error)
   return found
 }
 
 /** Parses alternating names and values. For a duplicate name, the last value wins. */
-export function pairsOf(args: Args, command: string): Map<ByteString, ByteString> {
+export function parsePairs(args: Args, command: string): Map<ByteString, ByteString> {
   if (args.length % 2 !== 0) throw new CommandError(wrongArity(command))
   const pairs = new Map<ByteString, ByteString>()
   for (let at = 0; at < args.length; at += 2) pairs.set(args[at] as ByteString, args[at + 1] as ByteString)
@@ -64,14 +64,14 @@ export const count = (arg: ByteString | undefined): number =>
   atLeast(0, arg, 'ERR value is out of range, must be positive')
 
 /** Undefined unless the text is a decimal number or infinity. One beyond the range of a double is rounded. */
-function anyFloatOf(text: ByteString): number | undefined {
+function parseAnyFloat(text: ByteString): number | undefined {
   const found = text.length > FLOAT_BYTES_MAX ? null : FLOAT.exec(text)
   return found === null ? undefined : Number(found[1] === undefined ? text : text.replace(found[1], 'Infinity'))
 }
 
 /** Undefined unless the text is a decimal number within the range of a double, or infinity. */
-export function floatOf(text: ByteString): number | undefined {
-  const number = anyFloatOf(text)
+export function parseDouble(text: ByteString): number | undefined {
+  const number = parseAnyFloat(text)
   const isRounded = (number === 0 || number === Infinity || number === -Infinity) && /^[^e]*[1-9]/i.test(text)
   return isRounded ? undefined : number
 }
@@ -83,12 +83,12 @@ export const untilNul = (text: ByteString): ByteString => text.split('\0', 1)[0]
  * Parses a float leniently, as Redis does with the C library: it may have leading spaces, exceed a double's range, or
  * be empty (0).
  */
-export const looseFloatOf = (text: ByteString): number | undefined =>
-  anyFloatOf((untilNul(text) || '0').replace(/^[ \t-\r]+/, ''))
+export const parseLenientDouble = (text: ByteString): number | undefined =>
+  parseAnyFloat((untilNul(text) || '0').replace(/^[ \t-\r]+/, ''))
 
 /** The timeout of a blocking command, which is given in seconds, in ms. Infinity for 0. */
 export function timeoutMs(arg: ByteString | undefined): number {
-  const seconds = floatOf(required(arg))
+  const seconds = parseDouble(required(arg))
   if (seconds === undefined) throw new CommandError('ERR timeout is not a float or out of range')
   if (seconds < 0) throw new CommandError('ERR timeout is negative')
   if (seconds * 1000 > Number(INTEGER_MAX)) throw new CommandError('ERR timeout is out of range')
@@ -121,7 +121,7 @@ export function multiPop(
 }
 
 /** Builds a reply's elements. @throws {LimitError} before building any, if they cannot fit */
-export function listOf<Element>(length: number, elementAt: (at: number) => Element): Element[] {
+export function buildList<Element>(length: number, elementAt: (at: number) => Element): Element[] {
   if (length * ELEMENT_BYTES_MIN > STEP_OUTPUT_BYTES_MAX.read) throw replyTooLarge(STEP_OUTPUT_BYTES_MAX.read)
   const elements: Element[] = []
   for (let at = 0; at < length; at++) elements.push(elementAt(at))

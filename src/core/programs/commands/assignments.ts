@@ -4,8 +4,8 @@ import { CommandError, SYNTAX, wrongArity } from '../errors.js'
 import { OK } from '../reply.js'
 import type { Reply } from '../reply.js'
 import type { Keyspace } from '../storage/keyspace.js'
-import { bigintOf, pairsOf, required, word } from './arguments.js'
-import { writing } from './command.js'
+import { parseBigint, parsePairs, required, word } from './arguments.js'
+import { writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { isTimeUnit, positiveExpiry } from './expiry.js'
 import type { TimeUnit } from './expiry.js'
@@ -22,7 +22,7 @@ interface SetOptions {
 }
 
 /** Redis' digest is XXH3, which Node.js does not have. */
-export function refuseDigest(option: string): void {
+export function rejectDigest(option: string): void {
   if (option === 'ifdeq' || option === 'ifdne')
     throw new CommandError(
       `UNSUPPORTED GoKeyDB has no digests of values, which ${option.toUpperCase()} needs; compare the value itself with IFEQ or IFNE`
@@ -46,7 +46,7 @@ function parseOptions(args: Args, command: 'set' | 'msetex'): SetOptions {
       time = option
       if (option !== 'keepttl') amount = required(args[++at])
     } else {
-      if (isSet) refuseDigest(option)
+      if (isSet) rejectDigest(option)
       throw new CommandError(SYNTAX)
     }
   }
@@ -65,7 +65,7 @@ function setAll(pairs: ReadonlyMap<ByteString, ByteString>, options: SetOptions,
   for (const [key, value] of pairs) keys.checkString(key, value.length)
   for (const key of pairs.keys()) if (!holds(key, options, keys)) return false
   for (const [key, value] of pairs)
-    keys.setString(key, value, expiry === 'keep' ? keys.find(key)?.expiresAtMs : expiry && keys.endOf(expiry))
+    keys.setString(key, value, expiry === 'keep' ? keys.find(key)?.expiresAtMs : expiry && keys.resolveExpiry(expiry))
   return true
 }
 
@@ -77,14 +77,14 @@ function set(key: ByteString, value: ByteString | undefined, options: SetOptions
 
 /** The keys and values of `MSETEX`. */
 function countedPairs(args: Args): Args {
-  const keyCount = Number(bigintOf(required(args[0])) ?? 0)
+  const keyCount = Number(parseBigint(required(args[0])) ?? 0)
   if (keyCount < 1 || keyCount > KEY_COUNT_MAX) throw new CommandError('ERR invalid numkeys value')
   if (1 + 2 * keyCount > args.length) throw new CommandError('ERR wrong number of key-value pairs')
   return args.slice(1, 1 + 2 * keyCount)
 }
 
-function settingMany(name: string, summary: string, run: (args: Args, context: Context) => Reply): Command {
-  const command = writing(
+function multiSetCommand(name: string, summary: string, run: (args: Args, context: Context) => Reply): Command {
+  const command = writeCommand(
     `${name} key value [key value ...]`,
     -3,
     summary,
@@ -102,41 +102,44 @@ function settingMany(name: string, summary: string, run: (args: Args, context: C
 }
 
 export const ASSIGNMENT_COMMANDS: readonly Command[] = [
-  writing(
+  writeCommand(
     'SET key value [NX|XX|IFEQ value|IFNE value] [GET] [EX seconds|PX ms|EXAT unix-seconds|PXAT unix-ms|KEEPTTL]',
     -3,
     'Sets a key',
     (key, args, context) => set(key, args[1], parseOptions(args.slice(2), 'set'), context)
   ),
-  writing('SETNX key value', 3, 'Sets a key that does not exist', (key, [, value], context) =>
+  writeCommand('SETNX key value', 3, 'Sets a key that does not exist', (key, [, value], context) =>
     Number(set(key, value, { condition: 'nx' }, context) === OK)
   ),
-  writing(
+  writeCommand(
     'SETEX key seconds value',
     4,
     'Sets a key that expires after some seconds',
     (key, [, seconds, value], context) => set(key, value, { expiry: positiveExpiry(seconds, 'ex', 'setex') }, context)
   ),
-  writing('PSETEX key ms value', 4, 'Sets a key that expires after some milliseconds', (key, [, ms, value], context) =>
-    set(key, value, { expiry: positiveExpiry(ms, 'px', 'psetex') }, context)
+  writeCommand(
+    'PSETEX key ms value',
+    4,
+    'Sets a key that expires after some milliseconds',
+    (key, [, ms, value], context) => set(key, value, { expiry: positiveExpiry(ms, 'px', 'psetex') }, context)
   ),
-  writing('GETSET key value', 3, 'Sets a key and returns its old value', (key, [, value], context) =>
+  writeCommand('GETSET key value', 3, 'Sets a key and returns its old value', (key, [, value], context) =>
     set(key, value, { wantsOld: true }, context)
   ),
-  settingMany('MSET', 'Sets several keys; in database 0 atomically only if they share a {tag}', (args, context) => {
-    setAll(pairsOf(args, 'mset'), {}, context)
+  multiSetCommand('MSET', 'Sets several keys; in database 0 atomically only if they share a {tag}', (args, context) => {
+    setAll(parsePairs(args, 'mset'), {}, context)
     return OK
   }),
-  settingMany('MSETNX', 'Sets several keys if none of them exists', (args, context) =>
-    Number(setAll(pairsOf(args, 'msetnx'), { condition: 'nx' }, context))
+  multiSetCommand('MSETNX', 'Sets several keys if none of them exists', (args, context) =>
+    Number(setAll(parsePairs(args, 'msetnx'), { condition: 'nx' }, context))
   ),
-  writing(
+  writeCommand(
     'MSETEX numkeys key value [key value ...] [NX|XX] [EX seconds|PX ms|EXAT unix-seconds|PXAT unix-ms|KEEPTTL]',
     -4,
     'Sets several keys with one expiry; in database 0 atomically only if they share a {tag}',
     (_key, args, context) => {
       const pairs = countedPairs(args)
-      return Number(setAll(pairsOf(pairs, 'msetex'), parseOptions(args.slice(1 + pairs.length), 'msetex'), context))
+      return Number(setAll(parsePairs(pairs, 'msetex'), parseOptions(args.slice(1 + pairs.length), 'msetex'), context))
     },
     { keys: (args) => countedPairs(args).filter((_, at) => at % 2 === 0) }
   )

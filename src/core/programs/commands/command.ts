@@ -8,7 +8,7 @@ import type {
   ProgramStep,
   Words
 } from '../../../../protocols/kv/index.js'
-import { Interruption } from '../errors.js'
+import { StepInterruption } from '../errors.js'
 import type { Limit } from '../errors.js'
 import type { Protocol, Reply } from '../reply.js'
 import type { ScriptEngine } from '../scripts.js'
@@ -30,7 +30,7 @@ export interface Host {
   readonly random: Prng
   /** Undefined if this node cannot run scripts. */
   readonly scripts: ScriptEngine | undefined
-  readonly counts?: ProgramCounts
+  readonly counts?: ProgramCounters
   readonly journal?: Journal
   /** How many subscribers in the cluster a message has. @param index its index among the messages of its step */
   countReceivers?(message: ProgramMessage, index: number): number
@@ -42,7 +42,7 @@ export interface Host {
 }
 
 /** Counters of program execution since the node started, for metrics. They include undone work. */
-export class ProgramCounts {
+export class ProgramCounters {
   /** The number of commands executed, including those that scripts call. */
   commands = 0
   scripts = 0
@@ -137,14 +137,14 @@ const row =
     }
   }
 
-export const reading = row(false)
-export const writing = row(true)
+export const readCommand = row(false)
+export const writeCommand = row(true)
 
 /**
  * Ends a blocking command that has found nothing: it waits if it may, and otherwise gives this reply.
  * @param words the command to retry with, if it differs from the original
  */
-export function blocked({ mayBlock, step }: Context, otherwise: Reply, words = step.commands[0] as Words): Reply {
-  if (mayBlock) throw new Interruption({ kind: 'blocked', words })
+export function blockOrReply({ mayBlock, step }: Context, otherwise: Reply, words = step.commands[0] as Words): Reply {
+  if (mayBlock) throw new StepInterruption({ kind: 'blocked', words })
   return otherwise
 }

@@ -2,9 +2,9 @@
 import { INTEGER_MAX, INTEGER_MIN } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError } from '../errors.js'
-import type { Work } from '../work.js'
+import type { WorkMeter } from '../work.js'
 import { bigint, required } from './arguments.js'
-import { writing } from './command.js'
+import { writeCommand } from './command.js'
 import type { Command, Context } from './command.js'
 import { addDecimals, parseDecimal } from './decimal.js'
 import type { Decimal } from './decimal.js'
@@ -21,7 +21,7 @@ export function decimal(text: ByteString | undefined, error = 'ERR value is not 
   return found
 }
 
-export function decimalSum(left: Decimal, right: Decimal, work: Work): ByteString {
+export function decimalSum(left: Decimal, right: Decimal, work: WorkMeter): ByteString {
   // Exact sums of numbers such as 1e4000 have thousands of digits.
   for (const each of [left, right]) if (each !== 'infinite') work.spend(Math.abs(each.exponent) / 8)
   const sum = addDecimals(left, right)
@@ -37,14 +37,16 @@ function add(key: ByteString, by: bigint, { keys }: Context): bigint {
 }
 
 export const COUNTER_COMMANDS: readonly Command[] = [
-  writing('INCR key', 2, 'Adds 1 to an integer', (key, _args, context) => add(key, 1n, context)),
-  writing('DECR key', 2, 'Subtracts 1 from an integer', (key, _args, context) => add(key, -1n, context)),
-  writing('INCRBY key increment', 3, 'Adds to an integer', (key, [, by], context) => add(key, bigint(by), context)),
-  writing('DECRBY key decrement', 3, 'Subtracts from an integer', (key, [, by], context) => {
+  writeCommand('INCR key', 2, 'Adds 1 to an integer', (key, _args, context) => add(key, 1n, context)),
+  writeCommand('DECR key', 2, 'Subtracts 1 from an integer', (key, _args, context) => add(key, -1n, context)),
+  writeCommand('INCRBY key increment', 3, 'Adds to an integer', (key, [, by], context) =>
+    add(key, bigint(by), context)
+  ),
+  writeCommand('DECRBY key decrement', 3, 'Subtracts from an integer', (key, [, by], context) => {
     if (bigint(by) === INTEGER_MIN) throw new CommandError('ERR decrement would overflow')
     return add(key, -bigint(by), context)
   }),
-  writing('INCRBYFLOAT key increment', 3, 'Adds to a decimal number', (key, [, by], { keys }) => {
+  writeCommand('INCRBYFLOAT key increment', 3, 'Adds to a decimal number', (key, [, by], { keys }) => {
     const sum = decimalSum(decimal(keys.getString(key) ?? '0'), decimal(by), keys.work)
     keys.changeString(key, sum)
     return sum

@@ -16,9 +16,9 @@ const NUMBER = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i
 export function parseDecimal(text: string): Decimal | undefined {
   if (text.length > TEXT_BYTES_MAX) return undefined
   if (/^[+-]?inf(?:inity)?$/i.test(text)) return 'infinite'
-  const [all, sign, whole = '', fraction = '', power = '0'] = NUMBER.exec(text) ?? []
+  const [all, sign, integerPart = '', fraction = '', power = '0'] = NUMBER.exec(text) ?? []
   if (all === undefined) return undefined
-  const digits = (whole + fraction).replace(/^0+/, '')
+  const digits = (integerPart + fraction).replace(/^0+/, '')
   if (digits === '') return { digits: 0n, exponent: 0 }
   const exponent = Number(power) - fraction.length
   return Math.abs(digits.length - 1 + exponent) > EXPONENT_MAX
@@ -35,8 +35,8 @@ export function addDecimals(a: Decimal, b: Decimal): string | undefined {
   const [units, twiceRest] = [size / unit, (size % unit) * 2n]
   const rounded = twiceRest > unit || (twiceRest === unit && units % 2n === 1n) ? units + 1n : units
   const text = String(rounded).padStart(DECIMALS + 1, '0')
-  const [whole, fraction] = [text.slice(0, -DECIMALS), text.slice(-DECIMALS).replace(/0+$/, '')]
-  return whole.length > EXPONENT_MAX + 1
+  const [integerPart, fraction] = [text.slice(0, -DECIMALS), text.slice(-DECIMALS).replace(/0+$/, '')]
+  return integerPart.length > EXPONENT_MAX + 1
     ? undefined
-    : `${exact < 0 && rounded > 0 ? '-' : ''}${whole}${fraction === '' ? '' : `.${fraction}`}`
+    : `${exact < 0 && rounded > 0 ? '-' : ''}${integerPart}${fraction === '' ? '' : `.${fraction}`}`
 }

@@ -3,8 +3,8 @@ import { INTEGER_MAX, INTEGER_MIN, TIME_MS_MAX } from '../../../../protocols/kv/
 import type { ByteString, Expiry } from '../../../../protocols/kv/index.js'
 import { CommandError } from '../errors.js'
 import type { Keyspace } from '../storage/keyspace.js'
-import { bigint, shown, word } from './arguments.js'
-import { reading, writing } from './command.js'
+import { bigint, truncateForError, word } from './arguments.js'
+import { readCommand, writeCommand } from './command.js'
 import type { Args, Command } from './command.js'
 
 /** The four forms of an expiry: relative or absolute, in seconds or ms. */
@@ -46,7 +46,7 @@ const OPTIONS: Readonly<Record<string, (old: number, wanted: number) => boolean>
 
 function parseOptions(args: Args): string[] {
   const unknown = args.find((arg) => !Object.hasOwn(OPTIONS, word(arg)))
-  if (unknown !== undefined) throw new CommandError(`ERR Unsupported option ${shown(unknown)}`)
+  if (unknown !== undefined) throw new CommandError(`ERR Unsupported option ${truncateForError(unknown)}`)
   const options = new Set(args.map(word))
   if (options.has('nx') && options.size > 1)
     throw new CommandError('ERR NX and XX, GT or LT options at the same time are not compatible')
@@ -56,13 +56,13 @@ function parseOptions(args: Args): string[] {
 }
 
 function expire(name: string, unit: TimeUnit, amount: string): Command {
-  return writing(`${name} key ${amount} [NX|XX|GT|LT]`, -3, 'Sets when a key expires', (key, args, { keys }) => {
+  return writeCommand(`${name} key ${amount} [NX|XX|GT|LT]`, -3, 'Sets when a key expires', (key, args, { keys }) => {
     const options = parseOptions(args.slice(2))
     const expiry = anyExpiry(args[1], unit, name.toLowerCase())
     const entry = keys.find(key)
     if (entry === undefined) return 0
     // Deleting must not read the clock, because the master may not know the time.
-    const end = expiry.ms === 0 ? 0 : keys.endOf(expiry)
+    const end = expiry.ms === 0 ? 0 : keys.resolveExpiry(expiry)
     if (!options.every((option) => OPTIONS[option]?.(entry.expiresAtMs ?? Infinity, end))) return 0
     if (end === 0) keys.delete(key)
     else keys.setExpiry(key, end)
@@ -74,26 +74,26 @@ function expire(name: string, unit: TimeUnit, amount: string): Command {
  * Declares a `TTL`-style command. It replies -2 without a key, and -1 without an expiry. A key that is still there has
  * at least 1 ms, whatever the clock says.
  */
-function ending(name: string, summary: string, unitMs: number, since: (keys: Keyspace) => number): Command {
-  return reading(`${name} key`, 2, summary, (key, _args, { keys }) => {
+function ttlCommand(name: string, summary: string, unitMs: number, since: (keys: Keyspace) => number): Command {
+  return readCommand(`${name} key`, 2, summary, (key, _args, { keys }) => {
     const entry = keys.find(key)
     if (entry?.expiresAtMs === undefined) return entry === undefined ? -2 : -1
     return Math.round(Math.max(1, entry.expiresAtMs - since(keys)) / unitMs)
   })
 }
 
-const now = ({ moment }: Keyspace): number => moment.timeMs()
+const now = ({ clock }: Keyspace): number => clock.timeMs()
 
 export const EXPIRY_COMMANDS: readonly Command[] = [
   expire('EXPIRE', 'ex', 'seconds'),
   expire('PEXPIRE', 'px', 'ms'),
   expire('EXPIREAT', 'exat', 'unix-seconds'),
   expire('PEXPIREAT', 'pxat', 'unix-ms'),
-  ending('TTL', 'Returns the seconds until a key expires', 1000, now),
-  ending('PTTL', 'Returns the milliseconds until a key expires', 1, now),
-  ending('EXPIRETIME', 'Returns when a key expires, as Unix time in seconds', 1000, () => 0),
-  ending('PEXPIRETIME', 'Returns when a key expires, as Unix time in milliseconds', 1, () => 0),
-  writing('PERSIST key', 2, 'Removes the expiry of a key', (key, _args, { keys }) => {
+  ttlCommand('TTL', 'Returns the seconds until a key expires', 1000, now),
+  ttlCommand('PTTL', 'Returns the milliseconds until a key expires', 1, now),
+  ttlCommand('EXPIRETIME', 'Returns when a key expires, as Unix time in seconds', 1000, () => 0),
+  ttlCommand('PEXPIRETIME', 'Returns when a key expires, as Unix time in milliseconds', 1, () => 0),
+  writeCommand('PERSIST key', 2, 'Removes the expiry of a key', (key, _args, { keys }) => {
     if (keys.find(key)?.expiresAtMs === undefined) return 0
     keys.setExpiry(key, undefined)
     return 1

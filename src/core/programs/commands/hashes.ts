@@ -5,8 +5,8 @@ import { OK } from '../reply.js'
 import type { Reply } from '../reply.js'
 import { HashTable } from '../types/hash-table.js'
 import type { Pair } from '../types/hash-table.js'
-import { bigint, listOf, pairsOf, required } from './arguments.js'
-import { reading, writing } from './command.js'
+import { bigint, buildList, parsePairs, required } from './arguments.js'
+import { readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { decimal, decimalSum, integerSum } from './counters.js'
 import { randomArguments, randomRanks, scan } from './members.js'
@@ -19,11 +19,11 @@ const valueAt = (key: ByteString, [, field]: Args, context: Context): ByteString
 
 function pairsAt(key: ByteString, context: Context): Pair[] {
   const hash = hashAt(key, context)
-  return listOf(hash.size, (rank) => hash.at(rank))
+  return buildList(hash.size, (rank) => hash.at(rank))
 }
 
 function setFields(name: string, key: ByteString, args: Args, context: Context): number {
-  const pairs = pairsOf(args.slice(1), name)
+  const pairs = parsePairs(args.slice(1), name)
   return hashAt(key, context).setAll(pairs)
 }
 
@@ -48,63 +48,63 @@ function randomFields(key: ByteString, args: Args, context: Context): Reply {
 }
 
 export const HASH_COMMANDS: readonly Command[] = [
-  writing('HSET key field value [field value ...]', -4, 'Sets fields of a hash', (key, args, context) =>
+  writeCommand('HSET key field value [field value ...]', -4, 'Sets fields of a hash', (key, args, context) =>
     setFields('hset', key, args, context)
   ),
-  writing('HMSET key field value [field value ...]', -4, 'The old form of HSET', (key, args, context) => {
+  writeCommand('HMSET key field value [field value ...]', -4, 'The old form of HSET', (key, args, context) => {
     setFields('hmset', key, args, context)
     return OK
   }),
-  writing('HSETNX key field value', 4, 'Sets a field that does not exist', (key, args, context) =>
+  writeCommand('HSETNX key field value', 4, 'Sets a field that does not exist', (key, args, context) =>
     valueAt(key, args, context) === undefined ? setFields('hsetnx', key, args, context) : 0
   ),
-  writing('HDEL key field [field ...]', -3, 'Deletes fields of a hash', (key, args, context) => {
+  writeCommand('HDEL key field [field ...]', -3, 'Deletes fields of a hash', (key, args, context) => {
     const hash = hashAt(key, context)
     return args.slice(1).filter((field) => hash.delete(field)).length
   }),
-  writing('HINCRBY key field increment', 4, 'Adds to an integer in a field', (_key, args, context) => {
+  writeCommand('HINCRBY key field increment', 4, 'Adds to an integer in a field', (_key, args, context) => {
     const by = bigint(args[2])
     return change(args, context, (old) => integerSum(bigint(old, 'ERR hash value is not an integer'), by))
   }),
-  writing('HINCRBYFLOAT key field increment', 4, 'Adds to a decimal number in a field', (_key, args, context) => {
+  writeCommand('HINCRBYFLOAT key field increment', 4, 'Adds to a decimal number in a field', (_key, args, context) => {
     const by = decimal(args[2])
     if (by === 'infinite') throw new CommandError('ERR value is NaN or Infinity')
     return change(args, context, (old) =>
       decimalSum(decimal(old, 'ERR hash value is not a float'), by, context.keys.work)
     )
   }),
-  reading(
+  readCommand(
     'HGET key field',
     3,
     'Returns the value of a field',
     (key, args, context) => valueAt(key, args, context) ?? null
   ),
-  reading('HMGET key field [field ...]', -3, 'Returns the values of several fields', (key, args, context) => {
+  readCommand('HMGET key field [field ...]', -3, 'Returns the values of several fields', (key, args, context) => {
     const hash = hashAt(key, context)
     return args.slice(1).map((field) => hash.get(field) ?? null)
   }),
-  reading('HEXISTS key field', 3, 'Returns whether a field exists', (key, args, context) =>
+  readCommand('HEXISTS key field', 3, 'Returns whether a field exists', (key, args, context) =>
     Number(valueAt(key, args, context) !== undefined)
   ),
-  reading(
+  readCommand(
     'HSTRLEN key field',
     3,
     'Returns the length of the value of a field',
     (key, args, context) => valueAt(key, args, context)?.length ?? 0
   ),
-  reading('HLEN key', 2, 'Counts the fields of a hash', (key, _args, context) => hashAt(key, context).size),
-  reading('HGETALL key', 2, 'Returns all fields of a hash with their values', (key, _args, context) => ({
+  readCommand('HLEN key', 2, 'Counts the fields of a hash', (key, _args, context) => hashAt(key, context).size),
+  readCommand('HGETALL key', 2, 'Returns all fields of a hash with their values', (key, _args, context) => ({
     kind: 'map',
     flat: pairsAt(key, context).flat()
   })),
-  reading('HKEYS key', 2, 'Returns all fields of a hash', (key, _args, context) =>
+  readCommand('HKEYS key', 2, 'Returns all fields of a hash', (key, _args, context) =>
     pairsAt(key, context).map(([field]) => field)
   ),
-  reading('HVALS key', 2, 'Returns all values of a hash', (key, _args, context) =>
+  readCommand('HVALS key', 2, 'Returns all values of a hash', (key, _args, context) =>
     pairsAt(key, context).map(([, value]) => value)
   ),
-  reading('HRANDFIELD key [count [WITHVALUES]]', -2, 'Returns fields of a hash by chance', randomFields),
-  reading(
+  readCommand('HRANDFIELD key [count [WITHVALUES]]', -2, 'Returns fields of a hash by chance', randomFields),
+  readCommand(
     'HSCAN key cursor [MATCH pattern] [COUNT count]',
     -3,
     'Returns the next fields of a hash with their values',

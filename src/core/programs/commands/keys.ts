@@ -6,9 +6,9 @@ import { OK, status } from '../reply.js'
 import type { Reply } from '../reply.js'
 import type { Entry } from '../storage/changes.js'
 import type { Keyspace } from '../storage/keyspace.js'
-import type { Tree } from '../storage/tree.js'
-import { integer, required, shown, word } from './arguments.js'
-import { reading, writing } from './command.js'
+import type { CountedBTree } from '../storage/tree.js'
+import { integer, required, truncateForError, word } from './arguments.js'
+import { readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { EXPIRY_COMMANDS } from './expiry.js'
 import { SORT_COMMANDS } from './sort.js'
@@ -60,7 +60,7 @@ function copy(from: ByteString, args: Args, { keys, program }: Context): Reply {
 }
 
 /** Declares a command with a subcommand and a key, such as `OBJECT`. It replies null if the key is absent. */
-function inspecting(
+function inspectCommand(
   usage: string,
   summary: string,
   checkOptions: (options: Args, subcommand: string) => void,
@@ -70,7 +70,7 @@ function inspecting(
   const keyOf = ([first, key, ...options]: Args): ByteString => {
     if (!Object.hasOwn(subcommands, word(first)))
       throw new CommandError(
-        `ERR unknown subcommand '${shown(first)}'. GoKeyDB has ${name} ${Object.keys(subcommands).join(', ').toUpperCase()}.`
+        `ERR unknown subcommand '${truncateForError(first)}'. GoKeyDB has ${name} ${Object.keys(subcommands).join(', ').toUpperCase()}.`
       )
     const subcommand = `${name.toLowerCase()}|${word(first)}`
     if (key === undefined) throw new CommandError(wrongArity(subcommand))
@@ -82,11 +82,11 @@ function inspecting(
     const entry = keys.inspect(key)
     return (entry && subcommands[word(first)]?.(entry, key, keys)) ?? null
   }
-  return { ...reading(usage, -2, summary, run, { keys: [2, 2, 1] }), keys: (args) => [keyOf(args)] }
+  return { ...readCommand(usage, -2, summary, run, { keys: [2, 2, 1] }), keys: (args) => [keyOf(args)] }
 }
 
 /** Estimates the bytes of the trees' items from evenly spaced samples. */
-function estimatedBytes(trees: readonly Tree[]): number {
+function estimatedBytes(trees: readonly CountedBTree[]): number {
   let bytes = 0
   for (const tree of trees) {
     const count = Math.min(SAMPLE_COUNT, tree.size)
@@ -109,14 +109,14 @@ const ENCODINGS = {
 }
 
 export const KEY_COMMANDS: readonly Command[] = [
-  reading('EXISTS key [key ...]', -2, 'Counts the keys that exist', countExisting, ALL),
-  reading('TOUCH key [key ...]', -2, 'The same as EXISTS, because no key is ever evicted', countExisting, ALL),
-  writing('DEL key [key ...]', -2, 'Deletes keys', deleteAll, ALL),
-  writing('UNLINK key [key ...]', -2, 'The same as DEL', deleteAll, ALL),
-  reading('TYPE key', 2, 'Returns the type of a key, or "none" if it does not exist', (key, _args, { keys }) =>
+  readCommand('EXISTS key [key ...]', -2, 'Counts the keys that exist', countExisting, ALL),
+  readCommand('TOUCH key [key ...]', -2, 'The same as EXISTS, because no key is ever evicted', countExisting, ALL),
+  writeCommand('DEL key [key ...]', -2, 'Deletes keys', deleteAll, ALL),
+  writeCommand('UNLINK key [key ...]', -2, 'The same as DEL', deleteAll, ALL),
+  readCommand('TYPE key', 2, 'Returns the type of a key, or "none" if it does not exist', (key, _args, { keys }) =>
     status(keys.inspect(key)?.type ?? 'none')
   ),
-  writing(
+  writeCommand(
     'RENAME key newkey',
     3,
     'Renames a key',
@@ -126,15 +126,15 @@ export const KEY_COMMANDS: readonly Command[] = [
     },
     TWO
   ),
-  writing(
+  writeCommand(
     'RENAMENX key newkey',
     3,
     'Renames a key unless the new name is taken',
     (_key, args, context) => Number(rename(args, false, context)),
     TWO
   ),
-  writing('COPY source destination [REPLACE]', -3, 'Copies a key within its database', copy, TWO),
-  inspecting(
+  writeCommand('COPY source destination [REPLACE]', -3, 'Copies a key within its database', copy, TWO),
+  inspectCommand(
     'MEMORY USAGE key',
     'Returns the bytes of a key and its value; for a collection, an estimate',
     (options) => {
@@ -146,7 +146,7 @@ export const KEY_COMMANDS: readonly Command[] = [
         key.length + (type === 'string' ? content.length : estimatedBytes(keys.openOrCreate(key, type).trees))
     }
   ),
-  inspecting(
+  inspectCommand(
     'OBJECT ENCODING|REFCOUNT key',
     'Returns the name that Redis has for a large value of this type, or 1',
     (_options, subcommand) => {

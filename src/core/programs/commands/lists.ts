@@ -3,14 +3,14 @@ import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, NO_SUCH_KEY, SYNTAX, wrongArity } from '../errors.js'
 import { NO_ARRAY, OK } from '../reply.js'
 import type { Reply } from '../reply.js'
-import type { Item, Tree } from '../storage/tree.js'
-import { atLeast, count, integer, listOf, multiPop, ranks, required, timeoutMs, word } from './arguments.js'
-import { blocked, reading, writing } from './command.js'
+import type { Item, CountedBTree } from '../storage/tree.js'
+import { atLeast, count, integer, buildList, multiPop, ranks, required, timeoutMs, word } from './arguments.js'
+import { blockOrReply, readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
 
 const ENDS = ['left', 'right'] as const
 
-const listAt = (key: ByteString, { keys }: Context): Tree | undefined => keys.open(key, 'list')?.elements
+const listAt = (key: ByteString, { keys }: Context): CountedBTree | undefined => keys.open(key, 'list')?.elements
 const itemOf = (value: ByteString): Item => ({ key: '', value })
 
 function isRight(arg: ByteString | undefined): boolean {
@@ -18,30 +18,30 @@ function isRight(arg: ByteString | undefined): boolean {
   return word(arg) === 'right'
 }
 
-function push(list: Tree, isLast: boolean, values: Args): number {
+function push(list: CountedBTree, isLast: boolean, values: Args): number {
   const items = values.map(itemOf)
   list.splice(isLast ? list.size : 0, 0, isLast ? items : items.reverse())
   return list.size
 }
 
-function pop(list: Tree, isLast: boolean, wanted: number): ByteString[] {
+function pop(list: CountedBTree, isLast: boolean, wanted: number): ByteString[] {
   const { size } = list
-  const values = listOf(Math.min(wanted, size), (at) => list.valueAt(isLast ? size - 1 - at : at))
+  const values = buildList(Math.min(wanted, size), (at) => list.valueAt(isLast ? size - 1 - at : at))
   list.splice(isLast ? size - values.length : 0, values.length)
   return values
 }
 
-function pushing(name: string, isLast: boolean, creates: boolean): Command {
+function pushCommand(name: string, isLast: boolean, creates: boolean): Command {
   const summary = `Adds elements to the ${isLast ? 'end' : 'beginning'} of a list${creates ? '' : ' that exists'}`
-  return writing(`${name} key element [element ...]`, -3, summary, (key, args, context) => {
+  return writeCommand(`${name} key element [element ...]`, -3, summary, (key, args, context) => {
     const list = creates ? context.keys.openOrCreate(key, 'list').elements : listAt(key, context)
     return list === undefined ? 0 : push(list, isLast, args.slice(1))
   })
 }
 
-function popping(name: string, isLast: boolean): Command {
+function definePop(name: string, isLast: boolean): Command {
   const summary = `Removes and returns the ${isLast ? 'last' : 'first'} elements of a list`
-  return writing(`${name} key [count]`, -2, summary, (key, args, context) => {
+  return writeCommand(`${name} key [count]`, -2, summary, (key, args, context) => {
     if (args.length > 2) throw new CommandError(wrongArity(name.toLowerCase()))
     const wanted = args.length === 2 ? count(args[1]) : undefined
     const list = listAt(key, context)
@@ -63,13 +63,13 @@ function popFirst(
 }
 
 function blockingPop(name: string, isLast: boolean): Command {
-  return writing(
+  return writeCommand(
     `${name} key [key ...] timeout`,
     -3,
     `Removes and returns the ${isLast ? 'last' : 'first'} element of one of the lists, or waits for one`,
     (_key, args, context) => {
       timeoutMs(args.at(-1))
-      return popFirst({ keys: args.slice(0, -1), isLast, count: 1 }, context)?.flat() ?? blocked(context, NO_ARRAY)
+      return popFirst({ keys: args.slice(0, -1), isLast, count: 1 }, context)?.flat() ?? blockOrReply(context, NO_ARRAY)
     },
     {
       keys: [1, -2, 1],
@@ -92,21 +92,30 @@ function move(args: Args, [fromLast, toLast]: readonly [boolean, boolean], conte
 }
 
 /** Declares a command that moves an element, and its blocking variant. */
-function moving(name: string, syntax: string, arity: number, ends: (args: Args) => [boolean, boolean]): Command[] {
+function moveCommands(
+  name: string,
+  syntax: string,
+  arity: number,
+  ends: (args: Args) => [boolean, boolean]
+): Command[] {
   const summary = 'Moves an element from an end of one list to an end of another'
   const keys = [1, 2, 1] as const
   return [
-    writing(`${name} ${syntax}`, arity, summary, (_key, args, context) => move(args, ends(args), context) ?? null, {
-      keys
-    }),
-    writing(
+    writeCommand(
+      `${name} ${syntax}`,
+      arity,
+      summary,
+      (_key, args, context) => move(args, ends(args), context) ?? null,
+      { keys }
+    ),
+    writeCommand(
       `B${name} ${syntax} timeout`,
       arity + 1,
       `${summary}, or waits for one`,
       (_key, args, context) => {
         const chosen = ends(args)
         timeoutMs(args.at(-1))
-        return move(args, chosen, context) ?? blocked(context, null)
+        return move(args, chosen, context) ?? blockOrReply(context, null)
       },
       {
         keys,
@@ -120,14 +129,20 @@ function moving(name: string, syntax: string, arity: number, ends: (args: Args) 
 }
 
 /** The rank of a position, of which a negative one counts from the end. Undefined if it is outside the list. */
-function rankIn({ size }: Tree, arg: ByteString | undefined): number | undefined {
+function rankIn({ size }: CountedBTree, arg: ByteString | undefined): number | undefined {
   const position = integer(arg)
   const rank = position < 0 ? position + size : position
   return rank >= 0 && rank < size ? rank : undefined
 }
 
 /** The ranks of an element, beginning at one end, until `wanted` are found or `lengthMax` elements are compared. */
-function search(list: Tree, element: ByteString, fromLast: boolean, wanted: number, lengthMax = Infinity): number[] {
+function search(
+  list: CountedBTree,
+  element: ByteString,
+  fromLast: boolean,
+  wanted: number,
+  lengthMax = Infinity
+): number[] {
   const found: number[] = []
   const { size } = list
   for (let at = 0; at < Math.min(size, lengthMax) && found.length < wanted; at++) {
@@ -181,52 +196,60 @@ function position(key: ByteString, args: Args, context: Context): Reply {
 }
 
 export const LIST_COMMANDS: readonly Command[] = [
-  pushing('LPUSH', false, true),
-  pushing('RPUSH', true, true),
-  pushing('LPUSHX', false, false),
-  pushing('RPUSHX', true, false),
-  popping('LPOP', false),
-  popping('RPOP', true),
+  pushCommand('LPUSH', false, true),
+  pushCommand('RPUSH', true, true),
+  pushCommand('LPUSHX', false, false),
+  pushCommand('RPUSHX', true, false),
+  definePop('LPOP', false),
+  definePop('RPOP', true),
   blockingPop('BLPOP', false),
   blockingPop('BRPOP', true),
-  ...moving('RPOPLPUSH', 'source destination', 3, () => [true, false]),
-  ...moving('LMOVE', 'source destination LEFT|RIGHT LEFT|RIGHT', 5, (args) => [isRight(args[2]), isRight(args[3])]),
-  writing(
+  ...moveCommands('RPOPLPUSH', 'source destination', 3, () => [true, false]),
+  ...moveCommands('LMOVE', 'source destination LEFT|RIGHT LEFT|RIGHT', 5, (args) => [
+    isRight(args[2]),
+    isRight(args[3])
+  ]),
+  writeCommand(
     'LMPOP numkeys key [key ...] LEFT|RIGHT [COUNT count]',
     -4,
     'Removes and returns elements of the first list that has any',
     (_key, args, context) => popFirst(multiPop(args, ENDS), context) ?? NO_ARRAY,
     { keys: (args) => multiPop(args, ENDS).keys }
   ),
-  writing(
+  writeCommand(
     'BLMPOP timeout numkeys key [key ...] LEFT|RIGHT [COUNT count]',
     -5,
     'Removes and returns elements of the first list that has any, or waits for one',
     (timeout, args, context) => {
       const wanted = multiPop(args.slice(1), ENDS)
       timeoutMs(timeout)
-      return popFirst(wanted, context) ?? blocked(context, NO_ARRAY)
+      return popFirst(wanted, context) ?? blockOrReply(context, NO_ARRAY)
     },
     {
       keys: (args) => multiPop(args.slice(1), ENDS).keys,
       blocking: (args) => ({ keys: multiPop(args.slice(1), ENDS).keys, type: 'list', timeoutMs: timeoutMs(args[0]) })
     }
   ),
-  reading('LLEN key', 2, 'Returns the length of a list', (key, _args, context) => listAt(key, context)?.size ?? 0),
-  reading('LINDEX key index', 3, 'Returns the element at a position', (key, args, context) => {
+  readCommand('LLEN key', 2, 'Returns the length of a list', (key, _args, context) => listAt(key, context)?.size ?? 0),
+  readCommand('LINDEX key index', 3, 'Returns the element at a position', (key, args, context) => {
     const list = listAt(key, context)
     const rank = list && rankIn(list, args[1])
     return list === undefined || rank === undefined ? null : list.valueAt(rank)
   }),
-  reading('LRANGE key start stop', 4, 'Returns the elements between two positions', (key, args, context) => {
+  readCommand('LRANGE key start stop', 4, 'Returns the elements between two positions', (key, args, context) => {
     const [start, stop] = [integer(args[1]), integer(args[2])]
     const list = listAt(key, context)
     if (list === undefined) return []
     const [from, to] = ranks(start, stop, list.size)
-    return listOf(to - from, (at) => list.valueAt(from + at))
+    return buildList(to - from, (at) => list.valueAt(from + at))
   }),
-  reading('LPOS key element [RANK rank] [COUNT count] [MAXLEN length]', -3, 'Returns where an element is', position),
-  writing('LSET key index element', 4, 'Replaces the element at a position', (key, args, context) => {
+  readCommand(
+    'LPOS key element [RANK rank] [COUNT count] [MAXLEN length]',
+    -3,
+    'Returns where an element is',
+    position
+  ),
+  writeCommand('LSET key index element', 4, 'Replaces the element at a position', (key, args, context) => {
     const list = listAt(key, context)
     if (list === undefined) throw new CommandError(NO_SUCH_KEY)
     const rank = rankIn(list, args[1])
@@ -234,9 +257,9 @@ export const LIST_COMMANDS: readonly Command[] = [
     list.splice(rank, 1, [itemOf(required(args[2]))])
     return OK
   }),
-  writing('LINSERT key BEFORE|AFTER pivot element', 5, 'Inserts an element beside another one', insert),
-  writing('LREM key count element', 4, 'Removes elements that equal this one', remove),
-  writing('LTRIM key start stop', 4, 'Keeps only the elements between two positions', (key, args, context) => {
+  writeCommand('LINSERT key BEFORE|AFTER pivot element', 5, 'Inserts an element beside another one', insert),
+  writeCommand('LREM key count element', 4, 'Removes elements that equal this one', remove),
+  writeCommand('LTRIM key start stop', 4, 'Keeps only the elements between two positions', (key, args, context) => {
     const [start, stop] = [integer(args[1]), integer(args[2])]
     const list = listAt(key, context)
     const [from, to] = ranks(start, stop, list?.size ?? 0)

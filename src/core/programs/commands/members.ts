@@ -9,8 +9,8 @@ import { bytesOf } from '../storage/byte-strings.js'
 import { HashTable } from '../types/hash-table.js'
 import type { Pair } from '../types/hash-table.js'
 import { COST } from '../work.js'
-import type { Work } from '../work.js'
-import { bigint, integer, listOf, required, untilNul, word } from './arguments.js'
+import type { WorkMeter } from '../work.js'
+import { bigint, integer, buildList, required, untilNul, word } from './arguments.js'
 import type { Args, Context } from './command.js'
 
 const PATTERN_BYTES_MAX = 4 * KEY_SIZE_BYTES_MAX
@@ -20,7 +20,7 @@ const SCAN_COUNT_MAX = 10_000
 /** @param options what follows the cursor */
 function scanArguments(
   options: Args,
-  work: Work
+  work: WorkMeter
 ): { readonly count: number; readonly matches: (member: ByteString) => boolean } {
   let count = 10
   let pattern = '*'
@@ -34,7 +34,7 @@ function scanArguments(
 }
 
 /** Compiles a glob pattern. Each comparison counts as work. @throws {CommandError} if the pattern is too long */
-export function createMatcher(pattern: ByteString, work: Work): (name: ByteString) => boolean {
+export function createMatcher(pattern: ByteString, work: WorkMeter): (name: ByteString) => boolean {
   if (pattern === '*') return () => true
   if (pattern.length > PATTERN_BYTES_MAX)
     throw new CommandError(`LIMIT the pattern has ${pattern.length} bytes; at most ${PATTERN_BYTES_MAX} are allowed`)
@@ -96,14 +96,14 @@ export function randomArguments(args: Args, option?: string): { readonly count: 
 export function randomRanks(size: number, count: number, { host, keys }: Context): number[] {
   if (size === 0) return []
   keys.work.spend(COST.item * (count < 0 ? -count : Math.min(size, count)))
-  if (count < 0) return listOf(-count, () => host.random.below(size))
-  return count >= size ? listOf(size, (rank) => rank) : differentRanks(size, count, host.random)
+  if (count < 0) return buildList(-count, () => host.random.below(size))
+  return count >= size ? buildList(size, (rank) => rank) : differentRanks(size, count, host.random)
 }
 
 /** The first steps of a Fisher–Yates shuffle, which keeps only the positions that it has changed. */
 function differentRanks(size: number, count: number, random: Prng): number[] {
   const moved = new Map<number, number>()
-  return listOf(count, (at) => {
+  return buildList(count, (at) => {
     const other = random.between(at, size - 1)
     const rank = moved.get(other) ?? other
     moved.set(other, moved.get(at) ?? at)

@@ -1,7 +1,7 @@
 /** Commands that a program's origin executes for it, such as `KEYS` (`../DESIGN.md`, "Listings"). */
 import { wordsBytes } from '../../../../protocols/kv/index.js'
 import type { ByteString, ListingScope, Words } from '../../../../protocols/kv/index.js'
-import { Interruption } from '../errors.js'
+import { StepInterruption } from '../errors.js'
 import { decodeReply, errorReply, isError } from '../reply.js'
 import type { Reply } from '../reply.js'
 import { COST } from '../work.js'
@@ -41,9 +41,9 @@ export function runAtOrigin(words: Words, context: Context): Reply {
 export const isSameCommand = (left: Words, right: Words): boolean =>
   left.length === right.length && left.every((word, at) => word === right[at])
 
-function requestReply(words: Words, { host, keys, program: { database } }: Context): Interruption {
+function requestReply(words: Words, { host, keys, program: { database } }: Context): StepInterruption {
   const mark = database > 0 && isListing(words[0]) ? host.journal?.mark(database, keys.generation) : undefined
-  return new Interruption({ kind: 'command', words, mark })
+  return new StepInterruption({ kind: 'command', words, mark })
 }
 
 /** Brings a listing up to date. Only the keys written since its mark can be stale, so only those are read. */
@@ -57,7 +57,7 @@ function correctListing(words: Words, listed: Words, scope: ListingScope, contex
   const changed = new Set(written.filter((key) => key > after && (last === undefined || key <= last)))
   const found = listed.filter((key, at) => {
     const expiresAtMs = expiries[at] ?? 0
-    return !changed.has(key) && (expiresAtMs === 0 || !keys.moment.hasPassed(expiresAtMs))
+    return !changed.has(key) && (expiresAtMs === 0 || !keys.clock.hasPassed(expiresAtMs))
   })
   const matches = createMatcher(pattern, keys.work)
   for (const key of changed) {

@@ -1,13 +1,13 @@
 /** `EVAL` and related commands: which commands a script may call, and with which permissions. */
 import { isReservedChannel } from '../../../base/index.js'
 import { KEY_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
-import type { ByteString, ScriptRights, Words } from '../../../../protocols/kv/index.js'
+import type { ByteString, ScriptPermissions, Words } from '../../../../protocols/kv/index.js'
 import { CommandError, LimitError, needsRollback, RollbackError } from '../errors.js'
 import { errorReply, isError, OK } from '../reply.js'
 import type { Reply } from '../reply.js'
 import { COST } from '../work.js'
-import { integer, shown, word } from './arguments.js'
-import { fitsArity, reading, writing } from './command.js'
+import { integer, truncateForError, word } from './arguments.js'
+import { fitsArity, readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { runAtOrigin } from './origin-commands.js'
 
@@ -30,8 +30,12 @@ const covers = (patterns: readonly ByteString[], name: ByteString): boolean =>
 /**
  * Returns the error reply if a command accesses a key or channel without permission. Its name must be in lower case.
  */
-function denial(words: Words, command: Command | undefined, rights: ScriptRights | undefined): Reply | undefined {
-  if (rights === undefined) return undefined
+function checkPermissions(
+  words: Words,
+  command: Command | undefined,
+  permissions: ScriptPermissions | undefined
+): Reply | undefined {
+  if (permissions === undefined) return undefined
   const isChannel = isPublish(words[0] as string)
   const right = isChannel || command?.isWrite === true ? 'write' : 'read'
   let names: Args
@@ -43,13 +47,13 @@ function denial(words: Words, command: Command | undefined, rights: ScriptRights
   }
   const isGranted = (name: ByteString): boolean =>
     isChannel
-      ? covers(rights.publish, name) && !isReservedChannel(name)
-      : covers(rights.write, name) || (right === 'read' && covers(rights.read, name))
+      ? covers(permissions.publish, name) && !isReservedChannel(name)
+      : covers(permissions.write, name) || (right === 'read' && covers(permissions.read, name))
   const denied = names.find((name) => !isGranted(name))
   if (denied === undefined) return undefined
   const what = isChannel ? 'publish to the channel' : `${right} the key`
   return errorReply(
-    `NOPERM the token ${rights.who} may not ${what} "${shown(denied)}"; "gokeydb token list" shows its permissions`
+    `NOPERM the token ${permissions.who} may not ${what} "${truncateForError(denied)}"; "gokeydb token list" shows its permissions`
   )
 }
 
@@ -66,7 +70,7 @@ function call(words: Words, context: Context, isReadOnly: boolean): Reply {
   if (isReadOnly && (command?.isWrite ?? true))
     return errorReply('ERR Write commands are not allowed from read-only scripts.')
   return (
-    denial(words, command, context.program.rights) ??
+    checkPermissions(words, command, context.program.permissions) ??
     (command === undefined ? publish(words, context) : context.run(words, context))
   )
 }
@@ -86,9 +90,9 @@ function publish([name, channel = '', payload = '']: Words, context: Context): R
   return host.countReceivers?.(message, messages.length - 1) ?? 0
 }
 
-function time(words: Words, { keys: { moment } }: Context): Reply {
+function time(words: Words, { keys: { clock } }: Context): Reply {
   if (words.length > 1) return WRONG_ARITY
-  const ms = Math.floor(moment.timeMs() - moment.aheadMs)
+  const ms = Math.floor(clock.timeMs() - clock.aheadMs)
   return [String(Math.floor(ms / 1000)), String((ms % 1000) * 1000)]
 }
 
@@ -100,7 +104,7 @@ function select(words: Words, { program: { database } }: Context): Reply {
   if (words.length !== 2) return WRONG_ARITY
   if (words[1] === String(database)) return OK
   throw new LimitError(
-    `a script in database ${database} cannot select database ${shown(words[1])}`,
+    `a script in database ${database} cannot select database ${truncateForError(words[1])}`,
     'connect to the database that it needs'
   )
 }
@@ -123,7 +127,8 @@ const evaluate =
       isReadOnly,
       work: keys.work,
       seed: () => host.random.below(2 ** 31),
-      allows: (words) => denial(named(words), commands.get(word(words[0])), program.rights) === undefined,
+      allows: (words) =>
+        checkPermissions(named(words), commands.get(word(words[0])), program.permissions) === undefined,
       call(words, protocol, mayOnlyRead) {
         if (protocol !== context.protocol) context = { ...context, protocol }
         const reply = call(named(words), context, mayOnlyRead)
@@ -141,8 +146,14 @@ const KEYS = { keys: keysOf }
 
 /** In a program, all four name their script by its SHA-1 (`Program.scripts`). */
 export const SCRIPT_COMMANDS: readonly Command[] = [
-  writing(`EVAL script ${REST}`, -3, 'Runs a Lua script', evaluate(false), KEYS),
-  writing(`EVALSHA sha1 ${REST}`, -3, 'Runs a Lua script that was sent before', evaluate(false), KEYS),
-  reading(`EVAL_RO script ${REST}`, -3, 'Runs a Lua script that only reads', evaluate(true), KEYS),
-  reading(`EVALSHA_RO sha1 ${REST}`, -3, 'Runs a Lua script that was sent before and only reads', evaluate(true), KEYS)
+  writeCommand(`EVAL script ${REST}`, -3, 'Runs a Lua script', evaluate(false), KEYS),
+  writeCommand(`EVALSHA sha1 ${REST}`, -3, 'Runs a Lua script that was sent before', evaluate(false), KEYS),
+  readCommand(`EVAL_RO script ${REST}`, -3, 'Runs a Lua script that only reads', evaluate(true), KEYS),
+  readCommand(
+    `EVALSHA_RO sha1 ${REST}`,
+    -3,
+    'Runs a Lua script that was sent before and only reads',
+    evaluate(true),
+    KEYS
+  )
 ]

@@ -3,8 +3,8 @@ import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, SYNTAX } from '../errors.js'
 import type { Reply } from '../reply.js'
 import { HashTable } from '../types/hash-table.js'
-import { atLeast, bigintOf, count, listOf, required, word } from './arguments.js'
-import { reading, writing } from './command.js'
+import { atLeast, parseBigint, count, buildList, required, word } from './arguments.js'
+import { readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { randomArguments, randomRanks, scan } from './members.js'
 
@@ -15,11 +15,12 @@ const ALL = { keys: [1, -1, 1] } as const
 /** Opens the set at a key. It is empty if the key is absent. */
 const setAt = (key: ByteString, { keys }: Context): HashTable => new HashTable(keys.openOrCreate(key, 'set'))
 const has = (set: HashTable, member: ByteString): boolean => set.rankOf(member) >= 0
-const membersOf = (set: HashTable): ByteString[] => listOf(set.size, (rank) => set.at(rank)[0])
+const membersOf = (set: HashTable): ByteString[] => buildList(set.size, (rank) => set.at(rank)[0])
 const add = (set: HashTable, members: Args): number => set.setAll(new Map(members.map((member) => [member, ''])), false)
 
 function inOrder(members: Args): Args {
-  if (members.length > ASCENDING_COUNT_MAX || members.some((member) => bigintOf(member) === undefined)) return members
+  if (members.length > ASCENDING_COUNT_MAX || members.some((member) => parseBigint(member) === undefined))
+    return members
   return members
     .map(BigInt)
     .sort((left, right) => (left < right ? -1 : Number(left > right)))
@@ -46,17 +47,21 @@ function difference([first, ...rest]: readonly HashTable[]): ByteString[] {
 }
 
 /** Declares a command that combines sets, and its `STORE` variant. */
-function combining(name: string, result: string, combine: (sets: readonly HashTable[]) => ByteString[]): Command[] {
+function combineCommands(
+  name: string,
+  result: string,
+  combine: (sets: readonly HashTable[]) => ByteString[]
+): Command[] {
   const combined = (keys: Args, context: Context): ByteString[] => combine(keys.map((key) => setAt(key, context)))
   return [
-    reading(
+    readCommand(
       `${name} key [key ...]`,
       -2,
       `Returns ${result}`,
       (_key, args, context) => setReply(combined(args, context)),
       ALL
     ),
-    writing(
+    writeCommand(
       `${name}STORE destination key [key ...]`,
       -3,
       `Stores ${result}`,
@@ -119,21 +124,23 @@ function randomMembers(key: ByteString, args: Args, context: Context): Reply {
 }
 
 export const SET_COMMANDS: readonly Command[] = [
-  writing('SADD key member [member ...]', -3, 'Adds members to a set', (key, args, context) =>
+  writeCommand('SADD key member [member ...]', -3, 'Adds members to a set', (key, args, context) =>
     add(setAt(key, context), args.slice(1))
   ),
-  writing('SREM key member [member ...]', -3, 'Removes members from a set', (key, args, context) => {
+  writeCommand('SREM key member [member ...]', -3, 'Removes members from a set', (key, args, context) => {
     const set = setAt(key, context)
     return args.slice(1).filter((member) => set.delete(member)).length
   }),
-  writing('SMOVE source destination member', 4, 'Moves a member from one set to another', move, { keys: [1, 2, 1] }),
-  writing('SPOP key [count]', -2, 'Removes and returns members of a set by chance', pop),
-  reading('SRANDMEMBER key [count]', -2, 'Returns members of a set by chance', randomMembers),
-  reading('SCARD key', 2, 'Counts the members of a set', (key, _args, context) => setAt(key, context).size),
-  reading('SISMEMBER key member', 3, 'Returns whether a set has a member', (key, [, member], context) =>
+  writeCommand('SMOVE source destination member', 4, 'Moves a member from one set to another', move, {
+    keys: [1, 2, 1]
+  }),
+  writeCommand('SPOP key [count]', -2, 'Removes and returns members of a set by chance', pop),
+  readCommand('SRANDMEMBER key [count]', -2, 'Returns members of a set by chance', randomMembers),
+  readCommand('SCARD key', 2, 'Counts the members of a set', (key, _args, context) => setAt(key, context).size),
+  readCommand('SISMEMBER key member', 3, 'Returns whether a set has a member', (key, [, member], context) =>
     Number(has(setAt(key, context), required(member)))
   ),
-  reading(
+  readCommand(
     'SMISMEMBER key member [member ...]',
     -3,
     'Returns which of these members a set has',
@@ -142,19 +149,19 @@ export const SET_COMMANDS: readonly Command[] = [
       return args.slice(1).map((member) => Number(has(set, member)))
     }
   ),
-  reading('SMEMBERS key', 2, 'Returns all members of a set', (key, _args, context) =>
+  readCommand('SMEMBERS key', 2, 'Returns all members of a set', (key, _args, context) =>
     setReply(membersOf(setAt(key, context)))
   ),
-  reading(
+  readCommand(
     'SSCAN key cursor [MATCH pattern] [COUNT count]',
     -3,
     'Returns the next members of a set',
     (_key, args, context) => scan('set', args, context, (found) => inOrder(found.map(([member]) => member)))
   ),
-  ...combining('SINTER', 'the members that are in all of the sets', intersection),
-  ...combining('SUNION', 'the members that are in any of the sets', union),
-  ...combining('SDIFF', 'the members of the first set that are in none of the others', difference),
-  reading(
+  ...combineCommands('SINTER', 'the members that are in all of the sets', intersection),
+  ...combineCommands('SUNION', 'the members that are in any of the sets', union),
+  ...combineCommands('SDIFF', 'the members of the first set that are in none of the others', difference),
+  readCommand(
     'SINTERCARD numkeys key [key ...] [LIMIT limit]',
     -3,
     'Counts the members that are in all of the sets',

@@ -5,8 +5,8 @@ import { CommandError, SYNTAX } from '../errors.js'
 import type { Reply } from '../reply.js'
 import { HashTable } from '../types/hash-table.js'
 import { COST } from '../work.js'
-import { integer, listOf, looseFloatOf, required, word } from './arguments.js'
-import { reading, writing } from './command.js'
+import { integer, buildList, parseLenientDouble, required, word } from './arguments.js'
+import { readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { sortedSetAt } from './sorted-set-ranges.js'
 
@@ -20,7 +20,7 @@ interface Options {
   destination?: ByteString
 }
 
-function optionsOf(args: Args, mayStore: boolean): Options {
+function parseOptions(args: Args, mayStore: boolean): Options {
   const options: Options = { isDescending: false, isAlpha: false, offset: 0, count: -1, gets: [] }
   for (let at = 1; at < args.length; at++) {
     const option = word(args[at])
@@ -40,7 +40,7 @@ function optionsOf(args: Args, mayStore: boolean): Options {
  * for that prefix, and in database 0 the prefix has to contain the tag.
  */
 function keysOf(args: Args, mayStore: boolean): Args {
-  const { by = '', gets, destination } = optionsOf(args, mayStore)
+  const { by = '', gets, destination } = parseOptions(args, mayStore)
   const prefixes = [by, ...gets].flatMap((pattern) => (pattern.includes('*') ? pattern.split('*', 1) : []))
   return [
     ...args.slice(0, 1),
@@ -76,7 +76,7 @@ function sourceAt(key: ByteString, context: Context): readonly [size: number, at
 const compare = <Value>(left: Value, right: Value): number => (left < right ? -1 : Number(left > right))
 
 function numberOf(text: ByteString | undefined): number {
-  const number = looseFloatOf(text ?? '')
+  const number = parseLenientDouble(text ?? '')
   if (number === undefined) throw new CommandError("ERR One or more scores can't be converted into double")
   return number
 }
@@ -101,11 +101,11 @@ function sort(key: ByteString, options: Options, context: Context): Reply {
   const isWeighted = by?.includes('*') ?? true
   const sorted =
     isWeighted || context.keys.find(key)?.type === 'set'
-      ? inOrder(listOf(size, elementAt), isWeighted ? (by ?? '#') : '#', isAlpha || !isWeighted, context)
+      ? inOrder(buildList(size, elementAt), isWeighted ? (by ?? '#') : '#', isAlpha || !isWeighted, context)
       : undefined
   const offset = Math.max(0, options.offset)
   const lookups = (gets.length === 0 ? ['#'] : gets).map((pattern) => lookup(pattern, context))
-  const values = listOf(Math.min(size - offset, count < 0 ? size : count), (at) => {
+  const values = buildList(Math.min(size - offset, count < 0 ? size : count), (at) => {
     const rank = isDescending ? size - 1 - offset - at : offset + at
     const element = sorted?.[rank] ?? elementAt(rank)
     return lookups.map((valueOf) => valueOf(element) ?? null)
@@ -120,11 +120,11 @@ function sort(key: ByteString, options: Options, context: Context): Reply {
 const SYNTAX_TEXT = 'key [BY pattern] [LIMIT offset count] [GET pattern ...] [ASC|DESC] [ALPHA]'
 
 export const SORT_COMMANDS: readonly Command[] = [false, true].map((mayStore) =>
-  (mayStore ? writing : reading)(
+  (mayStore ? writeCommand : readCommand)(
     mayStore ? `SORT ${SYNTAX_TEXT} [STORE destination]` : `SORT_RO ${SYNTAX_TEXT}`,
     -2,
     `Returns ${mayStore ? 'or stores ' : ''}the elements of a list, set or sorted set in order`,
-    (key, args, context) => sort(key, optionsOf(args, mayStore), context),
+    (key, args, context) => sort(key, parseOptions(args, mayStore), context),
     { keys: (args) => keysOf(args, mayStore) }
   )
 )

@@ -3,8 +3,8 @@ import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, SYNTAX } from '../errors.js'
 import { HashTable } from '../types/hash-table.js'
 import { COST } from '../work.js'
-import { atLeast, floatOf, integer, word } from './arguments.js'
-import { reading, writing } from './command.js'
+import { atLeast, parseDouble, integer, word } from './arguments.js'
+import { readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { scoredAt, scoredReply, sortedSetAt, storeScored } from './sorted-set-ranges.js'
 import type { Scored } from './sorted-set-ranges.js'
@@ -48,7 +48,7 @@ function inputAt(key: ByteString, context: Context): Input {
   }
 }
 
-/** @param args from the number of keys on, here and in `operandsOf` */
+/** @param args from the number of keys on, here and in `parseOperands` */
 function inputKeys(name: string, args: Args): Args {
   const count = integer(args[0])
   if (count < 1) throw new CommandError(`ERR at least 1 input key is needed for '${name.toLowerCase()}' command`)
@@ -57,12 +57,12 @@ function inputKeys(name: string, args: Args): Args {
 }
 
 function weightOf(arg: ByteString | undefined): number {
-  const weight = floatOf(arg ?? '')
+  const weight = parseDouble(arg ?? '')
   if (weight === undefined) throw new CommandError('ERR weight value is not a float')
   return weight
 }
 
-function operandsOf(name: string, args: Args, context: Context, allowed: readonly string[]): Operands {
+function parseOperands(name: string, args: Args, context: Context, allowed: readonly string[]): Operands {
   const inputs = inputKeys(name, args).map((key) => inputAt(key, context))
   const operands: Operands = { inputs, aggregate: sum, withScores: false, limit: Infinity }
   for (let at = 1 + inputs.length; at < args.length; at++) {
@@ -122,43 +122,44 @@ function difference({ inputs }: Operands): Scored[] {
 const byScore = (left: Scored, right: Scored): number => left[1] - right[1] || (left[0] < right[0] ? -1 : 1)
 
 /** Declares a command that combines sorted sets, and its `STORE` variant. */
-function combining(name: string, what: string, combine: (operands: Operands) => Scored[]): Command[] {
+function combineCommands(name: string, what: string, combine: (operands: Operands) => Scored[]): Command[] {
   const isWeighted = combine !== difference
   const options = isWeighted ? ['weights', 'aggregate'] : []
   const syntax = `numkeys key [key ...]${isWeighted ? ' [WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX]' : ''}`
   const storing = `${name}STORE`
   return [
-    reading(
+    readCommand(
       `${name} ${syntax} [WITHSCORES]`,
       -3,
       `Returns the ${what} of sorted sets`,
       (_key, args, context) => {
-        const operands = operandsOf(name, args, context, [...options, 'withscores'])
+        const operands = parseOperands(name, args, context, [...options, 'withscores'])
         const members = combine(operands)
         context.keys.work.spend(COST.item * members.length * Math.log2(members.length + 1))
         return scoredReply(members.sort(byScore), operands.withScores)
       },
       { keys: (args) => inputKeys(name, args) }
     ),
-    writing(
+    writeCommand(
       `${storing} destination ${syntax}`,
       -4,
       `Stores the ${what} of sorted sets`,
-      (key, args, context) => storeScored(key, combine(operandsOf(storing, args.slice(1), context, options)), context),
+      (key, args, context) =>
+        storeScored(key, combine(parseOperands(storing, args.slice(1), context, options)), context),
       { keys: (args) => [...args.slice(0, 1), ...inputKeys(storing, args.slice(1))] }
     )
   ]
 }
 
 export const SORTED_SET_ALGEBRA_COMMANDS: readonly Command[] = [
-  ...combining('ZUNION', 'union', union),
-  ...combining('ZINTER', 'intersection', intersection),
-  ...combining('ZDIFF', 'difference', difference),
-  reading(
+  ...combineCommands('ZUNION', 'union', union),
+  ...combineCommands('ZINTER', 'intersection', intersection),
+  ...combineCommands('ZDIFF', 'difference', difference),
+  readCommand(
     'ZINTERCARD numkeys key [key ...] [LIMIT limit]',
     -3,
     'Counts the members of the intersection of sorted sets',
-    (_key, args, context) => intersection(operandsOf('ZINTERCARD', args, context, ['limit'])).length,
+    (_key, args, context) => intersection(parseOperands('ZINTERCARD', args, context, ['limit'])).length,
     { keys: (args) => inputKeys('ZINTERCARD', args) }
   )
 ]

@@ -3,8 +3,8 @@ import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, SYNTAX } from '../errors.js'
 import type { Reply } from '../reply.js'
 import { SortedSet } from '../types/sorted-set.js'
-import { integer, listOf, looseFloatOf, ranks, required, word } from './arguments.js'
-import { reading, writing } from './command.js'
+import { integer, buildList, parseLenientDouble, ranks, required, word } from './arguments.js'
+import { readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { double } from './double.js'
 
@@ -38,7 +38,7 @@ export function storeScored(key: ByteString, members: readonly Scored[], context
 
 function scoreBound(arg: ByteString, isUpper: boolean): Bound {
   const isOpen = arg.startsWith('(')
-  const score = looseFloatOf(arg.slice(Number(isOpen)))
+  const score = parseLenientDouble(arg.slice(Number(isOpen)))
   if (score === undefined) throw new CommandError('ERR min or max is not a float')
   return (set) => set.rankOfScore(score, isOpen !== isUpper)
 }
@@ -60,7 +60,7 @@ function lexBound(arg: ByteString, isUpper: boolean): Bound {
 }
 
 /** @param args the key, and the two ends in the order in which members are wanted */
-function rangeOf(order: Order, [, first = '', last = '']: Args, isReverse = false): Range {
+function parseRange(order: Order, [, first = '', last = '']: Args, isReverse = false): Range {
   if (order === 'rank') {
     const [start, stop] = [integer(first), integer(last)]
     return ({ size }) => {
@@ -101,29 +101,31 @@ function select(args: Args, context: Context, form: Form): { members: Scored[]; 
   if (order === 'lex' && withScores)
     throw new CommandError(`${SYNTAX}, WITHSCORES not supported in combination with BYLEX`)
   if (order === 'rank') offset = 0
-  const range = rangeOf(order, args, isReverse)
+  const range = parseRange(order, args, isReverse)
   const set = sortedSetAt(required(args[0]), context)
   const [from, to] = range(set)
   const length = offset < 0 ? 0 : Math.min(to - from - offset, limit < 0 ? Infinity : limit)
-  const members = listOf(length, (at) => scoredAt(set, isReverse === true ? to - 1 - offset - at : from + offset + at))
+  const members = buildList(length, (at) =>
+    scoredAt(set, isReverse === true ? to - 1 - offset - at : from + offset + at)
+  )
   return { members, withScores }
 }
 
-const ranging = (usage: string, what: string, form: Form): Command =>
-  reading(usage, -4, `Returns the members ${what}`, (_key, args, context) => {
+const rangeCommand = (usage: string, what: string, form: Form): Command =>
+  readCommand(usage, -4, `Returns the members ${what}`, (_key, args, context) => {
     const { members, withScores } = select(args, context, form)
     return scoredReply(members, withScores)
   })
 
-const counting = (name: string, what: string, order: Order): Command =>
-  reading(`${name} key min max`, 4, `Counts the members ${what}`, (key, args, context) => {
-    const [from, to] = rangeOf(order, args)(sortedSetAt(key, context))
+const countCommand = (name: string, what: string, order: Order): Command =>
+  readCommand(`${name} key min max`, 4, `Counts the members ${what}`, (key, args, context) => {
+    const [from, to] = parseRange(order, args)(sortedSetAt(key, context))
     return to - from
   })
 
-const removing = (usage: string, what: string, order: Order): Command =>
-  writing(usage, 4, `Removes the members ${what}`, (key, args, context) => {
-    const range = rangeOf(order, args)
+const removeRangeCommand = (usage: string, what: string, order: Order): Command =>
+  writeCommand(usage, 4, `Removes the members ${what}`, (key, args, context) => {
+    const range = parseRange(order, args)
     const set = sortedSetAt(key, context)
     const [from, to] = range(set)
     set.deleteAt(from, to - from)
@@ -134,25 +136,28 @@ const [BY_RANK, BY_SCORE, BY_LEX] = ['between two ranks', 'between two scores', 
 const LIMIT = '[LIMIT offset count]'
 
 export const SORTED_SET_RANGE_COMMANDS: readonly Command[] = [
-  ranging(`ZRANGE key start stop [BYSCORE|BYLEX] [REV] ${LIMIT} [WITHSCORES]`, 'in a range', {}),
-  ranging('ZREVRANGE key start stop [WITHSCORES]', `${BY_RANK}, highest first`, { order: 'rank', isReverse: true }),
-  ranging(`ZRANGEBYSCORE key min max [WITHSCORES] ${LIMIT}`, BY_SCORE, { order: 'score', isReverse: false }),
-  ranging(`ZREVRANGEBYSCORE key max min [WITHSCORES] ${LIMIT}`, `${BY_SCORE}, highest first`, {
+  rangeCommand(`ZRANGE key start stop [BYSCORE|BYLEX] [REV] ${LIMIT} [WITHSCORES]`, 'in a range', {}),
+  rangeCommand('ZREVRANGE key start stop [WITHSCORES]', `${BY_RANK}, highest first`, {
+    order: 'rank',
+    isReverse: true
+  }),
+  rangeCommand(`ZRANGEBYSCORE key min max [WITHSCORES] ${LIMIT}`, BY_SCORE, { order: 'score', isReverse: false }),
+  rangeCommand(`ZREVRANGEBYSCORE key max min [WITHSCORES] ${LIMIT}`, `${BY_SCORE}, highest first`, {
     order: 'score',
     isReverse: true
   }),
-  ranging(`ZRANGEBYLEX key min max ${LIMIT}`, BY_LEX, { order: 'lex', isReverse: false }),
-  ranging(`ZREVRANGEBYLEX key max min ${LIMIT}`, `${BY_LEX}, highest first`, { order: 'lex', isReverse: true }),
-  writing(
+  rangeCommand(`ZRANGEBYLEX key min max ${LIMIT}`, BY_LEX, { order: 'lex', isReverse: false }),
+  rangeCommand(`ZREVRANGEBYLEX key max min ${LIMIT}`, `${BY_LEX}, highest first`, { order: 'lex', isReverse: true }),
+  writeCommand(
     `ZRANGESTORE destination source start stop [BYSCORE|BYLEX] [REV] ${LIMIT}`,
     -5,
     'Stores the members in a range under another key',
     (key, args, context) => storeScored(key, select(args.slice(1), context, { isStored: true }).members, context),
     { keys: [1, 2, 1] }
   ),
-  counting('ZCOUNT', BY_SCORE, 'score'),
-  counting('ZLEXCOUNT', BY_LEX, 'lex'),
-  removing('ZREMRANGEBYRANK key start stop', BY_RANK, 'rank'),
-  removing('ZREMRANGEBYSCORE key min max', BY_SCORE, 'score'),
-  removing('ZREMRANGEBYLEX key min max', BY_LEX, 'lex')
+  countCommand('ZCOUNT', BY_SCORE, 'score'),
+  countCommand('ZLEXCOUNT', BY_LEX, 'lex'),
+  removeRangeCommand('ZREMRANGEBYRANK key start stop', BY_RANK, 'rank'),
+  removeRangeCommand('ZREMRANGEBYSCORE key min max', BY_SCORE, 'score'),
+  removeRangeCommand('ZREMRANGEBYLEX key min max', BY_LEX, 'lex')
 ]

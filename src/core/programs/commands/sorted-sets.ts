@@ -4,8 +4,8 @@ import { NO_ARRAY } from '../reply.js'
 import type { Reply } from '../reply.js'
 import { decodeScore } from '../types/sorted-set.js'
 import type { SortedSet } from '../types/sorted-set.js'
-import { count, floatOf, listOf, multiPop, required, timeoutMs, word } from './arguments.js'
-import { blocked, reading, writing } from './command.js'
+import { count, parseDouble, buildList, multiPop, required, timeoutMs, word } from './arguments.js'
+import { blockOrReply, readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { double, formatDouble } from './double.js'
 import { randomArguments, randomRanks, scan } from './members.js'
@@ -32,8 +32,8 @@ function additions(args: Args): { readonly options: ReadonlySet<string>; readonl
     throw new CommandError('ERR GT, LT, and/or NX options at the same time are not compatible')
   if (options.has('incr') && length > 1)
     throw new CommandError('ERR INCR option supports a single increment-element pair')
-  const members = listOf(length, (at): Scored => {
-    const score = floatOf(required(args[first + 2 * at]))
+  const members = buildList(length, (at): Scored => {
+    const score = parseDouble(required(args[first + 2 * at]))
     if (score === undefined) throw new CommandError('ERR value is not a valid float')
     return [required(args[first + 2 * at + 1]), score]
   })
@@ -60,7 +60,7 @@ function add(key: ByteString, args: Args, context: Context): Reply {
 
 function pop(set: SortedSet, isLast: boolean, wanted: number): Scored[] {
   const { size } = set
-  const members = listOf(Math.min(wanted, size), (at) => scoredAt(set, isLast ? size - 1 - at : at))
+  const members = buildList(Math.min(wanted, size), (at) => scoredAt(set, isLast ? size - 1 - at : at))
   set.deleteAt(isLast ? size - members.length : 0, members.length)
   return members
 }
@@ -78,23 +78,23 @@ function popFirst(
 }
 
 /** Declares a command that pops from one end, and its blocking variant. */
-function popping(name: string, isLast: boolean): Command[] {
+function definePop(name: string, isLast: boolean): Command[] {
   const score = `the ${isLast ? 'highest' : 'lowest'} score`
   return [
-    writing(`${name} key [count]`, -2, `Removes and returns the members with ${score}s`, (key, args, context) => {
+    writeCommand(`${name} key [count]`, -2, `Removes and returns the members with ${score}s`, (key, args, context) => {
       if (args.length > 2) throw new CommandError(SYNTAX)
       const wanted = args.length === 2 ? count(args[1]) : undefined
       const members = pop(sortedSetAt(key, context), isLast, wanted ?? 1)
       return wanted === undefined ? members.flatMap(pairReply) : scoredReply(members, true)
     }),
-    writing(
+    writeCommand(
       `B${name} key [key ...] timeout`,
       -3,
       `Removes and returns the member with ${score} of one of the sorted sets, or waits for one`,
       (_key, args, context) => {
         timeoutMs(args.at(-1))
         const found = popFirst({ keys: args.slice(0, -1), isLast, count: 1 }, context)
-        return found === undefined ? blocked(context, NO_ARRAY) : [found[0], ...found[1].flat()]
+        return found === undefined ? blockOrReply(context, NO_ARRAY) : [found[0], ...found[1].flat()]
       },
       {
         keys: [1, -2, 1],
@@ -104,8 +104,8 @@ function popping(name: string, isLast: boolean): Command[] {
   ]
 }
 
-const ranking = (name: string, isReverse: boolean): Command =>
-  reading(
+const rankCommand = (name: string, isReverse: boolean): Command =>
+  readCommand(
     `${name} key member`,
     3,
     `Returns the rank of a member, counted from the ${isReverse ? 'highest' : 'lowest'} score`,
@@ -126,54 +126,54 @@ function randomMembers(key: ByteString, args: Args, context: Context): Reply {
 }
 
 export const SORTED_SET_COMMANDS: readonly Command[] = [
-  writing(
+  writeCommand(
     'ZADD key [NX|XX] [GT|LT] [CH] [INCR] score member [score member ...]',
     -4,
     'Adds members to a sorted set, or changes their scores',
     (key, args, context) => add(key, args.slice(1), context)
   ),
-  writing('ZINCRBY key increment member', 4, 'Adds a number to the score of a member', (key, args, context) =>
+  writeCommand('ZINCRBY key increment member', 4, 'Adds a number to the score of a member', (key, args, context) =>
     add(key, ['incr', ...args.slice(1)], context)
   ),
-  writing('ZREM key member [member ...]', -3, 'Removes members', (key, args, context) => {
+  writeCommand('ZREM key member [member ...]', -3, 'Removes members', (key, args, context) => {
     const set = sortedSetAt(key, context)
     return args.slice(1).filter((member) => set.delete(member)).length
   }),
-  reading('ZCARD key', 2, 'Returns the number of members', (key, _args, context) => sortedSetAt(key, context).size),
-  reading('ZSCORE key member', 3, 'Returns the score of a member', (key, args, context) =>
+  readCommand('ZCARD key', 2, 'Returns the number of members', (key, _args, context) => sortedSetAt(key, context).size),
+  readCommand('ZSCORE key member', 3, 'Returns the score of a member', (key, args, context) =>
     scoreReply(sortedSetAt(key, context).scoreOf(required(args[1])))
   ),
-  reading('ZMSCORE key member [member ...]', -3, 'Returns the scores of members', (key, args, context) => {
+  readCommand('ZMSCORE key member [member ...]', -3, 'Returns the scores of members', (key, args, context) => {
     const set = sortedSetAt(key, context)
     return args.slice(1).map((member) => scoreReply(set.scoreOf(member)))
   }),
-  ranking('ZRANK', false),
-  ranking('ZREVRANK', true),
-  ...popping('ZPOPMIN', false),
-  ...popping('ZPOPMAX', true),
-  writing(
+  rankCommand('ZRANK', false),
+  rankCommand('ZREVRANK', true),
+  ...definePop('ZPOPMIN', false),
+  ...definePop('ZPOPMAX', true),
+  writeCommand(
     'ZMPOP numkeys key [key ...] MIN|MAX [COUNT count]',
     -4,
     'Removes and returns members of the first sorted set that has any',
     (_key, args, context) => popFirst(multiPop(args, ENDS), context) ?? NO_ARRAY,
     { keys: (args) => multiPop(args, ENDS).keys }
   ),
-  writing(
+  writeCommand(
     'BZMPOP timeout numkeys key [key ...] MIN|MAX [COUNT count]',
     -5,
     'Removes and returns members of the first sorted set that has any, or waits for one',
     (timeout, args, context) => {
       const wanted = multiPop(args.slice(1), ENDS)
       timeoutMs(timeout)
-      return popFirst(wanted, context) ?? blocked(context, NO_ARRAY)
+      return popFirst(wanted, context) ?? blockOrReply(context, NO_ARRAY)
     },
     {
       keys: (args) => multiPop(args.slice(1), ENDS).keys,
       blocking: (args) => ({ keys: multiPop(args.slice(1), ENDS).keys, type: 'zset', timeoutMs: timeoutMs(args[0]) })
     }
   ),
-  reading('ZRANDMEMBER key [count [WITHSCORES]]', -2, 'Returns members of a sorted set by chance', randomMembers),
-  reading(
+  readCommand('ZRANDMEMBER key [count [WITHSCORES]]', -2, 'Returns members of a sorted set by chance', randomMembers),
+  readCommand(
     'ZSCAN key cursor [MATCH pattern] [COUNT count]',
     -3,
     'Returns the next members of a sorted set with their scores',

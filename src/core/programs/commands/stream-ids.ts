@@ -1,7 +1,7 @@
 /** The ids of a stream's entries, as clients write them. */
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError } from '../errors.js'
-import { fixed } from '../storage/byte-strings.js'
+import { encodeFixedUint } from '../storage/byte-strings.js'
 import { FIRST_ID, LAST_ID } from '../types/stream.js'
 import type { StreamId } from '../types/stream.js'
 import { untilNul } from './arguments.js'
@@ -14,7 +14,7 @@ const INVALID = 'ERR Invalid stream ID specified as stream command argument'
 const scratch = Buffer.alloc(2 * PART_BYTES)
 
 /** Parses a stream id. @param sequence the default if the id has no sequence part */
-export function idOf(text: ByteString | undefined, sequence = 0n): StreamId {
+export function parseStreamId(text: ByteString | undefined, sequence = 0n): StreamId {
   const found = ID.exec(untilNul(text ?? ''))
   if (found === null) throw new CommandError(INVALID)
   for (const [at, part] of [BigInt(found[1] as string), BigInt(found[2] ?? sequence)].entries()) {
@@ -29,7 +29,7 @@ export function idText(id: StreamId): ByteString {
   return `${scratch.readBigUInt64BE(0)}-${scratch.readBigUInt64BE(PART_BYTES)}`
 }
 
-export const firstIdAt = (timeMs: number): StreamId => fixed(timeMs, PART_BYTES) + FIRST_ID.slice(PART_BYTES)
+export const firstIdAt = (timeMs: number): StreamId => encodeFixedUint(timeMs, PART_BYTES) + FIRST_ID.slice(PART_BYTES)
 
 export const haveSameTime = (left: StreamId, right: StreamId): boolean => left.startsWith(right.slice(0, PART_BYTES))
 
@@ -40,13 +40,14 @@ export function nextId(id: StreamId): StreamId {
   return id.slice(0, at) + String.fromCharCode(id.charCodeAt(at) + 1) + FIRST_ID.slice(at + 1)
 }
 
-/** The lowest key above an id, for `Tree.rankOf`. */
+/** The lowest key above an id, for `CountedBTree.rankOf`. */
 export const above = (id: StreamId): ByteString => `${id}\0`
 
-/** One end of a range, as a key for `Tree.rankOf`. */
-export function boundOf(text: ByteString, end: 'start' | 'end'): ByteString {
+/** One end of a range, as a key for `CountedBTree.rankOf`. */
+export function parseBound(text: ByteString, end: 'start' | 'end'): ByteString {
   const [isOpen, isEnd] = [text.startsWith('('), end === 'end']
-  const id = text === '-' ? FIRST_ID : text === '+' ? LAST_ID : idOf(text.slice(Number(isOpen)), isEnd ? PART_MAX : 0n)
+  const id =
+    text === '-' ? FIRST_ID : text === '+' ? LAST_ID : parseStreamId(text.slice(Number(isOpen)), isEnd ? PART_MAX : 0n)
   if (isOpen && id === (isEnd ? FIRST_ID : LAST_ID)) throw new CommandError(`ERR invalid ${end} ID for the interval`)
   return isOpen === isEnd ? id : above(id)
 }

@@ -3,10 +3,10 @@ import { CommandError, NO_SUCH_KEY, SYNTAX, wrongArity } from '../errors.js'
 import { inPairs, NO_ARRAY } from '../reply.js'
 import type { Reply } from '../reply.js'
 import { FIRST_ID, Stream } from '../types/stream.js'
-import { integer, listOf, shown, word } from './arguments.js'
-import { blocked, reading } from './command.js'
+import { integer, buildList, truncateForError, word } from './arguments.js'
+import { blockOrReply, readCommand } from './command.js'
 import type { Args, Blocking, Command, Context } from './command.js'
-import { above, boundOf, idOf, idText } from './stream-ids.js'
+import { above, parseBound, parseStreamId, idText } from './stream-ids.js'
 
 /** How many entries `XINFO STREAM FULL` shows by default. */
 const INFO_ENTRY_COUNT = 10
@@ -23,16 +23,16 @@ const entryAt = (stream: Stream, rank: number): Reply => [idText(stream.entries.
 
 /** The entries from a rank onwards, as replies. @param count the maximum, or 0 for all */
 const entriesFrom = (stream: Stream, from: number, count: number): Reply[] =>
-  listOf(Math.min(stream.entries.size - from, count || Infinity), (at) => entryAt(stream, from + at))
+  buildList(Math.min(stream.entries.size - from, count || Infinity), (at) => entryAt(stream, from + at))
 
-const ranging = (usage: string, isReverse: boolean): Command =>
-  reading(
+const rangeCommand = (usage: string, isReverse: boolean): Command =>
+  readCommand(
     `${usage} [COUNT count]`,
     -4,
     `Returns the entries between two ids, ${isReverse ? 'newest' : 'oldest'} first`,
     (key, args, context) => {
       const [, first = '', last = ''] = args
-      const [start, end] = [boundOf(isReverse ? last : first, 'start'), boundOf(isReverse ? first : last, 'end')]
+      const [start, end] = [parseBound(isReverse ? last : first, 'start'), parseBound(isReverse ? first : last, 'end')]
       let count = Infinity
       for (let at = 3; at < args.length; at += 2) {
         if (word(args[at]) !== 'count') throw new CommandError(SYNTAX)
@@ -41,7 +41,7 @@ const ranging = (usage: string, isReverse: boolean): Command =>
       const stream = streamAt(key, context)
       if (count <= 0 && context.keys.find(key) !== undefined) return NO_ARRAY
       const [from, to] = [stream.entries.rankOf(start), stream.entries.rankOf(end)]
-      return listOf(Math.min(to - from, count), (at) => entryAt(stream, isReverse ? to - 1 - at : from + at))
+      return buildList(Math.min(to - from, count), (at) => entryAt(stream, isReverse ? to - 1 - at : from + at))
     }
   )
 
@@ -74,19 +74,19 @@ function read(_key: ByteString, args: Args, context: Context): Reply {
   const words = ['xread', ...args.slice(0, -keys.length)]
   for (const key of keys) {
     const [stream, given] = [streamAt(key, context), args[words.length - 1]]
-    const id = given === '$' ? stream.history.lastId : idOf(given)
+    const id = given === '$' ? stream.history.lastId : parseStreamId(given)
     const entries = entriesFrom(stream, stream.entries.rankOf(above(id)), count)
     if (entries.length > 0) flat.push(key, entries)
     words.push(idText(id))
   }
   if (flat.length > 0) return context.protocol === 3 ? { kind: 'map', flat } : inPairs(flat)
-  return blocking === undefined ? NO_ARRAY : blocked(context, NO_ARRAY, words)
+  return blocking === undefined ? NO_ARRAY : blockOrReply(context, NO_ARRAY, words)
 }
 
 function infoKey([subcommand = '', key]: Args): ByteString {
   if (word(subcommand) !== 'stream')
     throw new CommandError(
-      `ERR unknown subcommand '${shown(subcommand)}'. There are no consumer groups; try XINFO STREAM.`
+      `ERR unknown subcommand '${truncateForError(subcommand)}'. There are no consumer groups; try XINFO STREAM.`
     )
   if (key === undefined) throw new CommandError(wrongArity('xinfo|stream'))
   return key
@@ -123,10 +123,15 @@ function info(subcommand: ByteString, args: Args, context: Context): Reply {
 }
 
 export const STREAM_READ_COMMANDS: readonly Command[] = [
-  reading('XLEN key', 2, 'Returns the number of entries', (key, _args, context) => streamAt(key, context).entries.size),
-  ranging('XRANGE key start end', false),
-  ranging('XREVRANGE key end start', true),
-  reading(
+  readCommand(
+    'XLEN key',
+    2,
+    'Returns the number of entries',
+    (key, _args, context) => streamAt(key, context).entries.size
+  ),
+  rangeCommand('XRANGE key start end', false),
+  rangeCommand('XREVRANGE key end start', true),
+  readCommand(
     'XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]',
     -4,
     'Returns the entries of streams after these ids, or waits for one',
@@ -134,7 +139,7 @@ export const STREAM_READ_COMMANDS: readonly Command[] = [
     { keys: (args) => readArguments(args).keys, blocking: (args) => readArguments(args).blocking }
   ),
   {
-    ...reading('XINFO STREAM key [FULL [COUNT count]]', -2, 'Describes a stream', info, { keys: [2, 2, 1] }),
+    ...readCommand('XINFO STREAM key [FULL [COUNT count]]', -2, 'Describes a stream', info, { keys: [2, 2, 1] }),
     keys: (args) => [infoKey(args)]
   }
 ]

@@ -3,13 +3,13 @@ import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../errors.js'
 import { OK } from '../reply.js'
 import type { Reply } from '../reply.js'
-import type { Tree } from '../storage/tree.js'
+import type { CountedBTree } from '../storage/tree.js'
 import { FIRST_ID, LAST_ID } from '../types/stream.js'
 import type { Stream, StreamId } from '../types/stream.js'
 import { integer, required, word } from './arguments.js'
-import { writing } from './command.js'
+import { writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
-import { firstIdAt, haveSameTime, idOf, idText, nextId } from './stream-ids.js'
+import { firstIdAt, haveSameTime, parseStreamId, idText, nextId } from './stream-ids.js'
 import { existingStream, STREAM_READ_COMMANDS, streamAt } from './stream-reads.js'
 
 /**
@@ -24,7 +24,7 @@ const TRIM_SYNTAX = 'MAXLEN|MINID [=|~] threshold [LIMIT count]'
 /** The options of `XADD` and `XTRIM`. */
 interface Options {
   /** How many of the oldest entries are beyond the threshold. */
-  dueCount?: (entries: Tree) => number
+  dueCount?: (entries: CountedBTree) => number
   isApproximate: boolean
   limit?: number
   mayCreate: boolean
@@ -38,13 +38,13 @@ function notNegative(name: string, arg: ByteString | undefined): number {
   return number
 }
 
-function thresholdOf(strategy: 'maxlen' | 'minid', arg: ByteString | undefined): (entries: Tree) => number {
-  const threshold = strategy === 'maxlen' ? notNegative('MAXLEN', arg) : idOf(arg)
+function parseThreshold(strategy: 'maxlen' | 'minid', arg: ByteString | undefined): (entries: CountedBTree) => number {
+  const threshold = strategy === 'maxlen' ? notNegative('MAXLEN', arg) : parseStreamId(arg)
   return (entries) =>
     typeof threshold === 'string' ? entries.rankOf(threshold) : Math.max(0, entries.size - threshold)
 }
 
-function optionsOf(args: Args, isAdding: boolean): Options {
+function parseOptions(args: Args, isAdding: boolean): Options {
   const options: Options = { isApproximate: false, mayCreate: true, end: 1 }
   for (; options.end < args.length; options.end++) {
     const [option, next] = [word(args[options.end]), args[options.end + 1]]
@@ -55,7 +55,7 @@ function optionsOf(args: Args, isAdding: boolean): Options {
         throw new CommandError(`${SYNTAX}, MAXLEN and MINID options at the same time are not compatible`)
       options.isApproximate = next === '~'
       options.end += (next === '~' || next === '=') && options.end + 2 < args.length ? 2 : 1
-      options.dueCount = thresholdOf(option, args[options.end])
+      options.dueCount = parseThreshold(option, args[options.end])
     } else if (isAdding) break
     else throw new CommandError(SYNTAX)
   }
@@ -78,10 +78,10 @@ function trim(stream: Stream, { dueCount, isApproximate, limit = TRIM_COUNT_MAX 
 }
 
 function add(key: ByteString, args: Args, context: Context): Reply {
-  const options = optionsOf(args, true)
+  const options = parseOptions(args, true)
   const [given = '*', ...fields] = args.slice(options.end)
   const isExact = given !== '*' && !given.endsWith('-*')
-  const wanted = given === '*' ? undefined : idOf(isExact ? given : `${given.slice(0, -1)}0`)
+  const wanted = given === '*' ? undefined : parseStreamId(isExact ? given : `${given.slice(0, -1)}0`)
   if (fields.length === 0 || fields.length % 2 === 1) throw new CommandError(wrongArity('xadd'))
   if (isExact && wanted === FIRST_ID) throw new CommandError('ERR The ID specified in XADD must be greater than 0-0')
   const stream = streamAt(key, context)
@@ -89,8 +89,8 @@ function add(key: ByteString, args: Args, context: Context): Reply {
   const { lastId } = stream.history
   if (lastId === LAST_ID)
     throw new CommandError('ERR The stream has exhausted the last possible ID, unable to add more items')
-  const { moment } = context.keys
-  let id = wanted ?? firstIdAt(Math.floor(moment.timeMs() - moment.aheadMs))
+  const { clock } = context.keys
+  let id = wanted ?? firstIdAt(Math.floor(clock.timeMs() - clock.aheadMs))
   if (id <= lastId) {
     id = nextId(lastId)
     if (isExact || (wanted !== undefined && !haveSameTime(id, wanted)))
@@ -107,7 +107,7 @@ function remove(key: ByteString, args: Args, context: Context): Reply {
   const { entries, history } = stream
   const { size } = entries
   let { maxDeletedId } = history
-  for (const id of args.slice(1).map((arg) => idOf(arg))) {
+  for (const id of args.slice(1).map((arg) => parseStreamId(arg))) {
     const rank = entries.rankOf(id)
     if (rank === entries.size || entries.keyAt(rank) !== id) continue
     entries.splice(rank, 1)
@@ -120,12 +120,12 @@ function remove(key: ByteString, args: Args, context: Context): Reply {
 function setId(key: ByteString, args: Args, context: Context): Reply {
   const tooSmall = (what: string, than: string): CommandError =>
     new CommandError(`ERR The ${what} specified in XSETID is smaller than ${than}`)
-  const lastId = idOf(args[1])
+  const lastId = parseStreamId(args[1])
   let addedCount: number | undefined
   let deletedId: StreamId = FIRST_ID
   for (let at = 2; at < args.length; at += 2) {
     const [option, value] = [word(args[at]), required(args[at + 1])]
-    if (option === 'maxdeletedid') deletedId = idOf(value)
+    if (option === 'maxdeletedid') deletedId = parseStreamId(value)
     else if (option !== 'entriesadded') throw new CommandError(SYNTAX)
     else if ((addedCount = integer(value)) < 0) throw new CommandError('ERR entries_added must be positive')
     else if (!Number.isSafeInteger(addedCount)) throw new CommandError(NOT_AN_INTEGER)
@@ -144,18 +144,18 @@ function setId(key: ByteString, args: Args, context: Context): Reply {
 }
 
 export const STREAM_COMMANDS: readonly Command[] = [
-  writing(
+  writeCommand(
     `XADD key [NOMKSTREAM] [${TRIM_SYNTAX}] *|id field value [field value ...]`,
     -5,
     'Appends an entry to a stream',
     add
   ),
-  writing(`XTRIM key ${TRIM_SYNTAX}`, -4, 'Removes the oldest entries', (key, args, context) => {
-    const options = optionsOf(args, false)
+  writeCommand(`XTRIM key ${TRIM_SYNTAX}`, -4, 'Removes the oldest entries', (key, args, context) => {
+    const options = parseOptions(args, false)
     return trim(streamAt(key, context), options)
   }),
-  writing('XDEL key id [id ...]', -3, 'Removes entries', remove),
-  writing(
+  writeCommand('XDEL key id [id ...]', -3, 'Removes entries', remove),
+  writeCommand(
     'XSETID key last-id [ENTRIESADDED count] [MAXDELETEDID id]',
     -3,
     'Sets the id above which new entries lie',

@@ -3,8 +3,8 @@ import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, SYNTAX, wrongArity } from '../errors.js'
 import type { Reply } from '../reply.js'
 import { integer, required, word } from './arguments.js'
-import { ASSIGNMENT_COMMANDS, refuseDigest } from './assignments.js'
-import { reading, writing } from './command.js'
+import { ASSIGNMENT_COMMANDS, rejectDigest } from './assignments.js'
+import { readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { COUNTER_COMMANDS } from './counters.js'
 import { isTimeUnit, positiveExpiry } from './expiry.js'
@@ -23,7 +23,10 @@ function getAndExpire(key: ByteString, args: Args, { keys }: Context): Reply {
   }
   const value = keys.getString(key)
   if (value !== undefined && args.length > 1)
-    keys.setExpiry(key, isTimeUnit(option) ? keys.endOf(positiveExpiry(args.at(-1), option, 'getex')) : undefined)
+    keys.setExpiry(
+      key,
+      isTimeUnit(option) ? keys.resolveExpiry(positiveExpiry(args.at(-1), option, 'getex')) : undefined
+    )
   return value ?? null
 }
 
@@ -54,7 +57,7 @@ function deleteIf(key: ByteString, args: Args, { keys }: Context): Reply {
   if (args.length === 1) return Number(keys.delete(key))
   if (args.length !== 3) throw new CommandError(wrongArity('delex'))
   const condition = word(args[1])
-  refuseDigest(condition)
+  rejectDigest(condition)
   const value = keys.getString(key)
   if (value === undefined) return 0
   if (condition !== 'ifeq' && condition !== 'ifne') throw new CommandError('ERR Invalid condition. Use IFEQ or IFNE')
@@ -62,8 +65,8 @@ function deleteIf(key: ByteString, args: Args, { keys }: Context): Reply {
 }
 
 export const STRING_COMMANDS: readonly Command[] = [
-  reading('GET key', 2, 'Returns the value of a key', (key, _args, { keys }) => keys.getString(key) ?? null),
-  reading(
+  readCommand('GET key', 2, 'Returns the value of a key', (key, _args, { keys }) => keys.getString(key) ?? null),
+  readCommand(
     'MGET key [key ...]',
     -2,
     'Returns the values of several keys',
@@ -71,26 +74,26 @@ export const STRING_COMMANDS: readonly Command[] = [
       args.map((key) => (keys.find(key)?.type === 'string' ? (keys.getString(key) ?? null) : null)),
     { keys: [1, -1, 1] }
   ),
-  writing('GETDEL key', 2, 'Deletes a key and returns its value', (key, _args, { keys }) => {
+  writeCommand('GETDEL key', 2, 'Deletes a key and returns its value', (key, _args, { keys }) => {
     const value = keys.getString(key)
     keys.delete(key)
     return value ?? null
   }),
-  writing(
+  writeCommand(
     'GETEX key [EX seconds|PX ms|EXAT unix-seconds|PXAT unix-ms|PERSIST]',
     -2,
     'Returns the value of a key and changes its expiry',
     getAndExpire
   ),
-  writing('DELIFEQ key value', 3, 'Deletes a key if it has this value', (key, [, value], { keys }) =>
+  writeCommand('DELIFEQ key value', 3, 'Deletes a key if it has this value', (key, [, value], { keys }) =>
     Number(keys.getString(key) === value && keys.delete(key))
   ),
-  writing('DELEX key [IFEQ value|IFNE value]', -2, 'Deletes a key if it has this value, or another one', deleteIf),
-  reading('STRLEN key', 2, 'Returns the length of a value', (key, _args, context) => lengthOf(key, context)),
-  reading('GETRANGE key start end', 4, 'Returns a part of a value', getRange),
-  reading('SUBSTR key start end', 4, 'The old name of GETRANGE', getRange),
-  writing('SETRANGE key offset value', 4, 'Overwrites a part of a value', setRange),
-  writing('APPEND key value', 3, 'Appends to a value', (key, [, part], context) =>
+  writeCommand('DELEX key [IFEQ value|IFNE value]', -2, 'Deletes a key if it has this value, or another one', deleteIf),
+  readCommand('STRLEN key', 2, 'Returns the length of a value', (key, _args, context) => lengthOf(key, context)),
+  readCommand('GETRANGE key start end', 4, 'Returns a part of a value', getRange),
+  readCommand('SUBSTR key start end', 4, 'The old name of GETRANGE', getRange),
+  writeCommand('SETRANGE key offset value', 4, 'Overwrites a part of a value', setRange),
+  writeCommand('APPEND key value', 3, 'Appends to a value', (key, [, part], context) =>
     overwrite(key, lengthOf(key, context), required(part), context)
   ),
   SUBSEQUENCE_COMMAND,

@@ -2,9 +2,9 @@
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, SYNTAX } from '../errors.js'
 import type { Reply } from '../reply.js'
-import type { Work } from '../work.js'
+import type { WorkMeter } from '../work.js'
 import { integer, word } from './arguments.js'
-import { reading } from './command.js'
+import { readCommand } from './command.js'
 import type { Args, Context } from './command.js'
 
 /** The work of one cell of the table. It limits the table to about 20 MB. */
@@ -14,7 +14,7 @@ const CELL_COST = 0.03
 type Run = [left: number, right: number, length: number]
 
 /** The runs of the subsequence, last first. Of several longest ones, it finds the one that Redis does. */
-function runsOf(left: ByteString, right: ByteString, work: Work): Run[] {
+function findCommonRuns(left: ByteString, right: ByteString, work: WorkMeter): Run[] {
   const width = right.length + 1
   work.spend(CELL_COST * (left.length + 1) * width)
   // For the first `row` and `column` bytes of the two, the length of their subsequence.
@@ -53,7 +53,7 @@ function subsequence(_key: ByteString, args: Args, { keys }: Context): Reply {
   }
   if (options.has('len') && options.has('idx'))
     throw new CommandError('ERR If you want both the length and indexes, please just use IDX.')
-  const runs = runsOf(left, right, keys.work)
+  const runs = findCommonRuns(left, right, keys.work)
   const text = runs.reduce((later, [start, , length]) => left.slice(start, start + length) + later, '')
   if (!options.has('idx')) return options.has('len') ? text.length : text
   const matches = runs
@@ -66,7 +66,7 @@ function subsequence(_key: ByteString, args: Args, { keys }: Context): Reply {
   return { kind: 'map', flat: ['matches', matches, 'len', text.length] }
 }
 
-export const SUBSEQUENCE_COMMAND = reading(
+export const SUBSEQUENCE_COMMAND = readCommand(
   'LCS key1 key2 [LEN] [IDX] [MINMATCHLEN length] [WITHMATCHLEN]',
   -3,
   'Returns the longest common subsequence of two values',

@@ -7,16 +7,16 @@ import {
 } from '../../../../protocols/kv/index.js'
 import type { ByteString, Effects, KeyEffect, TreeEffect, ValueType } from '../../../../protocols/kv/index.js'
 import { bytesOf } from './byte-strings.js'
-import type { Content } from './content.js'
+import type { RecordContent } from './content.js'
 
 /** An immutable version of an existing key. */
 export interface Entry {
   readonly type: ValueType
   readonly revision: number
-  /** The expiry in logged time, which may be ahead of the clocks (`Moment.aheadMs`). */
+  /** The expiry in logged time, which may be ahead of the clocks (`ProgramClock.aheadMs`). */
   readonly expiresAtMs: number | undefined
   /** A string's value, or a collection's root. */
-  readonly content: Content
+  readonly content: RecordContent
 }
 
 interface Change<Value> {
@@ -48,10 +48,11 @@ export const keyEffect = (
 })
 
 /** Garbage records are logged in full, because the replicas' garbage may differ if one has lost a root. */
-export const treeEffect = (id: ByteString, before: Content | undefined, after: Content | undefined): TreeEffect => ({
-  id: bytesOf(id),
-  patch: after?.patchFrom(id.length === GARBAGE_ID_BYTES ? undefined : before)
-})
+export const treeEffect = (
+  id: ByteString,
+  before: RecordContent | undefined,
+  after: RecordContent | undefined
+): TreeEffect => ({ id: bytesOf(id), patch: after?.patchFrom(id.length === GARBAGE_ID_BYTES ? undefined : before) })
 
 /** Whether the watch events of two successive changes differ only in their revisions. A string's event has its value. */
 const hasSameEvent = ({ before, after }: KeyChange, next: Entry | undefined): boolean =>
@@ -68,7 +69,7 @@ export class ChangeMerger {
   bytes = 0
   readonly #keys: KeyChange[] = []
   readonly #lastByKey = new Map<ByteString, KeyChange>()
-  readonly #trees = new Map<ByteString, Change<Content>>()
+  readonly #trees = new Map<ByteString, Change<RecordContent>>()
 
   addKey(key: ByteString, before: Entry | undefined, after: Entry | undefined, revision: number): void {
     const last = this.#lastByKey.get(key)
@@ -85,7 +86,11 @@ export class ChangeMerger {
     this.#lastByKey.set(key, change)
   }
 
-  readonly addTreeRecord = (id: ByteString, before: Content | undefined, after: Content | undefined): void => {
+  readonly addTreeRecord = (
+    id: ByteString,
+    before: RecordContent | undefined,
+    after: RecordContent | undefined
+  ): void => {
     const last = this.#trees.get(id)
     this.bytes += (after?.length ?? 0) + (last ? -(last.after?.length ?? 0) : PROGRAM_PART_OVERHEAD_BYTES.effect)
     if (last === undefined) this.#trees.set(id, { before, after })

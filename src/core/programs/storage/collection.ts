@@ -1,11 +1,11 @@
 import { HAS_TREE_RECORDS } from '../../../../protocols/kv/index.js'
 import type { ByteString, CollectionType } from '../../../../protocols/kv/index.js'
-import type { Work } from '../work.js'
+import type { WorkMeter } from '../work.js'
 import type { Root } from './root.js'
-import { Tree } from './tree.js'
+import { CountedBTree } from './tree.js'
 import type { TreeOwner } from './tree.js'
 import { TreeNode } from './tree-node.js'
-import type { TreeRecords } from './tree-records.js'
+import type { TreeRecordStore } from './tree-records.js'
 
 const EMPTY = new TreeNode('', 0)
 const TREE_COUNTS: Readonly<Record<CollectionType, number>> = { hash: 1, list: 1, set: 1, zset: 2, stream: 2 }
@@ -20,47 +20,47 @@ export class Collection implements TreeOwner {
   readonly key: ByteString
   readonly type: CollectionType
   /** The collection's trees. The first has one item per element. */
-  readonly trees: readonly Tree[]
+  readonly trees: readonly CountedBTree[]
   /** See `Root.flags`. They are stored with the next change of a tree. */
   flags: number
-  readonly work: Work
+  readonly work: WorkMeter
   readonly #onChange: (collection: Collection, hasShrunk: boolean) => void
 
   constructor(
     key: ByteString,
     type: CollectionType,
     { nodes, flags }: Root,
-    records: TreeRecords,
+    records: TreeRecordStore,
     onChange: (collection: Collection, hasShrunk: boolean) => void
   ) {
     this.key = key
     this.type = type
     this.flags = flags
-    this.trees = nodes.map((node) => new Tree(node, records, this))
+    this.trees = nodes.map((node) => new CountedBTree(node, records, this))
     this.work = records.work
     this.#onChange = onChange
   }
 
-  get elements(): Tree {
-    return this.trees[0] as Tree
+  get elements(): CountedBTree {
+    return this.trees[0] as CountedBTree
   }
 
   get root(): Root {
     return { nodes: this.trees.map(({ root }) => root), flags: this.flags }
   }
 
-  changed(hasShrunk: boolean): void {
+  onChanged(hasShrunk: boolean): void {
     this.#onChange(this, hasShrunk)
   }
 
-  spread(): void {
+  onRecordAllocated(): void {
     this.flags |= HAS_TREE_RECORDS
   }
 
   /** Fills this collection, which is empty, with the elements of another one of its type. */
   copyFrom(other: Collection): void {
     this.flags = other.flags
-    this.changed(false) // a stream may have no items
+    this.onChanged(false) // a stream may have no items
     for (const [at, tree] of other.trees.entries()) {
       const items = []
       for (let rank = 0; rank < tree.size; rank++) items.push({ key: tree.keyAt(rank), value: tree.valueAt(rank) })

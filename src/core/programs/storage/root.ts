@@ -6,7 +6,7 @@
  */
 import { DecodeError } from '../../../base/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
-import { fixed, fixedAt } from './byte-strings.js'
+import { encodeFixedUint, readFixedUint } from './byte-strings.js'
 import { TreeNode } from './tree-node.js'
 
 export interface Root {
@@ -18,7 +18,7 @@ export interface Root {
 export function encodeRoot({ nodes, flags }: Root): ByteString {
   let text = ''
   for (const node of nodes) text += node.text
-  for (const node of nodes.slice(0, -1)) text += fixed(node.text.length, 2)
+  for (const node of nodes.slice(0, -1)) text += encodeFixedUint(node.text.length, 2)
   for (const node of nodes) text += String.fromCharCode(node.height)
   return text + String.fromCharCode(nodes.length, flags)
 }
@@ -46,7 +46,7 @@ export function decodeRoot(text: ByteString): Root {
   if (!(count > 0 && lengthsAt >= 0)) throw new DecodeError('the root of a collection is malformed')
   const nodes: TreeNode[] = []
   for (let at = 0, start = 0; at < count; at++) {
-    const end = at === count - 1 ? lengthsAt : start + fixedAt(text, lengthsAt + 2 * at, 2)
+    const end = at === count - 1 ? lengthsAt : start + readFixedUint(text, lengthsAt + 2 * at, 2)
     nodes.push(new TreeNode(text.slice(start, end), text.charCodeAt(heightsAt + at)))
     start = end
   }

@@ -1,9 +1,9 @@
 import { textHash } from '../../../base/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
-import { fixed, fixedAt, sized, unsized } from '../storage/byte-strings.js'
+import { encodeFixedUint, readFixedUint, withLengthPrefix, splitLengthPrefixed } from '../storage/byte-strings.js'
 import type { Collection } from '../storage/collection.js'
 import { byKey } from '../storage/tree.js'
-import type { Item, Tree } from '../storage/tree.js'
+import type { Item, CountedBTree } from '../storage/tree.js'
 import { COST } from '../work.js'
 
 /** Up to this many fields are kept in the order of their insertion, as in Redis. Applications rely on that. */
@@ -14,15 +14,18 @@ const HASH_BYTES = 4
 
 export type Pair = readonly [field: ByteString, value: ByteString]
 
-const keyOf = (field: ByteString): ByteString => fixed(textHash(field), HASH_BYTES)
-const itemOf = (field: ByteString, value: ByteString): Item => ({ key: keyOf(field), value: sized(field) + value })
+const keyOf = (field: ByteString): ByteString => encodeFixedUint(textHash(field), HASH_BYTES)
+const itemOf = (field: ByteString, value: ByteString): Item => ({
+  key: keyOf(field),
+  value: withLengthPrefix(field) + value
+})
 /** The field and the value in an item's value. */
-export const pairOf = (element: ByteString): Pair => unsized(element, 1) as [ByteString, ByteString]
+export const pairOf = (element: ByteString): Pair => splitLengthPrefixed(element, 1) as [ByteString, ByteString]
 
 /** Fields with values, in the first tree of a hash, a set (whose values are empty) or a sorted set. */
 export class HashTable {
   readonly #collection: Collection
-  readonly #tree: Tree
+  readonly #tree: CountedBTree
 
   constructor(collection: Collection) {
     this.#collection = collection
@@ -111,7 +114,7 @@ export class HashTable {
   ): { readonly found: Pair[]; readonly next: number } {
     const tree = this.#tree
     const { size } = tree
-    const first = cursor < 256 ** HASH_BYTES ? fixed(cursor, HASH_BYTES) : undefined
+    const first = cursor < 256 ** HASH_BYTES ? encodeFixedUint(cursor, HASH_BYTES) : undefined
     let from = 0
     let rankAt = (at: number): number => at
     if (this.#isSorted) from = first === undefined ? size : tree.rankOf(first)
@@ -127,6 +130,6 @@ export class HashTable {
     const found: Pair[] = []
     let to = from
     while (to < size && (found.length < count || keyAt(to) === keyAt(to - 1))) found.push(this.at(rankAt(to++)))
-    return { found, next: to === size ? 0 : fixedAt(keyAt(to), 0, HASH_BYTES) }
+    return { found, next: to === size ? 0 : readFixedUint(keyAt(to), 0, HASH_BYTES) }
   }
 }

@@ -1,7 +1,7 @@
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import type { Collection } from '../storage/collection.js'
 import { byKey } from '../storage/tree.js'
-import type { Item, Tree } from '../storage/tree.js'
+import type { Item, CountedBTree } from '../storage/tree.js'
 import { HashTable } from './hash-table.js'
 
 const SCORE_BYTES = 8
@@ -39,11 +39,11 @@ const itemOf = (score: ByteString, member: ByteString): Item => ({
 /** Members with scores: a table from member to score, and a tree in the order of scores, and then of members. */
 export class SortedSet {
   readonly #table: HashTable
-  readonly #order: Tree
+  readonly #order: CountedBTree
 
   constructor(collection: Collection) {
     this.#table = new HashTable(collection)
-    this.#order = collection.trees[1] as Tree
+    this.#order = collection.trees[1] as CountedBTree
   }
 
   get size(): number {

@@ -1,7 +1,7 @@
 import type { ByteString } from '../../../../protocols/kv/index.js'
-import { fixed, fixedAt, sized, unsized } from '../storage/byte-strings.js'
+import { encodeFixedUint, readFixedUint, withLengthPrefix, splitLengthPrefixed } from '../storage/byte-strings.js'
 import type { Collection } from '../storage/collection.js'
-import type { Tree } from '../storage/tree.js'
+import type { CountedBTree } from '../storage/tree.js'
 
 /** ms(8) ‖ sequence(8), big-endian, so that ids compare as strings. */
 export type StreamId = ByteString
@@ -23,23 +23,23 @@ export interface StreamHistory {
 const NO_HISTORY: StreamHistory = { lastId: FIRST_ID, maxDeletedId: FIRST_ID, addedCount: 0 }
 
 const encodeHistory = ({ lastId, maxDeletedId, addedCount }: StreamHistory): ByteString =>
-  lastId + maxDeletedId + fixed(addedCount, COUNT_BYTES)
+  lastId + maxDeletedId + encodeFixedUint(addedCount, COUNT_BYTES)
 
 const decodeHistory = (text: ByteString): StreamHistory => ({
   lastId: text.slice(0, ID_BYTES),
   maxDeletedId: text.slice(ID_BYTES, 2 * ID_BYTES),
-  addedCount: fixedAt(text, 2 * ID_BYTES, COUNT_BYTES)
+  addedCount: readFixedUint(text, 2 * ID_BYTES, COUNT_BYTES)
 })
 
 /** Entries in the order of their ids. A second tree has one item: the history. */
 export class Stream {
   /** An item's key is the entry's id. */
-  readonly entries: Tree
-  readonly #history: Tree
+  readonly entries: CountedBTree
+  readonly #history: CountedBTree
 
   constructor(collection: Collection) {
     this.entries = collection.elements
-    this.#history = collection.trees[1] as Tree
+    this.#history = collection.trees[1] as CountedBTree
   }
 
   get history(): StreamHistory {
@@ -52,13 +52,13 @@ export class Stream {
 
   /** An entry's alternating fields and values. */
   fieldsAt(rank: number): ByteString[] {
-    return unsized(this.entries.valueAt(rank))
+    return splitLengthPrefixed(this.entries.valueAt(rank))
   }
 
   /** @param id above `history.lastId` */
   append(id: StreamId, fields: readonly ByteString[]): void {
     const { maxDeletedId, addedCount } = this.history
-    this.entries.splice(this.entries.size, 0, [{ key: id, value: fields.map(sized).join('') }])
+    this.entries.splice(this.entries.size, 0, [{ key: id, value: fields.map(withLengthPrefix).join('') }])
     this.history = { lastId: id, maxDeletedId, addedCount: addedCount + 1 }
   }
 }

@@ -1,8 +1,8 @@
-import type { Client } from '../../access/index.js'
+import type { ClientUsage } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
-import type { Budget } from '../../../ports/index.js'
+import type { ResourceBudget } from '../../../ports/index.js'
 import type { Exchange } from '../exchange.js'
-import { LARGE_ANSWER_BYTES_MIN } from './large-answer.js'
+import { LARGE_RESPONSE_BYTES_MIN } from './large-answer.js'
 import type { CommonHeaders } from './reply.js'
 
 /** A stream is full while it holds this many bytes that the kernel has not taken. */
@@ -12,29 +12,29 @@ const FULL_BYTES = 32 * 1024
  * A part of a response, which many streams can send without copying it. A large one counts once against the server's
  * limit for responses.
  */
-export class Piece {
+export class SharedChunk {
   /** The bytes of a small chunk as Latin-1, so that many chunks can be concatenated cheaply. */
   readonly content: string | Buffer
   #holderCount = 0
   /** The client that is charged for the chunk while it is held: that of the first holder. */
-  #client: Client | undefined
+  #client: ClientUsage | undefined
 
   constructor(bytes: Buffer) {
-    this.content = bytes.length < LARGE_ANSWER_BYTES_MIN ? bytes.toString('latin1') : bytes
+    this.content = bytes.length < LARGE_RESPONSE_BYTES_MIN ? bytes.toString('latin1') : bytes
   }
 
   /** Counts the chunk until each `hold` has had its `release`. @returns false if there is no capacity for it */
-  hold(answers: Budget, client: Client): boolean {
+  hold(responses: ResourceBudget, client: ClientUsage): boolean {
     if (this.#holderCount === 0) {
-      if (!answers.takeOrAll(client, this.content.length)) return false
+      if (!responses.takeOrAll(client, this.content.length)) return false
       this.#client = client
     }
     this.#holderCount++
     return true
   }
 
-  release(answers: Budget): void {
-    if (--this.#holderCount === 0) answers.release(this.#client as Client, this.content.length)
+  release(responses: ResourceBudget): void {
+    if (--this.#holderCount === 0) responses.release(this.#client as ClientUsage, this.content.length)
   }
 }
 
@@ -56,7 +56,7 @@ export interface StreamOwner {
 const TURN_STREAMS_MAX = 16
 
 /** The streams that have text to send, the one that has waited longest first. */
-const unflushed = new Set<AnswerStream>()
+const unflushed = new Set<ResponseStream>()
 let isFlushDue = false
 
 function flushSoon(): void {
@@ -75,9 +75,9 @@ function flushSome(): void {
 
 /**
  * A response whose body is sent chunk by chunk. What is written in one turn of the event loop goes out in one system
- * call. A client that reads nothing is disconnected by `Connections.closeStalled`.
+ * call. A client that reads nothing is disconnected by `ConnectionRegistry.closeStalled`.
  */
-export class AnswerStream {
+export class ResponseStream {
   readonly #exchange: Exchange
   readonly #owner: StreamOwner
   #text = ''
@@ -117,22 +117,22 @@ export class AnswerStream {
    * @param before Latin-1 text that precedes the chunk
    * @returns false, and writes nothing, if the server holds too many bytes of responses
    */
-  write(piece: Piece, before = ''): boolean {
-    const { content } = piece
+  write(chunk: SharedChunk, before = ''): boolean {
+    const { content } = chunk
     if (typeof content === 'string') {
       this.writeText(before + content)
       return true
     }
     const {
       client,
-      shared: { answers },
+      shared: { responses },
       connection: { socket }
     } = this.#exchange
     const onClose = this.#exchange.shared.connections.of(socket)?.onClose
     if (onClose === undefined) return true
-    if (!piece.hold(answers, client)) return false
+    if (!chunk.hold(responses, client)) return false
     const release = (): void => {
-      if (onClose.delete(release)) piece.release(answers)
+      if (onClose.delete(release)) chunk.release(responses)
     }
     onClose.add(release)
     this.#text += before

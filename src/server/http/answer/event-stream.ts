@@ -1,7 +1,7 @@
 /** Helpers for responses with server-sent events (WHATWG HTML, section 9.2). */
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { Exchange } from '../exchange.js'
-import type { AnswerStream } from './answer-stream.js'
+import type { ResponseStream } from './answer-stream.js'
 import { errorObject } from './error-status.js'
 import { CommonHeaders } from './reply.js'
 
@@ -23,7 +23,7 @@ export const KEEP_ALIVE = ': alive\n\n'
  * @returns false if it is settled, for example because there are too many
  */
 export function admitEventStream(exchange: Exchange): boolean {
-  const isAdmitted = exchange.shared.lasting.enter(exchange, () => {
+  const isAdmitted = exchange.shared.longLived.enter(exchange, () => {
     exchange.fail({ code: 'stopping' })
   })
   // A client that closes its connection in an orderly way looks as if it had only closed its sending side.
@@ -37,7 +37,7 @@ export function admitEventStream(exchange: Exchange): boolean {
 }
 
 /** Sends the last event, `ended`. @param position from where the client can continue */
-export function endEventStream(stream: AnswerStream | undefined, detail: KvErrorDetail, position?: string): void {
+export function endEventStream(stream: ResponseStream | undefined, detail: KvErrorDetail, position?: string): void {
   const data = Buffer.from(JSON.stringify({ error: errorObject(detail), position })).toString('latin1')
   stream?.writeText(`event: ended\n${position === undefined ? '' : `id: ${position}\n`}data: ${data}\n\n`)
   stream?.end('complete')

@@ -47,7 +47,7 @@ function isPlain(view: DataView, start: number, size: number): boolean {
  * ASCII text of up to 16 characters that `JsonWriter.literal` writes as four words. That is several times quicker than
  * a loop over the characters.
  */
-export class Literal {
+export class JsonLiteral {
   readonly length: number
   readonly first: number
   readonly second: number
@@ -112,7 +112,7 @@ export class JsonWriter {
   }
 
   /** Like `ascii`, for text that is repeated many times in a large response. */
-  literal({ length, first, second, third, fourth }: Literal): this {
+  literal({ length, first, second, third, fourth }: JsonLiteral): this {
     this.#reserve(LITERAL_BYTES_MAX)
     const view = this.#view ?? this.#newView()
     const start = this.#size
@@ -132,7 +132,7 @@ export class JsonWriter {
   }
 
   /** Appends an integer from 0 to 2^53. */
-  whole(number: number): this {
+  integer(number: number): this {
     let digitCount = 1
     for (let limit = 10; limit <= number; limit *= 10) digitCount++
     const buffer = this.#reserve(digitCount)
@@ -157,7 +157,7 @@ export class JsonWriter {
 
   /** Appends `,"expiresAt":…` if there is such a time. */
   expiresAt(expiresAtMs: number | undefined): this {
-    return expiresAtMs === undefined ? this : this.ascii(',"expiresAt":').whole(expiresAtMs)
+    return expiresAtMs === undefined ? this : this.ascii(',"expiresAt":').integer(expiresAtMs)
   }
 
   /**

@@ -1,4 +1,4 @@
-import type { Client } from '../../access/index.js'
+import type { ClientUsage } from '../../access/index.js'
 import type { Connection } from '../connection/connections.js'
 import type { HttpShared } from '../shared.js'
 
@@ -8,10 +8,10 @@ import type { HttpShared } from '../shared.js'
  * connection as idle, and a server shutdown would close the connection in mid-response. Smaller responses fit into the
  * socket's buffers.
  */
-export const LARGE_ANSWER_BYTES_MIN = 16 * 1024
+export const LARGE_RESPONSE_BYTES_MIN = 16 * 1024
 
 /** A large response that is being sent. */
-export interface LargeAnswer {
+export interface LargeResponse {
   /** To be called when writing the response to the socket begins. */
   readonly onWriteStart: () => void
   /** To be called when the kernel has the whole response. */
@@ -19,31 +19,31 @@ export interface LargeAnswer {
 }
 
 /**
- * Tracks a large response whose size the caller has reserved in `answers` for `client`. The reservation is released
+ * Tracks a large response whose size the caller has reserved in `responses` for `client`. The reservation is released
  * when the response is sent or its connection closes. The connection is closed if the client does not read the response
- * within `answerTimeoutMs`. This timeout restarts whenever the client finishes reading an earlier large response on the
+ * within `responseTimeoutMs`. This timeout restarts whenever the client finishes reading an earlier large response on the
  * same connection.
  */
-export function awaitLargeAnswer(
-  { largeAnswers, onClose, socket }: Connection,
-  client: Client,
+export function awaitLargeResponse(
+  { largeResponses, onClose, socket }: Connection,
+  client: ClientUsage,
   sizeBytes: number,
-  { answers, options }: Pick<HttpShared, 'answers' | 'options'>
-): LargeAnswer {
+  { responses, options }: Pick<HttpShared, 'responses' | 'options'>
+): LargeResponse {
   let timer: NodeJS.Timeout | undefined
   function onWriteStart(): void {
     timer = setTimeout(() => {
       socket.destroy()
-    }, options.answerTimeoutMs)
-    largeAnswers.add(timer)
+    }, options.responseTimeoutMs)
+    largeResponses.add(timer)
   }
   function onFlushed(): void {
     if (!onClose.delete(onFlushed)) return
-    answers.release(client, sizeBytes)
+    responses.release(client, sizeBytes)
     if (timer === undefined) return
     clearTimeout(timer)
-    largeAnswers.delete(timer)
-    for (const later of largeAnswers) later.refresh()
+    largeResponses.delete(timer)
+    for (const later of largeResponses) later.refresh()
   }
   onClose.add(onFlushed)
   return { onWriteStart, onFlushed }

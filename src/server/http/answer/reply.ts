@@ -1,5 +1,5 @@
 import type { KvErrorDetail, Logger } from '../../../base/index.js'
-import { withoutSecrets } from '../../access/index.js'
+import { redactSecrets } from '../../access/index.js'
 import { retryAfterSeconds } from './error-status.js'
 import { quote } from '../request/refusal.js'
 
@@ -61,7 +61,7 @@ export interface FailOptions {
  * Responds to a request, whether node:http or the faster parser in `fast/` has read it. The first response counts;
  * later calls do nothing.
  */
-export interface Reply {
+export interface Responder {
   /** Responds with a body, by default with status 200. `common` has the content type. */
   succeed(body: string | Uint8Array, common: CommonHeaders, more?: readonly Header[], status?: number): void
   /** Responds without a body, by default with status 204. */
@@ -119,7 +119,7 @@ export const bodiesOverloaded: KvErrorDetail = {
 }
 
 /** The error for when the server already holds too many bytes of large responses. */
-export const answersOverloaded: KvErrorDetail = {
+export const responsesOverloaded: KvErrorDetail = {
   code: 'overloaded',
   reason: 'too many response bytes at once',
   retryAfterSeconds: 1
@@ -130,5 +130,5 @@ export const answersOverloaded: KvErrorDetail = {
  */
 export function logUnexpected(log: Logger, thrown: unknown, method: string, url: string): void {
   const error = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown)
-  log.error('an http request failed', { method, url: quote(withoutSecrets(url)), error })
+  log.error('an http request failed', { method, url: quote(redactSecrets(url)), error })
 }

@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { callerOf, Limits, Slot } from '../../access/index.js'
+import { callerOf, ClientLimiter, ConnectionPermit } from '../../access/index.js'
 import type { Caller } from '../../access/index.js'
-import { RequestOrder } from './request-order.js'
+import { PipelineSequencer } from './request-order.js'
 
 /**
  * Maximum number of pending requests of one connection. At this limit, reading from the connection pauses until one
@@ -22,17 +22,17 @@ interface NewestRequest {
 export interface Connection {
   readonly socket: Socket
   /** Stands between the socket and node:http, once that has the connection (`http-stream.ts`). */
-  stream: (Duplex & { onAnswered(): void; destroySoon(): void }) | undefined
+  stream: (Duplex & { onResponseSent(): void; destroySoon(): void }) | undefined
   readonly caller: Caller
-  readonly slot: Slot
+  readonly permit: ConnectionPermit
   /** How many requests node:http has read, which is also the number of the newest one. */
   requestCount: number
   /** How many of the requests that node:http has read still lack a complete response. */
-  unansweredCount: number
+  pendingCount: number
   /** The last request that node:http has read, until it is complete and its response is sent. */
   newestRequest: NewestRequest | undefined
   /** Called each time node:http has sent a response. */
-  afterAnswer: (() => void) | undefined
+  afterResponse: (() => void) | undefined
   /** Whether `keepOpen` was called. */
   isKept: boolean
   /** The last response is being sent, and further input is discarded (RFC 9112 section 9.6). */
@@ -47,7 +47,7 @@ export interface Connection {
    * The socket's `bytesRead` when node:http sent its last response. `forgetStrayBytes` can raise this field later. If
    * `bytesRead` exceeds this field, another request has begun to arrive.
    */
-  bytesAnswered: number
+  bytesReadAtLastResponse: number
   /** The socket's `bytesRead` at the last call of `forgetStrayBytes`. */
   bytesSeen: number
   /**
@@ -61,10 +61,10 @@ export interface Connection {
    * Bytes of responses that the client had not read at the last check, all bytes written by then, and when either last
    * changed. A slow reader of a stream with equal pages has the same number of unread bytes at each check.
    */
-  unreadAnswers: { readonly sizeBytes: number; readonly writtenBytes: number; readonly sinceMs: number } | undefined
+  unreadResponses: { readonly sizeBytes: number; readonly writtenBytes: number; readonly sinceMs: number } | undefined
   /** A timer for each large response being sent, kept until the whole response has been passed to the kernel. */
-  readonly largeAnswers: Set<NodeJS.Timeout>
-  readonly order: RequestOrder
+  readonly largeResponses: Set<NodeJS.Timeout>
+  readonly order: PipelineSequencer
   /**
    * Listeners that are called once when the connection closes. They are needed because a response that is queued behind
    * another one gets no 'close' event from node:http.
@@ -101,15 +101,15 @@ export function keepOpen(connection: Connection): void {
  * Whether requests wait for their responses, other than one whose body is still arriving. If the input is faulty or
  * ends, their responses are sent first.
  */
-export function hasEarlierUnanswered({ unansweredCount, newestRequest }: Connection): boolean {
-  return unansweredCount > (newestRequest === undefined || newestRequest.isComplete ? 0 : 1)
+export function hasEarlierPending({ pendingCount, newestRequest }: Connection): boolean {
+  return pendingCount > (newestRequest === undefined || newestRequest.isComplete ? 0 : 1)
 }
 
 /** The open connections of one server. */
-export class Connections {
-  readonly #limits: Limits
+export class ConnectionRegistry {
+  readonly #limits: ClientLimiter
   readonly #bySocket = new Map<Socket, Connection>()
-  #hasGivenUp = false
+  #hasAborted = false
   /**
    * Idle connections that `endIdle` will close later in this turn of the event loop, unless a request has arrived by
    * then.
@@ -121,18 +121,19 @@ export class Connections {
    */
   #candidates: Array<readonly [connection: Connection, activeAtMs: number]> = []
 
-  constructor(limits = new Limits()) {
+  constructor(limits = new ClientLimiter()) {
     this.#limits = limits
   }
 
   /**
    * Registers a new connection until it closes.
-   * @param lastWords the response that is sent if the connection is evicted while it is anonymous
+   * @param evictionResponse the response that is sent if the connection is evicted while it is anonymous
    */
-  open(socket: Socket, lastWords?: string): Connection {
+  open(socket: Socket, evictionResponse?: string): Connection {
     const caller = callerOf(socket)
-    const slot = new Slot(this.#limits, caller, () => {
-      if (lastWords !== undefined && socket.writable && socket.writableLength === 0) socket.write(lastWords)
+    const permit = new ConnectionPermit(this.#limits, caller, () => {
+      if (evictionResponse !== undefined && socket.writable && socket.writableLength === 0)
+        socket.write(evictionResponse)
       this.forget(connection)
       socket.destroy()
     })
@@ -140,21 +141,21 @@ export class Connections {
       socket,
       stream: undefined,
       caller,
-      slot,
+      permit,
       requestCount: 0,
-      unansweredCount: 0,
+      pendingCount: 0,
       newestRequest: undefined,
-      afterAnswer: undefined,
+      afterResponse: undefined,
       isKept: false,
       closing: false,
       isIdle: () => false,
-      bytesAnswered: 0,
+      bytesReadAtLastResponse: 0,
       bytesSeen: 0,
       quietSinceMs: 0,
       activeAtMs: performance.now(),
-      unreadAnswers: undefined,
-      largeAnswers: new Set(),
-      order: new RequestOrder(),
+      unreadResponses: undefined,
+      largeResponses: new Set(),
+      order: new PipelineSequencer(),
       onClose: new Set(),
       onEnd: new Set()
     }
@@ -185,7 +186,7 @@ export class Connections {
 
   /** Unregisters a connection that has closed or moved to another protocol. */
   forget(connection: Connection): void {
-    connection.slot.release()
+    connection.permit.release()
     this.#bySocket.delete(connection.socket)
     this.#ending.delete(connection)
   }
@@ -219,8 +220,8 @@ export class Connections {
   }
 
   /** Whether new requests are ignored, because the server stops. */
-  get hasGivenUp(): boolean {
-    return this.#hasGivenUp
+  get hasAborted(): boolean {
+    return this.#hasAborted
   }
 
   /** Closes all connections immediately, including those that node:http no longer manages after a CONNECT. */
@@ -229,9 +230,9 @@ export class Connections {
   }
 
   /** Fails all pending requests, because the server stops. */
-  giveUp(): void {
-    this.#hasGivenUp = true
-    for (const { order } of this.#bySocket.values()) order.giveUp()
+  abortPending(): void {
+    this.#hasAborted = true
+    for (const { order } of this.#bySocket.values()) order.abortPending()
   }
 
   /** Closes an idle connection, unless the kernel holds a request that this process was too busy to read. */
@@ -250,12 +251,12 @@ export class Connections {
   /** Closes the connections of clients that have not read anything of their responses for `limitMs`. */
   closeStalled(nowMs: number, limitMs: number): void {
     for (const connection of this.#bySocket.values()) {
-      const { socket, unreadAnswers } = connection
+      const { socket, unreadResponses } = connection
       const sizeBytes = socket.writableLength
-      if (sizeBytes === 0) connection.unreadAnswers = undefined
-      else if (unreadAnswers?.sizeBytes !== sizeBytes || unreadAnswers.writtenBytes !== socket.bytesWritten) {
-        connection.unreadAnswers = { sizeBytes, writtenBytes: socket.bytesWritten, sinceMs: nowMs }
-      } else if (nowMs - unreadAnswers.sinceMs > limitMs) socket.destroy()
+      if (sizeBytes === 0) connection.unreadResponses = undefined
+      else if (unreadResponses?.sizeBytes !== sizeBytes || unreadResponses.writtenBytes !== socket.bytesWritten) {
+        connection.unreadResponses = { sizeBytes, writtenBytes: socket.bytesWritten, sinceMs: nowMs }
+      } else if (nowMs - unreadResponses.sinceMs > limitMs) socket.destroy()
     }
   }
 
@@ -267,10 +268,10 @@ export class Connections {
   forgetStrayBytes(nowMs: number, limitMs: number): void {
     for (const connection of this.#bySocket.values()) {
       const { bytesRead } = connection.socket
-      if (connection.requestCount === 0 || connection.unansweredCount > 0 || bytesRead !== connection.bytesSeen) {
+      if (connection.requestCount === 0 || connection.pendingCount > 0 || bytesRead !== connection.bytesSeen) {
         connection.bytesSeen = bytesRead
         connection.quietSinceMs = nowMs
-      } else if (nowMs - connection.quietSinceMs > limitMs) connection.bytesAnswered = bytesRead
+      } else if (nowMs - connection.quietSinceMs > limitMs) connection.bytesReadAtLastResponse = bytesRead
     }
   }
 

@@ -1,15 +1,15 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import type { Limits } from '../../access/index.js'
+import type { ClientLimiter } from '../../access/index.js'
 import { keepStreamMethods } from '../../../net/sockets/index.js'
-import { hasEarlierUnanswered, PIPELINED_REQUESTS_MAX } from './connections.js'
+import { hasEarlierPending, PIPELINED_REQUESTS_MAX } from './connections.js'
 import type { Connection } from './connections.js'
 
 /**
  * node:http gets at most this many bytes at a time, except for the body of an admitted client's request. It parses all
  * that it is given, and one read can hold 3000 requests, which take some KiB of memory each.
  */
-const PIECE_BYTES = { admitted: 4096, anonymous: 256 }
+const CHUNK_BYTES = { admitted: 4096, anonymous: 256 }
 
 type Done = (error?: Error | null) => void
 
@@ -17,16 +17,16 @@ type Done = (error?: Error | null) => void
  * The stream that node:http gets instead of a socket, which it would read without pause. Input is passed on only while
  * the connection may have more requests and clients have time. Until then it waits in the socket, never in this stream.
  */
-export class HttpStream extends Duplex {
+export class ThrottledSocketStream extends Duplex {
   readonly socket: Socket
   readonly #connection: Connection
-  readonly #slice: Limits['slice']
+  readonly #slice: ClientLimiter['slice']
   /** Ends the write that the kernel has not taken yet. */
   #finishWrite: Done | undefined
   #isSocketClosed = false
 
   /** Takes a connection's socket over. @param unread the input that was read from it, but not processed */
-  constructor(connection: Connection, unread: Buffer, { slice }: Limits) {
+  constructor(connection: Connection, unread: Buffer, { slice }: ClientLimiter) {
     super({ decodeStrings: false })
     const { socket } = connection
     this.socket = socket
@@ -44,8 +44,8 @@ export class HttpStream extends Duplex {
   }
 
   /** To be called each time node:http has sent a response. */
-  onAnswered(): void {
-    if (this.#connection.unansweredCount === PIPELINED_REQUESTS_MAX - 1) this.socket.resume()
+  onResponseSent(): void {
+    if (this.#connection.pendingCount === PIPELINED_REQUESTS_MAX - 1) this.socket.resume()
     this.#passEnd()
   }
 
@@ -93,27 +93,27 @@ export class HttpStream extends Duplex {
 
   readonly #onData = (chunk: Buffer): void => {
     const [connection, slice] = [this.#connection, this.#slice]
-    const { socket, slot } = connection
+    const { socket, permit } = connection
     for (let at = 0; at < chunk.length && !socket.destroyed;) {
-      if (slice.isOver) slot.awaitSlice(this.#onSlice, 'shed')
-      if (slice.isOver || connection.unansweredCount >= PIPELINED_REQUESTS_MAX || this.isPaused())
+      if (slice.isOver) permit.awaitSlice(this.#onSlice, 'shed')
+      if (slice.isOver || connection.pendingCount >= PIPELINED_REQUESTS_MAX || this.isPaused())
         return socket.pause().unshift(chunk.subarray(at))
       const isInBody = connection.newestRequest?.isComplete === false
       if (connection.closing && !isInBody) return // no further request is served
-      const piece = chunk.subarray(at, at + this.#pieceBytesMax(isInBody))
+      const part = chunk.subarray(at, at + this.#chunkBytesMax(isInBody))
       slice.run(() => {
-        this.push(piece)
+        this.push(part)
         if (this.readableLength > 0) this.read() // emits 'data' at once, if `push` has not
       })
-      at += piece.length
+      at += part.length
     }
   }
 
-  #pieceBytesMax(isInBody: boolean): number {
-    const { closing, slot } = this.#connection
-    if (closing) return PIECE_BYTES.admitted
-    if (slot.isAnonymous) return PIECE_BYTES.anonymous
-    return isInBody ? Infinity : PIECE_BYTES.admitted
+  #chunkBytesMax(isInBody: boolean): number {
+    const { closing, permit } = this.#connection
+    if (closing) return CHUNK_BYTES.admitted
+    if (permit.isAnonymous) return CHUNK_BYTES.anonymous
+    return isInBody ? Infinity : CHUNK_BYTES.admitted
   }
 
   readonly #onSlice = (): void => {
@@ -125,6 +125,6 @@ export class HttpStream extends Duplex {
    * only when a client that has closed its sending side, as `nc -N` does, has received them.
    */
   readonly #passEnd = (): void => {
-    if (this.socket.readableEnded && !hasEarlierUnanswered(this.#connection)) this.push(null)
+    if (this.socket.readableEnded && !hasEarlierPending(this.#connection)) this.push(null)
   }
 }

@@ -1,6 +1,6 @@
-import type { Client, Gate, Principal } from '../../access/index.js'
+import type { ClientUsage, Authenticator, Principal } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
-import { type Budget, RESOURCES } from '../../../ports/index.js'
+import { type ResourceBudget, RESOURCES } from '../../../ports/index.js'
 
 /**
  * The share of all connections that long-lived requests may have. The rest stays free for reads, writes and health
@@ -8,11 +8,11 @@ import { type Budget, RESOURCES } from '../../../ports/index.js'
  */
 const CONNECTIONS_SHARE_MAX = 0.75
 
-/** The part of an exchange that `LastingRequests` needs. */
-interface LastingRequest {
+/** The part of an exchange that `LongLivedRequestTracker` needs. */
+interface LongLivedRequest {
   readonly settled: boolean
   readonly principal: Principal
-  readonly client: Client
+  readonly client: ClientUsage
   releaseRequest(): void
   fail(detail: KvErrorDetail): void
   whenSettled(cleanUp: () => void): void
@@ -22,14 +22,14 @@ interface LastingRequest {
  * Tracks long-lived requests: watches, subscriptions, scans as streams, and waits for a key or the map. They end if
  * their token becomes invalid.
  */
-export class LastingRequests {
-  readonly #budget: Budget
-  readonly #gate: Gate
-  readonly #finishers = new Map<LastingRequest, () => void>()
+export class LongLivedRequestTracker {
+  readonly #budget: ResourceBudget
+  readonly #gate: Authenticator
+  readonly #finishers = new Map<LongLivedRequest, () => void>()
 
-  constructor(connectionsMax: number, gate: Gate) {
+  constructor(connectionsMax: number, gate: Authenticator) {
     this.#gate = gate
-    this.#budget = gate.limits.newBudget(RESOURCES.lastingRequests, Math.ceil(connectionsMax * CONNECTIONS_SHARE_MAX))
+    this.#budget = gate.limits.newBudget(RESOURCES.longLivedRequests, Math.ceil(connectionsMax * CONNECTIONS_SHARE_MAX))
   }
 
   /**
@@ -37,7 +37,7 @@ export class LastingRequests {
    * @param finish called, perhaps more than once, when the server stops. It should bring the request to an orderly end
    * @returns false if the request is settled, for example because there are too many and it was rejected
    */
-  enter(request: LastingRequest, finish: () => void): boolean {
+  enter(request: LongLivedRequest, finish: () => void): boolean {
     const { client } = request
     if (!this.#budget.hasCapacity(client, 1)) {
       request.fail({
@@ -55,7 +55,7 @@ export class LastingRequests {
       this.#finishers.delete(request)
     })
     request.whenSettled(
-      this.#gate.whenLapsed(request.principal, (detail) => {
+      this.#gate.whenInvalidated(request.principal, (detail) => {
         request.fail(detail)
       })
     )

@@ -16,7 +16,7 @@ export interface OrderedRequest {
   key: Uint8Array | undefined
   /** The request's deferred work. Set only while the request waits for earlier requests. */
   waiting: (() => void) | undefined
-  /** The nearest earlier request that blocked this one when `RequestOrder` last checked. */
+  /** The nearest earlier request that blocked this one when `PipelineSequencer` last checked. */
   blocker: OrderedRequest | undefined
   /** Whether the node may have begun to work on the request. */
   isBegun: boolean
@@ -37,13 +37,13 @@ const CONCURRENT_MAX = 128
 export const MANY_KEYS = new Uint8Array(0)
 
 /** The pending requests of one connection, in the order in which they arrived. */
-export class RequestOrder {
-  readonly #unanswered: OrderedRequest[] = []
+export class PipelineSequencer {
+  readonly #pending: OrderedRequest[] = []
   #waitingCount = 0
 
   /** Adds a request that has arrived. */
   enter(request: OrderedRequest): void {
-    this.#unanswered.push(request)
+    this.#pending.push(request)
   }
 
   /**
@@ -60,15 +60,15 @@ export class RequestOrder {
     }
     // While this request's body was being read, its key was unknown, so later requests had to wait. Some of them may
     // now be able to begin.
-    if (this.#waitingCount > 0 && this.#unanswered.at(-1) !== request) this.#beginOthers()
+    if (this.#waitingCount > 0 && this.#pending.at(-1) !== request) this.#beginOthers()
   }
 
   /** Removes a request that is settled, and begins those that waited for it. */
   leave(request: OrderedRequest): void {
-    if (this.#unanswered.at(-1) === request) this.#unanswered.pop()
+    if (this.#pending.at(-1) === request) this.#pending.pop()
     else {
-      const index = this.#unanswered.indexOf(request)
-      if (index >= 0) this.#unanswered.splice(index, 1)
+      const index = this.#pending.indexOf(request)
+      if (index >= 0) this.#pending.splice(index, 1)
     }
     if (request.waiting !== undefined) {
       request.waiting = undefined
@@ -81,12 +81,12 @@ export class RequestOrder {
    * Fails all pending requests, because the node stops. They are failed from newest to oldest, because failing an older
    * request first would let the requests that wait for it begin.
    */
-  giveUp(): void {
-    for (const request of this.#unanswered.toReversed()) request.fail(errorAtStop(request))
+  abortPending(): void {
+    for (const request of this.#pending.toReversed()) request.fail(errorAtStop(request))
   }
 
   #beginOthers(): void {
-    for (const request of this.#unanswered.slice(0, CONCURRENT_MAX)) {
+    for (const request of this.#pending.slice(0, CONCURRENT_MAX)) {
       const { waiting } = request
       if (waiting === undefined || !this.#mayBegin(request)) continue
       request.waiting = undefined
@@ -101,12 +101,12 @@ export class RequestOrder {
     // As long as the blocker found by the last check still blocks this request, no other requests need to be compared.
     if (blocker !== undefined && !blocker.settled && mustWait(request, blocker)) return false
     request.blocker = undefined
-    const place = this.#unanswered.lastIndexOf(request)
+    const place = this.#pending.lastIndexOf(request)
     if (place >= CONCURRENT_MAX) return false
     // The search begins with the newest earlier request, which probably completes last. With that request as the
     // blocker, the search rarely has to be repeated.
     for (let index = place - 1; index >= 0; index--) {
-      const earlier = this.#unanswered[index]
+      const earlier = this.#pending[index]
       if (earlier === undefined || !mustWait(request, earlier)) continue
       request.blocker = earlier
       return false

@@ -2,7 +2,7 @@ import { STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
 import { ANONYMOUS, NO_CONNECTIONS_LEFT } from '../../access/index.js'
 import type { OtherProtocol } from '../../../net/sockets/index.js'
-import { type Connection, hasEarlierUnanswered } from './connections.js'
+import { type Connection, hasEarlierPending } from './connections.js'
 import { errorText } from '../answer/error-status.js'
 import type { HttpShared } from '../shared.js'
 
@@ -28,7 +28,7 @@ export interface SocketError {
 export const tooSlow: SocketError = { status: 408, field: 'request', reason: 'did not arrive in time' }
 
 /** The client closed its sending side before the request was complete. */
-export const cutShort: SocketError = { status: 400, field: 'request', reason: 'ended before it was complete' }
+export const truncatedRequest: SocketError = { status: 400, field: 'request', reason: 'ended before it was complete' }
 
 /**
  * The responses to errors that node:http reports before there is a request object, by error code. All other codes mean
@@ -41,7 +41,7 @@ const errorByCode: ReadonlyMap<unknown, SocketError> = new Map([
     { status: 413, field: 'body', reason: 'has chunk extensions larger than this node allows' }
   ],
   ['ERR_HTTP_REQUEST_TIMEOUT', tooSlow],
-  ['HPE_INVALID_EOF_STATE', cutShort],
+  ['HPE_INVALID_EOF_STATE', truncatedRequest],
   [
     'HPE_PAUSED_H2_UPGRADE',
     { status: 400, field: 'request', reason: 'is HTTP/2, but this node only supports HTTP/1.1' }
@@ -50,7 +50,7 @@ const errorByCode: ReadonlyMap<unknown, SocketError> = new Map([
 ])
 
 /** Responds to a request that node:http rejects because it is malformed, too large or too slow. */
-export function answerSocketError(
+export function respondToSocketError(
   error: Error & { readonly code?: unknown },
   socket: Socket,
   shared: HttpShared
@@ -65,8 +65,7 @@ export function answerSocketError(
   const connection = shared.connections.of(socket)
   // Already handled: node:http also reports a timeout for a malformed request whose response has to wait.
   if (connection?.closing === true) return
-  if (known === tooSlow && connection !== undefined && hasEarlierUnanswered(connection))
-    restartTimeout(connection, shared)
+  if (known === tooSlow && connection !== undefined && hasEarlierPending(connection)) restartTimeout(connection, shared)
   else endWithError(socket, known, shared)
 }
 
@@ -83,7 +82,7 @@ export function endWithError(socket: Socket, { status, field, reason }: SocketEr
     return
   }
   connection.closing = true
-  afterEarlierAnswers(connection, () => {
+  afterEarlierResponses(connection, () => {
     const output = connection.stream ?? socket // node:http's stream may hold bytes that have to go first
     if (!socket.writable || !output.writable) {
       socket.destroy()
@@ -95,12 +94,12 @@ export function endWithError(socket: Socket, { status, field, reason }: SocketEr
       output.destroySoon()
       return
     }
-    const { lingerMs, answerTimeoutMs } = shared.options
+    const { lingerMs, responseTimeoutMs } = shared.options
     const timer = setTimeout(
       () => {
         socket.destroy()
       },
-      socket.writableLength > 0 ? answerTimeoutMs : lingerMs
+      socket.writableLength > 0 ? responseTimeoutMs : lingerMs
     )
     socket.once('close', () => {
       clearTimeout(timer)
@@ -110,7 +109,7 @@ export function endWithError(socket: Socket, { status, field, reason }: SocketEr
     // If the error is in the body, the request already has an `Exchange`, which reports it to the middleware. Otherwise
     // it is reported here.
     if (unfinished === undefined)
-      shared.middleware.answered({
+      shared.middleware.notifyResponse({
         ...MALFORMED,
         client: shared.gate.limits.anonymousClient,
         clientAddress: socket.remoteAddress,
@@ -118,27 +117,29 @@ export function endWithError(socket: Socket, { status, field, reason }: SocketEr
         responseBytes: sizeBytes
       })
     else unfinished.abandon(status)
-    output.end(lastAnswer(status, body))
+    output.end(lastResponse(status, body))
   })
 }
 
-const lastAnswer = (status: number, json: string, moreLines = ''): string =>
+const lastResponse = (status: number, json: string, moreLines = ''): string =>
   `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nContent-Type: application/json\r\n` +
   `Content-Length: ${Buffer.byteLength(json)}\r\nCache-Control: no-store\r\n${moreLines}Connection: close\r\n\r\n${json}`
 
 /** The final response on an anonymous connection that is evicted. */
-export const EVICTED = lastAnswer(429, errorText(NO_CONNECTIONS_LEFT), 'Retry-After: 1\r\n')
+export const EVICTED = lastResponse(429, errorText(NO_CONNECTIONS_LEFT), 'Retry-After: 1\r\n')
 
 /**
  * The error for a client that should have used TLS, in the protocol of its first bytes. Undefined if they do not tell
  * yet.
  */
-export function plainRefusal(bytes: Buffer, other: OtherProtocol | undefined): string | undefined {
+export function plainRejection(bytes: Buffer, other: OtherProtocol | undefined): string | undefined {
   const isOther = other === undefined ? false : other.claims(bytes)
   if (isOther === undefined) return undefined
   const reason =
     'is not encrypted, but this port speaks TLS; use https:// (only clients on the same machine may do without)'
-  return isOther ? other?.plainRefusal() : lastAnswer(400, errorText({ code: 'bad_request', field: 'request', reason }))
+  return isOther
+    ? other?.plainRejection()
+    : lastResponse(400, errorText({ code: 'bad_request', field: 'request', reason }))
 }
 
 /**
@@ -149,7 +150,7 @@ export function plainRefusal(bytes: Buffer, other: OtherProtocol | undefined): s
 function restartTimeout(connection: Connection, shared: HttpShared): void {
   const { socket, requestCount, newestRequest } = connection
   const hasHead = newestRequest !== undefined && !newestRequest.isComplete
-  afterEarlierAnswers(connection, () => {
+  afterEarlierResponses(connection, () => {
     const timer = setTimeout(() => {
       const hasArrived = hasHead ? newestRequest.isComplete : connection.requestCount > requestCount
       if (!hasArrived) endWithError(socket, tooSlow, shared)
@@ -161,11 +162,11 @@ function restartTimeout(connection: Connection, shared: HttpShared): void {
 }
 
 /** Calls `step` when all requests before the faulty one have their responses. */
-function afterEarlierAnswers(connection: Connection, step: () => void): void {
-  if (!hasEarlierUnanswered(connection)) return step()
-  connection.afterAnswer = () => {
-    if (hasEarlierUnanswered(connection)) return
-    connection.afterAnswer = undefined
+function afterEarlierResponses(connection: Connection, step: () => void): void {
+  if (!hasEarlierPending(connection)) return step()
+  connection.afterResponse = () => {
+    if (hasEarlierPending(connection)) return
+    connection.afterResponse = undefined
     step()
   }
 }

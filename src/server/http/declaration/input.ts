@@ -6,8 +6,8 @@ import type { Exchange } from '../exchange.js'
 import { DECIMAL_NUMBER } from '../request/fields.js'
 import { type FormFields, formFields, parseForm, parseQuery } from '../request/form.js'
 import { checkObject, parseJson, parseJsonFields } from '../request/json-body.js'
-import { charsetProblem, formatOf, onlyFormatProblem } from '../request/media.js'
-import { Refusal, badRequest, quote } from '../request/refusal.js'
+import { validateCharset, formatOf, validateFormat } from '../request/media.js'
+import { RequestError, badRequest, quote } from '../request/refusal.js'
 import { type Fields, type Schema, timeout } from './schemas.js'
 
 /** What a handler gets for these fields. */
@@ -18,7 +18,7 @@ type Unchecked = Record<string, unknown>
 
 /** The limit for a JSON body that has a schema. */
 const JSON_BYTES_MAX = 16 * 1024
-const WHOLE_NUMBER = /^[0-9]{1,16}$/
+const INTEGER = /^[0-9]{1,16}$/
 const FLAGS: ReadonlyMap<string, boolean> = new Map([
   ['true', true],
   ['1', true],
@@ -40,7 +40,7 @@ export class FieldReader<Given extends Fields> {
     this.#inPath = inPath
     this.#inForm = formFields(...Object.keys(fields).filter((name) => name !== inPath))
     for (const [name, schema] of Object.entries(fields)) {
-      const inner = unwrapped(schema)
+      const inner = unwrap(schema)
       if (inner.type === 'array') this.#countsMax.set(name, actionOf(inner, 'max_length')?.requirement ?? Infinity)
     }
   }
@@ -48,7 +48,7 @@ export class FieldReader<Given extends Fields> {
   /** Reads a query or a form. Calls `use` unless it rejects the request. */
   fromForm(exchange: Exchange, form: Buffer, use: (input: Input<Given>) => void): void {
     const given = this.#parseForm(form)
-    if (given instanceof Refusal) return exchange.fail(given.detail)
+    if (given instanceof RequestError) return exchange.fail(given.detail)
     if (this.#inPath !== undefined) given[this.#inPath] = exchange.pathParameter
     this.#check(exchange, given, use)
   }
@@ -56,12 +56,12 @@ export class FieldReader<Given extends Fields> {
   /** Reads a JSON body, also if it is labelled as a form or as text, which is what `curl -d` and `fetch` do. */
   fromJson(exchange: Exchange, use: (input: Input<Given>) => void): void {
     const contentType = exchange.header('content-type')
-    const problem = onlyFormatProblem('json', contentType, exchange.header('content-encoding'))
-    if (problem !== undefined) return exchange.fail(problem.detail)
+    const error = validateFormat('json', contentType, exchange.header('content-encoding'))
+    if (error !== undefined) return exchange.fail(error.detail)
     exchange.withBody(JSON_BYTES_MAX, (body) => {
-      const parsed = charsetProblem(contentType, 'json', body) ?? parseJson(body)
-      const given = parsed instanceof Refusal ? parsed : checkObject('body', parsed, this.#inForm.names)
-      if (given instanceof Refusal) exchange.fail(given.detail)
+      const parsed = validateCharset(contentType, 'json', body) ?? parseJson(body)
+      const given = parsed instanceof RequestError ? parsed : checkObject('body', parsed, this.#inForm.names)
+      if (given instanceof RequestError) exchange.fail(given.detail)
       else this.#check(exchange, given, use)
     })
   }
@@ -73,10 +73,10 @@ export class FieldReader<Given extends Fields> {
    */
   fromQueryAndBody(exchange: Exchange, use: (input: Input<Given>) => void): void {
     const inQuery = parseQuery(exchange.query, this.#inForm)
-    if (inQuery instanceof Refusal) return exchange.fail(inQuery.detail)
+    if (inQuery instanceof RequestError) return exchange.fail(inQuery.detail)
     exchange.withBody(keyBodyBytesMax('json'), (body) => {
       const inBody = body.length === 0 ? [] : parseBody(exchange, body, this.#inForm)
-      if (inBody instanceof Refusal) return exchange.fail(inBody.detail)
+      if (inBody instanceof RequestError) return exchange.fail(inBody.detail)
       const { names } = this.#inForm
       const twice = names.find((_name, index) => inQuery[index] !== undefined && inBody[index] !== undefined)
       if (twice !== undefined)
@@ -88,7 +88,7 @@ export class FieldReader<Given extends Fields> {
     })
   }
 
-  #parseForm(form: Buffer): Unchecked | Refusal {
+  #parseForm(form: Buffer): Unchecked | RequestError {
     const lists: Record<string, Buffer[]> = {}
     let isTooLong = false
     // Beyond its limit a field is no longer repeatable, which stops the parser. A form can hold half a million short
@@ -99,7 +99,7 @@ export class FieldReader<Given extends Fields> {
       isTooLong ||= (lists[name] ??= []).push(value) > countMax
       return !isTooLong
     })
-    if (values instanceof Refusal) return isTooLong ? lists : values
+    if (values instanceof RequestError) return isTooLong ? lists : values
     return Object.fromEntries(this.#inForm.names.map((name, index) => [name, lists[name] ?? values[index]]))
   }
 
@@ -107,7 +107,7 @@ export class FieldReader<Given extends Fields> {
     const input: Unchecked = {}
     for (const [name, schema] of Object.entries(this.#fields)) {
       const fallback = schema === timeout ? exchange.shared.options.timeoutMsDefault : undefined
-      const value = given[name] === undefined ? fallback : typed(given[name], unwrapped(schema))
+      const value = given[name] === undefined ? fallback : coerce(given[name], unwrap(schema))
       const result = v.safeParse(schema, value, { abortEarly: true })
       if (!result.success) {
         const [{ input: found, message }] = result.issues
@@ -121,7 +121,7 @@ export class FieldReader<Given extends Fields> {
   }
 }
 
-const unwrapped = (schema: Schema): Schema => ('wrapped' in schema ? (schema.wrapped as Schema) : schema)
+const unwrap = (schema: Schema): Schema => ('wrapped' in schema ? (schema.wrapped as Schema) : schema)
 
 /** The first action of this type in a schema's pipe, which may begin with another pipe. */
 function actionOf(schema: object, type: string): { readonly requirement?: number } | undefined {
@@ -134,25 +134,25 @@ function actionOf(schema: object, type: string): { readonly requirement?: number
  * A form has only bytes. This gives a field the type that its schema expects, if it is written as one. Anything else is
  * left for the schema to reject. In JSON, a number may also be a string of digits.
  */
-function typed(given: unknown, schema: Schema): unknown {
-  if (Array.isArray(given)) return 'item' in schema ? given.map((each) => typed(each, schema.item as Schema)) : given
+function coerce(given: unknown, schema: Schema): unknown {
+  if (Array.isArray(given)) return 'item' in schema ? given.map((each) => coerce(each, schema.item as Schema)) : given
   if (Buffer.isBuffer(given)) {
     if (schema.type === 'custom' || !isUtf8(given)) return given
     const text = given.toString()
-    return schema.type === 'boolean' ? (FLAGS.get(text) ?? text) : typed(text, schema)
+    return schema.type === 'boolean' ? (FLAGS.get(text) ?? text) : coerce(text, schema)
   }
   if (typeof given !== 'string') return given
   // A number or a word, such as `db=all`, has the number as its first option.
-  if (schema.type === 'union') return typed(given, (schema as v.UnionSchema<[Schema], undefined>).options[0])
+  if (schema.type === 'union') return coerce(given, (schema as v.UnionSchema<[Schema], undefined>).options[0])
   if (schema.type !== 'number') return given
-  return (actionOf(schema, 'integer') === undefined ? DECIMAL_NUMBER : WHOLE_NUMBER).test(given) ? Number(given) : given
+  return (actionOf(schema, 'integer') === undefined ? DECIMAL_NUMBER : INTEGER).test(given) ? Number(given) : given
 }
 
-function parseBody(exchange: Exchange, body: Buffer, known: FormFields): Array<Buffer | undefined> | Refusal {
+function parseBody(exchange: Exchange, body: Buffer, known: FormFields): Array<Buffer | undefined> | RequestError {
   const format = formatOf(exchange)
-  if (format instanceof Refusal) return format
+  if (format instanceof RequestError) return format
   return (
-    charsetProblem(exchange.request.headers['content-type'], format, body) ??
+    validateCharset(exchange.request.headers['content-type'], format, body) ??
     (format === 'form' ? parseForm(body, known) : parseJsonFields(body, known))
   )
 }

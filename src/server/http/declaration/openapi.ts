@@ -1,7 +1,7 @@
 /** Writes the OpenAPI 3.1 document of a list of routes. */
 import { toJsonSchema } from '@valibot/to-json-schema'
-import { type AnswerShape, type Route, errorAnswer, jsonAnswer, byPathAndMethod } from './route.js'
-import { type Fields, type Schema, whole } from './schemas.js'
+import { type ResponseShape, type Route, errorResponse, jsonResponse, byPathAndMethod } from './route.js'
+import { type Fields, type Schema, integer } from './schemas.js'
 
 export type JsonSchema = Readonly<Record<string, unknown>>
 
@@ -39,9 +39,9 @@ export type Paths = Record<string, Record<string, Operation>>
 /** The version of the HTTP interface, which is also in its paths. */
 const VERSION = '1'
 
-const anyError: AnswerShape = {
-  ...errorAnswer('An error. docs/reference/errors.md has a table of all codes.'),
-  headers: { 'Retry-After': whole('With 429 and 503: after how many seconds to try again.') }
+const anyError: ResponseShape = {
+  ...errorResponse('An error. docs/reference/errors.md has a table of all codes.'),
+  headers: { 'Retry-After': integer('With 429 and 503: after how many seconds to try again.') }
 }
 
 const mapValues = <From, To>(record: Readonly<Record<string, From>>, map: (value: From) => To): Record<string, To> =>
@@ -55,7 +55,7 @@ const headOf = (get: Operation): Operation => ({
 })
 
 /** A schema as JSON Schema. OpenAPI has the example beside it. */
-function converted(given: Schema): { schema: JsonSchema; example: unknown } {
+function convertSchema(given: Schema): { schema: JsonSchema; example: unknown } {
   const { $schema, examples, ...schema } = toJsonSchema(given, {
     target: 'draft-2020-12',
     ignoreActions: ['check', 'transform'],
@@ -69,11 +69,11 @@ function fieldOf(given: Schema): Pick<Parameter, 'description' | 'schema' | 'exa
   const {
     schema: { description, ...schema },
     example
-  } = converted(given)
+  } = convertSchema(given)
   return { description, schema, example }
 }
 
-const parametersOf = (fields: Fields, placeOf: (name: string) => Parameter['in']): Parameter[] =>
+const buildParameters = (fields: Fields, placeOf: (name: string) => Parameter['in']): Parameter[] =>
   Object.entries(fields).map(([name, schema]) => ({
     name,
     in: placeOf(name),
@@ -81,10 +81,10 @@ const parametersOf = (fields: Fields, placeOf: (name: string) => Parameter['in']
     ...fieldOf(schema)
   }))
 
-function responseOf({ description, headers, content = {}, items = {} }: AnswerShape): Response {
+function buildResponse({ description, headers, content = {}, items = {} }: ResponseShape): Response {
   const forms = {
-    ...mapValues(content, converted),
-    ...mapValues(items, (item) => ({ schema: { type: 'string' }, 'x-itemSchema': converted(item).schema }))
+    ...mapValues(content, convertSchema),
+    ...mapValues(items, (item) => ({ schema: { type: 'string' }, 'x-itemSchema': convertSchema(item).schema }))
   }
   return {
     description,
@@ -93,7 +93,7 @@ function responseOf({ description, headers, content = {}, items = {} }: AnswerSh
   }
 }
 
-const operationOf = ({
+const buildOperation = ({
   id,
   endpoint,
   summary,
@@ -101,18 +101,18 @@ const operationOf = ({
   fields = {},
   headers = {},
   body,
-  answers
+  responses
 }: Route): Operation => ({
   operationId: id,
   summary,
   description,
   parameters: [
-    ...parametersOf(fields, (name) => (endpoint.includes(`{${name}}`) ? 'path' : 'query')),
-    ...parametersOf(headers, () => 'header')
+    ...buildParameters(fields, (name) => (endpoint.includes(`{${name}}`) ? 'path' : 'query')),
+    ...buildParameters(headers, () => 'header')
   ],
-  ...(body && { requestBody: { ...body, required: true, content: mapValues(body.content, converted) } }),
-  responses: mapValues<AnswerShape | Schema, Response>({ ...answers, default: anyError }, (answer) =>
-    responseOf('kind' in answer ? jsonAnswer(`${summary}.`, answer) : answer)
+  ...(body && { requestBody: { ...body, required: true, content: mapValues(body.content, convertSchema) } }),
+  responses: mapValues<ResponseShape | Schema, Response>({ ...responses, default: anyError }, (response) =>
+    buildResponse('kind' in response ? jsonResponse(`${summary}.`, response) : response)
   )
 })
 
@@ -130,7 +130,7 @@ export function openApiDocument(routes: readonly Route[]): object {
   for (const [path, byMethod] of byPathAndMethod(routes)) {
     const operations: Paths[string] = (paths[path] = {})
     for (const [method, each] of byMethod)
-      operations[method.toLowerCase()] = method === 'HEAD' ? headOf(operationOf(each)) : operationOf(each)
+      operations[method.toLowerCase()] = method === 'HEAD' ? headOf(buildOperation(each)) : buildOperation(each)
   }
   const schemas = {}
   return {

@@ -4,14 +4,14 @@ import { type KvErrorDetail, assert } from '../../../base/index.js'
 import { keyBodyBytesMax } from '../request/body.js'
 import type { Exchange } from '../exchange.js'
 import { queryBytes } from '../request/form.js'
-import { FORM, onlyFormatProblem } from '../request/media.js'
-import type { Need } from '../middleware/access-control.js'
+import { FORM, validateFormat } from '../request/media.js'
+import type { RequiredPermission } from '../middleware/access-control.js'
 import { badRequest } from '../request/refusal.js'
 import { FieldReader, type Input } from './input.js'
 import { type Fields, type Schema, errorSchema, object } from './schemas.js'
 
 /** One of a route's responses, for the OpenAPI document. */
-export interface AnswerShape {
+export interface ResponseShape {
   readonly description: string
   readonly headers?: Fields
   /** The forms of the body, by media type. */
@@ -28,7 +28,7 @@ interface Declaration<Given extends Fields> {
   /** The name of the operation in generated clients. */
   readonly id: string
   readonly endpoint: Endpoint
-  readonly need: Need
+  readonly need: RequiredPermission
   readonly summary: string
   readonly description?: string
   /** The query parameters, and the path parameter in braces. If there are none, the query is ignored. */
@@ -39,7 +39,7 @@ interface Declaration<Given extends Fields> {
    * The responses by status. A bare schema stands for JSON that the summary describes. Any route may also respond with
    * an error.
    */
-  readonly answers: Readonly<Record<number, AnswerShape | Schema>>
+  readonly responses: Readonly<Record<number, ResponseShape | Schema>>
   /** A `GET` is also a `HEAD`, unless this is false. */
   readonly hasHead?: false
 }
@@ -106,8 +106,8 @@ export function formRoute<Given extends Fields>({
     ...declaration,
     body: { content: { [FORM]: object(fields, undefined, example) } },
     serve(exchange) {
-      const problem = onlyFormatProblem('form', exchange.header('content-type'), exchange.header('content-encoding'))
-      if (problem !== undefined) return exchange.fail(problem.detail)
+      const error = validateFormat('form', exchange.header('content-type'), exchange.header('content-encoding'))
+      if (error !== undefined) return exchange.fail(error.detail)
       exchange.withBody(sizeBytesMax, (body) => {
         reader.fromForm(exchange, Buffer.concat([queryBytes(`${exchange.query}&`), body]), (input) => {
           handle(exchange, input)
@@ -159,26 +159,26 @@ export const withoutBody =
       })
   }
 
-export const jsonAnswer = (description: string, schema: Schema): AnswerShape => ({
+export const jsonResponse = (description: string, schema: Schema): ResponseShape => ({
   description,
   content: { 'application/json': schema }
 })
 
-export const errorAnswer = (description: string): AnswerShape => jsonAnswer(description, errorSchema)
+export const errorResponse = (description: string): ResponseShape => jsonResponse(description, errorSchema)
 
 /** The responses to a change that the coordinator decides. */
-export const changeAnswers = (done: Fields): Route['answers'] => ({
-  200: jsonAnswer('The change is decided.', object(done)),
-  404: errorAnswer('There is no such member.'),
-  409: errorAnswer('The change is rejected.')
+export const changeResponses = (done: Fields): Route['responses'] => ({
+  200: jsonResponse('The change is decided.', object(done)),
+  404: errorResponse('There is no such member.'),
+  409: errorResponse('The change is rejected.')
 })
 
 /**
  * Returns the callback that responds to a request for a change. It sends `done` as JSON if the change is in effect, and
  * otherwise the error.
  */
-export function answerChange(exchange: Exchange, done: object): (failure: KvErrorDetail | undefined) => void {
-  return exchange.awaitAnswer((failure: KvErrorDetail | undefined) => {
+export function respondToChange(exchange: Exchange, done: object): (failure: KvErrorDetail | undefined) => void {
+  return exchange.awaitResponse((failure: KvErrorDetail | undefined) => {
     if (failure !== undefined) exchange.fail(failure)
     else exchange.succeedJson(JSON.stringify(done))
   })

@@ -33,20 +33,20 @@ const describable =
   (description?: string, example?: unknown): Given =>
     described(schema, description, example)
 
-export const text = describable(expecting(v.string(), 'a string'))
+export const string = describable(expecting(v.string(), 'a string'))
 export const number = describable(expecting(v.number(), 'a number'))
-export const whole = describable(expecting(v.pipe(v.number(), v.integer(), v.minValue(0)), 'an integer'))
-export const flag = describable(expecting(v.boolean(), 'true, false, 1 or 0'))
+export const integer = describable(expecting(v.pipe(v.number(), v.integer(), v.minValue(0)), 'an integer'))
+export const boolean = describable(expecting(v.boolean(), 'true, false, 1 or 0'))
 /** A field of a query or a form that need not be UTF-8. The document calls it a string. */
 export const bytes = describable(expecting(v.custom<Buffer>(Buffer.isBuffer), 'a string'))
 /** A body that is not text. Without a schema, generated clients give the whole response the type "unknown". */
 export const binary = describable(v.pipe(v.string(), v.metadata({ contentMediaType: 'application/octet-stream' })))
 
 /** A text whose error says what is missing, such as "the name of a node". */
-export const requiredText = (expected: string, description: string, example: string): v.GenericSchema<string> =>
+export const requiredString = (expected: string, description: string, example: string): v.GenericSchema<string> =>
   described(expecting(v.string(), expected), description, example)
 
-export const wholeBetween = (
+export const integerBetween = (
   least: number,
   most: number,
   expected = `an integer from ${least} to ${most}`
@@ -61,10 +61,10 @@ export function seconds(msMax: number, description?: string, example?: number): 
   return described(expecting(schema, expectedSeconds(secondsMax)), description, example)
 }
 
-export const oneOfWords = <const Word extends string>(...words: Word[]): v.GenericSchema<Word> =>
+export const picklist = <const Word extends string>(...words: Word[]): v.GenericSchema<Word> =>
   expecting(v.picklist(words), words.map((word) => `"${word}"`).join(' or '))
 
-export const list = <Item extends Schema>(
+export const array = <Item extends Schema>(
   items: Item,
   description?: string,
   example?: unknown[]
@@ -79,21 +79,21 @@ export const object = <Given extends Fields>(
 export const namedObject = (name: string, ...shape: Parameters<typeof object<Fields>>): Schema =>
   named(name, object(...shape))
 
-export const mapOf = (values: Schema): Schema => v.record(v.string(), values)
-export const anyOf = (...schemas: Schema[]): Schema => v.union(schemas)
+export const record = (values: Schema): Schema => v.record(v.string(), values)
+export const union = (...schemas: Schema[]): Schema => v.union(schemas)
 
 /** A request without this field gets the node's `timeoutMsDefault`. */
 export const timeout = v.optional(
-  described(wholeBetween(1, TIMEOUT_MS_MAX, EXPECTED_TIMEOUT), 'The deadline in ms. The default is 5000.', 10_000),
+  described(integerBetween(1, TIMEOUT_MS_MAX, EXPECTED_TIMEOUT), 'The deadline in ms. The default is 5000.', 10_000),
   5000
 )
 
-export const database = wholeBetween(0, DATABASE_MAX)
+export const database = integerBetween(0, DATABASE_MAX)
 
 export const errorDetailSchema = namedObject('ErrorDetail', {
-  code: oneOfWords(...Object.keys(statusByCode)),
-  message: text(),
-  outcome: described(oneOfWords('unchanged', 'unknown'), '`unknown`: the write may or may not take effect.')
+  code: picklist(...Object.keys(statusByCode)),
+  message: string(),
+  outcome: described(picklist('unchanged', 'unknown'), '`unknown`: the write may or may not take effect.')
 })
 
 export const errorSchema = namedObject('Error', { error: errorDetailSchema })

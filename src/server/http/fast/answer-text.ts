@@ -1,6 +1,6 @@
 import { STATUS_CODES } from 'node:http'
 import { headerLines, flatten } from '../answer/reply.js'
-import type { Answer } from '../base-exchange.js'
+import type { HttpResponse } from '../base-exchange.js'
 
 /** Writes the status lines and headers of responses, byte for byte as node:http does. */
 export class HeadWriter {
@@ -19,7 +19,7 @@ export class HeadWriter {
 
   /** @param nowMs the current time, from `performance.now()` */
   write(
-    { status, common, headers }: Pick<Answer, 'status' | 'common' | 'headers'>,
+    { status, common, headers }: Pick<HttpResponse, 'status' | 'common' | 'headers'>,
     closing: boolean,
     nowMs: number
   ): string {

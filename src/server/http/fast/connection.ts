@@ -1,22 +1,22 @@
 import type { Socket } from 'node:net'
 import { PIPELINED_REQUESTS_MAX, keepOpen } from '../connection/connections.js'
 import type { Connection } from '../connection/connections.js'
-import type { Answer } from '../base-exchange.js'
-import { FastExchange } from './exchange.js'
-import { Incoming } from '../../../net/sockets/index.js'
+import type { HttpResponse } from '../base-exchange.js'
+import { FastPathExchange } from './exchange.js'
+import { SocketReader } from '../../../net/sockets/index.js'
 import type { OtherProtocol } from '../../../net/sockets/index.js'
 import { asLatin1 } from './answer-text.js'
 import type { HeadWriter } from './answer-text.js'
 import type { HeadReader } from './head.js'
-import { LargeRequest } from './large-request.js'
+import { LargeRequestBuffer } from './large-request.js'
 import { assert } from '../../../base/index.js'
 import type { Semaphore } from '../../../base/index.js'
 import { parseSet, parseSetQuery } from '../store/get-set-requests.js'
 import { getValue, setValue } from '../store/get-set-handlers.js'
-import { bodyFormat, charsetProblem } from '../request/media.js'
-import { Refusal } from '../request/refusal.js'
+import { bodyFormat, validateCharset } from '../request/media.js'
+import { RequestError } from '../request/refusal.js'
 import type { HttpShared } from '../shared.js'
-import { cutShort, endWithError } from '../connection/socket-errors.js'
+import { truncatedRequest, endWithError } from '../connection/socket-errors.js'
 import { batch } from '../store/batch-route.js'
 import { keyRequest } from '../store/key-routes.js'
 
@@ -24,37 +24,37 @@ const NOTHING = Buffer.alloc(0)
 const CR = 0x0d
 const LF = 0x0a
 
-/** What all `FastConnection`s of a server share. `FastFront` implements this interface. */
-export interface FastConnections {
+/** What all `FastPathConnection`s of a server share. `FastPathServer` implements this interface. */
+export interface FastPathContext {
   readonly shared: HttpShared
   readonly headReader: HeadReader
   readonly headWriter: HeadWriter
   /**
-   * The bytes of a server's `LargeRequest`s. They are separate from the per-client budgets, because these requests are
+   * The bytes of a server's `LargeRequestBuffer`s. They are separate from the per-client budgets, because these requests are
    * not authenticated yet.
    */
   readonly largeRequestBudget: Semaphore
   readonly other: OtherProtocol | undefined
-  forget(connection: FastConnection): void
+  forget(connection: FastPathConnection): void
   /** Hands a connection over to node:http, with the input that was not processed. */
-  handOver(connection: FastConnection, unread: Buffer): void
+  handOver(connection: FastPathConnection, unread: Buffer): void
 }
 
 /**
  * A connection whose requests so far were all simple ones (`head.ts`), which are parsed here. When any other request
  * arrives, the earlier requests get their responses first, and then the connection is handed over to node:http.
  */
-export class FastConnection {
+export class FastPathConnection {
   readonly record: Connection
   readonly #socket: Socket
-  readonly #incoming: Incoming
-  readonly #front: FastConnections
+  readonly #incoming: SocketReader
+  readonly #front: FastPathContext
   /** Requests whose responses are not sent yet, in order of arrival. */
-  readonly #exchanges: FastExchange[] = []
+  readonly #exchanges: FastPathExchange[] = []
   /** Input that is not processed yet: an unfinished request or, if `#paused`, any number of requests. */
   #unread: Buffer | undefined
   /** Set while `#unread` is the beginning of a large request that is being collected. */
-  #large: LargeRequest | undefined
+  #large: LargeRequestBuffer | undefined
   /** Reading is paused until responses are sent, or until the next time slice. */
   #paused = false
   /**
@@ -78,13 +78,13 @@ export class FastConnection {
   /** When the connection's first bytes arrived, if they do not identify the protocol yet. */
   #undecidedSinceMs = Infinity
 
-  constructor(record: Connection, front: FastConnections) {
+  constructor(record: Connection, front: FastPathContext) {
     this.record = record
     this.#socket = record.socket
     this.#front = front
     this.#other = front.other
     record.isIdle = () => this.#isIdle
-    this.#incoming = new Incoming(this.#socket, this.#onData)
+    this.#incoming = new SocketReader(this.#socket, this.#onData)
     this.#socket.on('end', this.#onEnd).on('drain', this.#onDrain).on('close', this.#onClose)
   }
 
@@ -120,12 +120,12 @@ export class FastConnection {
   }
 
   /** Sends all responses up to the first pending request. */
-  sendAnswered(): void {
+  sendReadyResponses(): void {
     const exchanges = this.#exchanges
-    while (exchanges[0]?.answer !== undefined) {
-      const { answer, isLast } = exchanges[0]
+    while (exchanges[0]?.response !== undefined) {
+      const { response, isLast } = exchanges[0]
       exchanges.shift()
-      if (this.open) this.#send(answer, isLast)
+      if (this.open) this.#send(response, isLast)
     }
     if (exchanges.length > 0) return
     if (this.#paused) this.#resume()
@@ -168,7 +168,7 @@ export class FastConnection {
     const { slice } = this.#front.shared.gate.limits
     this.#endLarge()
     if (slice.isOver && bytes.length > 0) {
-      this.record.slot.awaitSlice(this.#onSlice, 'shed')
+      this.record.permit.awaitSlice(this.#onSlice, 'shed')
       return this.#pause(bytes)
     }
     this.#sinceMs = nowMs
@@ -180,14 +180,14 @@ export class FastConnection {
   #isOutOfTime(): boolean {
     const { slice } = this.#front.shared.gate.limits
     this.#sinceMs = slice.spend(this.#sinceMs)
-    if (slice.isOver) this.record.slot.awaitSlice(this.#onSlice, 'shed')
+    if (slice.isOver) this.record.permit.awaitSlice(this.#onSlice, 'shed')
     return slice.isOver
   }
 
   #parse(bytes: Buffer): void {
     const { headReader, shared } = this.#front
     this.#unread = undefined
-    if (shared.connections.hasGivenUp) {
+    if (shared.connections.hasAborted) {
       this.#socket.destroySoon()
       return
     }
@@ -214,11 +214,12 @@ export class FastConnection {
    */
   #awaitRest(begun: Buffer, isSmall: boolean, sizeBytes: number): void {
     const budget = this.#front.largeRequestBudget
-    const isLarge = !isSmall && sizeBytes > begun.length && !this.#isHalfClosed && LargeRequest.fits(budget, sizeBytes)
+    const isLarge =
+      !isSmall && sizeBytes > begun.length && !this.#isHalfClosed && LargeRequestBuffer.fits(budget, sizeBytes)
     if (this.#wasUnfinished || !(isSmall || isLarge)) return this.#handOver(begun)
     this.#wasUnfinished = true
     if (isLarge)
-      this.#large = new LargeRequest(budget, sizeBytes, () => {
+      this.#large = new LargeRequestBuffer(budget, sizeBytes, () => {
         this.#read(this.#unread ?? NOTHING)
       })
     this.#unread = this.#large?.add(begun) ?? begun
@@ -261,7 +262,7 @@ export class FastConnection {
         ? NOTHING
         : bytes.subarray(headReader.queryStart, headReader.queryEnd)
     const body = hasBody ? bytes.subarray(headReader.bodyStart, headReader.bodyEnd) : NOTHING
-    const exchange = new FastExchange(this, shared, headReader, query, body)
+    const exchange = new FastPathExchange(this, shared, headReader, query, body)
     this.#exchanges.push(exchange)
     exchange.begin(() => {
       if (path === '/get') getValue(exchange, query)
@@ -273,14 +274,14 @@ export class FastConnection {
     if (exchange.isLast) this.#isCloseRequested = true // a later request would get no response
   }
 
-  #set(exchange: FastExchange, query: Buffer, contentType: string | undefined, body: Buffer): void {
+  #set(exchange: FastPathExchange, query: Buffer, contentType: string | undefined, body: Buffer): void {
     const { shared } = this.#front
     const inQuery = parseSetQuery(query, shared.options.timeoutMsDefault)
-    if (inQuery instanceof Refusal) return exchange.fail(inQuery.detail)
+    if (inQuery instanceof RequestError) return exchange.fail(inQuery.detail)
     const format = bodyFormat(contentType, undefined)
-    if (format instanceof Refusal) return exchange.fail(format.detail)
+    if (format instanceof RequestError) return exchange.fail(format.detail)
     assert(format !== 'multipart', 'such a request is left to node:http')
-    setValue(exchange, charsetProblem(contentType, format, body) ?? parseSet(body, format), inQuery)
+    setValue(exchange, validateCharset(contentType, format, body) ?? parseSet(body, format), inQuery)
   }
 
   #pause(unread: Buffer): void {
@@ -306,27 +307,27 @@ export class FastConnection {
    */
   #endOwnSide(): void {
     if (this.#unread === undefined) this.#socket.end()
-    else endWithError(this.#socket, cutShort, this.#front.shared)
+    else endWithError(this.#socket, truncatedRequest, this.#front.shared)
   }
 
   /** Hands the connection over to node:http once all requests before `unread` have their responses. */
   #handOver(unread: Buffer): void {
     if (this.#exchanges.length > 0) return this.#pause(unread)
-    if (this.#isHalfClosed) return endWithError(this.#socket, cutShort, this.#front.shared)
+    if (this.#isHalfClosed) return endWithError(this.#socket, truncatedRequest, this.#front.shared)
     this.#leave()
     this.#front.handOver(this, unread)
   }
 
-  #send(answer: Answer, isLast: boolean): void {
-    const { body, large } = answer
+  #send(response: HttpResponse, isLast: boolean): void {
+    const { body, large } = response
     const socket = this.#socket
     const more = this.#exchanges.length > 0 || this.#isFollowed || this.#unread !== undefined
     // Only the last pending response may close the connection. Otherwise later responses would be lost.
     const closing = isLast || (this.#front.shared.stopping && !more && socket.readableLength === 0)
-    const text = this.#front.headWriter.write(answer, closing, this.record.activeAtMs)
+    const text = this.#front.headWriter.write(response, closing, this.record.activeAtMs)
     if ((more || large !== undefined) && !this.#corked) this.#cork()
     if (large === undefined) {
-      socket.write(text + asLatin1(body, answer.bodyBytes), 'latin1')
+      socket.write(text + asLatin1(body, response.bodyBytes), 'latin1')
     } else {
       large.onWriteStart()
       socket.write(text, 'latin1')

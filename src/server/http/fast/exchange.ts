@@ -1,27 +1,27 @@
-import { type Answer, BaseExchange } from '../base-exchange.js'
+import { type HttpResponse, BaseExchange } from '../base-exchange.js'
 import type { Connection } from '../connection/connections.js'
 import type { HttpShared } from '../shared.js'
 import type { HeadReader, HeaderName } from './head.js'
 
 /** Sends responses in the order of their requests. */
-interface AnswerQueue {
+interface ResponseQueue {
   readonly record: Connection
-  sendAnswered(): void
+  sendReadyResponses(): void
 }
 
 /** A request that was read without node:http, and its response. */
-export class FastExchange extends BaseExchange {
+export class FastPathExchange extends BaseExchange {
   /** Whether the connection is closed after this response. */
   isLast: boolean
   /** The response, once it is known. The queue sends it after the responses to earlier requests. */
-  answer: Answer | undefined
+  response: HttpResponse | undefined
   override readonly hasTerms: boolean
-  readonly #queue: AnswerQueue
+  readonly #queue: ResponseQueue
   readonly #body: Buffer
   readonly #query: Buffer
   readonly #head: HeadReader
 
-  constructor(queue: AnswerQueue, shared: HttpShared, head: HeadReader, query: Buffer, body: Buffer) {
+  constructor(queue: ResponseQueue, shared: HttpShared, head: HeadReader, query: Buffer, body: Buffer) {
     super(head.route.method, head.route.path, queue.record, shared, queue.record.activeAtMs)
     this.isLast = head.isLast
     this.hasTerms = head.hasTerms
@@ -51,16 +51,16 @@ export class FastExchange extends BaseExchange {
   }
 
   /**
-   * Calls `use` at once. The body has arrived in one or two reads or as a `LargeRequest`, so it is smaller than any
+   * Calls `use` at once. The body has arrived in one or two reads or as a `LargeRequestBuffer`, so it is smaller than any
    * route's limit.
    */
   override withBody(_sizeBytesMax: number, use: (body: Buffer) => void): void {
     if (this.reserveBodyBytes(this.#body.length)) use(this.#body)
   }
 
-  protected override send(answer: Answer | undefined): void {
-    this.answer = answer
-    this.isLast ||= this.isSurplus
-    this.#queue.sendAnswered()
+  protected override send(response: HttpResponse | undefined): void {
+    this.response = response
+    this.isLast ||= this.mustClose
+    this.#queue.sendReadyResponses()
   }
 }

@@ -2,10 +2,10 @@ import { Semaphore } from '../../../base/index.js'
 import type { OtherProtocol } from '../../../net/sockets/index.js'
 import { keepOpen } from '../connection/connections.js'
 import type { Connection } from '../connection/connections.js'
-import { HttpStream } from '../connection/http-stream.js'
+import { ThrottledSocketStream } from '../connection/http-stream.js'
 import type { HttpShared } from '../shared.js'
-import { FastConnection } from './connection.js'
-import type { FastConnections } from './connection.js'
+import { FastPathConnection } from './connection.js'
+import type { FastPathContext } from './connection.js'
 import { HeadWriter } from './answer-text.js'
 import { HeadReader } from './head.js'
 
@@ -13,9 +13,9 @@ import { HeadReader } from './head.js'
  * How long a client has to read its pending small responses, as a multiple of the timeout for one large response. Up to
  * 128 small responses can be pending, with 2 MiB in total, whereas a large response has at most 1 MiB.
  */
-const SMALL_ANSWERS_TIMEOUT_FACTOR = 2
+const SMALL_RESPONSES_TIMEOUT_FACTOR = 2
 /**
- * `LargeRequest`s may use this share of the body budget, on top of that budget. They are disabled on a node that queues
+ * `LargeRequestBuffer`s may use this share of the body budget, on top of that budget. They are disabled on a node that queues
  * bodies.
  */
 const LARGE_REQUESTS_SHARE = 1 / 8
@@ -25,18 +25,22 @@ const LARGE_REQUESTS_SHARE = 1 / 8
  * connection starts here. At the first request of another kind, the connection is handed over to node:http, and stays
  * there.
  */
-export class FastFront implements FastConnections {
+export class FastPathServer implements FastPathContext {
   readonly shared: HttpShared
   readonly headReader: HeadReader
   readonly headWriter: HeadWriter
   readonly largeRequestBudget: Semaphore
   readonly other: OtherProtocol | undefined
-  readonly #connections = new Set<FastConnection>()
-  readonly #toNodeHttp: (stream: HttpStream) => void
+  readonly #connections = new Set<FastPathConnection>()
+  readonly #toNodeHttp: (stream: ThrottledSocketStream) => void
   #checkTimer: NodeJS.Timeout | undefined
 
   /** @param toNodeHttp gives node:http a new connection */
-  constructor(shared: HttpShared, other: OtherProtocol | undefined, toNodeHttp: (stream: HttpStream) => void) {
+  constructor(
+    shared: HttpShared,
+    other: OtherProtocol | undefined,
+    toNodeHttp: (stream: ThrottledSocketStream) => void
+  ) {
     this.shared = shared
     this.other = other
     const largeBytesMax = shared.bodyQueue === undefined ? LARGE_REQUESTS_SHARE * shared.bodies.max : 0
@@ -53,23 +57,23 @@ export class FastFront implements FastConnections {
         this.#tick()
       }, this.shared.options.checkIntervalMs).unref()
     }
-    const connection = new FastConnection(record, this)
+    const connection = new FastPathConnection(record, this)
     this.#connections.add(connection)
     if (unread.length > 0) connection.begin(unread)
   }
 
-  forget(connection: FastConnection): void {
+  forget(connection: FastPathConnection): void {
     this.#connections.delete(connection)
   }
 
-  handOver(connection: FastConnection, unread: Buffer): void {
+  handOver(connection: FastPathConnection, unread: Buffer): void {
     this.forget(connection)
     const { record } = connection
     const { socket } = record
     keepOpen(record)
     record.isIdle = () =>
-      record.unansweredCount === 0 && socket.bytesRead === record.bytesAnswered && socket.readableLength === 0
-    const stream = new HttpStream(record, unread, this.shared.gate.limits)
+      record.pendingCount === 0 && socket.bytesRead === record.bytesReadAtLastResponse && socket.readableLength === 0
+    const stream = new ThrottledSocketStream(record, unread, this.shared.gate.limits)
     record.stream = stream
     this.#toNodeHttp(stream)
   }
@@ -86,7 +90,7 @@ export class FastFront implements FastConnections {
     }
     for (const connection of this.#connections) connection.tick()
     const nowMs = performance.now()
-    connections.closeStalled(nowMs, options.answerTimeoutMs * SMALL_ANSWERS_TIMEOUT_FACTOR)
+    connections.closeStalled(nowMs, options.responseTimeoutMs * SMALL_RESPONSES_TIMEOUT_FACTOR)
     connections.forgetStrayBytes(nowMs, options.headersTimeoutMs + 2 * options.checkIntervalMs)
   }
 }

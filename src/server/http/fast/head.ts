@@ -107,7 +107,7 @@ const NAMES = new Set(['te', 'upgrade', 'http2-settings'])
  * Parses the value of a `Connection` header, in lower case. Returns undefined if it has unknown or contradictory
  * options.
  */
-function connectionOptionOf(connection: string): ConnectionOption | undefined {
+function parseConnectionOption(connection: string): ConnectionOption | undefined {
   if (connection === 'keep-alive') return 'keep'
   if (connection === 'close') return 'close'
   let option: ConnectionOption = 'nothing'
@@ -147,7 +147,7 @@ for (const [index, [name, meaning]] of Object.entries(meanings).entries())
 /**
  * If a request of up to this size is incomplete, it is worth waiting for the rest (`unfinished`): many clients send the
  * head and a small body separately. A larger incomplete request is `unsupported`. If only its body is missing,
- * `bodyEnd` is set, and it may become a `LargeRequest`.
+ * `bodyEnd` is set, and it may become a `LargeRequestBuffer`.
  */
 const UNFINISHED_BYTES_MAX = 4096
 
@@ -322,7 +322,7 @@ export class HeadReader {
         case 'type':
           return ((bytes[start] as number) | LOWER_CASE) !== M // a type that starts with "m" may be multipart/form-data
         case 'connection': {
-          this.#connection = connectionOptionOf(bytes.toString('latin1', start, end).toLowerCase())
+          this.#connection = parseConnectionOption(bytes.toString('latin1', start, end).toLowerCase())
           return this.#connection !== undefined
         }
         // Java's HTTP client sends `Upgrade: h2c` (an offer to switch to HTTP/2) with each request, and node:http

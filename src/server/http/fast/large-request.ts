@@ -9,7 +9,7 @@ const REQUEST_BYTES_MAX = 256 * 1024
 const ARRIVAL_MS_MAX = 50
 
 /** Collects a request that takes several reads, in one buffer of its announced size. */
-export class LargeRequest {
+export class LargeRequestBuffer {
   readonly #budget: Semaphore
   readonly #bytes: Buffer
   readonly #timer: NodeJS.Timeout

@@ -1,15 +1,15 @@
 import { guardedApi, Principal } from '../../access/index.js'
-import type { Client, Gate } from '../../access/index.js'
+import type { ClientUsage, Authenticator } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { NodeApi } from '../../../ports/index.js'
-import type { AnsweredRequest, ArrivingRequest, Middleware } from './hooks.js'
+import type { CompletedRequest, ArrivingRequest, Middleware } from './hooks.js'
 
 /**
  * The permission that a client needs before a route is run. Which keys it may read and write is checked later, by the
  * API that the route is given. A route that writes and may give an audit line needs only `read` here, or a reader would
  * be rejected before the route has named the action.
  */
-export type Need = 'nothing' | 'read' | 'write' | 'admin'
+export type RequiredPermission = 'nothing' | 'read' | 'write' | 'admin'
 
 const BEARER = /^bearer +/i
 
@@ -18,29 +18,33 @@ const BEARER = /^bearer +/i
  * administrative actions.
  */
 export class AccessControl implements Middleware {
-  readonly #gate: Gate
+  readonly #gate: Authenticator
   readonly #api: NodeApi
-  readonly #needOf: (method: string, path: string) => Need
-  readonly #apis = new WeakMap<Client, WeakMap<Principal, NodeApi>>()
+  readonly #requiredPermissionOf: (method: string, path: string) => RequiredPermission
+  readonly #apis = new WeakMap<ClientUsage, WeakMap<Principal, NodeApi>>()
   /** Caches the last guarded API, because consecutive requests usually have the same principal. */
-  #last: { readonly principal: Principal; readonly client: Client; readonly api: NodeApi } | undefined
+  #last: { readonly principal: Principal; readonly client: ClientUsage; readonly api: NodeApi } | undefined
 
-  constructor(gate: Gate, api: NodeApi, needOf: (method: string, path: string) => Need) {
+  constructor(
+    gate: Authenticator,
+    api: NodeApi,
+    requiredPermissionOf: (method: string, path: string) => RequiredPermission
+  ) {
     this.#gate = gate
     this.#api = api
-    this.#needOf = needOf
+    this.#requiredPermissionOf = requiredPermissionOf
   }
 
   onRequest(request: ArrivingRequest): KvErrorDetail | undefined {
     const { method, path, caller } = request
-    const need = this.#needOf(method, path)
+    const need = this.#requiredPermissionOf(method, path)
     const principal = this.#gate.identify(caller, {
-      secret: secretIn(request.header('authorization')),
+      secret: parseBearerToken(request.header('authorization')),
       isForwarded: request.isForwarded
     })
     if (!(principal instanceof Principal)) {
       if (need === 'nothing') return undefined
-      if (principal.code === 'unauthorized') this.#gate.noteRefusal(caller.address)
+      if (principal.code === 'unauthorized') this.#gate.recordRejection(caller.address)
       return principal
     }
     request.principal = principal
@@ -52,18 +56,18 @@ export class AccessControl implements Middleware {
     if (excess !== undefined) return excess
     request.api = this.#apiOf(principal, request.client)
     return need === 'admin'
-      ? principal.adminProblem()
-      : principal.hasRight(need)
+      ? principal.authorizeAdmin()
+      : principal.hasPermission(need)
         ? undefined
         : principal.forbidden(`${need} anything`)
   }
 
-  onAnswer(request: AnsweredRequest): void {
+  onResponse(request: CompletedRequest): void {
     if (request.act !== undefined)
       this.#gate.audit(request.principal, request.clientAddress, request.act, request.outcome)
   }
 
-  #apiOf(principal: Principal, client: Client): NodeApi {
+  #apiOf(principal: Principal, client: ClientUsage): NodeApi {
     if (principal !== this.#last?.principal || client !== this.#last.client) {
       const apis = this.#apis.get(client) ?? new WeakMap<Principal, NodeApi>()
       const api = apis.get(principal) ?? guardedApi(this.#api, principal, client, this.#gate.limits.slice)
@@ -75,7 +79,7 @@ export class AccessControl implements Middleware {
 }
 
 /** Another scheme than `Bearer` is meant for a proxy, or is a mistake. It counts as no token. */
-function secretIn(header: string | undefined): string | undefined {
+function parseBearerToken(header: string | undefined): string | undefined {
   if (header === undefined) return undefined
   if (header.startsWith('Bearer g')) return header.slice('Bearer '.length)
   return BEARER.test(header) ? header.replace(BEARER, '') : undefined

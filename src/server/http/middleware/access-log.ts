@@ -1,10 +1,10 @@
-import { ANONYMOUS, type QuietLog, withoutSecrets } from '../../access/index.js'
+import { ANONYMOUS, type RateLimitedLogger, redactSecrets } from '../../access/index.js'
 import type { Logger } from '../../../base/index.js'
 import { quote } from '../request/refusal.js'
-import type { AnsweredRequest, Middleware } from './hooks.js'
+import type { CompletedRequest, Middleware } from './hooks.js'
 
 /** The statuses of rejected requests, whose number no client rate limit bounds. */
-const REFUSALS: ReadonlySet<number> = new Set([401, 403, 429])
+const REJECTIONS: ReadonlySet<number> = new Set([401, 403, 429])
 
 /**
  * Logs a line for each request, without its key and value. Lines for rejections, which no rate limit bounds, are
@@ -12,16 +12,16 @@ const REFUSALS: ReadonlySet<number> = new Set([401, 403, 429])
  */
 export class AccessLog implements Middleware {
   readonly #log: Logger
-  readonly #quiet: QuietLog
+  readonly #rateLimitedLog: RateLimitedLogger
   readonly #level: 'debug' | 'info'
 
-  constructor(log: Logger, quiet: QuietLog, level: 'debug' | 'info' = 'debug') {
+  constructor(log: Logger, rateLimitedLog: RateLimitedLogger, level: 'debug' | 'info' = 'debug') {
     this.#log = log
-    this.#quiet = quiet
+    this.#rateLimitedLog = rateLimitedLog
     this.#level = level
   }
 
-  onAnswer({
+  onResponse({
     method,
     path,
     principal,
@@ -31,10 +31,10 @@ export class AccessLog implements Middleware {
     bodyBytes,
     responseBytes,
     durationMs
-  }: AnsweredRequest): void {
+  }: CompletedRequest): void {
     const fields = {
       method,
-      path: quote(withoutSecrets(path)),
+      path: quote(redactSecrets(path)),
       who: principal.name,
       clientAddress,
       status,
@@ -42,8 +42,8 @@ export class AccessLog implements Middleware {
       responseBytes,
       durationMs: Math.round(durationMs * 1000) / 1000
     }
-    if (client.name === ANONYMOUS.name || REFUSALS.has(status))
-      this.#quiet.write(this.#level, 'http request', fields, `${principal.name} ${status}`)
+    if (client.name === ANONYMOUS.name || REJECTIONS.has(status))
+      this.#rateLimitedLog.write(this.#level, 'http request', fields, `${principal.name} ${status}`)
     else this.#log[this.#level]('http request', fields)
   }
 }

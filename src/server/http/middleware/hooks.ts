@@ -1,4 +1,4 @@
-import type { Caller, Client, Principal } from '../../access/index.js'
+import type { Caller, ClientUsage, Principal } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { NodeApi } from '../../../ports/index.js'
 import type { HeaderName } from '../fast/head.js'
@@ -27,7 +27,7 @@ export interface ArrivingRequest extends RequestInfo {
   /** The node's API, restricted to the permissions of `principal`. */
   api: NodeApi
   /** The client whose limits the request counts against, from `countAgainstLimits` on. */
-  readonly client: Client
+  readonly client: ClientUsage
   /**
    * Counts the connection, and if `hasRate` the request, for the client that was admitted. Returns the error if that
    * exceeds a limit.
@@ -46,12 +46,12 @@ export interface ArrivingRequest extends RequestInfo {
 }
 
 /** A request whose response is decided. */
-export interface AnsweredRequest extends RequestInfo {
+export interface CompletedRequest extends RequestInfo {
   /**
    * The client that the request was charged to. It is the anonymous client if the request was unauthenticated, or its
    * route needs no token.
    */
-  readonly client: Client
+  readonly client: ClientUsage
   /** 499 if the client disconnected before the response. */
   readonly status: number
   /** `done`, the code of the error, or `abandoned` if the request got no response from a route. */
@@ -77,21 +77,21 @@ export interface Middleware {
   /**
    * Called exactly once for each request when its response is decided, even if the request was rejected or malformed.
    */
-  onAnswer?(request: AnsweredRequest): void
+  onResponse?(request: CompletedRequest): void
 }
 
 /** Calls the middleware for every request of a server. */
 export class MiddlewareChain {
   readonly #onRequest: ReadonlyArray<Required<Pick<Middleware, 'onRequest'>>>
-  readonly #onAnswer: ReadonlyArray<Required<Pick<Middleware, 'onAnswer'>>>
+  readonly #onResponse: ReadonlyArray<Required<Pick<Middleware, 'onResponse'>>>
 
   constructor(middleware: readonly Middleware[]) {
     this.#onRequest = middleware.filter((each): each is Required<Middleware> => each.onRequest !== undefined)
-    this.#onAnswer = middleware.filter((each): each is Required<Middleware> => each.onAnswer !== undefined)
+    this.#onResponse = middleware.filter((each): each is Required<Middleware> => each.onResponse !== undefined)
   }
 
   /** Why the request is rejected, or undefined if it is accepted. */
-  refusal(request: ArrivingRequest): KvErrorDetail | undefined {
+  checkRequest(request: ArrivingRequest): KvErrorDetail | undefined {
     for (const each of this.#onRequest) {
       const detail = each.onRequest(request)
       if (detail !== undefined) return detail
@@ -99,7 +99,7 @@ export class MiddlewareChain {
     return undefined
   }
 
-  answered(request: AnsweredRequest): void {
-    for (const each of this.#onAnswer) each.onAnswer(request)
+  notifyResponse(request: CompletedRequest): void {
+    for (const each of this.#onResponse) each.onResponse(request)
   }
 }

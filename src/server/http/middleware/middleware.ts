@@ -1,8 +1,8 @@
-import type { QuietLog } from '../../access/index.js'
+import type { RateLimitedLogger } from '../../access/index.js'
 import type { Logger } from '../../../base/index.js'
 import { AccessLog } from './access-log.js'
 import type { Middleware } from './hooks.js'
-import { WebPages } from './web-pages.js'
+import { CorsGuard } from './web-pages.js'
 
 /** The settings of a node that its middleware depends on. */
 export interface MiddlewareSettings {
@@ -17,16 +17,16 @@ export interface MiddlewareSettings {
 
 /**
  * Lists the middleware that a node runs for every HTTP request, in the order in which it runs. Add limits and logs
- * here. The server appends `AccessControl`, so that it cannot be forgotten, and `RequestCounts`, because it needs these
+ * here. The server appends `AccessControl`, so that it cannot be forgotten, and `RequestCounter`, because it needs these
  * counts for `/status`.
  */
-export function middlewareOf(
+export function createMiddleware(
   { origins, advertisedHost, clientAddress, logLevel, hasAccessLog }: MiddlewareSettings,
   log: Logger,
-  quiet: QuietLog
+  quiet: RateLimitedLogger
 ): readonly Middleware[] {
   return [
-    new WebPages(origins, [advertisedHost, clientAddress?.host ?? advertisedHost]),
+    new CorsGuard(origins, [advertisedHost, clientAddress?.host ?? advertisedHost]),
     ...(hasAccessLog || logLevel === 'debug' ? [new AccessLog(log, quiet, hasAccessLog ? 'info' : 'debug')] : [])
   ]
 }

@@ -1,10 +1,10 @@
 import type { RouteCounts } from '../../metrics/index.js'
-import type { AnsweredRequest, Middleware } from './hooks.js'
+import type { CompletedRequest, Middleware } from './hooks.js'
 
 const none = (): RouteCounts => ({ '2xx': 0, '4xx': 0, '5xx': 0, responseBytes: 0, totalMs: 0 })
 
 /** Counts the responses of each route by the class of their status, for `/status` and `/metrics`. */
-export class RequestCounts implements Middleware {
+export class RequestCounter implements Middleware {
   readonly #byPath: ReadonlyMap<string, RouteCounts>
   /** Malformed requests and unknown paths, counted together: a client could invent any number of paths. */
   readonly #others = none()
@@ -13,7 +13,7 @@ export class RequestCounts implements Middleware {
     this.#byPath = new Map(Array.from(paths, (path) => [path, none()] as const))
   }
 
-  onAnswer({ path, status, responseBytes, durationMs }: AnsweredRequest): void {
+  onResponse({ path, status, responseBytes, durationMs }: CompletedRequest): void {
     const counts = this.#byPath.get(path) ?? this.#others
     if (status < 400) counts['2xx']++ // 304 is a success too
     else if (status < 500) counts['4xx']++

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { KvErrorDetail } from '../../../base/index.js'
-import { wantsPage } from '../request/media.js'
+import { wantsHtml } from '../request/media.js'
 import { quote } from '../request/refusal.js'
 import type { ArrivingRequest, Middleware } from './hooks.js'
 
@@ -15,7 +15,7 @@ const PREFLIGHT_SECONDS = 7200
  * on its visitor's machine, even if the node listens only on localhost. If the site also pointed its own host name at
  * that machine (DNS rebinding), its page could read all data too.
  */
-export class WebPages implements Middleware {
+export class CorsGuard implements Middleware {
   readonly #origins: ReadonlySet<string>
   /** Host names in lower case that browsers may use for this node, besides `localhost` and IP addresses. */
   readonly #hosts: ReadonlySet<string>
@@ -37,9 +37,9 @@ export class WebPages implements Middleware {
   onRequest(request: ArrivingRequest): KvErrorDetail | undefined {
     if (!isFromBrowser(request)) return undefined
     const origin = request.header('origin')
-    // `#refusal` checks `Host`. A request whose `Origin` is allowed may skip that check, because the browser sets
+    // `#checkUnlistedOrigin` checks `Host`. A request whose `Origin` is allowed may skip that check, because the browser sets
     // `Origin` and no page can forge it.
-    if (!this.#isAllowed(origin)) return this.#refusal(request, origin)
+    if (!this.#isAllowed(origin)) return this.#checkUnlistedOrigin(request, origin)
     if (origin !== undefined) this.#addCorsHeaders(request, origin)
     return undefined
   }
@@ -80,10 +80,10 @@ export class WebPages implements Middleware {
    * Checks a request whose `Origin` is missing or not allowed. Returns undefined if other headers show that it is safe
    * to accept.
    */
-  #refusal(request: ArrivingRequest, origin: string | undefined): KvErrorDetail | undefined {
+  #checkUnlistedOrigin(request: ArrivingRequest, origin: string | undefined): KvErrorDetail | undefined {
     const host = request.header('host') ?? ''
     if (!this.#isOwnHost(host)) return { code: 'host_unknown', host: quote(host) }
-    if (isLinkToPage(request, origin)) return undefined
+    if (isLinkToUi(request, origin)) return undefined
     // Browsers send no `Origin` for links and pictures, so only `Referer` names the page. `Host` is checked above even
     // if `Referer` is allowed, because an allowed page could link to an attacker's host name that resolves to this
     // node. The browser would treat the response as part of the attacker's site, and let that site's pages read it.
@@ -128,12 +128,12 @@ function isFromBrowser(request: ArrivingRequest): boolean {
  * Whether a link has led to the node's web UI. That is the same file for everyone, and the linking site can neither
  * read nor frame it.
  */
-const isLinkToPage = (request: ArrivingRequest, origin: string | undefined): boolean =>
+const isLinkToUi = (request: ArrivingRequest, origin: string | undefined): boolean =>
   origin === undefined &&
   request.method === 'GET' &&
   request.path === '/' &&
   request.header('sec-fetch-mode') === 'navigate' &&
-  wantsPage(request)
+  wantsHtml(request)
 
 /** The origin of a URL, or undefined if the URL is missing or invalid. */
 function originOf(url: string | undefined): string | undefined {

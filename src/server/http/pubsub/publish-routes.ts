@@ -1,13 +1,13 @@
 import { PAYLOAD_BYTES_MAX, TOPIC_NAME_BYTES_MAX } from '../../../../protocols/pubsub/index.js'
-import type { PublishAnswer, Publication } from '../../../ports/index.js'
+import type { PublishResponse, Publication } from '../../../ports/index.js'
 import { errorObject } from '../answer/error-status.js'
 import { jsonHeaders } from '../answer/reply.js'
 import { MANY_KEYS } from '../connection/request-order.js'
-import { type Route, jsonAnswer, route, s, timeout } from '../declaration/index.js'
+import { type Route, jsonResponse, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { checkObject, encodedBytes, isMostlyStrings, jsonValue, parseJson } from '../request/json-body.js'
-import { encodingProblem } from '../request/media.js'
-import { Refusal, badRequest } from '../request/refusal.js'
+import { validateEncoding } from '../request/media.js'
+import { RequestError, badRequest } from '../request/refusal.js'
 import { withBatchBody } from '../store/batch-route.js'
 import { messageFields, topicName } from './schemas.js'
 
@@ -17,10 +17,10 @@ const OUTSIDE_STRINGS_BYTES_MAX = 512 * BATCH_MESSAGE_COUNT_MAX
 const MESSAGE_FIELD_NAMES = Object.keys(messageFields)
 
 const publishedSchema = s.namedObject('Published', {
-  receivers: s.whole('The subscriptions that match, on this node and all that are connected to it.')
+  receivers: s.integer('The subscriptions that match, on this node and all that are connected to it.')
 })
 const resultsSchema = s.namedObject('PublishedBatch', {
-  results: s.list(s.anyOf(publishedSchema, s.errorSchema), 'One for each message.')
+  results: s.array(s.union(publishedSchema, s.errorSchema), 'One for each message.')
 })
 
 export const publishRoutes: Route[] = [
@@ -35,14 +35,14 @@ export const publishRoutes: Route[] = [
         channel: s.described(topicName, `1 to ${TOPIC_NAME_BYTES_MAX} bytes, percent-encoded.`, 'news'),
         timeout
       },
-      answers: { 200: publishedSchema },
+      responses: { 200: publishedSchema },
       handle(exchange, { channel, timeout: timeoutMs }) {
-        const problem = encodingProblem(exchange.header('content-encoding'))
-        if (problem !== undefined) return exchange.fail(problem.detail)
+        const error = validateEncoding(exchange.header('content-encoding'))
+        if (error !== undefined) return exchange.fail(error.detail)
         exchange.withBody(PAYLOAD_BYTES_MAX, (payload) => {
-          publishAll(exchange, [{ kind: 'channel', channel, payload }], timeoutMs, ([answer]) => {
-            if (answer?.kind === 'failed') exchange.fail(answer.detail)
-            else exchange.succeedJson(JSON.stringify({ receivers: answer?.receiverCount }))
+          publishAll(exchange, [{ kind: 'channel', channel, payload }], timeoutMs, ([response]) => {
+            if (response?.kind === 'failed') exchange.fail(response.detail)
+            else exchange.succeedJson(JSON.stringify({ receivers: response?.receiverCount }))
           })
         })
       }
@@ -59,19 +59,19 @@ export const publishRoutes: Route[] = [
       need: 'write',
       summary: 'Send several messages, in their order',
       fields: { timeout },
-      answers: {
-        200: jsonAnswer('All were sent.', resultsSchema),
-        207: jsonAnswer('Some have an error in place of their result.', resultsSchema)
+      responses: {
+        200: jsonResponse('All were sent.', resultsSchema),
+        207: jsonResponse('Some have an error in place of their result.', resultsSchema)
       },
       handle(exchange, { timeout: timeoutMs }) {
         withBatchBody(exchange, parseMessages, (publications) => {
-          publishAll(exchange, publications, timeoutMs, (answers) => {
-            const results = answers.map((each) =>
+          publishAll(exchange, publications, timeoutMs, (responses) => {
+            const results = responses.map((each) =>
               each.kind === 'failed' ? { error: errorObject(each.detail) } : { receivers: each.receiverCount }
             )
-            const status = answers.some(({ kind }) => kind === 'failed') ? 207 : 200
+            const status = responses.some(({ kind }) => kind === 'failed') ? 207 : 200
             const body = Buffer.from(JSON.stringify({ results }))
-            if (exchange.hasAnswerBudget(body.length)) exchange.succeed(body, jsonHeaders, [], status)
+            if (exchange.hasResponseBudget(body.length)) exchange.succeed(body, jsonHeaders, [], status)
             else exchange.fail({ code: 'write_unknown', reason: 'this node has no capacity for the results' })
           })
         })
@@ -80,7 +80,7 @@ export const publishRoutes: Route[] = [
     body: {
       content: {
         'application/json': s.object(
-          { messages: s.list(s.object(messageFields), `1 to ${BATCH_MESSAGE_COUNT_MAX}.`) },
+          { messages: s.array(s.object(messageFields), `1 to ${BATCH_MESSAGE_COUNT_MAX}.`) },
           undefined,
           { messages: [{ channel: 'news', value: 'hello' }] }
         )
@@ -94,35 +94,35 @@ function publishAll(
   exchange: Exchange,
   publications: readonly Publication[],
   timeoutMs: number,
-  done: (answers: readonly PublishAnswer[]) => void
+  done: (responses: readonly PublishResponse[]) => void
 ): void {
   exchange.runInOrder(MANY_KEYS, () => {
-    const answers = new Array<PublishAnswer>(publications.length)
+    const responses = new Array<PublishResponse>(publications.length)
     let leftCount = publications.length
     for (const [index, publication] of publications.entries()) {
       exchange.api.pubsub.publish(
         publication,
         { timeoutMs },
-        exchange.awaitAnswer((answer) => {
-          answers[index] = answer
-          if (--leftCount === 0) done(answers)
+        exchange.awaitResponse((response) => {
+          responses[index] = response
+          if (--leftCount === 0) done(responses)
         })
       )
     }
   })
 }
 
-function parseMessages(body: Buffer): Publication[] | Refusal {
+function parseMessages(body: Buffer): Publication[] | RequestError {
   const wrongCount = badRequest('messages', `must be a list of 1 to ${BATCH_MESSAGE_COUNT_MAX} messages`)
   const parsed = isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX) ? parseJson(body) : wrongCount
-  const fields = parsed instanceof Refusal ? parsed : checkObject('body', parsed, ['messages'])
-  if (fields instanceof Refusal) return fields
+  const fields = parsed instanceof RequestError ? parsed : checkObject('body', parsed, ['messages'])
+  if (fields instanceof RequestError) return fields
   const { messages } = fields
   if (!Array.isArray(messages) || messages.length === 0 || messages.length > BATCH_MESSAGE_COUNT_MAX) return wrongCount
   const publications: Publication[] = []
   for (const [index, message] of messages.entries()) {
-    const found = publicationOf(message)
-    if (found instanceof Refusal) {
+    const found = parsePublication(message)
+    if (found instanceof RequestError) {
       const { detail } = found
       return detail.code === 'bad_request' ? badRequest(`messages[${index}].${detail.field}`, detail.reason) : found
     }
@@ -131,13 +131,13 @@ function parseMessages(body: Buffer): Publication[] | Refusal {
   return publications
 }
 
-function publicationOf(message: unknown): Publication | Refusal {
+function parsePublication(message: unknown): Publication | RequestError {
   const fields = checkObject('message', message, MESSAGE_FIELD_NAMES)
-  if (fields instanceof Refusal) return fields
+  if (fields instanceof RequestError) return fields
   const channel = encodedBytes('channel', fields.channel, 'channelEncoding', fields.channelEncoding)
-  if (channel instanceof Refusal) return channel
+  if (channel instanceof RequestError) return channel
   if (channel === undefined || channel.length === 0 || channel.length > TOPIC_NAME_BYTES_MAX)
     return badRequest('channel', `must have 1 to ${TOPIC_NAME_BYTES_MAX} bytes`)
   const payload = jsonValue(fields)
-  return payload instanceof Refusal ? payload : { kind: 'channel', channel, payload }
+  return payload instanceof RequestError ? payload : { kind: 'channel', channel, payload }
 }

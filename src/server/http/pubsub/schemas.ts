@@ -9,4 +9,4 @@ export const topicName = s.expecting(
   `a name of 1 to ${TOPIC_NAME_BYTES_MAX} bytes`
 )
 
-export const messageFields = { channel: s.text(), channelEncoding: base64('channel'), ...valueInJson }
+export const messageFields = { channel: s.string(), channelEncoding: base64('channel'), ...valueInJson }

@@ -2,10 +2,10 @@ import * as v from 'valibot'
 import { TOPIC_NAME_BYTES_MAX } from '../../../../protocols/pubsub/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
 import { type Publication, type Subscriber, type Topic, UNREAD_MESSAGES_BYTES_MAX } from '../../../ports/index.js'
-import { AnswerStream, Piece, type StreamOwner } from '../answer/answer-stream.js'
+import { ResponseStream, SharedChunk, type StreamOwner } from '../answer/answer-stream.js'
 import { KEEP_ALIVE, admitEventStream, endEventStream, eventHeaders } from '../answer/event-stream.js'
 import { JsonWriter } from '../answer/json-writer.js'
-import { answersOverloaded } from '../answer/reply.js'
+import { responsesOverloaded } from '../answer/reply.js'
 import { MANY_KEYS } from '../connection/request-order.js'
 import { type Input, type Route, formRoute, route, s } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
@@ -22,7 +22,7 @@ const TOPIC_COUNT = `a subscription has 1 to ${TOPIC_COUNT_MAX} channels and pat
 const WAITING_OVERHEAD_BYTES = 128
 
 const names = (description: string, example: string): v.GenericSchema<Buffer[] | undefined> =>
-  s.optional(s.described(v.pipe(s.list(topicName), v.maxLength(TOPIC_COUNT_MAX, TOPIC_COUNT)), description, [example]))
+  s.optional(s.described(v.pipe(s.array(topicName), v.maxLength(TOPIC_COUNT_MAX, TOPIC_COUNT)), description, [example]))
 
 const fields = {
   channel: names('Channels. Give at least one channel or pattern.', 'news'),
@@ -31,11 +31,11 @@ const fields = {
 
 const eventDataSchema = s.named(
   'SubscriptionData',
-  s.anyOf(
+  s.union(
     s.object({}, 'Of `subscribed` and `gap`.'),
     s.object(
       {
-        pattern: s.optional(s.text('The pattern that has matched. Absent for a subscription to the channel itself.')),
+        pattern: s.optional(s.string('The pattern that has matched. Absent for a subscription to the channel itself.')),
         patternEncoding: base64('pattern'),
         ...messageFields
       },
@@ -45,7 +45,7 @@ const eventDataSchema = s.named(
   )
 )
 
-const answers = {
+const responses = {
   200: { description: 'Events, until one side ends the subscription.', items: { 'text/event-stream': eventDataSchema } }
 }
 
@@ -61,7 +61,7 @@ export const subscribeRoutes: Route[] = [
       'One without a name is a message. `gap`: earlier messages may have been missed. ' +
       '`ended`: the last event, with the reason.',
     fields,
-    answers,
+    responses,
     handle: begin
   }),
   formRoute({
@@ -72,7 +72,7 @@ export const subscribeRoutes: Route[] = [
     fields,
     example: { channel: ['news'] },
     sizeBytesMax: FORM_BYTES_MAX,
-    answers,
+    responses,
     handle: begin
   })
 ]
@@ -87,22 +87,22 @@ function begin(exchange: Exchange, { channel: channels = [], pattern: patterns =
     return exchange.fail(badRequest('channel', `${TOPIC_COUNT}, found ${topics.length}`).detail)
   exchange.runInOrder(MANY_KEYS, () => {
     exchange.releaseBody()
-    new MessageStream(exchange).start(topics)
+    new SubscriptionStream(exchange).start(topics)
   })
 }
 
 /** A publication is encoded once, however many subscribers it has. */
-const pieces = new WeakMap<Publication, Piece>()
+const chunks = new WeakMap<Publication, SharedChunk>()
 
 /** Encodes the event from its field `channel` on. What precedes that depends on the subscription. */
-function pieceOf(publication: Publication): Piece {
-  const known = pieces.get(publication)
+function encodePublication(publication: Publication): SharedChunk {
+  const known = chunks.get(publication)
   if (known !== undefined) return known
   const { channel, payload } = publication
   const json = new JsonWriter(channel.length + payload.length + 64).ascii('"channel":')
-  const piece = new Piece(json.string(channel, 'channelEncoding').ascii(',').value(payload).ascii('}\n\n').bytes)
-  pieces.set(publication, piece)
-  return piece
+  const chunk = new SharedChunk(json.string(channel, 'channelEncoding').ascii(',').value(payload).ascii('}\n\n').bytes)
+  chunks.set(publication, chunk)
+  return chunk
 }
 
 function startOf({ kind, name }: Topic): string {
@@ -112,15 +112,15 @@ function startOf({ kind, name }: Topic): string {
 }
 
 interface WaitingMessage {
-  readonly piece: Piece
+  readonly chunk: SharedChunk
   readonly topic: Topic
 }
 
 /** One subscription, from its request to its end. */
-class MessageStream implements Subscriber, StreamOwner {
+class SubscriptionStream implements Subscriber, StreamOwner {
   readonly #exchange: Exchange
   /** Undefined until the subscription is confirmed. Until then, an error is an ordinary response. */
-  #stream: AnswerStream | undefined
+  #stream: ResponseStream | undefined
   /** The messages that came before the confirmation, or while the stream was full. They count as unread responses. */
   readonly #waiting = new Set<WaitingMessage>()
   #waitingBytes = 0
@@ -148,10 +148,10 @@ class MessageStream implements Subscriber, StreamOwner {
     pubsub.subscribe(
       this,
       topics,
-      exchange.awaitAnswer((failure) => {
+      exchange.awaitResponse((failure) => {
         if (failure !== undefined) exchange.fail(failure.detail)
         if (exchange.settled) return
-        this.#stream = new AnswerStream(exchange, eventHeaders, this)
+        this.#stream = new ResponseStream(exchange, eventHeaders, this)
         this.#stream.writeText('id: 1\nevent: subscribed\ndata: {}\n\n')
         this.onDrain()
       })
@@ -161,14 +161,14 @@ class MessageStream implements Subscriber, StreamOwner {
   deliver(publication: Publication, topic: Topic): void {
     const exchange = this.#exchange
     if (exchange.settled) return
-    const piece = pieceOf(publication)
-    if (this.#waiting.size === 0 && this.#stream?.hasCapacity() === true) return this.#write(piece, topic)
-    const { answers } = exchange.shared
-    if (this.#waitingBytes >= UNREAD_MESSAGES_BYTES_MAX || !piece.hold(answers, exchange.client))
+    const chunk = encodePublication(publication)
+    if (this.#waiting.size === 0 && this.#stream?.hasCapacity() === true) return this.#write(chunk, topic)
+    const { responses } = exchange.shared
+    if (this.#waitingBytes >= UNREAD_MESSAGES_BYTES_MAX || !chunk.hold(responses, exchange.client))
       return exchange.fail({ code: 'reader_too_slow', of: 'messages' })
-    answers.add(exchange.client, WAITING_OVERHEAD_BYTES)
-    this.#waitingBytes += piece.content.length + WAITING_OVERHEAD_BYTES
-    this.#waiting.add({ piece, topic })
+    responses.add(exchange.client, WAITING_OVERHEAD_BYTES)
+    this.#waitingBytes += chunk.content.length + WAITING_OVERHEAD_BYTES
+    this.#waiting.add({ chunk, topic })
   }
 
   gap(): void {
@@ -187,7 +187,7 @@ class MessageStream implements Subscriber, StreamOwner {
     }
     for (const message of this.#waiting) {
       if (this.#stream?.hasCapacity() !== true) return
-      this.#write(message.piece, message.topic)
+      this.#write(message.chunk, message.topic)
       this.#remove(message)
     }
   }
@@ -196,15 +196,15 @@ class MessageStream implements Subscriber, StreamOwner {
     endEventStream(this.#stream, detail)
   }
 
-  #write(piece: Piece, topic: Topic): void {
-    if (this.#stream?.write(piece, startOf(topic)) === false) this.#exchange.fail(answersOverloaded)
+  #write(chunk: SharedChunk, topic: Topic): void {
+    if (this.#stream?.write(chunk, startOf(topic)) === false) this.#exchange.fail(responsesOverloaded)
   }
 
   #remove(message: WaitingMessage): void {
     if (!this.#waiting.delete(message)) return
     const { client, shared } = this.#exchange
-    message.piece.release(shared.answers)
-    shared.answers.release(client, WAITING_OVERHEAD_BYTES)
-    this.#waitingBytes -= message.piece.content.length + WAITING_OVERHEAD_BYTES
+    message.chunk.release(shared.responses)
+    shared.responses.release(client, WAITING_OVERHEAD_BYTES)
+    this.#waitingBytes -= message.chunk.content.length + WAITING_OVERHEAD_BYTES
   }
 }

@@ -12,7 +12,7 @@ const SMALL_BYTES = 64 * 1024
  * bodies. A body that has lost its permit is still read and still counts towards the server's memory limit for bodies,
  * but no longer towards this queue's size limit.
  */
-const PLACE_MS_MAX = 2000
+const PERMIT_MS_MAX = 2000
 /**
  * A body enters the queue once more than this many bytes of it have arrived. So a client that sends only headers delays
  * no other request.
@@ -65,7 +65,7 @@ export class BodyQueue {
   readonly #sizeBytesMax: number
   readonly #after: After
   /** Holds the announced sizes of the bodies that have a permit. */
-  readonly #places = new Semaphore((held, sizeBytes) => held === 0 || held + sizeBytes <= this.#sizeBytesMax)
+  readonly #permits = new Semaphore((held, sizeBytes) => held === 0 || held + sizeBytes <= this.#sizeBytesMax)
 
   /**
    * @param sizeBytesMax the maximum total size of the bodies that hold a permit (being read, or awaiting a response). A
@@ -79,33 +79,33 @@ export class BodyQueue {
   /**
    * Pauses a body until its turn comes.
    * @param sizeBytes the announced size, or NaN if there is none
-   * @param refuse rejects the request. It is called if too many bodies are waiting, or if this one has waited too long
+   * @param reject rejects the request. It is called if too many bodies are waiting, or if this one has waited too long
    * @returns a function to call once the request has its response, or undefined if the body has not entered the queue
    */
-  enter(body: PausableBody, sizeBytes: number, refuse: () => void): (() => void) | undefined {
+  enter(body: PausableBody, sizeBytes: number, reject: () => void): (() => void) | undefined {
     if (!(sizeBytes > SMALL_BYTES)) return undefined
-    if (this.#places.waitingCount * SMALL_BYTES >= 2 * this.#sizeBytesMax) {
-      refuse()
+    if (this.#permits.waitingCount * SMALL_BYTES >= 2 * this.#sizeBytesMax) {
+      reject()
       return undefined
     }
     const entry: Entry = {
       body,
       sizeBytes,
       hasPlace: false,
-      cancelTimer: this.#after(WAIT_MS_MAX, refuse),
-      resume: () => this.#place(entry)
+      cancelTimer: this.#after(WAIT_MS_MAX, reject),
+      resume: () => this.#grantPermit(entry)
     }
     body.pause()
-    this.#places.acquire(sizeBytes, entry)
+    this.#permits.acquire(sizeBytes, entry)
     return () => {
       this.#leave(entry)
     }
   }
 
-  #place(entry: Entry): void {
+  #grantPermit(entry: Entry): void {
     entry.hasPlace = true
     entry.cancelTimer()
-    this.#watch(entry, PLACE_MS_MAX)
+    this.#watch(entry, PERMIT_MS_MAX)
     entry.body.resume()
   }
 
@@ -124,7 +124,7 @@ export class BodyQueue {
     entry.cancelTimer()
     if (entry.hasPlace) {
       entry.hasPlace = false
-      this.#places.release(entry.sizeBytes)
-    } else if (this.#places.cancel(entry)) entry.body.resume()
+      this.#permits.release(entry.sizeBytes)
+    } else if (this.#permits.cancel(entry)) entry.body.resume()
   }
 }

@@ -29,7 +29,7 @@ interface BodyOwner {
   readonly settled: boolean
   continueBody(): void
   queueBody(): boolean
-  refuseBody(sizeBytesMax: number): void
+  rejectBody(sizeBytesMax: number): void
   reserveBodyBytes(sizeBytes: number): boolean
   run(step: () => void): void
   abandon(): void
@@ -47,7 +47,7 @@ export function readBody(exchange: BodyOwner, routeBytesMax: number, done: (body
   const sizeBytesMax = Math.min(routeBytesMax, exchange.shared.bodies.max)
   // Without a length this is NaN, which is not greater than anything.
   if (Number(request.headers['content-length']) > sizeBytesMax) {
-    exchange.refuseBody(sizeBytesMax)
+    exchange.rejectBody(sizeBytesMax)
     return
   }
   exchange.continueBody()
@@ -58,7 +58,7 @@ export function readBody(exchange: BodyOwner, routeBytesMax: number, done: (body
   request.on('data', (chunk: Buffer) => {
     if (exchange.settled) return
     if (length + chunk.length > sizeBytesMax) {
-      exchange.refuseBody(sizeBytesMax)
+      exchange.rejectBody(sizeBytesMax)
       return
     }
     if (mayQueue && length + chunk.length > PROGRESS_BYTES_MIN) {

@@ -1,6 +1,6 @@
 import { type Consistency, DATABASE_MAX, type Expiry, TIME_MS_MAX } from '../../../../protocols/kv/index.js'
-import { TIMEOUT_MS_MAX, keyProblem, valueProblem } from '../../../ports/index.js'
-import { Refusal, badRequest, quote } from './refusal.js'
+import { TIMEOUT_MS_MAX, validateKey, validateValue } from '../../../ports/index.js'
+import { RequestError, badRequest, quote } from './refusal.js'
 
 /** The checks of the routes that parse their requests themselves, and the wording that the schemas share with them. */
 
@@ -10,22 +10,22 @@ export const expectedSeconds = (secondsMax: number): string =>
   `a number of seconds above 0 and up to ${secondsMax}, such as 60 or 0.5`
 export const secondsToMs = (seconds: number): number => Math.max(1, Math.round(seconds * 1000))
 
-/** Rejects a key that is absent or not valid (`keyProblem`). */
-export function checkKey(key: Buffer | undefined): Buffer | Refusal {
+/** Rejects a key that is absent or not valid (`validateKey`). */
+export function checkKey(key: Buffer | undefined): Buffer | RequestError {
   if (key === undefined) return badRequest('key', 'is absent')
-  const problem = keyProblem(key)
-  return problem === undefined ? key : new Refusal(problem)
+  const error = validateKey(key)
+  return error === undefined ? key : new RequestError(error)
 }
 
-/** Rejects a value that is absent or not valid (`valueProblem`). An empty value is valid. */
-export function checkValue(value: Buffer | undefined): Buffer | Refusal {
+/** Rejects a value that is absent or not valid (`validateValue`). An empty value is valid. */
+export function checkValue(value: Buffer | undefined): Buffer | RequestError {
   if (value === undefined) return badRequest('value', 'is absent; "value=" means an empty one')
-  const problem = valueProblem(value)
-  return problem === undefined ? value : new Refusal(problem)
+  const error = validateValue(value)
+  return error === undefined ? value : new RequestError(error)
 }
 
 /** Parses `?timeout=`, the timeout of a request in ms. Returns `timeoutMsDefault` if the parameter is absent. */
-export function checkTimeout(text: Buffer | undefined, timeoutMsDefault: number): number | Refusal {
+export function checkTimeout(text: Buffer | undefined, timeoutMsDefault: number): number | RequestError {
   if (text === undefined) return timeoutMsDefault
   const digits = text.toString('latin1', 0, 16)
   const timeoutMs = Number(digits)
@@ -35,7 +35,7 @@ export function checkTimeout(text: Buffer | undefined, timeoutMsDefault: number)
   return timeoutMs
 }
 
-export function checkConsistency(text: Buffer | undefined): Consistency | Refusal {
+export function checkConsistency(text: Buffer | undefined): Consistency | RequestError {
   if (text === undefined) return 'linearizable'
   const name = text.toString('latin1', 0, 16)
   return name === 'local' || name === 'linearizable' ? name : badValue('consistency', '"linearizable" or "local"', text)
@@ -56,11 +56,11 @@ export function mustBe(expected: string, given: unknown): string {
 }
 
 /** Rejects a field, and names its value. */
-export const badValue = (field: string, expected: string, given: unknown): Refusal =>
+export const badValue = (field: string, expected: string, given: unknown): RequestError =>
   badRequest(field, mustBe(expected, given))
 
 /** Parses an integer from `least` to `most`, given as a number or as digits. */
-export function checkWhole(field: string, given: unknown, least: number, most: number): number | Refusal {
+export function checkInteger(field: string, given: unknown, least: number, most: number): number | RequestError {
   const number = typeof given === 'number' ? given : /^[0-9]{1,16}$/.test(textOf(given)) ? Number(textOf(given)) : NaN
   return Number.isInteger(number) && number >= least && number <= most
     ? number
@@ -68,13 +68,13 @@ export function checkWhole(field: string, given: unknown, least: number, most: n
 }
 
 /** Parses the number of a database. The default is 0. */
-export const checkDatabase = (given: unknown): number | Refusal =>
-  given === undefined ? 0 : checkWhole('db', given, 0, DATABASE_MAX)
+export const checkDatabase = (given: unknown): number | RequestError =>
+  given === undefined ? 0 : checkInteger('db', given, 0, DATABASE_MAX)
 
 /**
  * Parses a positive number of seconds, which may have a fraction, and returns integer ms: at least 1, at most `msMax`.
  */
-export function checkSeconds(field: string, given: unknown, msMax: number): number | Refusal {
+export function checkSeconds(field: string, given: unknown, msMax: number): number | RequestError {
   const seconds = typeof given === 'number' ? given : DECIMAL_NUMBER.test(textOf(given)) ? Number(textOf(given)) : NaN
   const secondsMax = Math.floor(msMax / 1000)
   if (seconds > 0 && seconds <= secondsMax) return secondsToMs(seconds)
@@ -82,9 +82,9 @@ export function checkSeconds(field: string, given: unknown, msMax: number): numb
 }
 
 /** Parses the `ttl` of a set: seconds, or `keep` for the key's present expiry. Returns undefined if it is absent. */
-export function checkTtl(given: unknown, field = 'ttl'): Expiry | 'keep' | undefined | Refusal {
+export function checkTtl(given: unknown, field = 'ttl'): Expiry | 'keep' | undefined | RequestError {
   if (given === undefined) return undefined
   if (textOf(given) === 'keep') return 'keep'
   const ms = checkSeconds(field, given, TIME_MS_MAX)
-  return ms instanceof Refusal ? ms : { kind: 'after', ms }
+  return ms instanceof RequestError ? ms : { kind: 'after', ms }
 }

@@ -1,5 +1,5 @@
 import { viewOf } from '../../../base/index.js'
-import { Refusal, badRequest } from './refusal.js'
+import { RequestError, badRequest } from './refusal.js'
 
 /**
  * Parses `application/x-www-form-urlencoded` (WHATWG URL standard, "application/x-www-form-urlencoded parsing") to
@@ -49,7 +49,7 @@ export function parseForm(
   form: Buffer,
   fields: FormFields,
   takeRepeatable?: (name: string, value: Buffer) => boolean
-): Array<Buffer | undefined> | Refusal {
+): Array<Buffer | undefined> | RequestError {
   // `curl -d` labels every body as a form, even JSON. No field name begins with a brace, so this check rejects no valid
   // form.
   if (form[0] === OPENING_BRACE)
@@ -67,12 +67,12 @@ export function parseForm(
     if (equals < 0 || equals >= end)
       return badRequest(form.toString('utf8', start, Math.min(end, start + 256)), 'has no "="')
     const index = findField(form, start, equals, fields)
-    if (index instanceof Refusal) return index
+    if (index instanceof RequestError) return index
     const name = fields.names[index] as string
     if (values[index] !== undefined) return badRequest(name, 'comes twice')
     const raw = viewOf((memory ??= form.buffer), form.byteOffset + equals + 1, end - equals - 1)
     const value = plainEnd === end ? raw : unescapeForm(raw, name)
-    if (value instanceof Refusal) return value
+    if (value instanceof RequestError) return value
     if (takeRepeatable?.(name, value) !== true) values[index] = value
   }
   return values
@@ -86,16 +86,16 @@ function endOfPlain(form: Buffer, start: number): number {
   return at
 }
 
-function findField(form: Buffer, start: number, end: number, fields: FormFields): number | Refusal {
+function findField(form: Buffer, start: number, end: number, fields: FormFields): number | RequestError {
   const plain = indexOfName(form, start, end, fields)
   if (plain >= 0) return plain
   const decoded = unescapeForm(form.subarray(start, end), 'field name')
-  if (decoded instanceof Refusal) return decoded
+  if (decoded instanceof RequestError) return decoded
   return fieldIndex(decoded.toString('utf8'), fields)
 }
 
 /** The position of the field with this name. */
-export function fieldIndex(name: string, { names }: FormFields): number | Refusal {
+export function fieldIndex(name: string, { names }: FormFields): number | RequestError {
   const index = names.indexOf(name)
   return index >= 0 ? index : badRequest(name, `is not a field of this request; known here: ${names.join(', ')}`)
 }
@@ -117,7 +117,7 @@ function isAt(bytes: Buffer, start: number, end: number, name: Buffer): boolean 
  * Decodes one name or value. Returns `raw` itself if it has no escapes, otherwise a new buffer.
  * @param plus the byte that `+` stands for
  */
-export function unescapeForm(raw: Buffer, field: string, plus = SPACE): Buffer | Refusal {
+export function unescapeForm(raw: Buffer, field: string, plus = SPACE): Buffer | RequestError {
   const firstPercent = indexOf(raw, PERCENT, 0)
   if (firstPercent < 0 && indexOf(raw, PLUS, 0) < 0) return raw
   const size = raw.length
@@ -144,7 +144,7 @@ export function unescapeForm(raw: Buffer, field: string, plus = SPACE): Buffer |
 }
 
 /** Decodes a part of a URL's path, in which `+` is itself. */
-export const unescapePath = (raw: Buffer, field: string): Buffer | Refusal => unescapeForm(raw, field, PLUS)
+export const unescapePath = (raw: Buffer, field: string): Buffer | RequestError => unescapeForm(raw, field, PLUS)
 
 /** Like `Buffer.indexOf`, but quicker if the byte is near or the buffer is short, as with names and keys. */
 function indexOf(bytes: Buffer, byte: number, start: number): number {
@@ -156,7 +156,7 @@ function indexOf(bytes: Buffer, byte: number, start: number): number {
 /**
  * Parses a query that node:http has read as text. node:http only accepts ASCII there, so each character is one byte.
  */
-export function parseQuery(query: string, known: FormFields): Array<Buffer | undefined> | Refusal {
+export function parseQuery(query: string, known: FormFields): Array<Buffer | undefined> | RequestError {
   return parseForm(queryBytes(query), known)
 }
 
@@ -165,5 +165,5 @@ export function queryBytes(query: string): Buffer {
 }
 
 /** Whether a query has a field such as `?verbose`, which needs no value. The rest of the query may be anything. */
-export const mentions = (query: string, name: string): boolean =>
+export const hasQueryFlag = (query: string, name: string): boolean =>
   query.split('&').some((pair) => pair === name || pair.startsWith(`${name}=`))

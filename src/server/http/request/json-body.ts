@@ -2,7 +2,7 @@ import { DecodeError, decodeUtf8 } from '../../../base/index.js'
 import type { Expiry } from '../../../../protocols/kv/index.js'
 import { checkKey, checkTtl, checkValue } from './fields.js'
 import type { FormFields } from './form.js'
-import { Refusal, badRequest } from './refusal.js'
+import { RequestError, badRequest } from './refusal.js'
 
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
@@ -28,51 +28,51 @@ export interface SetRequest {
 export type JsonFields = Readonly<Record<string, unknown>>
 
 /** Parses `{"key":…,"value":…}`, optionally with `keyEncoding`, `encoding` and `ttl`. Other fields are rejected. */
-export function parseJsonSet(body: Buffer): SetRequest | Refusal {
+export function parseJsonSet(body: Buffer): SetRequest | RequestError {
   const fields = parseObject(body, ['key', 'value', 'encoding', 'ttl', 'keyEncoding'])
-  if (fields instanceof Refusal) return fields
+  if (fields instanceof RequestError) return fields
   const key = jsonKey(fields)
-  if (key instanceof Refusal) return key
+  if (key instanceof RequestError) return key
   const value = jsonValue(fields)
-  if (value instanceof Refusal) return value
+  if (value instanceof RequestError) return value
   const expiry = checkTtl(fields.ttl)
-  return expiry instanceof Refusal ? expiry : { key, value, expiry }
+  return expiry instanceof RequestError ? expiry : { key, value, expiry }
 }
 
 /** Parses `{"key":…}`, optionally with `keyEncoding`. Other fields are rejected. */
-export function parseJsonDelete(body: Buffer): Buffer | Refusal {
+export function parseJsonDelete(body: Buffer): Buffer | RequestError {
   const fields = parseObject(body, ['key', 'keyEncoding'])
-  return fields instanceof Refusal ? fields : jsonKey(fields)
+  return fields instanceof RequestError ? fields : jsonKey(fields)
 }
 
 /**
  * Returns the value of each field in `known`, in the order of `known`, as bytes (like `parseForm`). A value is
  * undefined if the field is absent.
  */
-export function parseJsonFields(body: Buffer, known: FormFields): Array<Buffer | undefined> | Refusal {
+export function parseJsonFields(body: Buffer, known: FormFields): Array<Buffer | undefined> | RequestError {
   const fields = parseObject(body, known.names)
-  if (fields instanceof Refusal) return fields
+  if (fields instanceof RequestError) return fields
   const values: Array<Buffer | undefined> = []
   for (const name of known.names) {
     const value = fields[name]
     const bytes = textBytes(name, typeof value === 'number' || typeof value === 'boolean' ? String(value) : value)
-    if (bytes instanceof Refusal) return bytes
+    if (bytes instanceof RequestError) return bytes
     values.push(bytes)
   }
   return values
 }
 
 /** The valid key in the fields `key` and `keyEncoding`. */
-export function jsonKey({ key, keyEncoding }: JsonFields): Buffer | Refusal {
+export function jsonKey({ key, keyEncoding }: JsonFields): Buffer | RequestError {
   const bytes = encodedBytes('key', key, 'keyEncoding', keyEncoding)
-  return bytes instanceof Refusal ? bytes : checkKey(bytes)
+  return bytes instanceof RequestError ? bytes : checkKey(bytes)
 }
 
 /** The valid value in the fields `value` and `encoding`. */
-export function jsonValue({ value, encoding }: JsonFields): Buffer | Refusal {
+export function jsonValue({ value, encoding }: JsonFields): Buffer | RequestError {
   if (value === undefined) return badRequest('value', 'is absent; "" is an empty one')
   const bytes = encodedBytes('value', value, 'encoding', encoding)
-  return bytes instanceof Refusal ? bytes : checkValue(bytes)
+  return bytes instanceof RequestError ? bytes : checkValue(bytes)
 }
 
 /** JSON has no byte strings, so clients send binary keys and values as base64, and say so in a second field. */
@@ -81,12 +81,12 @@ export function encodedBytes(
   text: unknown,
   encodingField: string,
   encoding: unknown
-): Buffer | undefined | Refusal {
+): Buffer | undefined | RequestError {
   if (encoding === undefined) return textBytes(field, text)
   return encoding === 'base64' ? base64Bytes(field, text) : badRequest(encodingField, 'must be "base64" or absent')
 }
 
-function parseObject(body: Buffer, known: readonly string[]): JsonFields | Refusal {
+function parseObject(body: Buffer, known: readonly string[]): JsonFields | RequestError {
   if (!isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX)) {
     return badRequest(
       'body',
@@ -94,10 +94,10 @@ function parseObject(body: Buffer, known: readonly string[]): JsonFields | Refus
     )
   }
   const parsed = parseJson(body)
-  return parsed instanceof Refusal ? parsed : checkObject('body', parsed, known)
+  return parsed instanceof RequestError ? parsed : checkObject('body', parsed, known)
 }
 
-/** Parses a body, which the caller has checked with `isMostlyStrings`. Returns its value, or a `Refusal`. */
+/** Parses a body, which the caller has checked with `isMostlyStrings`. Returns its value, or a `RequestError`. */
 export function parseJson(body: Buffer): unknown {
   try {
     return JSON.parse(decodeUtf8(body))
@@ -108,7 +108,7 @@ export function parseJson(body: Buffer): unknown {
 }
 
 /** Rejects what is not an object, and an object with other fields than `known`. */
-export function checkObject(field: string, parsed: unknown, known: readonly string[]): JsonFields | Refusal {
+export function checkObject(field: string, parsed: unknown, known: readonly string[]): JsonFields | RequestError {
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
     return badRequest(field, 'must be one JSON object')
   for (const name in parsed) {
@@ -137,7 +137,7 @@ export function isMostlyStrings(body: Buffer, outsideBytesMax: number): boolean 
  * `JSON.parse` would round them.
  */
 export function quoteLongIntegers(body: Buffer, name: string): Buffer {
-  const pieces: Buffer[] = []
+  const chunks: Buffer[] = []
   let stringStart = 0
   for (let at = 0; at < body.length;) {
     const found = body.indexOf(QUOTE, at)
@@ -149,13 +149,13 @@ export function quoteLongIntegers(body: Buffer, name: string): Buffer {
       )
     stringStart = open
     at = found < 0 ? open : endOfString(body, open + 1)
-    pieces.push(Buffer.from(outside, 'latin1'), body.subarray(open, at))
+    chunks.push(Buffer.from(outside, 'latin1'), body.subarray(open, at))
   }
-  return Buffer.concat(pieces)
+  return Buffer.concat(chunks)
 }
 
 /** Rejects valid JSON in which an object has a name twice. `JSON.parse` silently keeps only the last of them. */
-export function refuseRepeatedName(body: Buffer): Refusal | undefined {
+export function rejectRepeatedName(body: Buffer): RequestError | undefined {
   const openObjects: Array<Set<string>> = []
   let stringStart = 0
   let stringEnd = 0
@@ -197,13 +197,13 @@ function endOfString(body: Buffer, start: number): number {
 /**
  * Encodes a field as UTF-8. Rejects lone surrogates, which have no encoding: `Buffer.from` would silently replace them.
  */
-function textBytes(field: string, text: unknown): Buffer | undefined | Refusal {
+function textBytes(field: string, text: unknown): Buffer | undefined | RequestError {
   if (text === undefined) return undefined
   if (typeof text !== 'string') return badRequest(field, 'must be a string')
   return text.isWellFormed() ? Buffer.from(text) : badRequest(field, 'has a lone surrogate, which is no text')
 }
 
-function base64Bytes(field: string, text: unknown): Buffer | undefined | Refusal {
+function base64Bytes(field: string, text: unknown): Buffer | undefined | RequestError {
   if (text === undefined) return undefined
   if (typeof text !== 'string') return badRequest(field, 'must be a string')
   const bytes = Buffer.from(text, 'base64')

@@ -1,5 +1,5 @@
 import { isAscii } from 'node:buffer'
-import { Refusal } from './refusal.js'
+import { RequestError } from './refusal.js'
 
 /** The format of a request's body. */
 export type BodyFormat = 'form' | 'json' | 'multipart'
@@ -13,11 +13,14 @@ const RAW_RANGES = ['*/*', 'application/*', 'application/octet-stream', 'text/*'
 
 /**
  * The format that the headers announce. Without a `Content-Type` it is a form, which is what `curl -d` sends. Charsets
- * are checked together with the body, by `charsetProblem`.
+ * are checked together with the body, by `validateCharset`.
  */
-export function bodyFormat(contentType: string | undefined, contentEncoding: string | undefined): BodyFormat | Refusal {
-  const problem = encodingProblem(contentEncoding)
-  if (problem !== undefined) return problem
+export function bodyFormat(
+  contentType: string | undefined,
+  contentEncoding: string | undefined
+): BodyFormat | RequestError {
+  const error = validateEncoding(contentEncoding)
+  if (error !== undefined) return error
   if (contentType === undefined || contentType === FORM) return 'form'
   if (contentType === JSON_TYPE) return 'json'
   switch (contentType.split(';', 1)[0]?.trim().toLowerCase()) {
@@ -39,22 +42,22 @@ export function bodyFormat(contentType: string | undefined, contentEncoding: str
 const DEFAULT_TYPES = ['', FORM, 'text/plain']
 
 /** Checks the headers for a route whose body has only one format. */
-export function onlyFormatProblem(
+export function validateFormat(
   format: 'form' | 'json',
   contentType: string | undefined,
   contentEncoding: string | undefined
-): Refusal | undefined {
+): RequestError | undefined {
   const expected = format === 'json' ? JSON_TYPE : FORM
   if (contentType !== undefined && contentType !== expected) {
     const type = contentType.split(';', 1)[0]?.trim().toLowerCase() ?? ''
     if (type !== expected && !DEFAULT_TYPES.includes(type))
       return unsupported(contentType, `the header "Content-Type: ${expected}"`)
   }
-  return encodingProblem(contentEncoding)
+  return validateEncoding(contentEncoding)
 }
 
 /** Rejects a compressed body. */
-export function encodingProblem(contentEncoding: string | undefined): Refusal | undefined {
+export function validateEncoding(contentEncoding: string | undefined): RequestError | undefined {
   if (contentEncoding === undefined || contentEncoding.trim().toLowerCase() === 'identity') return undefined
   return unsupported(`Content-Encoding: ${contentEncoding}`, 'the body without Content-Encoding')
 }
@@ -67,7 +70,11 @@ const ESCAPED_BYTE = /%[89a-f]/i
  * Returns undefined if the body is accepted. A pure ASCII body is accepted with any charset, because it means the same
  * in UTF-8. The client library REST-assured needs this: it declares ISO-8859-1 for every form.
  */
-export function charsetProblem(contentType: string | undefined, format: BodyFormat, body: Buffer): Refusal | undefined {
+export function validateCharset(
+  contentType: string | undefined,
+  format: BodyFormat,
+  body: Buffer
+): RequestError | undefined {
   if (contentType === undefined || contentType === FORM || contentType === JSON_TYPE) return undefined
   // The charset has no meaning for multipart bodies (RFC 7578 section 8), and Apache's HttpClient sends ISO-8859-1.
   if (format === 'multipart') return undefined
@@ -88,13 +95,13 @@ export function hasOtherCharset(parameters: readonly string[]): boolean {
 /** Like `bodyFormat`, for routes whose body has no value to store. Multipart is rejected. */
 export function formatOf(request: {
   header: (name: 'content-type' | 'content-encoding') => string | undefined
-}): Exclude<BodyFormat, 'multipart'> | Refusal {
+}): Exclude<BodyFormat, 'multipart'> | RequestError {
   const format = bodyFormat(request.header('content-type'), request.header('content-encoding'))
   return format === 'multipart' ? unsupported(MULTIPART, EXPECTED) : format
 }
 
-function unsupported(mediaType: string, expected: string): Refusal {
-  return new Refusal({ code: 'unsupported_media_type', mediaType: mediaType.slice(0, 128), expected })
+function unsupported(mediaType: string, expected: string): RequestError {
+  return new RequestError({ code: 'unsupported_media_type', mediaType: mediaType.slice(0, 128), expected })
 }
 
 /**
@@ -127,5 +134,5 @@ function weight(parameters: readonly string[]): number {
  * Whether `Accept` begins with HTML, as it does when a browser opens an address. The default of Java's
  * `HttpURLConnection` also begins so, and is told apart by its `image/gif`, because health checks are made with it.
  */
-export const wantsPage = (request: { header: (name: 'accept') => string | undefined }): boolean =>
+export const wantsHtml = (request: { header: (name: 'accept') => string | undefined }): boolean =>
   /^text\/html\b(?!, image\/gif)/i.test(request.header('accept') ?? '')

@@ -2,7 +2,7 @@ import { isAscii } from 'node:buffer'
 import { MultipartParseError, getMultipartBoundary, parseMultipart } from '@remix-run/multipart-parser'
 import { type FormFields, fieldIndex } from './form.js'
 import { hasOtherCharset } from './media.js'
-import { type Refusal, badRequest } from './refusal.js'
+import { type RequestError, badRequest } from './refusal.js'
 
 /** Maximum bytes of the headers of one part. Browsers send a field name, a file name and a type. */
 const HEAD_BYTES_MAX = 8192
@@ -25,13 +25,13 @@ const FILE_NAME = /;\s*filename\*?\s*=/i
 /**
  * Returns the fields of a `multipart/form-data` body (RFC 7578) as `parseForm` does, each with its bytes unchanged.
  * Browsers send such bodies for forms with files, and so does `curl -F value=@photo.png`. The whole body is parsed at
- * once, so any parse error is caught here, as a `Refusal`.
+ * once, so any parse error is caught here, as a `RequestError`.
  */
 export function readMultipart(
   contentType: string,
   body: Buffer,
   known: FormFields
-): Array<Buffer | undefined> | Refusal {
+): Array<Buffer | undefined> | RequestError {
   try {
     return readParts(contentType, body, known, (bytes) => bytes)
   } catch (error) {
@@ -51,7 +51,7 @@ function readParts(
   body: Buffer,
   known: FormFields,
   asSent: (bytes: Buffer) => Buffer
-): Array<Buffer | undefined> | Refusal {
+): Array<Buffer | undefined> | RequestError {
   const values: Array<Buffer | undefined> = known.names.map(() => undefined)
   const boundary = getMultipartBoundary(contentType)
   if (boundary === null) return broken('its Content-Type has no boundary')
@@ -87,4 +87,4 @@ function readParts(
   }
 }
 
-const broken = (reason: string): Refusal => badRequest('body', `is no multipart form: ${reason}`)
+const broken = (reason: string): RequestError => badRequest('body', `is no multipart form: ${reason}`)

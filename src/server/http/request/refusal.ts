@@ -1,10 +1,10 @@
 import type { KvErrorDetail } from '../../../base/index.js'
 
 /**
- * Why a request is rejected. Parsers return a `Refusal` instead of their result. They do not throw, because invalid
+ * Why a request is rejected. Parsers return a `RequestError` instead of their result. They do not throw, because invalid
  * input is not an exceptional case.
  */
-export class Refusal {
+export class RequestError {
   readonly detail: KvErrorDetail
 
   constructor(detail: KvErrorDetail) {
@@ -20,6 +20,6 @@ export function quote(text: string): string {
   return text.length <= QUOTED_LENGTH_MAX ? text : `${text.slice(0, QUOTED_LENGTH_MAX)}…`
 }
 
-export function badRequest(field: string, reason: string): Refusal {
-  return new Refusal({ code: 'bad_request', field: quote(field), reason })
+export function badRequest(field: string, reason: string): RequestError {
+  return new RequestError({ code: 'bad_request', field: quote(field), reason })
 }

@@ -18,35 +18,35 @@ const rates = s.object(
   'Of the last few seconds.'
 )
 const activeKey = {
-  db: s.whole(),
-  key: s.text(),
-  keyEncoding: s.optional(s.text('`base64` if the key is not UTF-8.')),
-  partition: s.whole()
+  db: s.integer(),
+  key: s.string(),
+  keyEncoding: s.optional(s.string('`base64` if the key is not UTF-8.')),
+  partition: s.integer()
 }
 
 const activitySchema = s.object({
   total: rates,
-  nodes: s.list(
-    s.object({ name: s.text(), rates: s.nullable(rates) }),
+  nodes: s.array(
+    s.object({ name: s.string(), rates: s.nullable(rates) }),
     'By the node that the clients contacted. A member that did not respond has no rates.'
   ),
-  windowSeconds: s.whole('The time that the lists cover.'),
-  hotKeys: s.list(
+  windowSeconds: s.integer('The time that the lists cover.'),
+  hotKeys: s.array(
     s.object({ ...activeKey, perSecond: s.number() }),
     'Estimated from a sample. Only keys that the token may read.'
   ),
-  slowKeys: s.list(
+  slowKeys: s.array(
     s.object({
       ...activeKey,
-      kind: s.text('`read` or `write`.'),
+      kind: s.string('`read` or `write`.'),
       ms: s.number(),
-      node: s.text(),
-      agoSeconds: s.whole()
+      node: s.string(),
+      agoSeconds: s.integer()
     }),
     'Only keys that the token may read.'
   ),
-  hotPartitions: s.list(s.object({ partition: s.whole(), perSecond: s.number() })),
-  slowPartitions: s.list(s.object({ partition: s.whole(), meanMs: s.number(), maxMs: s.number() }))
+  hotPartitions: s.array(s.object({ partition: s.integer(), perSecond: s.number() })),
+  slowPartitions: s.array(s.object({ partition: s.integer(), meanMs: s.number(), maxMs: s.number() }))
 })
 
 export const activityRoutes = [
@@ -55,11 +55,11 @@ export const activityRoutes = [
     endpoint: 'GET /v1/activity',
     need: 'read',
     summary: 'Client traffic across the cluster: rates, latencies, and the hottest and slowest keys and partitions',
-    answers: { 200: activitySchema },
+    responses: { 200: activitySchema },
     handle(exchange) {
       // `exchange.api` leaves out the keys that this client may not read.
       exchange.api.activity(
-        exchange.awaitAnswer((report) => {
+        exchange.awaitResponse((report) => {
           if (report === undefined) exchange.fail({ code: 'not_ready', reason: 'it has not found its cluster yet' })
           else exchange.succeedJson(toJson(shown(report)))
         })

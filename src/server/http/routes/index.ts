@@ -5,7 +5,7 @@ import { inviteRoutes } from './invites.js'
 import { labRoutes } from './lab.js'
 import { mapRoutes } from './map.js'
 import { overviewRoutes } from './overview.js'
-import { pageRoutes } from './page.js'
+import { uiRoutes } from './page.js'
 import { batchRoutes } from '../store/batch-route.js'
 import { blocksRoutes } from '../store/blocks-route.js'
 import { commandsRoutes } from '../store/commands-route.js'
@@ -29,7 +29,7 @@ import { statusRoutes } from './status.js'
 
 /** All routes. Every token has `read` for something, so every token may see the reports. */
 export const routes: readonly Route[] = [
-  ...pageRoutes(() => paths),
+  ...uiRoutes(() => paths),
   ...dataRoutes,
   ...scanRoutes,
   ...keyRoutes,

@@ -1,11 +1,11 @@
 /** The routes with which administrators decide which nodes may be members (`docs/reference/security.md`, "Nodes"). */
 import type { KvErrorDetail } from '../../../base/index.js'
 import {
-  answerChange,
-  changeAnswers,
+  respondToChange,
+  changeResponses,
   changeRoute,
-  errorAnswer,
-  jsonAnswer,
+  errorResponse,
+  jsonResponse,
   route,
   s,
   timeout
@@ -18,7 +18,7 @@ import { timeMsOf } from './tokens.js'
 /** 30 days. */
 const TTL_MS_MAX = 30 * 86_400_000
 
-const invite = { key: s.text('Its public key.'), expiresAt: s.whole('Unix time in ms.') }
+const invite = { key: s.string('Its public key.'), expiresAt: s.integer('Unix time in ms.') }
 
 export const inviteRoutes = [
   route({
@@ -26,14 +26,14 @@ export const inviteRoutes = [
     endpoint: 'GET /v1/invites',
     need: 'admin',
     summary: 'Which nodes may join',
-    answers: {
+    responses: {
       200: s.object({
-        required: s.flag('Only invited nodes are admitted.'),
-        invites: s.list(
-          s.object({ ...invite, state: s.text('`unused`, `used` or `cancelled`.') }),
+        required: s.boolean('Only invited nodes are admitted.'),
+        invites: s.array(
+          s.object({ ...invite, state: s.string('`unused`, `used` or `cancelled`.') }),
           'Those that have not expired.'
         ),
-        revoked: s.list(s.text(), 'Peer ids.')
+        revoked: s.array(s.string(), 'Peer ids.')
       })
     },
     handle(exchange) {
@@ -54,12 +54,12 @@ export const inviteRoutes = [
       ttl: s.optional(s.seconds(TTL_MS_MAX, 'Seconds until the invite expires. The default is 600.', 600), 600),
       timeout
     },
-    answers: {
-      201: jsonAnswer(
+    responses: {
+      201: jsonResponse(
         'The text for `gokeydb join`, which is never shown again.',
-        s.object({ invite: s.text(), ...invite })
+        s.object({ invite: s.string(), ...invite })
       ),
-      409: errorAnswer('There are too many invites.')
+      409: errorResponse('There are too many invites.')
     },
     handle(exchange, { ttl: ttlMs, timeout: timeoutMs }) {
       createInvite(exchange, ttlMs, timeoutMs)
@@ -69,14 +69,14 @@ export const inviteRoutes = [
     id: 'cancelInvites',
     endpoint: 'DELETE /v1/invites',
     summary: 'Cancel all unused invites',
-    fields: { required: s.optional(s.flag('With `false`, nodes need no invite from now on.', true), true), timeout },
-    answers: {
-      200: jsonAnswer('They are cancelled.', s.object({ cancelled: s.flag() })),
-      409: errorAnswer('Another change came in between.')
+    fields: { required: s.optional(s.boolean('With `false`, nodes need no invite from now on.', true), true), timeout },
+    responses: {
+      200: jsonResponse('They are cancelled.', s.object({ cancelled: s.boolean() })),
+      409: errorResponse('Another change came in between.')
     },
     handle(exchange, { required, timeout: timeoutMs }) {
-      const answer = answerChange(exchange, { cancelled: true })
-      exchange.api.changeAdmission({ kind: 'cancel-invites', reopens: !required }, { timeoutMs }, answer)
+      const respond = respondToChange(exchange, { cancelled: true })
+      exchange.api.changeAdmission({ kind: 'cancel-invites', reopens: !required }, { timeoutMs }, respond)
     }
   }),
   // The node's replicas are placed on other nodes.
@@ -85,14 +85,14 @@ export const inviteRoutes = [
     endpoint: 'POST /v1/cluster/revoke',
     summary: 'Shut a node out permanently',
     fields: {
-      member: s.requiredText('the name or the peer id of the node', "The member's name, or a peer id.", 'node2'),
-      force: s.optional(s.flag('Even if partitions lose their quorum.', false), false),
+      member: s.requiredString('the name or the peer id of the node', "The member's name, or a peer id.", 'node2'),
+      force: s.optional(s.boolean('Even if partitions lose their quorum.', false), false),
       timeout
     },
-    answers: changeAnswers({ member: s.text(), revoked: s.flag() }),
+    responses: changeResponses({ member: s.string(), revoked: s.boolean() }),
     handle(exchange, { member, force, timeout: timeoutMs }) {
-      const answer = answerChange(exchange, { member, revoked: true })
-      exchange.api.changeAdmission({ kind: 'revoke-node', node: member, force }, { timeoutMs }, answer)
+      const respond = respondToChange(exchange, { member, revoked: true })
+      exchange.api.changeAdmission({ kind: 'revoke-node', node: member, force }, { timeoutMs }, respond)
     }
   })
 ]
@@ -110,7 +110,7 @@ function createInvite(exchange: Exchange, ttlMs: number, timeoutMs: number): voi
   api.changeAdmission(
     { kind: 'add-invite', key, expiresAtMs, createdAtMs },
     { timeoutMs },
-    exchange.awaitAnswer((failure: KvErrorDetail | undefined) => {
+    exchange.awaitResponse((failure: KvErrorDetail | undefined) => {
       const invite =
         failure === undefined && api.accessList()?.admission?.invites.some((each) => each.key === key) === true
           ? text(expiresAtMs)

@@ -1,7 +1,7 @@
 /** The routes of the fault lab, which a node relays to `gokeydb local` (`src/client/lab/DESIGN.md`). */
 import * as v from 'valibot'
-import { FAULT_KINDS, type LabAnswer, type LabCall, type LabStatus } from '../../../client/lab/index.js'
-import { type Endpoint, type Route, changeRoute, errorAnswer, jsonAnswer, route, s } from '../declaration/index.js'
+import { FAULT_KINDS, type LabResponse, type LabCall, type LabStatus } from '../../../client/lab/index.js'
+import { type Endpoint, type Route, changeRoute, errorResponse, jsonResponse, route, s } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { CommonHeaders, readJsonHeaders } from '../answer/reply.js'
 
@@ -16,59 +16,59 @@ const scenarioHeaders = new CommonHeaders(
   'no-store'
 )
 
-const kind = s.oneOfWords(...FAULT_KINDS)
+const kind = s.picklist(...FAULT_KINDS)
 
 const labSchema = s.namedObject('Lab', {
   available: v.literal(true),
-  node: s.text('The node that responds.'),
-  nowMs: s.whole('Like all times here, since "gokeydb local" started.'),
+  node: s.string('The node that responds.'),
+  nowMs: s.integer('Like all times here, since "gokeydb local" started.'),
   ownFaultSeconds: s.number('How long a kill or a freeze of this node lasts by default.'),
-  nodes: s.list(
+  nodes: s.array(
     s.object({
-      name: s.text(),
-      state: s.oneOfWords('running', 'starting', 'killed', 'frozen', 'cut', 'stopped', 'by_hand'),
+      name: s.string(),
+      state: s.picklist('running', 'starting', 'killed', 'frozen', 'cut', 'stopped', 'by_hand'),
       note: s.nullable(
-        s.text('Why it has stopped by itself, or what the lab can do with a node that was started by hand.')
+        s.string('Why it has stopped by itself, or what the lab can do with a node that was started by hand.')
       )
     })
   ),
-  faults: s.list(
+  faults: s.array(
     s.object({
       kind,
-      node: s.text(),
-      atMs: s.whole(),
-      endedAtMs: s.nullable(s.whole()),
-      dueAtMs: s.nullable(s.whole('When it ends by itself.')),
-      pauseMs: s.nullable(s.whole('The longest that a write through the other nodes took, with its retries.'))
+      node: s.string(),
+      atMs: s.integer(),
+      endedAtMs: s.nullable(s.integer()),
+      dueAtMs: s.nullable(s.integer('When it ends by itself.')),
+      pauseMs: s.nullable(s.integer('The longest that a write through the other nodes took, with its retries.'))
     })
   ),
   check: s.nullable(
     s.object({
-      state: s.oneOfWords('running', 'finishing', 'stopped'),
-      prefix: s.text('Of all its keys.'),
-      acknowledged: s.whole(),
-      rejected: s.whole(),
-      unknown: s.whole(),
-      reads: s.whole('Of a write that was acknowledged just before.'),
-      foundAgain: s.whole('Acknowledged writes that were found some seconds later.'),
-      stayedAbsent: s.whole('Rejected writes that were verified to be absent.'),
-      unverified: s.whole('Writes that could not be read again in time.'),
-      violations: s.object({ lost: s.whole(), stale: s.whole(), phantom: s.whole() }),
-      examples: s.list(s.text(), 'The first violations.')
+      state: s.picklist('running', 'finishing', 'stopped'),
+      prefix: s.string('Of all its keys.'),
+      acknowledged: s.integer(),
+      rejected: s.integer(),
+      unknown: s.integer(),
+      reads: s.integer('Of a write that was acknowledged just before.'),
+      foundAgain: s.integer('Acknowledged writes that were found some seconds later.'),
+      stayedAbsent: s.integer('Rejected writes that were verified to be absent.'),
+      unverified: s.integer('Writes that could not be read again in time.'),
+      violations: s.object({ lost: s.integer(), stale: s.integer(), phantom: s.integer() }),
+      examples: s.array(s.string(), 'The first violations.')
     })
   ),
-  scenarioError: s.nullable(s.text('Why there is no scenario.'))
+  scenarioError: s.nullable(s.string('Why there is no scenario.'))
 })
 
-const refused = errorAnswer('The request is rejected, or "gokeydb local" has not started this node.')
-const labAnswers = { 200: jsonAnswer('The lab afterwards.', labSchema), 409: refused }
+const rejected = errorResponse('The request is rejected, or "gokeydb local" has not started this node.')
+const labResponses = { 200: jsonResponse('The lab afterwards.', labSchema), 409: rejected }
 
 const withoutFields = (id: string, endpoint: Endpoint, summary: string, call: LabCall): Route =>
   changeRoute({
     id,
     endpoint,
     summary,
-    answers: labAnswers,
+    responses: labResponses,
     handle(exchange) {
       relay(exchange, call)
     }
@@ -81,10 +81,10 @@ export const labRoutes = [
     endpoint: 'GET /v1/lab',
     need: 'read',
     summary: 'The fault lab of "gokeydb local"',
-    answers: {
-      200: jsonAnswer(
+    responses: {
+      200: jsonResponse(
         'The lab, or why this client has none.',
-        s.anyOf(labSchema, s.object({ available: v.literal(false), reason: s.oneOfWords('not_local', 'needs_admin') }))
+        s.union(labSchema, s.object({ available: v.literal(false), reason: s.picklist('not_local', 'needs_admin') }))
       )
     },
     handle(exchange) {
@@ -104,7 +104,7 @@ export const labRoutes = [
     summary: 'Kill, freeze or isolate a node',
     fields: {
       kind: s.described(kind, 'SIGKILL, SIGSTOP, or the loss of all traffic with other nodes.', 'cut'),
-      node: s.requiredText('the name of a node', "The node's name.", 'node1'),
+      node: s.requiredString('the name of a node', "The node's name.", 'node1'),
       seconds: s.optional(
         s.seconds(
           FAULT_MS_MAX,
@@ -113,7 +113,7 @@ export const labRoutes = [
         )
       )
     },
-    answers: labAnswers,
+    responses: labResponses,
     handle(exchange, { kind, node, seconds: forMs }) {
       relay(exchange, { do: 'fault', kind, node, forMs })
     }
@@ -123,8 +123,8 @@ export const labRoutes = [
     id: 'repair',
     endpoint: 'POST /v1/lab/repair',
     summary: 'Restart, thaw or reconnect a node',
-    fields: { node: s.optional(s.text('By default all faults end.', 'node1')) },
-    answers: labAnswers,
+    fields: { node: s.optional(s.string('By default all faults end.', 'node1')) },
+    responses: labResponses,
     handle(exchange, { node }) {
       relay(exchange, { do: 'repair', node })
     }
@@ -141,9 +141,9 @@ export const labRoutes = [
     endpoint: 'GET /v1/lab/scenario',
     need: 'admin',
     summary: 'The faults as a scenario of the simulator',
-    answers: {
-      200: { description: 'For "gokeydb sim --scenario FILE".', content: { 'application/yaml': s.text() } },
-      409: refused
+    responses: {
+      200: { description: 'For "gokeydb sim --scenario FILE".', content: { 'application/yaml': s.string() } },
+      409: rejected
     },
     handle(exchange) {
       relay(exchange, { do: 'scenario', partitions: exchange.api.map()?.partitions.length })
@@ -160,10 +160,10 @@ function relay(exchange: Exchange, call: LabCall): void {
     })
   lab.call(
     call,
-    exchange.awaitAnswer((answer: LabAnswer) => {
-      if (answer.kind === 'failed') exchange.fail(answer.detail)
-      else if (answer.kind === 'scenario') exchange.succeed(answer.yaml, scenarioHeaders)
-      else exchange.succeed(JSON.stringify(answer.report), readJsonHeaders)
+    exchange.awaitResponse((response: LabResponse) => {
+      if (response.kind === 'failed') exchange.fail(response.detail)
+      else if (response.kind === 'scenario') exchange.succeed(response.yaml, scenarioHeaders)
+      else exchange.succeed(JSON.stringify(response.report), readJsonHeaders)
     })
   )
 }

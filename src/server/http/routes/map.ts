@@ -1,6 +1,6 @@
 import * as v from 'valibot'
-import { memoized } from '../../../base/index.js'
-import type { MapAnswer } from '../../../ports/index.js'
+import { memoize } from '../../../base/index.js'
+import type { MapResponse } from '../../../ports/index.js'
 import { route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { readJsonHeaders, withoutCluster } from '../answer/reply.js'
@@ -14,37 +14,37 @@ import { jsonBytes } from '../answer/to-json.js'
 const HALF_CLOSED_MS_MAX = 1000
 
 const clusterMapSchema = s.namedObject('ClusterMap', {
-  epoch: s.whole(),
-  clusterId: s.text(),
-  clusterName: s.text(),
-  systemVoters: s.list(s.text()),
-  replicas: s.nullable(s.whole()),
-  members: s.list(
+  epoch: s.integer(),
+  clusterId: s.string(),
+  clusterName: s.string(),
+  systemVoters: s.array(s.string()),
+  replicas: s.nullable(s.integer()),
+  members: s.array(
     s.object({
-      name: s.text(),
-      memberId: s.whole(),
-      peer: s.nullable(s.text()),
-      leaving: s.flag(),
-      zone: s.optional(s.text()),
-      preferredZone: s.optional(s.text())
+      name: s.string(),
+      memberId: s.integer(),
+      peer: s.nullable(s.string()),
+      leaving: s.boolean(),
+      zone: s.optional(s.string()),
+      preferredZone: s.optional(s.string())
     })
   ),
-  partitions: s.list(
+  partitions: s.array(
     s.object({
-      partition: s.whole(),
-      id: s.whole(),
-      buckets: s.object({ first: s.whole(), last: s.whole() }),
-      replicas: s.list(s.text()),
-      merging: s.flag(),
-      recovery: s.nullable(s.object({ member: s.text(), term: s.whole(), empty: s.flag() }))
+      partition: s.integer(),
+      id: s.integer(),
+      buckets: s.object({ first: s.integer(), last: s.integer() }),
+      replicas: s.array(s.string()),
+      merging: s.boolean(),
+      recovery: s.nullable(s.object({ member: s.string(), term: s.integer(), empty: s.boolean() }))
     })
   ),
   plan: s.nullable(
     s.object({
-      epoch: s.whole(),
+      epoch: s.integer(),
       state: planState,
-      partitions: s.object({ from: s.whole(), to: s.whole() }),
-      reason: s.text()
+      partitions: s.object({ from: s.integer(), to: s.integer() }),
+      reason: s.string()
     })
   )
 })
@@ -52,11 +52,11 @@ const clusterMapSchema = s.namedObject('ClusterMap', {
 const mapChangesSchema = s.namedObject(
   'MapChanges',
   {
-    epoch: s.whole("The next request's `after`."),
+    epoch: s.integer("The next request's `after`."),
     changes: s.nullable(
-      s.list(
+      s.array(
         v.pipe(
-          s.object({ epoch: s.whole(), kind: s.text() }, 'The other fields depend on `kind`.'),
+          s.object({ epoch: s.integer(), kind: s.string() }, 'The other fields depend on `kind`.'),
           v.metadata({ additionalProperties: true })
         )
       )
@@ -66,7 +66,7 @@ const mapChangesSchema = s.namedObject(
   'If the node no longer has the changes, it sends the full map instead.'
 )
 
-const epoch = s.wholeBetween(0, Number.MAX_SAFE_INTEGER, 'the epoch of a cluster map, an integer')
+const epoch = s.integerBetween(0, Number.MAX_SAFE_INTEGER, 'the epoch of a cluster map, an integer')
 
 export const mapRoutes = [
   route({
@@ -75,19 +75,19 @@ export const mapRoutes = [
     need: 'read',
     summary: 'The cluster map, or its changes',
     fields: { after: s.optional(s.described(epoch, 'Wait for the changes after this epoch of the map.', 0)), timeout },
-    answers: { 200: s.anyOf(clusterMapSchema, mapChangesSchema) },
+    responses: { 200: s.union(clusterMapSchema, mapChangesSchema) },
     handle(exchange, { after, timeout: timeoutMs }) {
-      if (after === undefined) wholeMap(exchange)
+      if (after === undefined) serveFullMap(exchange)
       else awaitChanges(exchange, after, timeoutMs)
     }
   })
 ]
 
-const answerJson = memoized((answer: Exclude<MapAnswer, { readonly kind: 'failed' }>) =>
+const respondJson = memoize((response: Exclude<MapResponse, { readonly kind: 'failed' }>) =>
   jsonBytes(
-    answer.kind === 'changes'
-      ? { epoch: answer.epoch, changes: answer.changes, map: undefined }
-      : { epoch: answer.map.epoch, changes: undefined, map: answer.map }
+    response.kind === 'changes'
+      ? { epoch: response.epoch, changes: response.changes, map: undefined }
+      : { epoch: response.map.epoch, changes: undefined, map: response.map }
   )
 )
 
@@ -96,12 +96,12 @@ const answerJson = memoized((answer: Exclude<MapAnswer, { readonly kind: 'failed
  * no longer has the changes, `changes` is null and `map` is the whole map; otherwise `map` is null.
  */
 function awaitChanges(exchange: Exchange, after: number, timeoutMs: number): void {
-  const sendAnswer = exchange.awaitAnswer((answer: MapAnswer) => {
-    if (answer.kind === 'failed') exchange.fail(answer.detail)
-    else exchange.succeed(answerJson(answer), readJsonHeaders)
+  const sendResponse = exchange.awaitResponse((response: MapResponse) => {
+    if (response.kind === 'failed') exchange.fail(response.detail)
+    else exchange.succeed(respondJson(response), readJsonHeaders)
   })
-  const watch = (forMs: number): (() => void) => exchange.api.watchMap({ after, timeoutMs: forMs }, sendAnswer)
-  if (!exchange.shared.lasting.enter(exchange, () => {})) return // a stopping node ends the wait itself
+  const watch = (forMs: number): (() => void) => exchange.api.watchMap({ after, timeoutMs: forMs }, sendResponse)
+  if (!exchange.shared.longLived.enter(exchange, () => {})) return // a stopping node ends the wait itself
   let cancel = watch(timeoutMs)
   exchange.whenSettled(() => {
     cancel()
@@ -115,7 +115,7 @@ function awaitChanges(exchange: Exchange, after: number, timeoutMs: number): voi
   )
 }
 
-function wholeMap(exchange: Exchange): void {
+function serveFullMap(exchange: Exchange): void {
   exchange.report('map', () => {
     const found = exchange.api.map()
     return found === undefined ? withoutCluster : jsonBytes(found)

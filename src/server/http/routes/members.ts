@@ -1,12 +1,12 @@
 import * as v from 'valibot'
-import { memoized } from '../../../base/index.js'
-import { type Route, answerChange, changeAnswers, changeRoute, s, timeout } from '../declaration/index.js'
-import { mentions } from '../request/form.js'
+import { memoize } from '../../../base/index.js'
+import { type Route, respondToChange, changeResponses, changeRoute, s, timeout } from '../declaration/index.js'
+import { hasQueryFlag } from '../request/form.js'
 import { jsonBytes } from '../answer/to-json.js'
 import { replicaTransfer, freeSpace, scrubFields } from './status.js'
 
-export const relayedSchema = s.list(
-  s.object({ to: s.text(), through: s.nullable(s.text()) }),
+export const relayedSchema = s.array(
+  s.object({ to: s.string(), through: s.nullable(s.string()) }),
   'The members to which it has no direct way, each with the member that relays.'
 )
 
@@ -14,46 +14,46 @@ export const relayedSchema = s.list(
 const memberSchema = s.namedObject(
   'Member',
   {
-    name: s.text(),
-    peer: s.text(),
-    memberId: s.nullable(s.whole()),
-    health: s.oneOfWords('alive', 'suspect', 'dead', 'left', 'unknown'),
+    name: s.string(),
+    peer: s.string(),
+    memberId: s.nullable(s.integer()),
+    health: s.picklist('alive', 'suspect', 'dead', 'left', 'unknown'),
     sinceMs: s.number(),
-    generation: s.whole(),
-    incarnation: s.whole(),
-    multiaddrs: s.list(s.text()),
-    http: s.text(),
-    self: s.flag(),
-    reached: s.nullable(s.flag()),
-    isDown: s.optional(s.flag('Only if its machine refused the last attempt to connect.')),
+    generation: s.integer(),
+    incarnation: s.integer(),
+    multiaddrs: s.array(s.string()),
+    http: s.string(),
+    self: s.boolean(),
+    reached: s.nullable(s.boolean()),
+    isDown: s.optional(s.boolean('Only if its machine refused the last attempt to connect.')),
     relayed: relayedSchema,
     rttMs: s.nullable(s.number()),
-    localHealth: s.nullable(s.whole()),
-    leaving: s.flag(),
-    zone: s.optional(s.text('Absent if it has none.')),
-    revoked: s.flag(),
-    replicas: s.nullable(s.whole()),
-    hasNoReplicas: s.optional(s.flag('Only for a member without replicas.')),
-    response: s.optional(s.oneOfWords('given', 'silent', 'not_queried')),
-    version: s.optional(s.nullable(s.text())),
-    ready: s.optional(s.nullable(s.flag())),
-    isNew: s.optional(s.flag('It is not ready only because it is new, and replicas are still missing.')),
+    localHealth: s.nullable(s.integer()),
+    leaving: s.boolean(),
+    zone: s.optional(s.string('Absent if it has none.')),
+    revoked: s.boolean(),
+    replicas: s.nullable(s.integer()),
+    hasNoReplicas: s.optional(s.boolean('Only for a member without replicas.')),
+    response: s.optional(s.picklist('given', 'silent', 'not_queried')),
+    version: s.optional(s.nullable(s.string())),
+    ready: s.optional(s.nullable(s.boolean())),
+    isNew: s.optional(s.boolean('It is not ready only because it is new, and replicas are still missing.')),
     replicaTransfer,
     faults: s.optional(
       s.object(
-        { damaged: s.list(s.whole()), lost: s.list(s.whole()), differing: s.list(s.whole()) },
+        { damaged: s.array(s.integer()), lost: s.array(s.integer()), differing: s.array(s.integer()) },
         'The ids of the partitions whose replicas there are not intact. Absent if all are.'
       )
     ),
     scrub: s.optional(s.object(scrubFields)),
     freeSpace: s.optional(s.nullable(freeSpace)),
     freeBytes: s.optional(s.nullable(s.number())),
-    cannotReach: s.optional(s.nullable(s.list(s.text())))
+    cannotReach: s.optional(s.nullable(s.array(s.string())))
   },
   'The fields from `response` on come only with `verbose`.'
 )
 
-const membersJson = memoized((found: readonly object[]) => jsonBytes({ members: found }))
+const membersJson = memoize((found: readonly object[]) => jsonBytes({ members: found }))
 
 const lostNames = v.message(
   v.pipe(
@@ -69,11 +69,11 @@ const memberChange = (change: 'leave' | 'stay', summary: string): Route =>
     id: change,
     endpoint: `POST /v1/cluster/${change}`,
     summary,
-    fields: { member: s.optional(s.text("The member's name. The default is this node.", 'node1')), timeout },
-    answers: changeAnswers({ member: s.text(), leaving: s.flag() }),
+    fields: { member: s.optional(s.string("The member's name. The default is this node.", 'node1')), timeout },
+    responses: changeResponses({ member: s.string(), leaving: s.boolean() }),
     handle(exchange, { member, timeout: timeoutMs }) {
       const done = { member: member ?? exchange.api.status()?.name, leaving: change === 'leave' }
-      exchange.api.changeMember(member, change, { timeoutMs }, answerChange(exchange, done))
+      exchange.api.changeMember(member, change, { timeoutMs }, respondToChange(exchange, done))
     }
   })
 
@@ -83,11 +83,11 @@ export const memberRoutes: Route[] = [
     endpoint: 'GET /v1/members',
     need: 'read',
     summary: 'The members as this node sees them',
-    fields: { verbose: s.optional(s.text('Also query each member for its own status.', '')) },
-    answers: { 200: s.object({ members: s.list(memberSchema) }) },
+    fields: { verbose: s.optional(s.string('Also query each member for its own status.', '')) },
+    responses: { 200: s.object({ members: s.array(memberSchema) }) },
     serve(exchange) {
       const { api } = exchange
-      if (!mentions(exchange.query, 'verbose')) return exchange.report('members', () => membersJson(api.members()))
+      if (!hasQueryFlag(exchange.query, 'verbose')) return exchange.report('members', () => membersJson(api.members()))
       // This takes a second if a member does not respond.
       exchange.report('surveyed members', () =>
         new Promise<readonly object[]>((resolve) => {
@@ -109,9 +109,9 @@ export const memberRoutes: Route[] = [
       ),
       timeout
     },
-    answers: changeAnswers({ lost: s.list(s.text()) }),
+    responses: changeResponses({ lost: s.array(s.string()) }),
     handle(exchange, { lost = [], timeout: timeoutMs }) {
-      exchange.api.recover(lost, { timeoutMs }, answerChange(exchange, { lost }))
+      exchange.api.recover(lost, { timeoutMs }, respondToChange(exchange, { lost }))
     }
   })
 ]

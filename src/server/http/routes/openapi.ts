@@ -11,7 +11,7 @@ export const openApiRoutes = (allRoutes: () => readonly Route[]): Route[] => [
     endpoint: 'GET /openapi.json',
     need: 'nothing',
     summary: 'This document',
-    answers: { 200: s.mapOf(v.unknown()) },
+    responses: { 200: s.record(v.unknown()) },
     handle(exchange) {
       document ??= Buffer.from(JSON.stringify(openApiDocument(allRoutes())))
       exchange.succeedForAnyone(document, readJsonHeaders)

@@ -1,12 +1,12 @@
 import type { Logger } from '../../../base/index.js'
 import {
-  Elections,
+  ElectionTracker,
   type Facts,
-  HeardMasters,
+  RemoteMasterCache,
   type Overview,
-  informants,
+  selectMembersToQuery,
   isPlanActive,
-  overviewOf,
+  buildOverview,
   surveyedFacts
 } from '../../../overview/index.js'
 import type { ClusterState, NodeApi } from '../../../ports/index.js'
@@ -22,8 +22,8 @@ const POLL_MS_PER_PARTITION = 0.1
  * Health is re-evaluated this often, in ms, for inputs outside the cluster state: readiness, certificates and the age
  * of elections.
  */
-const JUDGE_EVERY_MS = 1000
-const JUDGE_MS_PER_PARTITION = 3
+const EVALUATE_EVERY_MS = 1000
+const EVALUATE_MS_PER_PARTITION = 3
 /** The interval between two surveys of the members, in ms. */
 const SURVEY_EVERY_MS = 2000
 const SURVEY_MS_PER_MEMBER = 200
@@ -40,7 +40,7 @@ const REPORT_LAG_MS = 1500
 const PLAN_EVERY_MS = 1000
 
 /** An overview with its JSON, which all readers share. */
-export interface Edition {
+export interface OverviewSnapshot {
   readonly overview: Overview
   readonly json: string
 }
@@ -51,7 +51,7 @@ export interface Edition {
  * @param isSettled whether the members have had their time to respond, and no election is in progress whose outcome
  * decides the evaluation
  */
-export type OverviewReader = (edition: Edition | undefined, isSettled: boolean) => void
+export type OverviewReader = (snapshot: OverviewSnapshot | undefined, isSettled: boolean) => void
 
 /** Computes the overview once for all readers, and does nothing while there is none (`src/overview/DESIGN.md`). */
 export class OverviewFeed {
@@ -59,7 +59,7 @@ export class OverviewFeed {
   readonly #certificate: () => Facts['certificate']
   readonly #log: Logger
   readonly #readers = new Set<OverviewReader>()
-  #observer: Observer | undefined
+  #observer: ClusterObserver | undefined
 
   constructor(api: NodeApi, certificate: () => Facts['certificate'], log: Logger) {
     this.#api = api
@@ -73,10 +73,10 @@ export class OverviewFeed {
    */
   subscribe(reader: OverviewReader): () => void {
     this.#readers.add(reader)
-    this.#observer ??= new Observer(this.#api, this.#certificate, this.#log, (edition, isSettled) => {
-      for (const each of this.#readers) each(edition, isSettled)
+    this.#observer ??= new ClusterObserver(this.#api, this.#certificate, this.#log, (snapshot, isSettled) => {
+      for (const each of this.#readers) each(snapshot, isSettled)
     })
-    this.#observer.judgeSoon()
+    this.#observer.evaluateSoon()
     return () => {
       this.#readers.delete(reader)
       if (this.#readers.size > 0) return
@@ -90,36 +90,36 @@ const aliveIn = (state: ClusterState | undefined): string[] =>
   (state?.members ?? []).flatMap(({ name, health, running }) => (running && health === 'alive' ? name : []))
 
 /** Polls other nodes periodically, with at most one request in flight. */
-class Repeated {
+class PeerPoller {
   #isOpen = false
-  #answeredMs = -Infinity
+  #respondedMs = -Infinity
 
-  get isAnswered(): boolean {
-    return this.#answeredMs > -Infinity
+  get hasResponse(): boolean {
+    return this.#respondedMs > -Infinity
   }
 
-  /** @param ask sends the request, and must call `done` when the response arrives */
-  askIfOlder(ageMs: number, ask: (done: () => void) => void): void {
-    if (this.#isOpen || performance.now() - this.#answeredMs < ageMs) return
+  /** @param send sends the request, and must call `done` when the response arrives */
+  pollIfOlder(ageMs: number, send: (done: () => void) => void): void {
+    if (this.#isOpen || performance.now() - this.#respondedMs < ageMs) return
     this.#isOpen = true
-    ask(() => {
+    send(() => {
       this.#isOpen = false
-      this.#answeredMs = performance.now()
+      this.#respondedMs = performance.now()
     })
   }
 }
 
 /** Collects cluster state and evaluates it for as long as the feed has readers. */
-class Observer {
+class ClusterObserver {
   readonly #api: NodeApi
   readonly #certificate: () => Facts['certificate']
   readonly #log: Logger
   readonly #publish: OverviewReader
-  readonly #elections = new Elections()
-  readonly #survey = new Repeated()
-  readonly #plan = new Repeated()
-  readonly #masters = new Repeated()
-  readonly #heard = new HeardMasters()
+  readonly #elections = new ElectionTracker()
+  readonly #survey = new PeerPoller()
+  readonly #plan = new PeerPoller()
+  readonly #masters = new PeerPoller()
+  readonly #heard = new RemoteMasterCache()
   #informants: readonly string[] = []
   #isFailover = false
   #surveyed: Facts['surveyed'] = []
@@ -136,8 +136,8 @@ class Observer {
    * have changed since.
    */
   #factsJson = ''
-  #edition: Edition | undefined
-  #judgeAtMs = 0
+  #snapshot: OverviewSnapshot | undefined
+  #evaluateAtMs = 0
   #timer: NodeJS.Timeout | undefined
   #isStopped = false
 
@@ -146,11 +146,11 @@ class Observer {
     this.#certificate = certificate
     this.#log = log
     this.#publish = publish
-    this.#pollIn(0)
+    this.#schedulePoll(0)
   }
 
-  judgeSoon(): void {
-    this.#judgeAtMs = 0
+  evaluateSoon(): void {
+    this.#evaluateAtMs = 0
   }
 
   stop(): void {
@@ -158,7 +158,7 @@ class Observer {
     clearTimeout(this.#timer)
   }
 
-  #pollIn(delayMs: number): void {
+  #schedulePoll(delayMs: number): void {
     clearTimeout(this.#timer)
     if (!this.#isStopped)
       this.#timer = setTimeout(() => {
@@ -171,20 +171,22 @@ class Observer {
     try {
       const state = this.#api.clusterState()
       const partitionCount = state?.partitions.length ?? 0
-      if (state !== this.#state || beganMs >= this.#judgeAtMs) {
-        this.#judge(state, beganMs)
-        this.#judgeAtMs =
+      if (state !== this.#state || beganMs >= this.#evaluateAtMs) {
+        this.#evaluate(state, beganMs)
+        this.#evaluateAtMs =
           beganMs +
-          (this.#isElecting ? ELECTION_CHECK_MS : Math.max(JUDGE_EVERY_MS, JUDGE_MS_PER_PARTITION * partitionCount))
+          (this.#isElecting
+            ? ELECTION_CHECK_MS
+            : Math.max(EVALUATE_EVERY_MS, EVALUATE_MS_PER_PARTITION * partitionCount))
       }
-      this.#pollIn(this.#isFailover ? FAILOVER_EVERY_MS : POLL_MS + POLL_MS_PER_PARTITION * partitionCount)
-      this.#ask(state)
+      this.#schedulePoll(this.#isFailover ? FAILOVER_EVERY_MS : POLL_MS + POLL_MS_PER_PARTITION * partitionCount)
+      this.#pollPeers(state)
     } catch (error) {
       // A fault in a report must not stop a node that serves its keys.
       this.#log.error('the overview cannot be computed', {
         error: error instanceof Error ? error.stack : String(error)
       })
-      this.#pollIn(JUDGE_EVERY_MS)
+      this.#schedulePoll(EVALUATE_EVERY_MS)
       this.#publish(undefined, true)
     }
   }
@@ -194,8 +196,8 @@ class Observer {
     return aliveIn(state).every((name) => this.#surveyedAlive.has(name))
   }
 
-  #ask(state: ClusterState | undefined): void {
-    this.#survey.askIfOlder(
+  #pollPeers(state: ClusterState | undefined): void {
+    this.#survey.pollIfOlder(
       !this.#isSurveyComplete(state)
         ? 0
         : Math.max(
@@ -207,19 +209,19 @@ class Observer {
         this.#api.surveyMembers((members) => {
           this.#surveyed = members.map(surveyedFacts)
           this.#surveyedAlive = new Set(aliveIn(state))
-          this.#answered(done)
+          this.#onResponse(done)
         })
       }
     )
     if (state !== undefined && this.#informants.length > 0) {
-      this.#masters.askIfOlder(this.#isFailover ? FAILOVER_EVERY_MS / 2 : MASTERS_EVERY_MS, (done) => {
+      this.#masters.pollIfOlder(this.#isFailover ? FAILOVER_EVERY_MS / 2 : MASTERS_EVERY_MS, (done) => {
         this.#api.surveyMasters(this.#informants, (news) => {
           const newsJson = JSON.stringify(news)
           if (newsJson === this.#newsJson) return done()
           this.#newsJson = newsJson
-          this.#heard.hear(news, this.#state ?? state)
+          this.#heard.record(news, this.#state ?? state)
           this.#factsJson = ''
-          this.#answered(done)
+          this.#onResponse(done)
         })
       })
     }
@@ -227,10 +229,10 @@ class Observer {
       this.#planWaitsFor = ''
       return
     }
-    this.#plan.askIfOlder(PLAN_EVERY_MS, (done) => {
-      this.#api.plan({ partitions: undefined, timeoutMs: PLAN_EVERY_MS }, (answer) => {
-        this.#planWaitsFor = answer.kind === 'plan' ? answer.plan.waitingFor : ''
-        this.#answered(done)
+    this.#plan.pollIfOlder(PLAN_EVERY_MS, (done) => {
+      this.#api.plan({ partitions: undefined, timeoutMs: PLAN_EVERY_MS }, (response) => {
+        this.#planWaitsFor = response.kind === 'plan' ? response.plan.waitingFor : ''
+        this.#onResponse(done)
       })
     })
   }
@@ -239,13 +241,13 @@ class Observer {
    * Responses arrive within a turn of the node's main loop, where the state may be half changed, so the evaluation
    * waits for a timer.
    */
-  #answered(done: () => void): void {
+  #onResponse(done: () => void): void {
     done()
-    this.judgeSoon()
-    this.#pollIn(0)
+    this.evaluateSoon()
+    this.#schedulePoll(0)
   }
 
-  #judge(known: ClusterState | undefined, nowMs: number): void {
+  #evaluate(known: ClusterState | undefined, nowMs: number): void {
     if (known !== this.#state) this.#factsJson = ''
     // Reports about partitions that the earlier state lacked were dropped, so they must be applied again.
     if (known?.epoch !== this.#state?.epoch) this.#newsJson = ''
@@ -253,11 +255,11 @@ class Observer {
     const state = known && this.#heard.complete(known)
     const status = this.#api.status()
     if (status === undefined) return this.#publish(undefined, true)
-    const { overdue, isUnderWay } = this.#elections.update(state, nowMs)
-    this.#isElecting = isUnderWay
+    const { overdue, isInProgress } = this.#elections.update(state, nowMs)
+    this.#isElecting = isInProgress
     // The splits of a plan cause elections too, but may last minutes and do not justify fast polling.
-    this.#isFailover = isUnderWay && state?.members.some(({ running }) => !running) === true
-    this.#informants = state === undefined ? [] : informants(state)
+    this.#isFailover = isInProgress && state?.members.some(({ running }) => !running) === true
+    this.#informants = state === undefined ? [] : selectMembersToQuery(state)
     const { name, version, clusterName, ready, reasons, failureTolerance, clusterVersion, zones = [] } = status
     const facts: Facts = {
       status: { name, version, clusterName, ready, reasons, failureTolerance, clusterVersion, zones },
@@ -269,21 +271,21 @@ class Observer {
     }
     const factsJson = JSON.stringify({ ...facts, state: undefined, overdue: [...overdue] })
     if (factsJson !== this.#factsJson) {
-      const overview = overviewOf(facts)
+      const overview = buildOverview(facts)
       const json = toJson(overview)
-      if (json !== this.#edition?.json) this.#edition = { overview, json }
+      if (json !== this.#snapshot?.json) this.#snapshot = { overview, json }
       this.#factsJson = factsJson
     }
-    if (this.#edition?.overview.health.findings.some(({ code }) => code === 'replicas_unavailable') !== true)
+    if (this.#snapshot?.overview.health.findings.some(({ code }) => code === 'replicas_unavailable') !== true)
       this.#lagUntilMs = -Infinity
     else if (this.#lagUntilMs === -Infinity) this.#lagUntilMs = nowMs + REPORT_LAG_MS
     this.#publish(
-      this.#edition,
-      this.#survey.isAnswered &&
+      this.#snapshot,
+      this.#survey.hasResponse &&
         this.#isSurveyComplete(state) &&
-        !isUnderWay &&
+        !isInProgress &&
         nowMs >= this.#lagUntilMs &&
-        (this.#plan.isAnswered || !isPlanActive(state?.plan))
+        (this.#plan.hasResponse || !isPlanActive(state?.plan))
     )
   }
 }

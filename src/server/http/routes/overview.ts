@@ -1,14 +1,14 @@
 import type { KvErrorDetail } from '../../../base/index.js'
 import { ELECTION_MS_MAX } from '../../../overview/index.js'
-import { jsonAnswer, route, s } from '../declaration/index.js'
+import { jsonResponse, route, s } from '../declaration/index.js'
 import { KEEP_ALIVE, admitEventStream, endEventStream, eventHeaders } from '../answer/event-stream.js'
 import type { Exchange } from '../exchange.js'
-import type { Edition } from './overview-feed.js'
-import { answersOverloaded } from '../answer/reply.js'
+import type { OverviewSnapshot } from './overview-feed.js'
+import { responsesOverloaded } from '../answer/reply.js'
 import { relayedSchema } from './members.js'
 import { planState } from './plans.js'
 import { scrubFields, zones } from './status.js'
-import { AnswerStream, Piece, type StreamOwner } from '../answer/answer-stream.js'
+import { ResponseStream, SharedChunk, type StreamOwner } from '../answer/answer-stream.js'
 import { toJson } from '../answer/to-json.js'
 
 const STARTING: KvErrorDetail = { code: 'not_ready', reason: 'it is still starting' }
@@ -25,14 +25,14 @@ const FIRST_EVENT_MS_MAX = 100
 const KEEP_ALIVE_EVERY_MS = 1000
 
 const healthSchema = s.namedObject('Health', {
-  status: s.oneOfWords('ok', 'warning', 'critical'),
-  summary: s.text('One line for people.'),
-  findings: s.list(
+  status: s.picklist('ok', 'warning', 'critical'),
+  summary: s.string('One line for people.'),
+  findings: s.array(
     s.object({
-      code: s.text('Stable; docs/how-to/health-checks.md lists them.'),
-      severity: s.oneOfWords('warning', 'critical'),
-      what: s.text('What is wrong.'),
-      next: s.text('What happens next, or what to do.')
+      code: s.string('Stable; docs/how-to/health-checks.md lists them.'),
+      severity: s.picklist('warning', 'critical'),
+      what: s.string('What is wrong.'),
+      next: s.string('What happens next, or what to do.')
     }),
     'The worst first.'
   )
@@ -40,45 +40,45 @@ const healthSchema = s.namedObject('Health', {
 
 /** `src/overview/overview.ts` explains each field. */
 const overviewSchema = s.namedObject('Overview', {
-  node: s.text('The node that responds.'),
-  version: s.text(),
-  clusterName: s.text(),
-  epoch: s.whole(),
-  failureTolerance: s.nullable(s.whole('How many more nodes can fail.')),
+  node: s.string('The node that responds.'),
+  version: s.string(),
+  clusterName: s.string(),
+  epoch: s.integer(),
+  failureTolerance: s.nullable(s.integer('How many more nodes can fail.')),
   zones,
-  preferredZone: s.optional(s.text('Where the masters are kept.')),
+  preferredZone: s.optional(s.string('Where the masters are kept.')),
   health: healthSchema,
-  members: s.list(
+  members: s.array(
     s.object({
-      name: s.text(),
-      health: s.oneOfWords('alive', 'suspect', 'dead', 'left', 'unknown'),
-      http: s.text(),
-      self: s.flag(),
-      leaving: s.flag(),
-      revoked: s.flag(),
+      name: s.string(),
+      health: s.picklist('alive', 'suspect', 'dead', 'left', 'unknown'),
+      http: s.string(),
+      self: s.boolean(),
+      leaving: s.boolean(),
+      revoked: s.boolean(),
       relayed: relayedSchema,
-      zone: s.optional(s.text()),
+      zone: s.optional(s.string()),
       replicaTransfer: s.optional(
-        s.object({ done: s.whole(), total: s.whole() }, 'In partitions, while it gets replicas.')
+        s.object({ done: s.integer(), total: s.integer() }, 'In partitions, while it gets replicas.')
       ),
       scrub: s.optional(s.object(scrubFields, 'If it has responded. The age is in whole minutes.')),
-      replicas: s.whole(),
-      masters: s.whole()
+      replicas: s.integer(),
+      masters: s.integer()
     })
   ),
-  withoutReplicas: s.optional(s.list(s.text(), 'The names of the members without replicas, if there are any.')),
-  partitions: s.list(
+  withoutReplicas: s.optional(s.array(s.string(), 'The names of the members without replicas, if there are any.')),
+  partitions: s.array(
     s.object({
-      partition: s.whole(),
-      id: s.whole(),
-      buckets: s.object({ first: s.whole(), last: s.whole() }),
-      master: s.nullable(s.text()),
-      slaves: s.list(s.text()),
-      arriving: s.list(s.text(), 'Members that are to get a replica, and do not have all of it yet.'),
-      term: s.nullable(s.whole())
+      partition: s.integer(),
+      id: s.integer(),
+      buckets: s.object({ first: s.integer(), last: s.integer() }),
+      master: s.nullable(s.string()),
+      slaves: s.array(s.string()),
+      arriving: s.array(s.string(), 'Members that are to get a replica, and do not have all of it yet.'),
+      term: s.nullable(s.integer())
     })
   ),
-  plan: s.nullable(s.object({ state: planState, from: s.whole(), to: s.whole() }))
+  plan: s.nullable(s.object({ state: planState, from: s.integer(), to: s.integer() }))
 })
 
 export const overviewRoutes = [
@@ -89,9 +89,9 @@ export const overviewRoutes = [
     endpoint: 'GET /v1/health',
     need: 'read',
     summary: 'Whether the cluster is healthy',
-    answers: { 200: jsonAnswer('The health report, even if the cluster is unhealthy.', healthSchema) },
+    responses: { 200: jsonResponse('The health report, even if the cluster is unhealthy.', healthSchema) },
     handle(exchange) {
-      answerOnce(exchange, ({ overview }) => toJson(overview.health))
+      respondOnce(exchange, ({ overview }) => toJson(overview.health))
     }
   }),
   route({
@@ -99,7 +99,7 @@ export const overviewRoutes = [
     endpoint: 'GET /v1/overview',
     need: 'read',
     summary: 'The cluster at a glance',
-    answers: {
+    responses: {
       200: {
         description:
           'For `Accept: text/event-stream`, one event at once and another after each change, with a comment every second in between.',
@@ -110,34 +110,34 @@ export const overviewRoutes = [
     handle(exchange) {
       if (exchange.method === 'GET' && /\btext\/event-stream\b/i.test(exchange.header('accept') ?? ''))
         new OverviewStream(exchange).start()
-      else answerOnce(exchange, ({ json }) => json)
+      else respondOnce(exchange, ({ json }) => json)
     }
   })
 ]
 
-function answerOnce(exchange: Exchange, textOf: (edition: Edition) => string): void {
+function respondOnce(exchange: Exchange, textOf: (snapshot: OverviewSnapshot) => string): void {
   const dueMs = performance.now() + SETTLE_MS_MAX
   exchange.whenDisconnected(
     () => {},
     () => {}
   )
   exchange.whenSettled(
-    exchange.shared.overviews.subscribe((edition, isSettled) => {
-      if (edition !== undefined && !isSettled && !exchange.shared.stopping && performance.now() < dueMs) return
+    exchange.shared.overviews.subscribe((snapshot, isSettled) => {
+      if (snapshot !== undefined && !isSettled && !exchange.shared.stopping && performance.now() < dueMs) return
       exchange.inTurn(() => {
-        if (edition === undefined) exchange.fail(STARTING)
-        else exchange.succeedJson(textOf(edition))
+        if (snapshot === undefined) exchange.fail(STARTING)
+        else exchange.succeedJson(textOf(snapshot))
       })
     })
   )
 }
 
-const events = new WeakMap<Edition, Piece>()
+const events = new WeakMap<OverviewSnapshot, SharedChunk>()
 
 /** An overview snapshot as an event, encoded once for all streams. */
-function eventOf(edition: Edition): Piece {
-  const event = events.get(edition) ?? new Piece(Buffer.from(`data: ${edition.json}\n\n`))
-  events.set(edition, event)
+function eventOf(snapshot: OverviewSnapshot): SharedChunk {
+  const event = events.get(snapshot) ?? new SharedChunk(Buffer.from(`data: ${snapshot.json}\n\n`))
+  events.set(snapshot, event)
   return event
 }
 
@@ -145,9 +145,9 @@ function eventOf(edition: Edition): Piece {
 class OverviewStream implements StreamOwner {
   readonly #exchange: Exchange
   /** Undefined until the first event. Until then, an error is an ordinary response. */
-  #stream: AnswerStream | undefined
-  #newest: Edition | undefined
-  #sent: Edition | undefined
+  #stream: ResponseStream | undefined
+  #newest: OverviewSnapshot | undefined
+  #sent: OverviewSnapshot | undefined
 
   constructor(exchange: Exchange) {
     this.#exchange = exchange
@@ -166,11 +166,11 @@ class OverviewStream implements StreamOwner {
     const keepAlive = setInterval(() => {
       this.#stream?.writeIfIdle(KEEP_ALIVE)
     }, KEEP_ALIVE_EVERY_MS)
-    const unsubscribe = exchange.shared.overviews.subscribe((edition, isSettled) => {
-      this.#newest = edition
+    const unsubscribe = exchange.shared.overviews.subscribe((snapshot, isSettled) => {
+      this.#newest = snapshot
       isDue ||= isSettled
       exchange.run(() => {
-        if (edition === undefined) exchange.fail(STARTING)
+        if (snapshot === undefined) exchange.fail(STARTING)
         else if (isDue) this.#send()
       })
     })
@@ -190,11 +190,11 @@ class OverviewStream implements StreamOwner {
   }
 
   #send(): void {
-    const edition = this.#newest
-    if (edition === undefined || edition === this.#sent || this.#exchange.settled) return
-    const stream = (this.#stream ??= new AnswerStream(this.#exchange, eventHeaders, this))
+    const snapshot = this.#newest
+    if (snapshot === undefined || snapshot === this.#sent || this.#exchange.settled) return
+    const stream = (this.#stream ??= new ResponseStream(this.#exchange, eventHeaders, this))
     if (!stream.hasCapacity()) return
-    this.#sent = edition
-    if (!stream.write(eventOf(edition))) this.#exchange.fail(answersOverloaded)
+    this.#sent = snapshot
+    if (!stream.write(eventOf(snapshot))) this.#exchange.fail(responsesOverloaded)
   }
 }

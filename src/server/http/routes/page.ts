@@ -5,9 +5,9 @@ import { dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { type Route, route, s } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
-import { wantsPage } from '../request/media.js'
+import { wantsHtml } from '../request/media.js'
 import { CommonHeaders } from '../answer/reply.js'
-import { answerReadiness } from './readiness.js'
+import { respondWithReadiness } from './readiness.js'
 
 const TYPES = { 'index.html': 'text/html', 'page.js': 'text/javascript', 'page.css': 'text/css' } as const
 type FileName = keyof typeof TYPES
@@ -29,7 +29,7 @@ const POLICY = [
   "trusted-types 'none'"
 ].join('; ')
 
-interface PageFile {
+interface UiFile {
   readonly plain: Buffer
   readonly zipped: Buffer
   /** The ETag. It is weak, because both content encodings share it. */
@@ -41,9 +41,9 @@ interface PageFile {
  * Read together at the first request, so that they fit each other even if the package is replaced under the running
  * node.
  */
-let files: Readonly<Record<FileName, PageFile>> | undefined
+let files: Readonly<Record<FileName, UiFile>> | undefined
 
-function read(name: FileName): PageFile {
+function read(name: FileName): UiFile {
   // The package is resolved by name, because this module's own path is different in the bundle.
   const root = dirname(createRequire(import.meta.url).resolve('gokeydb/package.json'))
   const plain = readFileSync(join(root, 'dist/page', name))
@@ -66,7 +66,7 @@ function read(name: FileName): PageFile {
 }
 
 /** Serves a file built by `build.js`. Browsers revalidate it on each load, so an upgrade shows with the next reload. */
-function servePage(exchange: Exchange, name: FileName): void {
+function serveUiFile(exchange: Exchange, name: FileName): void {
   try {
     files ??= { 'index.html': read('index.html'), 'page.js': read('page.js'), 'page.css': read('page.css') }
   } catch (error) {
@@ -91,26 +91,26 @@ const fileRoute = (id: string, name: FileName, summary: string): Route =>
     endpoint: `GET /${name}`,
     need: 'nothing',
     summary,
-    answers: { 200: { description: `${summary}.`, content: { [TYPES[name]]: s.text() } } },
+    responses: { 200: { description: `${summary}.`, content: { [TYPES[name]]: s.string() } } },
     handle(exchange) {
-      servePage(exchange, name)
+      serveUiFile(exchange, name)
     }
   })
 
-export const pageRoutes = (allPaths: () => readonly string[]): Route[] => [
+export const uiRoutes = (allPaths: () => readonly string[]): Route[] => [
   // Cloud load balancers send their health checks here by default.
   route({
     id: 'home',
     endpoint: 'GET /',
     need: 'nothing',
     summary: 'The paths of a node that is ready; with `Accept: text/html`, the web page',
-    answers: { 200: s.object({ name: s.text(), ready: s.flag(), paths: s.list(s.text()) }) },
+    responses: { 200: s.object({ name: s.string(), ready: s.boolean(), paths: s.array(s.string()) }) },
     handle(exchange) {
       exchange.addHeaders('Vary', 'Accept')
-      if (wantsPage(exchange)) servePage(exchange, 'index.html')
+      if (wantsHtml(exchange)) serveUiFile(exchange, 'index.html')
       else if (exchange.api.readiness().ready)
         exchange.succeedJson(JSON.stringify({ name: 'GoKeyDB', ready: true, paths: allPaths() }))
-      else answerReadiness(exchange, '')
+      else respondWithReadiness(exchange, '')
     }
   }),
   fileRoute('pageScript', 'page.js', 'The script of the web page'),

@@ -1,24 +1,24 @@
-import { memoized } from '../../../base/index.js'
+import { memoize } from '../../../base/index.js'
 import { route, s } from '../declaration/index.js'
 import { jsonBytes } from '../answer/to-json.js'
 
 /** `src/ports/node-api.ts` explains each field. */
 const partitionSchema = s.namedObject('Partition', {
-  partition: s.whole('The position in the key space.'),
-  id: s.whole(),
-  master: s.nullable(s.text()),
-  slaves: s.list(s.text()),
-  preferred: s.nullable(s.text()),
-  role: s.oneOfWords('master', 'slave', 'candidate', 'installing', 'failed', 'none'),
-  term: s.nullable(s.whole()),
-  commitIndex: s.nullable(s.whole()),
-  appliedIndex: s.nullable(s.whole()),
-  revision: s.nullable(s.whole()),
-  keyCount: s.nullable(s.whole()),
-  masterState: s.oneOfWords('confirmed', 'unconfirmed', 'none', 'unknown')
+  partition: s.integer('The position in the key space.'),
+  id: s.integer(),
+  master: s.nullable(s.string()),
+  slaves: s.array(s.string()),
+  preferred: s.nullable(s.string()),
+  role: s.picklist('master', 'slave', 'candidate', 'installing', 'failed', 'none'),
+  term: s.nullable(s.integer()),
+  commitIndex: s.nullable(s.integer()),
+  appliedIndex: s.nullable(s.integer()),
+  revision: s.nullable(s.integer()),
+  keyCount: s.nullable(s.integer()),
+  masterState: s.picklist('confirmed', 'unconfirmed', 'none', 'unknown')
 })
 
-const partitionsJson = memoized((found: readonly object[]) => jsonBytes({ partitions: found }))
+const partitionsJson = memoize((found: readonly object[]) => jsonBytes({ partitions: found }))
 
 export const partitionRoutes = [
   route({
@@ -26,7 +26,7 @@ export const partitionRoutes = [
     endpoint: 'GET /v1/partitions',
     need: 'read',
     summary: 'All partitions with their masters',
-    answers: { 200: s.object({ partitions: s.list(partitionSchema) }) },
+    responses: { 200: s.object({ partitions: s.array(partitionSchema) }) },
     handle(exchange) {
       // The node queries the other members for the partitions that they lead.
       exchange.report('partitions', () =>

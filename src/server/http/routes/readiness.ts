@@ -1,15 +1,15 @@
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { ReadinessReport } from '../../../ports/index.js'
 import { ANONYMOUS } from '../../access/index.js'
-import { type Route, jsonAnswer, route, s } from '../declaration/index.js'
+import { type Route, jsonResponse, route, s } from '../declaration/index.js'
 import { errorObject } from '../answer/error-status.js'
 import type { Exchange } from '../exchange.js'
-import { mentions } from '../request/form.js'
+import { hasQueryFlag } from '../request/form.js'
 import { toJson } from '../answer/to-json.js'
 
 const readinessChecksSchema = s.named(
   'ReadinessChecks',
-  s.list(s.object({ name: s.text(), ok: s.flag(), detail: s.text() }))
+  s.array(s.object({ name: s.string(), ok: s.boolean(), detail: s.string() }))
 )
 
 export const readinessRoutes: Route[] = [
@@ -18,7 +18,7 @@ export const readinessRoutes: Route[] = [
     endpoint: 'GET /livez',
     need: 'nothing',
     summary: 'The process runs',
-    answers: { 200: s.object({ live: s.flag() }) },
+    responses: { 200: s.object({ live: s.boolean() }) },
     handle(exchange) {
       exchange.succeedJson('{"live":true}')
     }
@@ -29,17 +29,20 @@ export const readinessRoutes: Route[] = [
     need: 'nothing',
     summary: 'Whether this node is ready for requests',
     fields: {
-      verbose: s.optional(s.text('List all checks.', '')),
+      verbose: s.optional(s.string('List all checks.', '')),
       'caught-up': s.optional(
-        s.text('Also require that its replicas have caught up since its start, as a rolling restart should.', '')
+        s.string('Also require that its replicas have caught up since its start, as a rolling restart should.', '')
       )
     },
-    answers: {
-      200: jsonAnswer('It is.', s.object({ ready: s.flag(), checks: s.optional(readinessChecksSchema) })),
-      503: jsonAnswer('It is not.', s.object({ error: s.errorDetailSchema, checks: s.optional(readinessChecksSchema) }))
+    responses: {
+      200: jsonResponse('It is.', s.object({ ready: s.boolean(), checks: s.optional(readinessChecksSchema) })),
+      503: jsonResponse(
+        'It is not.',
+        s.object({ error: s.errorDetailSchema, checks: s.optional(readinessChecksSchema) })
+      )
     },
     serve(exchange) {
-      answerReadiness(exchange, exchange.query)
+      respondWithReadiness(exchange, exchange.query)
     }
   }
 ]
@@ -48,14 +51,14 @@ export const readinessRoutes: Route[] = [
  * 200 if this node can serve requests, otherwise 503 with the reasons. Unauthenticated clients learn only which checks
  * fail, because the details have names and addresses of members, and paths on the disk.
  */
-export function answerReadiness(exchange: Exchange, query: string): void {
+export function respondWithReadiness(exchange: Exchange, query: string): void {
   const report = exchange.api.readiness()
-  const { ready, checks: all } = mentions(query, 'caught-up') ? withCaughtUp(report) : report
+  const { ready, checks: all } = hasQueryFlag(query, 'caught-up') ? withCaughtUp(report) : report
   const checks =
     exchange.principal === ANONYMOUS
       ? all.map(({ name, ok }) => ({ name, ok, detail: 'the details need a token' }))
       : all
-  const verbose = mentions(query, 'verbose')
+  const verbose = hasQueryFlag(query, 'verbose')
   if (ready) {
     exchange.succeedJson(toJson(verbose ? { ready, checks } : { ready }))
     return

@@ -1,30 +1,30 @@
 import { route, s, timeout } from '../declaration/index.js'
 import { withoutCluster } from '../answer/reply.js'
 import { jsonBytes } from '../answer/to-json.js'
-import { askCoordinator } from './plans.js'
+import { queryCoordinator } from './plans.js'
 
-const setting = s.oneOfWords('partitions', 'placement')
+const setting = s.picklist('partitions', 'placement')
 
 const settingRequestSchema = s.namedObject('SettingRequest', {
   setting,
-  value: s.text(),
-  source: s.oneOfWords('bootstrap', 'file', 'command', 'unknown'),
-  node: s.nullable(s.text()),
-  from: s.text(),
-  epoch: s.whole(),
-  state: s.oneOfWords('followed', 'replaced', 'waiting', 'dropped', 'cancelled')
+  value: s.string(),
+  source: s.picklist('bootstrap', 'file', 'command', 'unknown'),
+  node: s.nullable(s.string()),
+  from: s.string(),
+  epoch: s.integer(),
+  state: s.picklist('followed', 'replaced', 'waiting', 'dropped', 'cancelled')
 })
 
 /** `src/ports/node-api.ts` explains each field. */
 const settingsSchema = s.namedObject('Settings', {
-  node: s.text(),
-  epoch: s.whole(),
-  confirmed: s.flag('Whether the coordinator has responded.'),
-  changing: s.flag(),
-  settings: s.list(
-    s.object({ setting, value: s.text(), origin: s.nullable(settingRequestSchema), file: s.nullable(s.text()) })
+  node: s.string(),
+  epoch: s.integer(),
+  confirmed: s.boolean('Whether the coordinator has responded.'),
+  changing: s.boolean(),
+  settings: s.array(
+    s.object({ setting, value: s.string(), origin: s.nullable(settingRequestSchema), file: s.nullable(s.string()) })
   ),
-  requests: s.list(settingRequestSchema)
+  requests: s.array(settingRequestSchema)
 })
 
 export const settingsRoutes = [
@@ -34,9 +34,9 @@ export const settingsRoutes = [
     need: 'read',
     summary: 'The settings that the cluster follows, with their origins',
     fields: { timeout },
-    answers: { 200: settingsSchema },
+    responses: { 200: settingsSchema },
     handle(exchange, { timeout: timeoutMs }) {
-      askCoordinator(exchange, `settings ${timeoutMs}`, (done) => {
+      queryCoordinator(exchange, `settings ${timeoutMs}`, (done) => {
         exchange.api.settings({ timeoutMs }, (report) => {
           done(() => (report === undefined ? withoutCluster : jsonBytes(report)))
         })

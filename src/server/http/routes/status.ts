@@ -16,11 +16,11 @@ const RECHECK_EVERY_MS = 100
 const metricsHeaders = new CommonHeaders('Content-Type', METRICS_CONTENT_TYPE, 'Cache-Control', 'no-store')
 
 /** How much free space a node's disk has. */
-export const freeSpace = s.oneOfWords('ample', 'short', 'none')
+export const freeSpace = s.picklist('ample', 'short', 'none')
 
 export const zones = s.optional(
-  s.list(
-    s.object({ name: s.text(), mayFail: s.nullable(s.flag('Whether all its nodes may fail now.')) }),
+  s.array(
+    s.object({ name: s.string(), mayFail: s.nullable(s.boolean('Whether all its nodes may fail now.')) }),
     'Absent if no member has a zone.'
   )
 )
@@ -28,106 +28,106 @@ export const zones = s.optional(
 export const replicaTransfer = s.optional(
   s.object(
     {
-      done: s.whole('Partitions of which it has a complete replica that is to stay.'),
-      total: s.whole('Partitions of which it will probably have one.'),
-      idleMs: s.whole('For how long there has been no progress.')
+      done: s.integer('Partitions of which it has a complete replica that is to stay.'),
+      total: s.integer('Partitions of which it will probably have one.'),
+      idleMs: s.integer('For how long there has been no progress.')
     },
     'Absent unless the node is new, is leaving, or lacks replicas that belong on it.'
   )
 )
 
 export const scrubFields = {
-  intervalMs: s.whole('The period of the background scrub, or 0 if it is turned off.'),
-  ageMs: s.whole('For how long the bucket that has waited longest has not been read.'),
-  found: s.whole('Damaged records, since the node started.'),
-  repaired: s.whole(),
-  lostValues: s.whole('Keys of which no node has a good copy now.'),
-  hasOwnDamage: s.flag('Whether a record outside the buckets is damaged, and could not be written again.'),
-  differingBuckets: s.whole('Buckets in which this replica differs from another one.')
+  intervalMs: s.integer('The period of the background scrub, or 0 if it is turned off.'),
+  ageMs: s.integer('For how long the bucket that has waited longest has not been read.'),
+  found: s.integer('Damaged records, since the node started.'),
+  repaired: s.integer(),
+  lostValues: s.integer('Keys of which no node has a good copy now.'),
+  hasOwnDamage: s.boolean('Whether a record outside the buckets is damaged, and could not be written again.'),
+  differingBuckets: s.integer('Buckets in which this replica differs from another one.')
 }
 
 /** `src/ports/node-api.ts` explains each field. */
 const statusSchema = s.namedObject('Status', {
-  name: s.text(),
-  peer: s.text('The libp2p peer id.'),
-  version: s.text(),
-  memberId: s.nullable(s.whole()),
-  clusterId: s.nullable(s.text()),
-  clusterName: s.text(),
-  epoch: s.whole("The version of this node's cluster map."),
-  coordinator: s.nullable(s.text()),
-  generation: s.whole('How often this node has started.'),
+  name: s.string(),
+  peer: s.string('The libp2p peer id.'),
+  version: s.string(),
+  memberId: s.nullable(s.integer()),
+  clusterId: s.nullable(s.string()),
+  clusterName: s.string(),
+  epoch: s.integer("The version of this node's cluster map."),
+  coordinator: s.nullable(s.string()),
+  generation: s.integer('How often this node has started.'),
   uptimeMs: s.number(),
-  multiaddrs: s.list(s.text()),
-  http: s.text(),
-  admitted: s.flag(),
-  needsInvites: s.flag('Whether only invited nodes are admitted.'),
-  ready: s.flag(),
-  reasons: s.list(s.text(), 'Why the node is not ready.'),
+  multiaddrs: s.array(s.string()),
+  http: s.string(),
+  admitted: s.boolean(),
+  needsInvites: s.boolean('Whether only invited nodes are admitted.'),
+  ready: s.boolean(),
+  reasons: s.array(s.string(), 'Why the node is not ready.'),
   limits: s.object({
-    keyBytesMax: s.whole(),
-    valueBytesMax: s.whole(),
-    timeoutMsMax: s.whole(),
-    requestsMax: s.whole(),
-    memoryBytes: s.nullable(s.whole())
+    keyBytesMax: s.integer(),
+    valueBytesMax: s.integer(),
+    timeoutMsMax: s.integer(),
+    requestsMax: s.integer(),
+    memoryBytes: s.nullable(s.integer())
   }),
   failureTolerance: s.nullable(s.described(v.pipe(v.number(), v.integer()), 'How many more nodes may fail.')),
   replicaTransfer,
   zones,
   clusterVersion: s.object({
-    current: s.whole('Which commands the cluster accepts.'),
-    known: s.whole('The highest cluster version that this release knows.'),
-    heldBackBy: s.list(s.object({ name: s.text(), reason: s.oneOfWords('older', 'absent', 'unconnected') })),
-    advice: s.nullable(s.text())
+    current: s.integer('Which commands the cluster accepts.'),
+    known: s.integer('The highest cluster version that this release knows.'),
+    heldBackBy: s.array(s.object({ name: s.string(), reason: s.picklist('older', 'absent', 'unconnected') })),
+    advice: s.nullable(s.string())
   }),
   time: s.object({
     estimateMs: s.number('Unix time in ms.'),
-    source: s.oneOfWords('median', 'own', 'guess'),
-    clocks: s.whole(),
+    source: s.picklist('median', 'own', 'guess'),
+    clocks: s.integer(),
     ownClockAheadMs: s.number(),
-    warning: s.nullable(s.text())
+    warning: s.nullable(s.string())
   }),
-  requests: s.object({ waiting: s.whole(), succeeded: s.whole(), failed: s.whole() }),
-  remembered: s.object({ inFlight: s.mapOf(s.whole()), perPeer: s.mapOf(s.whole()), peers: s.whole() }),
+  requests: s.object({ waiting: s.integer(), succeeded: s.integer(), failed: s.integer() }),
+  remembered: s.object({ inFlight: s.record(s.integer()), perPeer: s.record(s.integer()), peers: s.integer() }),
   storage: s.object({
-    healthy: s.flag(),
-    durableBatch: s.whole(),
+    healthy: s.boolean(),
+    durableBatch: s.integer(),
     freeBytes: s.nullable(s.number()),
     freeSpace,
-    unstoredBytes: s.whole(),
-    rangeReadBytes: s.whole(),
-    logBytes: s.whole()
+    unstoredBytes: s.integer(),
+    rangeReadBytes: s.integer(),
+    logBytes: s.integer()
   }),
   integrity: s.object({
     ...scrubFields,
-    dueBuckets: s.whole('Buckets that wait to be read now.'),
-    damagedBuckets: s.whole('Buckets that wait for a repair.'),
-    readBytes: s.whole('Read by scrubs, since the node started.'),
-    fetchedBytes: s.whole('Fetched for repairs.'),
-    differences: s.whole('How often a bucket was found to differ.'),
-    resyncs: s.whole('How often a replica was replaced because it was outvoted.'),
-    rewritten: s.whole('Damaged records outside the buckets that were written again or dropped.')
+    dueBuckets: s.integer('Buckets that wait to be read now.'),
+    damagedBuckets: s.integer('Buckets that wait for a repair.'),
+    readBytes: s.integer('Read by scrubs, since the node started.'),
+    fetchedBytes: s.integer('Fetched for repairs.'),
+    differences: s.integer('How often a bucket was found to differ.'),
+    resyncs: s.integer('How often a replica was replaced because it was outvoted.'),
+    rewritten: s.integer('Damaged records outside the buckets that were written again or dropped.')
   }),
-  partitions: s.object({ count: s.whole(), replicas: s.whole(), masters: s.whole(), masterless: s.whole() }),
+  partitions: s.object({ count: s.integer(), replicas: s.integer(), masters: s.integer(), masterless: s.integer() }),
   tls: s.nullable(
     s.object(
       {
-        expiresAtMs: s.whole('Unix time in ms.'),
-        fingerprint: s.text('SHA-256.'),
-        clientCertificates: s.flag('Whether client certificates are requested.'),
-        warning: s.nullable(s.text('Set if the certificate is not valid now, or ends soon.')),
-        reloadError: s.nullable(s.text('Why changed files are not used.'))
+        expiresAtMs: s.integer('Unix time in ms.'),
+        fingerprint: s.string('SHA-256.'),
+        clientCertificates: s.boolean('Whether client certificates are requested.'),
+        warning: s.nullable(s.string('Set if the certificate is not valid now, or ends soon.')),
+        reloadError: s.nullable(s.string('Why changed files are not used.'))
       },
       'The certificate that new connections get.'
     )
   ),
-  routes: s.mapOf(
+  routes: s.record(
     s.object({
-      '2xx': s.whole('With 304.'),
-      '4xx': s.whole(),
-      '5xx': s.whole(),
-      responseBytes: s.whole(),
-      totalMs: s.whole()
+      '2xx': s.integer('With 304.'),
+      '4xx': s.integer(),
+      '5xx': s.integer(),
+      responseBytes: s.integer(),
+      totalMs: s.integer()
     })
   )
 })
@@ -138,7 +138,7 @@ export const statusRoutes = [
     endpoint: 'GET /status',
     need: 'read',
     summary: 'The state of this node',
-    answers: { 200: statusSchema },
+    responses: { 200: statusSchema },
     handle: status
   }),
   route({
@@ -146,8 +146,8 @@ export const statusRoutes = [
     endpoint: 'GET /metrics',
     need: 'read',
     summary: 'The figures of this node, for Prometheus',
-    answers: {
-      200: { description: 'In the text format of Prometheus, version 0.0.4.', content: { 'text/plain': s.text() } }
+    responses: {
+      200: { description: 'In the text format of Prometheus, version 0.0.4.', content: { 'text/plain': s.string() } }
     },
     handle: metrics
   })
@@ -182,7 +182,7 @@ function metrics(exchange: Exchange): void {
     async () => {
       const writing = metricsText({
         certificate: options.tls?.report(),
-        ...options.surroundings?.(),
+        ...options.adapterStats?.(),
         status: api.status(),
         node: api.measurements(),
         budgets: gate.limits.uses(),

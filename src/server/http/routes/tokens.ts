@@ -2,8 +2,8 @@
 import * as v from 'valibot'
 import type { MapToken } from '../../../../protocols/cluster/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
-import { type Rights, isOwnSecret, newSecret } from '../../access/index.js'
-import { type Input, answerChange, errorAnswer, jsonAnswer, route, s, timeout } from '../declaration/index.js'
+import { type Permissions, isOwnSecret, newSecret } from '../../access/index.js'
+import { type Input, respondToChange, errorResponse, jsonResponse, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { quote } from '../request/refusal.js'
 import { readJsonHeaders, withoutCluster } from '../answer/reply.js'
@@ -21,36 +21,36 @@ const pattern = s.expecting(
   'a list of strings'
 )
 const prefixRule = 'One that ends with `*` stands for all keys with that prefix.'
-const rights = {
+const permissions = {
   admin: s.described(s.expecting(v.boolean(), 'true or false'), 'May do everything.'),
-  read: s.list(pattern, `The keys that may be read. ${prefixRule}`),
-  write: s.list(pattern, `The keys that may be written and read. ${prefixRule}`),
+  read: s.array(pattern, `The keys that may be read. ${prefixRule}`),
+  write: s.array(pattern, `The keys that may be written and read. ${prefixRule}`),
   scripts: s.described(s.expecting(v.boolean(), 'true or false'), 'May run Lua scripts on those keys.'),
-  db: s.list(s.database, 'The databases in which `read` and `write` hold. By default all.')
+  db: s.array(s.database, 'The databases in which `read` and `write` hold. By default all.')
 }
 const listedToken = {
-  name: s.text(),
-  ...rights,
-  createdAt: s.whole('Unix time in ms.'),
-  expiresAt: s.nullable(s.whole()),
-  expired: s.flag()
+  name: s.string(),
+  ...permissions,
+  createdAt: s.integer('Unix time in ms.'),
+  expiresAt: s.nullable(s.integer()),
+  expired: s.boolean()
 }
 
 /** The node checks the name and the permissions further. */
 const newToken = {
   name: v.pipe(
-    s.text(),
+    s.string(),
     v.check(
       (name) => !isOwnSecret(name),
       'looks like a secret, but names are stored and shown; choose another, such as "web"'
     )
   ),
-  read: s.optional(rights.read),
-  write: s.optional(rights.write),
-  admin: s.optional(rights.admin),
-  scripts: s.optional(rights.scripts),
+  read: s.optional(permissions.read),
+  write: s.optional(permissions.write),
+  admin: s.optional(permissions.admin),
+  scripts: s.optional(permissions.scripts),
   // A list that a program has computed may be empty by mistake, and must not give the token all databases.
-  db: s.optional(v.pipe(rights.db, v.nonEmpty('is empty; leave it out for all databases'))),
+  db: s.optional(v.pipe(permissions.db, v.nonEmpty('is empty; leave it out for all databases'))),
   ttl: s.optional(s.seconds(TTL_MS_MAX, 'Seconds until the token expires. By default it never does.'))
 }
 
@@ -62,10 +62,12 @@ export const tokenRoutes = [
     endpoint: 'GET /v1/rights',
     need: 'read',
     summary: 'The permissions of the calling client',
-    answers: { 200: s.object({ name: s.text('Of its token, or else in brackets, such as `(local)`.'), ...rights }) },
+    responses: {
+      200: s.object({ name: s.string('Of its token, or else in brackets, such as `(local)`.'), ...permissions })
+    },
     handle(exchange) {
       const { principal } = exchange
-      exchange.succeedJson(toJson({ name: principal.name, ...rightsOf(principal.rights) }))
+      exchange.succeedJson(toJson({ name: principal.name, ...permissionsOf(principal.permissions) }))
     }
   }),
   route({
@@ -73,11 +75,13 @@ export const tokenRoutes = [
     endpoint: 'GET /v1/tokens',
     need: 'admin',
     summary: 'The tokens, without their secrets',
-    answers: { 200: s.object({ tokens: s.list(s.object(listedToken)) }) },
+    responses: { 200: s.object({ tokens: s.array(s.object(listedToken)) }) },
     handle(exchange) {
       const known = exchange.api.accessList()
       if (known === undefined) return exchange.fail(withoutCluster)
-      exchange.succeedJson(toJson({ tokens: (known.tokens ?? []).map((token) => listed(token, timeMsOf(exchange))) }))
+      exchange.succeedJson(
+        toJson({ tokens: (known.tokens ?? []).map((token) => formatToken(token, timeMsOf(exchange))) })
+      )
     }
   }),
   route({
@@ -87,15 +91,15 @@ export const tokenRoutes = [
     summary: 'Make a token',
     fields: { timeout },
     json: s.object(newToken, undefined, { name: 'web', write: ['session:*'], ttl: 86_400 }),
-    answers: {
-      201: jsonAnswer(
+    responses: {
+      201: jsonResponse(
         'The token, with its secret, which is never shown again.',
-        s.object({ token: s.text(), ...listedToken })
+        s.object({ token: s.string(), ...listedToken })
       ),
-      409: errorAnswer('The name is taken.')
+      409: errorResponse('The name is taken.')
     },
-    handle(exchange, { timeout: timeoutMs }, asked) {
-      createToken(exchange, asked, timeoutMs)
+    handle(exchange, { timeout: timeoutMs }, requested) {
+      createToken(exchange, requested, timeoutMs)
     }
   }),
   route({
@@ -103,14 +107,14 @@ export const tokenRoutes = [
     endpoint: 'DELETE /v1/tokens',
     need: 'admin',
     summary: 'Revoke a token',
-    fields: { name: s.requiredText('the name of the token', "The token's name.", 'web'), timeout },
-    answers: {
-      200: jsonAnswer(
+    fields: { name: s.requiredString('the name of the token', "The token's name.", 'web'), timeout },
+    responses: {
+      200: jsonResponse(
         'It is revoked, and every partition has confirmed that.',
-        s.object({ name: s.text(), revoked: s.flag() })
+        s.object({ name: s.string(), revoked: s.boolean() })
       ),
-      404: errorAnswer('There is no such token.'),
-      504: errorAnswer('It may not hold everywhere yet. Try again.')
+      404: errorResponse('There is no such token.'),
+      504: errorResponse('It may not hold everywhere yet. Try again.')
     },
     handle(exchange, { name, timeout: timeoutMs }) {
       exchange.act = `revoke the token ${quote(name)}`
@@ -118,14 +122,14 @@ export const tokenRoutes = [
         exchange.api.changeTokens(
           { kind: 'revoke', name },
           { timeoutMs },
-          answerChange(exchange, { name, revoked: true })
+          respondToChange(exchange, { name, revoked: true })
         )
       })
     }
   })
 ]
 
-const rightsOf = ({ isAdmin, read, write, databases, mayRunScripts }: Rights): object => ({
+const permissionsOf = ({ isAdmin, read, write, databases, mayRunScripts }: Permissions): object => ({
   admin: isAdmin,
   read,
   write,
@@ -133,9 +137,9 @@ const rightsOf = ({ isAdmin, read, write, databases, mayRunScripts }: Rights): o
   db: databases
 })
 
-const listed = (token: MapToken, nowMs: number): object => ({
+const formatToken = (token: MapToken, nowMs: number): object => ({
   name: token.name,
-  ...rightsOf(token),
+  ...permissionsOf(token),
   createdAt: token.createdAtMs,
   expiresAt: token.expiresAtMs,
   expired: (token.expiresAtMs ?? Infinity) <= nowMs
@@ -144,8 +148,8 @@ const listed = (token: MapToken, nowMs: number): object => ({
 /** The cluster's time, as Unix time in ms. */
 export const timeMsOf = ({ shared }: Exchange): number => Math.round(shared.options.timeMs?.() ?? 0)
 
-function createToken(exchange: Exchange, asked: Input<typeof newToken>, timeoutMs: number): void {
-  const { name, admin: isAdmin = false, read = [], write = [], db: databases = [], ttl: ttlMs } = asked
+function createToken(exchange: Exchange, requested: Input<typeof newToken>, timeoutMs: number): void {
+  const { name, admin: isAdmin = false, read = [], write = [], db: databases = [], ttl: ttlMs } = requested
   const { secret, hash } = newSecret()
   const createdAtMs = timeMsOf(exchange)
   const expiresAtMs = ttlMs === undefined ? undefined : createdAtMs + ttlMs
@@ -158,16 +162,16 @@ function createToken(exchange: Exchange, asked: Input<typeof newToken>, timeoutM
     hash,
     createdAtMs,
     expiresAtMs,
-    ...(asked.scripts === true && { mayRunScripts: true })
+    ...(requested.scripts === true && { mayRunScripts: true })
   }
-  exchange.act = `create the token ${quote(token.name)} ${JSON.stringify({ ...rightsOf(token), ttlMs })}`
+  exchange.act = `create the token ${quote(token.name)} ${JSON.stringify({ ...permissionsOf(token), ttlMs })}`
   exchange.runInOrder(undefined, () => {
     exchange.api.changeTokens(
       { kind: 'add', token },
       { timeoutMs },
-      exchange.awaitAnswer((failure: KvErrorDetail | undefined) => {
+      exchange.awaitResponse((failure: KvErrorDetail | undefined) => {
         if (failure === undefined)
-          exchange.succeed(toJson({ token: secret, ...listed(token, createdAtMs) }), readJsonHeaders, [], 201)
+          exchange.succeed(toJson({ token: secret, ...formatToken(token, createdAtMs) }), readJsonHeaders, [], 201)
         else if (failure.code !== 'change_unknown') exchange.fail(failure)
         else
           exchange.fail({

@@ -9,14 +9,14 @@ import {
   type Operation,
   OPERATION_NAMES,
   type OperationName,
-  operationOf,
+  createOperation,
   TIME_MS_MAX,
   type Transaction,
   TRANSACTION_OPERATION_COUNT_MAX,
   TRANSACTION_SIZE_BYTES_MAX,
   transactionBytes
 } from '../../../../protocols/kv/index.js'
-import { badValue, checkDatabase, checkTtl, checkWhole } from '../request/fields.js'
+import { badValue, checkDatabase, checkTtl, checkInteger } from '../request/fields.js'
 import {
   type JsonFields,
   checkObject,
@@ -25,9 +25,9 @@ import {
   jsonValue,
   parseJson,
   quoteLongIntegers,
-  refuseRepeatedName
+  rejectRepeatedName
 } from '../request/json-body.js'
-import { Refusal, badRequest } from '../request/refusal.js'
+import { RequestError, badRequest } from '../request/refusal.js'
 import { revisionCheck } from './conditions.js'
 
 /** Parses the body of `POST /v1/batch`. */
@@ -60,10 +60,10 @@ const formByOp: ReadonlyMap<unknown, { op: OperationName; names: readonly string
   })
 )
 
-export function parseBatch(body: Buffer): Batch | Refusal {
-  if (!isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX)) return refuseStructure(body)
+export function parseBatch(body: Buffer): Batch | RequestError {
+  if (!isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX)) return rejectStructure(body)
   const fields = parseExactly(body, batchFields, hasRoundedInteger)
-  return fields instanceof Refusal ? fields : batchOf(fields)
+  return fields instanceof RequestError ? fields : parseBatchFields(fields)
 }
 
 /**
@@ -74,31 +74,31 @@ export function parseExactly(
   body: Buffer,
   known: readonly string[],
   isRounded: (parsed: unknown) => boolean
-): JsonFields | Refusal {
+): JsonFields | RequestError {
   const parsed = parseJson(body)
-  if (parsed instanceof Refusal) return parsed
+  if (parsed instanceof RequestError) return parsed
   return (
-    refuseRepeatedName(body) ??
+    rejectRepeatedName(body) ??
     checkObject('body', isRounded(parsed) ? parseJson(quoteLongIntegers(body, 'by')) : parsed, known)
   )
 }
 
 /** The batch in the fields `db`, `atomic`, `checks` and `operations`. */
-export function batchOf(fields: JsonFields): Batch | Refusal {
+export function parseBatchFields(fields: JsonFields): Batch | RequestError {
   const database = checkDatabase(fields.db)
-  if (database instanceof Refusal) return database
+  if (database instanceof RequestError) return database
   const { atomic = true } = fields
   if (typeof atomic !== 'boolean') return badValue('atomic', 'true or false', atomic)
   const checks = parseChecks(fields.checks)
-  if (checks instanceof Refusal) return checks
+  if (checks instanceof RequestError) return checks
   const operations = parseList('operations', fields.operations ?? [], parseOperation)
-  if (operations instanceof Refusal) return operations
+  if (operations instanceof RequestError) return operations
   if (checks.length + operations.length === 0) return badRequest('operations', 'is empty, and so is checks')
   if (!atomic && checks.length > 0) return badRequest('checks', 'need an atomic batch')
   const batch: Batch = { database, checks, operations, onFailure: atomic ? 'abort' : 'continue' }
   const count = transactionBytes(batch)
   return count > TRANSACTION_SIZE_BYTES_MAX
-    ? new Refusal({ code: 'batch_too_large', what: 'bytes', count, countMax: TRANSACTION_SIZE_BYTES_MAX })
+    ? new RequestError({ code: 'batch_too_large', what: 'bytes', count, countMax: TRANSACTION_SIZE_BYTES_MAX })
     : batch
 }
 
@@ -106,10 +106,10 @@ export function batchOf(fields: JsonFields): Batch | Refusal {
  * Rejects a body that is too expensive to parse. The usual cause is thousands of operations, which can be counted
  * without parsing.
  */
-function refuseStructure(body: Buffer): Refusal {
+function rejectStructure(body: Buffer): RequestError {
   const countMax = TRANSACTION_OPERATION_COUNT_MAX
   const count = body.toString('latin1').split('"op"', 1_000_000).length - 1
-  if (count > countMax) return new Refusal({ code: 'batch_too_large', what: 'operations', count, countMax })
+  if (count > countMax) return new RequestError({ code: 'batch_too_large', what: 'operations', count, countMax })
   return badRequest(
     'body',
     `has more than ${OUTSIDE_STRINGS_BYTES_MAX} bytes outside its strings; a batch has at most ${countMax} operations and as many checks`
@@ -134,15 +134,15 @@ export function hasRoundedInteger(parsed: unknown): boolean {
 function parseList<Item>(
   what: 'checks' | 'operations',
   given: unknown,
-  parse: (item: unknown) => Item | Refusal
-): Item[] | Refusal {
+  parse: (item: unknown) => Item | RequestError
+): Item[] | RequestError {
   if (!Array.isArray(given)) return badRequest(what, 'must be an array')
   const countMax = TRANSACTION_OPERATION_COUNT_MAX
-  if (given.length > countMax) return new Refusal({ code: 'batch_too_large', what, count: given.length, countMax })
+  if (given.length > countMax) return new RequestError({ code: 'batch_too_large', what, count: given.length, countMax })
   const items: Item[] = []
   for (const each of given) {
     const item = parse(each)
-    if (!(item instanceof Refusal)) items.push(item)
+    if (!(item instanceof RequestError)) items.push(item)
     else if (item.detail.code !== 'bad_request') return item
     else
       return badRequest(
@@ -153,13 +153,13 @@ function parseList<Item>(
   return items
 }
 
-export const parseChecks = (given: unknown): Check[] | Refusal => parseList('checks', given ?? [], parseCheck)
+export const parseChecks = (given: unknown): Check[] | RequestError => parseList('checks', given ?? [], parseCheck)
 
-function parseCheck(given: unknown): Check | Refusal {
+function parseCheck(given: unknown): Check | RequestError {
   const fields = checkObject('', given, checkFields)
-  if (fields instanceof Refusal) return fields
+  if (fields instanceof RequestError) return fields
   const key = jsonKey(fields)
-  if (key instanceof Refusal) return key
+  if (key instanceof RequestError) return key
   const { absent, present, revision, value, expiresAt } = fields
   if ([absent, present, revision, value].filter((field) => field !== undefined).length !== 1) {
     return badRequest('', 'must have exactly one of absent, present, revision and value')
@@ -168,55 +168,55 @@ function parseCheck(given: unknown): Check | Refusal {
   if (expiresAt !== undefined) return badRequest('expiresAt', 'can only be checked together with a revision')
   if (value !== undefined) {
     const bytes = jsonValue(fields)
-    return bytes instanceof Refusal ? bytes : { kind: 'value', key, value: bytes }
+    return bytes instanceof RequestError ? bytes : { kind: 'value', key, value: bytes }
   }
   const [name, flag] = absent === undefined ? ['present', present] : ['absent', absent]
   if (typeof flag !== 'boolean') return badValue(name, 'true or false', flag)
   return { kind: flag === (name === 'absent') ? 'absent' : 'present', key }
 }
 
-function parseRevisionCheck(key: Buffer, given: unknown, expiresAt: unknown): Check | Refusal {
-  const revision = checkWhole('revision', given, 0, Number.MAX_SAFE_INTEGER)
-  if (revision instanceof Refusal) return revision
+function parseRevisionCheck(key: Buffer, given: unknown, expiresAt: unknown): Check | RequestError {
+  const revision = checkInteger('revision', given, 0, Number.MAX_SAFE_INTEGER)
+  if (revision instanceof RequestError) return revision
   if (expiresAt === undefined || revision === 0) return revisionCheck(key, revision)
-  const expiresAtMs = expiresAt === null ? 'never' : checkWhole('expiresAt', expiresAt, 0, 2 * TIME_MS_MAX)
-  return expiresAtMs instanceof Refusal
+  const expiresAtMs = expiresAt === null ? 'never' : checkInteger('expiresAt', expiresAt, 0, 2 * TIME_MS_MAX)
+  return expiresAtMs instanceof RequestError
     ? expiresAtMs
     : { kind: 'revision', key, revision: toRevision(revision), expiresAtMs }
 }
 
-function parseOperation(given: unknown): Operation | Refusal {
+function parseOperation(given: unknown): Operation | RequestError {
   if (typeof given !== 'object' || given === null) return badRequest('', 'must be one JSON object')
   const name = fieldOf(given, 'op')
   const form = formByOp.get(name)
   if (form === undefined) return badValue('op', `one of ${OPERATION_NAMES.join(', ')}`, name)
   const json = checkObject('', given, form.names)
-  if (json instanceof Refusal) return json
+  if (json instanceof RequestError) return json
   const key = jsonKey(json)
-  if (key instanceof Refusal) return key
+  if (key instanceof RequestError) return key
   const { fields } = definitionOf(form.op)
   const expiry = parseExpiry(json)
-  if (expiry instanceof Refusal) return expiry
+  if (expiry instanceof RequestError) return expiry
   if (!allowsExpiry(fields, expiry)) {
     return expiry === undefined
       ? badRequest('ttl', 'is absent, and so is expiresAt; "persist" removes an expiry')
       : badRequest('ttl', 'can be "keep" only in a set')
   }
   const value = fields.value === undefined ? undefined : jsonValue(json)
-  if (value instanceof Refusal) return value
+  if (value instanceof RequestError) return value
   const by = fields.by === undefined ? undefined : parseInteger(json.by === undefined ? 1 : json.by)
-  return by instanceof Refusal ? by : operationOf(form.op, key, value, by, expiry)
+  return by instanceof RequestError ? by : createOperation(form.op, key, value, by, expiry)
 }
 
-function parseExpiry({ ttl, expiresAt }: JsonFields): Expiry | 'keep' | undefined | Refusal {
+function parseExpiry({ ttl, expiresAt }: JsonFields): Expiry | 'keep' | undefined | RequestError {
   if (expiresAt === undefined) return checkTtl(ttl)
   if (ttl !== undefined) return badValue('ttl', 'absent if there is expiresAt', ttl)
-  const ms = checkWhole('expiresAt', expiresAt, 0, TIME_MS_MAX)
-  return ms instanceof Refusal ? ms : { kind: 'at', ms }
+  const ms = checkInteger('expiresAt', expiresAt, 0, TIME_MS_MAX)
+  return ms instanceof RequestError ? ms : { kind: 'at', ms }
 }
 
 /** Parses a signed 64-bit integer, given as a number or as a string of digits. */
-function parseInteger(given: unknown): bigint | Refusal {
+function parseInteger(given: unknown): bigint | RequestError {
   if (typeof given === 'number' && Number.isSafeInteger(given)) return BigInt(given)
   const integer = typeof given === 'string' && /^-?[0-9]{1,19}$/.test(given) ? BigInt(given) : undefined
   return integer !== undefined && integer >= INTEGER_MIN && integer <= INTEGER_MAX

@@ -6,22 +6,22 @@ import {
   TRANSACTION_SIZE_BYTES_MAX
 } from '../../../../protocols/kv/index.js'
 import type { KvErrorDetail, Revision } from '../../../base/index.js'
-import type { StoreOptions, TransactionAnswer } from '../../../ports/index.js'
-import { transactionProblem } from '../../access/index.js'
+import type { StoreOptions, TransactionResponse } from '../../../ports/index.js'
+import { authorizeTransaction } from '../../access/index.js'
 import type { BaseExchange } from '../base-exchange.js'
-import { type Route, jsonAnswer, timeout } from '../declaration/index.js'
+import { type Route, jsonResponse, timeout } from '../declaration/index.js'
 import { errorObject } from '../answer/error-status.js'
 import { checkConsistency, checkTimeout } from '../request/fields.js'
 import { formFields, parseForm, queryBytes } from '../request/form.js'
 import { JsonWriter } from '../answer/json-writer.js'
-import { charsetProblem, onlyFormatProblem } from '../request/media.js'
-import { Refusal, badRequest } from '../request/refusal.js'
+import { validateCharset, validateFormat } from '../request/media.js'
+import { RequestError, badRequest } from '../request/refusal.js'
 import { type Header, jsonHeaders } from '../answer/reply.js'
 import { MANY_KEYS } from '../connection/request-order.js'
 import { BATCH_BODY_BYTES_MAX, type Batch, parseBatch } from './batch-request.js'
-import { batchAnswerSchema, batchSchema, invalidSchema } from './batch-schemas.js'
-import { idempotencyKeyOf, refuseConditions } from './conditions.js'
-import { ANSWER_LOST, errorOf, invalidOperation } from './outcomes.js'
+import { batchResponseSchema, batchSchema, invalidSchema } from './batch-schemas.js'
+import { parseIdempotencyKey, rejectConditions } from './conditions.js'
+import { RESPONSE_LOST, errorOf, invalidOperation } from './outcomes.js'
 import { conflict, consistency, idempotencyHeader, timingHeader } from './schemas.js'
 
 const queryFields = formFields('timeout', 'consistency')
@@ -37,13 +37,13 @@ export const batchRoutes: Route[] = [
     fields: { timeout, consistency },
     headers: { ...idempotencyHeader, ...timingHeader },
     body: { content: { 'application/json': batchSchema } },
-    answers: {
-      200: jsonAnswer('Committed.', batchAnswerSchema),
-      207: jsonAnswer(
+    responses: {
+      200: jsonResponse('Committed.', batchResponseSchema),
+      207: jsonResponse(
         'The batch is not atomic, and some of its operations have an error in place of their result.',
-        batchAnswerSchema
+        batchResponseSchema
       ),
-      409: jsonAnswer('An operation is impossible. Nothing was changed.', invalidSchema),
+      409: jsonResponse('An operation is impossible. Nothing was changed.', invalidSchema),
       412: conflict
     },
     serve(exchange) {
@@ -58,16 +58,16 @@ export const batchRoutes: Route[] = [
  */
 export function batch(exchange: BaseExchange, query: Buffer): void {
   const options = batchOptions(exchange, query)
-  if (options instanceof Refusal) return exchange.fail(options.detail)
+  if (options instanceof RequestError) return exchange.fail(options.detail)
   const { timeoutMs, consistency } = options
-  const idempotencyKey = idempotencyKeyOf(exchange)
-  if (idempotencyKey instanceof Refusal) return exchange.fail(idempotencyKey.detail)
+  const idempotencyKey = parseIdempotencyKey(exchange)
+  if (idempotencyKey instanceof RequestError) return exchange.fail(idempotencyKey.detail)
   withBatchBody(exchange, parseBatch, (parsed) => {
     const isAtomic = parsed.onFailure === 'abort'
     if (!isAtomic && idempotencyKey !== undefined)
       return exchange.fail(badRequest('Idempotency-Key', 'needs an atomic batch').detail)
     // A non-atomic batch is authorized up front. Otherwise its permitted operations would be executed.
-    const forbidden = isAtomic ? undefined : transactionProblem(exchange.principal, parsed)
+    const forbidden = isAtomic ? undefined : authorizeTransaction(exchange.principal, parsed)
     if (forbidden !== undefined) return exchange.fail(forbidden)
     exchange.runInOrder(onlyKey(parsed), () => {
       if (isAtomic)
@@ -85,27 +85,27 @@ export function batch(exchange: BaseExchange, query: Buffer): void {
 export function batchOptions(
   exchange: BaseExchange,
   query: Buffer
-): Required<Pick<StoreOptions, 'timeoutMs' | 'consistency'>> | Refusal {
-  const fields = refuseConditions(exchange, 'a batch has its conditions in "checks"') ?? parseForm(query, queryFields)
-  if (fields instanceof Refusal) return fields
+): Required<Pick<StoreOptions, 'timeoutMs' | 'consistency'>> | RequestError {
+  const fields = rejectConditions(exchange, 'a batch has its conditions in "checks"') ?? parseForm(query, queryFields)
+  if (fields instanceof RequestError) return fields
   const timeoutMs = checkTimeout(fields[0], exchange.shared.options.timeoutMsDefault)
-  if (timeoutMs instanceof Refusal) return timeoutMs
+  if (timeoutMs instanceof RequestError) return timeoutMs
   const consistency = checkConsistency(fields[1])
-  return consistency instanceof Refusal ? consistency : { timeoutMs, consistency }
+  return consistency instanceof RequestError ? consistency : { timeoutMs, consistency }
 }
 
 /** Reads and parses a JSON body with transactions. Calls `use`, unless the request is rejected. */
 export function withBatchBody<Parsed>(
   exchange: BaseExchange,
-  parse: (body: Buffer) => Parsed | Refusal,
+  parse: (body: Buffer) => Parsed | RequestError,
   use: (parsed: Parsed) => void
 ): void {
   const contentType = exchange.header('content-type')
-  const problem = onlyFormatProblem('json', contentType, exchange.header('content-encoding'))
-  if (problem !== undefined) return exchange.fail(problem.detail)
+  const error = validateFormat('json', contentType, exchange.header('content-encoding'))
+  if (error !== undefined) return exchange.fail(error.detail)
   exchange.withBody(Math.min(BATCH_BODY_BYTES_MAX, exchange.shared.bodies.max), (body) => {
-    const parsed = charsetProblem(contentType, 'json', body) ?? parse(body)
-    if (parsed instanceof Refusal) exchange.fail(parsed.detail)
+    const parsed = validateCharset(contentType, 'json', body) ?? parse(body)
+    if (parsed instanceof RequestError) exchange.fail(parsed.detail)
     else use(parsed)
   })
 }
@@ -127,16 +127,16 @@ function runAtomic(exchange: BaseExchange, transaction: Transaction, options: St
   exchange.api.store.transact(
     transaction,
     options,
-    exchange.awaitAnswer((answer) => {
-      if (answer.kind !== 'committed') return exchange.fail(errorOf(transaction, answer))
-      const { revision, results } = answer
+    exchange.awaitResponse((response) => {
+      if (response.kind !== 'committed') return exchange.fail(errorOf(transaction, response))
+      const { revision, results } = response
       const resultLost = (): void => {
-        exchange.succeedJson(`{"revision":${revision},${ANSWER_LOST}}`)
+        exchange.succeedJson(`{"revision":${revision},${RESPONSE_LOST}}`)
       }
       if (results === undefined) return resultLost()
       const { bytes } = writeCommitted(new JsonWriter().ascii('{'), revision, results).ascii('}')
-      if (!exchange.hasAnswerBudget(bytes.length) && transaction.operations.some(isWriting)) return resultLost()
-      exchange.succeed(bytes, jsonHeaders, ageHeaders(options, answer.ageMsMax))
+      if (!exchange.hasResponseBudget(bytes.length) && transaction.operations.some(isWriting)) return resultLost()
+      exchange.succeed(bytes, jsonHeaders, ageHeaders(options, response.ageMsMax))
     })
   )
 }
@@ -152,20 +152,20 @@ type Outcome =
  */
 function runEach(exchange: BaseExchange, { database, operations }: Batch, options: StoreOptions): void {
   const outcomes = new Array<Outcome>(operations.length)
-  const groups = groupsOf(database, operations)
+  const groups = groupOperations(database, operations)
   let leftCount = groups.length
   let readBytes = 0
   let ageMsMax = 0
-  function outcomeOf(answer: TransactionAnswer, place: number, index: number): Outcome {
-    if (answer.kind !== 'committed') return { error: errorOf({ checks: [] }, answer) }
-    ageMsMax = Math.max(ageMsMax, answer.ageMsMax)
-    const result = answer.results?.[place]
+  function outcomeOf(response: TransactionResponse, place: number, index: number): Outcome {
+    if (response.kind !== 'committed') return { error: errorOf({ checks: [] }, response) }
+    ageMsMax = Math.max(ageMsMax, response.ageMsMax)
+    const result = response.results?.[place]
     if (result?.kind === 'invalid') return { error: invalidOperation(index, result.reason) }
     const sizeBytes = result?.kind === 'value' ? result.value.length : 0
     if (readBytes + sizeBytes > TRANSACTION_SIZE_BYTES_MAX)
       return { error: invalidOperation(index, 'result_too_large') }
     readBytes += sizeBytes
-    return { revision: answer.revision, result }
+    return { revision: response.revision, result }
   }
   for (const indexes of groups) {
     const transaction: Transaction = {
@@ -177,9 +177,9 @@ function runEach(exchange: BaseExchange, { database, operations }: Batch, option
     exchange.api.store.transact(
       transaction,
       options,
-      exchange.awaitAnswer((answer) => {
-        for (const [place, index] of indexes.entries()) outcomes[index] = outcomeOf(answer, place, index)
-        if (--leftCount === 0) answerEach(exchange, operations, outcomes, ageHeaders(options, ageMsMax))
+      exchange.awaitResponse((response) => {
+        for (const [place, index] of indexes.entries()) outcomes[index] = outcomeOf(response, place, index)
+        if (--leftCount === 0) respondWithOutcomes(exchange, operations, outcomes, ageHeaders(options, ageMsMax))
       })
     )
   }
@@ -189,7 +189,7 @@ function runEach(exchange: BaseExchange, { database, operations }: Batch, option
  * Groups the operations' indexes into transactions. Operations on the same key share one, which keeps their order. In a
  * database above 0, all operations do.
  */
-function groupsOf(database: number, operations: readonly Operation[]): number[][] {
+function groupOperations(database: number, operations: readonly Operation[]): number[][] {
   const byKey = new Map<string, number[]>()
   for (const [index, { key }] of operations.entries()) {
     const name = database > 0 ? '' : Buffer.from(key).toString('latin1')
@@ -198,7 +198,7 @@ function groupsOf(database: number, operations: readonly Operation[]): number[][
   return [...byKey.values()]
 }
 
-function answerEach(
+function respondWithOutcomes(
   exchange: BaseExchange,
   operations: readonly Operation[],
   outcomes: readonly Outcome[],
@@ -208,11 +208,11 @@ function answerEach(
   for (const [index, outcome] of outcomes.entries()) {
     if (index > 0) json.ascii(',')
     if ('error' in outcome) writeError(json, outcome.error)
-    else if (outcome.result === undefined) json.ascii(`{"revision":${outcome.revision},${ANSWER_LOST}}`)
+    else if (outcome.result === undefined) json.ascii(`{"revision":${outcome.revision},${RESPONSE_LOST}}`)
     else writeResult(json, index, outcome.result, outcome.revision)
   }
   const { bytes } = json.ascii(']}')
-  if (!exchange.hasAnswerBudget(bytes.length) && operations.some(isWriting))
+  if (!exchange.hasResponseBudget(bytes.length) && operations.some(isWriting))
     return exchange.fail({ code: 'write_unknown', reason: 'this node has no capacity for the results of the batch' })
   exchange.succeed(bytes, jsonHeaders, headers, outcomes.some((outcome) => 'error' in outcome) ? 207 : 200)
 }
@@ -226,8 +226,8 @@ export function writeCommitted(
   revision: Revision,
   results: readonly OperationResult[] | undefined
 ): JsonWriter {
-  json.ascii('"revision":').whole(revision)
-  if (results === undefined) return json.ascii(`,${ANSWER_LOST}`)
+  json.ascii('"revision":').integer(revision)
+  if (results === undefined) return json.ascii(`,${RESPONSE_LOST}`)
   json.ascii(',"results":[')
   for (const [index, result] of results.entries())
     writeResult(json.ascii(index === 0 ? '' : ','), index, result, revision)
@@ -242,7 +242,7 @@ function writeResult(json: JsonWriter, index: number, result: OperationResult, r
         .ascii('{')
         .value(result.value)
         .ascii(',"revision":')
-        .whole(result.revision)
+        .integer(result.revision)
         .expiresAt(result.expiresAtMs)
         .ascii('}')
     case 'collection':
@@ -253,14 +253,14 @@ function writeResult(json: JsonWriter, index: number, result: OperationResult, r
     case 'missing':
       return json.ascii('{"missing":true}')
     case 'set':
-      return json.ascii('{"revision":').whole(revision).expiresAt(result.expiresAtMs).ascii('}')
+      return json.ascii('{"revision":').integer(revision).expiresAt(result.expiresAtMs).ascii('}')
     case 'delete':
       return json.ascii(`{"deleted":${result.deleted}}`)
     // The sum is a string, because many JSON parsers round numbers beyond 2^53.
     case 'add':
       return json.ascii(`{"value":"${result.sum}"`).expiresAt(result.expiresAtMs).ascii('}')
     case 'expiry':
-      return json.ascii('{"revision":').whole(result.revision).expiresAt(result.expiresAtMs).ascii('}')
+      return json.ascii('{"revision":').integer(result.revision).expiresAt(result.expiresAtMs).ascii('}')
     case 'invalid':
       return writeError(json, invalidOperation(index, result.reason))
   }

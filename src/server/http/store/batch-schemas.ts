@@ -10,7 +10,7 @@ import {
 import { s } from '../declaration/index.js'
 import { resultLost, collectionType, expiresAt, keyInJson, revision, ttl, ttlSeconds, valueInJson } from './schemas.js'
 
-const limited = (items: s.Schema): s.Schema => v.pipe(s.list(items), v.maxLength(TRANSACTION_OPERATION_COUNT_MAX))
+const limited = (items: s.Schema): s.Schema => v.pipe(s.array(items), v.maxLength(TRANSACTION_OPERATION_COUNT_MAX))
 
 const batchExample = {
   checks: [{ key: '{cart}:closed', absent: true }],
@@ -27,19 +27,19 @@ const batchExample = {
 
 const checkSchema = s.named(
   'Check',
-  s.anyOf(
-    s.object({ ...keyInJson, absent: s.flag() }),
-    s.object({ ...keyInJson, present: s.flag() }),
+  s.union(
+    s.object({ ...keyInJson, absent: s.boolean() }),
+    s.object({ ...keyInJson, present: s.boolean() }),
     s.object({
       ...keyInJson,
-      revision: s.whole('0 means absent.'),
-      expiresAt: s.optional(s.nullable(s.whole('The key must also still end at this time; null: never.')))
+      revision: s.integer('0 means absent.'),
+      expiresAt: s.optional(s.nullable(s.integer('The key must also still end at this time; null: never.')))
     }),
     s.object({ ...keyInJson, ...valueInJson })
   )
 )
 
-const integer = s.anyOf(
+const integer = s.union(
   v.pipe(v.number(), v.integer(), v.metadata({ format: 'int64' })),
   v.pipe(v.string(), v.regex(/^-?[0-9]+$/))
 )
@@ -48,7 +48,7 @@ function operation(op: OperationName): s.Schema {
   const { fields, description } = definitionOf(op)
   return s.object<s.Fields>(
     {
-      op: s.oneOfWords(op),
+      op: s.picklist(op),
       ...keyInJson,
       ...(fields.value && valueInJson),
       ...(fields.by && { by: s.optional(integer) }),
@@ -58,7 +58,7 @@ function operation(op: OperationName): s.Schema {
   )
 }
 
-const operationSchema = s.named('Operation', s.anyOf(...OPERATION_NAMES.map(operation)))
+const operationSchema = s.named('Operation', s.union(...OPERATION_NAMES.map(operation)))
 
 /** The fields that a batch shares with a transaction of `POST /v1/transactions`. */
 export const transactionFields = {
@@ -72,7 +72,7 @@ export const batchSchema = s.namedObject(
   {
     ...transactionFields,
     atomic: s.optional(
-      s.flag(
+      s.boolean(
         'Default true: all or nothing, for keys of one `{tag}` or of one database above 0. False: each operation for itself, no checks.'
       )
     )
@@ -83,24 +83,24 @@ export const batchSchema = s.namedObject(
 
 export const resultSchema = s.named(
   'Result',
-  s.anyOf(
+  s.union(
     s.object({ ...valueInJson, revision, expiresAt }, 'Of `get`.'),
     s.object({ type: collectionType, revision, expiresAt }, 'Of `get`, for a collection.'),
     s.object({ revision, expiresAt }, 'Of `set`, `expire` and `persist`.'),
-    s.object({ value: s.text('The sum.'), expiresAt }, 'Of `add`.'),
-    s.object({ deleted: s.flag() }, 'Of `delete`.'),
+    s.object({ value: s.string('The sum.'), expiresAt }, 'Of `add`.'),
+    s.object({ deleted: s.boolean() }, 'Of `delete`.'),
     s.object({ missing: v.literal(true) }, '`get`, `expire` or `persist` found no key.'),
     s.object({ revision, resultLost }, 'Only if the batch is not atomic.'),
     s.object({ error: s.errorDetailSchema }, 'Only with status 207.')
   )
 )
 
-export const batchAnswerSchema = s.named(
+export const batchResponseSchema = s.named(
   'BatchResponse',
-  s.anyOf(
+  s.union(
     s.object({
       revision: s.optional(s.described(revision, 'Absent if the batch is not atomic.')),
-      results: s.list(resultSchema)
+      results: s.array(resultSchema)
     }),
     s.object({ revision, resultLost })
   )
@@ -108,5 +108,5 @@ export const batchAnswerSchema = s.named(
 
 export const invalidSchema = s.namedObject('Invalid', {
   error: s.errorDetailSchema,
-  operation: s.whole('The index of the operation that is impossible.')
+  operation: s.integer('The index of the operation that is impossible.')
 })

@@ -2,11 +2,11 @@
 import * as v from 'valibot'
 import { BLOCKS_BODY_BYTES_MAX, decodeSentBlocks, type SentBlock } from '../../../../protocols/kv/index.js'
 import { DecodeError } from '../../../base/index.js'
-import type { BlockAnswer } from '../../../ports/index.js'
+import type { BlockResponse } from '../../../ports/index.js'
 import { errorText, statusByCode } from '../answer/error-status.js'
 import { requestsOverloaded } from '../answer/reply.js'
 import { MANY_KEYS } from '../connection/request-order.js'
-import { jsonAnswer, route, type Route, s, timeout } from '../declaration/index.js'
+import { jsonResponse, route, type Route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { badRequest } from '../request/refusal.js'
 import { timeMsOf } from '../routes/tokens.js'
@@ -21,19 +21,19 @@ const BLOCK_BYTES_MIN = 1024
 
 const resultSchema = s.named(
   'BlockResult',
-  s.anyOf(
+  s.union(
     s.object({
       revision,
-      written: s.whole(),
-      kept: s.whole('Keys that existed, and were not replaced.'),
-      expired: s.whole('Keys that were left out because they had expired.'),
-      deleted: s.whole()
+      written: s.integer(),
+      kept: s.integer('Keys that existed, and were not replaced.'),
+      expired: s.integer('Keys that were left out because they had expired.'),
+      deleted: s.integer()
     }),
-    s.object({ lateAtMs: s.whole('The time of the partition, which is beyond the deadline. Nothing was changed.') }),
+    s.object({ lateAtMs: s.integer('The time of the partition, which is beyond the deadline. Nothing was changed.') }),
     s.object({
-      rejected: s.text('Why a collection cannot be written. Nothing was changed.'),
-      keyIndex: s.whole('The position of its key in the block, from 0.'),
-      tooLarge: s.flag('Whether the same keys and elements may succeed in smaller blocks.')
+      rejected: s.string('Why a collection cannot be written. Nothing was changed.'),
+      keyIndex: s.integer('The position of its key in the block, from 0.'),
+      tooLarge: s.boolean('Whether the same keys and elements may succeed in smaller blocks.')
     }),
     s.object({ error: s.errorDetailSchema })
   )
@@ -56,12 +56,12 @@ export const blocksRoutes: Route[] = [
           'Zk3vQ1x8TnW5bYp0aLcE7g'
         )
       },
-      answers: {
-        200: jsonAnswer(
+      responses: {
+        200: jsonResponse(
           'A result for each block, in their order.',
           s.object({
-            timeMs: s.whole('The time of the cluster as Unix time in ms, from which to count deadlines.'),
-            blocks: s.list(resultSchema)
+            timeMs: s.integer('The time of the cluster as Unix time in ms, from which to count deadlines.'),
+            blocks: s.array(resultSchema)
           })
         )
       },
@@ -97,9 +97,9 @@ function writeAll(exchange: Exchange, session: Buffer, blocks: readonly SentBloc
   const end = (): void => {
     exchange.succeedJson(`{"timeMs":${timeMsOf(exchange)},"blocks":[${results.join(',')}]}`)
   }
-  const settle = (index: number, answer: BlockAnswer): void => {
-    if (answer.kind === 'failed') shared.counts.countInnerError(exchange.path, statusByCode[answer.detail.code])
-    results[index] = resultText(answer)
+  const settle = (index: number, response: BlockResponse): void => {
+    if (response.kind === 'failed') shared.counts.countInnerError(exchange.path, statusByCode[response.detail.code])
+    results[index] = resultText(response)
     if (--openCount === 0) end()
   }
   const begin = (index: number, block: SentBlock): void => {
@@ -109,9 +109,9 @@ function writeAll(exchange: Exchange, session: Buffer, blocks: readonly SentBloc
     exchange.api.store.writeBlock(
       { ...block, slot: slotKey(session, block.slot) },
       { timeoutMs },
-      exchange.awaitAnswer((answer) => {
+      exchange.awaitResponse((response) => {
         requests.release(client, 1)
-        settle(index, answer)
+        settle(index, response)
       })
     )
   }
@@ -128,11 +128,11 @@ function writeAll(exchange: Exchange, session: Buffer, blocks: readonly SentBloc
   exchange.inTurn(step)
 }
 
-function resultText(answer: BlockAnswer): string {
-  if (answer.kind === 'failed') return errorText(answer.detail)
-  if (answer.kind === 'late') return `{"lateAtMs":${answer.timeMs}}`
-  if (answer.kind === 'rejected')
-    return JSON.stringify({ rejected: answer.reason, keyIndex: answer.keyIndex, tooLarge: answer.isTooLarge })
-  const { revision, written, kept, expired, deleted } = answer
+function resultText(response: BlockResponse): string {
+  if (response.kind === 'failed') return errorText(response.detail)
+  if (response.kind === 'late') return `{"lateAtMs":${response.timeMs}}`
+  if (response.kind === 'rejected')
+    return JSON.stringify({ rejected: response.reason, keyIndex: response.keyIndex, tooLarge: response.isTooLarge })
+  const { revision, written, kept, expired, deleted } = response
   return JSON.stringify({ revision, written, kept, expired, deleted })
 }

@@ -6,7 +6,7 @@ import { readableKey } from '../../../ports/index.js'
 import type { ByteString, ProgramStep, Words } from '../../../../protocols/kv/index.js'
 import { checkDatabase } from '../request/fields.js'
 import { checkObject, encodedBytes, isMostlyStrings } from '../request/json-body.js'
-import { Refusal, badRequest, quote } from '../request/refusal.js'
+import { RequestError, badRequest, quote } from '../request/refusal.js'
 import { fieldOf, parseChecks, parseExactly } from './batch-request.js'
 
 /** Enough for 10,000 arguments with indentation. `JSON.parse` needs seconds for megabytes of brackets. */
@@ -17,18 +17,18 @@ export interface Commands {
   readonly step: ProgramStep
 }
 
-export function parseCommands(body: Buffer): Commands | Refusal {
+export function parseCommands(body: Buffer): Commands | RequestError {
   if (!isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX))
     return badRequest(
       'body',
       `has more than ${OUTSIDE_STRINGS_BYTES_MAX} bytes outside its strings; send fewer arguments`
     )
   const fields = parseExactly(body, ['db', 'checks', 'commands'], () => false)
-  if (fields instanceof Refusal) return fields
+  if (fields instanceof RequestError) return fields
   const database = checkDatabase(fields.db)
-  if (database instanceof Refusal) return database
+  if (database instanceof RequestError) return database
   const checks = parseChecks(fields.checks)
-  if (checks instanceof Refusal) return checks
+  if (checks instanceof RequestError) return checks
   if (checks.some(({ kind }) => kind === 'value'))
     return badRequest('checks', 'cannot compare a value here; compare the revision')
   if (!Array.isArray(fields.commands) || fields.commands.length === 0)
@@ -36,17 +36,17 @@ export function parseCommands(body: Buffer): Commands | Refusal {
   const commands: Words[] = []
   for (const given of fields.commands) {
     const words = parseCommand(`commands[${commands.length}]`, given)
-    if (words instanceof Refusal) return words
+    if (words instanceof RequestError) return words
     commands.push(words)
   }
   const keys = [...checks.map(({ key }) => key), ...commands.flatMap(keysOfCommand).map(bytesOf)]
   const tag = database === 0 ? commonTag(keys) : undefined
-  return tag instanceof Refusal
+  return tag instanceof RequestError
     ? tag
     : { database, step: { commands, isTransaction: true, checks, tag, originReplies: [] } }
 }
 
-function parseCommand(field: string, given: unknown): Words | Refusal {
+function parseCommand(field: string, given: unknown): Words | RequestError {
   if (!Array.isArray(given) || typeof given[0] !== 'string')
     return badRequest(field, "must be a list of a command's name and its arguments")
   const command = PROGRAM_COMMANDS.get(given[0].toLowerCase())
@@ -60,30 +60,30 @@ function parseCommand(field: string, given: unknown): Words | Refusal {
   const words = [command.name]
   for (const argument of given.slice(1)) {
     const word = parseArgument(`${field}[${words.length}]`, argument)
-    if (word instanceof Refusal) return word
+    if (word instanceof RequestError) return word
     words.push(word)
   }
   return words
 }
 
-function parseArgument(field: string, given: unknown): ByteString | Refusal {
+function parseArgument(field: string, given: unknown): ByteString | RequestError {
   if (typeof given === 'number')
     return Math.abs(given) <= Number.MAX_SAFE_INTEGER
       ? String(given)
       : badRequest(field, 'is a number that JSON parsers round; send it as a string')
   const isText = typeof given === 'string'
   const text = isText ? given : fieldOf(given, 'base64')
-  if (text === undefined || (!isText && checkObject(field, given, ['base64']) instanceof Refusal))
+  if (text === undefined || (!isText && checkObject(field, given, ['base64']) instanceof RequestError))
     return badRequest(field, 'must be a string, a number or {"base64":…}')
-  const bytes = encodedBytes(field, text, field, isText ? undefined : 'base64') as Buffer | Refusal
-  return bytes instanceof Refusal ? bytes : bytes.toString('latin1')
+  const bytes = encodedBytes(field, text, field, isText ? undefined : 'base64') as Buffer | RequestError
+  return bytes instanceof RequestError ? bytes : bytes.toString('latin1')
 }
 
 /** See `ProgramStep.tag`. */
-function commonTag(keys: readonly Uint8Array[]): ByteString | undefined | Refusal {
+function commonTag(keys: readonly Uint8Array[]): ByteString | undefined | RequestError {
   const tags = keys.map((key) => keyText(tagOf(key) ?? key))
   const [first, other] = [keys[0], keys[tags.findIndex((tag) => tag !== tags[0])]]
   return first === undefined || other === undefined
     ? tags[0]
-    : new Refusal({ code: 'keys_apart', keys: [readableKey(first), readableKey(other)] })
+    : new RequestError({ code: 'keys_apart', keys: [readableKey(first), readableKey(other)] })
 }

@@ -5,15 +5,15 @@ import { assert } from '../../../base/index.js'
 import { decodeReply, hasWrites, isError, isList, NO_ARRAY } from '../../../core/programs/index.js'
 import type { Reply } from '../../../core/programs/index.js'
 import { STEP_OUTPUT_BYTES_MAX } from '../../../../protocols/kv/index.js'
-import { answersOverloaded, jsonHeaders } from '../answer/reply.js'
+import { responsesOverloaded, jsonHeaders } from '../answer/reply.js'
 import type { BaseExchange } from '../base-exchange.js'
 import { MANY_KEYS } from '../connection/request-order.js'
-import { type Route, jsonAnswer, route, s, timeout } from '../declaration/index.js'
+import { type Route, jsonResponse, route, s, timeout } from '../declaration/index.js'
 import { badRequest } from '../request/refusal.js'
 import { withBatchBody } from './batch-route.js'
 import { transactionFields } from './batch-schemas.js'
 import { type Commands, parseCommands } from './commands-request.js'
-import { refuseConditions } from './conditions.js'
+import { rejectConditions } from './conditions.js'
 import { errorOf } from './outcomes.js'
 import { conflict, revision } from './schemas.js'
 
@@ -22,14 +22,14 @@ const JSON_GROWTH_MAX = 6
 /** The limits on a write's replies, before it runs without one. The first is too small to count against the budget. */
 const REPLY_BYTES_STEPS = [2 * 1024, 64 * 1024]
 
-const argumentSchema = s.named('Argument', s.anyOf(s.text(), s.number(), s.object({ base64: s.text() })))
+const argumentSchema = s.named('Argument', s.union(s.string(), s.number(), s.object({ base64: s.string() })))
 
 const commandsSchema = s.namedObject(
   'Commands',
   {
     db: transactionFields.db,
     checks: s.described(transactionFields.checks, 'As in a batch, but not of values.'),
-    commands: s.list(s.list(argumentSchema), 'Each has its name first.')
+    commands: s.array(s.array(argumentSchema), 'Each has its name first.')
   },
   undefined,
   {
@@ -42,7 +42,7 @@ const commandsSchema = s.namedObject(
 
 const repliesSchema = s.namedObject('Replies', {
   revision,
-  replies: s.list(
+  replies: s.array(
     v.unknown(),
     'One for each command, as in RESP2: null, a number, a string, a list or `{"error":…}`. Bytes that are not UTF-8 are `{"base64":…}`, and an integer beyond 2^53 is a string.'
   )
@@ -58,17 +58,17 @@ export const commandsRoutes: Route[] = [
       description:
         'They run like a `MULTI`, on keys of one `{tag}` or of one database above 0. No command blocks, and scripts are rejected.',
       fields: { timeout },
-      answers: {
-        200: jsonAnswer('All have run.', repliesSchema),
-        207: jsonAnswer('Some replies are errors. The other commands have taken effect.', repliesSchema),
+      responses: {
+        200: jsonResponse('All have run.', repliesSchema),
+        207: jsonResponse('Some replies are errors. The other commands have taken effect.', repliesSchema),
         412: conflict
       },
       handle(exchange, { timeout: timeoutMs }) {
-        const problem =
+        const error =
           exchange.header('idempotency-key') === undefined
-            ? refuseConditions(exchange, 'commands have their conditions in "checks"')
+            ? rejectConditions(exchange, 'commands have their conditions in "checks"')
             : badRequest('Idempotency-Key', 'cannot be used with commands; make them depend on a revision in "checks"')
-        if (problem !== undefined) return exchange.fail(problem.detail)
+        if (error !== undefined) return exchange.fail(error.detail)
         withBatchBody(exchange, parseCommands, (commands) => {
           exchange.runInOrder(MANY_KEYS, () => {
             run(exchange, commands, timeoutMs)
@@ -87,26 +87,26 @@ export const commandsRoutes: Route[] = [
  */
 function run(exchange: BaseExchange, commands: Commands, timeoutMs: number, attempt = 0): void {
   const steps = [commands.step]
-  const { answers } = exchange.shared
+  const { responses } = exchange.shared
   const { client } = exchange
   const isWrite = hasWrites(steps)
   const replyBytesMax = isWrite ? REPLY_BYTES_STEPS[attempt] : undefined
   const heldBytes = attempt === 0 ? 0 : JSON_GROWTH_MAX * (replyBytesMax ?? STEP_OUTPUT_BYTES_MAX.write)
-  if (heldBytes > 0 && !answers.takeOrAll(client, heldBytes)) return exchange.fail(answersOverloaded)
+  if (heldBytes > 0 && !responses.takeOrAll(client, heldBytes)) return exchange.fail(responsesOverloaded)
   exchange.api.store.run(
     { database: commands.database, protocol: 2, steps, replyBytesMax },
     { timeoutMs },
-    exchange.awaitAnswer((answer) => {
-      answers.release(client, heldBytes)
-      if (answer.kind === 'failed') return exchange.fail(answer.detail)
-      if (answer.stop?.kind === 'full')
+    exchange.awaitResponse((response) => {
+      responses.release(client, heldBytes)
+      if (response.kind === 'failed') return exchange.fail(response.detail)
+      if (response.stop?.kind === 'full')
         return exchange.settled ? undefined : run(exchange, commands, timeoutMs, attempt + 1)
-      assert(answer.replies[0] !== undefined, `a transaction without scripts has stopped: ${answer.stop?.kind}`)
-      const replies = decodeReply(answer.replies[0])
+      assert(response.replies[0] !== undefined, `a transaction without scripts has stopped: ${response.stop?.kind}`)
+      const replies = decodeReply(response.replies[0])
       if (replies === NO_ARRAY) return explainConflict(exchange, commands, timeoutMs)
       if (isError(replies))
         return exchange.fail(badRequest('commands', `exceed a limit: ${replies.text.replace(/^LIMIT /, '')}`).detail)
-      const body = Buffer.from(JSON.stringify({ revision: answer.revision, replies: jsonOf(replies) }))
+      const body = Buffer.from(JSON.stringify({ revision: response.revision, replies: jsonOf(replies) }))
       exchange.succeed(body, jsonHeaders, [], isList(replies) && replies.some(isError) ? 207 : 200, isWrite)
     })
   )
@@ -118,8 +118,8 @@ function explainConflict(exchange: BaseExchange, commands: Commands, timeoutMs: 
   exchange.api.store.transact(
     { database: commands.database, checks, operations: [], onFailure: 'abort' },
     { timeoutMs },
-    exchange.awaitAnswer((answer) => {
-      if (answer.kind !== 'committed') exchange.fail(errorOf({ checks }, answer))
+    exchange.awaitResponse((response) => {
+      if (response.kind !== 'committed') exchange.fail(errorOf({ checks }, response))
       else if (!exchange.settled) run(exchange, commands, timeoutMs)
     })
   )

@@ -2,7 +2,7 @@ import { toRevision } from '../../../base/index.js'
 import { type Check, IDEMPOTENCY_KEY_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import type { BaseExchange } from '../base-exchange.js'
 import { badValue } from '../request/fields.js'
-import { Refusal, badRequest } from '../request/refusal.js'
+import { RequestError, badRequest } from '../request/refusal.js'
 
 /**
  * The headers `If-Match`, `If-None-Match` (RFC 9110 section 13.1) and `Idempotency-Key`. A key's entity tag is its
@@ -23,10 +23,10 @@ const TAG = /[ \t]*(?:(?:W\/)?"([!#-~\x80-\xff]*)"|([0-9]{1,16}))[ \t]*(?:,|$)/y
  * such as a proxy's `"2-gzip"`. `If-None-Match` leaves it out, so that a cache gets the value. `If-Match` rejects it,
  * because a client would retry after a 412 for ever.
  */
-export function revisionsIn(
+export function parseRevisions(
   exchange: BaseExchange,
   name: 'If-Match' | 'If-None-Match'
-): Revisions | undefined | Refusal {
+): Revisions | undefined | RequestError {
   const text = exchange.header(name === 'If-Match' ? 'if-match' : 'if-none-match')
   if (text === undefined || text === '*') return text
   const revisions: number[] = []
@@ -55,10 +55,10 @@ export const revisionCheck = (key: Uint8Array, revision: number): Check =>
   revision === 0 ? { kind: 'absent', key } : { kind: 'revision', key, revision: toRevision(revision) }
 
 /** The checks that the headers of a write request. */
-export function checksOf(exchange: BaseExchange, key: Uint8Array): Check[] | Refusal {
+export function parseConditions(exchange: BaseExchange, key: Uint8Array): Check[] | RequestError {
   const checks: Check[] = []
-  const match = revisionsIn(exchange, 'If-Match')
-  if (match instanceof Refusal) return match
+  const match = parseRevisions(exchange, 'If-Match')
+  if (match instanceof RequestError) return match
   if (match === '*') checks.push({ kind: 'present', key })
   else if (match !== undefined && match.length === 1) checks.push(revisionCheck(key, match[0] as number))
   else if (match !== undefined) return badValue('If-Match', 'one revision in a write', exchange.header('if-match'))
@@ -69,7 +69,7 @@ export function checksOf(exchange: BaseExchange, key: Uint8Array): Check[] | Ref
 }
 
 /** The bytes of the header `Idempotency-Key`, or undefined if the request does not have it. */
-export function idempotencyKeyOf(exchange: BaseExchange): Buffer | undefined | Refusal {
+export function parseIdempotencyKey(exchange: BaseExchange): Buffer | undefined | RequestError {
   const text = exchange.header('idempotency-key')
   if (text === undefined) return undefined
   if (exchange.isRepeated('idempotency-key')) return badRequest('Idempotency-Key', 'comes twice')
@@ -78,7 +78,7 @@ export function idempotencyKeyOf(exchange: BaseExchange): Buffer | undefined | R
 }
 
 /** Rejects the conditional headers, for a route whose request is not about one key. */
-export function refuseConditions(exchange: BaseExchange, instead: string): Refusal | undefined {
+export function rejectConditions(exchange: BaseExchange, instead: string): RequestError | undefined {
   if (!exchange.hasTerms) return undefined
   if (exchange.header('if-match') !== undefined) return badRequest('If-Match', `has no meaning here; ${instead}`)
   return exchange.header('if-none-match') === undefined

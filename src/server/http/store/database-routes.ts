@@ -1,13 +1,13 @@
 import * as v from 'valibot'
 import { DATABASE_MAX } from '../../../../protocols/kv/index.js'
 import type { ClearRequest } from '../../../ports/index.js'
-import { type Input, jsonAnswer, route, s, timeout } from '../declaration/index.js'
+import { type Input, jsonResponse, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { badValue } from '../request/fields.js'
 import { DATABASE_PATH } from '../paths.js'
-import { Refusal, badRequest } from '../request/refusal.js'
+import { RequestError, badRequest } from '../request/refusal.js'
 import { MANY_KEYS } from '../connection/request-order.js'
-import { refuseConditions } from './conditions.js'
+import { rejectConditions } from './conditions.js'
 import { serveKey, unlessOneKey } from './key-routes.js'
 import { consistency, deletedSchema } from './schemas.js'
 
@@ -16,7 +16,7 @@ const EXPECTED_DATABASE = `an integer from 0 to ${DATABASE_MAX}`
 const clearFields = {
   prefix: s.optional(
     s.described(
-      // `clearRequestOf` rejects an empty prefix, and says what to do instead.
+      // `parseClearRequest` rejects an empty prefix, and says what to do instead.
       v.pipe(s.bytes(), v.metadata({ minLength: 1 })),
       'Delete the keys that begin with these bytes, page by page: this is not atomic.',
       'gr'
@@ -24,12 +24,12 @@ const clearFields = {
   ),
   db: s.optional(
     s.described(
-      s.expecting(v.union([s.database, s.oneOfWords('all')]), EXPECTED_DATABASE),
+      s.expecting(v.union([s.database, s.picklist('all')]), EXPECTED_DATABASE),
       'The database. `all` means every database, and needs `all=true`.',
       7
     )
   ),
-  all: s.optional(s.flag('Delete all keys of `db`, which must be given.', true), false),
+  all: s.optional(s.boolean('Delete all keys of `db`, which must be given.', true), false),
   key: s.optional(s.bytes('Delete this key instead.', 'greeting')),
   timeout
 }
@@ -44,10 +44,10 @@ export const databaseRoutes = [
       description:
         'Needs one of `prefix`, `all` and `key`. With `key`, this is the same as `DELETE /v1/kv/{key}`, and takes its parameters.',
       fields: clearFields,
-      answers: {
-        200: jsonAnswer(
+      responses: {
+        200: jsonResponse(
           'The keys are gone.',
-          s.anyOf(s.object({ deleted: s.whole('How many keys were deleted.') }), deletedSchema)
+          s.union(s.object({ deleted: s.integer('How many keys were deleted.') }), deletedSchema)
         )
       },
       handle: clear
@@ -59,10 +59,10 @@ export const databaseRoutes = [
     need: 'read',
     summary: 'The size of a database',
     fields: { db: s.described(s.database, 'The database.', 0), timeout, consistency },
-    answers: {
-      200: jsonAnswer(
+    responses: {
+      200: jsonResponse(
         'A key counts for at most 2 s after it has expired.',
-        s.object({ db: s.database, keys: s.whole(), bytes: s.whole('Of keys and values.') })
+        s.object({ db: s.database, keys: s.integer(), bytes: s.integer('Of keys and values.') })
       )
     },
     handle(exchange, { db: database, timeout: timeoutMs, consistency }) {
@@ -70,9 +70,9 @@ export const databaseRoutes = [
         exchange.api.store.count(
           database,
           { timeoutMs, consistency },
-          exchange.awaitAnswer((answer) => {
-            if (answer.kind === 'failed') exchange.fail(answer.detail)
-            else exchange.succeedJson(`{"db":${database},"keys":${answer.keyCount},"bytes":${answer.sizeBytes}}`)
+          exchange.awaitResponse((response) => {
+            if (response.kind === 'failed') exchange.fail(response.detail)
+            else exchange.succeedJson(`{"db":${database},"keys":${response.keyCount},"bytes":${response.sizeBytes}}`)
           })
         )
       })
@@ -82,8 +82,8 @@ export const databaseRoutes = [
 
 function clear(exchange: Exchange, input: Input<typeof clearFields>): void {
   if (input.key !== undefined) return serveKey(exchange) // the field's name was percent-encoded
-  const request = refuseConditions(exchange, 'it needs one key') ?? clearRequestOf(input)
-  if (request instanceof Refusal) return exchange.fail(request.detail)
+  const request = rejectConditions(exchange, 'it needs one key') ?? parseClearRequest(input)
+  if (request instanceof RequestError) return exchange.fail(request.detail)
   if (exchange.header('idempotency-key') !== undefined)
     return exchange.fail(badRequest('Idempotency-Key', 'needs one key or an atomic batch').detail)
   if (request.database === 'all' || request.prefix === undefined)
@@ -92,9 +92,9 @@ function clear(exchange: Exchange, input: Input<typeof clearFields>): void {
     exchange.api.store.clear(
       request,
       { timeoutMs: input.timeout },
-      exchange.awaitAnswer((answer) => {
-        if (answer.kind === 'failed') exchange.fail(answer.detail)
-        else exchange.succeedJson(`{"deleted":${answer.keyCount}}`)
+      exchange.awaitResponse((response) => {
+        if (response.kind === 'failed') exchange.fail(response.detail)
+        else exchange.succeedJson(`{"deleted":${response.keyCount}}`)
       })
     )
   })
@@ -104,7 +104,7 @@ function clear(exchange: Exchange, input: Input<typeof clearFields>): void {
  * Builds the clear request. A missing or empty field, such as a script's unset variable, never deletes a whole
  * database.
  */
-function clearRequestOf({ prefix, db, all: isAll }: Input<typeof clearFields>): ClearRequest | Refusal {
+function parseClearRequest({ prefix, db, all: isAll }: Input<typeof clearFields>): ClearRequest | RequestError {
   if (!isAll && (prefix === undefined || prefix.length === 0)) {
     return badRequest(
       'prefix',

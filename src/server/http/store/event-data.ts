@@ -1,25 +1,28 @@
 import type { KeyChange } from '../../../ports/index.js'
 import { JsonWriter } from '../answer/json-writer.js'
-import { Piece } from '../answer/answer-stream.js'
+import { SharedChunk } from '../answer/answer-stream.js'
 
 /**
  * The events that were encoded in this turn of the event loop, by their first change. The node gives all readers of a
  * transaction the same objects for its changes, in the same turn, so an event is encoded once however many readers it
  * has.
  */
-const encoded = new Map<KeyChange | undefined, { readonly changes: readonly KeyChange[]; readonly piece: Piece }>()
+const encoded = new Map<
+  KeyChange | undefined,
+  { readonly changes: readonly KeyChange[]; readonly chunk: SharedChunk }
+>()
 
 /** The `data:` line of a server-sent event with these changes, and the empty line that ends the event. */
-export function changesData(changes: readonly KeyChange[]): Piece {
+export function encodeChanges(changes: readonly KeyChange[]): SharedChunk {
   const known = encoded.get(changes[0])
-  if (known !== undefined && areSame(known.changes, changes)) return known.piece
+  if (known !== undefined && areSame(known.changes, changes)) return known.chunk
   if (encoded.size === 0)
     setImmediate(() => {
       encoded.clear()
     })
-  const piece = new Piece(encode(changes))
-  encoded.set(changes[0], { changes, piece })
-  return piece
+  const chunk = new SharedChunk(encode(changes))
+  encoded.set(changes[0], { changes, chunk })
+  return chunk
 }
 
 const areSame = (a: readonly KeyChange[], b: readonly KeyChange[]): boolean =>
@@ -40,11 +43,11 @@ function encode(changes: readonly KeyChange[]): Buffer {
       .ascii(`,"kind":"${kind}"`)
     if (value !== undefined) json.ascii(',').value(value)
     else if (type !== undefined) json.ascii(`,"type":"${type}"`)
-    json.ascii(',"revision":').whole(revision).expiresAt(expiresAtMs)
+    json.ascii(',"revision":').integer(revision).expiresAt(expiresAtMs)
     if (previous !== undefined) json.ascii(',"previous":').string(previous, 'previousEncoding')
     if (isPreviousOmitted === true) json.ascii(',"previousOmitted":true')
     if (buckets !== undefined) json.ascii(`,"buckets":{"first":${buckets.first},"last":${buckets.last}}`)
-    if (database > 0) json.ascii(',"db":').whole(database)
+    if (database > 0) json.ascii(',"db":').integer(database)
     json.ascii('}')
   }
   return json.ascii(']}\n\n').bytes

@@ -1,21 +1,21 @@
 /** `/v1/exports`: how `gokeydb backup` reads a partition at one point of its log (`docs/how-to/backup.md`). */
 import { BUCKET_COUNT, toBucket } from '../../../base/index.js'
-import type { ExportAnswer, ExportRequest } from '../../../ports/index.js'
-import { errorAnswer, jsonAnswer, route, s, timeout } from '../declaration/index.js'
+import type { ExportResponse, ExportRequest } from '../../../ports/index.js'
+import { errorResponse, jsonResponse, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { CommonHeaders } from '../answer/reply.js'
 import { MANY_KEYS } from '../connection/request-order.js'
 
 const pageHeaders = new CommonHeaders('Content-Type', 'application/octet-stream', 'Cache-Control', 'no-store')
 
-const id = s.requiredText(
+const id = s.requiredString(
   'the id that POST /v1/exports has given',
   'From `POST /v1/exports`, through any node.',
   'another-cluster.1.1'
 )
 const bucketField = (description: string, fallback: number) =>
-  s.optional(s.described(s.wholeBetween(0, BUCKET_COUNT - 1), description, fallback), fallback)
-const gone = errorAnswer('The export is no longer there. Take a new one, and begin at its first page.')
+  s.optional(s.described(s.integerBetween(0, BUCKET_COUNT - 1), description, fallback), fallback)
+const gone = errorResponse('The export is no longer there. Take a new one, and begin at its first page.')
 
 export const exportRoutes = [
   route({
@@ -26,18 +26,18 @@ export const exportRoutes = [
     fields: {
       timeout,
       id,
-      cursor: s.optional(s.text('`X-Cursor` of the page before, which was read with the same other parameters.')),
+      cursor: s.optional(s.string('`X-Cursor` of the page before, which was read with the same other parameters.')),
       first: bucketField('Only keys from this bucket on.', 0),
       last: bucketField('Only keys up to this bucket.', BUCKET_COUNT - 1),
       db: s.optional(s.described(s.database, 'Only keys of this database. Default: all.', 0)),
       prefix: s.optional(s.bytes('Only keys that begin with these bytes.', 'gr'))
     },
-    answers: {
+    responses: {
       200: {
         description: 'Keys of all databases, encoded as in a backup file (docs/how-to/backup.md). A page may be empty.',
         headers: {
-          'X-Cursor': s.text('For the next page, or `end`.'),
-          'X-Checksum': s.whole('The CRC-32 of the body.')
+          'X-Cursor': s.string('For the next page, or `end`.'),
+          'X-Checksum': s.integer('The CRC-32 of the body.')
         },
         content: { 'application/octet-stream': s.binary() }
       },
@@ -45,7 +45,7 @@ export const exportRoutes = [
     },
     handle(exchange, { id, cursor, first, last, db: database, prefix = Buffer.alloc(0), timeout: timeoutMs }) {
       const part = { buckets: { first: toBucket(first), last: toBucket(last) }, database, prefix }
-      ask(
+      requestExport(
         exchange,
         { step: 'read', id, cursor: cursor === undefined ? undefined : Buffer.from(cursor, 'base64url'), ...part },
         timeoutMs
@@ -63,26 +63,26 @@ export const exportRoutes = [
       timeout,
       bucket: bucketField('The export has this bucket (default 0), and the later ones of its partition.', 0)
     },
-    answers: {
-      200: jsonAnswer(
+    responses: {
+      200: jsonResponse(
         'The export is held.',
         s.object({
-          id: s.text(),
-          clusterId: s.text(),
-          partition: s.whole('The id of the partition.'),
-          buckets: s.object({ first: s.whole(), last: s.whole() }),
-          index: s.whole('The last log entry that the export contains.'),
-          revision: s.whole(),
-          timeMs: s.whole('The time of the partition, as Unix time in ms.'),
-          aheadMs: s.whole('By how much that is ahead of the clocks, after they were set back.'),
-          keys: s.whole('Keys that have ended are counted until they are removed.'),
-          databases: s.list(s.whole(), 'The databases that have keys in these buckets.')
+          id: s.string(),
+          clusterId: s.string(),
+          partition: s.integer('The id of the partition.'),
+          buckets: s.object({ first: s.integer(), last: s.integer() }),
+          index: s.integer('The last log entry that the export contains.'),
+          revision: s.integer(),
+          timeMs: s.integer('The time of the partition, as Unix time in ms.'),
+          aheadMs: s.integer('By how much that is ahead of the clocks, after they were set back.'),
+          keys: s.integer('Keys that have ended are counted until they are removed.'),
+          databases: s.array(s.integer(), 'The databases that have keys in these buckets.')
         })
       )
     },
     handle(exchange, { bucket, timeout: timeoutMs }) {
       if (bucket === 0) exchange.act = 'take an export for a backup or a restore'
-      ask(exchange, { step: 'hold', bucket: toBucket(bucket) }, timeoutMs)
+      requestExport(exchange, { step: 'hold', bucket: toBucket(bucket) }, timeoutMs)
     }
   }),
   route({
@@ -91,27 +91,27 @@ export const exportRoutes = [
     need: 'admin',
     summary: 'Release an export',
     fields: { timeout, id },
-    answers: { 204: { description: 'It is released.' }, 410: gone },
+    responses: { 204: { description: 'It is released.' }, 410: gone },
     handle(exchange, { id, timeout: timeoutMs }) {
-      ask(exchange, { step: 'release', id }, timeoutMs)
+      requestExport(exchange, { step: 'release', id }, timeoutMs)
     }
   })
 ]
 
-function ask(exchange: Exchange, request: ExportRequest, timeoutMs: number): void {
+function requestExport(exchange: Exchange, request: ExportRequest, timeoutMs: number): void {
   exchange.runInOrder(MANY_KEYS, () => {
     exchange.api.store.export(
       request,
       { timeoutMs },
-      exchange.awaitAnswer((answer: ExportAnswer) => {
-        if (answer.kind === 'failed') return exchange.fail(answer.detail)
+      exchange.awaitResponse((response: ExportResponse) => {
+        if (response.kind === 'failed') return exchange.fail(response.detail)
         if (request.step === 'release') return exchange.succeedEmpty([])
-        if (answer.kind === 'page') {
+        if (response.kind === 'page') {
           // The end is marked explicitly: a proxy that drops the header must not make a partition look complete.
-          const cursor = answer.cursor === undefined ? 'end' : Buffer.from(answer.cursor).toString('base64url')
-          return exchange.succeed(answer.keys, pageHeaders, ['X-Checksum', answer.checksum, 'X-Cursor', cursor])
+          const cursor = response.cursor === undefined ? 'end' : Buffer.from(response.cursor).toString('base64url')
+          return exchange.succeed(response.keys, pageHeaders, ['X-Checksum', response.checksum, 'X-Cursor', cursor])
         }
-        const { id, clusterId, partition, buckets, index, revision, timeMs, aheadMs, keyCount, databases } = answer
+        const { id, clusterId, partition, buckets, index, revision, timeMs, aheadMs, keyCount, databases } = response
         exchange.succeedJson(
           JSON.stringify({
             id,

@@ -1,17 +1,17 @@
 import { isUtf8 } from 'node:buffer'
 import { assert, keyText } from '../../../base/index.js'
-import type { KvAnswer } from '../../../ports/index.js'
+import type { KvResponse } from '../../../ports/index.js'
 import { JsonWriter } from '../answer/json-writer.js'
 import { CommonHeaders, readJsonHeaders } from '../answer/reply.js'
-import type { Header, Reply } from '../answer/reply.js'
+import type { Header, Responder } from '../answer/reply.js'
 
 const [QUOTE, BACKSLASH, ASCII_MAX] = [0x22, 0x5c, 0x7f]
 
 /** Sends the node's response to a set. */
-export function answerSet(reply: Reply, key: Buffer, answer: KvAnswer): void {
-  if (answer.kind === 'failed') return reply.fail(answer.detail)
-  assert(answer.kind === 'set', `the node responded to a set with "${answer.kind}"`)
-  reply.succeedJson(`{"key":${quotedKey(key)},"revision":${answer.revision}}`)
+export function respondToSet(reply: Responder, key: Buffer, response: KvResponse): void {
+  if (response.kind === 'failed') return reply.fail(response.detail)
+  assert(response.kind === 'set', `the node responded to a set with "${response.kind}"`)
+  reply.succeedJson(`{"key":${quotedKey(key)},"revision":${response.revision}}`)
 }
 
 /** A key as a JSON string. Most keys are short and need no escapes, and so no call into C++ either. */
@@ -24,10 +24,10 @@ function quotedKey(key: Buffer): string {
 }
 
 /** Sends the node's response to a delete. Deleting a key that does not exist succeeds with `"deleted":false`. */
-export function answerDelete(reply: Reply, answer: KvAnswer): void {
-  if (answer.kind === 'failed') return reply.fail(answer.detail)
-  assert(answer.kind === 'delete', `the node responded to a delete with "${answer.kind}"`)
-  reply.succeedJson(`{"deleted":${answer.deleted},"revision":${answer.revision}}`)
+export function respondToDelete(reply: Responder, response: KvResponse): void {
+  if (response.kind === 'failed') return reply.fail(response.detail)
+  assert(response.kind === 'delete', `the node responded to a delete with "${response.kind}"`)
+  reply.succeedJson(`{"deleted":${response.deleted},"revision":${response.revision}}`)
 }
 
 /** The form in which the client requested a value. */
@@ -60,27 +60,27 @@ const asBytes = new CommonHeaders(
 )
 
 /** Sends the node's response to a get. */
-export function answerGet(reply: Reply, form: ReadForm, answer: KvAnswer): void {
-  if (answer.kind === 'failed') return reply.fail(answer.detail)
-  if (answer.kind === 'missing')
-    return reply.fail({ code: 'key_missing' }, form.local ? { more: ['X-Max-Age-Ms', answer.ageMsMax] } : {})
-  assert(answer.kind === 'value', `the node responded to a get with "${answer.kind}"`)
-  const more = valueHeaders(form, answer)
-  if (form.json) reply.succeed(jsonValue(form.key, answer), readJsonHeaders, more)
-  else reply.succeed(answer.value, isUtf8(answer.value) ? asText : asBytes, more)
+export function respondToGet(reply: Responder, form: ReadForm, response: KvResponse): void {
+  if (response.kind === 'failed') return reply.fail(response.detail)
+  if (response.kind === 'missing')
+    return reply.fail({ code: 'key_missing' }, form.local ? { more: ['X-Max-Age-Ms', response.ageMsMax] } : {})
+  assert(response.kind === 'value', `the node responded to a get with "${response.kind}"`)
+  const more = valueHeaders(form, response)
+  if (form.json) reply.succeed(jsonValue(form.key, response), readJsonHeaders, more)
+  else reply.succeed(response.value, isUtf8(response.value) ? asText : asBytes, more)
 }
 
-type ValueAnswer = Extract<KvAnswer, { kind: 'value' }>
+type ValueResponse = Extract<KvResponse, { kind: 'value' }>
 
 /** The headers that describe a value. */
-export function valueHeaders(form: ReadForm, { revision, ageMsMax, expiresAtMs }: ValueAnswer): Header[] {
+export function valueHeaders(form: ReadForm, { revision, ageMsMax, expiresAtMs }: ValueResponse): Header[] {
   const headers: Header[] = ['ETag', `"${revision}"`]
   if (form.local) headers.push('X-Max-Age-Ms', ageMsMax)
   if (expiresAtMs !== undefined) headers.push('X-Expires-At', expiresAtMs)
   return headers
 }
 
-function jsonValue(key: Buffer, { value, revision, expiresAtMs }: ValueAnswer): Buffer {
+function jsonValue(key: Buffer, { value, revision, expiresAtMs }: ValueResponse): Buffer {
   const json = new JsonWriter(key.length + value.length + 128)
   return json
     .ascii('{')
@@ -88,7 +88,7 @@ function jsonValue(key: Buffer, { value, revision, expiresAtMs }: ValueAnswer): 
     .ascii(',')
     .value(value)
     .ascii(',"revision":')
-    .whole(revision)
+    .integer(revision)
     .expiresAt(expiresAtMs)
     .ascii('}').bytes
 }

@@ -1,10 +1,10 @@
 import { isTextKey } from '../../../ports/index.js'
-import { answerDelete, answerGet, answerSet } from './get-set-answers.js'
+import { respondToDelete, respondToGet, respondToSet } from './get-set-answers.js'
 import type { BaseExchange } from '../base-exchange.js'
 import { type SetQuery, parseGet } from './get-set-requests.js'
 import type { SetRequest } from '../request/json-body.js'
 import { wantsJson } from '../request/media.js'
-import { Refusal, badRequest } from '../request/refusal.js'
+import { RequestError, badRequest } from '../request/refusal.js'
 import { readKey, setOperation, writeKey } from './one-key.js'
 
 /**
@@ -15,19 +15,19 @@ import { readKey, setOperation, writeKey } from './one-key.js'
 
 export function getValue(exchange: BaseExchange, query: Buffer): void {
   const parsed = parseGet(query, exchange.shared.options.timeoutMsDefault)
-  if (parsed instanceof Refusal) return exchange.fail(parsed.detail)
+  if (parsed instanceof RequestError) return exchange.fail(parsed.detail)
   const { key, timeoutMs, consistency } = parsed
   const form = { key, json: wantsJson(exchange.header('accept')), local: consistency === 'local' }
   const options = { consistency, timeoutMs, onTrace: exchange.onTrace }
   exchange.runInOrder(key, () => {
-    readKey(exchange.api, 0, key, options, (answer) => {
-      exchange.writeAnswer(answerGet, form, answer)
+    readKey(exchange.api, 0, key, options, (response) => {
+      exchange.writeResponse(respondToGet, form, response)
     })
   })
 }
 
-export function setValue(exchange: BaseExchange, parsed: SetRequest | Refusal, query: SetQuery): void {
-  if (parsed instanceof Refusal) return exchange.fail(parsed.detail)
+export function setValue(exchange: BaseExchange, parsed: SetRequest | RequestError, query: SetQuery): void {
+  if (parsed instanceof RequestError) return exchange.fail(parsed.detail)
   if (parsed.expiry !== undefined && query.expiry !== undefined)
     return exchange.fail(badRequest('ttl', 'comes twice, in the query and in the body').detail)
   const { key, value, expiry = query.expiry } = parsed
@@ -35,8 +35,8 @@ export function setValue(exchange: BaseExchange, parsed: SetRequest | Refusal, q
   if (expiry !== undefined || exchange.hasTerms || !isTextKey(key))
     return writeKey(exchange, 0, setOperation(key, value, expiry), timeoutMs)
   exchange.runInOrder(key, () => {
-    exchange.api.write({ op: 'set', key, value }, { timeoutMs }, (answer) => {
-      exchange.writeAnswer(answerSet, key, answer)
+    exchange.api.write({ op: 'set', key, value }, { timeoutMs }, (response) => {
+      exchange.writeResponse(respondToSet, key, response)
     })
   })
 }
@@ -47,8 +47,8 @@ export function deleteValue(exchange: BaseExchange, key: Buffer, timeoutMs: numb
     exchange.api.write(
       { op: 'delete', key },
       { timeoutMs },
-      exchange.awaitAnswer((answer) => {
-        answerDelete(exchange, answer)
+      exchange.awaitResponse((response) => {
+        respondToDelete(exchange, response)
       })
     )
   })

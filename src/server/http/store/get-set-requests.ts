@@ -3,7 +3,7 @@ import { checkConsistency, checkKey, checkTimeout, checkTtl, checkValue } from '
 import { formFields, parseForm } from '../request/form.js'
 import { type SetRequest, parseJsonSet } from '../request/json-body.js'
 import type { BodyFormat } from '../request/media.js'
-import { Refusal } from '../request/refusal.js'
+import { RequestError } from '../request/refusal.js'
 
 /** Parses and checks requests to `/get` and `/set`. */
 
@@ -18,15 +18,15 @@ export interface GetRequest {
 }
 
 /** Parses the query of `/get`. */
-export function parseGet(query: Buffer, timeoutMsDefault: number): GetRequest | Refusal {
+export function parseGet(query: Buffer, timeoutMsDefault: number): GetRequest | RequestError {
   const fields = parseForm(query, getQueryFields)
-  if (fields instanceof Refusal) return fields
+  if (fields instanceof RequestError) return fields
   const key = checkKey(fields[0])
-  if (key instanceof Refusal) return key
+  if (key instanceof RequestError) return key
   const timeoutMs = checkTimeout(fields[1], timeoutMsDefault)
-  if (timeoutMs instanceof Refusal) return timeoutMs
+  if (timeoutMs instanceof RequestError) return timeoutMs
   const consistency = checkConsistency(fields[2])
-  return consistency instanceof Refusal ? consistency : { key, timeoutMs, consistency }
+  return consistency instanceof RequestError ? consistency : { key, timeoutMs, consistency }
 }
 
 /** What the query of `/set` says. */
@@ -38,32 +38,32 @@ export interface SetQuery {
 const EMPTY_SET_QUERY: SetQuery = {}
 
 /** Parses the query of `/set`. An empty one costs no allocation. */
-export function parseSetQuery(query: Buffer, timeoutMsDefault: number): SetQuery | Refusal {
+export function parseSetQuery(query: Buffer, timeoutMsDefault: number): SetQuery | RequestError {
   if (query.length === 0) return EMPTY_SET_QUERY
   const fields = parseForm(query, setQueryFields)
-  if (fields instanceof Refusal) return fields
+  if (fields instanceof RequestError) return fields
   const timeoutMs = checkTimeout(fields[0], timeoutMsDefault)
-  if (timeoutMs instanceof Refusal) return timeoutMs
+  if (timeoutMs instanceof RequestError) return timeoutMs
   const expiry = checkTtl(fields[1])
-  return expiry instanceof Refusal ? expiry : { timeoutMs, expiry }
+  return expiry instanceof RequestError ? expiry : { timeoutMs, expiry }
 }
 
 /** Parses the body of `/set`. */
-export function parseSet(body: Buffer, format: Exclude<BodyFormat, 'multipart'>): SetRequest | Refusal {
+export function parseSet(body: Buffer, format: Exclude<BodyFormat, 'multipart'>): SetRequest | RequestError {
   return format === 'form' ? parseFormSet(body) : parseJsonSet(body)
 }
 
-function parseFormSet(body: Buffer): SetRequest | Refusal {
+function parseFormSet(body: Buffer): SetRequest | RequestError {
   return checkSet(parseForm(body, setFields))
 }
 
 /** Checks the fields of a request to `/set`, which must be in the order of `setFields`. */
-export function checkSet(fields: ReadonlyArray<Buffer | undefined> | Refusal): SetRequest | Refusal {
-  if (fields instanceof Refusal) return fields
+export function checkSet(fields: ReadonlyArray<Buffer | undefined> | RequestError): SetRequest | RequestError {
+  if (fields instanceof RequestError) return fields
   const key = checkKey(fields[0])
-  if (key instanceof Refusal) return key
+  if (key instanceof RequestError) return key
   const value = checkValue(fields[1])
-  if (value instanceof Refusal) return value
+  if (value instanceof RequestError) return value
   const expiry = checkTtl(fields[2])
-  return expiry instanceof Refusal ? expiry : { key, value, expiry }
+  return expiry instanceof RequestError ? expiry : { key, value, expiry }
 }

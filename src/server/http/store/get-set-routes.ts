@@ -4,22 +4,22 @@
  */
 import { keyBodyBytesMax, readBody, setBodyBytesMax } from '../request/body.js'
 import { checkSet, parseSet, parseSetQuery, setFields } from './get-set-requests.js'
-import { type Route, jsonAnswer, s, timeout } from '../declaration/index.js'
+import { type Route, jsonResponse, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { checkKey, checkTimeout } from '../request/fields.js'
 import { formFields, parseForm, parseQuery, queryBytes } from '../request/form.js'
 import { deleteValue, getValue, setValue } from './get-set-handlers.js'
 import { parseJsonDelete } from '../request/json-body.js'
-import { FORM, bodyFormat, charsetProblem, formatOf } from '../request/media.js'
+import { FORM, bodyFormat, validateCharset, formatOf } from '../request/media.js'
 import { readMultipart } from '../request/multipart.js'
-import { Refusal } from '../request/refusal.js'
+import { RequestError } from '../request/refusal.js'
 import {
   conflict,
   consistency,
-  deleteAnswers,
+  deleteResponses,
   keyInJson,
   keyInQuery,
-  readAnswers,
+  readResponses,
   timingHeader,
   ttl,
   valueInJson,
@@ -32,7 +32,7 @@ const deleteQueryFields = formFields('timeout')
 const deleteKeyQueryFields = formFields('key', 'timeout')
 
 const setExample = { key: 'greeting', value: 'hello' }
-const setForm = s.object({ key: s.text(), value: s.text(), ttl: s.optional(ttl) }, undefined, setExample)
+const setForm = s.object({ key: s.string(), value: s.string(), ttl: s.optional(ttl) }, undefined, setExample)
 const keyExample = { key: 'greeting' }
 
 export const dataRoutes: Route[] = [
@@ -55,7 +55,7 @@ export const dataRoutes: Route[] = [
         'application/json': s.object({ ...keyInJson, ...valueInJson, ttl: s.optional(ttl) }, undefined, setExample)
       }
     },
-    answers: { 200: jsonAnswer('The key is set.', writtenSchema), 412: conflict },
+    responses: { 200: jsonResponse('The key is set.', writtenSchema), 412: conflict },
     serve: set
   },
   {
@@ -65,7 +65,7 @@ export const dataRoutes: Route[] = [
     summary: 'Get a key of database 0',
     fields: { key: keyInQuery, consistency, timeout },
     headers: timingHeader,
-    answers: readAnswers,
+    responses: readResponses,
     serve(exchange) {
       getValue(exchange, queryBytes(exchange.query))
     }
@@ -79,11 +79,11 @@ export const dataRoutes: Route[] = [
     headers: writeHeaders,
     body: {
       content: {
-        [FORM]: s.object({ key: s.text() }, undefined, keyExample),
+        [FORM]: s.object({ key: s.string() }, undefined, keyExample),
         'application/json': s.object(keyInJson, undefined, keyExample)
       }
     },
-    answers: deleteAnswers,
+    responses: deleteResponses,
     serve: deleteByBody
   },
   {
@@ -93,53 +93,53 @@ export const dataRoutes: Route[] = [
     summary: 'Delete a key of database 0',
     fields: { key: keyInQuery, timeout },
     headers: writeHeaders,
-    answers: deleteAnswers,
+    responses: deleteResponses,
     serve: deleteByQuery
   }
 ]
 
 function set(exchange: Exchange): void {
   const inQuery = parseSetQuery(queryBytes(exchange.query), exchange.shared.options.timeoutMsDefault)
-  if (inQuery instanceof Refusal) return exchange.fail(inQuery.detail)
+  if (inQuery instanceof RequestError) return exchange.fail(inQuery.detail)
   const { headers } = exchange.request
   const format = bodyFormat(headers['content-type'], headers['content-encoding'])
-  if (format instanceof Refusal) return exchange.fail(format.detail)
+  if (format instanceof RequestError) return exchange.fail(format.detail)
   readBody(exchange, setBodyBytesMax(format), (body) => {
     const parsed =
       format === 'multipart'
         ? checkSet(readMultipart(headers['content-type'] ?? '', body, setFields))
         : parseSet(body, format)
-    setValue(exchange, charsetProblem(headers['content-type'], format, body) ?? parsed, inQuery)
+    setValue(exchange, validateCharset(headers['content-type'], format, body) ?? parsed, inQuery)
   })
 }
 
 function deleteByBody(exchange: Exchange): void {
   const fields = parseQuery(exchange.query, deleteQueryFields)
-  if (fields instanceof Refusal) return exchange.fail(fields.detail)
+  if (fields instanceof RequestError) return exchange.fail(fields.detail)
   const timeoutMs = checkTimeout(fields[0], exchange.shared.options.timeoutMsDefault)
-  if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
+  if (timeoutMs instanceof RequestError) return exchange.fail(timeoutMs.detail)
   const format = formatOf(exchange)
-  if (format instanceof Refusal) return exchange.fail(format.detail)
+  if (format instanceof RequestError) return exchange.fail(format.detail)
   readBody(exchange, keyBodyBytesMax(format), (body) => {
     const key =
-      charsetProblem(exchange.request.headers['content-type'], format, body) ??
+      validateCharset(exchange.request.headers['content-type'], format, body) ??
       (format === 'form' ? parseFormDelete(body) : parseJsonDelete(body))
-    if (key instanceof Refusal) return exchange.fail(key.detail)
+    if (key instanceof RequestError) return exchange.fail(key.detail)
     deleteValue(exchange, key, timeoutMs)
   })
 }
 
-function parseFormDelete(body: Buffer): Buffer | Refusal {
+function parseFormDelete(body: Buffer): Buffer | RequestError {
   const fields = parseForm(body, deleteFields)
-  return fields instanceof Refusal ? fields : checkKey(fields[0])
+  return fields instanceof RequestError ? fields : checkKey(fields[0])
 }
 
 function deleteByQuery(exchange: Exchange): void {
   const fields = parseQuery(exchange.query, deleteKeyQueryFields)
-  if (fields instanceof Refusal) return exchange.fail(fields.detail)
+  if (fields instanceof RequestError) return exchange.fail(fields.detail)
   const key = checkKey(fields[0])
-  if (key instanceof Refusal) return exchange.fail(key.detail)
+  if (key instanceof RequestError) return exchange.fail(key.detail)
   const timeoutMs = checkTimeout(fields[1], exchange.shared.options.timeoutMsDefault)
-  if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
+  if (timeoutMs instanceof RequestError) return exchange.fail(timeoutMs.detail)
   deleteValue(exchange, key, timeoutMs)
 }

@@ -4,14 +4,14 @@
  */
 import { SCANNED_KEY_OVERHEAD_BYTES } from '../../../ports/index.js'
 import type { ScannedKey } from '../../../ports/index.js'
-import { JsonWriter, Literal } from '../answer/json-writer.js'
+import { JsonWriter, JsonLiteral } from '../answer/json-writer.js'
 
-const KEY = new Literal('{"key":')
-const REVISION = new Literal(',"revision":')
-const VALUE = new Literal(',"value":')
-const EXPIRES_AT = new Literal(',"expiresAt":')
-const END_OF_ITEM = new Literal('},')
-const END_OF_LINE = new Literal('}\n')
+const KEY = new JsonLiteral('{"key":')
+const REVISION = new JsonLiteral(',"revision":')
+const VALUE = new JsonLiteral(',"value":')
+const EXPIRES_AT = new JsonLiteral(',"expiresAt":')
+const END_OF_ITEM = new JsonLiteral('},')
+const END_OF_LINE = new JsonLiteral('}\n')
 const PAGE_START = '{"keys":['
 /** The JSON overhead per entry besides its key and value, assuming no escapes and a revision of up to 12 digits. */
 const OBJECT_BYTES = 46
@@ -33,11 +33,11 @@ function sizeGuess(keys: readonly ScannedKey[]): number {
   return sizeBytes
 }
 
-function writeKey(json: JsonWriter, { key, revision, value, type, expiresAtMs }: ScannedKey, end: Literal): void {
-  json.literal(KEY).string(key, 'keyEncoding').literal(REVISION).whole(revision)
+function writeKey(json: JsonWriter, { key, revision, value, type, expiresAtMs }: ScannedKey, end: JsonLiteral): void {
+  json.literal(KEY).string(key, 'keyEncoding').literal(REVISION).integer(revision)
   if (value !== undefined) json.literal(VALUE).string(value, 'encoding')
   else if (type !== undefined) json.ascii(`,"type":"${type}"`)
-  if (expiresAtMs !== undefined) json.literal(EXPIRES_AT).whole(expiresAtMs)
+  if (expiresAtMs !== undefined) json.literal(EXPIRES_AT).integer(expiresAtMs)
   json.literal(end)
 }
 
@@ -64,7 +64,7 @@ const memoryOf = ({ keys, bytes }: WrittenPage): number =>
  * until that key changes. So the JSON of such a page is kept, and the next time only the changed keys are written. The
  * others are copied.
  */
-export class PageWriter {
+export class ScanPageWriter {
   readonly #bytesMax: number
   /** The cached pages, the most recently used first. */
   #kept: WrittenPage[] = []

@@ -1,31 +1,31 @@
-import { type KvAnswer, VALUE_BYTES_MAX } from '../../../ports/index.js'
-import { type ReadForm, answerGet, valueHeaders } from './get-set-answers.js'
+import { type KvResponse, VALUE_BYTES_MAX } from '../../../ports/index.js'
+import { type ReadForm, respondToGet, valueHeaders } from './get-set-answers.js'
 import type { BaseExchange } from '../base-exchange.js'
 import {
-  type AnswerShape,
+  type ResponseShape,
   type Endpoint,
   type Route,
   type Serve,
-  jsonAnswer,
+  jsonResponse,
   s,
   timeout,
   withoutBody
 } from '../declaration/index.js'
 import { checkConsistency, checkDatabase, checkKey, checkSeconds, checkTimeout, checkTtl } from '../request/fields.js'
 import { formFields, parseForm, queryBytes, unescapePath } from '../request/form.js'
-import { encodingProblem, wantsJson } from '../request/media.js'
+import { validateEncoding, wantsJson } from '../request/media.js'
 import { KEY_PATH } from '../paths.js'
-import { Refusal, badRequest } from '../request/refusal.js'
-import { type Revisions, matches, revisionsIn } from './conditions.js'
+import { RequestError, badRequest } from '../request/refusal.js'
+import { type Revisions, matches, parseRevisions } from './conditions.js'
 import { readKey, setOperation, writeKey } from './one-key.js'
 import { failedCondition } from './outcomes.js'
 import {
   conflict,
   consistency,
   db,
-  deleteAnswers,
+  deleteResponses,
   keyInQuery,
-  readAnswers,
+  readResponses,
   readHeaders,
   timingHeader,
   ttl,
@@ -33,7 +33,7 @@ import {
   writtenHeaders,
   writtenSchema
 } from './schemas.js'
-import { WAIT_MS_MAX, WaitingRead } from './waiting-read.js'
+import { WAIT_MS_MAX, LongPollRead } from './waiting-read.js'
 
 const deleteFields = formFields('key', 'db', 'timeout')
 const putFields = formFields(...deleteFields.names, 'ttl')
@@ -62,9 +62,9 @@ export function unlessOneKey(manyKeys: Route): Route {
   }
 }
 
-const keyInPath = s.text('1 to 1024 bytes, percent-encoded. It may contain slashes.', 'greeting')
-const written = (description: string): AnswerShape => ({
-  ...jsonAnswer(description, writtenSchema),
+const keyInPath = s.string('1 to 1024 bytes, percent-encoded. It may contain slashes.', 'greeting')
+const written = (description: string): ResponseShape => ({
+  ...jsonResponse(description, writtenSchema),
   headers: writtenHeaders
 })
 
@@ -87,7 +87,7 @@ const putRoute = (id: string, endpoint: Endpoint, key: s.Schema): Route => ({
       'The value, byte for byte, whatever its `Content-Type`. A client that sends all bodies as JSON would store a text with quotes.',
     content: { 'application/octet-stream': s.binary(undefined, 'hello') }
   },
-  answers: { 200: written('The value was replaced.'), 201: written('The key is new.'), 412: conflict },
+  responses: { 200: written('The value was replaced.'), 201: written('The key is new.'), 412: conflict },
   serve: serveKey
 })
 
@@ -112,12 +112,12 @@ export const keyRoutes: Route[] = [
       )
     },
     headers: {
-      'If-None-Match': s.optional(s.text('Respond with 304 if the key is at this revision. `*`: at any.', '"1"')),
-      'If-Match': s.optional(s.text('Respond with 412 if the key is at another revision.', '"1"')),
+      'If-None-Match': s.optional(s.string('Respond with 304 if the key is at this revision. `*`: at any.', '"1"')),
+      'If-Match': s.optional(s.string('Respond with 412 if the key is at another revision.', '"1"')),
       ...timingHeader
     },
-    answers: {
-      ...readAnswers,
+    responses: {
+      ...readResponses,
       304: { description: 'The key is still at that revision.', headers: readHeaders },
       412: conflict
     },
@@ -132,7 +132,7 @@ export const keyRoutes: Route[] = [
     summary: 'Delete a key',
     fields: { key: keyInPath, db, timeout },
     headers: writeHeaders,
-    answers: deleteAnswers,
+    responses: deleteResponses,
     serve: withoutBody(serveKey)
   }
 ]
@@ -144,29 +144,29 @@ export const keyRoutes: Route[] = [
 export function keyRequest(exchange: BaseExchange, inPath: Buffer, query: Buffer): void {
   const { method } = exchange
   const fields = parseForm(query, method === 'PUT' ? putFields : method === 'DELETE' ? deleteFields : getFields)
-  if (fields instanceof Refusal) return exchange.fail(fields.detail)
+  if (fields instanceof RequestError) return exchange.fail(fields.detail)
   const key = keyOf(inPath, fields[0])
-  if (key instanceof Refusal) return exchange.fail(key.detail)
+  if (key instanceof RequestError) return exchange.fail(key.detail)
   const database = checkDatabase(fields[1])
-  if (database instanceof Refusal) return exchange.fail(database.detail)
+  if (database instanceof RequestError) return exchange.fail(database.detail)
   const timeoutMs = checkTimeout(fields[2], exchange.shared.options.timeoutMsDefault)
-  if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
+  if (timeoutMs instanceof RequestError) return exchange.fail(timeoutMs.detail)
   if (method === 'PUT') put(exchange, { database, key, timeoutMs }, fields[3])
   else if (method === 'DELETE') writeKey(exchange, database, { op: 'delete', key }, timeoutMs)
   else get(exchange, { database, key, timeoutMs }, fields[3], fields[4])
 }
 
-function keyOf(inPath: Buffer, inQuery: Buffer | undefined): Buffer | Refusal {
+function keyOf(inPath: Buffer, inQuery: Buffer | undefined): Buffer | RequestError {
   if (inPath.length === 0) return checkKey(inQuery)
   if (inQuery !== undefined) return badRequest('key', 'comes twice, in the path and in the query')
   const key = unescapePath(inPath, 'key')
-  return key instanceof Refusal ? key : checkKey(key)
+  return key instanceof RequestError ? key : checkKey(key)
 }
 
 /** The body is the value, whatever its `Content-Type` says. */
 function put(exchange: BaseExchange, { database, key, timeoutMs }: KeyRequest, ttl: Buffer | undefined): void {
-  const expiry = encodingProblem(exchange.header('content-encoding')) ?? checkTtl(ttl)
-  if (expiry instanceof Refusal) return exchange.fail(expiry.detail)
+  const expiry = validateEncoding(exchange.header('content-encoding')) ?? checkTtl(ttl)
+  if (expiry instanceof RequestError) return exchange.fail(expiry.detail)
   exchange.withBody(VALUE_BYTES_MAX, (value) => {
     writeKey(exchange, database, setOperation(key, value, expiry), timeoutMs)
   })
@@ -184,13 +184,13 @@ function get(
   wait: Buffer | undefined
 ): void {
   const consistency = checkConsistency(consistencyText)
-  if (consistency instanceof Refusal) return exchange.fail(consistency.detail)
+  if (consistency instanceof RequestError) return exchange.fail(consistency.detail)
   const waitMs = wait === undefined ? undefined : checkSeconds('wait', wait, WAIT_MS_MAX)
-  if (waitMs instanceof Refusal) return exchange.fail(waitMs.detail)
-  const match = revisionsIn(exchange, 'If-Match')
-  if (match instanceof Refusal) return exchange.fail(match.detail)
-  const noneMatch = revisionsIn(exchange, 'If-None-Match')
-  if (noneMatch instanceof Refusal) return exchange.fail(noneMatch.detail)
+  if (waitMs instanceof RequestError) return exchange.fail(waitMs.detail)
+  const match = parseRevisions(exchange, 'If-Match')
+  if (match instanceof RequestError) return exchange.fail(match.detail)
+  const noneMatch = parseRevisions(exchange, 'If-None-Match')
+  if (noneMatch instanceof RequestError) return exchange.fail(noneMatch.detail)
   const form: ConditionalForm = {
     key,
     json: wantsJson(exchange.header('accept')),
@@ -199,23 +199,23 @@ function get(
     noneMatch
   }
   const options = { consistency, timeoutMs, onTrace: exchange.onTrace }
-  const answer = (given: KvAnswer): void => {
+  const respond = (given: KvResponse): void => {
     exchange.run(() => {
-      answerConditionally(exchange, form, given)
+      respondConditionally(exchange, form, given)
     })
   }
   exchange.runInOrder(key, () => {
-    if (waitMs === undefined) readKey(exchange.api, database, key, options, answer)
+    if (waitMs === undefined) readKey(exchange.api, database, key, options, respond)
     // Without `If-None-Match`, the client waits for the key to exist.
-    else new WaitingRead(exchange, { database, key, options, waitMs, known: noneMatch ?? [0] }, answer).start()
+    else new LongPollRead(exchange, { database, key, options, waitMs, known: noneMatch ?? [0] }, respond).start()
   })
 }
 
-function answerConditionally(exchange: BaseExchange, form: ConditionalForm, answer: KvAnswer): void {
-  if (answer.kind !== 'value') return answerGet(exchange, form, answer)
-  if (form.match !== undefined && !matches(form.match, answer.revision))
-    return exchange.fail(failedCondition(0, form.key, answer.revision))
-  if (form.noneMatch === undefined || !matches(form.noneMatch, answer.revision))
-    return answerGet(exchange, form, answer)
-  exchange.succeedEmpty(['Cache-Control', 'no-store', ...valueHeaders(form, answer)], 304)
+function respondConditionally(exchange: BaseExchange, form: ConditionalForm, response: KvResponse): void {
+  if (response.kind !== 'value') return respondToGet(exchange, form, response)
+  if (form.match !== undefined && !matches(form.match, response.revision))
+    return exchange.fail(failedCondition(0, form.key, response.revision))
+  if (form.noneMatch === undefined || !matches(form.noneMatch, response.revision))
+    return respondToGet(exchange, form, response)
+  exchange.succeedEmpty(['Cache-Control', 'no-store', ...valueHeaders(form, response)], 304)
 }

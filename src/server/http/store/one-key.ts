@@ -1,20 +1,20 @@
 import { assert } from '../../../base/index.js'
 import {
-  type AnswerCallback,
-  type KvAnswer,
+  type ResponseCallback,
+  type KvResponse,
   type NodeApi,
   type StoreOptions,
-  type TransactionAnswer,
+  type TransactionResponse,
   isTextKey,
   readableKey
 } from '../../../ports/index.js'
 import type { Check, Expiry, Operation, Transaction } from '../../../../protocols/kv/index.js'
 import type { BaseExchange } from '../base-exchange.js'
 import { JsonWriter } from '../answer/json-writer.js'
-import { Refusal } from '../request/refusal.js'
+import { RequestError } from '../request/refusal.js'
 import { type Header, jsonHeaders } from '../answer/reply.js'
-import { checksOf, idempotencyKeyOf } from './conditions.js'
-import { ANSWER_LOST, errorOf } from './outcomes.js'
+import { parseConditions, parseIdempotencyKey } from './conditions.js'
+import { RESPONSE_LOST, errorOf } from './outcomes.js'
 
 /** Reads and writes of one key, for `/v1/kv/{key}` as well as `/get`, `/set` and `/delete`. */
 
@@ -28,26 +28,26 @@ export function readKey(
   database: number,
   key: Uint8Array,
   options: ReadOptions,
-  answer: AnswerCallback
+  callback: ResponseCallback
 ): void {
-  if (database === 0 && options.onTrace === undefined && isTextKey(key)) api.get(key, options, answer)
+  if (database === 0 && options.onTrace === undefined && isTextKey(key)) api.get(key, options, callback)
   else
     api.store.transact(
       { database, checks: NO_CHECKS, operations: [{ op: 'get', key }], onFailure: 'abort' },
       options,
       (given) => {
-        answer(asRead(key, given))
+        callback(asRead(key, given))
       }
     )
 }
 
-function asRead(key: Uint8Array, answer: TransactionAnswer): KvAnswer {
-  if (answer.kind !== 'committed') return { kind: 'failed', detail: errorOf({ checks: NO_CHECKS }, answer) }
-  const result = answer.results?.[0]
+function asRead(key: Uint8Array, response: TransactionResponse): KvResponse {
+  if (response.kind !== 'committed') return { kind: 'failed', detail: errorOf({ checks: NO_CHECKS }, response) }
+  const result = response.results?.[0]
   if (result?.kind === 'collection')
     return { kind: 'failed', detail: { code: 'wrong_type', key: readableKey(key), type: result.type } }
   assert(result?.kind === 'value' || result?.kind === 'missing', `the node responded to a get with "${result?.kind}"`)
-  return { ...result, ageMsMax: answer.ageMsMax }
+  return { ...result, ageMsMax: response.ageMsMax }
 }
 
 export function setOperation(key: Uint8Array, value: Uint8Array, expiry: Expiry | 'keep' | undefined): Operation {
@@ -56,10 +56,10 @@ export function setOperation(key: Uint8Array, value: Uint8Array, expiry: Expiry 
 
 /** Sets or deletes a key under the conditions in the request's headers, and sends the response. */
 export function writeKey(exchange: BaseExchange, database: number, operation: Operation, timeoutMs: number): void {
-  const checks = exchange.hasTerms ? checksOf(exchange, operation.key) : NO_CHECKS
-  if (checks instanceof Refusal) return exchange.fail(checks.detail)
-  const idempotencyKey = exchange.hasTerms ? idempotencyKeyOf(exchange) : undefined
-  if (idempotencyKey instanceof Refusal) return exchange.fail(idempotencyKey.detail)
+  const checks = exchange.hasTerms ? parseConditions(exchange, operation.key) : NO_CHECKS
+  if (checks instanceof RequestError) return exchange.fail(checks.detail)
+  const idempotencyKey = exchange.hasTerms ? parseIdempotencyKey(exchange) : undefined
+  if (idempotencyKey instanceof RequestError) return exchange.fail(idempotencyKey.detail)
   const plain: Transaction = { database, checks, operations: [operation], onFailure: 'abort' }
   const transaction = idempotencyKey === undefined ? plain : { ...plain, idempotencyKey }
   const options = { timeoutMs, onTrace: exchange.onTrace }
@@ -67,18 +67,18 @@ export function writeKey(exchange: BaseExchange, database: number, operation: Op
     exchange.api.store.transact(
       transaction,
       options,
-      exchange.awaitAnswer((answer) => {
-        if (answer.kind !== 'committed') exchange.fail(errorOf(transaction, answer))
-        else if (operation.op === 'set') answerSet(exchange, operation.key, answer)
-        else answerDelete(exchange, answer)
+      exchange.awaitResponse((response) => {
+        if (response.kind !== 'committed') exchange.fail(errorOf(transaction, response))
+        else if (operation.op === 'set') respondToSet(exchange, operation.key, response)
+        else respondToDelete(exchange, response)
       })
     )
   })
 }
 
-type Committed = Extract<TransactionAnswer, { kind: 'committed' }>
+type Committed = Extract<TransactionResponse, { kind: 'committed' }>
 
-function answerSet(exchange: BaseExchange, key: Uint8Array, { revision, results }: Committed): void {
+function respondToSet(exchange: BaseExchange, key: Uint8Array, { revision, results }: Committed): void {
   const result = results?.find((each) => each.kind === 'set')
   const headers: Header[] = ['ETag', `"${revision}"`]
   if (result?.expiresAtMs !== undefined) headers.push('X-Expires-At', result.expiresAtMs)
@@ -86,18 +86,18 @@ function answerSet(exchange: BaseExchange, key: Uint8Array, { revision, results 
     .ascii('{')
     .key(key)
     .ascii(',"revision":')
-    .whole(revision)
+    .integer(revision)
     .expiresAt(result?.expiresAtMs)
-  json.ascii(result === undefined ? `,${ANSWER_LOST}}` : '}')
+  json.ascii(result === undefined ? `,${RESPONSE_LOST}}` : '}')
   // `POST /set` responds with 200 even if it creates the key, for compatibility.
   exchange.succeed(json.bytes, jsonHeaders, headers, exchange.method === 'PUT' && result?.created === true ? 201 : 200)
 }
 
-function answerDelete(exchange: BaseExchange, { revision, results }: Committed): void {
+function respondToDelete(exchange: BaseExchange, { revision, results }: Committed): void {
   const result = results?.find((each) => each.kind === 'delete')
   exchange.succeedJson(
     result === undefined
-      ? `{"revision":${revision},${ANSWER_LOST}}`
+      ? `{"revision":${revision},${RESPONSE_LOST}}`
       : `{"deleted":${result.deleted},"revision":${revision}}`
   )
 }

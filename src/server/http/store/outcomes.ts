@@ -1,12 +1,12 @@
 import type { KvErrorDetail } from '../../../base/index.js'
-import type { TransactionAnswer } from '../../../ports/index.js'
+import type { TransactionResponse } from '../../../ports/index.js'
 import { INVALID_REASONS, type InvalidReason, type Transaction } from '../../../../protocols/kv/index.js'
 import { quote } from '../request/refusal.js'
 
 /** Converts the outcome of an uncommitted transaction to an HTTP error. */
 
 /** The field that replaces the results of a transaction that was committed, if the cluster no longer has them. */
-export const ANSWER_LOST = '"resultLost":true'
+export const RESPONSE_LOST = '"resultLost":true'
 
 export const invalidOperation = (operation: number, reason: InvalidReason): KvErrorDetail => ({
   code: 'operation_invalid',
@@ -21,14 +21,14 @@ export function failedCondition(check: number, key: Uint8Array, revision: number
 
 export function errorOf(
   { checks }: Pick<Transaction, 'checks'>,
-  answer: Exclude<TransactionAnswer, { kind: 'committed' }>
+  response: Exclude<TransactionResponse, { kind: 'committed' }>
 ): KvErrorDetail {
-  switch (answer.kind) {
+  switch (response.kind) {
     case 'failed':
-      return answer.detail
+      return response.detail
     case 'conflict':
-      return failedCondition(answer.check, checks[answer.check]?.key ?? new Uint8Array(0), answer.revision)
+      return failedCondition(response.check, checks[response.check]?.key ?? new Uint8Array(0), response.revision)
     case 'invalid':
-      return invalidOperation(answer.operation, answer.reason)
+      return invalidOperation(response.operation, response.reason)
   }
 }

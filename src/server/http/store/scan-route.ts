@@ -3,7 +3,7 @@ import {
   KEY_BYTES_MAX,
   type KeyBound,
   SCAN_LIMIT_MAX,
-  type ScanAnswer,
+  type ScanResponse,
   type ScanRequest,
   type StoreOptions
 } from '../../../ports/index.js'
@@ -11,10 +11,10 @@ import { type Input, route, s, timeout } from '../declaration/index.js'
 import { errorObject } from '../answer/error-status.js'
 import type { Exchange } from '../exchange.js'
 import { badValue } from '../request/fields.js'
-import { Refusal, badRequest, quote } from '../request/refusal.js'
-import { lineHeaders, NDJSON, answersOverloaded, readJsonHeaders } from '../answer/reply.js'
+import { RequestError, badRequest, quote } from '../request/refusal.js'
+import { lineHeaders, NDJSON, responsesOverloaded, readJsonHeaders } from '../answer/reply.js'
 import { MANY_KEYS } from '../connection/request-order.js'
-import { AnswerStream, Piece, type StreamOwner } from '../answer/answer-stream.js'
+import { ResponseStream, SharedChunk, type StreamOwner } from '../answer/answer-stream.js'
 import { keyLines } from './key-list.js'
 import { unlessOneKey } from './key-routes.js'
 import { consistency, db, entrySchema } from './schemas.js'
@@ -46,34 +46,34 @@ const scanFields = {
   after: s.optional(s.bytes('The lower end of the range, excluded.', 'a')),
   to: s.optional(s.bytes('The upper end of the range, excluded.', 'z')),
   through: s.optional(s.bytes('The upper end of the range, included.', 'z')),
-  reverse: s.optional(s.flag('From the upper end to the lower one.', true), false),
+  reverse: s.optional(s.boolean('From the upper end to the lower one.', true), false),
   order: s.optional(
-    s.described(s.oneOfWords('bytes', 'any'), 'Default `bytes`. `any` is faster in database 0.', 'any'),
+    s.described(s.picklist('bytes', 'any'), 'Default `bytes`. `any` is faster in database 0.', 'any'),
     'bytes'
   ),
-  values: s.optional(s.flag('Whether keys come with their values. Default true.', false), true),
+  values: s.optional(s.boolean('Whether keys come with their values. Default true.', false), true),
   limit: s.optional(
     s.described(
-      s.wholeBetween(1, Number.MAX_SAFE_INTEGER, EXPECTED_LIMIT),
+      s.integerBetween(1, Number.MAX_SAFE_INTEGER, EXPECTED_LIMIT),
       `The most keys of a page (default ${LIMIT_DEFAULT}, at most ${SCAN_LIMIT_MAX}), or of a whole stream (default: all).`,
       1
     )
   ),
-  cursor: s.optional(s.text('From the page before, through any node. The other parameters must stay the same.'))
+  cursor: s.optional(s.string('From the page before, through any node. The other parameters must stay the same.'))
 }
 
 const pageSchema = s.namedObject('Page', {
-  keys: s.list(entrySchema),
-  cursor: s.optional(s.text('Requests the next page. Absent on the last one.'))
+  keys: s.array(entrySchema),
+  cursor: s.optional(s.string('Requests the next page. Absent on the last one.'))
 })
 
 const scanLineSchema = s.named(
   'ScanLine',
-  s.anyOf(
+  s.union(
     entrySchema,
-    s.object({ cursor: s.text() }, 'The last line, if `limit` was reached before the end.'),
+    s.object({ cursor: s.string() }, 'The last line, if `limit` was reached before the end.'),
     s.object(
-      { error: s.errorDetailSchema, cursor: s.optional(s.text()) },
+      { error: s.errorDetailSchema, cursor: s.optional(s.string()) },
       'The last line of a scan that failed. The connection is then closed mid-response.'
     )
   )
@@ -89,7 +89,7 @@ export const scanRoutes = [
       description:
         'A key that exists throughout a scan comes exactly once. With `?key=`, this is `GET /v1/kv/{key}` instead, with its parameters and responses.',
       fields: scanFields,
-      answers: {
+      responses: {
         200: {
           description: 'One page; for `Accept: application/x-ndjson` the whole scan, with a line for each key.',
           content: { 'application/json': pageSchema },
@@ -104,8 +104,8 @@ export const scanRoutes = [
 function scan(exchange: Exchange, input: Input<typeof scanFields>): void {
   const isStream = exchange.method === 'GET' && exchange.header('accept')?.toLowerCase().includes(NDJSON) === true
   if (isStream && exchange.request.httpVersion === '1.0') return exchange.fail(streamNeedsChunks.detail)
-  const request = scanRequestOf(input, isStream)
-  if (request instanceof Refusal) return exchange.fail(request.detail)
+  const request = parseScanRequest(input, isStream)
+  if (request instanceof RequestError) return exchange.fail(request.detail)
   const options = { timeoutMs: input.timeout, consistency: input.consistency }
   exchange.runInOrder(MANY_KEYS, () => {
     if (isStream) new ScanStream(exchange, request, options).start()
@@ -113,15 +113,15 @@ function scan(exchange: Exchange, input: Input<typeof scanFields>): void {
       exchange.api.store.scan(
         request,
         options,
-        exchange.awaitAnswer((answer) => {
-          answerPage(exchange, answer)
+        exchange.awaitResponse((response) => {
+          respondWithPage(exchange, response)
         })
       )
   })
 }
 
 /** The `limit` of a stream counts the keys of all its pages. */
-function scanRequestOf(input: Input<typeof scanFields>, isStream: boolean): ScanRequest | Refusal {
+function parseScanRequest(input: Input<typeof scanFields>, isStream: boolean): ScanRequest | RequestError {
   const { db: database, prefix, from, after, to, through, reverse, order, values: withValues, cursor } = input
   if (from !== undefined && after !== undefined) return badValue('after', 'absent if there is from', after)
   if (to !== undefined && through !== undefined) return badValue('through', 'absent if there is to', through)
@@ -157,9 +157,9 @@ function boundOf(included: Buffer | undefined, excluded: Buffer | undefined): Ke
   return key === undefined || key.length === 0 ? undefined : { key, isIncluded: included !== undefined }
 }
 
-function answerPage(exchange: Exchange, answer: ScanAnswer): void {
-  if (answer.kind === 'failed') return exchange.fail(answer.detail)
-  exchange.succeed(exchange.shared.pages.write(answer.keys, answer.cursor), readJsonHeaders)
+function respondWithPage(exchange: Exchange, response: ScanResponse): void {
+  if (response.kind === 'failed') return exchange.fail(response.detail)
+  exchange.succeed(exchange.shared.pages.write(response.keys, response.cursor), readJsonHeaders)
 }
 
 /**
@@ -171,7 +171,7 @@ class ScanStream implements StreamOwner {
   readonly #request: ScanRequest
   readonly #options: StoreOptions
   /** Undefined until the first page is here. Until then, an error is an ordinary response. */
-  #stream: AnswerStream | undefined
+  #stream: ResponseStream | undefined
   /** The cursor after the keys that were written. */
   #cursor: string | undefined
   #leftCount: number
@@ -186,7 +186,7 @@ class ScanStream implements StreamOwner {
 
   start(): void {
     // A stopping server lets a scan continue until the end of its grace period.
-    if (!this.#exchange.shared.lasting.enter(this.#exchange, () => {})) return
+    if (!this.#exchange.shared.longLived.enter(this.#exchange, () => {})) return
     this.#exchange.whenDisconnected(
       () => {},
       () => {}
@@ -203,8 +203,8 @@ class ScanStream implements StreamOwner {
     exchange.api.store.scan(
       request,
       this.#options,
-      exchange.awaitAnswer((answer) => {
-        this.#onPage(answer)
+      exchange.awaitResponse((response) => {
+        this.#onPage(response)
       })
     )
   }
@@ -214,21 +214,21 @@ class ScanStream implements StreamOwner {
     this.#end({ error: errorObject(detail), cursor }, 'broken')
   }
 
-  #onPage(answer: ScanAnswer): void {
+  #onPage(response: ScanResponse): void {
     const exchange = this.#exchange
     if (exchange.settled) return
-    if (answer.kind === 'failed') return exchange.fail(answer.detail)
-    const stream = (this.#stream ??= new AnswerStream(exchange, lineHeaders, this))
-    if (answer.keys.length > 0 && !stream.write(new Piece(keyLines(answer.keys))))
-      return exchange.fail(answersOverloaded)
-    this.#cursor = answer.cursor
-    this.#leftCount -= answer.keys.length
-    if (answer.cursor === undefined) stream.end('complete')
-    else if (this.#leftCount <= 0) this.#end({ cursor: answer.cursor }, 'complete')
+    if (response.kind === 'failed') return exchange.fail(response.detail)
+    const stream = (this.#stream ??= new ResponseStream(exchange, lineHeaders, this))
+    if (response.keys.length > 0 && !stream.write(new SharedChunk(keyLines(response.keys))))
+      return exchange.fail(responsesOverloaded)
+    this.#cursor = response.cursor
+    this.#leftCount -= response.keys.length
+    if (response.cursor === undefined) stream.end('complete')
+    else if (this.#leftCount <= 0) this.#end({ cursor: response.cursor }, 'complete')
     // The node may call back synchronously, so without `setImmediate` a long scan could hold up the event loop.
     else if (stream.hasCapacity())
       setImmediate(
-        exchange.awaitAnswer<void>(() => {
+        exchange.awaitResponse<void>(() => {
           this.onDrain()
         })
       )

@@ -1,36 +1,36 @@
 /** The fields, headers and responses that several routes for keys share. */
 import * as v from 'valibot'
 import { IDEMPOTENCY_KEY_SIZE_BYTES_MAX, TIME_MS_MAX, VALUE_TYPES } from '../../../../protocols/kv/index.js'
-import { errorAnswer, jsonAnswer, s } from '../declaration/index.js'
+import { errorResponse, jsonResponse, s } from '../declaration/index.js'
 
 export const base64 = (field: string): s.Schema =>
   s.optional(
     s.described(
-      s.oneOfWords('base64'),
+      s.picklist('base64'),
       `Says that \`${field}\` is in base64. Responses use it for bytes that are not UTF-8.`
     )
   )
-export const keyInJson = { key: s.text('1 to 1024 bytes.'), keyEncoding: base64('key') }
-export const valueInJson = { value: s.text('Up to 1 MiB.'), encoding: base64('value') }
+export const keyInJson = { key: s.string('1 to 1024 bytes.'), keyEncoding: base64('key') }
+export const valueInJson = { value: s.string('Up to 1 MiB.'), encoding: base64('value') }
 export const optionalValue = { ...valueInJson, value: s.optional(valueInJson.value) }
 export const collectionType = s.described(
-  s.oneOfWords(...VALUE_TYPES.slice(1)),
+  s.picklist(...VALUE_TYPES.slice(1)),
   'Only for a collection, which has no `value`. `POST /v1/commands` reads its elements.'
 )
-export const revision = s.whole("The counter of the key's partition at the change. It only grows.")
-export const expiresAt = s.optional(s.whole('When the key expires, as Unix time in ms.'))
+export const revision = s.integer("The counter of the key's partition at the change. It only grows.")
+export const expiresAt = s.optional(s.integer('When the key expires, as Unix time in ms.'))
 export const resultLost = s.described(
   v.literal(true),
   'The write was applied, once. Its results were not kept: it was retried, or the node had no capacity for them.'
 )
 export const ttlSeconds = s.seconds(TIME_MS_MAX, 'The key expires after this many seconds.')
-export const ttl = s.anyOf(ttlSeconds, s.described(s.oneOfWords('keep'), 'The key keeps its current expiry.'))
+export const ttl = s.union(ttlSeconds, s.described(s.picklist('keep'), 'The key keeps its current expiry.'))
 
-export const keyInQuery = s.text('1 to 1024 bytes, percent-encoded.', 'greeting')
+export const keyInQuery = s.string('1 to 1024 bytes, percent-encoded.', 'greeting')
 export const db = s.optional(s.described(s.database, 'The database. The default is 0.', 7), 0)
 export const consistency = s.optional(
   s.described(
-    s.oneOfWords('linearizable', 'local'),
+    s.picklist('linearizable', 'local'),
     '`local` is served at once from the nearest replica, and may be stale.',
     'local'
   ),
@@ -39,7 +39,7 @@ export const consistency = s.optional(
 
 export const timingHeader = {
   'X-Timing': s.optional(
-    s.text('Requests the header `Server-Timing`: route, master, term, acknowledgements, and the ms of each hop.', '1')
+    s.string('Requests the header `Server-Timing`: route, master, term, acknowledgements, and the ms of each hop.', '1')
   )
 }
 export const idempotencyHeader = {
@@ -53,9 +53,9 @@ export const idempotencyHeader = {
 }
 export const writeHeaders = {
   'If-Match': s.optional(
-    s.text('Write only if the key is at this revision. `*`: only if it exists. `"0"`: only if it does not.', '"1"')
+    s.string('Write only if the key is at this revision. `*`: only if it exists. `"0"`: only if it does not.', '"1"')
   ),
-  'If-None-Match': s.optional(s.described(s.oneOfWords('*'), 'Write only if the key does not exist.', '*')),
+  'If-None-Match': s.optional(s.described(s.picklist('*'), 'Write only if the key does not exist.', '*')),
   ...idempotencyHeader,
   ...timingHeader
 }
@@ -75,34 +75,34 @@ export const writtenSchema = s.namedObject('Written', {
 })
 export const deletedSchema = s.named(
   'Deleted',
-  s.anyOf(s.object({ deleted: s.flag('Whether the key existed.'), revision }), s.object({ revision, resultLost }))
+  s.union(s.object({ deleted: s.boolean('Whether the key existed.'), revision }), s.object({ revision, resultLost }))
 )
 const conflictSchema = s.namedObject('Conflict', {
   error: s.errorDetailSchema,
-  check: s.whole('The index of the check that failed.'),
-  revision: s.whole('The present revision of its key; 0 if the key is absent.')
+  check: s.integer('The index of the check that failed.'),
+  revision: s.integer('The present revision of its key; 0 if the key is absent.')
 })
 
 export const writtenHeaders = {
-  ETag: s.text('The revision, in quotes.'),
-  'X-Expires-At': s.whole('When the key expires, as Unix time in ms. Absent if it does not.')
+  ETag: s.string('The revision, in quotes.'),
+  'X-Expires-At': s.integer('When the key expires, as Unix time in ms. Absent if it does not.')
 }
 export const readHeaders = {
   ...writtenHeaders,
-  'X-Max-Age-Ms': s.whole('With `consistency=local`: how old the response may be.')
+  'X-Max-Age-Ms': s.integer('With `consistency=local`: how old the response may be.')
 }
 
-export const conflict = jsonAnswer('A condition does not hold. Nothing was changed.', conflictSchema)
-export const deleteAnswers = { 200: jsonAnswer('The key is gone.', deletedSchema), 412: conflict }
-export const readAnswers = {
+export const conflict = jsonResponse('A condition does not hold. Nothing was changed.', conflictSchema)
+export const deleteResponses = { 200: jsonResponse('The key is gone.', deletedSchema), 412: conflict }
+export const readResponses = {
   200: {
     description: 'The value: as text if it is UTF-8, else as bytes. JSON only for `Accept: application/json`.',
     headers: readHeaders,
-    content: { 'text/plain': s.text(), 'application/octet-stream': s.binary(), 'application/json': entrySchema }
+    content: { 'text/plain': s.string(), 'application/octet-stream': s.binary(), 'application/json': entrySchema }
   },
-  404: errorAnswer('There is no such key.'),
-  409: jsonAnswer(
+  404: errorResponse('There is no such key.'),
+  409: jsonResponse(
     'The key holds a collection.',
-    s.namedObject('WrongType', { error: s.errorDetailSchema, type: collectionType })
+    s.namedObject('WrongTypeError', { error: s.errorDetailSchema, type: collectionType })
   )
 }

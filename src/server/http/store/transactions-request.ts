@@ -1,9 +1,9 @@
 /** Parses the body of `POST /v1/transactions`. */
 import type { Transaction } from '../../../../protocols/kv/index.js'
-import { badValue, checkWhole } from '../request/fields.js'
+import { badValue, checkInteger } from '../request/fields.js'
 import { checkObject, isMostlyStrings } from '../request/json-body.js'
-import { Refusal, badRequest } from '../request/refusal.js'
-import { batchOf, fieldOf, hasRoundedInteger, parseExactly } from './batch-request.js'
+import { RequestError, badRequest } from '../request/refusal.js'
+import { parseBatchFields, fieldOf, hasRoundedInteger, parseExactly } from './batch-request.js'
 
 export const TRANSACTION_COUNT_MAX = 1000
 export const SLOT_MAX = 65_535
@@ -17,7 +17,7 @@ const OUTSIDE_STRINGS_BYTES_MAX = 512 * 1024
 const bodyFields = ['session', 'transactions']
 const transactionFields = ['slot', 'sequence', 'db', 'checks', 'operations']
 
-export interface JoinedRequest {
+export interface TransactionBatchRequest {
   readonly session: Buffer | undefined
   /**
    * Not validated yet. Each goes through `parseTransaction` separately, so that an invalid one does not fail the
@@ -26,7 +26,7 @@ export interface JoinedRequest {
   readonly transactions: readonly unknown[]
 }
 
-export function parseTransactions(body: Buffer): JoinedRequest | Refusal {
+export function parseTransactions(body: Buffer): TransactionBatchRequest | RequestError {
   if (!isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX))
     return badRequest(
       'body',
@@ -36,7 +36,7 @@ export function parseTransactions(body: Buffer): JoinedRequest | Refusal {
     const transactions = fieldOf(parsed, 'transactions')
     return Array.isArray(transactions) && transactions.some(hasRoundedInteger)
   })
-  if (fields instanceof Refusal) return fields
+  if (fields instanceof RequestError) return fields
   const { session, transactions } = fields
   if (session !== undefined && (typeof session !== 'string' || !SESSION_PATTERN.test(session)))
     return badValue('session', '16 to 64 characters of A-Z, a-z, 0-9, _ and -', session)
@@ -44,7 +44,7 @@ export function parseTransactions(body: Buffer): JoinedRequest | Refusal {
     return badRequest('transactions', 'must be an array of at least one transaction')
   const count = transactions.length
   if (count > TRANSACTION_COUNT_MAX)
-    return new Refusal({ code: 'batch_too_large', what: 'transactions', count, countMax: TRANSACTION_COUNT_MAX })
+    return new RequestError({ code: 'batch_too_large', what: 'transactions', count, countMax: TRANSACTION_COUNT_MAX })
   return { session: session === undefined ? undefined : Buffer.from(session, 'latin1'), transactions }
 }
 
@@ -56,16 +56,16 @@ export function slotKey(session: Buffer, slot: number): Buffer {
   return key
 }
 
-export function parseTransaction(given: unknown, session: Buffer | undefined): Transaction | Refusal {
+export function parseTransaction(given: unknown, session: Buffer | undefined): Transaction | RequestError {
   const fields = checkObject('transaction', given, transactionFields)
-  if (fields instanceof Refusal) return fields
-  const batch = batchOf(fields)
-  if (batch instanceof Refusal || (fields.slot === undefined && fields.sequence === undefined)) return batch
+  if (fields instanceof RequestError) return fields
+  const batch = parseBatchFields(fields)
+  if (batch instanceof RequestError || (fields.slot === undefined && fields.sequence === undefined)) return batch
   if (session === undefined) return badRequest('session', 'is absent, but a slot needs one')
-  const slot = checkWhole('slot', fields.slot, 0, SLOT_MAX)
-  if (slot instanceof Refusal) return slot
-  const idempotencySequence = checkWhole('sequence', fields.sequence, 1, Number.MAX_SAFE_INTEGER)
-  if (idempotencySequence instanceof Refusal) return idempotencySequence
+  const slot = checkInteger('slot', fields.slot, 0, SLOT_MAX)
+  if (slot instanceof RequestError) return slot
+  const idempotencySequence = checkInteger('sequence', fields.sequence, 1, Number.MAX_SAFE_INTEGER)
+  if (idempotencySequence instanceof RequestError) return idempotencySequence
   const idempotencyKey = slotKey(session, slot)
   const { database, checks, operations, onFailure } = batch
   return { database, checks, operations, onFailure, idempotencyKey, idempotencySequence }

@@ -2,22 +2,22 @@
 import * as v from 'valibot'
 import { isReadOnly, returnsValue, type Transaction } from '../../../../protocols/kv/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
-import type { StoreOptions, TransactionAnswer } from '../../../ports/index.js'
-import { AnswerStream, Piece, type StreamOwner } from '../answer/answer-stream.js'
+import type { StoreOptions, TransactionResponse } from '../../../ports/index.js'
+import { ResponseStream, SharedChunk, type StreamOwner } from '../answer/answer-stream.js'
 import { errorText, statusByCode } from '../answer/error-status.js'
 import { JsonWriter } from '../answer/json-writer.js'
-import { answersOverloaded, lineHeaders, NDJSON, requestsOverloaded } from '../answer/reply.js'
+import { responsesOverloaded, lineHeaders, NDJSON, requestsOverloaded } from '../answer/reply.js'
 import { MANY_KEYS } from '../connection/request-order.js'
 import { type Route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { queryBytes } from '../request/form.js'
-import { badRequest, Refusal } from '../request/refusal.js'
+import { badRequest, RequestError } from '../request/refusal.js'
 import { batchOptions, withBatchBody, writeCommitted } from './batch-route.js'
 import { resultSchema, transactionFields } from './batch-schemas.js'
 import { errorOf } from './outcomes.js'
 import { resultLost, consistency, revision } from './schemas.js'
 import {
-  type JoinedRequest,
+  type TransactionBatchRequest,
   parseTransaction,
   parseTransactions,
   SESSION_PATTERN,
@@ -49,14 +49,14 @@ const bodySchema = s.namedObject(
       )
     ),
     transactions: v.pipe(
-      s.list(
+      s.array(
         s.object({
           slot: s.optional(
-            s.described(s.wholeBetween(0, SLOT_MAX), 'For a write. A slot has one unfinished write at most.')
+            s.described(s.integerBetween(0, SLOT_MAX), 'For a write. A slot has one unfinished write at most.')
           ),
           sequence: s.optional(
             s.described(
-              s.wholeBetween(1, Number.MAX_SAFE_INTEGER),
+              s.integerBetween(1, Number.MAX_SAFE_INTEGER),
               'Higher for each new write in the slot, and the same for a retry.'
             )
           ),
@@ -77,18 +77,18 @@ const bodySchema = s.namedObject(
   }
 )
 
-const index = s.whole('The position of the transaction in the request.')
+const index = s.integer('The position of the transaction in the request.')
 const lineSchema = s.named(
   'TransactionLine',
-  s.anyOf(
-    s.object({ index, revision, results: s.list(resultSchema) }),
+  s.union(
+    s.object({ index, revision, results: s.array(resultSchema) }),
     s.object({ index, revision, resultLost }),
     s.object({
       index,
       error: s.errorDetailSchema,
-      check: s.optional(s.whole('The index of the check that has failed.')),
-      revision: s.optional(s.whole('The revision of its key, or 0 if the key is absent.')),
-      operation: s.optional(s.whole('The index of the operation that is impossible.'))
+      check: s.optional(s.integer('The index of the check that has failed.')),
+      revision: s.optional(s.integer('The revision of its key, or 0 if the key is absent.')),
+      operation: s.optional(s.integer('The index of the operation that is impossible.'))
     })
   )
 )
@@ -102,15 +102,15 @@ export const transactionsRoutes: Route[] = [
     description: 'Each is like an atomic batch, and succeeds or fails alone. They run in no particular order.',
     fields: { timeout, consistency },
     body: { content: { 'application/json': bodySchema } },
-    answers: { 200: { description: 'A line for each transaction, in any order.', items: { [NDJSON]: lineSchema } } },
+    responses: { 200: { description: 'A line for each transaction, in any order.', items: { [NDJSON]: lineSchema } } },
     serve(exchange) {
       const options = batchOptions(exchange, queryBytes(exchange.query))
-      if (options instanceof Refusal) return exchange.fail(options.detail)
+      if (options instanceof RequestError) return exchange.fail(options.detail)
       if (exchange.header('idempotency-key') !== undefined)
         return exchange.fail(badRequest('Idempotency-Key', 'is for one transaction; give each a slot instead').detail)
       withBatchBody(exchange, parseTransactions, (request) => {
         exchange.runInOrder(MANY_KEYS, () => {
-          new JoinedTransactions(exchange, request, options).start()
+          new TransactionBatchRunner(exchange, request, options).start()
         })
       })
     }
@@ -118,9 +118,9 @@ export const transactionsRoutes: Route[] = [
 ]
 
 /** Runs the transactions of one request. Each counts as a request of its own against the client's limits. */
-class JoinedTransactions implements StreamOwner {
+class TransactionBatchRunner implements StreamOwner {
   readonly #exchange: Exchange
-  readonly #request: JoinedRequest
+  readonly #request: TransactionBatchRequest
   readonly #options: StoreOptions
   readonly #deadlineMs: number
   /** The transactions before this index have been parsed. */
@@ -132,25 +132,25 @@ class JoinedTransactions implements StreamOwner {
   #readingCount = 0
   #window = WINDOW.first
   /** For each transaction's index, whether its result line was written. */
-  readonly #isAnswered: Uint8Array
+  readonly #hasResult: Uint8Array
   /** The lines that have not been sent. */
   #lines = new JsonWriter()
-  #stream: AnswerStream | undefined
+  #stream: ResponseStream | undefined
   #isTurnDue = false
 
-  constructor(exchange: Exchange, request: JoinedRequest, options: StoreOptions) {
+  constructor(exchange: Exchange, request: TransactionBatchRequest, options: StoreOptions) {
     this.#exchange = exchange
     this.#request = request
     this.#options = options
     this.#deadlineMs = performance.now() + options.timeoutMs
-    this.#isAnswered = new Uint8Array(request.transactions.length)
+    this.#hasResult = new Uint8Array(request.transactions.length)
   }
 
   start(): void {
     const exchange = this.#exchange
     const { onClose } = exchange.connection
     const timer = setTimeout(
-      exchange.awaitAnswer<void>(() => {
+      exchange.awaitResponse<void>(() => {
         this.#flush()
       }),
       COLLECT_MS
@@ -158,7 +158,7 @@ class JoinedTransactions implements StreamOwner {
     // The body has to count until the node is done with it, so a closed connection does not settle the exchange at
     // once.
     const closed = (): void => {
-      this.#goOn()
+      this.#proceed()
     }
     onClose.add(closed)
     exchange.whenSettled(() => {
@@ -166,23 +166,23 @@ class JoinedTransactions implements StreamOwner {
       onClose.delete(closed)
     })
     exchange.releaseRequest()
-    this.#goOn()
+    this.#proceed()
   }
 
   onDrain(): void {
     this.#flush()
-    this.#goOn()
+    this.#proceed()
   }
 
   onFail(detail: KvErrorDetail): void {
-    for (const [index, isAnswered] of this.#isAnswered.entries()) if (isAnswered === 0) this.#writeError(index, detail)
+    for (const [index, isResponded] of this.#hasResult.entries()) if (isResponded === 0) this.#writeError(index, detail)
     this.#end()
   }
 
   /**
    * Ends the response if all transactions are done. Otherwise starts those that may begin, in the client's next turn.
    */
-  #goOn(): void {
+  #proceed(): void {
     const exchange = this.#exchange
     if (exchange.settled || this.#isTurnDue) return
     const hasUnparsed = this.#nextIndex < this.#request.transactions.length
@@ -193,7 +193,7 @@ class JoinedTransactions implements StreamOwner {
       exchange.inTurn(() => {
         this.#step()
         this.#isTurnDue = false
-        this.#goOn()
+        this.#proceed()
       })
     } else if (this.#runningCount === 0 && this.#waiting.length === 0) this.#end()
   }
@@ -209,8 +209,9 @@ class JoinedTransactions implements StreamOwner {
       const index = this.#nextIndex++
       // The first transaction was already counted as the HTTP request.
       const excess = index === 0 ? undefined : this.#exchange.client.countRequest(nowMs)
-      const transaction = excess === undefined ? parseTransaction(transactions[index], session) : new Refusal(excess)
-      if (transaction instanceof Refusal) this.#writeError(index, transaction.detail)
+      const transaction =
+        excess === undefined ? parseTransaction(transactions[index], session) : new RequestError(excess)
+      if (transaction instanceof RequestError) this.#writeError(index, transaction.detail)
       else if (transaction.operations.some(returnsValue)) this.#waiting.push({ index, transaction })
       else this.#begin(index, transaction, false, nowMs)
     }
@@ -234,30 +235,30 @@ class JoinedTransactions implements StreamOwner {
     exchange.api.store.transact(
       transaction,
       options,
-      exchange.awaitAnswer((answer) => {
+      exchange.awaitResponse((response) => {
         requests.release(client, 1)
         this.#runningCount--
         if (isReading) this.#readingCount--
         if (exchange.settled) return
-        this.#writeAnswer(index, transaction, answer)
+        this.#writeResponse(index, transaction, response)
         if (this.#lines.size >= COLLECT_BYTES || this.#stream?.hasCapacity() === true) this.#flush()
-        this.#goOn()
+        this.#proceed()
       })
     )
   }
 
-  #writeAnswer(index: number, transaction: Transaction, answer: TransactionAnswer): void {
-    if (answer.kind !== 'committed') return this.#writeError(index, errorOf(transaction, answer))
+  #writeResponse(index: number, transaction: Transaction, response: TransactionResponse): void {
+    if (response.kind !== 'committed') return this.#writeError(index, errorOf(transaction, response))
     const lines = this.#lines
     const start = lines.size
-    writeCommitted(this.#beginLine(index), answer.revision, answer.results).ascii('}\n')
+    writeCommitted(this.#beginLine(index), response.revision, response.results).ascii('}\n')
     const sizeBytes = lines.size - start
     if (sizeBytes >= COLLECT_BYTES) this.#window = Math.max(WINDOW.min, this.#window >> 1)
     if (sizeBytes <= SMALL_LINE_BYTES) this.#window++
-    else if (!this.#exchange.hasAnswerBudget(lines.size)) {
+    else if (!this.#exchange.hasResponseBudget(lines.size)) {
       lines.back(sizeBytes)
-      if (isReadOnly(transaction)) this.#writeError(index, answersOverloaded)
-      else writeCommitted(this.#beginLine(index), answer.revision, undefined).ascii('}\n')
+      if (isReadOnly(transaction)) this.#writeError(index, responsesOverloaded)
+      else writeCommitted(this.#beginLine(index), response.revision, undefined).ascii('}\n')
     }
   }
 
@@ -267,8 +268,8 @@ class JoinedTransactions implements StreamOwner {
   }
 
   #beginLine(index: number): JsonWriter {
-    this.#isAnswered[index] = 1
-    return this.#lines.ascii('{"index":').whole(index).ascii(',')
+    this.#hasResult[index] = 1
+    return this.#lines.ascii('{"index":').integer(index).ascii(',')
   }
 
   /** Sends the lines so far, as part of a stream. */
@@ -276,14 +277,15 @@ class JoinedTransactions implements StreamOwner {
     const { bytes } = this.#lines
     this.#lines = new JsonWriter()
     if (this.#exchange.connection.socket.destroyed) return
-    this.#stream ??= new AnswerStream(this.#exchange, lineHeaders, this)
+    this.#stream ??= new ResponseStream(this.#exchange, lineHeaders, this)
     // Only small lines can be beyond the budget, and the outcome of a write must not be dropped.
-    if (bytes.length > 0 && !this.#stream.write(new Piece(bytes))) this.#stream.writeText(bytes.toString('latin1'))
+    if (bytes.length > 0 && !this.#stream.write(new SharedChunk(bytes)))
+      this.#stream.writeText(bytes.toString('latin1'))
   }
 
   #end(): void {
     const exchange = this.#exchange
-    if (this.#stream === undefined && exchange.hasAnswerBudget(this.#lines.size))
+    if (this.#stream === undefined && exchange.hasResponseBudget(this.#lines.size))
       return exchange.succeed(this.#lines.bytes, lineHeaders)
     this.#flush()
     this.#stream?.end('complete')

@@ -1,4 +1,4 @@
-import type { AnswerCallback, KvAnswer, WatchEvent, WatchHandle } from '../../../ports/index.js'
+import type { ResponseCallback, KvResponse, WatchEvent, WatchHandle } from '../../../ports/index.js'
 import type { BaseExchange } from '../base-exchange.js'
 import { type Revisions, matches } from './conditions.js'
 import { type ReadOptions, readKey } from './one-key.js'
@@ -16,7 +16,7 @@ const WATCH_AGAIN_MS = 250
  * A key is read again this many ms after its expiry by this node's estimate of the time, which may be a little ahead of
  * the master's.
  */
-const END_MARGIN_MS = 20
+const EXPIRY_MARGIN_MS = 20
 
 export interface Wait {
   readonly database: number
@@ -30,7 +30,7 @@ export interface Wait {
 /**
  * Whether what a local read has found differs from what the client knows, but may only do so because the replica lags.
  */
-function mayBeOlder(found: KvAnswer, known: Revisions): boolean {
+function mayBeOlder(found: KvResponse, known: Revisions): boolean {
   if (found.kind === 'missing') return !matches(known, 0)
   return (
     found.kind === 'value' &&
@@ -46,12 +46,12 @@ function mayBeOlder(found: KvAnswer, known: Revisions): boolean {
  * key may have changed just before, and at each change. The key is also read again when it expires, because a watch
  * learns of that up to two seconds later.
  */
-export class WaitingRead {
+export class LongPollRead {
   readonly #exchange: BaseExchange
   readonly #wait: Wait
-  readonly #answer: AnswerCallback
+  readonly #callback: ResponseCallback
   /** The result of the latest read, if the client already knows its revision. */
-  #found: KvAnswer | undefined
+  #found: KvResponse | undefined
   #isReading = false
   /** Whether the key may have changed since the read in progress began. */
   #isOutdated = false
@@ -59,21 +59,21 @@ export class WaitingRead {
   #watch: WatchHandle | undefined
   #hasWatchBegun = false
   readonly #timers = new Set<NodeJS.Timeout>()
-  #endTimer: NodeJS.Timeout | undefined
+  #expiryTimer: NodeJS.Timeout | undefined
 
-  constructor(exchange: BaseExchange, wait: Wait, answer: AnswerCallback) {
+  constructor(exchange: BaseExchange, wait: Wait, callback: ResponseCallback) {
     this.#exchange = exchange
     this.#wait = wait
-    this.#answer = answer
+    this.#callback = callback
   }
 
   start(): void {
     const exchange = this.#exchange
-    if (!exchange.shared.lasting.enter(exchange, this.#finish)) return
+    if (!exchange.shared.longLived.enter(exchange, this.#finish)) return
     this.#after(this.#wait.waitMs, this.#finish)
     exchange.whenSettled(() => {
       for (const timer of this.#timers) clearTimeout(timer)
-      clearTimeout(this.#endTimer)
+      clearTimeout(this.#expiryTimer)
       this.#watch?.cancel()
     })
     exchange.whenDisconnected(
@@ -87,7 +87,7 @@ export class WaitingRead {
 
   readonly #finish = (): void => {
     this.#isOver = true
-    if (this.#found !== undefined && !this.#isReading) this.#answer(this.#found)
+    if (this.#found !== undefined && !this.#isReading) this.#callback(this.#found)
   }
 
   #after(ms: number, step: () => void): void {
@@ -114,13 +114,13 @@ export class WaitingRead {
       database,
       key,
       options,
-      this.#exchange.awaitAnswer((found) => {
+      this.#exchange.awaitResponse((found) => {
         this.#isReading = false
         if (options.consistency === 'local' && mayBeOlder(found, known)) return this.#read()
         if (this.#isOver || found.kind === 'failed' || !matches(known, found.kind === 'value' ? found.revision : 0))
-          return this.#answer(found)
+          return this.#callback(found)
         this.#found = found
-        this.#readAtEnd(found.kind === 'value' ? found.expiresAtMs : undefined)
+        this.#readAtExpiry(found.kind === 'value' ? found.expiresAtMs : undefined)
         if (isFirst) this.#beginWatch()
         else if (this.#isOutdated) this.#read()
       })
@@ -128,13 +128,13 @@ export class WaitingRead {
   }
 
   /** Schedules a read at the key's expiry. If the time estimate is wrong, the watch still reports the expiry. */
-  #readAtEnd(expiresAtMs = Infinity): void {
-    clearTimeout(this.#endTimer)
+  #readAtExpiry(expiresAtMs = Infinity): void {
+    clearTimeout(this.#expiryTimer)
     const { timeMs } = this.#exchange.shared.options
     if (timeMs === undefined) return
-    const ms = expiresAtMs + END_MARGIN_MS - timeMs()
+    const ms = expiresAtMs + EXPIRY_MARGIN_MS - timeMs()
     if (ms <= 0 || ms > this.#wait.waitMs || this.#exchange.settled) return
-    this.#endTimer = setTimeout(() => {
+    this.#expiryTimer = setTimeout(() => {
       this.#exchange.run(() => {
         this.#read()
       })

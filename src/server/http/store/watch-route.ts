@@ -14,11 +14,11 @@ import { admitEventStream, endEventStream, eventHeaders } from '../answer/event-
 import type { Exchange } from '../exchange.js'
 import { badValue, checkKey } from '../request/fields.js'
 import { WATCH_PATH } from '../paths.js'
-import { Refusal, badRequest } from '../request/refusal.js'
-import { answersOverloaded } from '../answer/reply.js'
+import { RequestError, badRequest } from '../request/refusal.js'
+import { responsesOverloaded } from '../answer/reply.js'
 import { MANY_KEYS } from '../connection/request-order.js'
-import { AnswerStream, type StreamOwner } from '../answer/answer-stream.js'
-import { changesData } from './event-data.js'
+import { ResponseStream, type StreamOwner } from '../answer/answer-stream.js'
+import { encodeChanges } from './event-data.js'
 import { base64, collectionType, expiresAt, keyInJson, optionalValue, revision } from './schemas.js'
 
 /**
@@ -32,24 +32,27 @@ const START = 'start'
  * An SSE comment, which clients ignore. Between `reset` and `current` no mark can come, and clients and proxies time
  * out a silent connection.
  */
-const SIGN_OF_LIFE = ': resetting\n'
+const RESET_KEEP_ALIVE = ': resetting\n'
 
 const tooManyTargets = (found: number | 'more'): string =>
   `a watch has at most ${WATCH_TARGET_COUNT_MAX} keys, prefixes and databases, found ${found}`
 
 const targets = <Item>(items: v.GenericSchema<Item>): v.GenericSchema<Item[]> =>
-  v.pipe(s.list(items), v.maxLength(WATCH_TARGET_COUNT_MAX, tooManyTargets('more')))
+  v.pipe(s.array(items), v.maxLength(WATCH_TARGET_COUNT_MAX, tooManyTargets('more')))
 
 const watchFields = {
   since: s.optional(
-    s.text(
+    s.string(
       'Continue after this position. `start`: begin with `reset` and the present state. Default: from now on.',
       START
     )
   ),
-  previous: s.optional(s.flag('Whether changes have the value before them.', true)),
+  previous: s.optional(s.boolean('Whether changes have the value before them.', true)),
   latest: s.optional(
-    s.flag('A reader that falls behind gets only the newest change of each key, instead of being disconnected.', true)
+    s.boolean(
+      'A reader that falls behind gets only the newest change of each key, instead of being disconnected.',
+      true
+    )
   ),
   key: s.optional(s.described(targets(s.bytes()), 'Keys to watch.', ['greeting', 'farewell'])),
   prefix: s.optional(
@@ -60,24 +63,24 @@ const watchFields = {
   db: s.optional(s.described(targets(s.database), 'The databases in which they are watched. The default is 0.', [7]))
 }
 
-const position = s.text('Where a new watch can continue.')
+const position = s.string('Where a new watch can continue.')
 
 const changeSchema = s.namedObject('Change', {
   ...keyInJson,
-  key: s.text('Empty for `cleared`.'),
-  kind: s.oneOfWords('set', 'delete', 'expired', 'cleared'),
+  key: s.string('Empty for `cleared`.'),
+  kind: s.picklist('set', 'delete', 'expired', 'cleared'),
   ...optionalValue,
   type: s.optional(collectionType),
   revision,
   expiresAt,
-  previous: s.optional(s.text('The value before, with `previous=1`.')),
+  previous: s.optional(s.string('The value before, with `previous=1`.')),
   previousEncoding: base64('previous'),
   previousOmitted: s.optional(
-    s.flag('The key existed, but it was a collection, or the event has no space for its value.')
+    s.boolean('The key existed, but it was a collection, or the event has no space for its value.')
   ),
   buckets: s.optional(
     s.object(
-      { first: s.whole(), last: s.whole() },
+      { first: s.integer(), last: s.integer() },
       'For `cleared` in database 0: the hash buckets whose keys are gone. Each partition reports its own.'
     )
   ),
@@ -86,14 +89,14 @@ const changeSchema = s.namedObject('Change', {
 
 const eventDataSchema = s.named(
   'EventData',
-  s.anyOf(
-    s.object({ changes: s.list(changeSchema) }, 'Of an event without a name: one transaction.'),
+  s.union(
+    s.object({ changes: s.array(changeSchema) }, 'Of an event without a name: one transaction.'),
     s.object({ position }, 'Of `mark`, `reset` and `current`.'),
     s.object({ error: s.errorDetailSchema, position: s.optional(position) }, 'Of `ended`.')
   )
 )
 
-const watchAnswers = {
+const watchResponses = {
   200: { description: 'Events, until one side ends the watch.', items: { 'text/event-stream': eventDataSchema } }
 }
 
@@ -109,8 +112,8 @@ export const watchRoutes: Route[] = [
       'Server-sent events. One without a name has the changes of a transaction. `mark`: everything up to this position was sent. ' +
       '`reset`: forget everything; the present state follows, and then `current`. `ended`: the last event, with the reason. `id` is the position.',
     fields: watchFields,
-    headers: { 'Last-Event-ID': s.optional(s.text('Like `since`, and wins over it.', START)) },
-    answers: watchAnswers,
+    headers: { 'Last-Event-ID': s.optional(s.string('Like `since`, and wins over it.', START)) },
+    responses: watchResponses,
     handle: begin
   }),
   formRoute({
@@ -121,26 +124,26 @@ export const watchRoutes: Route[] = [
     fields: watchFields,
     example: { key: ['greeting'] },
     sizeBytesMax: FORM_BYTES_MAX,
-    answers: watchAnswers,
+    responses: watchResponses,
     handle: begin
   })
 ]
 
 function begin(exchange: Exchange, input: Input<typeof watchFields>): void {
   const lastEventId = exchange.request.headers['last-event-id']
-  const request = watchRequestOf(input, typeof lastEventId === 'string' ? lastEventId : '')
-  if (request instanceof Refusal) return exchange.fail(request.detail)
+  const request = parseWatchRequest(input, typeof lastEventId === 'string' ? lastEventId : '')
+  if (request instanceof RequestError) return exchange.fail(request.detail)
   exchange.runInOrder(MANY_KEYS, () => {
     exchange.releaseBody() // the node copies the keys, and counts them against a limit of its own
-    new EventStream(exchange).start(request)
+    new WatchEventStream(exchange).start(request)
   })
 }
 
 /** @param lastEventId wins over `since`, because an `EventSource` connects again with the URL that it began with */
-function watchRequestOf(input: Input<typeof watchFields>, lastEventId: string): WatchRequest | Refusal {
+function parseWatchRequest(input: Input<typeof watchFields>, lastEventId: string): WatchRequest | RequestError {
   const { previous: withPrevious = false, latest: latestOnly = false } = input
-  const targets = targetsOf(input)
-  if (targets instanceof Refusal) return targets
+  const targets = parseTargets(input)
+  if (targets instanceof RequestError) return targets
   const since = lastEventId === '' ? input.since : lastEventId
   if (since !== undefined && !/^[!-~]*$/.test(since))
     return badValue('since', 'the position of an earlier event', since)
@@ -151,11 +154,11 @@ function watchRequestOf(input: Input<typeof watchFields>, lastEventId: string): 
  * Each key and prefix is watched in each database. Without any, the whole databases are. The keys are views of the
  * form.
  */
-function targetsOf({
+function parseTargets({
   key: keys = [],
   prefix: prefixes = [],
   db: databases = [0]
-}: Input<typeof watchFields>): WatchTarget[] | Refusal {
+}: Input<typeof watchFields>): WatchTarget[] | RequestError {
   if (keys.length + prefixes.length === 0) prefixes = [Buffer.alloc(0)]
   const count = (keys.length + prefixes.length) * databases.length
   if (count > WATCH_TARGET_COUNT_MAX) return badRequest('key', tooManyTargets(count))
@@ -163,7 +166,7 @@ function targetsOf({
   for (const database of databases) {
     for (const given of keys) {
       const key = checkKey(given)
-      if (key instanceof Refusal) return key
+      if (key instanceof RequestError) return key
       targets.push({ database, kind: 'key', key })
     }
     for (const key of prefixes) targets.push({ database, kind: 'prefix', key })
@@ -172,15 +175,15 @@ function targetsOf({
 }
 
 /** One watch, from its request to its end. It does not keep the request, which would keep the whole form in memory. */
-class EventStream implements WatchReader, StreamOwner {
+class WatchEventStream implements WatchReader, StreamOwner {
   readonly #exchange: Exchange
   /** Undefined until the first event. Until then, an error is an ordinary response. */
-  #stream: AnswerStream | undefined
+  #stream: ResponseStream | undefined
   #watch: WatchHandle | undefined
   /** The position from which the client can continue. */
   #position: string | undefined
   /** Runs only between `reset` and `current`, so that an idle watch has no timer. */
-  #signsOfLife: NodeJS.Timeout | undefined
+  #keepAliveTimer: NodeJS.Timeout | undefined
 
   constructor(exchange: Exchange) {
     this.#exchange = exchange
@@ -193,7 +196,7 @@ class EventStream implements WatchReader, StreamOwner {
     const watch = exchange.api.store.watch(request, this)
     this.#watch = watch
     exchange.whenSettled(() => {
-      clearInterval(this.#signsOfLife)
+      clearInterval(this.#keepAliveTimer)
       watch.cancel()
     })
   }
@@ -207,17 +210,17 @@ class EventStream implements WatchReader, StreamOwner {
       exchange.fail(event.detail)
       return true
     }
-    const stream = (this.#stream ??= new AnswerStream(exchange, eventHeaders, this))
+    const stream = (this.#stream ??= new ResponseStream(exchange, eventHeaders, this))
     if (event.kind === 'changes') {
       const { position } = event
-      if (stream.write(changesData(event.changes), position === undefined ? '' : `id: ${position}\n`))
+      if (stream.write(encodeChanges(event.changes), position === undefined ? '' : `id: ${position}\n`))
         this.#position = position ?? this.#position
-      else exchange.fail(answersOverloaded)
+      else exchange.fail(responsesOverloaded)
     } else {
-      clearInterval(this.#signsOfLife)
+      clearInterval(this.#keepAliveTimer)
       if (event.kind === 'reset')
-        this.#signsOfLife = setInterval(() => {
-          stream.writeIfIdle(SIGN_OF_LIFE)
+        this.#keepAliveTimer = setInterval(() => {
+          stream.writeIfIdle(RESET_KEEP_ALIVE)
         }, exchange.shared.options.checkIntervalMs)
       this.#position = event.kind === 'reset' ? START : event.position
       stream.writeText(`event: ${event.kind}\nid: ${this.#position}\ndata: {"position":"${this.#position}"}\n\n`)

@@ -1,5 +1,5 @@
 /** Reads arguments as Redis does, and throws its errors. */
-import { DATABASE_MAX, integerOf } from '../../../../protocols/kv/index.js'
+import { DATABASE_MAX, parseInteger } from '../../../../protocols/kv/index.js'
 import { CommandError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../errors.js'
 import type { Reply } from '../resp/outgoing.js'
 import type { Args, Context } from './command.js'
@@ -7,10 +7,10 @@ import type { Args, Context } from './command.js'
 /** An error shows this many bytes of an argument. */
 export const SHOWN_BYTES_MAX = 128
 
-export const shown = (arg: Buffer | undefined): string => arg?.toString('latin1', 0, SHOWN_BYTES_MAX) ?? ''
+export const truncateArg = (arg: Buffer | undefined): string => arg?.toString('latin1', 0, SHOWN_BYTES_MAX) ?? ''
 
 /** A name or an option, in lower case. */
-export const word = (arg: Buffer | undefined): string => shown(arg).toLowerCase()
+export const word = (arg: Buffer | undefined): string => truncateArg(arg).toLowerCase()
 
 /** The value of an option, which must be there. */
 export function required(arg: Buffer | undefined): Buffer {
@@ -20,7 +20,7 @@ export function required(arg: Buffer | undefined): Buffer {
 
 /** A signed 64-bit integer. */
 export function integer(arg: Buffer | undefined): bigint {
-  const found = integerOf(required(arg))
+  const found = parseInteger(required(arg))
   if (found === undefined) throw new CommandError(NOT_AN_INTEGER)
   return found
 }
@@ -47,7 +47,7 @@ export function subcommands(
     const found = Object.hasOwn(known, name) ? known[name] : undefined
     if (found === undefined)
       throw new CommandError(
-        `ERR unknown subcommand '${shown(first)}'. GoKeyDB has ${command.toUpperCase()} ${[...Object.keys(known), ...others].join(', ').toUpperCase()}.`
+        `ERR unknown subcommand '${truncateArg(first)}'. GoKeyDB has ${command.toUpperCase()} ${[...Object.keys(known), ...others].join(', ').toUpperCase()}.`
       )
     const [countMin, countMax, reply] = found
     if (args.length < countMin || args.length > countMax) throw new CommandError(wrongArity(`${command}|${name}`))

@@ -6,7 +6,7 @@ import { CommandError, failureReply, wrongArity } from '../errors.js'
 import { TextReply } from '../resp/outgoing.js'
 import type { Session } from '../session.js'
 import { integer, word } from './arguments.js'
-import type { Args, Context, Exclusive } from './command.js'
+import type { Args, Context, ExclusiveContext } from './command.js'
 
 /**
  * Each node counts its connections from 1. Those of other nodes are shown with a multiple of this number added. With
@@ -41,27 +41,27 @@ export const fieldsOf = ({ id, address, name, details, user }: NamedClient): str
  * What a client may see of a connection. Libraries begin a name with the prefix of their keys, so a name counts as a
  * key in the connection's database. Only administrators learn where other tokens are used.
  */
-function shownTo(principal: Principal, client: NamedClient): NamedClient | undefined {
+function redactFor(principal: Principal, client: NamedClient): NamedClient | undefined {
   if (principal.isAdmin || client.user === principal.name) return client
   const isReadable = client.name !== '' && principal.may('read', client.database, Buffer.from(client.name))
   return isReadable ? { ...client, address: '?:0', user: '?' } : undefined
 }
 
 /** Lists all connections of this node, and the named ones of the other members. */
-export function listClients(args: Args, command: Exclusive): void {
+export function listClients(args: Args, command: ExclusiveContext): void {
   if (args.length > 1) throw new CommandError(wrongArity('client|list'))
   const { server, session } = command
   server.node.namedClients(({ ownName, members }) => {
-    session.slot.inTurn(() => {
+    session.permit.inTurn(() => {
       const { principal } = session
-      const lapse = principal.lapse?.()
-      if (lapse !== undefined) return command.done(failureReply(lapse))
+      const invalidation = principal.invalidation?.()
+      if (invalidation !== undefined) return command.done(failureReply(invalidation))
       const nowMs = performance.now()
       const own = { name: ownName, clients: [...server.sessions].map((each) => clientOf(each, nowMs)) }
       let text = ''
       for (const [at, { name, clients }] of [own, ...members].entries()) {
         for (const client of clients) {
-          const shown = shownTo(principal, { ...client, id: at * IDS_PER_NODE + client.id })
+          const shown = redactFor(principal, { ...client, id: at * IDS_PER_NODE + client.id })
           if (shown !== undefined) text += `${fieldsOf(shown)} node=${name}\n`
         }
       }

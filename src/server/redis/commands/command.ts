@@ -3,11 +3,11 @@ import type { Command as Row, ErrorReply } from '../../../core/programs/index.js
 import type { Publication } from '../../../ports/index.js'
 import type { ListingScope } from '../../../../protocols/kv/index.js'
 import type { Action } from '../execution/action.js'
-import type { PatientStore } from '../execution/patient-store.js'
+import type { RetryingStore } from '../execution/patient-store.js'
 import type { Reply } from '../resp/outgoing.js'
 import type { ServerState } from '../server-state.js'
 import type { Session } from '../session.js'
-import type { Need } from './needs.js'
+import type { PermissionCheck } from './needs.js'
 
 /** The arguments, without the command's name. Their number fits the command's arity. */
 export type Args = readonly Buffer[]
@@ -23,8 +23,8 @@ export interface Context {
 }
 
 /** A command that executes exclusively: after all earlier ones of its connection, and before all later ones. */
-export interface Exclusive extends Context {
-  readonly store: PatientStore
+export interface ExclusiveContext extends Context {
+  readonly store: RetryingStore
   /**
    * The database that was selected when the command was sent. A command that a script calls may run after a later
    * `SELECT`.
@@ -71,27 +71,27 @@ export type Command = Description &
      */
     | {
         readonly kind: 'local'
-        readonly need: Need
+        readonly need: PermissionCheck
         readonly changesConnection?: true
         readonly isCostly?: (args: Args) => boolean
         /**
          * Returns the handler of a subcommand that has to wait, and so runs like an `exclusive` command. Not used in a
          * transaction.
          */
-        readonly alone?: (args: Args) => ((args: Args, exclusive: Exclusive) => void) | undefined
+        readonly alone?: (args: Args) => ((args: Args, exclusive: ExclusiveContext) => void) | undefined
         reply(args: Args, context: Context): Reply
       }
     | {
         readonly kind: 'exclusive'
-        readonly need: Need
+        readonly need: PermissionCheck
         readonly isWrite: boolean
-        run(args: Args, exclusive: Exclusive): void
+        run(args: Args, exclusive: ExclusiveContext): void
       }
     /** Executes after the earlier commands of its connection, and blocks no later one. */
-    | { readonly kind: 'publish'; readonly need: Need; publication(args: Args): Publication }
+    | { readonly kind: 'publish'; readonly need: PermissionCheck; publication(args: Args): Publication }
     /** Executes immediately, even between `MULTI` and `EXEC`. */
-    | { readonly kind: 'control'; readonly need: Need; reply(args: Args, context: Context): Reply }
-    | { readonly kind: 'exec'; readonly need: Need }
+    | { readonly kind: 'control'; readonly need: PermissionCheck; reply(args: Args, context: Context): Reply }
+    | { readonly kind: 'exec'; readonly need: PermissionCheck }
   )
 
 /** @param usage the name, and the syntax after it */
@@ -104,7 +104,7 @@ export const local = (
   usage: string,
   arity: number,
   summary: string,
-  need: Need,
+  need: PermissionCheck,
   reply: (args: Args, context: Context) => Reply
 ): Command & { readonly kind: 'local' } => ({ ...described(usage, arity, summary), kind: 'local', need, reply })
 
@@ -112,14 +112,14 @@ export const control = (
   usage: string,
   arity: number,
   summary: string,
-  need: Need,
+  need: PermissionCheck,
   reply: (args: Args, context: Context) => Reply
 ): Command => ({ ...described(usage, arity, summary), kind: 'control', need, reply })
 
-export const publishing = (
+export const publishCommand = (
   usage: string,
   summary: string,
-  need: Need,
+  need: PermissionCheck,
   publication: (args: Args) => Publication
 ): Command => ({ ...described(usage, 3, summary), kind: 'publish', need, publication })
 
@@ -127,7 +127,7 @@ export const exclusive = (
   usage: string,
   arity: number,
   summary: string,
-  need: Need,
+  need: PermissionCheck,
   isWrite: boolean,
-  run: (args: Args, exclusive: Exclusive) => void
+  run: (args: Args, exclusive: ExclusiveContext) => void
 ): Command => ({ ...described(usage, arity, summary), kind: 'exclusive', need, isWrite, run })

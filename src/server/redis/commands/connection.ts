@@ -2,12 +2,12 @@
 import { ANONYMOUS, isOwnSecret, Principal } from '../../access/index.js'
 import { OK, status } from '../../../core/programs/index.js'
 import { CommandError, failureReply, SYNTAX, wrongArity } from '../errors.js'
-import { copies } from '../resp/copies.js'
+import { copyBuffers } from '../resp/copies.js'
 import { mapReply, TextReply, utf8 } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { REDIS_VERSION } from '../server-state.js'
-import { integerOf } from '../../../../protocols/kv/index.js'
-import { databaseNumber, required, shown, subcommands, word } from './arguments.js'
+import { parseInteger } from '../../../../protocols/kv/index.js'
+import { databaseNumber, required, truncateArg, subcommands, word } from './arguments.js'
 import { clientOf, fieldsOf, listClients, unblockClient } from './client-list.js'
 import { control, local } from './command.js'
 import type { Args, Command, Context } from './command.js'
@@ -31,11 +31,11 @@ function authenticate(
   const [name, secret] = [user?.toString('latin1'), required(password).toString('latin1')]
   const found = gate.identify(session.caller, { secret, user: name })
   if (!(found instanceof Principal)) {
-    session.refuseToken(
+    session.rejectToken(
       found.code === 'unauthorized' ? found.reason : 'the token could not be checked yet; send AUTH again'
     )
     if (found.code !== 'unauthorized') throw new CommandError(failureReply(found).text)
-    gate.noteRefusal(session.caller.address)
+    gate.recordRejection(session.caller.address)
     throw new CommandError(`${WRONG_PASSWORD}: ${utf8(found.reason)}`)
   }
   if (!isOwnSecret(secret) && name !== found.name) {
@@ -46,15 +46,15 @@ function authenticate(
     if (name !== 'default' || (session.principal !== ANONYMOUS && session.principal !== found))
       throw new CommandError(`${WRONG_PASSWORD}.`)
   }
-  const problem = session.admit(found)
-  if (problem !== undefined) throw new CommandError(failureReply(problem).text)
+  const error = session.admit(found)
+  if (error !== undefined) throw new CommandError(failureReply(error).text)
 }
 
 /**
  * Whether a command tries to authenticate, however wrong its arguments are.
  * @param args undefined if they were not kept
  */
-export const isSignIn = (name: string, args: Args | undefined): boolean =>
+export const isAuthCommand = (name: string, args: Args | undefined): boolean =>
   name === 'auth' || (name === 'hello' && (args?.some((arg) => word(arg) === 'auth') ?? true))
 
 function label(arg: Buffer | undefined, what: string): string {
@@ -67,7 +67,7 @@ function label(arg: Buffer | undefined, what: string): string {
 
 function hello([version, ...options]: Args, context: Context): Reply {
   const { session } = context
-  const protocol = version === undefined ? session.protocol : Number(integerOf(version))
+  const protocol = version === undefined ? session.protocol : Number(parseInteger(version))
   if (Number.isNaN(protocol)) throw new CommandError('ERR Protocol version is not an integer or out of range')
   if (protocol !== 2 && protocol !== 3) throw new CommandError('NOPROTO unsupported protocol version')
   let { name } = session
@@ -75,10 +75,10 @@ function hello([version, ...options]: Args, context: Context): Reply {
     const option = word(options[at])
     if (option === 'auth' && at + 2 < options.length) authenticate(options[++at], options[at + 1], context)
     else if (option === 'setname' && at + 1 < options.length) name = label(options[at + 1], 'Client names')
-    else throw new CommandError(`ERR Syntax error in HELLO option '${shown(options[at])}'`)
+    else throw new CommandError(`ERR Syntax error in HELLO option '${truncateArg(options[at])}'`)
   }
-  const problem = session.admissionProblem()
-  if (problem !== undefined) throw new CommandError(failureReply(problem).text)
+  const error = session.checkAdmission()
+  if (error !== undefined) throw new CommandError(failureReply(error).text)
   session.protocol = protocol
   session.name = name
   return mapReply({
@@ -117,7 +117,7 @@ const client = subcommands(
       ([what, text], { session }) => {
         const attribute = word(what)
         if (attribute !== 'lib-name' && attribute !== 'lib-ver')
-          throw new CommandError(`ERR Unrecognized option '${shown(what)}'`)
+          throw new CommandError(`ERR Unrecognized option '${truncateArg(what)}'`)
         session.library[attribute === 'lib-name' ? 'name' : 'version'] = label(text, attribute)
         return OK
       }
@@ -142,11 +142,11 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
   { ...local('AUTH [username] password', -2, 'Presents a token', 'nothing', auth), changesConnection: true },
   local('PING [message]', -1, 'Returns PONG, or the message', anyToken, (args, { session }) => {
     if (args.length > 1) throw new CommandError(wrongArity('ping'))
-    if (session.isInSubscribedMode) return ['pong', copies(args)[0] ?? '']
-    return args.length === 0 ? PONG : required(copies(args)[0])
+    if (session.isInSubscribedMode) return ['pong', copyBuffers(args)[0] ?? '']
+    return args.length === 0 ? PONG : required(copyBuffers(args)[0])
   }),
   // As for PING, the argument is copied, so that the queued reply does not retain the input buffer.
-  local('ECHO message', 2, 'Returns the message', anyToken, (args) => required(copies(args)[0])),
+  local('ECHO message', 2, 'Returns the message', anyToken, (args) => required(copyBuffers(args)[0])),
   control('QUIT', -1, 'Closes the connection', 'nothing', (_args, { session }) => {
     session.isEnding = true
     return OK

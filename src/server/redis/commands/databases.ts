@@ -2,14 +2,14 @@
 import type { Glob } from '../../../base/index.js'
 import { randomInt } from 'node:crypto'
 import { errorReply, OK } from '../../../core/programs/index.js'
-import type { ScanAnswer, ScannedKey, ScanRequest } from '../../../ports/index.js'
+import type { ScanResponse, ScannedKey, ScanRequest } from '../../../ports/index.js'
 import { CommandError, failureReply, SYNTAX } from '../errors.js'
 import { EncodedList, latin1 } from '../resp/reply-writer.js'
 import { integer, required, word } from './arguments.js'
 import { exclusive } from './command.js'
-import type { Args, Command, Exclusive } from './command.js'
-import { globOf } from './glob.js'
-import { anyToken, wholeDatabase } from './needs.js'
+import type { Args, Command, ExclusiveContext } from './command.js'
+import { compileGlob } from './glob.js'
+import { anyToken, entireDatabase } from './needs.js'
 
 /** The most keys in one page. */
 const PAGE_KEY_COUNT_MAX = 1000
@@ -18,31 +18,31 @@ const SAMPLE_KEY_COUNT = 100
 const INVALID_CURSOR = 'ERR invalid cursor'
 const NO_KEY = new Uint8Array()
 
-type Bounds = (ScanAnswer & { readonly kind: 'page' })['bounds']
+type Bounds = (ScanResponse & { readonly kind: 'page' })['bounds']
 
 /**
  * Reads one page without values, if the client may read all keys with that prefix. A failure becomes the command's
  * reply.
  */
 function page(
-  command: Exclusive,
+  command: ExclusiveContext,
   request: Partial<ScanRequest> & Pick<ScanRequest, 'limit'>,
   use: (keys: readonly ScannedKey[], cursor: string | undefined, bounds: Bounds) => void
 ): void {
   const { database } = command
   const { principal } = command.session
-  const problem = principal.lapse?.() ?? principal.prefixProblem('read', database, request.prefix)
-  if (problem !== undefined) return command.done(failureReply(problem))
-  command.store.scan({ database, reverse: false, order: 'any', withValues: false, ...request }, (answer) => {
-    if (answer.kind === 'page')
-      withoutEnded(command, answer.keys, (keys) => {
-        use(keys, answer.cursor, answer.bounds)
+  const error = principal.invalidation?.() ?? principal.authorizePrefix('read', database, request.prefix)
+  if (error !== undefined) return command.done(failureReply(error))
+  command.store.scan({ database, reverse: false, order: 'any', withValues: false, ...request }, (reply) => {
+    if (reply.kind === 'page')
+      filterExpired(command, reply.keys, (keys) => {
+        use(keys, reply.cursor, reply.bounds)
       })
     else
       command.done(
-        answer.detail.code === 'bad_request' && answer.detail.field === 'cursor'
+        reply.detail.code === 'bad_request' && reply.detail.field === 'cursor'
           ? errorReply(INVALID_CURSOR)
-          : failureReply(answer.detail)
+          : failureReply(reply.detail)
       )
   })
 }
@@ -52,8 +52,8 @@ function page(
  * listed key has no value. So the keys that have expired by this node's time are read, one by one: the master decides,
  * and a wrong clock here hides nothing.
  */
-function withoutEnded(
-  command: Exclusive,
+function filterExpired(
+  command: ExclusiveContext,
   keys: readonly ScannedKey[],
   use: (keys: readonly ScannedKey[]) => void
 ): void {
@@ -65,9 +65,9 @@ function withoutEnded(
     if (found === undefined) return use(keys.filter((each) => !ended.has(each)))
     command.store.transact(
       { database: command.database, checks: [{ kind: 'absent', key: found.key }], operations: [], onFailure: 'abort' },
-      (answer) => {
-        if (answer.kind === 'failed') return command.done(failureReply(answer.detail))
-        if (answer.kind === 'committed') ended.add(found)
+      (reply) => {
+        if (reply.kind === 'failed') return command.done(failureReply(reply.detail))
+        if (reply.kind === 'committed') ended.add(found)
         readNext()
       }
     )
@@ -80,7 +80,7 @@ function withoutEnded(
  * the slice is over.
  */
 function match(
-  { server, session }: Exclusive,
+  { server, session }: ExclusiveContext,
   keys: readonly ScannedKey[],
   glob: Glob,
   use: (found: readonly Buffer[], expiries: readonly number[]) => void
@@ -91,7 +91,7 @@ function match(
   let at = 0
   const proceed = (): void => {
     for (let nowMs = performance.now(); at < keys.length; nowMs = slice.spend(nowMs)) {
-      if (slice.isOver) return session.slot.awaitSlice(proceed, 'wait')
+      if (slice.isOver) return session.permit.awaitSlice(proceed, 'wait')
       const { key, expiresAtMs = 0 } = keys[at++] as ScannedKey
       if (!glob.matches(key)) continue
       found.push(Buffer.from(key))
@@ -102,7 +102,7 @@ function match(
   proceed()
 }
 
-function scan(args: Args, command: Exclusive): void {
+function scan(args: Args, command: ExclusiveContext): void {
   const cursor = word(args[0])
   if (!/^\d+$/.test(cursor)) throw new CommandError(INVALID_CURSOR)
   let [pattern, limit]: [Buffer, number] = [Buffer.from('*'), 10]
@@ -115,10 +115,10 @@ function scan(args: Args, command: Exclusive): void {
     else throw new CommandError(SYNTAX)
   }
   const isWanted = ({ type }: ScannedKey): boolean => wanted === undefined || wanted === (type ?? 'string')
-  const glob = globOf(pattern)
-  const ask = (): void => {
+  const glob = compileGlob(pattern)
+  const fetchPage = (): void => {
     page(command, { prefix: glob.prefix, limit, cursor, hasNumericCursor: true }, (keys, next, bounds) => {
-      if (next === '0') ask() // the scan made no progress, and a client would take cursor 0 for the end
+      if (next === '0') fetchPage() // the scan made no progress, and a client would take cursor 0 for the end
       else
         match(command, keys.filter(isWanted), glob, (found, expiries) => {
           command.listed?.({
@@ -132,36 +132,36 @@ function scan(args: Args, command: Exclusive): void {
         })
     })
   }
-  ask()
+  fetchPage()
 }
 
-function allKeys(args: Args, command: Exclusive): void {
+function allKeys(args: Args, command: ExclusiveContext): void {
   const pattern = required(args[0])
-  const glob = globOf(pattern)
+  const glob = compileGlob(pattern)
   const expiries: number[] = []
   const found = new EncodedList()
-  const ask = (cursor: string | undefined): void => {
+  const fetchPage = (cursor: string | undefined): void => {
     page(command, { prefix: glob.prefix, limit: PAGE_KEY_COUNT_MAX, cursor }, (keys, next) => {
       match(command, keys, glob, (more, moreExpiries) => {
-        const refusal = command.reserve(found.add(more))
-        if (refusal !== undefined) return command.done(refusal)
+        const rejection = command.reserve(found.add(more))
+        if (rejection !== undefined) return command.done(rejection)
         if (command.listed !== undefined) expiries.push(...moreExpiries)
         // A disconnected client needs no further pages, but its script must not get a partial listing.
         const isNeeded = command.listed !== undefined || command.server.sessions.has(command.session)
-        if (next !== undefined && isNeeded) return ask(next)
+        if (next !== undefined && isNeeded) return fetchPage(next)
         command.listed?.({ pattern: latin1(pattern), type: undefined, after: '', last: undefined, expiries })
         command.done(found.reply())
       })
     })
   }
-  ask(undefined)
+  fetchPage(undefined)
 }
 
 /**
  * In a small database all keys are equally likely. In a larger one, the key is one of those that follow a random place
  * between the first and the last.
  */
-function randomKey(_args: Args, command: Exclusive): void {
+function randomKey(_args: Args, command: ExclusiveContext): void {
   const pick = (keys: readonly ScannedKey[]): void => {
     command.done(keys[randomInt(Math.max(1, keys.length))]?.key ?? null)
   }
@@ -175,7 +175,7 @@ function randomKey(_args: Args, command: Exclusive): void {
           command,
           {
             order: 'bytes',
-            lower: { key: placeBetween(lowest.key, highest.key), isIncluded: true },
+            lower: { key: randomKeyBetween(lowest.key, highest.key), isIncluded: true },
             limit: SAMPLE_KEY_COUNT
           },
           (keys) => {
@@ -189,7 +189,7 @@ function randomKey(_args: Args, command: Exclusive): void {
 }
 
 /** The bytes that both keys begin with, and a random byte between the first two in which they differ. */
-function placeBetween(lowest: Uint8Array, highest: Uint8Array): Uint8Array {
+function randomKeyBetween(lowest: Uint8Array, highest: Uint8Array): Uint8Array {
   const at = highest.findIndex((byte, index) => byte !== lowest[index])
   if (at < 0) return lowest
   const [from, to] = [lowest[at] ?? 0, highest[at] as number]
@@ -199,14 +199,14 @@ function placeBetween(lowest: Uint8Array, highest: Uint8Array): Uint8Array {
 function flush(usage: string, summary: string, cleared: (selected: number) => number | 'all'): Command {
   const act = (_args: Args, selected: number): string =>
     cleared(selected) === 'all' ? 'clear all databases' : `clear database ${selected}`
-  const run = (args: Args, command: Exclusive): void => {
+  const run = (args: Args, command: ExclusiveContext): void => {
     if (args.length > 1 || !args.every((arg) => word(arg) === 'sync' || word(arg) === 'async'))
       throw new CommandError(SYNTAX)
     const { session } = command
-    const [database, asked] = [cleared(session.database), act(args, session.database)]
-    command.store.clear(database === 'all' ? { database: 'all' } : { database }, (answer) => {
-      session.audit(asked, answer.kind === 'failed' ? answer.detail.code : 'done')
-      command.done(answer.kind === 'failed' ? failureReply(answer.detail) : OK)
+    const [database, requested] = [cleared(session.database), act(args, session.database)]
+    command.store.clear(database === 'all' ? { database: 'all' } : { database }, (reply) => {
+      session.audit(requested, reply.kind === 'failed' ? reply.detail.code : 'done')
+      command.done(reply.kind === 'failed' ? failureReply(reply.detail) : OK)
     })
   }
   return {
@@ -214,7 +214,7 @@ function flush(usage: string, summary: string, cleared: (selected: number) => nu
       usage,
       -1,
       summary,
-      (principal, _args, selected) => principal.prefixProblem('write', cleared(selected)),
+      (principal, _args, selected) => principal.authorizePrefix('write', cleared(selected)),
       true,
       run
     ),
@@ -232,10 +232,10 @@ export const DATABASE_COMMANDS: readonly Command[] = [
     scan
   ),
   exclusive('KEYS pattern', 2, 'Lists all keys that match a pattern', anyToken, false, allKeys),
-  exclusive('RANDOMKEY', 1, 'Returns some key', wholeDatabase('read'), false, randomKey),
-  exclusive('DBSIZE', 1, 'Counts the keys of the database', wholeDatabase('read'), false, (_args, command) => {
-    command.store.count(command.database, (answer) => {
-      command.done(answer.kind === 'failed' ? failureReply(answer.detail) : answer.keyCount)
+  exclusive('RANDOMKEY', 1, 'Returns some key', entireDatabase('read'), false, randomKey),
+  exclusive('DBSIZE', 1, 'Counts the keys of the database', entireDatabase('read'), false, (_args, command) => {
+    command.store.count(command.database, (reply) => {
+      command.done(reply.kind === 'failed' ? failureReply(reply.detail) : reply.keyCount)
     })
   }),
   flush('FLUSHDB [ASYNC|SYNC]', 'Deletes all keys of the database', (selected) => selected),

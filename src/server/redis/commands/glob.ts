@@ -6,7 +6,7 @@ import { CommandError } from '../errors.js'
 const PATTERN_BYTES_MAX = 4 * KEY_BYTES_MAX
 
 /** @throws {CommandError} if the pattern is too long */
-export function globOf(pattern: Uint8Array): Glob {
+export function compileGlob(pattern: Uint8Array): Glob {
   if (pattern.length > PATTERN_BYTES_MAX)
     throw new CommandError(`LIMIT the pattern has ${pattern.length} bytes; at most ${PATTERN_BYTES_MAX} are allowed`)
   return new Glob(pattern, KEY_BYTES_MAX)

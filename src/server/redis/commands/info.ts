@@ -5,7 +5,7 @@ import { TextReply } from '../resp/outgoing.js'
 import { REDIS_VERSION } from '../server-state.js'
 import type { ServerState } from '../server-state.js'
 import { word } from './arguments.js'
-import type { Args, Exclusive } from './command.js'
+import type { Args, ExclusiveContext } from './command.js'
 
 /**
  * `INFO` leaves out the number of keys if counting takes longer than this many ms. Clients wait for it before their
@@ -66,7 +66,7 @@ function defaultSections(
       pubsub_channels: pubsub.topicCount('channel'),
       pubsub_patterns: pubsub.topicCount('pattern'),
       pubsubshard_channels: pubsub.topicCount('shard'),
-      client_output_buffer_limit_disconnections: server.outboxes.cutCount,
+      client_output_buffer_limit_disconnections: server.outboxes.disconnectCount,
       sync_full: peers?.snapshotsSent ?? 0
     },
     Replication: { role: 'master' },
@@ -82,26 +82,27 @@ const textOf = (name: string, fields: InfoSection): string =>
     .join('')}`
 
 /** The keyspace has only the connection's database, and only if the client may read all of it. */
-export function info(args: Args, command: Exclusive): void {
+export function info(args: Args, command: ExclusiveContext): void {
   const {
     server,
     database,
-    session: { principal, slot }
+    session: { principal, permit }
   } = command
   const { node } = server
-  const asked = args.map(word)
+  const requested = args.map(word)
   const isNamed = (section: string): boolean =>
-    [section.toLowerCase(), 'all', 'everything'].some((name) => asked.includes(name))
-  const isWanted = (section: string): boolean => asked.length === 0 || asked.includes('default') || isNamed(section)
+    [section.toLowerCase(), 'all', 'everything'].some((name) => requested.includes(name))
+  const isWanted = (section: string): boolean =>
+    requested.length === 0 || requested.includes('default') || isNamed(section)
   const { limits } = server.gate
   const read = (): Readings => ({
-    ...node.surroundings?.(),
+    ...node.adapterStats?.(),
     status: node.status(),
     node: node.measurements(),
     budgets: limits.uses()
   })
-  const answer = (keyspace: InfoSection): void => {
-    limits.shared.ask(slot, 'INFO', read, (outcome) => {
+  const sendReply = (keyspace: InfoSection): void => {
+    limits.shared.request(permit, 'INFO', read, (outcome) => {
       write(outcome(), keyspace)
     })
   }
@@ -119,9 +120,9 @@ export function info(args: Args, command: Exclusive): void {
       )
     )
   }
-  if (!isWanted('keyspace') || principal.prefixProblem('read', database) !== undefined) return answer({})
+  if (!isWanted('keyspace') || principal.authorizePrefix('read', database) !== undefined) return sendReply({})
   node.store.count(database, { timeoutMs: COUNT_MS_MAX, requester: command.store.requester }, (found) => {
-    answer(
+    sendReply(
       found.kind === 'count' && found.keyCount > 0
         ? { [`db${database}`]: `keys=${found.keyCount},expires=0,avg_ttl=0` }
         : {}

@@ -4,7 +4,7 @@ import type { Command as Row } from '../../../core/programs/index.js'
 import type { Words } from '../../../../protocols/kv/index.js'
 import { CommandError, wrongArity } from '../errors.js'
 import { plainAction } from '../execution/action.js'
-import type { Action, Spread } from '../execution/action.js'
+import type { Action, FanOut } from '../execution/action.js'
 import { EncodedReply } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { latin1 } from '../resp/reply-writer.js'
@@ -15,12 +15,12 @@ import { SCRIPT_CALLS, scriptAction } from './scripts.js'
 const sum = (replies: readonly Reply[]): number =>
   replies.reduce<number>((total, each) => total + Number(each instanceof EncodedReply ? each.bytes.slice(1) : each), 0)
 
-const deleting = (key: Buffer): Action => plainAction({ op: 'delete', key })
-const setting = (key: Buffer, value: Buffer): Action => plainAction({ op: 'set', key, value })
+const deleteAction = (key: Buffer): Action => plainAction({ op: 'delete', key })
+const setAction = (key: Buffer, value: Buffer): Action => plainAction({ op: 'set', key, value })
 const onKey = (key: Buffer, isWrite: boolean, command: Words): Action => ({ keys: [key], isWrite, command })
 
 /** Describes how to split a multi-key command into one action per key. Undefined if it cannot be split. */
-function spreadOf(name: string, args: Args, words: Words, keyCount: number): Spread | undefined {
+function planFanOut(name: string, args: Args, words: Words, keyCount: number): FanOut | undefined {
   const arg = (at: number): Buffer => args[at] as Buffer
   switch (name) {
     case 'mget':
@@ -30,10 +30,10 @@ function spreadOf(name: string, args: Args, words: Words, keyCount: number): Spr
       return { part: (at) => onKey(arg(at), false, ['exists', words[at] as string]), merge: sum }
     case 'del':
     case 'unlink':
-      return { part: (at) => deleting(arg(at)), merge: sum }
+      return { part: (at) => deleteAction(arg(at)), merge: sum }
     case 'mset':
       if (args.length % 2 !== 0) throw new CommandError(wrongArity(name))
-      return { part: (at) => setting(arg(2 * at), arg(2 * at + 1)), merge: () => OK, isOnlyForDatabase0: true }
+      return { part: (at) => setAction(arg(2 * at), arg(2 * at + 1)), merge: () => OK, isOnlyForDatabase0: true }
     case 'msetex': {
       const options = words.slice(1 + 2 * keyCount)
       if (options.some((option) => /^[nx]x$/i.test(option))) return undefined
@@ -46,16 +46,16 @@ function spreadOf(name: string, args: Args, words: Words, keyCount: number): Spr
   }
 }
 
-function actionOf(row: Row, args: Args): Action {
+function toAction(row: Row, args: Args): Action {
   const { name, isWrite } = row
   const key = args[0] as Buffer
   if (name === 'get') return plainAction({ op: 'get', key })
-  if (name === 'set' && args.length === 2) return setting(key, args[1] as Buffer)
-  if ((name === 'del' || name === 'unlink') && args.length === 1) return deleting(key)
+  if (name === 'set' && args.length === 2) return setAction(key, args[1] as Buffer)
+  if ((name === 'del' || name === 'unlink') && args.length === 1) return deleteAction(key)
   const words = args.map(latin1)
   const keys = row.keys(words).map(bytesOf)
-  const spread = keys.length > 1 ? spreadOf(name, args, words, keys.length) : undefined
-  return { keys, isWrite, command: [name, ...words], spread }
+  const fanOut = keys.length > 1 ? planFanOut(name, args, words, keys.length) : undefined
+  return { keys, isWrite, command: [name, ...words], fanOut }
 }
 
 export const keyedCommand = (row: Row): Command => ({
@@ -69,5 +69,5 @@ export const keyedCommand = (row: Row): Command => ({
   row,
   action: SCRIPT_CALLS.has(row.name)
     ? (args, context) => scriptAction(row, args, context)
-    : (args) => actionOf(row, args)
+    : (args) => toAction(row, args)
 })

@@ -1,5 +1,5 @@
 /** The Redis commands that GoKeyDB does not implement. */
-import { shown, SHOWN_BYTES_MAX, word } from './arguments.js'
+import { truncateArg, SHOWN_BYTES_MAX, word } from './arguments.js'
 import type { Args } from './command.js'
 
 const NAMES: Readonly<Record<string, string>> = {
@@ -51,7 +51,7 @@ export function unknownCommand([name, ...args]: Args, isInTransaction: boolean):
   for (const arg of args) {
     const restBytes = SHOWN_BYTES_MAX - beginning.length
     if (restBytes <= 0) break
-    beginning += `'${shown(arg.subarray(0, restBytes))}' `
+    beginning += `'${truncateArg(arg.subarray(0, restBytes))}' `
   }
-  return `${unknownCommandPrefix(name)} unknown command '${shown(name)}', with args beginning with: ${beginning}${missingFeature(name)}`
+  return `${unknownCommandPrefix(name)} unknown command '${truncateArg(name)}', with args beginning with: ${beginning}${missingFeature(name)}`
 }

@@ -2,7 +2,7 @@
 import { OK } from '../../../core/programs/index.js'
 import { CommandError, failureReply, SYNTAX } from '../errors.js'
 import type { Reply } from '../resp/outgoing.js'
-import { shown, word } from './arguments.js'
+import { truncateArg, word } from './arguments.js'
 import type { Args, Context } from './command.js'
 
 export const NOTIFICATION_SETTING = 'notify-keyspace-events'
@@ -41,15 +41,15 @@ export function configSet(args: Args, { server, session }: Context): Reply {
     )
   if (other !== undefined)
     throw new CommandError(
-      `ERR Unknown option or number of arguments for CONFIG SET - '${shown(other)}'. GoKeyDB sets only ${NOTIFICATION_SETTING} this way; its own settings are in config.yaml.`
+      `ERR Unknown option or number of arguments for CONFIG SET - '${truncateArg(other)}'. GoKeyDB sets only ${NOTIFICATION_SETTING} this way; its own settings are in config.yaml.`
     )
   const { pubsub } = server.node
   const flags = parseFlags(args.at(-1) as Buffer)
   const present = expanded(pubsub.notificationFlags())
-  const denial = session.principal.adminProblem()
+  const denial = session.principal.authorizeAdmin()
   const isOn = flags.size > 0 && EFFECTIVE.every((letter) => present.has(letter) || !flags.has(letter))
   if (denial !== undefined && isOn) return OK
-  const problem = denial ?? pubsub.setNotificationFlags(flagsText(flags))
-  session.audit(`set ${NOTIFICATION_SETTING} to "${flagsText(flags)}"`, problem?.code ?? 'done')
-  return problem === undefined ? OK : failureReply(problem)
+  const error = denial ?? pubsub.setNotificationFlags(flagsText(flags))
+  session.audit(`set ${NOTIFICATION_SETTING} to "${flagsText(flags)}"`, error?.code ?? 'done')
+  return error === undefined ? OK : failureReply(error)
 }

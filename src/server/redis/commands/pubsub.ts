@@ -1,19 +1,19 @@
 /** Publish/subscribe. The node spreads messages and counts over the cluster; `../pubsub` has a connection's side. */
-import type { Right } from '../../access/index.js'
+import type { Permission } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
 import { status } from '../../../core/programs/index.js'
 import type { Publication, TopicKind } from '../../../ports/index.js'
 import { CommandError } from '../errors.js'
 import { LETTERS } from '../pubsub/encoding.js'
-import { copies } from '../resp/copies.js'
+import { copyBuffers } from '../resp/copies.js'
 import { EncodedList } from '../resp/reply-writer.js'
 import { required, subcommands, word } from './arguments.js'
 import type { Subcommands } from './arguments.js'
-import { exclusive, local, publishing } from './command.js'
+import { exclusive, local, publishCommand } from './command.js'
 import type { Command } from './command.js'
-import { globOf } from './glob.js'
+import { compileGlob } from './glob.js'
 import { anyToken } from './needs.js'
-import type { Need } from './needs.js'
+import type { PermissionCheck } from './needs.js'
 
 /** A listing may compare this many bytes. The node does nothing else meanwhile, for some 100 ms. */
 const LISTING_STEPS_MAX = 32_000_000
@@ -27,15 +27,15 @@ const PLURALS: Readonly<Record<TopicKind, string>> = {
 
 /** Requires a permission for the topics in the first `count` arguments. */
 const topics =
-  (right: Right, kind: TopicKind, count = Infinity): Exclude<Need, 'nothing'> =>
+  (right: Permission, kind: TopicKind, count = Infinity): Exclude<PermissionCheck, 'nothing'> =>
   (principal, names) => {
-    let problem: KvErrorDetail | undefined
+    let error: KvErrorDetail | undefined
     if (!principal.isAdmin)
-      for (const name of names.slice(0, count)) problem ??= principal.topicProblem(right, { kind, name })
-    return problem
+      for (const name of names.slice(0, count)) error ??= principal.authorizeTopic(right, { kind, name })
+    return error
   }
 
-function subscribing(kind: TopicKind): Command[] {
+function subscribeCommands(kind: TopicKind): Command[] {
   const [letter, noun, plural] = [LETTERS[kind].toUpperCase(), NOUNS[kind], PLURALS[kind]]
   return [
     exclusive(
@@ -62,7 +62,7 @@ function subscribing(kind: TopicKind): Command[] {
 }
 
 const publish = (kind: Publication['kind']): Command =>
-  publishing(
+  publishCommand(
     `${LETTERS[kind].toUpperCase()}PUBLISH ${NOUNS[kind]} message`,
     'Sends a message to the subscribers on all nodes, and counts them',
     topics('write', kind, 1),
@@ -73,7 +73,7 @@ const listing = (kind: Publication['kind']): Subcommands[string] => [
   0,
   1,
   ([pattern = ANY_NAME], { server }) => {
-    const glob = globOf(pattern)
+    const glob = compileGlob(pattern)
     const names = server.node.pubsub.topics(kind).map(({ name }) => name)
     if (glob.searchedLength * names.reduce((sum, { length }) => sum + length, 0) > LISTING_STEPS_MAX)
       throw new CommandError(
@@ -88,7 +88,8 @@ const listing = (kind: Publication['kind']): Subcommands[string] => [
 const counting = (kind: Publication['kind']): Subcommands[string] => [
   0,
   Infinity,
-  (names, { server }) => copies(names).flatMap((name) => [name, server.node.pubsub.subscriberCount({ kind, name })])
+  (names, { server }) =>
+    copyBuffers(names).flatMap((name) => [name, server.node.pubsub.subscriberCount({ kind, name })])
 ]
 
 const HELP = [
@@ -98,17 +99,17 @@ const HELP = [
   'NUMPAT: how many different patterns have subscribers.'
 ].map((line) => status(line))
 
-const pubsubNeed: Need = (principal, [subcommand, ...args], database) => {
+const pubsubNeed: PermissionCheck = (principal, [subcommand, ...args], database) => {
   const name = word(subcommand)
   if (name.endsWith('channels')) return topics('read', 'pattern', 1)(principal, [...args, ANY_NAME], database)
   return name.endsWith('numsub') ? topics('read', 'channel')(principal, args, database) : undefined
 }
 
-const SUBSCRIBING = (['channel', 'pattern', 'shard'] as const).flatMap(subscribing)
+const SUBSCRIBING = (['channel', 'pattern', 'shard'] as const).flatMap(subscribeCommands)
 const WHILE_SUBSCRIBED = new Set([...SUBSCRIBING.map(({ name }) => name), 'ping', 'quit', 'reset'])
 
 /** In RESP2, a subscriber could not tell the replies of other commands from messages. */
-export const subscriberProblem = (name: string): string | undefined =>
+export const validateSubscriberCommand = (name: string): string | undefined =>
   WHILE_SUBSCRIBED.has(name)
     ? undefined
     : `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`

@@ -6,7 +6,7 @@ import type { Action } from '../execution/action.js'
 import { latin1 } from '../resp/reply-writer.js'
 import { required, subcommands, word } from './arguments.js'
 import { local } from './command.js'
-import type { Args, Command, Context, Exclusive } from './command.js'
+import type { Args, Command, Context, ExclusiveContext } from './command.js'
 import { anyToken, mayRunScripts } from './needs.js'
 
 export const SCRIPT_CALLS: ReadonlySet<string> = new Set(['eval', 'evalsha', 'eval_ro', 'evalsha_ro'])
@@ -17,7 +17,7 @@ const NOT_BUSY = errorReply('NOTBUSY No scripts in execution right now.')
 /** All four commands become `EVALSHA` or `EVALSHA_RO`, so that the text is sent only to a master that lacks it. */
 export function scriptAction(row: Row, [first, ...args]: Args, { server, session }: Context): Action {
   const { principal, database } = session
-  const denial = principal.scriptProblem()
+  const denial = principal.authorizeScripts()
   if (denial !== undefined) throw new CommandError(failureReply(denial).text)
   const words = args.map(latin1)
   const keys = row.keys(['', ...words]).map(bytesOf)
@@ -28,12 +28,12 @@ export function scriptAction(row: Row, [first, ...args]: Args, { server, session
     keys,
     isWrite: row.isWrite,
     command: [row.isWrite ? 'evalsha' : 'evalsha_ro', sum, ...words],
-    script: { sum, text, rights: principal.scriptRights(database) }
+    script: { sum, text, permissions: principal.scriptPermissions(database) }
   }
 }
 
 /** Outside a transaction, a script that does not compile is rejected. */
-function load([, given]: Args, command: Exclusive): void {
+function load([, given]: Args, command: ExclusiveContext): void {
   const { options, scripts } = command.server
   const text = required(given)
   const checked = (error?: string): void => {

@@ -4,12 +4,12 @@ import type { MemberReport } from '../../../ports/index.js'
 import { attempt, CommandError } from '../errors.js'
 import { mapReply, utf8 } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
-import { Addresses } from '../sentinel/addresses.js'
+import { NodeAddressResolver } from '../sentinel/addresses.js'
 import type { Address } from '../sentinel/addresses.js'
-import type { Outlook } from '../sentinel/outlook.js'
-import { shown, subcommands, word } from './arguments.js'
+import type { ClusterReadiness } from '../sentinel/outlook.js'
+import { truncateArg, subcommands, word } from './arguments.js'
 import { exclusive, local } from './command.js'
-import type { Args, Command, Context, Exclusive } from './command.js'
+import type { Args, Command, Context, ExclusiveContext } from './command.js'
 import { anyToken } from './needs.js'
 
 /** The most sentinels that are listed. Clients need only a few, and some connect to every one. */
@@ -23,9 +23,9 @@ interface NamedNode extends Address {
   readonly peer: string
 }
 
-function answer(args: Args, context: Context, { self, ready, unseen, place }: Outlook): Reply {
+function buildReply(args: Args, context: Context, { self, ready, unseen, place }: ClusterReadiness): Reply {
   const { session, server } = context
-  const addresses = new Addresses(session.caller.socket, self, server.options.clientAddress)
+  const addresses = new NodeAddressResolver(session.caller.socket, self, server.options.clientAddress)
   const reachable = (members: readonly MemberReport[]): NamedNode[] =>
     members.flatMap((member) => {
       const address = addresses.of(member)
@@ -63,7 +63,7 @@ function answer(args: Args, context: Context, { self, ready, unseen, place }: Ou
       ([name]) => {
         const node = master()
         if (node === undefined) throw new CommandError(NO_MASTER)
-        return describeMaster(shown(name), node)
+        return describeMaster(truncateArg(name), node)
       }
     ],
     // redis-py searches this list for its configured master name, which it never sends.
@@ -92,18 +92,18 @@ const fieldsOf = (name: string, { host, port, peer }: NamedNode, flags: string):
   flags
 })
 
-function sentinel(args: Args, command: Exclusive): void {
+function sentinel(args: Args, command: ExclusiveContext): void {
   const { server, session } = command
   if (CHANGES.includes(word(args[0])))
     throw new CommandError(
       `ERR GoKeyDB has no SENTINEL ${word(args[0]).toUpperCase()}: every node serves every key under any master name. To move a node's clients, stop it`
     )
-  server.gate.limits.shared.ask(
-    session.slot,
+  server.gate.limits.shared.request(
+    session.permit,
     'SENTINEL',
-    () => server.lastReplies.then(() => server.outlooks.quick()),
-    (outlook) => {
-      command.done(attempt(() => answer(args, command, outlook())))
+    () => server.lastReplies.then(() => server.readinessCache.getCached()),
+    (readiness) => {
+      command.done(attempt(() => buildReply(args, command, readiness())))
     }
   )
 }

@@ -13,7 +13,7 @@ import type { ServerState } from '../server-state.js'
 import { integer, subcommands, word } from './arguments.js'
 import { exclusive, local } from './command.js'
 import type { Args, Command } from './command.js'
-import { globOf } from './glob.js'
+import { compileGlob } from './glob.js'
 import { info } from './info.js'
 import { admin, anyToken } from './needs.js'
 import { configSet, NOTIFICATION_SETTING } from './notification-flags.js'
@@ -38,7 +38,7 @@ function configGet(patterns: Args, { options, node }: ServerState): Reply {
   }
   const found: Record<string, string> = {}
   for (const pattern of patterns) {
-    const glob = globOf(Buffer.from(word(pattern), 'latin1'))
+    const glob = compileGlob(Buffer.from(word(pattern), 'latin1'))
     for (const [name, value] of Object.entries(settings))
       if (glob.matches(Buffer.from(name))) found[name] = String(value)
   }

@@ -16,19 +16,15 @@ import { SERVER_COMMANDS } from './server.js'
 import { TRANSACTION_COMMANDS } from './transactions.js'
 
 /** More names than this in one `COMMAND INFO` or `COMMAND DOCS` are rejected. Redis has fewer commands. */
-const ASKED_COUNT_MAX = 512
+const NAME_COUNT_MAX = 512
 
 const describing = subcommands('command', {
   count: [0, 0, () => COMMANDS.size],
   list: [0, 0, () => [...COMMANDS.keys()]],
-  info: [
-    0,
-    ASKED_COUNT_MAX,
-    (names) => named(names).map((command) => (command === undefined ? null : infoOf(command)))
-  ],
+  info: [0, NAME_COUNT_MAX, (names) => named(names).map((command) => (command === undefined ? null : infoOf(command)))],
   docs: [
     0,
-    ASKED_COUNT_MAX,
+    NAME_COUNT_MAX,
     (names) =>
       mapReply(
         Object.fromEntries(

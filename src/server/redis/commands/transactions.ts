@@ -3,12 +3,12 @@ import { OK } from '../../../core/programs/index.js'
 import type { ErrorReply } from '../../../core/programs/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
 import type { OperationResult, StepCheck } from '../../../../protocols/kv/index.js'
-import { keyProblem } from '../../../ports/index.js'
+import { validateKey } from '../../../ports/index.js'
 import { CommandError, failureReply, notAtomic } from '../errors.js'
 import { latin1 } from '../resp/reply-writer.js'
 import { control, exclusive, local } from './command.js'
-import type { Args, Command, Exclusive } from './command.js'
-import { anyToken, rightsProblem } from './needs.js'
+import type { Args, Command, ExclusiveContext } from './command.js'
+import { anyToken, authorizeKeys } from './needs.js'
 
 /** How many keys `WATCH` reads at a time. Their values are of no use, but come with the revisions. */
 const READ_COUNT_MAX = 4
@@ -22,7 +22,7 @@ const unchanged = (key: Uint8Array, read: OperationResult | undefined, since: Re
     : { kind: 'absent', key, since }
 
 /** If a `WATCH` fails, the `EXEC` must not succeed: in a pipeline, the client has sent it before it sees the error. */
-function watch(args: Args, command: Exclusive): void {
+function watch(args: Args, command: ExclusiveContext): void {
   const { session, store } = command
   const watched = session.beginWatching()
   const { hasFailed } = watched
@@ -35,8 +35,8 @@ function watch(args: Args, command: Exclusive): void {
   if (watched.checks.size + keys.length > TRANSACTION_OPERATION_COUNT_MAX)
     throw new CommandError(`LIMIT at most ${TRANSACTION_OPERATION_COUNT_MAX} keys can be watched`)
   for (const [, key] of keys) {
-    const problem = keyProblem(key)
-    if (problem !== undefined) throw new CommandError(failureReply(problem).text)
+    const error = validateKey(key)
+    if (error !== undefined) throw new CommandError(failureReply(error).text)
   }
   let failure: ErrorReply | undefined
   let readerCount = READ_COUNT_MAX
@@ -46,10 +46,10 @@ function watch(args: Args, command: Exclusive): void {
       watched.sizeBytes += 2 * key.length + WATCHED_KEY_BYTES
       return store.transact(
         { database: watched.database, checks: [], operations: [{ op: 'get', key }], onFailure: 'continue' },
-        (answer) => {
-          if (answer.kind === 'committed')
-            watched.checks.set(text, unchanged(Uint8Array.from(key), answer.results?.[0], answer.revision))
-          else if (answer.kind === 'failed') failure = failureReply(answer.detail)
+        (reply) => {
+          if (reply.kind === 'committed')
+            watched.checks.set(text, unchanged(Uint8Array.from(key), reply.results?.[0], reply.revision))
+          else if (reply.kind === 'failed') failure = failureReply(reply.detail)
           readNext()
         }
       )
@@ -94,7 +94,7 @@ export const TRANSACTION_COMMANDS: readonly Command[] = [
       'WATCH key [key ...]',
       -2,
       'Makes the next EXEC fail if one of the keys changes',
-      (principal, keys, database) => rightsProblem(principal, 'read', database, keys),
+      (principal, keys, database) => authorizeKeys(principal, 'read', database, keys),
       false,
       watch
     ),

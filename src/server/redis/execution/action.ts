@@ -1,7 +1,7 @@
 /** A command on keys, ready for the store. `batch.ts` executes it. */
 import { tagOf } from '../../../core/placement/index.js'
 import { givenValueBytes, wordsBytes } from '../../../../protocols/kv/index.js'
-import type { ByteString, Operation, ProgramStep, ScriptRights, Words } from '../../../../protocols/kv/index.js'
+import type { ByteString, Operation, ProgramStep, ScriptPermissions, Words } from '../../../../protocols/kv/index.js'
 import type { Reply } from '../resp/outgoing.js'
 import { latin1 } from '../resp/reply-writer.js'
 
@@ -14,12 +14,16 @@ export interface Action {
   readonly isWrite: boolean
   readonly command: Words | Plain
   /** What `EVALSHA` runs, and with which permissions. */
-  readonly script?: { readonly sum: string; readonly text: ByteString; readonly rights: ScriptRights | undefined }
+  readonly script?: {
+    readonly sum: string
+    readonly text: ByteString
+    readonly permissions: ScriptPermissions | undefined
+  }
   /** How the command is done key by key, if it cannot be atomic. Without this, such a command is rejected. */
-  readonly spread?: Spread | undefined
+  readonly fanOut?: FanOut | undefined
 }
 
-export interface Spread {
+export interface FanOut {
   /** The action for the key at this index in `keys`. */
   part(at: number): Action
   /** @param replies one for each part, and none is an error */
@@ -59,7 +63,7 @@ export const stepTag = (database: number, key: Uint8Array | undefined): ProgramS
  * A key of database 0 that has another tag than the first key, or undefined if all have the same. Buckets are not
  * compared, because keys that share one by chance would make a transaction work in a test, and fail with the next keys.
  */
-export function strayKey(keys: readonly Uint8Array[]): Uint8Array | undefined {
+export function findCrossTagKey(keys: readonly Uint8Array[]): Uint8Array | undefined {
   const [first] = keys
   if (first === undefined || keys.length === 1) return undefined
   const tag = tagOf(first) ?? first

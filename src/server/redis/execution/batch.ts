@@ -2,7 +2,7 @@
 import { keyText } from '../../../base/index.js'
 import { OK } from '../../../core/programs/index.js'
 import type { ErrorReply, Protocol } from '../../../core/programs/index.js'
-import type { Failed, ProgramAnswer, TransactionAnswer } from '../../../ports/index.js'
+import type { Failed, ProgramResponse, TransactionResponse } from '../../../ports/index.js'
 import type {
   OperationResult,
   ProgramMessage,
@@ -10,17 +10,17 @@ import type {
   ProgramStop,
   StepCheck
 } from '../../../../protocols/kv/index.js'
-import { ANSWER_LOST, failureReply, tryAgain, WRONG_TYPE_REPLY } from '../errors.js'
+import { REPLY_LOST, failureReply, tryAgain, WRONG_TYPE_REPLY } from '../errors.js'
 import { programReply, replyBytes } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { isPlain, stepTag, wordsOf } from './action.js'
 import type { Action, Plain } from './action.js'
-import type { PatientStore } from './patient-store.js'
+import type { RetryingStore } from './patient-store.js'
 
 /** One command, or all that an `EXEC` has queued. */
 export interface Job {
   /** The store of the job's client. All jobs of a batch have the same store and the same protocol. */
-  readonly store: PatientStore
+  readonly store: RetryingStore
   readonly protocol: Protocol
   readonly actions: readonly Action[]
   /** Only for an `EXEC`, whose reply has one element for each action: the checks of `WATCH`. */
@@ -32,8 +32,8 @@ export interface Job {
   /** The first key that its script has touched, if it names none. */
   foundKey?: Uint8Array | undefined
   /** The replies to the commands that this node has run for the job's scripts. */
-  answers?: ProgramStep['originReplies'] | undefined
-  /** How often the replies in `answers` became stale and had to be fetched again. */
+  replies?: ProgramStep['originReplies'] | undefined
+  /** How often the replies in `replies` became stale and had to be fetched again. */
   relistCount?: number | undefined
   /** The messages that the job's scripts have published. Set before `done` is called. */
   messages?: ProgramMessage[] | undefined
@@ -73,7 +73,7 @@ export const stepOf = (database: number, job: Job): ProgramStep => ({
   isTransaction: job.watched !== undefined,
   checks: job.watched ?? NONE,
   tag: stepTag(database, firstKey(job)),
-  originReplies: job.answers ?? NONE
+  originReplies: job.replies ?? NONE
 })
 
 /**
@@ -92,17 +92,20 @@ export function runBatch(
   }
   const operations = isOrdered ? undefined : plainOperations(jobs)
   if (operations !== undefined)
-    return store.transact({ database, checks: NONE, operations, onFailure: 'abort' }, (answer) => {
-      end(transacted(operations, answer))
+    return store.transact({ database, checks: NONE, operations, onFailure: 'abort' }, (reply) => {
+      end(toTransactionOutcome(operations, reply))
     })
   const scripts = collectScripts(jobs)
   const steps = jobs.map((job) => stepOf(database, job))
   const hasMessages = jobs.some((job) => job.hasMessages === true)
-  store.run({ database, protocol, steps, scripts, rights: scripts[0]?.rights, isOrdered, hasMessages }, (answer) => {
-    if (answer.kind === 'ran')
-      for (const message of answer.messages) ((jobs[message.step] as Job).messages ??= []).push(message)
-    end(ran(jobs.length, answer))
-  })
+  store.run(
+    { database, protocol, steps, scripts, permissions: scripts[0]?.permissions, isOrdered, hasMessages },
+    (reply) => {
+      if (reply.kind === 'ran')
+        for (const message of reply.messages) ((jobs[message.step] as Job).messages ??= []).push(message)
+      end(toProgramOutcome(jobs.length, reply))
+    }
+  )
 }
 
 /** The distinct scripts of these jobs. */
@@ -133,29 +136,29 @@ function deletesOwnKey(operations: readonly Plain[]): boolean {
   return operations.some(({ op, key }) => op === 'delete' && written.has(keyText(key)))
 }
 
-function transacted(operations: readonly Plain[], answer: TransactionAnswer): Outcome {
-  if (answer.kind === 'committed')
-    return { kind: 'replies', replies: operations.map((each, at) => plainReply(each, answer.results?.[at])) }
-  if (answer.kind !== 'failed') return { kind: 'fewer', count: Math.max(1, operations.length >> 1) } // too many values
-  return answer.detail.code === 'wrong_type'
+function toTransactionOutcome(operations: readonly Plain[], reply: TransactionResponse): Outcome {
+  if (reply.kind === 'committed')
+    return { kind: 'replies', replies: operations.map((each, at) => plainReply(each, reply.results?.[at])) }
+  if (reply.kind !== 'failed') return { kind: 'fewer', count: Math.max(1, operations.length >> 1) } // too many values
+  return reply.detail.code === 'wrong_type'
     ? { kind: 'replies', replies: [WRONG_TYPE_REPLY] }
-    : failed(operations.length, answer)
+    : toFailureOutcome(operations.length, reply)
 }
 
 function plainReply({ op }: Plain, result: OperationResult | undefined): Reply {
   if (op === 'set') return OK
-  if (result === undefined) return op === 'get' ? READ_LOST : ANSWER_LOST
+  if (result === undefined) return op === 'get' ? READ_LOST : REPLY_LOST
   if (result.kind === 'delete') return Number(result.deleted)
   return result.kind === 'value' ? result.value : result.kind === 'collection' ? WRONG_TYPE_REPLY : null
 }
 
-function ran(jobCount: number, answer: ProgramAnswer): Outcome {
-  if (answer.kind === 'failed') return failed(jobCount, answer)
-  const { replies, stop, hasOffers } = answer
+function toProgramOutcome(jobCount: number, reply: ProgramResponse): Outcome {
+  if (reply.kind === 'failed') return toFailureOutcome(jobCount, reply)
+  const { replies, stop, hasOffers } = reply
   return { kind: 'replies', replies: replies.map(programReply), stop, hasOffers }
 }
 
-function failed(jobCount: number, { detail }: Failed): Outcome {
+function toFailureOutcome(jobCount: number, { detail }: Failed): Outcome {
   // Deletes succeed on a full disk, and a lost value concerns only the commands that read it.
   const maySpareSome = detail.code === 'batch_too_large' || detail.code === 'disk_full' || detail.code === 'value_lost'
   return maySpareSome && jobCount > 1

@@ -22,7 +22,7 @@ const BURST_MS_MAX = 100
 export interface BurstHost<Get> {
   readonly budget: ReplyBudget
   /** Splits the command that represents `count` `GET`s into that many commands, of which it becomes the first. */
-  divide(whole: Get, count: number): readonly Get[]
+  divide(parent: Get, count: number): readonly Get[]
   /** Executes one `GET` through the lanes. Called in command order. */
   fallBack(get: Get, key: Buffer, database: number): void
   ended(): void
@@ -35,14 +35,14 @@ export interface BurstHost<Get> {
  */
 export class GetBurst<Get extends Job> {
   readonly #host: BurstHost<Get>
-  readonly #whole: Get
+  readonly #parent: Get
   readonly #database: number
   readonly #keys: readonly Buffer[]
   #gets: readonly Get[] | undefined
 
-  constructor(host: BurstHost<Get>, whole: Get, database: number, keys: readonly Buffer[]) {
+  constructor(host: BurstHost<Get>, parent: Get, database: number, keys: readonly Buffer[]) {
     this.#host = host
-    this.#whole = whole
+    this.#parent = parent
     this.#database = database
     this.#keys = keys
   }
@@ -50,16 +50,16 @@ export class GetBurst<Get extends Job> {
   begin(node: Pick<RedisNode, 'getNearby'>): void {
     const host = this.#host
     host.budget.hold(BURST_BYTES_MAX)
-    const { requester } = this.#whole.store
+    const { requester } = this.#parent.store
     node.getNearby(
       { database: this.#database, keys: this.#keys, bytesMax: BURST_BYTES_MAX, timeoutMs: BURST_MS_MAX, requester },
       (values) => {
         host.budget.hold(-BURST_BYTES_MAX)
-        const { order, protocol } = this.#whole
+        const { order, protocol } = this.#parent
         const size = this.#gets === undefined ? encodedSize(values, protocol) : Infinity
         if (size <= BURST_BYTES_MAX && host.budget.admits(order, size) && host.budget.canKeep(size))
-          this.#whole.done(new EncodedReply(encodeValues(values, protocol, size)))
-        else this.#answerEach(values)
+          this.#parent.done(new EncodedReply(encodeValues(values, protocol, size)))
+        else this.#replyToEach(values)
         host.ended()
       }
     )
@@ -67,14 +67,14 @@ export class GetBurst<Get extends Job> {
 
   /** Returns one command for each key. */
   divide(): readonly Get[] {
-    return (this.#gets ??= this.#host.divide(this.#whole, this.#keys.length))
+    return (this.#gets ??= this.#host.divide(this.#parent, this.#keys.length))
   }
 
   /**
    * Keys of one bucket take effect in their order: once the node leaves one out, it leaves out all later ones of that
    * partition. And once a value has no capacity, all later keys are read again with it.
    */
-  #answerEach(values: readonly NearbyValue[]): void {
+  #replyToEach(values: readonly NearbyValue[]): void {
     let fits = true
     for (const [at, get] of this.divide().entries()) {
       const found = values[at]

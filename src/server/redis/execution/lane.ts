@@ -8,8 +8,8 @@ import type { Reply } from '../resp/outgoing.js'
 import { actionBytes, isPlain } from './action.js'
 import { firstKey, isWrite, runBatch } from './batch.js'
 import type { Attempt, Job, Outcome } from './batch.js'
-import { spreadJobs } from './spread.js'
-import type { WholeJob } from './spread.js'
+import { fanOutJobs } from './spread.js'
+import type { CompositeJob } from './spread.js'
 
 /** The size in bytes beyond which no further job is added to a batch. */
 const BATCH_BYTES_MAX = 256 * 1024
@@ -18,15 +18,15 @@ const MIXED_COUNT_MIN = 8
 /** Reads that bring no more bytes than this let the next batch be larger. */
 const SMALL_REPLIES_BYTES = 8 * 1024
 /** How many commands this node runs for a job's scripts at most. The scripts restart from the beginning for each. */
-const ANSWER_COUNT_MAX = 64
+const SCRIPT_COMMAND_COUNT_MAX = 64
 /** A job's listings are made again at most this often: after a failover, a clear, or very many writes. */
 const RELIST_COUNT_MAX = 8
 const TOO_MANY_CHANGES = tryAgain(
   'the database changes faster than it can be listed; use a pattern with a prefix, or SCAN'
 )
 const OVERDUE = tryAgain('the command has waited too long behind others that failed')
-const TOO_MANY_ANSWERS = errorReply(
-  `LIMIT a script may call commands such as SCAN, KEYS and INFO at most ${ANSWER_COUNT_MAX} times; nothing was changed; call them from the client`
+const TOO_MANY_SCRIPT_COMMANDS = errorReply(
+  `LIMIT a script may call commands such as SCAN, KEYS and INFO at most ${SCRIPT_COMMAND_COUNT_MAX} times; nothing was changed; call them from the client`
 )
 
 export type CommandStop = ProgramStop & { readonly kind: 'command' }
@@ -36,37 +36,37 @@ export interface JobHost {
   /** The error for two keys of database 0 with different tags. */
   crossSlot(first: Uint8Array, second: Uint8Array): ErrorReply
   /** Runs a command for a job's script. `done` gets the reply in RESP2, and is not called at once. */
-  answer(job: Job, database: number, stop: CommandStop, done: (reply: OriginReply) => void): void
+  runScriptCommand(job: Job, database: number, stop: CommandStop, done: (reply: OriginReply) => void): void
 }
 
 /** A lane's connection. */
 export interface LaneHost {
   readonly jobHost: JobHost
   /** Whether these jobs have to wait. If so, the host calls `resume` later. */
-  holdsBack(lane: Lane, jobs: readonly WholeJob[]): boolean
+  holdsBack(lane: CommandLane, jobs: readonly CompositeJob[]): boolean
   /** Whether the batch that begins now has to run after the blocked commands that this connection has woken. */
-  takesOrder(lane: Lane): boolean
+  takesOrder(lane: CommandLane): boolean
   /**
    * Whether a reply from a batch that only reads can be kept. If not, the host calls `resume` later, and the remaining
    * keys are read again.
    */
-  keeps(lane: Lane, order: number, replyBytes: number): boolean
+  keeps(lane: CommandLane, order: number, replyBytes: number): boolean
   /** An attempt has ended. */
-  tried(lane: Lane, attempt: Attempt): void
+  onAttemptEnded(lane: CommandLane, attempt: Attempt): void
   /** The lane has no jobs left, and is not used again. */
-  emptied(lane: Lane): void
+  onLaneEmpty(lane: CommandLane): void
 }
 
 /**
  * Jobs on keys of one bucket that take effect in their order. One batch is in flight at a time, and the jobs queued
  * meanwhile form the next.
  */
-export class Lane {
+export class CommandLane {
   readonly database: number
   /** The host's name for this lane. */
   readonly id: number
   readonly #host: LaneHost
-  #jobs: WholeJob[]
+  #jobs: CompositeJob[]
   /**
    * The most jobs in the next batch. It falls when a batch fails or stops, and doubles when a full one succeeds, or one
    * that read little.
@@ -74,27 +74,27 @@ export class Lane {
   #countMax = TRANSACTION_OPERATION_COUNT_MAX
 
   /** The lane does nothing until `resume` is called. */
-  constructor(host: LaneHost, database: number, id: number, first: WholeJob) {
+  constructor(host: LaneHost, database: number, id: number, first: CompositeJob) {
     this.#host = host
     this.database = database
     this.id = id
     this.#jobs = [first]
   }
 
-  add(job: WholeJob): void {
+  add(job: CompositeJob): void {
     this.#jobs.push(job)
   }
 
   /** Begins the next batch. @param doneCount how many jobs have got their replies */
   resume(doneCount = 0): void {
-    if (doneCount === this.#jobs.length) return this.#host.emptied(this)
+    if (doneCount === this.#jobs.length) return this.#host.onLaneEmpty(this)
     if (doneCount > 0) this.#jobs.splice(0, doneCount)
     const jobs = this.#jobs.slice(0, this.#batchCount())
     if (this.#host.holdsBack(this, jobs)) return
     // A watched key may be about to change by a blocked command that another connection has woken.
     const isOrdered = this.#host.takesOrder(this) || jobs.some(({ watched }) => (watched?.length ?? 0) > 0)
     runBatch(this.database, jobs, isOrdered, (attempt) => {
-      this.#ended(jobs, attempt)
+      this.#onBatchEnded(jobs, attempt)
     })
   }
 
@@ -132,12 +132,12 @@ export class Lane {
     return count
   }
 
-  #ended(jobs: readonly WholeJob[], attempt: Attempt): void {
+  #onBatchEnded(jobs: readonly CompositeJob[], attempt: Attempt): void {
     const { outcome } = attempt
-    this.#host.tried(this, attempt)
+    this.#host.onAttemptEnded(this, attempt)
     switch (outcome.kind) {
       case 'replies':
-        return this.#answer(jobs, outcome)
+        return this.#deliverReplies(jobs, outcome)
       case 'fewer':
         this.#countMax = outcome.count
         return this.resume()
@@ -150,11 +150,11 @@ export class Lane {
    * Each read needs capacity of its own. The first may have some only because it is sent next, while the others have to
    * wait for other lanes.
    */
-  #answer(jobs: readonly WholeJob[], { replies, stop }: Outcome & { readonly kind: 'replies' }): void {
+  #deliverReplies(jobs: readonly CompositeJob[], { replies, stop }: Outcome & { readonly kind: 'replies' }): void {
     const canBePutOff = !jobs.some(isWrite)
     for (let at = 0; at < replies.length; at++) {
-      const [job, reply] = [jobs[at] as WholeJob, replies[at] as Reply]
-      if (canBePutOff && isError(reply) && this.#spreads(at)) return this.resume(at)
+      const [job, reply] = [jobs[at] as CompositeJob, replies[at] as Reply]
+      if (canBePutOff && isError(reply) && this.#tryFanOut(at)) return this.resume(at)
       if (canBePutOff && !this.#host.keeps(this, job.order, replyBytes(reply))) {
         this.#jobs.splice(0, at)
         this.#countMax = Math.max(1, at)
@@ -165,7 +165,7 @@ export class Lane {
     if (stop !== undefined) {
       this.#jobs.splice(0, replies.length)
       this.#countMax = Math.max(1, replies.length)
-      return this.#stopped(this.#jobs[0] as WholeJob, stop)
+      return this.#onProgramStopped(this.#jobs[0] as CompositeJob, stop)
     }
     if (jobs.length >= this.#countMax || (canBePutOff && replyBytes(replies) <= SMALL_REPLIES_BYTES))
       this.#countMax = Math.min(TRANSACTION_OPERATION_COUNT_MAX, 2 * this.#countMax)
@@ -173,7 +173,7 @@ export class Lane {
   }
 
   /** Continues with the first job, at which a program has stopped. */
-  #stopped(job: WholeJob, stop: ProgramStop): void {
+  #onProgramStopped(job: CompositeJob, stop: ProgramStop): void {
     const { jobHost } = this.#host
     if (stop.kind === 'key') {
       const [known, found] = [firstKey(job), bytesOf(stop.words[0] ?? '')]
@@ -181,29 +181,29 @@ export class Lane {
       job.foundKey = found // a job without keys runs alone, so its bucket need not be the lane's
     }
     if (stop.kind !== 'command') return this.resume()
-    if (job.answers?.some(({ command }) => isSameCommand(command, stop.words)) === true) {
+    if (job.replies?.some(({ command }) => isSameCommand(command, stop.words)) === true) {
       job.relistCount = (job.relistCount ?? 0) + 1
       if (job.relistCount > RELIST_COUNT_MAX) return this.resumeAfter(TOO_MANY_CHANGES, 1)
-      job.answers = undefined
+      job.replies = undefined
     }
-    const { answers = [] } = job
+    const { replies = [] } = job
     const listingCount = job.actions.filter(({ command }) => !isPlain(command) && isListing(command[0])).length
-    if (answers.length === ANSWER_COUNT_MAX + listingCount) return this.resumeAfter(TOO_MANY_ANSWERS, 1)
-    jobHost.answer(job, this.database, stop, (result) => {
+    if (replies.length === SCRIPT_COMMAND_COUNT_MAX + listingCount) return this.resumeAfter(TOO_MANY_SCRIPT_COMMANDS, 1)
+    jobHost.runScriptCommand(job, this.database, stop, (result) => {
       // Such an error says that nothing was changed. If the script raised it, its earlier writes would stay.
       const given = programReply(result.reply)
       if (isError(given) && isTransient(given)) return this.resumeAfter(given, 1)
-      job.answers = [...answers, result]
+      job.replies = [...replies, result]
       this.resume()
     })
   }
 
   /** Divides an `MGET` whose values are too large for one reply of the store. Its keys fit into one window. */
-  #spreads(at: number): boolean {
-    const job = this.#jobs[at] as WholeJob
+  #tryFanOut(at: number): boolean {
+    const job = this.#jobs[at] as CompositeJob
     const action = job.watched === undefined ? job.actions[0] : undefined
-    if (action?.spread === undefined) return false
-    spreadJobs(job, action, action.spread, (parts) => {
+    if (action?.fanOut === undefined) return false
+    fanOutJobs(job, action, action.fanOut, (parts) => {
       this.#jobs.splice(at, 1, ...parts)
     })
     return true

@@ -3,23 +3,23 @@ import { hasWrites } from '../../../core/programs/index.js'
 import { isTextKey } from '../../../ports/index.js'
 import type {
   BlockingRequest,
-  ClearAnswer,
+  ClearResponse,
   ClearRequest,
-  CountAnswer,
+  CountResponse,
   Failed,
-  KvAnswer,
-  ProgramAnswer,
+  KvResponse,
+  ProgramResponse,
   ProgramRequest,
   Requester,
-  ScanAnswer,
+  ScanResponse,
   ScanRequest,
-  TransactionAnswer
+  TransactionResponse
 } from '../../../ports/index.js'
 import { isReadOnly } from '../../../../protocols/kv/index.js'
 import type { OperationResult, Transaction, WriteOperation } from '../../../../protocols/kv/index.js'
 import { CLIENT_LEFT } from '../errors.js'
 import type { RedisNode } from '../options.js'
-import type { Presence } from './presence.js'
+import type { ClientDisconnectTracker } from './presence.js'
 
 /** A rejected call is retried after this many ms, and then after twice as many each time, up to the maximum. */
 const RETRY_MS = { first: 10, max: 200 }
@@ -32,20 +32,20 @@ interface Options {
   readonly requester: Requester
 }
 
-type Send<Request, Answer> = (request: Request, options: Options, answer: (answer: Answer) => void) => void
+type Send<Request, Reply> = (request: Request, options: Options, callback: (reply: Reply) => void) => void
 
 /**
  * The node's store, as the Redis port calls it for one client. Redis clients hand every error to the application, and
  * have no notion of "retry after". So a call that the node rejects because it is starting or overloaded is retried
  * here, until the timeout has passed.
  */
-export class PatientStore {
+export class RetryingStore {
   readonly timeoutMs: number
-  readonly presence: Presence
+  readonly presence: ClientDisconnectTracker
   readonly #node: RedisNode
   readonly #options: Options
 
-  constructor(node: RedisNode, timeoutMs: number, requester: Requester, presence: Presence) {
+  constructor(node: RedisNode, timeoutMs: number, requester: Requester, presence: ClientDisconnectTracker) {
     this.presence = presence
     this.timeoutMs = timeoutMs
     this.#node = node
@@ -65,23 +65,23 @@ export class PatientStore {
     return this.#node.timeMs()
   }
 
-  transact(transaction: Transaction, answer: (answer: TransactionAnswer) => void): void {
-    this.#call(this.#transact, transaction, answer)
+  transact(transaction: Transaction, callback: (reply: TransactionResponse) => void): void {
+    this.#call(this.#transact, transaction, callback)
   }
 
-  run(request: ProgramRequest, answer: (answer: ProgramAnswer) => void): void {
-    this.#call(this.#run, request, answer)
+  run(request: ProgramRequest, callback: (reply: ProgramResponse) => void): void {
+    this.#call(this.#run, request, callback)
   }
 
   /** @returns cancels the command, as `StoreApi.runBlocking` says */
-  runBlocking(request: BlockingRequest, answer: (answer: ProgramAnswer) => void): () => void {
+  runBlocking(request: BlockingRequest, callback: (reply: ProgramResponse) => void): () => void {
     let isCancelled = false
     let cancel: (() => void) | undefined
-    const send: Send<BlockingRequest, ProgramAnswer> = (asked, options, told) => {
-      if (isCancelled) drop(told)
-      else cancel = this.#node.store.runBlocking({ ...asked }, options, told)
+    const send: Send<BlockingRequest, ProgramResponse> = (requested, options, onResult) => {
+      if (isCancelled) drop(onResult)
+      else cancel = this.#node.store.runBlocking({ ...requested }, options, onResult)
     }
-    this.#call(send, request, answer)
+    this.#call(send, request, callback)
     return () => {
       isCancelled = true
       cancel?.()
@@ -89,43 +89,47 @@ export class PatientStore {
   }
 
   /** The key must be text. */
-  write(operation: WriteOperation, answer: (answer: KvAnswer) => void): void {
-    this.#call(this.#write, operation, answer)
+  write(operation: WriteOperation, callback: (reply: KvResponse) => void): void {
+    this.#call(this.#write, operation, callback)
   }
 
-  scan(request: ScanRequest, answer: (answer: ScanAnswer) => void): void {
-    this.#call((asked, options, told) => this.#node.store.scan(asked, options, told), request, answer)
+  scan(request: ScanRequest, callback: (reply: ScanResponse) => void): void {
+    this.#call((requested, options, onResult) => this.#node.store.scan(requested, options, onResult), request, callback)
   }
 
-  clear(request: ClearRequest, answer: (answer: ClearAnswer) => void): void {
-    this.#call(this.#clear, request, answer)
+  clear(request: ClearRequest, callback: (reply: ClearResponse) => void): void {
+    this.#call(this.#clear, request, callback)
   }
 
-  count(database: number, answer: (answer: CountAnswer) => void): void {
-    this.#call((asked, options, told) => this.#node.store.count(asked, options, told), database, answer)
+  count(database: number, callback: (reply: CountResponse) => void): void {
+    this.#call(
+      (requested, options, onResult) => this.#node.store.count(requested, options, onResult),
+      database,
+      callback
+    )
   }
 
-  readonly #write: Send<WriteOperation, KvAnswer> = (operation, options, answer) => {
-    if (this.presence.isAbandoned) drop(answer)
-    else this.#node.write(operation, options, answer)
+  readonly #write: Send<WriteOperation, KvResponse> = (operation, options, callback) => {
+    if (this.presence.isAbandoned) drop(callback)
+    else this.#node.write(operation, options, callback)
   }
 
-  readonly #run: Send<ProgramRequest, ProgramAnswer> = (request, options, answer) => {
-    if (this.presence.isAbandoned && hasWrites(request.steps)) drop(answer)
-    else this.#node.store.run(request, options, answer)
+  readonly #run: Send<ProgramRequest, ProgramResponse> = (request, options, callback) => {
+    if (this.presence.isAbandoned && hasWrites(request.steps)) drop(callback)
+    else this.#node.store.run(request, options, callback)
   }
 
-  readonly #clear: Send<ClearRequest, ClearAnswer> = (request, options, answer) => {
-    if (this.presence.isAbandoned) drop(answer)
-    else this.#node.store.clear(request, options, answer)
+  readonly #clear: Send<ClearRequest, ClearResponse> = (request, options, callback) => {
+    if (this.presence.isAbandoned) drop(callback)
+    else this.#node.store.clear(request, options, callback)
   }
 
   /**
    * A plain get, set or delete takes the node's fast path, since its reply needs neither the revision nor whether the
    * key is new. The fast path fails for a collection, so `WATCH` avoids it with `continue`.
    */
-  readonly #transact: Send<Transaction, TransactionAnswer> = (transaction, options, answer) => {
-    if (this.presence.isAbandoned && !isReadOnly(transaction)) return drop(answer)
+  readonly #transact: Send<Transaction, TransactionResponse> = (transaction, options, callback) => {
+    if (this.presence.isAbandoned && !isReadOnly(transaction)) return drop(callback)
     const { database, checks, operations } = transaction
     const operation = operations[0]
     if (
@@ -136,36 +140,37 @@ export class PatientStore {
       transaction.onFailure === 'abort' &&
       isTextKey(operation.key)
     ) {
-      const told = (plain: KvAnswer): void => {
-        answer(asTransaction(plain))
+      const onResult = (plain: KvResponse): void => {
+        callback(asTransaction(plain))
       }
-      if (operation.op === 'get') return this.#node.get(operation.key, options, told)
-      if (operation.op === 'delete') return this.#node.write({ op: 'delete', key: operation.key }, options, told)
-      if (operation.op === 'set' && operation.expiry === undefined) return this.#node.write(operation, options, told)
+      if (operation.op === 'get') return this.#node.get(operation.key, options, onResult)
+      if (operation.op === 'delete') return this.#node.write({ op: 'delete', key: operation.key }, options, onResult)
+      if (operation.op === 'set' && operation.expiry === undefined)
+        return this.#node.write(operation, options, onResult)
     }
-    this.#node.store.transact(transaction, options, answer)
+    this.#node.store.transact(transaction, options, callback)
   }
 
-  #call<Request, Answer extends { readonly kind: string }>(
-    send: Send<Request, Answer>,
+  #call<Request, Reply extends { readonly kind: string }>(
+    send: Send<Request, Reply>,
     request: Request,
-    answer: (answer: Answer) => void,
+    callback: (reply: Reply) => void,
     options = this.#options,
-    refusedAtMs?: number
+    rejectedAtMs?: number
   ): void {
     send(request, options, (given) => {
-      if (!isFailed(given)) return answer(given)
+      if (!isFailed(given)) return callback(given)
       const { code } = given.detail
-      if (code === 'no_quorum' || code === 'write_unknown') this.presence.heldUp()
-      if (code !== 'overloaded' && code !== 'not_ready') return answer(given)
+      if (code === 'no_quorum' || code === 'write_unknown') this.presence.recordDelay()
+      if (code !== 'overloaded' && code !== 'not_ready') return callback(given)
       const nowMs = performance.now()
-      const waitedMs = nowMs - (refusedAtMs ?? nowMs)
-      if (waitedMs >= this.timeoutMs || this.presence.isAbandoned) return answer(given)
+      const waitedMs = nowMs - (rejectedAtMs ?? nowMs)
+      if (waitedMs >= this.timeoutMs || this.presence.isAbandoned) return callback(given)
       // Reduced in steps of one second, because the gateway keeps one list for each timeout in use.
       const timeoutMs = this.timeoutMs - 1000 * Math.floor(waitedMs / 1000)
       setTimeout(
         () => {
-          this.#call(send, request, answer, { ...options, timeoutMs }, refusedAtMs ?? nowMs)
+          this.#call(send, request, callback, { ...options, timeoutMs }, rejectedAtMs ?? nowMs)
         },
         Math.min(RETRY_MS.max, waitedMs + RETRY_MS.first)
       )
@@ -173,17 +178,17 @@ export class PatientStore {
   }
 }
 
-const isFailed = (answer: { readonly kind: string }): answer is Failed => answer.kind === 'failed'
+const isFailed = (reply: { readonly kind: string }): reply is Failed => reply.kind === 'failed'
 
 /**
  * Fails a write whose client has left. Calls back asynchronously, or a lane with many such writes would recurse for
  * each.
  */
-function drop(answer: (answer: Failed) => void): void {
-  setImmediate(answer, { kind: 'failed', detail: CLIENT_LEFT })
+function drop(callback: (reply: Failed) => void): void {
+  setImmediate(callback, { kind: 'failed', detail: CLIENT_LEFT })
 }
 
-function asTransaction(plain: KvAnswer): TransactionAnswer {
+function asTransaction(plain: KvResponse): TransactionResponse {
   return plain.kind === 'failed'
     ? plain
     : { kind: 'committed', revision: NO_REVISION, results: plain.kind === 'set' ? SET_RESULTS : [plain], ageMsMax: 0 }

@@ -2,14 +2,14 @@
  * Tracks whether a connection's client is still there (`../DESIGN.md`, "Waiting for a master"). A socket cannot
  * distinguish a client that has gone from one that has half-closed and waits for its replies.
  */
-export class Presence {
+export class ClientDisconnectTracker {
   /** The client has closed or half-closed the connection. Its commands continue, but do not wait for a master. */
   hasLeft = false
   /** The client has left, and a command has failed or taken long. No further write is sent to the store. */
   isAbandoned = false
 
   /** Records that a command has failed or is taking long. */
-  heldUp(): void {
+  recordDelay(): void {
     this.isAbandoned = this.hasLeft
   }
 

@@ -14,15 +14,15 @@ const FIRST_GUESS_BYTES = WINDOW_BYTES / 16
  * reads.
  */
 export class ReadWindow {
-  readonly #underWay = new Set<Waiter>()
+  readonly #inFlight = new Set<Waiter>()
   #guessBytes = FIRST_GUESS_BYTES
-  readonly #window = new Semaphore(() => this.#underWay.size * this.#guessBytes < WINDOW_BYTES)
+  readonly #window = new Semaphore(() => this.#inFlight.size * this.#guessBytes < WINDOW_BYTES)
 
   /** Whether the read may begin. If so, `ended` must follow. If not, the reader is resumed later, and retries. */
-  enters(reader: Waiter): boolean {
-    if (this.#window.fits(0)) this.#underWay.add(reader)
+  tryEnter(reader: Waiter): boolean {
+    if (this.#window.fits(0)) this.#inFlight.add(reader)
     else this.#window.acquire(0, reader)
-    return this.#underWay.has(reader)
+    return this.#inFlight.has(reader)
   }
 
   /**
@@ -30,7 +30,7 @@ export class ReadWindow {
    * others must not wait for their timeouts a few at a time.
    */
   ended(reader: Waiter, { outcome, fetchedBytes }: Attempt): void {
-    if (!this.#underWay.delete(reader)) return
+    if (!this.#inFlight.delete(reader)) return
     if (outcome.kind === 'failed') this.#guessBytes = 0
     else if (fetchedBytes !== undefined) this.#guessBytes = Math.max(fetchedBytes, this.#guessBytes / 2)
     this.#window.wake()

@@ -1,6 +1,6 @@
 import type { Waiter } from '../../../base/index.js'
-import type { Slot } from '../../access/index.js'
-import type { Budget } from '../../../ports/index.js'
+import type { ConnectionPermit } from '../../access/index.js'
+import type { ResourceBudget } from '../../../ports/index.js'
 
 /** Each connection may hold this many bytes of replies, whatever the others hold. */
 const ALLOWANCE_BYTES = 16 * 1024
@@ -34,8 +34,8 @@ export interface ReplyOrder {
  */
 export class ReplyBudget {
   /** The reply budget that all connections share. */
-  readonly #shared: Budget
-  readonly #slot: Slot
+  readonly #shared: ResourceBudget
+  readonly #permit: ConnectionPermit
   readonly #waitMsMax: number
   readonly #replies: ReplyOrder
   #heldBytes = 0
@@ -48,7 +48,7 @@ export class ReplyBudget {
   /** The sequence number of the last command that has waited for too long. */
   #overdueOrder = -1
   /** The bytes that are set aside for reads that are being done again. */
-  readonly #promised = new Map<Waiter, number>()
+  readonly #reserved = new Map<Waiter, number>()
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
 
@@ -56,8 +56,8 @@ export class ReplyBudget {
    * @param waitMsMax after this many ms, a read whose reply is next stops waiting for other clients. It gets what
    * is left, or an error
    */
-  constructor(shared: Budget, slot: Slot, waitMsMax: number, replies: ReplyOrder) {
-    this.#slot = slot
+  constructor(shared: ResourceBudget, permit: ConnectionPermit, waitMsMax: number, replies: ReplyOrder) {
+    this.#permit = permit
     this.#waitMsMax = waitMsMax
     this.#shared = shared
     this.#replies = replies
@@ -77,7 +77,7 @@ export class ReplyBudget {
     const { held: heldBytes, max: bytesMax } = this.#shared
     if (this.#heldBytes + bytes <= ALLOWANCE_BYTES || heldBytes + bytes <= ANY_SHARE * bytesMax || this.#isClosed)
       return true
-    if (this.#shared.hasReserve(this.#slot.client, bytes)) return true
+    if (this.#shared.hasReserve(this.#permit.client, bytes)) return true
     // A reply of many parts must not wait for bytes that it holds itself. It continues until `canKeep` rejects a part.
     // A few small replies do not count as such.
     return (
@@ -92,7 +92,7 @@ export class ReplyBudget {
       bytes <= SMALL_REPLY_BYTES ||
       this.#heldBytes + bytes <= ALLOWANCE_BYTES ||
       this.#shared.held < this.#shared.max ||
-      this.#shared.hasReserve(this.#slot.client, bytes)
+      this.#shared.hasReserve(this.#permit.client, bytes)
     )
   }
 
@@ -107,19 +107,19 @@ export class ReplyBudget {
   /** Counts bytes, or stops counting them if the number is negative. */
   hold(bytes: number): void {
     this.#heldBytes += bytes
-    this.#slot.hold(this.#shared, bytes)
+    this.#permit.hold(this.#shared, bytes)
   }
 
-  /** Resumes `waiter` once `admits` holds. It must then call `tried` when its read has ended. */
+  /** Resumes `waiter` once `admits` holds. It must then call `onAttemptEnded` when its read has ended. */
   wait(order: number, bytes: number, waiter: Waiter): void {
     if (this.#waiting.push({ order, bytes, waiter, sinceMs: performance.now() }) === 1) this.#replies.changed()
     this.#recheckLater()
   }
 
-  tried(waiter: Waiter): void {
-    if (this.#promised.size === 0) return
-    this.hold(-(this.#promised.get(waiter) ?? 0))
-    this.#promised.delete(waiter)
+  onAttemptEnded(waiter: Waiter): void {
+    if (this.#reserved.size === 0) return
+    this.hold(-(this.#reserved.get(waiter) ?? 0))
+    this.#reserved.delete(waiter)
   }
 
   /** To be called when replies have been sent. Resumes the reads that fit now, oldest first. */
@@ -133,15 +133,15 @@ export class ReplyBudget {
         this.#waiting.push(...waiting.slice(at))
         return this.#recheckLater()
       }
-      this.#promised.set(waiter, bytes)
+      this.#reserved.set(waiter, bytes)
       this.hold(bytes)
       waiter.resume()
     }
   }
 
   /** Whether this read was resumed, and so has its bytes reserved. */
-  isPromised(waiter: Waiter): boolean {
-    return this.#promised.has(waiter)
+  isReserved(waiter: Waiter): boolean {
+    return this.#reserved.has(waiter)
   }
 
   /** The client is gone. Its commands continue, and their replies are dropped at once. */

@@ -3,15 +3,15 @@ import { bucketOf, tagOf } from '../../../core/placement/index.js'
 import { OK } from '../../../core/programs/index.js'
 import type { ErrorReply } from '../../../core/programs/index.js'
 import { isTextKey } from '../../../ports/index.js'
-import type { KvAnswer } from '../../../ports/index.js'
+import type { KvResponse } from '../../../ports/index.js'
 import { failureReply, isTransient } from '../errors.js'
 import type { Job } from './batch.js'
-import type { Lane } from './lane.js'
+import type { CommandLane } from './lane.js'
 
 /** The most `SET`s in a burst. */
 export const SET_BURST_COUNT_MAX = 128
 /** Stands for the bucket of a `SET` that has its reply. */
-const ANSWERED = -1
+const REPLIED = -1
 
 /**
  * The buckets of these keys of database 0, or undefined if they cannot be a burst: one is not text, or two have to keep
@@ -42,7 +42,7 @@ export class SetBurst {
   readonly #ended: (failure: ErrorReply | undefined) => void
   #openCount: number
   /** The lanes of later commands, by their ids, which are buckets. */
-  #waiting: Map<Lane['id'], Lane> | undefined
+  #waiting: Map<CommandLane['id'], CommandLane> | undefined
   #failure: ErrorReply | undefined
 
   /**
@@ -60,24 +60,24 @@ export class SetBurst {
   begin(keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly Job[]): void {
     const { store } = jobs[0] as Job
     for (let at = 0; at < jobs.length; at++) {
-      store.write({ op: 'set', key: keys[at] as Buffer, value: values[at] as Buffer }, (answer) => {
-        this.#answered(at, jobs[at] as Job, answer)
+      store.write({ op: 'set', key: keys[at] as Buffer, value: values[at] as Buffer }, (reply) => {
+        this.#onWriteResult(at, jobs[at] as Job, reply)
       })
     }
   }
 
   /** Whether a new lane has to wait. If so, the burst resumes it. */
-  holdsBack(lane: Lane): boolean {
+  holdsBack(lane: CommandLane): boolean {
     if (!this.#buckets.includes(lane.id)) return false
     this.#waiting ??= new Map()
     this.#waiting.set(lane.id, lane)
     return true
   }
 
-  #answered(at: number, job: Job, answer: KvAnswer): void {
+  #onWriteResult(at: number, job: Job, reply: KvResponse): void {
     const bucket = this.#buckets[at] as number
-    const failure = answer.kind === 'failed' ? failureReply(answer.detail) : undefined
-    this.#buckets[at] = ANSWERED
+    const failure = reply.kind === 'failed' ? failureReply(reply.detail) : undefined
+    this.#buckets[at] = REPLIED
     if (failure !== undefined && (this.#failure === undefined || isTransient(failure))) this.#failure = failure
     job.done(failure ?? OK)
     if (--this.#openCount === 0) this.#ended(this.#failure)

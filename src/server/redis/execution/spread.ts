@@ -2,11 +2,11 @@ import { errorReply, isError } from '../../../core/programs/index.js'
 import type { ErrorReply } from '../../../core/programs/index.js'
 import { mayHaveChanged, WRONG_TYPE_REPLY } from '../errors.js'
 import type { Reply } from '../resp/outgoing.js'
-import type { Action, Spread } from './action.js'
+import type { Action, FanOut } from './action.js'
 import type { Job } from './batch.js'
 
 /** A job whose reply may be made of many parts, which all take memory until the last has come. */
-export interface WholeJob extends Job {
+export interface CompositeJob extends Job {
   /** Counts a part of the reply. @returns the part, or an error if there is no capacity for it */
   keep(part: Reply): Reply
 }
@@ -18,36 +18,36 @@ export const WINDOW_KEY_COUNT = 1024
  * Divides a command into one job for each key. `enter` gets the jobs of the first window at once, and those of the next
  * when these are done. After an error, no further window is begun.
  */
-export function spreadJobs(
-  whole: WholeJob,
+export function fanOutJobs(
+  parent: CompositeJob,
   { keys, isWrite }: Action,
-  spread: Spread,
-  enter: (jobs: WholeJob[], isFirst: boolean) => void
+  fanOut: FanOut,
+  enter: (jobs: CompositeJob[], isFirst: boolean) => void
 ): void {
   const replies: Reply[] = []
-  const keep = (part: Reply): Reply => whole.keep(part)
+  const keep = (part: Reply): Reply => parent.keep(part)
   let [missingCount, hasFailed] = [0, false]
-  const jobAt = (at: number): WholeJob => ({
-    store: whole.store,
-    protocol: whole.protocol,
-    actions: [spread.part(at)],
+  const jobAt = (at: number): CompositeJob => ({
+    store: parent.store,
+    protocol: parent.protocol,
+    actions: [fanOut.part(at)],
     watched: undefined,
-    order: whole.order,
-    sinceMs: whole.sinceMs,
+    order: parent.order,
+    sinceMs: parent.sinceMs,
     keep,
     done: (reply) => {
       // Only a part of `MGET` can find the wrong type.
       replies[at] = keep(isError(reply) && reply.text === WRONG_TYPE_REPLY.text ? null : reply)
       hasFailed ||= isError(replies[at])
       if (--missingCount > 0) return
-      if (hasFailed) whole.done(errorOf(replies, keys.length, isWrite))
-      else if (replies.length === keys.length) whole.done(spread.merge(replies))
+      if (hasFailed) parent.done(errorOf(replies, keys.length, isWrite))
+      else if (replies.length === keys.length) parent.done(fanOut.merge(replies))
       else beginWindow()
     }
   })
   const beginWindow = (): void => {
     const from = replies.length
-    const jobs: WholeJob[] = []
+    const jobs: CompositeJob[] = []
     while (jobs.length < WINDOW_KEY_COUNT && replies.length < keys.length) jobs.push(jobAt(replies.push(null) - 1))
     missingCount = jobs.length
     enter(jobs, from === 0)

@@ -66,12 +66,12 @@ export class WriteBudget {
    * A slow write lowers the limit to what would have taken the target time. A quick one raises it towards that, to at
    * most twice what was in flight.
    */
-  end({ cost, totalCost, beganMs }: Write, isAnswered: boolean, nowMs: number): void {
+  end({ cost, totalCost, beganMs }: Write, hasReply: boolean, nowMs: number): void {
     this.#cost -= cost
     this.#lastEndMs = nowMs
     const speed = this.#targetMs / (nowMs - beganMs)
     if (speed < 1) this.#costMax = Math.max(COST_MIN, Math.min(this.#costMax, totalCost * speed))
-    else if (isAnswered) this.#costMax = Math.max(this.#costMax, totalCost * Math.min(2, speed))
+    else if (hasReply) this.#costMax = Math.max(this.#costMax, totalCost * Math.min(2, speed))
   }
 }
 
@@ -81,7 +81,7 @@ export class WriteBudget {
  */
 export class WriteWindow {
   readonly #budget: WriteBudget
-  readonly #underWay = new Map<Waiter, Write>()
+  readonly #inFlight = new Map<Waiter, Write>()
   /** Holds the cost of the writes that are in flight. */
   readonly #window = new Semaphore((cost) => this.#isReleasing || this.#budget.admits(cost))
   #isReleasing = false
@@ -104,14 +104,14 @@ export class WriteWindow {
 
   /** Counts the writer's batch as in flight. The caller must call `ended` afterwards. */
   begin(writer: Waiter, jobs: readonly Job[]): void {
-    this.#underWay.set(writer, this.open(costOf(jobs)))
+    this.#inFlight.set(writer, this.open(costOf(jobs)))
   }
 
   /** Completes the writer's batch. Ignores a writer that has not begun. */
   ended(writer: Waiter, outcome: Outcome): void {
-    const write = this.#underWay.get(writer)
+    const write = this.#inFlight.get(writer)
     if (write === undefined) return
-    this.#underWay.delete(writer)
+    this.#inFlight.delete(writer)
     this.close(write, outcome.kind === 'replies', outcome.kind === 'failed' ? outcome.reply : undefined)
   }
 
@@ -126,9 +126,9 @@ export class WriteWindow {
    * Completes a write. A failure releases all waiting writes: without a quorum, they must not wait for their timeouts a
    * few at a time.
    */
-  close(write: Write, isAnswered: boolean, failure: ErrorReply | undefined): void {
+  close(write: Write, hasReply: boolean, failure: ErrorReply | undefined): void {
     if (this.#window.held === write.cost) this.#budget.writerCount--
-    this.#budget.end(write, isAnswered, performance.now())
+    this.#budget.end(write, hasReply, performance.now())
     this.#isReleasing ||= failure !== undefined && isTransient(failure)
     this.#window.release(write.cost)
     if (this.#window.waitingCount === 0) this.#isReleasing = false

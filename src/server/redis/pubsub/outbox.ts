@@ -1,6 +1,6 @@
 /** Writes messages to the sockets of subscribers, and bounds those that they have not read (`../DESIGN.md`). */
 import type { Socket } from 'node:net'
-import type { Gate } from '../../access/index.js'
+import type { Authenticator } from '../../access/index.js'
 import type { Part } from './encoding.js'
 
 /** An outbox with this many bytes is written without waiting for the end of the event loop's pass. */
@@ -16,26 +16,26 @@ interface Unsent {
 }
 
 /** Flushes the outboxes of all subscribers of a node, and bounds their total memory. */
-export class Outboxes {
+export class OutboxManager {
   readonly bytesMax: number
   /** The memory of unread messages, in bytes. A chunk counts once, however many subscribers wait for it. */
   heldBytes = 0
   /** How many subscribers were disconnected for being too slow, since the start. */
-  cutCount = 0
+  disconnectCount = 0
   /** The outboxes that have unsent chunks. */
-  readonly behind = new Set<Outbox>()
-  readonly #gate: Gate
+  readonly behind = new Set<SubscriberOutbox>()
+  readonly #gate: Authenticator
   readonly #holderCounts = new Map<Uint8Array, number>()
-  #due: Outbox[] = []
+  #due: SubscriberOutbox[] = []
   #lastParts: readonly Part[] = []
   #lastChunks: readonly Uint8Array[] = []
 
-  constructor(bytesMax: number, gate: Gate) {
+  constructor(bytesMax: number, gate: Authenticator) {
     this.bytesMax = bytesMax
     this.#gate = gate
   }
 
-  sendSoon(outbox: Outbox): void {
+  sendSoon(outbox: SubscriberOutbox): void {
     if (this.#due.push(outbox) === 1) setImmediate(this.#sendDue)
   }
 
@@ -79,7 +79,7 @@ export class Outboxes {
   }
 
   /** Disconnects the subscribers that are furthest behind, until the others fit. */
-  keepLimit(): void {
+  enforceLimit(): void {
     if (this.heldBytes <= this.bytesMax) return
     for (const outbox of [...this.behind].sort((a, b) => b.unsentBytes - a.unsentBytes)) {
       if (this.heldBytes <= this.bytesMax) return
@@ -87,8 +87,8 @@ export class Outboxes {
     }
   }
 
-  cut(outbox: Outbox): void {
-    this.cutCount++
+  cut(outbox: SubscriberOutbox): void {
+    this.disconnectCount++
     this.#gate.log.write('warn', 'a redis subscriber that reads too slowly is disconnected', {
       unreadBytes: outbox.unsentBytes
     })
@@ -97,21 +97,21 @@ export class Outboxes {
 }
 
 /** Buffers the messages for one subscriber. Each is written in full, so none is interleaved with a reply. */
-export class Outbox {
+export class SubscriberOutbox {
   /** The bytes of messages that are held back, or in the socket's buffer. */
   unsentBytes = 0
   readonly #socket: Socket
-  readonly #all: Outboxes
+  readonly #all: OutboxManager
   readonly #unsent = new Set<Unsent>()
   #parts: Part[] = []
   #partBytes = 0
   #isDue = false
   /** The writes that are held back. Defined only between `hold` and `release`. */
   #held: Unsent[] | undefined
-  /** Since when `checkPace` has seen this outbox above the soft limit. */
+  /** Since when `checkBacklog` has seen this outbox above the soft limit. */
   #behindSinceMs = Infinity
 
-  constructor(socket: Socket, all: Outboxes) {
+  constructor(socket: Socket, all: OutboxManager) {
     this.#socket = socket
     this.#all = all
   }
@@ -148,7 +148,7 @@ export class Outbox {
       else this.#held.push(unsent)
       if (this.#held !== undefined || this.#socket.writableLength > 0) this.#count(unsent, 1)
     }
-    this.#all.keepLimit()
+    this.#all.enforceLimit()
   }
 
   /** Keeps messages back until `release`. */
@@ -163,7 +163,7 @@ export class Outbox {
   }
 
   /** Disconnects the client if it has been far behind for `msMax`. */
-  checkPace(nowMs: number, msMax: number): void {
+  checkBacklog(nowMs: number, msMax: number): void {
     if (this.unsentBytes > SOFT_SHARE * this.#all.bytesMax) this.#behindSinceMs = Math.min(this.#behindSinceMs, nowMs)
     if (nowMs - this.#behindSinceMs >= msMax) this.#all.cut(this)
   }

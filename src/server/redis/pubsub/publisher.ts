@@ -1,5 +1,5 @@
 import { bytesOf } from '../../../core/programs/index.js'
-import type { CallOptions, Publication, PublishAnswer } from '../../../ports/index.js'
+import type { CallOptions, Publication, PublishResponse } from '../../../ports/index.js'
 import type { ProgramMessage } from '../../../../protocols/kv/index.js'
 import { CLIENT_LEFT, failureReply } from '../errors.js'
 import type { PendingCommand, ReplyQueue } from '../reply-queue.js'
@@ -15,7 +15,7 @@ const MESSAGE_OVERHEAD_BYTES = 300
 /** A message of a script or transaction that is committed. */
 export interface CommittedMessage {
   readonly publication: Publication
-  settle(result: PublishAnswer): void
+  settle(result: PublishResponse): void
 }
 
 /**
@@ -32,7 +32,7 @@ interface Committed extends Unpublished {
 
 type Waiting = { readonly pending: PendingCommand; readonly publication: Publication } | Committed
 
-export const publishReply = (result: PublishAnswer): Reply =>
+export const publishReply = (result: PublishResponse): Reply =>
   result.kind === 'published' ? result.receiverCount : failureReply(result.detail)
 
 const isOther = ({ name }: PendingCommand): boolean => name !== 'publish' && name !== 'spublish'
@@ -62,7 +62,7 @@ export class Publisher {
   }
 
   add(pending: PendingCommand, publication: Publication): void {
-    const isNext = this.#replies.unansweredCount === this.#begunCount + 1
+    const isNext = this.#replies.pendingCount === this.#begunCount + 1
     if (isNext && !this.#session.presence.isAbandoned) this.#begin(pending, publication)
     else this.#waiting.push({ pending, publication })
   }
@@ -88,7 +88,7 @@ export class Publisher {
 
   /** Counts a script's message against its client's rates. A failure is logged: the reply may hold a popped element. */
   admitScriptMessage({ isShard, channel, payload }: ProgramMessage): CommittedMessage {
-    this.#session.slot.client.countScriptMessage(channel.length + payload.length)
+    this.#session.permit.client.countScriptMessage(channel.length + payload.length)
     return {
       publication: { kind: isShard ? 'shard' : 'channel', channel: bytesOf(channel), payload: bytesOf(payload) },
       settle: (result) => {
@@ -105,7 +105,7 @@ export class Publisher {
     const commits = this.#server.unpublished.values()
     let oldest = commits.next().value
     for (let next = this.#findReady(); next !== undefined; next = this.#findReady()) {
-      if (slice.isOver) return this.#session.slot.awaitSlice(this.proceed, 'wait')
+      if (slice.isOver) return this.#session.permit.awaitSlice(this.proceed, 'wait')
       const sinceMs = performance.now()
       // Earlier commits of other connections go first, or a subscriber's last message could be an outdated one.
       if (oldest === undefined || !('messages' in next)) this.#advance()
@@ -118,7 +118,7 @@ export class Publisher {
   #findReady(): Waiting | undefined {
     const next = this.#isThrottled ? undefined : this.#waiting[0]
     if (next === undefined || next.pending.order <= this.#readyOrder) return next
-    this.#readyOrder = this.#replies.firstUnanswered(isOther)?.order ?? this.#replies.nextOrder - 1
+    this.#readyOrder = this.#replies.firstPending(isOther)?.order ?? this.#replies.nextOrder - 1
     return next.pending.order <= this.#readyOrder ? next : undefined
   }
 

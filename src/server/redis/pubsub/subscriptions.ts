@@ -1,4 +1,4 @@
-import type { Gate, Principal, Slot } from '../../access/index.js'
+import type { Authenticator, Principal, ConnectionPermit } from '../../access/index.js'
 import type { ErrorReply, Protocol } from '../../../core/programs/index.js'
 import type { GapCause, Publication, PubSubApi, Requester, Subscriber, Topic, TopicKind } from '../../../ports/index.js'
 import { failureReply } from '../errors.js'
@@ -6,17 +6,17 @@ import { EncodedReply } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { latin1 } from '../resp/reply-writer.js'
 import { confirmation, LETTERS, messageBody, messageHead } from './encoding.js'
-import type { Outbox } from './outbox.js'
+import type { SubscriberOutbox } from './outbox.js'
 
 /** What subscriptions need of their connection. `Session` implements it. */
 interface Owner {
-  readonly slot: Slot
+  readonly permit: ConnectionPermit
   readonly principal: Principal
   readonly protocol: Protocol
 }
 
 /** A command that runs alone. */
-interface Answering {
+interface ReplyingCommand {
   reserve(bytes: number): ErrorReply | undefined
   done(reply: Reply): void
 }
@@ -24,8 +24,8 @@ interface Answering {
 const topicOf = (kind: TopicKind, name: string): Topic => ({ kind, name: Buffer.from(name, 'latin1') })
 
 /** The channels and patterns of one connection. */
-export class Subscriptions implements Subscriber {
-  readonly outbox: Outbox
+export class SubscriptionManager implements Subscriber {
+  readonly outbox: SubscriberOutbox
   /** The subscribed names by kind, as Latin-1 strings. */
   readonly names: Readonly<Record<TopicKind, Set<string>>> = {
     channel: new Set(),
@@ -34,13 +34,13 @@ export class Subscriptions implements Subscriber {
   }
   readonly #owner: Owner
   readonly #pubsub: PubSubApi
-  readonly #gate: Gate
+  readonly #gate: Authenticator
   /** The topics of a `SUBSCRIBE` whose reply is not written yet. */
-  #unconfirmed: { readonly kind: TopicKind; readonly names: ReadonlySet<string>; isAnswered: boolean } | undefined
-  #cancelLapseCheck: (() => void) | undefined
+  #unconfirmed: { readonly kind: TopicKind; readonly names: ReadonlySet<string>; hasReply: boolean } | undefined
+  #cancelInvalidationCheck: (() => void) | undefined
   #isClosed = false
 
-  constructor(owner: Owner, outbox: Outbox, pubsub: PubSubApi, gate: Gate) {
+  constructor(owner: Owner, outbox: SubscriberOutbox, pubsub: PubSubApi, gate: Authenticator) {
     this.#owner = owner
     this.outbox = outbox
     this.#pubsub = pubsub
@@ -48,7 +48,7 @@ export class Subscriptions implements Subscriber {
   }
 
   get requester(): Requester {
-    return this.#owner.slot.requester
+    return this.#owner.permit.requester
   }
 
   get isEmpty(): boolean {
@@ -82,28 +82,28 @@ export class Subscriptions implements Subscriber {
     this.close()
   }
 
-  subscribe(kind: TopicKind, args: readonly Buffer[], command: Answering): void {
+  subscribe(kind: TopicKind, args: readonly Buffer[], command: ReplyingCommand): void {
     if (this.#isClosed) return command.done([])
     const { reply, changed } = this.#plan(kind, args.map(latin1), 'subscribe')
-    const refusal = command.reserve(reply.bytes.length)
-    if (refusal !== undefined || changed.size === 0) return command.done(refusal ?? reply)
-    const unconfirmed = (this.#unconfirmed = { kind, names: changed, isAnswered: false as boolean })
+    const rejection = command.reserve(reply.bytes.length)
+    if (rejection !== undefined || changed.size === 0) return command.done(rejection ?? reply)
+    const unconfirmed = (this.#unconfirmed = { kind, names: changed, hasReply: false as boolean })
     for (const name of changed) this.names[kind].add(name)
-    this.#checkLapse()
+    this.#checkInvalidation()
     const topics = [...changed].map((name) => topicOf(kind, name))
     this.#pubsub.subscribe(this, topics, (failure) => {
       if (failure !== undefined) this.#forget(kind, changed)
-      unconfirmed.isAnswered = true
+      unconfirmed.hasReply = true
       command.done(failure === undefined ? reply : failureReply(failure.detail))
     })
   }
 
   /** @param args none means all of this kind */
-  unsubscribe(kind: TopicKind, args: readonly Buffer[], command: Answering): void {
+  unsubscribe(kind: TopicKind, args: readonly Buffer[], command: ReplyingCommand): void {
     const names = args.length > 0 ? args.map(latin1) : [...this.names[kind]]
     const { reply, changed } = this.#plan(kind, names, 'unsubscribe')
-    const refusal = command.reserve(reply.bytes.length)
-    if (refusal !== undefined || changed.size === 0) return command.done(refusal ?? reply)
+    const rejection = command.reserve(reply.bytes.length)
+    if (rejection !== undefined || changed.size === 0) return command.done(rejection ?? reply)
     this.#forget(kind, changed)
     const topics = [...changed].map((name) => topicOf(kind, name))
     this.#pubsub.unsubscribe(this, topics, () => {
@@ -112,26 +112,26 @@ export class Subscriptions implements Subscriber {
   }
 
   /** To be called when the replies that were ready have been written. */
-  repliesWritten(): void {
-    if (this.#unconfirmed?.isAnswered !== true) return
+  onRepliesWritten(): void {
+    if (this.#unconfirmed?.hasReply !== true) return
     this.#unconfirmed = undefined
     this.outbox.release()
   }
 
   /** To be called after an `AUTH`. The connection stays only if its new permissions cover all its topics. */
-  rightsChanged(): void {
+  onPermissionsChanged(): void {
     if (this.isEmpty) return
     for (const kind of Object.keys(this.names) as TopicKind[])
       for (const name of this.names[kind])
-        if (this.#owner.principal.topicProblem('read', topicOf(kind, name)) !== undefined) return this.ended()
-    this.#checkLapse()
+        if (this.#owner.principal.authorizeTopic('read', topicOf(kind, name)) !== undefined) return this.ended()
+    this.#checkInvalidation()
   }
 
   /** Ends all subscriptions without a reply. */
   clear(): void {
     if (this.isEmpty) return
     for (const names of Object.values(this.names)) names.clear()
-    this.#checkLapse()
+    this.#checkInvalidation()
     this.#pubsub.unsubscribe(this, 'all')
   }
 
@@ -143,12 +143,14 @@ export class Subscriptions implements Subscriber {
 
   #forget(kind: TopicKind, names: ReadonlySet<string>): void {
     for (const name of names) this.names[kind].delete(name)
-    this.#checkLapse()
+    this.#checkInvalidation()
   }
 
-  #checkLapse(): void {
-    this.#cancelLapseCheck?.()
-    this.#cancelLapseCheck = this.isEmpty ? undefined : this.#gate.whenLapsed(this.#owner.principal, this.ended)
+  #checkInvalidation(): void {
+    this.#cancelInvalidationCheck?.()
+    this.#cancelInvalidationCheck = this.isEmpty
+      ? undefined
+      : this.#gate.whenInvalidated(this.#owner.principal, this.ended)
   }
 
   /** The reply, with one confirmation for each name, and the names that the command adds or removes. */

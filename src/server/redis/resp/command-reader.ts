@@ -1,5 +1,5 @@
 import { VALUE_BYTES_MAX } from '../../../ports/index.js'
-import { copies } from './copies.js'
+import { copyBuffers } from './copies.js'
 import { isHttpLine, splitInline } from './inline-command.js'
 import { scanGets, scanSets } from './runs.js'
 
@@ -147,7 +147,7 @@ export class CommandReader {
     if (end < 0) return undefined
     const sizeBytes = end - this.#at + keys.length * ARGUMENT_OVERHEAD_BYTES
     this.#at = end
-    const run = { keys: keys.length > 0 && this.#isChunkTooLargeFor(sizeBytes) ? copies(keys) : keys, sizeBytes }
+    const run = { keys: keys.length > 0 && this.#isChunkTooLargeFor(sizeBytes) ? copyBuffers(keys) : keys, sizeBytes }
     if (keys.length === 0 || !this.hasUnread) this.#keepOnlyRest()
     return run
   }
@@ -185,7 +185,7 @@ export class CommandReader {
     let [from, bytes] = [args.length, 0]
     while (args[from - 1]?.buffer === buffer && bytes < buffer.byteLength / 4)
       bytes += (args[--from] as Buffer).length + ARGUMENT_OVERHEAD_BYTES
-    if (bytes > 0 && bytes < buffer.byteLength / 4) args.push(...copies(args.splice(from)))
+    if (bytes > 0 && bytes < buffer.byteLength / 4) args.push(...copyBuffers(args.splice(from)))
   }
 
   #step(): Input | undefined {
@@ -247,18 +247,18 @@ export class CommandReader {
 
   #grow(size: number): void {
     const sizeBytes = this.#sizeBytes + size + ARGUMENT_OVERHEAD_BYTES
-    const problem = this.#problem(size, sizeBytes)
-    if (problem === undefined) this.#sizeBytes = sizeBytes
-    else if (problem === 'wait') this.#awaitsBudget = true
+    const error = this.#checkLimits(size, sizeBytes)
+    if (error === undefined) this.#sizeBytes = sizeBytes
+    else if (error === 'wait') this.#awaitsBudget = true
     else {
-      this.#skipReason = problem
+      this.#skipReason = error
       this.#skippedName = nameOf(this.#args)
       this.#args = []
       this.#sizeBytes = 0
     }
   }
 
-  #problem(argumentBytes: number, commandBytes: number): ReturnType<CommandBudget> {
+  #checkLimits(argumentBytes: number, commandBytes: number): ReturnType<CommandBudget> {
     // A name is always kept. Otherwise `EXEC` and `DISCARD` could be skipped, and the connection would stay in its
     // transaction.
     if (this.#args.length === 0 && argumentBytes <= NAME_BYTES_MAX) return undefined

@@ -26,7 +26,7 @@ function sharesMachine(self: MemberReport, other: MemberReport): boolean {
   return other.multiaddrs.every((each) => isLoopbackMultiaddr(each as Multiaddr) || own.has(hostOf(each)))
 }
 
-export class Addresses {
+export class NodeAddressResolver {
   /** This node's address, as the client can reach it. */
   readonly own: Address
   readonly #self: MemberReport | undefined

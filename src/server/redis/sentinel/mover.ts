@@ -14,13 +14,13 @@ const REPLIES_CHECK_MS = 10
  * Closes the connections of a node that no longer serves, if their clients can fail over to another node. Each command
  * that was read gets its reply first. A client that comes back knows no other node, and may stay.
  */
-export class Mover {
+export class ClientRedirector {
   readonly #server: ServerState
   readonly #connections: ReadonlySet<Connection>
   readonly #log: Logger
   /** Whether this node has been ready. Clients that wait for it to become ready are not disconnected. */
   #wasReady = false
-  #isAsking = false
+  #isSurveying = false
   /**
    * How many checks in a row have found a better node for the clients. When a quorum returns, one node is ready before
    * the others.
@@ -36,7 +36,7 @@ export class Mover {
   }
 
   async check(): Promise<void> {
-    const { node, options, outlooks, isDraining } = this.#server
+    const { node, options, readinessCache, isDraining } = this.#server
     if (node.readiness().ready) {
       this.#wasReady = true
       if (!node.members().some(({ self, leaving }) => self && leaving)) {
@@ -45,10 +45,10 @@ export class Mover {
         return
       }
     }
-    if (!(this.#wasReady || isDraining) || this.#isAsking || this.#remaining().length === 0) return
-    this.#isAsking = true
-    const { place } = await outlooks.surveyed()
-    this.#isAsking = false
+    if (!(this.#wasReady || isDraining) || this.#isSurveying || this.#remaining().length === 0) return
+    this.#isSurveying = true
+    const { place } = await readinessCache.getFresh()
+    this.#isSurveying = false
     this.#elsewhereCount = place === 'here' ? 0 : this.#elsewhereCount + 1
     if (this.#elsewhereCount < (isDraining ? 1 : 2)) return
     const isFirst = this.#move === undefined

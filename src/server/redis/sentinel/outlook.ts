@@ -12,7 +12,7 @@ const USABLE_MS = 5000
  */
 const SURVEY_WAIT_MS = 200
 
-export interface Outlook {
+export interface ClusterReadiness {
   /** Undefined while the node is starting. */
   readonly self: MemberReport | undefined
   /** The other members that are ready and not leaving, by name. */
@@ -26,12 +26,12 @@ export interface Outlook {
   readonly place: 'here' | 'ready' | 'unseen'
 }
 
-/** @param surveyed undefined if no recent survey has ended. Connected members then count as ready */
-export function outlookOf(
+/** @param getFresh undefined if no recent survey has ended. Connected members then count as ready */
+export function computeReadiness(
   isReady: boolean,
   members: readonly MemberReport[],
   surveyed: readonly SurveyedMember[] | undefined
-): Outlook {
+): ClusterReadiness {
   const self = members.find((member) => member.self)
   const said = new Map(surveyed?.map(({ peer, ready }) => [peer, ready]))
   const [ready, unseen]: [MemberReport[], MemberReport[]] = [[], []]
@@ -40,10 +40,10 @@ export function outlookOf(
     if (member.self || member.memberId === undefined || member.revoked) continue
     if (member.health === 'left' || member.isDown === true) continue
     const presumed = member.reached === false ? undefined : true
-    const answer = member.health !== 'alive' ? undefined : surveyed === undefined ? presumed : said.get(member.peer)
-    if (answer === undefined) unseen.push(member)
+    const reply = member.health !== 'alive' ? undefined : surveyed === undefined ? presumed : said.get(member.peer)
+    if (reply === undefined) unseen.push(member)
     else seenCount++
-    if (answer === true && !member.leaving) ready.push(member)
+    if (reply === true && !member.leaving) ready.push(member)
   }
   const isCutOff = unseen.length > seenCount || self?.replicas === undefined
   const isServing = isReady && self?.leaving !== true
@@ -57,7 +57,7 @@ interface Survey {
 }
 
 /** Caches which members are ready. Surveys them only on demand, and at most once a second. */
-export class Outlooks {
+export class ReadinessCache {
   readonly #node: RedisNode
   #last: { readonly members: readonly SurveyedMember[]; readonly atMs: number } | undefined
   #survey: Survey | undefined
@@ -67,24 +67,28 @@ export class Outlooks {
   }
 
   /** Returns the readiness for a client's query, waiting at most `SURVEY_WAIT_MS` for a survey. */
-  async quick(): Promise<Outlook> {
+  async getCached(): Promise<ClusterReadiness> {
     await this.#refresh()?.waited
-    return this.#outlook()
+    return this.#currentReadiness()
   }
 
   /** Returns the readiness after waiting for a fresh survey, which takes up to a second. */
-  async surveyed(): Promise<Outlook> {
+  async getFresh(): Promise<ClusterReadiness> {
     await this.#refresh()?.ended
-    return this.#outlook()
+    return this.#currentReadiness()
   }
 
   get #ageMs(): number {
     return performance.now() - (this.#last?.atMs ?? -Infinity)
   }
 
-  #outlook(): Outlook {
+  #currentReadiness(): ClusterReadiness {
     const node = this.#node
-    return outlookOf(node.readiness().ready, node.members(), this.#ageMs < USABLE_MS ? this.#last?.members : undefined)
+    return computeReadiness(
+      node.readiness().ready,
+      node.members(),
+      this.#ageMs < USABLE_MS ? this.#last?.members : undefined
+    )
   }
 
   #refresh(): Survey | undefined {

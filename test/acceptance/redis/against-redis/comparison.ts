@@ -32,7 +32,7 @@ const sorted = (reply: string, width: number): string =>
   headOf(reply) + elementsOf(decodeReply(reply), width).sort().join('')
 
 /** Cursors differ between the servers, so only complete scans are compared. */
-function scanned(reply: string, [name = '', , cursor]: Words): string {
+function normalizeScan(reply: string, [name = '', , cursor]: Words): string {
   const [next, found] = decodeReply(reply) as [string, string[]]
   if (cursor !== '0' || next !== '0') return ''
   // Here Redis prints a large score in two ways, depending on the size of the set.
@@ -45,7 +45,7 @@ function scanned(reply: string, [name = '', , cursor]: Words): string {
  * Reduces a random sample to its deterministic properties: its shape, that it is drawn from the listing, and that a
  * positive count yields no duplicates.
  */
-function drawn(reply: string, words: Words, listing: string): string {
+function normalizeSample(reply: string, words: Words, listing: string): string {
   const isPaired = words.length === 4
   const all = elementsOf(decodeReply(listing), /^s/i.test(words[0] ?? '') ? 1 : 2)
   const found = elementsOf(decodeReply(reply), isPaired ? 2 : 1)
@@ -55,7 +55,7 @@ function drawn(reply: string, words: Words, listing: string): string {
 }
 
 /** @param listing the same server's reply to the command before */
-function canonical(given: string, words: Words, listing: string, keepsOrder: boolean): string {
+function normalizeReply(given: string, words: Words, listing: string, keepsOrder: boolean): string {
   const name = words[0]?.toLowerCase() ?? ''
   // Redis gives this error by mistake for `1-*` if no sequence number is left in that millisecond.
   if (name === 'xadd' && given === '-ERR Elements are too large to be stored\r\n') return `-${ID_TOO_SMALL}\r\n`
@@ -66,14 +66,14 @@ function canonical(given: string, words: Words, listing: string, keepsOrder: boo
   const reply = /^b?z/.test(name) ? given.replaceAll('$2\r\n-0\r\n', '$1\r\n0\r\n').replaceAll(',-0\r', ',0\r') : given
   if (/^s(?:members|inter|union|diff)$/.test(name)) return sorted(reply, 1)
   if (/^h(?:getall|keys|vals)$/.test(name)) return keepsOrder ? reply : sorted(reply, name === 'hgetall' ? 2 : 1)
-  if (/^[hsz]scan$/.test(name)) return scanned(reply, words)
-  if (/^(?:spop|.rand.*)$/.test(name)) return drawn(given, words, listing)
+  if (/^[hsz]scan$/.test(name)) return normalizeScan(reply, words)
+  if (/^(?:spop|.rand.*)$/.test(name)) return normalizeSample(given, words, listing)
   if (name === 'xadd' && words.includes('*')) return reply.replace(/^\$1[56]\r\n\d{13}-\d+/, 'now')
   return name === 'xinfo' ? reply.replace(/(radix-tree-\w+\r\n):\d+/g, '$1') : reply
 }
 
 /** Replaces each executed transaction's `EXEC` with its commands and their replies. */
-export function unpacked(exchanges: readonly Exchange[]): Exchange[] {
+export function unpackTransactions(exchanges: readonly Exchange[]): Exchange[] {
   let queued: Words[] = []
   return exchanges.flatMap((exchange) => {
     const { words, ours, theirs } = exchange
@@ -107,8 +107,8 @@ export function agrees({ words, ours, theirs }: Exchange, before: Exchange | und
   if (ours === theirs) return true
   if (ours[0] !== theirs[0]) return false
   const [mine, other] = [
-    canonical(ours, words, before?.ours ?? '', keepsOrder),
-    canonical(theirs, words, before?.theirs ?? '', keepsOrder)
+    normalizeReply(ours, words, before?.ours ?? '', keepsOrder),
+    normalizeReply(theirs, words, before?.theirs ?? '', keepsOrder)
   ]
   return mine === other || (/^.scan$/i.test(words[0] ?? '') && (mine === '' || other === ''))
 }

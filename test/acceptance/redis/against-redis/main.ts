@@ -7,15 +7,15 @@
  * two servers.
  */
 import type { Words } from '../../../../protocols/kv/index.js'
-import { isSameReply, RandomCommands, shownCommand } from '../../../server/redis/random-commands.js'
+import { isSameReply, RandomCommandGenerator, formatCommand } from '../../../server/redis/random-commands.js'
 import { RespClient } from '../../../server/redis/resp-client.js'
 import { showProgress } from '../../damage/rounds.js'
 import { startRedis } from '../../import/servers.js'
 import { Cluster } from '../../store/cluster.js'
 import { requireProgram } from '../programs.js'
-import { agrees, unpacked } from './comparison.js'
+import { agrees, unpackTransactions } from './comparison.js'
 import type { Exchange } from './comparison.js'
-import { RandomCollections } from './random-collections.js'
+import { CollectionCommandGenerator } from './random-collections.js'
 import type { Elements } from './random-collections.js'
 
 /**
@@ -42,17 +42,17 @@ interface Round {
   agrees(exchange: Exchange, before: Exchange | undefined): boolean
 }
 
-function roundOf(number: number): Round {
+function generateRound(number: number): Round {
   const [kind = 'strings', seed] = [KINDS[number % KINDS.length], `round ${number}`]
   if (kind === 'strings') {
     const keys = STRING_KEYS[number % DATABASE_COUNT === 0 ? 0 : 1]
-    const random = new RandomCommands(seed, { keys, timeMs: Date.now(), isForRedis: true })
+    const random = new RandomCommandGenerator(seed, { keys, timeMs: Date.now(), isForRedis: true })
     return {
       batches: [[...random.take(BATCH.commandCount), ...random.inspection].map((words) => words.map(String))],
       agrees: ({ ours, theirs }) => isSameReply(ours, theirs)
     }
   }
-  const random = new RandomCollections(seed, kind, Date.now())
+  const random = new CollectionCommandGenerator(seed, kind, Date.now())
   return {
     batches: Array.from({ length: BATCH.count }, () => random.batch(BATCH.commandCount)),
     agrees: (exchange, before) => agrees(exchange, before, kind === 'short')
@@ -60,7 +60,7 @@ function roundOf(number: number): Round {
 }
 
 /** The replies as bytes. One round in 101 is sent command by command, and the others as pipelines. */
-async function repliesOf(port: number, number: number, { batches }: Round): Promise<string[]> {
+async function collectReplies(port: number, number: number, { batches }: Round): Promise<string[]> {
   const [client, protocol] = [new RespClient(port), 2 + (Math.floor(number / DATABASE_COUNT) % 2)]
   await client.pipeline([['HELLO', protocol], ['SELECT', number % DATABASE_COUNT], ['FLUSHDB']])
   const isPipelined = number % 101 !== 30
@@ -90,7 +90,7 @@ function report(number: number, exchanges: readonly Exchange[], at: number): voi
   showProgress()
   console.log(`round ${number}:`)
   for (const each of related.slice(-SHOWN.count))
-    console.log(`  ${cut(shownCommand(each.words))} → ${cut(JSON.stringify(each.theirs))}`)
+    console.log(`  ${cut(formatCommand(each.words))} → ${cut(JSON.stringify(each.theirs))}`)
   console.log(`  but GoKeyDB → ${cut(JSON.stringify(ours))}`)
 }
 
@@ -103,13 +103,13 @@ const startMs = Date.now()
 let [nextRound, commandCount, failedCount] = [firstRound, 0, 0]
 
 async function runRound(number: number): Promise<void> {
-  const round = roundOf(number)
+  const round = generateRound(number)
   const [theirs, ours] = await Promise.all([
-    repliesOf(redis.port, number, round),
-    repliesOf(ports[number % ports.length] as number, number, round)
+    collectReplies(redis.port, number, round),
+    collectReplies(ports[number % ports.length] as number, number, round)
   ])
   commandCount += theirs.length
-  const exchanges = unpacked(
+  const exchanges = unpackTransactions(
     round.batches.flat().map((words, at) => ({ words, ours: ours[at] as string, theirs: theirs[at] as string }))
   )
   const at = exchanges.findIndex((exchange, index) => !round.agrees(exchange, exchanges[index - 1]))

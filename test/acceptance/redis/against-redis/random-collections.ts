@@ -41,7 +41,7 @@ const ODD_WORDS = [
   ...split('0 1 2 -1 nx Xx ch incr count limit withscores rev byscore weights aggregate left min match rank nonsense')
 ]
 
-export class RandomCollections {
+export class CollectionCommandGenerator {
   readonly #chance: Prng
   readonly #elements: Elements
   readonly #timeMs: number
@@ -82,7 +82,7 @@ export class RandomCollections {
 
   #commands(templates: readonly string[]): Words[] {
     if (this.#oneIn(7)) return this.#expand(this.#pick(EXACT))
-    return this.#expand(this.#pick(templates)).map((words) => (this.#oneIn(8) ? this.#spoiled(words) : words))
+    return this.#expand(this.#pick(templates)).map((words) => (this.#oneIn(8) ? this.#mutate(words) : words))
   }
 
   #expand(template: string): Words[] {
@@ -174,7 +174,7 @@ export class RandomCollections {
   }
 
   /** Drops, adds or replaces a word, unless that would turn another argument into a key. */
-  #spoiled(words: Words): Words {
+  #mutate(words: Words): Words {
     const [name = '', ...args] = words
     const odd = this.#pick(this.#oneIn(3) ? INT64_EDGES : ODD_WORDS)
     // Redis negates a negative RANK, which overflows for the lowest integer.

@@ -8,7 +8,7 @@ import type { CheckReport, LabReport } from '../../../../src/client/lab/index.js
 import { expect, suite } from '../../../harness.js'
 import { startLocal } from '../../../acceptance/page/local-cluster.js'
 import {
-  ask,
+  sendHttp,
   eventually,
   freePorts,
   json,
@@ -28,7 +28,7 @@ const isDocumented = new Ajv2020().compile(
 
 async function lab(url: string, request: string, headers: Readonly<Record<string, string>> = {}): Promise<LabReport> {
   const [method = '', path = ''] = request.split(' ')
-  const { status, body } = await ask(url, method, `/v1/lab${path}`, undefined, headers)
+  const { status, body } = await sendHttp(url, method, `/v1/lab${path}`, undefined, headers)
   expect.is(status, 200, body)
   const report = JSON.parse(body) as LabReport
   expect.ok(isDocumented(JSON.parse(body)), JSON.stringify(isDocumented.errors))
@@ -36,7 +36,7 @@ async function lab(url: string, request: string, headers: Readonly<Record<string
 }
 
 const isClosed = (url: string): Promise<boolean> =>
-  ask(url, 'GET', '/livez').then(
+  sendHttp(url, 'GET', '/livez').then(
     () => false,
     (error: unknown) => (error as NodeJS.ErrnoException).code === 'ECONNREFUSED'
   )
@@ -53,20 +53,20 @@ suite('the lab of a real "gokeydb local"', ({ test }) => {
       supervisor
     } = await startLocal(3, 2)
     const check = async (): Promise<CheckReport> => (await lab(second, 'GET')).check as CheckReport
-    const goesOn = async (): Promise<void> => {
+    const waitForProgress = async (): Promise<void> => {
       const before = (await check()).acknowledged
       await eventually('writes are acknowledged', async () => (await check()).acknowledged > before + 10)
     }
     await setKey(second, 'mine', 'untouched')
     await lab(second, 'POST /check')
-    await goesOn()
+    await waitForProgress()
 
     await lab(second, 'POST /faults?kind=cut&node=node1')
     await eventually(
       'the isolated node rejects writes',
       async () => (await setKey(first, 'cut', 'x', '?timeout=200')).status === 503
     )
-    await goesOn()
+    await waitForProgress()
     await lab(second, 'POST /repair?node=node1')
     await eventually(
       'it takes writes again',
@@ -75,7 +75,7 @@ suite('the lab of a real "gokeydb local"', ({ test }) => {
 
     await lab(second, 'POST /faults?kind=kill&node=node3')
     await eventually('the killed node is gone', () => isClosed(third))
-    await goesOn()
+    await waitForProgress()
     await lab(second, 'POST /repair')
     await eventually(
       'it is back',
@@ -97,14 +97,14 @@ suite('the lab of a real "gokeydb local"', ({ test }) => {
       ['mine']
     )
     expect.match(
-      (await ask(second, 'GET', '/v1/lab/scenario')).body,
+      (await sendHttp(second, 'GET', '/v1/lab/scenario')).body,
       /partitions: 2\ngroups: \[\[node1, node2, node3\]\][^]*isolate: node1[^]*crash: \{node: node3/
     )
     expect.not.match(supervisor.err, 'was killed')
 
     await lab(second, 'POST /check')
-    await goesOn()
-    await ask(second, 'DELETE', '/v1/kv?prefix=gokeydb-lab:')
+    await waitForProgress()
+    await sendHttp(second, 'DELETE', '/v1/kv?prefix=gokeydb-lab:')
     await lab(second, 'DELETE /check')
     await eventually('the deleted keys count as lost', async () => (await check()).violations.lost > 0)
 
@@ -130,7 +130,10 @@ suite('the lab of a real "gokeydb local"', ({ test }) => {
       body: '{"name":"writer","write":["*"]}'
     })
     const writer = { authorization: `Bearer ${((await made.json()) as { token: string }).token}` }
-    expect.is((await ask(url, 'GET', '/v1/lab', undefined, writer)).body, '{"available":false,"reason":"needs_admin"}')
+    expect.is(
+      (await sendHttp(url, 'GET', '/v1/lab', undefined, writer)).body,
+      '{"available":false,"reason":"needs_admin"}'
+    )
     for (const [method, path] of [
       ['POST', 'faults?kind=kill&node=node1'],
       ['DELETE', 'faults'],
@@ -139,7 +142,7 @@ suite('the lab of a real "gokeydb local"', ({ test }) => {
       ['DELETE', 'check'],
       ['GET', 'scenario']
     ] as const) {
-      expect.is((await ask(url, method, `/v1/lab/${path}`, undefined, writer)).status, 403, path)
+      expect.is((await sendHttp(url, method, `/v1/lab/${path}`, undefined, writer)).status, 403, path)
     }
 
     await lab(url, 'POST /check', admin)

@@ -3,7 +3,7 @@ import { unreachable } from '../../../../src/base/index.js'
 import type { ConfigurationProposal, GroupView, PersistEffect } from '../../../../src/core/replication/index.js'
 import { decodeConfiguration } from '../../../../protocols/replication/index.js'
 import type { Configuration, LogEntry, ReplicationMessage } from '../../../../protocols/replication/index.js'
-import type { Node } from '../virtual-node.js'
+import type { VirtualRaftNode } from '../virtual-node.js'
 
 const ROLES: Record<GroupView['role'], string> = {
   follower: 'follower',
@@ -98,7 +98,7 @@ export const formatRole = (group: GroupView): string =>
   )
 
 /** A node's role and indexes, and the log on its disk. */
-export const formatStatus = ({ group, machine, disk: { content } }: Node): string =>
+export const formatStatus = ({ group, machine, disk: { content } }: VirtualRaftNode): string =>
   joinWords(
     group === undefined ? 'down,' : `${formatRole(group)}, commit=${group.commitIndex} applied=${machine.index}`,
     content.start.index > 0 && `snapshot=${formatPosition(content.start)}`,

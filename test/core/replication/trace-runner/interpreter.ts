@@ -1,6 +1,6 @@
 import type { ConfigurationChange } from '../../../../src/core/replication/index.js'
-import { Cluster } from '../cluster.js'
-import type { Node } from '../virtual-node.js'
+import { SimulatedRaftCluster } from '../cluster.js'
+import type { VirtualRaftNode } from '../virtual-node.js'
 import { formatStatus, REJECTIONS } from './format.js'
 import { TraceRecorder } from './recorder.js'
 
@@ -13,10 +13,10 @@ function parseInteger(word: string | undefined, form: 'NUMBER' | 'NUMBERms' | 'n
   return Number(match[1])
 }
 
-/** Executes the commands of one trace on a `Cluster`. `../traces/README.md` lists them. */
+/** Executes the commands of one trace on a `SimulatedRaftCluster`. `../traces/README.md` lists them. */
 export class TraceInterpreter {
   readonly recorder: TraceRecorder
-  readonly #cluster: Cluster
+  readonly #cluster: SimulatedRaftCluster
 
   /** @param header the first command of the trace */
   constructor(header: string) {
@@ -24,7 +24,7 @@ export class TraceInterpreter {
     if (match === null) throw new Error('a trace begins with "cluster voters=N [spares=N] [entries-per-append=N]"')
     const [, voters, spares = 0, entries] = match
     const tuning = entries === undefined ? {} : { appendEntriesMax: Number(entries) }
-    this.#cluster = new Cluster({ seed: 'trace', voters: Number(voters), spares: Number(spares), tuning })
+    this.#cluster = new SimulatedRaftCluster({ seed: 'trace', voters: Number(voters), spares: Number(spares), tuning })
     this.recorder = new TraceRecorder(this.#cluster)
   }
 
@@ -107,16 +107,16 @@ export class TraceInterpreter {
     if (cluster.anomalies.length > 0) throw new Error(`anomaly: ${cluster.anomalies.join('; ')}`)
   }
 
-  #parseNode(word: string | undefined): Node {
+  #parseNode(word: string | undefined): VirtualRaftNode {
     return this.#cluster.node(parseInteger(word, 'nNUMBER'))
   }
 
-  #parseNodes(words: readonly string[]): readonly Node[] {
+  #parseNodes(words: readonly string[]): readonly VirtualRaftNode[] {
     return words.length === 0 ? this.#cluster.nodes : words.map((word) => this.#parseNode(word))
   }
 
   /** Advances the time. Raft timers fire only on leaders and on `ticking`, so the trace decides who campaigns. */
-  #run(durationMs: number, ticking: readonly Node[]): void {
+  #run(durationMs: number, ticking: readonly VirtualRaftNode[]): void {
     const cluster = this.#cluster
     cluster.hooks.pausesTimer = (node) =>
       node.up.role !== 'leader' && !ticking.includes(node) && node.up.nextDeadlineMs <= cluster.nowMs
@@ -124,7 +124,7 @@ export class TraceInterpreter {
     cluster.runFor(durationMs)
   }
 
-  #expireElectionTimers(nodes: readonly Node[]): void {
+  #expireElectionTimers(nodes: readonly VirtualRaftNode[]): void {
     const { isQuiet } = this.recorder
     this.recorder.isQuiet = true
     this.#run(this.#cluster.tuning.electionTimeoutMsMax, [])
@@ -132,7 +132,7 @@ export class TraceInterpreter {
     this.#run(0, nodes)
   }
 
-  #elect(node: Node): void {
+  #elect(node: VirtualRaftNode): void {
     this.#expireElectionTimers([node])
     this.#run(DELIVER_MS, [])
     if (!node.up.isLeaderReady) throw new Error(`n${node.member} was not elected, or has not committed its no-op`)

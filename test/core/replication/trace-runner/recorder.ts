@@ -1,7 +1,7 @@
 import type { MemberId } from '../../../../src/base/index.js'
 import type { GroupEffects } from '../../../../src/core/replication/index.js'
-import type { Cluster } from '../cluster.js'
-import type { Node } from '../virtual-node.js'
+import type { SimulatedRaftCluster } from '../cluster.js'
+import type { VirtualRaftNode } from '../virtual-node.js'
 import { formatConfiguration, formatMessage, formatPersist, formatPositions, formatRole } from './format.js'
 
 /** Records the events of a cluster as lines of text, and drops the messages that match a filter. */
@@ -10,12 +10,12 @@ export class TraceRecorder {
   isQuiet = false
   /** A Raft message is dropped if its line contains all the words of one filter. */
   dropFilters: Array<readonly string[]> = []
-  readonly #cluster: Cluster
-  readonly #lines: Array<{ readonly node: Node; readonly receivers: string[]; readonly text: string }> = []
-  readonly #roles = new Map<Node, string>()
-  readonly #configurations = new Map<Node, string>()
+  readonly #cluster: SimulatedRaftCluster
+  readonly #lines: Array<{ readonly node: VirtualRaftNode; readonly receivers: string[]; readonly text: string }> = []
+  readonly #roles = new Map<VirtualRaftNode, string>()
+  readonly #configurations = new Map<VirtualRaftNode, string>()
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: SimulatedRaftCluster) {
     this.#cluster = cluster
     const { hooks } = cluster
     hooks.effects = (node, effects) => {
@@ -36,7 +36,7 @@ export class TraceRecorder {
     }
   }
 
-  record(node: Node, text: string): void {
+  record(node: VirtualRaftNode, text: string): void {
     this.#lines.push({ node, receivers: [], text })
   }
 
@@ -49,7 +49,7 @@ export class TraceRecorder {
       )
   }
 
-  #recordMessage(node: Node, to: MemberId, message: string, isDropped = false): void {
+  #recordMessage(node: VirtualRaftNode, to: MemberId, message: string, isDropped = false): void {
     if (this.isQuiet) return
     const cluster = this.#cluster
     const isLost = isDropped || cluster.network.isCut(node.member, to) || cluster.node(to).group === undefined
@@ -60,7 +60,7 @@ export class TraceRecorder {
     else this.#lines.push({ node, receivers: [`n${to}`], text })
   }
 
-  #recordEffects(node: Node, effects: GroupEffects): void {
+  #recordEffects(node: VirtualRaftNode, effects: GroupEffects): void {
     const role = formatRole(node.up)
     if (role !== (this.#roles.get(node) ?? role)) this.record(node, `becomes ${role}`)
     this.#roles.set(node, role)
@@ -70,7 +70,7 @@ export class TraceRecorder {
     if (!this.isQuiet && effects.committed.length > 0)
       this.record(node, `applies ${formatPositions(effects.committed)}`)
     for (const _ of effects.readsReady) this.record(node, `serves a read at index ${node.up.appliedIndex}`)
-    for (const _ of effects.readsRefused) this.record(node, 'rejects a read')
+    for (const _ of effects.readsRejected) this.record(node, 'rejects a read')
     for (const to of effects.snapshotsWanted) this.record(node, `streams a snapshot to n${to}`)
   }
 }

@@ -3,12 +3,12 @@ import { appendFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
-import { callerOf, Gate, newSecret, Principal } from '../../../../src/server/access/index.js'
+import { callerOf, Authenticator, newSecret, Principal } from '../../../../src/server/access/index.js'
 import { silentLogger } from '../../../../src/base/index.js'
 import { certifiedName } from '../../../../src/net/sockets/index.js'
 import type { MapToken } from '../../../../protocols/cluster/index.js'
 import { expect, suite } from '../../../harness.js'
-import { RawClient } from '../../../server/http/fixture.js'
+import { RawHttpClient } from '../../../server/http/fixture.js'
 import { converse } from '../../../server/redis/fixture.js'
 import { RespClient } from '../../../server/redis/resp-client.js'
 import { until } from '../../../waiting.js'
@@ -53,7 +53,7 @@ async function visit({ gate, secure }: TlsFixture, options: ConnectionOptions): 
   const [carrier] = (await once(server, 'connection')) as [Socket]
   server.close()
   const accepted = await new Promise<Socket>((resolve) => {
-    gate.admit(carrier, { open: resolve, plainRefusal: () => '' })
+    gate.admit(carrier, { open: resolve, plainRejection: () => '' })
   })
   accepted.pipe(accepted)
   socket.write('echo')
@@ -112,9 +112,9 @@ suite('a browser with TLS and a certificate', ({ test }) => {
     withTls({ ca: CA.cert }, async ({ secure }) => {
       const statusFor = async (origin: string): Promise<number> =>
         (
-          await new RawClient(secure(client()))
+          await new RawHttpClient(secure(client()))
             .send(`GET /livez HTTP/1.1\r\nHost: localhost\r\nOrigin: ${origin}\r\n\r\n`)
-            .answer()
+            .readResponse()
         ).status
       expect.equal(
         await Promise.all(['https://localhost', 'http://localhost', 'https://evil.example'].map(statusFor)),
@@ -157,7 +157,7 @@ suite('the certified name', ({ test }) => {
   test('may be given as the user without a password, as ioredis does, and no other may', async () => {
     const tokens = [WEB, { ...WEB, name: 'root', hash: newSecret().hash, isAdmin: true }]
     await withTls(
-      { ca: CA.cert, access: new Gate({ accessList: () => ({ members: [], tokens }) }, silentLogger) },
+      { ca: CA.cert, access: new Authenticator({ accessList: () => ({ members: [], tokens }) }, silentLogger) },
       ({ secure }) =>
         converse(new RespClient(secure(client())), [
           [['HELLO', '2', 'AUTH', 'web', ''], /redis/],
@@ -174,7 +174,7 @@ suite('the certified name', ({ test }) => {
       const caller = callerOf((await visit(fixture, client())).accepted)
       const { secret, hash } = newSecret()
       let tokens = ['WEB', 'web2', 'we'].map((name) => ({ ...WEB, name, hash: newSecret().hash }))
-      const gate = new Gate({ accessList: () => ({ members: [], tokens }) }, silentLogger)
+      const gate = new Authenticator({ accessList: () => ({ members: [], tokens }) }, silentLogger)
       const who = (given?: string): unknown => Reflect.get(gate.identify(caller, { secret: given }), 'name')
       expect.is(who(), undefined)
       tokens = [WEB, { ...WEB, name: 'other', hash }]
@@ -192,7 +192,7 @@ suite('the certified name', ({ test }) => {
 
   test('is missing for a reason that the rejection gives', () =>
     withTls({ ca: CA.cert }, async (fixture) => {
-      const gate = new Gate({ accessList: () => undefined }, silentLogger, { trusts: 'none' })
+      const gate = new Authenticator({ accessList: () => undefined }, silentLogger, { trusts: 'none' })
       const expired = client({ fromMs: Date.now() - 2 * DAY_MS, toMs: Date.now() - DAY_MS })
       for (const [options, reason] of [
         [expired, /CERT_HAS_EXPIRED/],
@@ -219,20 +219,20 @@ suite('the certified name', ({ test }) => {
     withTls({ ca: CA.cert }, async (fixture) => {
       const caller = callerOf((await visit(fixture, client({ toMs: Date.now() + DAY_MS }))).accepted)
       let tokens = [WEB]
-      const gate = new Gate({ accessList: () => ({ members: [], tokens }) }, silentLogger, { timeMs: () => 1 })
+      const gate = new Authenticator({ accessList: () => ({ members: [], tokens }) }, silentLogger, { timeMs: () => 1 })
       const principal = gate.identify(caller, {}) as Principal
       expect.equal(
-        [principal.name, principal.isAdmin, principal.hasRight('read'), principal.lapse?.()],
+        [principal.name, principal.isAdmin, principal.hasPermission('read'), principal.invalidation?.()],
         ['web', false, true, undefined]
       )
       const { now } = Date
       Date.now = () => now() + 2 * DAY_MS
-      const later = principal.lapse?.()
+      const later = principal.invalidation?.()
       Date.now = now
       expect.is(later?.code, 'unauthorized')
       for (tokens of [[], [{ ...WEB, hash: newSecret().hash, expiresAtMs: 1 }]]) {
         expect.equal(
-          [principal.lapse?.()?.code, gate.identify(caller, {}) instanceof Principal],
+          [principal.invalidation?.()?.code, gate.identify(caller, {}) instanceof Principal],
           ['unauthorized', false]
         )
       }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { toRevision } from '../../../../src/base/index.js'
 import { ClusterClient } from '../../../../src/cli/asking/ask-cluster.js'
 import { NodeClient } from '../../../../src/cli/asking/ask-node.js'
-import { membersText } from '../../../../src/cli/commands/members.js'
+import { fetchMembersText } from '../../../../src/cli/commands/members.js'
 import { parseCommandLine, writeSelfSigned } from '../../../../src/cli/index.js'
 import { parseConfig } from '../../../../src/config/index.js'
 import { runInProcess } from '../../../cli/in-process.js'
@@ -97,7 +97,7 @@ suite('the command line', ({ test }) => {
       const url = `https://127.0.0.1:${port}`
       const { code, out, err } = await runInProcess(['set', 'a', '1', '--url', url, '--json'])
       expect.equal([code, /"code":"tls_failed".*"outcome":"unchanged"/.test(out + err)], [1, true], out + err)
-      for (const text of [out + err, await messageOf(membersText(url, { json: true }))])
+      for (const text of [out + err, await messageOf(fetchMembersText(url, { json: true }))])
         expect.match(text, /is not trusted \(self-signed certificate\); set NODE_EXTRA_CA_CERTS/)
     }))
 
@@ -106,7 +106,7 @@ suite('the command line', ({ test }) => {
       const url = `https://127.0.0.1:${port}`
       for (const text of [
         (await runInProcess(['get', 'a', '--url', url])).err,
-        await messageOf(membersText(url, { json: true }))
+        await messageOf(fetchMembersText(url, { json: true }))
       ])
         expect.match(text, 'does not speak TLS')
     }))
@@ -116,7 +116,7 @@ suite('the command line', ({ test }) => {
       const url = `http://127.0.0.1:${port}`
       for (const text of [
         (await runInProcess(['get', 'a', '--url', url])).err,
-        await messageOf(membersText(url, { json: true }))
+        await messageOf(fetchMembersText(url, { json: true }))
       ])
         expect.match(text, 'this port speaks TLS')
     }))
@@ -125,7 +125,7 @@ suite('the command line', ({ test }) => {
     withTls({ gate: ELSEWHERE }, async ({ port, paths, node }) => {
       node.scripted.onCall = (call) => {
         if (call.call === 'transact')
-          call.answer({ kind: 'committed', revision: toRevision(1), results: [{ kind: 'missing' }], ageMsMax: 0 })
+          call.respond({ kind: 'committed', revision: toRevision(1), results: [{ kind: 'missing' }], ageMsMax: 0 })
       }
       const runs = [
         ['get', 'a', '--url'],
@@ -150,20 +150,20 @@ suite('the command line', ({ test }) => {
       ['https://localhost:1', 'https://10.0.0.2:1', 'https://127.0.0.1:2'],
       ['http://localhost:1', 'http://10.0.0.1:1', 'https://10.0.0.2:1', 'http://127.0.0.1:2']
     ] as const) {
-      const asked: string[] = []
-      NodeClient.prototype.ask = function (path) {
-        if (path === '/x') asked.push(this.url)
+      const requests: string[] = []
+      NodeClient.prototype.request = function (path) {
+        if (path === '/x') requests.push(this.url)
         return Promise.resolve({
           body: { members },
-          status: path === '/x' && asked.length <= others.length ? 503 : 200
+          status: path === '/x' && requests.length <= others.length ? 503 : 200
         })
       }
       await new ClusterClient(first, 'scale', [], { say: () => {}, nowMs: () => 0, wait: () => Promise.resolve() })
-        .ask('/x')
+        .request('/x')
         .finally(() => {
           Object.defineProperties(NodeClient.prototype, original)
         })
-      expect.equal(asked, [first, ...others])
+      expect.equal(requests, [first, ...others])
     }
   })
 })

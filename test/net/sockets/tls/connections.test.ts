@@ -2,8 +2,8 @@ import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { tlsGateOptionsDefault } from '../../../../src/net/sockets/index.js'
 import { expect, suite } from '../../../harness.js'
-import { errorOf, post, RawClient } from '../../../server/http/fixture.js'
-import { encoded, RespClient } from '../../../server/redis/resp-client.js'
+import { errorOf, post, RawHttpClient } from '../../../server/http/fixture.js'
+import { encodeCommands, RespClient } from '../../../server/redis/resp-client.js'
 import { until } from '../../../waiting.js'
 import { clientHello, ELSEWHERE, readAll, withTls } from './fixture.js'
 
@@ -14,17 +14,17 @@ suite('a port with TLS', ({ test }) => {
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const)
     test(`tells HTTP from Redis after the handshake of ${maxVersion}`, () =>
       withTls({ gate: ELSEWHERE }, async ({ secure, ownPort }) => {
-        const client = new RawClient(secure({ maxVersion }))
-        expect.is((await client.send(post('/set', 'key=a&value=1')).answer()).status, 200)
-        expect.is((await client.send(get('/livez')).answer()).status, 200)
-        expect.is(await new RespClient(secure({ maxVersion })).ask('PING'), '+PONG')
-        expect.is(await new RespClient(secure({ maxVersion, port: ownPort })).ask('PING'), '+PONG')
+        const client = new RawHttpClient(secure({ maxVersion }))
+        expect.is((await client.send(post('/set', 'key=a&value=1')).readResponse()).status, 200)
+        expect.is((await client.send(get('/livez')).readResponse()).status, 200)
+        expect.is(await new RespClient(secure({ maxVersion })).call('PING'), '+PONG')
+        expect.is(await new RespClient(secure({ maxVersion, port: ownPort })).call('PING'), '+PONG')
       }))
 
   test('serves plain clients on the loopback address', () =>
     withTls({}, async ({ plain, ownPort }) => {
       expect.equal(statusesIn(await readAll(plain().end(get('/get?key=a') + get('/livez')))), ['404', '200'])
-      for (const socket of [plain(), plain(ownPort)]) expect.is(await new RespClient(socket).ask('PING'), '+PONG')
+      for (const socket of [plain(), plain(ownPort)]) expect.is(await new RespClient(socket).call('PING'), '+PONG')
       const addresses = [
         '127.0.0.1',
         '127.8.9.1',
@@ -41,16 +41,16 @@ suite('a port with TLS', ({ test }) => {
 
   test('gives other plain clients one error in their own protocol, and runs nothing', () =>
     withTls({ gate: ELSEWHERE }, async ({ plain, ownPort, node }) => {
-      const client = new RawClient(plain()).send(
+      const client = new RawHttpClient(plain()).send(
         post('/set', 'key=a&value=1'),
         post('/set', `key=a&value=${'x'.repeat(500_000)}`)
       )
-      const { status, body } = await client.answer()
+      const { status, body } = await client.readResponse()
       await client.closed
       expect.equal([status, errorOf(body).outcome, client.rest.length, node.calls], [400, 'unchanged', 0, []])
       expect.match(errorOf(body).message, 'this port speaks TLS')
       for (const [socket, bytes] of [
-        [plain(), encoded('PING', 'PING')],
+        [plain(), encodeCommands('PING', 'PING')],
         [plain(), 'PING\r\n'],
         [plain(ownPort), get('/')]
       ] as const) {
@@ -73,28 +73,28 @@ suite('a port with TLS', ({ test }) => {
           paths.map((path) => (path === '/livez' ? '200' : '404'))
         )
       }
-      expect.is(await readAll(secure().end(encoded('SET a 1', 'GET a'))), '+OK\r\n$1\r\n1\r\n')
+      expect.is(await readAll(secure().end(encodeCommands('SET a 1', 'GET a'))), '+OK\r\n$1\r\n1\r\n')
     }))
 
   for (const first of ['/get?key=none', '/livez'])
     test(`keeps a long pipeline after ${first} in order while it applies backpressure`, () =>
       withTls({}, async ({ secure }) => {
-        const client = new RawClient(secure())
+        const client = new RawHttpClient(secure())
         const value = 'x'.repeat(15_000)
-        await client.send(post('/set', `key=a&value=${value}`)).answer()
+        await client.send(post('/set', `key=a&value=${value}`)).readResponse()
         const socket = secure()
         socket.setMaxSendFragment(512) // many records in one read, so that some come after the server has paused
-        const reader = new RawClient(socket)
+        const reader = new RawHttpClient(socket)
         const keys = Array.from({ length: 1000 }, (_, at) => (at % 7 === 0 ? 'a' : `none${at}`))
         reader.send(get(first) + keys.map((key) => get(`/get?key=${key}`)).join(''))
-        await reader.answer()
-        for (const key of keys) expect.is((await reader.answer()).status, key === 'a' ? 200 : 404, key)
+        await reader.readResponse()
+        for (const key of keys) expect.is((await reader.readResponse()).status, key === 'a' ? 200 : 404, key)
       }))
 
   for (const first of ['/get?key=none', '/livez'])
     test(`reads no further from an HTTP client that does not read after ${first}, and closes its connection`, () =>
-      withTls({ http: { answerTimeoutMs: 100, checkIntervalMs: 20 } }, async ({ secure, node, http }) => {
-        await new RawClient(secure()).send(post('/set', `key=a&value=${'x'.repeat(15_000)}`)).answer()
+      withTls({ http: { responseTimeoutMs: 100, checkIntervalMs: 20 } }, async ({ secure, node, http }) => {
+        await new RawHttpClient(secure()).send(post('/set', `key=a&value=${'x'.repeat(15_000)}`)).readResponse()
         secure()
           .pause()
           .write(get(first) + get('/get?key=a').repeat(20_000))
@@ -106,22 +106,22 @@ suite('a port with TLS', ({ test }) => {
   test('closes the connection of a Redis client that does not read', () =>
     withTls({ redis: { stalledMsMax: 200 } }, async ({ secure, redis, warnings }) => {
       const client = new RespClient(secure())
-      await client.ask(['SET', 'large', 'x'.repeat(1_000_000)])
-      client.socket.pause().write(encoded(...Array.from({ length: 20 }, () => 'GET large')))
+      await client.call(['SET', 'large', 'x'.repeat(1_000_000)])
+      client.socket.pause().write(encodeCommands(...Array.from({ length: 20 }, () => 'GET large')))
       await until('it is closed', () => redis.connectionCount === 0 && redis.held.replyBytes === 0)
       expect.match(warnings.join(), 'read no replies')
     }))
 
   test('replies to a complete Redis pipeline when it stops, though a part waits in the TLS socket', () =>
     withTls({}, async ({ secure, redis, redisNode }) => {
-      const last = encoded('PING')
+      const last = encodeCommands('PING')
       redisNode.hold()
       const client = new RespClient(secure()).send(...Array.from({ length: 1100 }, () => 'SET n 1'))
       await until('the pipeline is full', () => redis.held.commandCount === 1024)
       await new Promise((resolve) => {
         client.socket.write(last.subarray(0, 8), resolve)
       })
-      await new RespClient(secure()).ask('PING') // by now the server has read that part
+      await new RespClient(secure()).call('PING') // by now the server has read that part
       void redis.stop(3_600_000)
       redisNode.release()
       await client.replies(1100)
@@ -135,11 +135,11 @@ suite('a port with TLS', ({ test }) => {
       for (const socket of stalled) socket.write(hello)
       await Promise.all(stalled.map((socket) => once(socket, 'data')))
       node.mode = { kind: 'never' }
-      const client = new RawClient(secure()).send(post('/set', 'key=a&value=1'))
-      await until('the node receives the request', () => node.unanswered.length === 1)
+      const client = new RawHttpClient(secure()).send(post('/set', 'key=a&value=1'))
+      await until('the node receives the request', () => node.pending.length === 1)
       const ends = [http.stop(3_600_000), client.closed, ...stalled.map(readAll)]
-      node.unanswered[0]?.()
-      expect.is((await client.answer()).status, 200)
+      node.pending[0]?.()
+      expect.is((await client.readResponse()).status, 200)
       await Promise.all(ends)
     }))
 })
@@ -163,7 +163,7 @@ suite('a handshake', ({ test }) => {
     withTls({ gate: { handshakeTimeoutMs: 20 } }, async ({ plain, ownPort, redis }) => {
       const client = new RespClient(plain(ownPort))
       await until('the connection is passed on', () => redis.connectionCount === 1)
-      expect.is(await client.ask('PING'), '+PONG')
+      expect.is(await client.call('PING'), '+PONG')
     }))
 
   test('ends at once if its bytes are wrong, or its client leaves', () =>
@@ -178,7 +178,7 @@ suite('a handshake', ({ test }) => {
         })
         .write(await clientHello())
       await ends
-      expect.is(await new RespClient(secure()).ask('PING'), '+PONG')
+      expect.is(await new RespClient(secure()).call('PING'), '+PONG')
     }))
 
   test('counts against the limit of connections, and makes room once it is overdue', () =>
@@ -193,7 +193,7 @@ suite('a handshake', ({ test }) => {
           () => flood.filter((socket) => !socket.destroyed).length <= 4 + 16
         )
         let reply = ''
-        while (reply !== '+PONG') reply = await new RespClient(secure()).ask('PING')
+        while (reply !== '+PONG') reply = await new RespClient(secure()).call('PING')
       }
     ))
 

@@ -6,9 +6,9 @@ import { reloadCredentials } from '../../../../src/net/certificates/credentials.
 import { CredentialsWatcher } from '../../../../src/net/certificates/index.js'
 import type { TlsFiles } from '../../../../src/net/certificates/index.js'
 import { parseCommandLine, resolveStart } from '../../../../src/cli/index.js'
-import { formatProblem } from '../../../../src/config/index.js'
+import { formatConfigError } from '../../../../src/config/index.js'
 import { expect, suite } from '../../../harness.js'
-import { RawClient } from '../../../server/http/fixture.js'
+import { RawHttpClient } from '../../../server/http/fixture.js'
 import { temporaryDirectory } from '../../../process/processes.js'
 import { RespClient } from '../../../server/redis/resp-client.js'
 import { until } from '../../../waiting.js'
@@ -63,7 +63,7 @@ suite('network.tls', ({ test }) => {
   ] as ReadonlyArray<readonly [string, ...RegExp[]]>)
     test(`"${tls}" ${expected.length === 0 ? 'is accepted' : 'is rejected with its position'}`, () => {
       const result = resolve(tls)
-      const lines = result.ok ? [] : result.problems.map(formatProblem)
+      const lines = result.ok ? [] : result.errors.map(formatConfigError)
       expect.is(lines.length, expected.length, lines.join('\n'))
       for (const [at, pattern] of expected.entries()) expect.match(lines[at] ?? '', pattern)
     })
@@ -131,7 +131,7 @@ suite('changed files', ({ test }) => {
   test('are not used while they are broken, and each broken state is logged once', async () => {
     const paths = writeFiles(OWN)
     const { watcher, used, warnings, settle } = watch(paths)
-    for (const [cert, problem] of [
+    for (const [cert, error] of [
       [undefined, 'cannot be read'],
       ['', 'not PEM'],
       [NEXT.cert.slice(0, 300), 'cut short'],
@@ -141,7 +141,7 @@ suite('changed files', ({ test }) => {
       else writeFileSync(paths.cert, cert)
       await settle()
       await settle()
-      expect.match(watcher.report().reloadError ?? '', problem)
+      expect.match(watcher.report().reloadError ?? '', error)
     }
     expect.equal([used, warnings.length], [[], 4])
     writeFileSync(paths.key, NEXT.key)
@@ -154,9 +154,9 @@ suite('changed files', ({ test }) => {
     const after = (): unknown => {
       const {
         credentials: { certificate, authorities },
-        problems
+        errors
       } = reloadCredentials(before, (path) => readFileSync(path, 'utf8'))
-      return [certificate.subject, authorities, problems.map(({ file }) => file)]
+      return [certificate.subject, authorities, errors.map(({ file }) => file)]
     }
     writeFiles({ cert: NEXT.cert, key: OWN.key }, NEXT.cert, dirname(before.paths.cert))
     expect.equal(after(), ['CN=node', [new X509Certificate(NEXT.cert).fingerprint256], ['key']])
@@ -178,13 +178,13 @@ suite('changed files', ({ test }) => {
   test('serve new connections and show in /status, while old connections continue', () =>
     withTls({}, async ({ secure, paths, gate }) => {
       const old = new RespClient(secure())
-      await old.ask('PING')
+      await old.call('PING')
       const { fingerprint256: fingerprint, validTo } = new X509Certificate(NEXT.cert)
       writeFiles(NEXT, undefined, dirname(paths.cert))
       await until('they are reloaded', () => gate.report().fingerprint === fingerprint)
-      const { body } = await new RawClient(secure({ ca: NEXT.cert }))
+      const { body } = await new RawHttpClient(secure({ ca: NEXT.cert }))
         .send('GET /status HTTP/1.1\r\nHost: x\r\n\r\n')
-        .answer()
+        .readResponse()
       expect.equal((JSON.parse(String(body)) as { tls: unknown }).tls, {
         expiresAtMs: Date.parse(validTo),
         fingerprint,
@@ -192,7 +192,7 @@ suite('changed files', ({ test }) => {
         warning: null,
         reloadError: null
       })
-      expect.is(await old.ask('PING'), '+PONG')
+      expect.is(await old.call('PING'), '+PONG')
     }))
 })
 

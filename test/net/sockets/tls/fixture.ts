@@ -6,12 +6,12 @@ import { join } from 'node:path'
 import { Duplex } from 'node:stream'
 import { connect as connectTls } from 'node:tls'
 import type { ConnectionOptions, TLSSocket } from 'node:tls'
-import type { Gate } from '../../../../src/server/access/index.js'
+import type { Authenticator } from '../../../../src/server/access/index.js'
 import { silentLogger } from '../../../../src/base/index.js'
 import { checkCredentials } from '../../../../src/net/certificates/index.js'
 import type { Credentials, TlsFiles } from '../../../../src/net/certificates/index.js'
 import { makeCertificate } from '../../../../src/net/certificates/x509.js'
-import type { CertificateOrder, KeyPair } from '../../../../src/net/certificates/x509.js'
+import type { CertificateOptions, KeyPair } from '../../../../src/net/certificates/x509.js'
 import { createHttpServer, httpOptionsDefault } from '../../../../src/server/http/index.js'
 import type { HttpOptions, HttpServer } from '../../../../src/server/http/index.js'
 import { RedisServer, redisOptionsDefault } from '../../../../src/server/redis/index.js'
@@ -20,13 +20,13 @@ import { TlsGate, tlsGateOptionsDefault } from '../../../../src/net/sockets/inde
 import type { TlsGateOptions } from '../../../../src/net/sockets/index.js'
 import { FakeNode } from '../../../server/http/fake-node.js'
 import { temporaryDirectory } from '../../../process/processes.js'
-import { startGatedNode } from '../../../server/redis/fixture.js'
-import type { GatedNode } from '../../../server/redis/gated-node.js'
+import { startInterceptingNode } from '../../../server/redis/fixture.js'
+import type { InterceptingNode } from '../../../server/redis/gated-node.js'
 
 export const DAY_MS = 86_400_000
 
 /** A certificate that is valid from yesterday for a year, unless `order` says otherwise. */
-export const issue = (name: string, order: Partial<CertificateOrder> = {}): KeyPair =>
+export const issue = (name: string, order: Partial<CertificateOptions> = {}): KeyPair =>
   makeCertificate({
     name,
     use: 'server',
@@ -54,7 +54,7 @@ export function writeFiles(
 
 export function credentialsOf(paths: TlsFiles): Credentials {
   const result = checkCredentials(paths, (path) => readFileSync(path, 'utf8'))
-  if (!result.ok) throw new Error(JSON.stringify(result.problems))
+  if (!result.ok) throw new Error(JSON.stringify(result.errors))
   return result.credentials
 }
 
@@ -63,7 +63,7 @@ export const OWN = issue('node')
 export interface TlsFixture {
   /** The fake node behind the HTTP server. */
   readonly node: FakeNode
-  readonly redisNode: GatedNode
+  readonly redisNode: InterceptingNode
   readonly http: HttpServer
   readonly redis: RedisServer
   readonly gate: TlsGate
@@ -83,13 +83,13 @@ interface Options {
   readonly gate?: Partial<TlsGateOptions>
   readonly ca?: string
   /** Without an authenticator, every client is an administrator. */
-  readonly access?: Gate
+  readonly access?: Authenticator
 }
 
 /** The gate's options with which every client counts as one on another machine. */
 export const ELSEWHERE = { mayBePlain: () => false }
 
-let sharedNode: Promise<GatedNode> | undefined
+let sharedNode: Promise<InterceptingNode> | undefined
 
 /** Runs `body` with new servers. They share the node behind the Redis port with earlier ones. */
 export async function withTls(options: Options, body: (fixture: TlsFixture) => Promise<void>): Promise<void> {
@@ -105,7 +105,7 @@ export async function withTls(options: Options, body: (fixture: TlsFixture) => P
     ...options.gate
   })
   const node = new FakeNode()
-  const redisNode = await (sharedNode ??= startGatedNode())
+  const redisNode = await (sharedNode ??= startInterceptingNode())
   const redis = new RedisServer(redisNode, { ...redisOptionsDefault, ...options.redis }, log, options.access)
   const http = createHttpServer(
     node,

@@ -9,7 +9,7 @@ import type { RunningNode } from '../../../../src/program/start-node.js'
 import { GoKeyDbLevel } from '../../../../src/client/level/index.js'
 import { expect, suite } from '../../../harness.js'
 import { startRealNode } from '../../../server/http/real-node.js'
-import { ask, eventually, NodeProcess, temporaryDirectory } from '../../../process/processes.js'
+import { sendHttp, eventually, NodeProcess, temporaryDirectory } from '../../../process/processes.js'
 import { issue, OWN, writeFiles } from './fixture.js'
 
 const CA = issue('ca', { use: 'authority', hosts: [] })
@@ -42,7 +42,7 @@ suite('a client with a certificate', ({ test, before, after }) => {
     const token = JSON.stringify({ name: 'web', write: ['a*'], read: ['*'] })
     await eventually(
       'the token is made',
-      async () => (await ask(node.http.replace('https:', 'http:'), 'POST', '/v1/tokens', token)).status === 201
+      async () => (await sendHttp(node.http.replace('https:', 'http:'), 'POST', '/v1/tokens', token)).status === 201
     )
   })
   after(() => node.stop())

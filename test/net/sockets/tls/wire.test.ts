@@ -3,11 +3,11 @@ import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
-import { Incoming, restOfWriteBytes } from '../../../../src/net/sockets/index.js'
+import { SocketReader, restOfWriteBytes } from '../../../../src/net/sockets/index.js'
 import { plainHandleOf } from '../../../../src/net/sockets/handle.js'
 import type { RunningNode } from '../../../../src/program/start-node.js'
 import { expect, suite } from '../../../harness.js'
-import { post, RawClient } from '../../../server/http/fixture.js'
+import { post, RawHttpClient } from '../../../server/http/fixture.js'
 import { startRealNode } from '../../../server/http/real-node.js'
 import { RespClient } from '../../../server/redis/resp-client.js'
 import { until } from '../../../waiting.js'
@@ -20,13 +20,13 @@ const get = (path: string): string => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`
 /** A TCP proxy for one connection, which keeps what has passed in each direction. */
 async function recordingProxy(
   port: number
-): Promise<{ readonly port: number; readonly sent: Buffer[]; readonly answered: Buffer[] }> {
-  const [sent, answered]: [Buffer[], Buffer[]] = [[], []]
+): Promise<{ readonly port: number; readonly sent: Buffer[]; readonly received: Buffer[] }> {
+  const [sent, received]: [Buffer[], Buffer[]] = [[], []]
   const proxy = createServer({ noDelay: true }, (client) => {
     const server = connect({ port, host: '127.0.0.1', noDelay: true })
     for (const [from, to, kept] of [
       [client, server, sent],
-      [server, client, answered]
+      [server, client, received]
     ] as const) {
       from
         .on('data', (chunk) => {
@@ -40,7 +40,7 @@ async function recordingProxy(
     proxy.close()
   }).listen(0, '127.0.0.1')
   await once(proxy, 'listening')
-  return { port: (proxy.address() as AddressInfo).port, sent, answered }
+  return { port: (proxy.address() as AddressInfo).port, sent, received }
 }
 
 /**
@@ -54,19 +54,19 @@ function isOnlyRecords(bytes: Buffer): boolean {
   return at === bytes.length
 }
 
-async function httpTalk(socket: Socket, ...requests: Array<string | Buffer>): Promise<string> {
-  const client = new RawClient(socket)
+async function httpExchange(socket: Socket, ...requests: Array<string | Buffer>): Promise<string> {
+  const client = new RawHttpClient(socket)
   let text = ''
-  for (const request of requests) text += String((await client.send(request).answer()).body)
+  for (const request of requests) text += String((await client.send(request).readResponse()).body)
   return text
 }
 
 /** Sample exchanges for each protocol. Each returns what it has received, with `SECRET` in it. */
-const TALKS: Readonly<Record<string, (socket: Socket) => Promise<string>>> = {
+const EXCHANGES: Readonly<Record<string, (socket: Socket) => Promise<string>>> = {
   'the fast path of HTTP': (socket) =>
-    httpTalk(socket, post('/set', `key=a&value=${SECRET}`), get('/get?key=a'), get('/get?key=large')),
+    httpExchange(socket, post('/set', `key=a&value=${SECRET}`), get('/get?key=a'), get('/get?key=large')),
   'node:http': (socket) =>
-    httpTalk(socket, get('/status'), post('/set', `key=b&value=${LARGE}`), get('/get?key=b'), 'no request\r\n\r\n'),
+    httpExchange(socket, get('/status'), post('/set', `key=b&value=${LARGE}`), get('/get?key=b'), 'no request\r\n\r\n'),
   'a stream': async (socket) => {
     let text = ''
     socket
@@ -80,7 +80,7 @@ const TALKS: Readonly<Record<string, (socket: Socket) => Promise<string>>> = {
   Redis: async (socket) => {
     const client = new RespClient(socket)
     return [
-      await client.ask(['ECHO', SECRET]),
+      await client.call(['ECHO', SECRET]),
       ...(await client.pipeline([['SET', 'c', LARGE], 'GET c', 'PING']))
     ].join()
   }
@@ -97,7 +97,7 @@ suite('on the wire', ({ test, before, after }) => {
   })
   after(() => node.stop())
 
-  for (const [name, talk] of Object.entries(TALKS))
+  for (const [name, talk] of Object.entries(EXCHANGES))
     test(`${name} shows nothing but TLS records, though the same exchange without TLS shows its values`, async () => {
       for (const isTls of [true, false]) {
         const proxy = await recordingProxy(port)
@@ -106,9 +106,9 @@ suite('on the wire', ({ test, before, after }) => {
           : connect(proxy.port, '127.0.0.1')
         expect.match(await talk(socket), SECRET)
         if (!socket.destroyed) await readAll(socket.end())
-        const [sent, answered] = [Buffer.concat(proxy.sent), Buffer.concat(proxy.answered)]
+        const [sent, received] = [Buffer.concat(proxy.sent), Buffer.concat(proxy.received)]
         expect.equal(
-          [isOnlyRecords(sent), isOnlyRecords(answered), Buffer.concat([sent, answered]).includes(SECRET)],
+          [isOnlyRecords(sent), isOnlyRecords(received), Buffer.concat([sent, received]).includes(SECRET)],
           [isTls, isTls, !isTls]
         )
       }
@@ -129,7 +129,7 @@ suite('a socket that has passed the gate', ({ test }) => {
       const [carrier] = (await once(server, 'connection')) as [Socket]
       server.close()
       const accepted = await new Promise<Socket>((resolve) => {
-        gate.admit(carrier, { open: resolve, plainRefusal: () => '' })
+        gate.admit(carrier, { open: resolve, plainRejection: () => '' })
       })
       await body(client, accepted, carrier).finally(() => accepted.destroy())
     })
@@ -147,7 +147,7 @@ suite('a socket that has passed the gate', ({ test }) => {
       const sent = randomBytes(4 * 1024 * 1024)
       const taken: Buffer[] = []
       let [heldBytesMax, takenWhilePaused] = [0, 0]
-      const incoming = new Incoming(accepted, (bytes) => {
+      const incoming = new SocketReader(accepted, (bytes) => {
         if (accepted.isPaused()) takenWhilePaused++
         if (taken.push(bytes) % 3 !== 0) return
         accepted.pause()
@@ -169,7 +169,7 @@ suite('a socket that has passed the gate', ({ test }) => {
   test('is closed if its client resets the connection', () =>
     withTls({}, async ({ secure, plain, ownPort, redis }) => {
       const carrier = plain(ownPort)
-      await new RespClient(secure({ socket: carrier })).ask('PING')
+      await new RespClient(secure({ socket: carrier })).call('PING')
       carrier.resetAndDestroy()
       await until('it is closed', () => redis.connectionCount === 0)
     }))
@@ -200,7 +200,7 @@ suite('a socket that has passed the gate', ({ test }) => {
         .on('error', () => {})
         .pipe(far)
         .pipe(near)
-      await client.ask('PING')
+      await client.call('PING')
       far.unpipe(near).write(Buffer.from([23, 3, 3, 0, 32, ...Buffer.alloc(32)]))
       await until('it is closed', () => redis.connectionCount === 0).finally(() => {
         far.destroy()

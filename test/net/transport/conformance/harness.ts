@@ -7,7 +7,7 @@ export type Input<Kind extends TransportInput['kind']> = Extract<TransportInput,
  * The transport of one process, and the inputs (events such as a received frame or a new connection) that the transport
  * has delivered.
  */
-export class Endpoint {
+export class RecordingEndpoint {
   readonly inputs: TransportInput[] = []
   /** Called for each input, before it is added to `inputs`. */
   onInput: ((input: TransportInput) => void) | undefined
@@ -66,7 +66,7 @@ export class Endpoint {
       const isExpected = input.kind !== 'peer-disconnected'
       if (this.transport.isConnected(peer) !== isExpected)
         this.faults.push(`${input.kind} came while isConnected is ${!isExpected}`)
-      if (input.kind !== 'peer-connected' && !this.isTold(peer))
+      if (input.kind !== 'peer-connected' && !this.isReportedConnected(peer))
         this.faults.push(`${input.kind} came before peer-connected`)
     }
     this.onInput?.(input)
@@ -74,7 +74,7 @@ export class Endpoint {
   }
 
   /** Whether the peer is connected according to the latest input about its connection. */
-  isTold(peer: PeerId): boolean {
+  isReportedConnected(peer: PeerId): boolean {
     return (
       this.inputs.findLast(
         (input) => (input.kind === 'peer-connected' || input.kind === 'peer-disconnected') && input.peer === peer
@@ -87,7 +87,7 @@ export class Endpoint {
   }
 
   /** The kinds of all inputs except frames. */
-  get news(): string[] {
+  get eventKinds(): string[] {
     return this.inputs.flatMap(({ kind }) => (kind === 'frame' ? [] : [kind]))
   }
 
@@ -98,7 +98,7 @@ export class Endpoint {
     )
   }
 
-  send(to: Endpoint, text: string, channel: ChannelName = 'kv'): void {
+  send(to: RecordingEndpoint, text: string, channel: ChannelName = 'kv'): void {
     this.transport.send(to.peer, channel, Buffer.from(text))
   }
 }
@@ -107,15 +107,15 @@ export class Endpoint {
 export interface TransportWorld {
   /** An address at which nothing listens. */
   readonly nowhere: Multiaddr
-  start(): Promise<Endpoint>
+  start(): Promise<RecordingEndpoint>
   /** Starts a new process with the identity and the address of one that has stopped. */
-  restart(stopped: Endpoint): Promise<Endpoint>
+  restart(stopped: RecordingEndpoint): Promise<RecordingEndpoint>
   /** Starts a second process with the identity of a running one, at another address. */
-  copy(original: Endpoint): Promise<Endpoint>
+  copy(original: RecordingEndpoint): Promise<RecordingEndpoint>
   /** Ends a process, after which its address refuses connections. */
-  stop(endpoint: Endpoint): Promise<void>
+  stop(endpoint: RecordingEndpoint): Promise<void>
   /** A `/dns4` address that resolves to the endpoint's address. */
-  nameOf(endpoint: Endpoint): Multiaddr
+  nameOf(endpoint: RecordingEndpoint): Multiaddr
   /** Breaks all connections. */
   breakAll(): void
   /** Lets time pass until a condition holds. @throws {Error} with `what` if it never does */

@@ -3,16 +3,16 @@ import { silentLogger } from '../../../../src/base/index.js'
 import type { Multiaddr } from '../../../../src/base/index.js'
 import { createIdentity, createTransport } from '../../../../src/net/transport/index.js'
 import type { Libp2pTransport } from '../../../../src/net/transport/index.js'
-import { Link } from '../links.js'
+import { FaultyLinkProxy } from '../links.js'
 import { until } from '../transport-helpers.js'
-import { Endpoint } from './harness.js'
+import { RecordingEndpoint } from './harness.js'
 import type { TransportWorld } from './harness.js'
 
 interface Process {
   readonly privateKey: PrivateKey
   readonly transport: Libp2pTransport
   /** A TCP proxy. Others reach the process only through this proxy, so that a test can break their connections. */
-  readonly wire: Link
+  readonly wire: FaultyLinkProxy
 }
 
 /** Peer discovery starts early, and the timeouts are so long that a busy machine causes no failure. */
@@ -30,27 +30,27 @@ const LIMITS = {
 }
 
 /** Transports with libp2p in this process, connected through loopback. */
-export class RealWorld implements TransportWorld {
+export class RealTransportWorld implements TransportWorld {
   readonly nowhere = '/ip4/127.0.0.1/tcp/1' as Multiaddr
-  readonly #processes = new Map<Endpoint, Process>()
+  readonly #processes = new Map<RecordingEndpoint, Process>()
 
-  async start(): Promise<Endpoint> {
+  async start(): Promise<RecordingEndpoint> {
     const { privateKey } = await createIdentity()
     return await this.#start(privateKey)
   }
 
-  async restart(stopped: Endpoint): Promise<Endpoint> {
+  async restart(stopped: RecordingEndpoint): Promise<RecordingEndpoint> {
     const { privateKey, wire } = this.#process(stopped)
     return await this.#start(privateKey, wire)
   }
 
-  async copy(original: Endpoint): Promise<Endpoint> {
+  async copy(original: RecordingEndpoint): Promise<RecordingEndpoint> {
     return await this.#start(this.#process(original).privateKey)
   }
 
   /** @param oldWire the earlier process's link, which leads to the new process from now on */
-  async #start(privateKey: PrivateKey, oldWire?: Link): Promise<Endpoint> {
-    const endpoint = new Endpoint()
+  async #start(privateKey: PrivateKey, oldWire?: FaultyLinkProxy): Promise<RecordingEndpoint> {
+    const endpoint = new RecordingEndpoint()
     const transport = await createTransport(
       {
         privateKey,
@@ -65,19 +65,19 @@ export class RealWorld implements TransportWorld {
       }
     )
     const port = Number(/\/tcp\/(\d+)/.exec(transport.multiaddrs().join())?.[1])
-    const wire = oldWire ?? (await Link.make({ to: port }))
+    const wire = oldWire ?? (await FaultyLinkProxy.make({ to: port }))
     if (oldWire !== undefined) await oldWire.listen(port)
     this.#processes.set(endpoint.attach(transport, `/ip4/127.0.0.1/tcp/${wire.port}`), { privateKey, transport, wire })
     return endpoint
   }
 
-  async stop(endpoint: Endpoint): Promise<void> {
+  async stop(endpoint: RecordingEndpoint): Promise<void> {
     const { transport, wire } = this.#process(endpoint)
     wire.refuse()
     await transport.stop()
   }
 
-  nameOf(endpoint: Endpoint): Multiaddr {
+  nameOf(endpoint: RecordingEndpoint): Multiaddr {
     return `/dns4/localhost/tcp/${this.#process(endpoint).wire.port}` as Multiaddr
   }
 
@@ -103,7 +103,7 @@ export class RealWorld implements TransportWorld {
     )
   }
 
-  #process(endpoint: Endpoint): Process {
+  #process(endpoint: RecordingEndpoint): Process {
     const process = this.#processes.get(endpoint)
     if (process === undefined) throw new Error('the endpoint is of another world')
     return process

@@ -1,4 +1,4 @@
-import { RealWorld } from './real-world.js'
+import { RealTransportWorld } from './real-world.js'
 import { conformance } from './suite.js'
 
-conformance('libp2p on loopback', () => new RealWorld())
+conformance('libp2p on loopback', () => new RealTransportWorld())

@@ -1,12 +1,12 @@
 import { SNAPSHOT_FRAME_SIZE_BYTES_MAX } from '../../../../protocols/index.js'
 import { expect } from '../../../harness.js'
 import type { Suite } from '../../../harness.js'
-import type { Endpoint, Input, TransportWorld } from './harness.js'
+import type { RecordingEndpoint, Input, TransportWorld } from './harness.js'
 
 interface Setting {
   readonly world: () => TransportWorld
-  readonly two: () => Promise<[Endpoint, Endpoint]>
-  readonly pair: () => Promise<[Endpoint, Endpoint]>
+  readonly two: () => Promise<[RecordingEndpoint, RecordingEndpoint]>
+  readonly pair: () => Promise<[RecordingEndpoint, RecordingEndpoint]>
 }
 
 /** The result of a snapshot transfer, as its sender sees it. */
@@ -19,7 +19,7 @@ interface Sent {
 
 const OK = 'the receiver has it'
 
-function send(from: Endpoint, to: Endpoint, texts: Iterable<string | Buffer>, error?: Error): Sent {
+function send(from: RecordingEndpoint, to: RecordingEndpoint, texts: Iterable<string | Buffer>, error?: Error): Sent {
   const sent: Sent = { outcomes: [], isClosed: false }
   const frames = async function* (): AsyncGenerator<Uint8Array> {
     try {
@@ -38,22 +38,22 @@ function send(from: Endpoint, to: Endpoint, texts: Iterable<string | Buffer>, er
 
 /** The behaviour of snapshot streams in any transport. */
 export function snapshotCases(test: Suite['test'], { world, two, pair }: Setting): void {
-  const opened = async (at: Endpoint, count = 1): Promise<number> => {
+  const opened = async (at: RecordingEndpoint, count = 1): Promise<number> => {
     await world().until('a snapshot is opened', () => at.of('snapshot-opened').length >= count)
     return at.of('snapshot-opened')[count - 1]?.stream ?? 0
   }
-  type Answer = Input<'snapshot-frame'> | Input<'snapshot-closed'>
-  const next = async (at: Endpoint, stream: number): Promise<string> => {
-    const answers = (): Answer[] =>
+  type SnapshotInput = Input<'snapshot-frame'> | Input<'snapshot-closed'>
+  const next = async (at: RecordingEndpoint, stream: number): Promise<string> => {
+    const responses = (): SnapshotInput[] =>
       at.inputs.filter(
-        (input): input is Answer =>
+        (input): input is SnapshotInput =>
           (input.kind === 'snapshot-frame' || input.kind === 'snapshot-closed') && input.stream === stream
       )
-    const before = answers().length
+    const before = responses().length
     at.transport.snapshotNext(stream)
-    await world().until('the next frame comes', () => answers().length > before)
-    const answer = answers().at(-1)
-    return answer?.kind === 'snapshot-frame' ? Buffer.from(answer.payload).toString() : `end: ${answer?.error}`
+    await world().until('the next frame comes', () => responses().length > before)
+    const response = responses().at(-1)
+    return response?.kind === 'snapshot-frame' ? Buffer.from(response.payload).toString() : `end: ${response?.error}`
   }
 
   test("a snapshot's frames arrive one by one on request, and its sender is notified when all are stored", async () => {
@@ -142,8 +142,8 @@ export function snapshotCases(test: Suite['test'], { world, two, pair }: Setting
     const stream = await opened(b)
     await next(b, stream)
     world().breakAll()
-    await world().until('both sides are notified', () => sent.outcomes.length > 0 && !b.isTold(a.peer))
-    expect.equal(b.news, [
+    await world().until('both sides are notified', () => sent.outcomes.length > 0 && !b.isReportedConnected(a.peer))
+    expect.equal(b.eventKinds, [
       'peer-connected',
       'snapshot-opened',
       'snapshot-frame',
@@ -171,7 +171,7 @@ export function snapshotCases(test: Suite['test'], { world, two, pair }: Setting
   test('a snapshot of a peer that is not trusted is rejected, and not reported', async () => {
     const [a, b] = await two()
     a.transport.dial(b.address)
-    await world().until('both are connected', () => a.isTold(b.peer) && b.isTold(a.peer))
+    await world().until('both are connected', () => a.isReportedConnected(b.peer) && b.isReportedConnected(a.peer))
     const sent = send(
       a,
       b,

@@ -5,7 +5,7 @@ import { channelLimits } from '../../../../src/ports/index.js'
 import type { ChannelName } from '../../../../src/ports/index.js'
 import { expect, suite } from '../../../harness.js'
 import { bare } from './harness.js'
-import type { Endpoint, TransportWorld } from './harness.js'
+import type { RecordingEndpoint, TransportWorld } from './harness.js'
 import { snapshotCases } from './snapshots.js'
 
 const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv', 'values', 'pubsub']
@@ -13,11 +13,11 @@ const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication'
 export const numbered = (count: number, from = 0): string[] => Array.from({ length: count }, (_, i) => `${from + i}`)
 
 /** Connects two endpoints, and makes each trust the other, so that it accepts the other's long frames (over 64 KiB). */
-export async function connect(world: TransportWorld, from: Endpoint, to: Endpoint): Promise<void> {
+export async function connect(world: TransportWorld, from: RecordingEndpoint, to: RecordingEndpoint): Promise<void> {
   from.transport.setAddresses(to.peer, [to.address])
   to.transport.setAddresses(from.peer, [from.address])
   from.transport.dial(to.address)
-  await world.until('both are connected', () => from.isTold(to.peer) && to.isTold(from.peer))
+  await world.until('both are connected', () => from.isReportedConnected(to.peer) && to.isReportedConnected(from.peer))
   from.transport.trust(to.peer)
   to.transport.trust(from.peer)
 }
@@ -29,19 +29,20 @@ export async function connect(world: TransportWorld, from: Endpoint, to: Endpoin
 export function conformance(name: string, makeWorld: () => TransportWorld): void {
   suite(`port Transport: ${name}`, ({ test, beforeEach, afterEach }) => {
     let world = makeWorld()
-    let started: Endpoint[] = []
-    const start = async (count: number): Promise<Endpoint[]> => {
+    let started: RecordingEndpoint[] = []
+    const start = async (count: number): Promise<RecordingEndpoint[]> => {
       for (let i = 0; i < count; i++) started.push(await world.start())
       return started.slice(-count)
     }
-    const two = async (): Promise<[Endpoint, Endpoint]> => (await start(2)) as [Endpoint, Endpoint]
-    const pair = async (): Promise<[Endpoint, Endpoint]> => {
+    const two = async (): Promise<[RecordingEndpoint, RecordingEndpoint]> =>
+      (await start(2)) as [RecordingEndpoint, RecordingEndpoint]
+    const pair = async (): Promise<[RecordingEndpoint, RecordingEndpoint]> => {
       const [a, b] = await two()
       await connect(world, a, b)
       return [a, b]
     }
     /** Waits until every earlier frame on the channel has arrived or is lost. */
-    const settle = async (from: Endpoint, to: Endpoint, channel: ChannelName): Promise<void> => {
+    const settle = async (from: RecordingEndpoint, to: RecordingEndpoint, channel: ChannelName): Promise<void> => {
       await world.until('something arrives', () => to.texts(channel).length > 0)
       from.send(to, 'the last one', channel)
       await world.until('the last one arrives', () => to.texts(channel).includes('the last one'))
@@ -59,28 +60,28 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
     })
 
     test('a relay connects two members for as long as it runs', async () => {
-      const [a, b, relay] = (await start(3)) as [Endpoint, Endpoint, Endpoint]
+      const [a, b, relay] = (await start(3)) as [RecordingEndpoint, RecordingEndpoint, RecordingEndpoint]
       for (const each of [a, b]) {
         each.transport.useRelays([relay.peer])
         await connect(world, each, relay)
       }
       await world.until('they are connected', () => {
         a.send(b, 'hello', 'membership')
-        return a.isTold(b.peer) && b.isTold(a.peer)
+        return a.isReportedConnected(b.peer) && b.isReportedConnected(a.peer)
       })
       expect.equal([a.transport.relayOf(b.peer), b.transport.relayOf(a.peer)], [relay.peer, relay.peer])
       expect.is(a.transport.relayOf(relay.peer), undefined)
       b.send(a, 'relayed')
       await world.until('the frame arrives', () => a.texts('kv').includes('relayed'))
       await world.stop(relay)
-      await world.until('the connection ends', () => !a.isTold(b.peer) && !b.isTold(a.peer))
+      await world.until('the connection ends', () => !a.isReportedConnected(b.peer) && !b.isReportedConnected(a.peer))
       expect.is(a.transport.relayOf(b.peer), undefined)
     })
 
     test('a dial connects both sides, and each is notified once, before the first frame', async () => {
       const [a, b] = await two()
       a.transport.dial(b.address)
-      await world.until('both are notified', () => a.isTold(b.peer) && b.isTold(a.peer))
+      await world.until('both are notified', () => a.isReportedConnected(b.peer) && b.isReportedConnected(a.peer))
       expect.is(a.of('peer-connected')[0]?.remote.startsWith(bare(b.address)), true)
       for (const channel of CHANNELS) {
         a.send(b, `to b on ${channel}`, channel)
@@ -92,7 +93,7 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       )
       for (const channel of CHANNELS)
         expect.equal([...a.texts(channel), ...b.texts(channel)], [`to a on ${channel}`, `to b on ${channel}`])
-      expect.equal([a.news, b.news], [['peer-connected'], ['peer-connected']])
+      expect.equal([a.eventKinds, b.eventKinds], [['peer-connected'], ['peer-connected']])
     })
 
     test('the bytes that arrive on the channel for large values are counted, and no others', async () => {
@@ -111,13 +112,13 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       await world.until('both frames arrive', () => a.texts().length === 1 && b.texts().length === 1)
       a.send(b, 'again')
       await world.until('another arrives', () => b.texts().length === 2)
-      expect.equal([a.news, b.news], [['peer-connected'], ['peer-connected']])
+      expect.equal([a.eventKinds, b.eventKinds], [['peer-connected'], ['peer-connected']])
     })
 
     test('an address without a peer id leads to the peer that listens there', async () => {
       const [a, b] = await two()
       a.transport.dial(bare(b.address))
-      await world.until('both are notified', () => a.isTold(b.peer) && b.isTold(a.peer))
+      await world.until('both are notified', () => a.isReportedConnected(b.peer) && b.isReportedConnected(a.peer))
     })
 
     test('each name lookup returns its addresses, and nothing is dialled', async () => {
@@ -126,8 +127,8 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       a.transport.resolve(source)
       a.transport.resolve(source)
       await world.until('both have a result', () => a.inputs.length === 2)
-      const answer = { kind: 'resolved', source, multiaddrs: [bare(b.address)], error: undefined }
-      expect.equal([a.inputs, b.inputs], [[answer, answer], []])
+      const response = { kind: 'resolved', source, multiaddrs: [bare(b.address)], error: undefined }
+      expect.equal([a.inputs, b.inputs], [[response, response], []])
     })
 
     test('the peer at an address is known from its dial until the connection closes', async () => {
@@ -137,10 +138,10 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       a.transport.dial(bare(b.address))
       await world.until('the peer is known', () => peers().every((peer) => peer === b.peer))
       await world.stop(b)
-      await world.until('the connection has closed', () => !a.isTold(b.peer))
+      await world.until('the connection has closed', () => !a.isReportedConnected(b.peer))
       const moved = await world.copy(b)
       moved.transport.dial(a.address)
-      await world.until('the peer is back, from another address', () => a.isTold(b.peer))
+      await world.until('the peer is back, from another address', () => a.isReportedConnected(b.peer))
       expect.equal(peers(), [b.peer, undefined])
     })
 
@@ -152,7 +153,7 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       await world.until('a third result', () => a.of('peer-connected').length === 3)
       a.send(b, 'x')
       await world.until('a frame arrives', () => b.texts().length === 1)
-      expect.equal(b.news, ['peer-connected'])
+      expect.equal(b.eventKinds, ['peer-connected'])
     })
 
     test('two dials of one address at the same time get one response', async () => {
@@ -161,16 +162,16 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       a.transport.dial(b.address)
       a.transport.dial(world.nowhere)
       a.transport.dial(world.nowhere)
-      await world.until('both addresses have a result', () => a.news.length >= 2 && a.isTold(b.peer))
+      await world.until('both addresses have a result', () => a.eventKinds.length >= 2 && a.isReportedConnected(b.peer))
       a.transport.dial('/no/address' as Multiaddr)
       await world.until('a later dial has a result', () =>
         a.of('dial-failed').some(({ target }) => target === '/no/address')
       )
-      expect.equal([...a.news].sort(), ['dial-failed', 'dial-failed', 'peer-connected'])
+      expect.equal([...a.eventKinds].sort(), ['dial-failed', 'dial-failed', 'peer-connected'])
     })
 
     test('a failed dial reports the address, the reason, and whether the connection was refused', async () => {
-      const [a, b, c] = (await start(3)) as [Endpoint, Endpoint, Endpoint]
+      const [a, b, c] = (await start(3)) as [RecordingEndpoint, RecordingEndpoint, RecordingEndpoint]
       const wrong = `${bare(b.address)}/p2p/${c.peer}` as Multiaddr
       const targets: ReadonlyArray<readonly [Multiaddr, RegExp, boolean]> = [
         [world.nowhere, /nothing listens at/, true],
@@ -218,7 +219,7 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
     })
 
     test('new addresses replace earlier ones, and all of them are tried', async () => {
-      const [a, b, c] = (await start(3)) as [Endpoint, Endpoint, Endpoint]
+      const [a, b, c] = (await start(3)) as [RecordingEndpoint, RecordingEndpoint, RecordingEndpoint]
       a.transport.setAddresses(b.peer, [b.address])
       a.transport.setAddresses(b.peer, [])
       a.send(b, 'lost')
@@ -292,14 +293,14 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
     test('on membership, probe acks are dropped only after all other frames', async () => {
       const [a, b] = await two()
       a.transport.setAddresses(b.peer, [b.address])
-      const answer = encodeMembershipFrame([
+      const response = encodeMembershipFrame([
         { kind: 'nack', sequence: 7, target: a.peer, epoch: 0 as Epoch, durableBatch: 0 as BatchNumber, updates: [] }
       ])
-      a.transport.send(b.peer, 'membership', answer)
+      a.transport.send(b.peer, 'membership', response)
       for (const text of numbered(20)) a.send(b, text, 'membership')
       await settle(a, b, 'membership')
       const [first, ...others] = b.of('frame')
-      expect.equal(Buffer.from(first?.payload ?? []), Buffer.from(answer))
+      expect.equal(Buffer.from(first?.payload ?? []), Buffer.from(response))
       expect.is(others.length, channelLimits.membership.waitingFramesMax)
     })
 
@@ -344,7 +345,7 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       b.transport.trust(a.peer)
       expect.is(await arrives('second'), true)
       a.transport.hangUp(b.peer)
-      await world.until('both are notified', () => !a.isTold(b.peer) && !b.isTold(a.peer))
+      await world.until('both are notified', () => !a.isReportedConnected(b.peer) && !b.isReportedConnected(a.peer))
       expect.is(await arrives('third'), false)
     })
 
@@ -355,18 +356,19 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       a.send(b, 'goodbye')
       a.transport.hangUp(b.peer)
       expect.ok(a.transport.isConnected(b.peer), 'until the driver is notified')
-      await world.until('both are notified', () => !a.isTold(b.peer) && !b.isTold(a.peer))
+      await world.until('both are notified', () => !a.isReportedConnected(b.peer) && !b.isReportedConnected(a.peer))
       expect.equal(b.texts(), ['first', 'goodbye'])
       a.transport.hangUp(b.peer) // there is nothing to close
       a.send(b, 'again')
       await world.until('the next frame arrives', () => b.texts().length === 3)
-      for (const each of [a, b]) expect.equal(each.news, ['peer-connected', 'peer-disconnected', 'peer-connected'])
+      for (const each of [a, b])
+        expect.equal(each.eventKinds, ['peer-connected', 'peer-disconnected', 'peer-connected'])
     })
 
     test('both sides are notified of a broken connection, and each can send again', async () => {
       const [a, b] = await pair()
       world.breakAll()
-      await world.until('both are notified', () => !a.isTold(b.peer) && !b.isTold(a.peer))
+      await world.until('both are notified', () => !a.isReportedConnected(b.peer) && !b.isReportedConnected(a.peer))
       b.send(a, 'again')
       await world.until('a frame arrives', () => a.texts().length === 1)
       a.send(b, 'and back')
@@ -380,7 +382,7 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       for (const text of numbered(20)) b.send(a, text)
       const heard = b.inputs.length
       await world.stop(b)
-      await world.until('the other side is notified', () => !a.isTold(b.peer))
+      await world.until('the other side is notified', () => !a.isReportedConnected(b.peer))
       expect.equal(a.texts(), ['first', ...numbered(20)])
       b.send(a, 'too late')
       b.transport.dial(a.address)
@@ -399,14 +401,14 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       b.send(a, 'before')
       await world.until('a frame of the first process arrives', () => a.texts().length === 1)
       await world.stop(b)
-      await world.until('its end is reported', () => !a.isTold(b.peer))
+      await world.until('its end is reported', () => !a.isReportedConnected(b.peer))
       const again = await world.restart(b)
       started.push(again)
       a.send(again, 'welcome')
       await world.until('the new process is reached', () => again.texts().length === 1)
       again.send(a, 'after')
       await world.until('its frame arrives', () => a.texts().length === 2)
-      expect.equal(a.news, ['peer-connected', 'peer-disconnected', 'peer-connected'])
+      expect.equal(a.eventKinds, ['peer-connected', 'peer-disconnected', 'peer-connected'])
     })
 
     test('a second process with the identity of a connected peer is reported, gets one frame, and does not disturb the first', async () => {
@@ -417,20 +419,20 @@ export function conformance(name: string, makeWorld: () => TransportWorld): void
       copy.send(a, 'by the copy')
       await world.until('the second process is reported', () => a.of('duplicate-connected').length === 1)
       expect.is(a.of('duplicate-connected')[0]?.peer, b.peer)
-      a.of('duplicate-connected')[0]?.refuse(Buffer.from('go away'))
+      a.of('duplicate-connected')[0]?.reject(Buffer.from('go away'))
       await world.until(
         'it is notified and disconnected',
-        () => copy.texts('cluster').includes('go away') && !copy.isTold(a.peer)
+        () => copy.texts('cluster').includes('go away') && !copy.isReportedConnected(a.peer)
       )
       b.send(a, 'by the first')
       a.send(b, 'to the first')
       await world.until('the first process continues', () => a.texts().length === 1 && b.texts().length === 1)
       expect.equal([a.texts(), b.texts(), copy.texts()], [['by the first'], ['to the first'], ['go away']])
-      expect.equal([a.news, b.news], [['peer-connected', 'duplicate-connected'], ['peer-connected']])
+      expect.equal([a.eventKinds, b.eventKinds], [['peer-connected', 'duplicate-connected'], ['peer-connected']])
     })
 
     test('a peer is found through another one that both are connected to', async () => {
-      const [a, b, c] = (await start(3)) as [Endpoint, Endpoint, Endpoint]
+      const [a, b, c] = (await start(3)) as [RecordingEndpoint, RecordingEndpoint, RecordingEndpoint]
       await connect(world, a, c)
       await connect(world, b, c)
       await world.until('it is found', () => {

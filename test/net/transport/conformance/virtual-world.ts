@@ -3,32 +3,32 @@ import { EventQueue } from '../../../../sim/kernel/event-queue.js'
 import { calmLink } from '../../../../sim/network/link-options.js'
 import { VirtualNetwork, VirtualTransport } from '../../../../sim/network/virtual-network.js'
 import { addressAt, peerOf } from '../../../../sim/world/identities.js'
-import { Endpoint } from './harness.js'
+import { RecordingEndpoint } from './harness.js'
 import type { TransportWorld } from './harness.js'
 
 /** How long `until` waits for its condition before it fails, in µs of virtual time. */
 const LIMIT_US = 120_000_000
 
 /** Transports of the simulator on a network without faults. */
-export class VirtualWorld implements TransportWorld {
+export class VirtualTransportWorld implements TransportWorld {
   readonly nowhere = addressAt(254)
   readonly #events = new EventQueue()
   readonly #network = new VirtualNetwork(this.#events, 'conformance', calmLink)
-  readonly #transports = new Map<Endpoint, VirtualTransport>()
+  readonly #transports = new Map<RecordingEndpoint, VirtualTransport>()
 
   constructor() {
     this.#network.setHomes([]) // all nodes are public, and relay for each other
   }
 
-  async start(): Promise<Endpoint> {
+  async start(): Promise<RecordingEndpoint> {
     return this.#start(peerOf(`p${this.#transports.size}`), this.#newAddress())
   }
 
-  async restart(stopped: Endpoint): Promise<Endpoint> {
+  async restart(stopped: RecordingEndpoint): Promise<RecordingEndpoint> {
     return this.#start(stopped.peer, this.#transport(stopped).address as Multiaddr)
   }
 
-  async copy(original: Endpoint): Promise<Endpoint> {
+  async copy(original: RecordingEndpoint): Promise<RecordingEndpoint> {
     return this.#start(original.peer, this.#newAddress())
   }
 
@@ -36,8 +36,8 @@ export class VirtualWorld implements TransportWorld {
     return addressAt(this.#transports.size)
   }
 
-  #start(peer: PeerId, address: Multiaddr): Endpoint {
-    const endpoint = new Endpoint()
+  #start(peer: PeerId, address: Multiaddr): RecordingEndpoint {
+    const endpoint = new RecordingEndpoint()
     const transport = new VirtualTransport(this.#network, peer, address, (input) => {
       endpoint.take(input)
     })
@@ -45,11 +45,11 @@ export class VirtualWorld implements TransportWorld {
     return endpoint
   }
 
-  async stop(endpoint: Endpoint): Promise<void> {
+  async stop(endpoint: RecordingEndpoint): Promise<void> {
     this.#transport(endpoint).kill()
   }
 
-  nameOf(endpoint: Endpoint): Multiaddr {
+  nameOf(endpoint: RecordingEndpoint): Multiaddr {
     const name = `/dns4/${endpoint.peer}/tcp/9080` as Multiaddr
     this.#network.names.records.set(name, () => [this.#transport(endpoint).address as Multiaddr])
     return name
@@ -75,7 +75,7 @@ export class VirtualWorld implements TransportWorld {
 
   async end(): Promise<void> {}
 
-  #transport(endpoint: Endpoint): VirtualTransport {
+  #transport(endpoint: RecordingEndpoint): VirtualTransport {
     const transport = this.#transports.get(endpoint)
     if (transport === undefined) throw new Error('the endpoint is of another world')
     return transport

@@ -1,4 +1,4 @@
 import { conformance } from './suite.js'
-import { VirtualWorld } from './virtual-world.js'
+import { VirtualTransportWorld } from './virtual-world.js'
 
-conformance("the simulator's network", () => new VirtualWorld())
+conformance("the simulator's network", () => new VirtualTransportWorld())

@@ -14,7 +14,7 @@ suite('the subscribers of a real node that is isolated', ({ test }) => {
       try {
         const subscriptions = [cluster.nodes[2]!, remote].map((db) => db.subscribe({ channel: 'news' }))
         for (const { ready } of subscriptions) await ready
-        for (const client of clients) await client.ask('SUBSCRIBE news')
+        for (const client of clients) await client.call('SUBSCRIBE news')
         await cluster.cut(2)
         for (const each of subscriptions)
           expect.equal((await each[Symbol.asyncIterator]().next()).value, { type: 'gap' })

@@ -26,10 +26,10 @@ suite('publish/subscribe over libp2p', ({ test }) => {
         for (const [index, size] of sent) {
           const payload = Buffer.alloc(size)
           payload.writeUInt32BE(index)
-          const answer = await new Promise((resolve) =>
+          const response = await new Promise((resolve) =>
             pubsub.publish({ kind: 'channel', channel, payload }, { timeoutMs: 5000 }, resolve)
           )
-          expect.equal(answer, { kind: 'published', receiverCount: 1 })
+          expect.equal(response, { kind: 'published', receiverCount: 1 })
         }
         await eventually('all have arrived', () => got.length >= COUNT)
         expect.equal(got, sent)

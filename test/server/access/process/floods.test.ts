@@ -9,10 +9,10 @@ import { join } from 'node:path'
 import { connect as connectTls } from 'node:tls'
 import { writeSelfSigned } from '../../../../src/cli/index.js'
 import { expect, suite } from '../../../harness.js'
-import { errorOf, RawClient } from '../../http/fixture.js'
-import type { RawAnswer } from '../../http/fixture.js'
+import { errorOf, RawHttpClient } from '../../http/fixture.js'
+import type { RawResponse } from '../../http/fixture.js'
 import { anonymousMib } from '../../../process/memory-groups.js'
-import { ask, NodeProcess, temporaryDirectory } from '../../../process/processes.js'
+import { sendHttp, NodeProcess, temporaryDirectory } from '../../../process/processes.js'
 import { converse } from '../../redis/fixture.js'
 import { CLOSED, RespClient } from '../../redis/resp-client.js'
 import { until } from '../../../waiting.js'
@@ -54,7 +54,7 @@ async function start(environment: Readonly<Record<string, string>> = {}): Promis
   const { http } = await first.ready()
   const create = async (fields: object): Promise<string> =>
     (
-      JSON.parse((await ask(http, 'POST', '/v1/tokens?timeout=30000', JSON.stringify(fields))).body) as {
+      JSON.parse((await sendHttp(http, 'POST', '/v1/tokens?timeout=30000', JSON.stringify(fields))).body) as {
         token: string
       }
     ).token
@@ -63,7 +63,7 @@ async function start(environment: Readonly<Record<string, string>> = {}): Promis
     web: await create({ name: 'web', write: ['web:*'] }),
     greedy: await create({ name: 'greedy', write: ['greedy:*'] })
   }
-  expect.is((await ask(http, 'PUT', '/v1/kv/x?timeout=30000', 'planted')).status, 201)
+  expect.is((await sendHttp(http, 'PUT', '/v1/kv/x?timeout=30000', 'planted')).status, 201)
   first.signal('SIGTERM')
   await first.exited
   const node = new NodeProcess(
@@ -86,11 +86,11 @@ const head = (request: string, token?: string, ...lines: string[]): string =>
     ''
   ].join('\r\n')
 
-async function answerTo(to: number | Socket, bytes: string): Promise<RawAnswer> {
-  const client = new RawClient(to)
+async function sendRaw(to: number | Socket, bytes: string): Promise<RawResponse> {
+  const client = new RawHttpClient(to)
   return await client
     .send(bytes)
-    .answer()
+    .readResponse()
     .finally(() => {
       client.close()
     })
@@ -104,7 +104,7 @@ async function expectServed({ port, tokens }: Target): Promise<void> {
     () => connect(port, '127.0.0.1'),
     () => connectTls({ port, host: '127.0.0.1', rejectUnauthorized: false })
   ]) {
-    const listing = (await answerTo(open(), head('GET /v1/kv?timeout=30000', tokens.root))).body.toString()
+    const listing = (await sendRaw(open(), head('GET /v1/kv?timeout=30000', tokens.root))).body.toString()
     expect.equal(listing.match(/"key":"[^"]*"|"value":"[^"]*"/g), ['"key":"x"', '"value":"planted"'], listing)
     const redis = new RespClient(open())
     await converse(redis, [
@@ -114,7 +114,7 @@ async function expectServed({ port, tokens }: Target): Promise<void> {
     ])
     redis.socket.destroy()
   }
-  expect.equal((await answerTo(port, head('GET /v1/tokens', tokens.root))).body.toString().match(/(?<="name":")\w+/g), [
+  expect.equal((await sendRaw(port, head('GET /v1/tokens', tokens.root))).body.toString().match(/(?<="name":")\w+/g), [
     'root',
     'web',
     'greedy'
@@ -122,7 +122,7 @@ async function expectServed({ port, tokens }: Target): Promise<void> {
 }
 
 /** Connections that send the same bytes, and stay open for as long as the node lets them. */
-class Flood {
+class ConnectionFlood {
   /** What each of the closed connections has received. */
   readonly closed: string[] = []
   readonly #sockets: Socket[] = []
@@ -166,13 +166,13 @@ suite('floods on a real node', ({ test }) => {
   for (const [what, [bytes, error]] of Object.entries(HALF_OPEN)) {
     test(`anonymous connections that send ${what} make room for clients with a token, and close none of theirs`, async () => {
       const { port, tokens } = await target()
-      const [idle, redis] = [new RawClient(port), new RespClient(port)]
+      const [idle, redis] = [new RawHttpClient(port), new RespClient(port)]
       const expectOpen = async (): Promise<void> => {
-        expect.is((await idle.send(head('GET /v1/kv/web:1', tokens.web)).answer()).status, 404)
+        expect.is((await idle.send(head('GET /v1/kv/web:1', tokens.web)).readResponse()).status, 404)
         await converse(redis, [[`AUTH ${tokens.web}`, '+OK']])
       }
       await expectOpen()
-      const flood = await new Flood().open(port, bytes, FLOOD_COUNT)
+      const flood = await new ConnectionFlood().open(port, bytes, FLOOD_COUNT)
       await until('the surplus is closed', () => flood.closed.length >= FLOOD_COUNT - CONNECTIONS_MAX)
       expect.ok(
         flood.closed.some((received) => error.test(received)),
@@ -187,7 +187,7 @@ suite('floods on a real node', ({ test }) => {
 
   test('a token that keeps all connections busy gets 429 for more, and other tokens are served', async () => {
     const { port, tokens } = await target()
-    const flood = await new Flood().open(
+    const flood = await new ConnectionFlood().open(
       port,
       `${head('PUT /v1/kv/greedy:1', tokens.greedy, 'Content-Length: 60000')}a`,
       FLOOD_COUNT
@@ -200,7 +200,7 @@ suite('floods on a real node', ({ test }) => {
 
   test('anonymous pipelines whose responses are never read delay no other client for long, and take little memory', async () => {
     const { node, port } = await target()
-    const flood = await new Flood().open(port, 'GET /a HTTP/1.1\r\nHost:\r\n\r\n'.repeat(5000), 300, false)
+    const flood = await new ConnectionFlood().open(port, 'GET /a HTTP/1.1\r\nHost:\r\n\r\n'.repeat(5000), 300, false)
     await expectServed(await target())
     expect.ok(anonymousMib(node.child.pid) < MEMORY_MIB, `${anonymousMib(node.child.pid)} MiB`)
     flood.end()
@@ -224,9 +224,9 @@ suite('floods on a real node', ({ test }) => {
     for (let round = 0; round < 60; round++) {
       await Promise.all(
         floods.map(async ([bytes, status, code]) => {
-          const answer = await answerTo(port, bytes)
-          expect.is(answer.status, status)
-          expect.match(errorOf(answer.body).code, code)
+          const response = await sendRaw(port, bytes)
+          expect.is(response.status, status)
+          expect.match(errorOf(response.body).code, code)
         })
       )
       mibs.push(anonymousMib(node.child.pid))
@@ -277,7 +277,7 @@ suite('floods on a real node', ({ test }) => {
         for (const spelling of spellings(path)) {
           // Below `/v1/kv/`, dots and slashes are part of the key, and that one belongs to the token.
           if (token !== undefined && spelling.startsWith('/v1/kv/web:')) continue
-          const { status, body } = await answerTo(port, head(`${method} ${spelling}`, token, 'Content-Length: 0'))
+          const { status, body } = await sendRaw(port, head(`${method} ${spelling}`, token, 'Content-Length: 0'))
           expect.ok(
             (token === undefined ? [400, 401] : [400, 403, 404]).includes(status),
             `${method} ${spelling}: ${status}`
@@ -288,13 +288,13 @@ suite('floods on a real node', ({ test }) => {
           .map((name) => `${name}: ${method}`)
           .concat(`X-Original-URL: ${path}`, `X-Rewrite-URL: ${path}`)
         expect.equal(
-          (await answerTo(port, head('GET /livez', token, ...overrides))).body,
-          (await answerTo(port, head('GET /livez'))).body
+          (await sendRaw(port, head('GET /livez', token, ...overrides))).body,
+          (await sendRaw(port, head('GET /livez'))).body
         )
-        expect.is((await answerTo(port, head(`OPTIONS ${path}`, token, ...overrides))).status, 204)
+        expect.is((await sendRaw(port, head(`OPTIONS ${path}`, token, ...overrides))).status, 204)
         expect.is(
           (
-            await answerTo(
+            await sendRaw(
               port,
               head(`${method} ${path}`, token, 'X-HTTP-Method-Override: OPTIONS', 'X-Original-URL: /livez')
             )
@@ -303,7 +303,7 @@ suite('floods on a real node', ({ test }) => {
         )
       }
     }
-    expect.is(errorOf((await answerTo(port, head('GET /v1/kv/web:1/../x', tokens.web))).body).code, 'key_missing')
+    expect.is(errorOf((await sendRaw(port, head('GET /v1/kv/web:1/../x', tokens.web))).body).code, 'key_missing')
     await expectServed(await target())
     await (await target()).node.kill()
   })
@@ -316,12 +316,12 @@ suite('the settings for each client, on a real node', ({ test }) => {
       GOKEYDB_NETWORK_CLIENT_REQUESTS_PER_SECOND: '5',
       GOKEYDB_NETWORK_CLIENT_BYTES_PER_SECOND: '10000'
     })
-    const [http, redis] = [new RawClient(port), new RespClient(port)]
+    const [http, redis] = [new RawHttpClient(port), new RespClient(port)]
     const get = head('GET /v1/kv/greedy:1?timeout=30000', tokens.greedy)
-    expect.is((await http.send(get).answer()).status, 404)
+    expect.is((await http.send(get).readResponse()).status, 404)
     await converse(redis, [[`AUTH ${tokens.greedy}`, '+OK']])
     expect.match(
-      (await answerTo(port, get)).body.toString(),
+      (await sendRaw(port, get)).body.toString(),
       /"client_limited".*the token greedy has reached its limit of 2 connections/
     )
     expect.match(
@@ -334,26 +334,26 @@ suite('the settings for each client, on a real node', ({ test }) => {
       /^nil\n[^]*-BUSY the token greedy .* 5 requests a second/
     )
     http.send(get.repeat(100))
-    const answers: RawAnswer[] = []
-    while (answers.length < 100) answers.push(await http.answer())
-    expect.is(answers.find(({ status }) => status === 429)?.headers.get('retry-after'), '1')
+    const responses: RawResponse[] = []
+    while (responses.length < 100) responses.push(await http.readResponse())
+    expect.is(responses.find(({ status }) => status === 429)?.headers.get('retry-after'), '1')
 
-    const web = new RawClient(port)
+    const web = new RawHttpClient(port)
     expect.is(
       (
         await web
           .send(head('PUT /v1/kv/web:1?timeout=30000', tokens.web, 'Content-Length: 1000000'), 'a'.repeat(1_000_000))
-          .answer()
+          .readResponse()
       ).status,
       201
     )
-    const { status, headers, body } = await web.send(head('GET /v1/kv/web:1', tokens.web)).answer()
+    const { status, headers, body } = await web.send(head('GET /v1/kv/web:1', tokens.web)).readResponse()
     expect.ok(
       status === 429 && Number(headers.get('retry-after')) > 10 && body.includes('10000 bytes a second'),
       body.toString()
     )
-    expect.is((await web.send(head('GET /readyz', tokens.web)).answer()).status, 200)
-    expect.is((await answerTo(port, head('GET /v1/kv/x', tokens.root))).status, 200)
+    expect.is((await web.send(head('GET /readyz', tokens.web)).readResponse()).status, 200)
+    expect.is((await sendRaw(port, head('GET /v1/kv/x', tokens.root))).status, 200)
     await node.kill()
   })
 })

@@ -48,14 +48,14 @@ async function start(): Promise<Cluster> {
     string
   ]
   const tokens: Record<string, string> = { wrong: `gkdb_${'A'.repeat(43)}` }
-  const rights = {
+  const permissions = {
     root: { admin: true },
     web: { write: ['web:*'], read: ['motd'], db: [0, 1] },
     reader: { read: ['*'] },
     expired: { admin: true, ttl: 0.001 },
     revoked: { admin: true }
   }
-  for (const [name, fields] of Object.entries(rights)) tokens[name] = await create(urls[0], { name, ...fields })
+  for (const [name, fields] of Object.entries(permissions)) tokens[name] = await create(urls[0], { name, ...fields })
   expect.is((await send(urls[0], 'DELETE /v1/tokens?name=revoked')).status, 200)
   for (const url of urls)
     await eventually(
@@ -308,7 +308,7 @@ suite('intruders on a real cluster', ({ test }) => {
       (command) => !['auth', 'quit', 'reset', 'select'].includes(command.name)
     )) {
       expect.match(
-        await client.ask(commandLine(name, arity)),
+        await client.call(commandLine(name, arity)),
         /^-(EXECABORT.*)?NOAUTH Authentication required: .*gokeydb token create/,
         name
       )
@@ -334,8 +334,8 @@ suite('intruders on a real cluster', ({ test }) => {
       if (command.kind !== 'keyed') continue
       const { name, arity, isWrite } = command
       const line = name === 'getex' ? 'getex x ex 1' : commandLine(name, arity)
-      expect.match(await web.ask(line), /^-NOPERM/, line)
-      expect.is((await reader.ask(line)).startsWith('-NOPERM'), isWrite || name.startsWith('eval'), line)
+      expect.match(await web.call(line), /^-NOPERM/, line)
+      expect.is((await reader.call(line)).startsWith('-NOPERM'), isWrite || name.startsWith('eval'), line)
     }
     for (const line of [
       'SCAN 0',
@@ -348,8 +348,8 @@ suite('intruders on a real cluster', ({ test }) => {
       'FLUSHALL',
       'SLOWLOG GET'
     ])
-      expect.match(await web.ask(line), /^-NOPERM/, line)
-    expect.not.match(await web.ask('CLIENT LIST'), /user=(?!web )/)
+      expect.match(await web.call(line), /^-NOPERM/, line)
+    expect.not.match(await web.call('CLIENT LIST'), /user=(?!web )/)
     await converse(reader, [
       ['FLUSHDB', /^-NOPERM/],
       ['FLUSHALL', /^-NOPERM/],
@@ -359,7 +359,7 @@ suite('intruders on a real cluster', ({ test }) => {
       (await web.pipeline(['GET motd', 'GET x', 'GET web:1'])).map((reply) => reply.includes(PLANTED)),
       [true, false, true]
     )
-    expect.not.match(await web.ask('INFO keyspace'), /keys=/)
+    expect.not.match(await web.call('INFO keyspace'), /keys=/)
     await converse(web, [
       ['KEYS web:*', /web:1/],
       ['MULTI', '+OK'],

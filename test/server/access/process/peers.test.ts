@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { inviteText, parseInvite } from '../../../../src/config/index.js'
+import { formatInvite, parseInvite } from '../../../../src/config/index.js'
 import type { Invite } from '../../../../protocols/cluster/index.js'
 import { expect, suite } from '../../../harness.js'
 import { eventually, getKey, json, NodeProcess, setKey, temporaryDirectory } from '../../../process/processes.js'
@@ -71,7 +71,7 @@ async function expectKeptOut(environment: Record<string, string>, reason: RegExp
   await expectUnchanged(url)
 }
 
-async function expectRefused(invite: string, code: number, reason: RegExp): Promise<void> {
+async function expectRejected(invite: string, code: number, reason: RegExp): Promise<void> {
   const ended = await run('join', invite, '--data', temporaryDirectory())
   expect.match(ended.stderr, reason)
   expect.equal([ended.code, ended.stderr.includes(invite.slice(20, 60))], [code, false])
@@ -92,27 +92,27 @@ suite('intruders on the peer port of a real cluster', ({ test, after }) => {
     expectKeptOut({ GOKEYDB_CLUSTER_SECRET: SECRET }, /admits only invited nodes/))
 
   test('a used invite is rejected', async () => {
-    await expectRefused((await cluster()).invites[0] as string, 1, /has been used already/)
+    await expectRejected((await cluster()).invites[0] as string, 1, /has been used already/)
   })
 
   test('an expired invite is rejected', async () => {
-    await expectRefused((await run('invite', '--ttl', '1ms', (await cluster()).url)).stdout, 1, /has expired/)
+    await expectRejected((await run('invite', '--ttl', '1ms', (await cluster()).url)).stdout, 1, /has expired/)
   })
 
   test('a forged invite is rejected, and so is one that is cut short', async () => {
     const [used = ''] = (await cluster()).invites
     const real = parseInvite(used) as Invite
-    await expectRefused(
-      inviteText({ ...real, certificate: { ...real.certificate, expiresAtMs: 2 ** 46 } }),
+    await expectRejected(
+      formatInvite({ ...real, certificate: { ...real.certificate, expiresAtMs: 2 ** 46 } }),
       1,
       /is forged/
     )
-    await expectRefused(used.slice(0, -30), 2, /is incomplete/)
+    await expectRejected(used.slice(0, -30), 2, /is incomplete/)
   })
 
   test('a non-member that speaks another protocol is disconnected, and learns nothing', async () => {
     const { url, multiaddr } = await cluster()
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from(
         { length: 20 },
         () =>
@@ -133,7 +133,7 @@ suite('intruders on the peer port of a real cluster', ({ test, after }) => {
       )
     )
     expect.equal(
-      answers.filter((heard) => /kept|node0/.test(heard)),
+      responses.filter((heard) => /kept|node0/.test(heard)),
       []
     )
     await expectUnchanged(url)

@@ -2,7 +2,7 @@ import { startCluster } from '../../../../src/testing.js'
 import { expect, suite } from '../../../harness.js'
 import { getKey, json } from '../../../process/processes.js'
 import { converse } from '../fixture.js'
-import { encoded, RespClient } from '../resp-client.js'
+import { encodeCommands, RespClient } from '../resp-client.js'
 
 suite('Redis clients of three real nodes', ({ test }) => {
   test('are listed by every node, and wait longer than HTTP clients while their node is isolated', async () => {
@@ -11,14 +11,14 @@ suite('Redis clients of three real nodes', ({ test }) => {
       const connect = (at: number): RespClient => new RespClient(Number(new URL(cluster.urls[at] as string).port))
       const [waiter, other] = [connect(0), connect(1)]
       await waiter.pipeline(['SELECT 2', 'CLIENT SETNAME worker', 'SET count 1'])
-      expect.match(await other.ask('CLIENT LIST'), /id=\d{13} \S+ name=worker .* db=2 .* node=node0\n/)
+      expect.match(await other.call('CLIENT LIST'), /id=\d{13} \S+ name=worker .* db=2 .* node=node0\n/)
 
       await cluster.cut(0)
       waiter.send('INCR count')
-      expect.not.match(await other.ask('CLIENT LIST'), /name=worker/)
+      expect.not.match(await other.call('CLIENT LIST'), /name=worker/)
       expect.ok((await getKey(cluster.urls[0] as string, 'key')).status >= 503)
       const leaver = connect(0)
-      leaver.socket.end(encoded('SET key old'))
+      leaver.socket.end(encodeCommands('SET key old'))
       expect.match(await leaver.reply(), /^-TRYAGAIN /)
       await converse(other, [['SET key new', '+OK']])
 
@@ -39,7 +39,7 @@ suite('Redis clients of three real nodes', ({ test }) => {
         new RespClient(Number(new URL(cluster.urls[(master + after) % 3] as string).port))
       const [producer, worker] = [connect(1), connect(2)]
       const add = "local id = redis.call('incr', '{q}id') redis.call('rpush', KEYS[1], id) return id"
-      const sum = (await producer.ask(['SCRIPT', 'LOAD', add])).slice(1, -1)
+      const sum = (await producer.call(['SCRIPT', 'LOAD', add])).slice(1, -1)
       const ids = Array.from({ length: 20 }, (_each, at) => at + 1)
       const taken = worker.pipeline(ids.map(() => 'BLPOP {q} 0'))
       for (const id of ids) {
