@@ -184,7 +184,7 @@ export class CollectionWorkload extends SimulatedClient {
           found.map(({ key }) => textOf(key)),
           2
         )
-        const steps = [{ ...step, answers: [{ command: LIST_KEYS, reply, scope }] }]
+        const steps = [{ ...step, originReplies: [{ command: LIST_KEYS, reply, scope }] }]
         this.after(this.pick([100, 50_000]), () => {
           if (!this.stage.isClosing) this.#run(space, steps, !hasWrites(steps))
         })
