@@ -181,7 +181,7 @@ import {
   validateTokenRevocation
 } from './rules.js'
 import { clockReadingCodec } from '../membership/codecs.generated.js'
-import { validateClusterMap } from './map-problem.js'
+import { validateClusterMap } from './validate-map.js'
 
 export const inviteCertificateCodec = message<InviteCertificate>('invite certificate', {
   fields: [

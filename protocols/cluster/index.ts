@@ -1,6 +1,6 @@
 export * from './codec.js'
 export * from './invites.js'
 export * from './limits.js'
-export { validateClusterMap } from './map-problem.js'
+export { validateClusterMap } from './validate-map.js'
 export type * from './messages.js'
 export { isTokenName, validateToken } from './rules.js'

@@ -1,6 +1,6 @@
 /**
  * What the `.proto` files cannot state: the rules between the fields of a message (option `check`), and the conversions
- * for types that differ from what is sent (option `conversion`). The rules of a whole map are in `map-problem.ts`.
+ * for types that differ from what is sent (option `conversion`). The rules of a whole map are in `validate-map.ts`.
  */
 import { partitionFrom } from '../fields.js'
 import { DATABASE_MAX } from '../kv/index.js'

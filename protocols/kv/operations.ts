@@ -66,7 +66,7 @@ type Arguments<Fields> = (Fields extends { value: 'required' } ? { readonly valu
   (Fields extends { expiry: 'optional-or-keep' } ? { readonly expiry?: Expiry | 'keep' } : unknown)
 
 /**
- * How an operation changes its key. A replica implements this (`src/core/kv/evaluation.ts`), and so does the Redis
+ * How an operation changes its key. A replica implements this (`src/core/kv/transaction-evaluation.ts`), and so does the Redis
  * front end, to predict what a replica will do.
  */
 export interface KeyEditor {

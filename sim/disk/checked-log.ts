@@ -17,7 +17,7 @@ import type { SegmentLog } from '../../src/disk/log/index.js'
 import { singleKeyRange } from './byte-map.js'
 import type { ByteMap } from './byte-map.js'
 import { readRanges } from './range-reads.js'
-import { ReadFaultInjector } from './read-faults.js'
+import { ReadFaultInjector } from './read-fault-injector.js'
 import type { OpenDisk } from './virtual-disk.js'
 
 const NO_FAULTS = new ReadFaultInjector()

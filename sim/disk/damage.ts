@@ -1,7 +1,7 @@
 import type { Prng } from '../../src/base/index.js'
 import { describeKey } from '../../src/core/disk-format/index.js'
 import type { DiskEntry } from '../../src/ports/index.js'
-import type { StorageMedium } from './medium.js'
+import type { StorageMedium } from './storage-medium.js'
 import { recordsOf } from './record-class.js'
 import type { RecordClass } from './record-class.js'
 

@@ -1,8 +1,8 @@
-import { RunLengthTermLog } from './term-runs.js'
+import { RunLengthTermLog } from './run-length-term-log.js'
 
 /**
  * A disk record with consecutive log entries. Without entries, it only marks where the log was truncated
- * (`src/node/persistence/log-records.ts`).
+ * (`src/node/persistence/raft-log-store.ts`).
  */
 export interface LogRecord {
   /** The first index, from the record's key. */

@@ -2,7 +2,7 @@ import type { PeerId } from '../../src/base/index.js'
 import type { MapAdmission, MapPartition, MapToken, ScalePlan } from '../../protocols/cluster/index.js'
 import { BucketTable } from './bucket-table.js'
 import { ReplicaModel } from './replica-model.js'
-import type { RunLengthTermLog } from './term-runs.js'
+import type { RunLengthTermLog } from './run-length-term-log.js'
 
 /** The parts of the cluster map that the invariant checks need. Nodes are identified by name. */
 export interface MapView {

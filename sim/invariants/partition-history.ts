@@ -5,7 +5,7 @@ import type { MapView, NodeModel } from './node-model.js'
 import type { ViolationReporter } from './reporter.js'
 import type { ReplicaModel } from './replica-model.js'
 import { StateTable } from './state-table.js'
-import { firstDifference, RunLengthTermLog } from './term-runs.js'
+import { firstDifference, RunLengthTermLog } from './run-length-term-log.js'
 
 /** Maximum number of terms whose masters are remembered. */
 const LEADERSHIPS_MAX = 4096

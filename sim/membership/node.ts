@@ -3,9 +3,9 @@ import type { Multiaddr, PeerId, Signatures } from '../../src/base/index.js'
 import { Membership } from '../../src/core/membership/index.js'
 import { SIGNATURE_SIZE_BYTES } from '../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
-import type { BlockedMemberBuffer } from './anomaly.js'
+import type { BlockedMemberBuffer } from './blocked-member-buffer.js'
 import type { Mode } from './modes.js'
-import { SuspicionFilter } from './news-ledger.js'
+import { SuspicionFilter } from './suspicion-filter.js'
 
 /** One member of a simulation: its core (the production code of the membership protocol) and its connections. */
 export class MemberNode {

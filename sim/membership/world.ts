@@ -3,14 +3,14 @@ import type { PeerId } from '../../src/base/index.js'
 import type { Membership, MembershipEvent } from '../../src/core/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
 import { EventQueue } from '../kernel/event-queue.js'
-import { preloadMembers } from './acquaint.js'
-import { BlockedMemberBuffer } from './anomaly.js'
-import type { Outgoing } from './anomaly.js'
+import { preloadMembers } from './preload-members.js'
+import { BlockedMemberBuffer } from './blocked-member-buffer.js'
+import type { Outgoing } from './blocked-member-buffer.js'
 import { FaultlessLinkModel } from './links.js'
 import type { LinkModel } from './links.js'
 import type { Mode } from './modes.js'
 import { MemberNode } from './node.js'
-import { StreamNetwork, flooredNowMs } from './streams.js'
+import { StreamNetwork, flooredNowMs } from './stream-network.js'
 
 export interface WorldSettings {
   readonly seed: string

@@ -1,4 +1,4 @@
-import type { Outcome } from './hunt.js'
+import type { Outcome } from './test-mutant.js'
 import type { Mutant } from './mutant.js'
 
 const BEGIN = '<!-- mutants: written by npm run suite -- mutants -->'

@@ -32,7 +32,7 @@ import { relayingScenario } from './relays.js'
 import { addRestores, restoresScenario } from './restores.js'
 import { onSegments } from './segments.js'
 import { addStore, storeScenario } from './store.js'
-import { addMembersWithoutReplicas, withoutReplicasScenario } from './without-copies.js'
+import { addMembersWithoutReplicas, withoutReplicasScenario } from './without-replicas.js'
 import { addZones, zonedScenario } from './zones.js'
 
 export interface ProfileOptions extends DrawOptions {

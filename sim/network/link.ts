@@ -1,15 +1,15 @@
 import { assert } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import type { ChannelLimits, ChannelName } from '../../src/ports/index.js'
-import { exponential, heavyTail, KeyedRandom } from '../kernel/chance.js'
+import { exponential, heavyTail, KeyedRandom } from '../kernel/keyed-random.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import { ChannelQueue } from './channel-queue.js'
 import { Frame } from './in-flight.js'
 import type { LinkEnd } from './in-flight.js'
 import type { LinkOptions } from './link-options.js'
-import { FrameReplayer } from './recorder.js'
-import { StreamScheduler } from './stream-turns.js'
-import type { Chunk } from './stream-turns.js'
+import { FrameReplayer } from './frame-replayer.js'
+import { StreamScheduler } from './stream-scheduler.js'
+import type { Chunk } from './stream-scheduler.js'
 
 /** The parts of the network that a link uses. */
 export interface LinkHost {

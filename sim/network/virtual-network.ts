@@ -2,7 +2,7 @@ import type { Multiaddr, PeerId, Prng } from '../../src/base/index.js'
 import { channelLimits, snapshotLimits } from '../../src/ports/index.js'
 import type { ChannelLimits, ChannelName, SnapshotFrames } from '../../src/ports/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
-import { RelayedLink } from './circuit.js'
+import { RelayedLink } from './relayed-link.js'
 import { isResponsive, connectEnds } from './connection.js'
 import type { ConnectionEnd } from './connection.js'
 import { VirtualLink } from './link.js'
@@ -18,7 +18,7 @@ export { VirtualTransport } from './virtual-transport.js'
 
 /**
  * If a connected peer connects again, the process on the older connection has this many µs to respond. Otherwise the
- * newer connection replaces the older one. The real transport has the same limit (src/net/transport/processes.ts).
+ * newer connection replaces the older one. The real transport has the same limit (src/net/transport/peer-process-identifier.ts).
  */
 const INCUMBENT_RESPONSE_US = 1_500_000
 /** Maximum size of a garbage frame in bytes. */

@@ -1,7 +1,7 @@
 import type { BucketRange } from '../../src/base/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
 import type { SeenConfiguration } from '../invariants/configurations.js'
-import type { ClusterChecker } from '../invariants/cluster-checks.js'
+import type { ClusterChecker } from '../invariants/cluster-checker.js'
 import type { LogRecord } from '../invariants/durable-log.js'
 import type { FactReporter } from './fact-reporter.js'
 import { ModelWriter } from './model-writer.js'

@@ -28,7 +28,7 @@ import type { LogRecord } from '../invariants/durable-log.js'
 import type { SeenConfiguration } from '../invariants/configurations.js'
 import type { CommandName } from './facts.js'
 import type { MapView } from '../invariants/node-model.js'
-import { LogEntryScanner } from './entry-scan.js'
+import { LogEntryScanner } from './log-entry-scanner.js'
 import { viewMap } from './map-view.js'
 import { hashBytes } from './record-hash.js'
 

@@ -3,7 +3,7 @@ import type { PubSubApi, Subscriber, Topic } from '../../src/ports/index.js'
 import { pick } from '../nemesis/draw-scenario.js'
 import type { EventCounters } from '../store/index.js'
 import type { World } from '../world/world.js'
-import type { Violate } from './checks.js'
+import type { Violate } from './delivery-checker.js'
 import { CHANNELS, matches, messageText, pauseEndUs, TOPICS, topicText } from './history.js'
 import type { Call, History, Message, Name, Process, Subscription } from './history.js'
 

@@ -3,12 +3,12 @@ import { decodePubSubFrame } from '../../protocols/pubsub/index.js'
 import { pick } from '../nemesis/draw-scenario.js'
 import { EventCounters } from '../store/index.js'
 import type { World } from '../world/world.js'
-import { DeliveryChecker } from './checks.js'
-import type { Violate } from './checks.js'
+import { DeliveryChecker } from './delivery-checker.js'
+import type { Violate } from './delivery-checker.js'
 import { PubSubWorkload } from './clients.js'
 import { CHANNELS, matches, messageText, pauseEndUs, TOPICS } from './history.js'
 import type { Process } from './history.js'
-import { ARRIVAL_US, LinkStateTracker, SAMPLE_EVERY_US } from './links.js'
+import { ARRIVAL_US, LinkStateTracker, SAMPLE_EVERY_US } from './link-state-tracker.js'
 
 /** How long a healed cluster may take to connect all its nodes, in virtual ms. */
 const SETTLE_MS = 90_000

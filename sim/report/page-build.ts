@@ -3,7 +3,7 @@ import type { Recording } from '../run/recording.js'
 import { encodeFacts, encodeMessages } from './columns.js'
 import { faultSpans, pauseSpans } from './fault-spans.js'
 import { SYSTEM } from './format.js'
-import { buildKeyVerdicts } from './key-story.js'
+import { buildKeyVerdicts } from './key-verdict.js'
 import type { KeyVerdict, PageData, PageViolation } from './page-data.js'
 import { processSpans, roleSpans } from './roles.js'
 

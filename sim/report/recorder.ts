@@ -1,7 +1,7 @@
 import type { ChannelName } from '../../src/ports/index.js'
 import type { Fact, Violation } from '../observe/facts.js'
 import type { RecordedFault, RecordedMessage, RecordedOperation, Recording } from '../run/recording.js'
-import { BoundedEventBuffer } from './window.js'
+import { BoundedEventBuffer } from './bounded-event-buffer.js'
 
 export interface RecorderOptions {
   /** Describes a frame as readable text; called only for frames that are kept. */

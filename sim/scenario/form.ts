@@ -1,6 +1,6 @@
 import { didYouMean } from '../../src/base/index.js'
 import type { Context, Kind, Read } from './kinds.js'
-import { quote } from './problem.js'
+import { quote } from './scenario-error.js'
 import { describe } from './yaml-tree.js'
 import type { Located, LocatedEntry } from './yaml-tree.js'
 

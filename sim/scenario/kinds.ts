@@ -1,5 +1,5 @@
 import { didYouMean, isNodeName } from '../../src/base/index.js'
-import type { Report } from './problem.js'
+import type { Report } from './scenario-error.js'
 import { describe } from './yaml-tree.js'
 import type { Located } from './yaml-tree.js'
 

@@ -5,8 +5,8 @@ import { defaulted, form, YamlMappingReader, partialForm, perNode } from './form
 import type { Fields } from './form.js'
 import { count, listOf, optional, partitionCount, PARTITIONS_MAX, period, text } from './kinds.js'
 import type { Context } from './kinds.js'
-import { collectErrors } from './problem.js'
-import type { ScenarioError, Report } from './problem.js'
+import { collectErrors } from './scenario-error.js'
+import type { ScenarioError, Report } from './scenario-error.js'
 import type { Scenario } from './scenario.js'
 import { nodeName } from './selector.js'
 import {
@@ -29,8 +29,8 @@ import type { LocatedStep } from './step-form.js'
 import { readTree } from './yaml-tree.js'
 import type { Located } from './yaml-tree.js'
 
-export { formatError } from './problem.js'
-export type { ScenarioError } from './problem.js'
+export { formatError } from './scenario-error.js'
+export type { ScenarioError } from './scenario-error.js'
 
 export const NODES_DEFAULT = 3
 const NODES_MAX = 16

@@ -1,7 +1,7 @@
 import { readDocument } from '../../src/config/document.js'
 import type { Located as YamlValue } from '../../src/config/document.js'
-import { quote } from './problem.js'
-import type { Place, Report } from './problem.js'
+import { quote } from './scenario-error.js'
+import type { Place, Report } from './scenario-error.js'
 
 /**
  * A YAML value with its position in the file. Scalars are kept as text, as they are written. Each `Kind` (kinds.ts)

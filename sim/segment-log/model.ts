@@ -2,7 +2,7 @@ import { DiskError, touches } from '../../src/ports/index.js'
 import type { Disk, DiskOperation, KeyRange, RangeRead, RangeResult } from '../../src/ports/index.js'
 import { ByteMap, idOf } from '../disk/byte-map.js'
 import { readRanges } from '../disk/range-reads.js'
-import { ReadFaultInjector } from '../disk/read-faults.js'
+import { ReadFaultInjector } from '../disk/read-fault-injector.js'
 
 export class Violation extends Error {
   constructor(invariant: 'durability' | 'reads' | 'errors' | 'progress' | 'space', text: string) {

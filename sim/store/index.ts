@@ -3,6 +3,6 @@
  * store", says how.
  */
 export { StoreRun } from './store-run.js'
-export { EventCounters } from './totals.js'
+export { EventCounters } from './event-counters.js'
 export { readReplicas } from './checks/disks.js'
 export { ORDERLY_ACTIONS } from './workloads/queues.js'

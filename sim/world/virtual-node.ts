@@ -18,8 +18,8 @@ import { EffectBudget, ProcessDisk, ProcessTransport } from './effects.js'
 import { peerOf } from './identities.js'
 import type { NodeClock } from './node-clock.js'
 import { simulatedSignatures } from './signatures.js'
-import { VirtualScheduler } from './process-timing.js'
-import type { Machine } from './process-timing.js'
+import { VirtualScheduler } from './virtual-scheduler.js'
+import type { Machine } from './virtual-scheduler.js'
 import type { Watcher } from './watcher.js'
 
 /** The settings, objects and callbacks that all nodes of a simulation share. */

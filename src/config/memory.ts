@@ -1,7 +1,7 @@
 import { MIB } from '../base/index.js'
 import { MEMORY_BYTES_MIN } from '../ports/index.js'
-import { originOf } from './problem.js'
-import type { ConfigError } from './problem.js'
+import { originOf } from './config-error.js'
+import type { ConfigError } from './config-error.js'
 import { MEMORY_MIN_TEXT } from './schema.js'
 
 const mibText = (bytes: number): string => `${Math.floor(bytes / MIB)}MiB`

@@ -2,7 +2,7 @@ import { baseP2pPort, effectiveBindIp } from './addresses.js'
 import type { PlacedNode } from './addresses.js'
 import type { ConfigKeys } from './keys.js'
 import { isLoopback } from './multiaddr.js'
-import type { Origin, Report } from './problem.js'
+import type { Origin, Report } from './config-error.js'
 
 const PORT_MAX = 65535
 

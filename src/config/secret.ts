@@ -1,5 +1,5 @@
 import type { SecretSource } from './keys.js'
-import type { Report } from './problem.js'
+import type { Report } from './config-error.js'
 import type { Field } from './reader.js'
 import { SECRET_SIZE_MAX } from './schema.js'
 

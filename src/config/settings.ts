@@ -77,13 +77,13 @@ const QUOTA_MAX = 100_000_000_000
  */
 export const SETTINGS = {
   'cluster.master_slaves': {
-    usedIn: 'src/node/cluster/founding-setup.ts',
+    usedIn: 'src/node/cluster/bootstrap-setup.ts',
     usedAs: 'groups',
     ...structure,
     comment: `Partition i belongs to group i mod (number of groups): \`master\` is its preferred master, \`slaves\` hold the other replicas. Up to ${REPLICAS_MAX} nodes per group. Without master_slaves the coordinator places the replicas; the nodes are then those of network.hosts, or else node1, node2, … as many as \`nodes\` says.`
   },
   'cluster.replicas': {
-    usedIn: 'src/node/cluster/founding-setup.ts',
+    usedIn: 'src/node/cluster/bootstrap-setup.ts',
     usedAs: 'replicas',
     ...number(integerSchema(1, REPLICAS_MAX)),
     default: 3,
@@ -105,7 +105,7 @@ export const SETTINGS = {
       'The cluster\'s name, default {default}: 1 to 64 letters, digits, ".", "_", "-". New nodes with another cluster name are rejected. It cannot be changed once the cluster is bootstrapped.'
   },
   'cluster.nodes': {
-    usedIn: 'src/node/cluster/founding-setup.ts',
+    usedIn: 'src/node/cluster/bootstrap-setup.ts',
     usedAs: 'partitions',
     option: 'partitions',
     ...number(partitionsSchema),
@@ -309,7 +309,7 @@ export const SETTINGS = {
       'The zone of this node, such as a rack or a data centre: a name like that of a node. The replicas of each partition are spread over the zones. If nodes in several zones share this file, give each its own with --zone or GOKEYDB_NETWORK_ZONE. Default: none. See docs/how-to/zones.md.'
   },
   'network.drain': {
-    usedIn: 'src/cli/start/stop-signals.ts',
+    usedIn: 'src/cli/start/shutdown-controller.ts',
     usedAs: 'drainMs',
     ...text(durationMs(DRAIN_MINUTES_MAX)),
     default: DRAIN_SECONDS * 1000,
@@ -336,7 +336,7 @@ export const SETTINGS = {
       'A PEM file with the certificate authorities whose certificates clients may present; they need not present one. Default: none.'
   },
   'network.origins': {
-    usedIn: 'src/server/http/middleware/web-pages.ts',
+    usedIn: 'src/server/http/middleware/cors-guard.ts',
     usedAs: 'origins',
     ...list(originSchema),
     comment:

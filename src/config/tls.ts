@@ -1,6 +1,6 @@
 import { checkCredentials } from '../net/certificates/index.js'
 import type { Credentials } from '../net/certificates/index.js'
-import type { Origin, Report } from './problem.js'
+import type { Origin, Report } from './config-error.js'
 import type { Field } from './reader.js'
 import type { GivenSettings } from './settings.js'
 

@@ -1,6 +1,6 @@
 import { mapTuning } from '../ports/index.js'
 import type { Tuning } from '../ports/index.js'
-import type { Report } from './problem.js'
+import type { Report } from './config-error.js'
 import type { MappingReader } from './reader.js'
 import { integerSchema } from './schema.js'
 

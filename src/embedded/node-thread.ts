@@ -26,8 +26,8 @@ import type {
   TransactionResponse,
   WatchRequest
 } from '../client/database/index.js'
-import { validateRuntime } from '../runtime/runtime-problem.js'
-import { WorkerCallQueue } from './calls.js'
+import { validateRuntime } from '../runtime/validate-runtime.js'
+import { WorkerCallQueue } from './worker-call-queue.js'
 import { createBatcher } from './messages.js'
 import type { Call, Command, Failure, Notice, ThreadData } from './messages.js'
 import { checkOpenOptions } from './options.js'

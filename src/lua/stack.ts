@@ -2,7 +2,7 @@ import type { ByteString } from '../../protocols/kv/index.js'
 import { COST } from './budget.js'
 import { DEBUG, TYPE } from './c-api.js'
 import type { CApi, Pointer } from './c-api.js'
-import type { LuaWasmInstance } from './machine.js'
+import type { LuaWasmInstance } from './wasm-instance.js'
 
 /** Takes its arguments from the stack, and pushes its results. @returns their number */
 export type LuaFunction = (lua: LuaStack) => number

@@ -10,11 +10,11 @@ import type { Completion, Damage, StoreCall, TimeEstimate } from '../ports/index
 import type { NodeParts, PartListener } from './assembly.js'
 import type { Admission, JoinRequest } from './cluster/admission.js'
 import type { Hello } from './connections/link.js'
-import { findBootstrapBlocker } from './peers/unsearched.js'
-import type { ChangeListener } from './replicas/change-listener.js'
-import type { AppliedPosition } from './replicas/machine.js'
-import type { PendingRead, ReadMoment } from './replicas/pending-request.js'
-import { repairMetadataRecord } from './scrub/mend-record.js'
+import { findBootstrapBlocker } from './peers/bootstrap-blocker.js'
+import type { ChangeListener } from './replicas/state-machine/change-listener.js'
+import type { AppliedPosition } from './replicas/state-machine/machine.js'
+import type { PendingRead, ReadMoment } from './replicas/proposals/pending-request.js'
+import { repairMetadataRecord } from './scrub/repair-metadata.js'
 
 /** Reads wait at most this many ms for the master to log its time. Then they are routed again. */
 const LOG_TIME_TIMEOUT_MS = 1000

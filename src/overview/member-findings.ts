@@ -1,7 +1,7 @@
 import type { ClusterState, GroupState, MemberState } from '../ports/index.js'
 import type { Facts } from './facts.js'
 import type { Finding } from './overview.js'
-import { type QuorumCalculator, healthOf, isWorking } from './votes.js'
+import { type QuorumCalculator, healthOf, isWorking } from './quorum-calculator.js'
 import { pluralize, formatQuantity, formatList, formatRoughDuration, toSentence } from './words.js'
 
 /** A clock is reported from this distance to the cluster's time, as in the node's own log. */

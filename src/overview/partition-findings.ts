@@ -1,9 +1,9 @@
 import type { ClusterState, PartitionState } from '../ports/index.js'
 import type { Facts } from './facts.js'
-import type { ReplicaMoveSummary } from './moves.js'
+import type { ReplicaMoveSummary } from './replica-move-summary.js'
 import type { Finding } from './overview.js'
 import { outOfReach } from './separations.js'
-import { type QuorumCalculator, isWorking } from './votes.js'
+import { type QuorumCalculator, isWorking } from './quorum-calculator.js'
 import { pluralize, formatList, partitionsText, toSentence } from './words.js'
 
 /** With fewer voters than this, a group tolerates no failure by design. */

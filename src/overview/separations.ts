@@ -5,7 +5,7 @@
 import type { ClusterState, PartitionState } from '../ports/index.js'
 import type { Facts } from './facts.js'
 import type { Finding } from './overview.js'
-import { QuorumCalculator } from './votes.js'
+import { QuorumCalculator } from './quorum-calculator.js'
 import { pluralize, formatList } from './words.js'
 
 const unreachedBy = ({ surveyed }: Facts, member: string | undefined): readonly string[] =>

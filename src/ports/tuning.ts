@@ -26,7 +26,7 @@ export interface TuningRow {
  */
 export const TUNING = {
   heartbeatMs: {
-    usedIn: 'src/core/replication/leadership.ts',
+    usedIn: 'src/core/replication/leader-role.ts',
     min: 10,
     max: 10_000,
     default: 100,
@@ -36,7 +36,7 @@ export const TUNING = {
   // The default is ten heartbeats, so that a master with a busy event loop is not considered dead. Stalls of 30 ms were
   // measured, and longer ones on two cores.
   electionTimeoutMs: {
-    usedIn: 'src/core/replication/following.ts',
+    usedIn: 'src/core/replication/follower-role.ts',
     min: 50,
     max: 120_000,
     default: 1000,
@@ -54,7 +54,7 @@ export const TUNING = {
       "Percent by which one node's clock may run slower than another's, {min} to {max}, default {default}, which means that the drift is unknown. If it is set, a master serves reads without contacting its slaves. Use the same value for all nodes; {max} is safe if NTP corrects the clocks. Do not set it for virtual machines that are paused or migrated live: their clocks may stand still, and reads may then be stale. A higher value costs almost nothing. While it is set, a failed master is replaced up to three heartbeats later, and a node does not vote during the first three heartbeats after it starts."
   },
   probeIntervalMs: {
-    usedIn: 'src/core/membership/detector.ts',
+    usedIn: 'src/core/membership/failure-detector.ts',
     min: 200,
     max: 10_000,
     default: 1000,
@@ -62,7 +62,7 @@ export const TUNING = {
       'Milliseconds between the health probes that a node sends, {min} to {max}, default {default}. It must be more than (1.8 * probe_timeout_ms) + 90. Raising it saves traffic; lowering it finds dead nodes sooner.'
   },
   probeTimeoutMs: {
-    usedIn: 'src/core/membership/detector.ts',
+    usedIn: 'src/core/membership/failure-detector.ts',
     min: 10,
     max: 5000,
     default: 500,
@@ -94,7 +94,7 @@ export const TUNING = {
       'Milliseconds that a dead member stays in the member list, {min} to {max}, default {default} (a day), at least ten times sync_interval_ms. Raising it shows the member for longer; lowering it removes it sooner. Reconnection attempts continue for ever.'
   },
   replaceAfterMs: {
-    usedIn: 'src/node/peers/attendance.ts',
+    usedIn: 'src/node/peers/availability-tracker.ts',
     min: 1000,
     max: 2_592_000_000,
     default: 300_000,
@@ -118,7 +118,7 @@ export const TUNING = {
       'Client requests that may wait in one node at a time, {min} to {max}, default {default}, or fewer with a low storage.memory; further ones are rejected with 429. Raising it accepts larger bursts and costs memory; lowering it protects a small machine.'
   },
   logRetainBytes: {
-    usedIn: 'src/node/replicas/log-budget.ts',
+    usedIn: 'src/node/replicas/replica/log-budget.ts',
     min: 8 * 1024 * 1024,
     max: 1024 ** 3,
     default: 64 * 1024 * 1024,
@@ -126,7 +126,7 @@ export const TUNING = {
       'Bytes of disk space for the log entries that a node keeps for slaves that are slow or away, {min} to {max}, default {default} (64 MiB). A slave that has missed more gets a snapshot of the whole partition. Raising it avoids such snapshot transfers; lowering it saves space, and shortens a start while a slave is behind.'
   },
   historyBytes: {
-    usedIn: 'src/node/watches/history.ts',
+    usedIn: 'src/node/watches/change-history.ts',
     min: 1024 * 1024,
     max: 4 * 1024 ** 3,
     default: 256 * 1024 * 1024,

@@ -25,7 +25,7 @@ import type { ClientPorts, Undo } from './client-ports.js'
 import { openDataDirectory, checkNoStoredReplicas } from './data-directory.js'
 import type { DataDirectory, DirectoryClaim } from './data-directory.js'
 import { takeInvite } from './invites.js'
-import { createDeferredApi } from './late-api.js'
+import { createDeferredApi } from './deferred-api.js'
 import { leaveCluster } from './leave-cluster.js'
 import { openMemoryDirectory, tuningInMemory } from './memory-directory.js'
 import {

@@ -168,7 +168,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   // the host's side of `open`. It stays light: the node and its settings are loaded only in the worker
   embedded: {
     modules: ['client/database'],
-    files: ['protocols/kv/limits.ts', 'src/runtime/runtime-problem.ts'],
+    files: ['protocols/kv/limits.ts', 'src/runtime/validate-runtime.ts'],
     packages: ['node:fs', 'node:worker_threads'],
     pure: false
   },
@@ -253,7 +253,7 @@ export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
   'src/embedded/test-clock.ts',
   'src/client/database/time.ts',
   'src/server/http/exchange.ts',
-  'src/server/http/fast/answer-text.ts',
+  'src/server/http/fast/response-text.ts',
   'src/cli/commands/scan.ts',
   'src/cli/commands/token.ts',
   'src/cli/doctor/clock.ts',

@@ -4,7 +4,7 @@ import type { Environment } from '../../src/cli/index.js'
 import { formatConfigError } from '../../src/config/index.js'
 import { UNREACHABLE_URL } from '../client/http/fake-nodes.js'
 import { expect, suite } from '../harness.js'
-import { withStubServer } from './answering.js'
+import { withStubServer } from './stub-server.js'
 import { runInProcess } from './in-process.js'
 
 /** A valid line for each command that talks to a node. */

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import { checkCluster } from '../../src/cli/commands/check.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import { expect, suite } from '../harness.js'
-import { type StubResponse, withStubServer } from './answering.js'
+import { type StubResponse, withStubServer } from './stub-server.js'
 
 const check = (url: string, json = false, timeoutMs = 30_000): ReturnType<typeof checkCluster> =>
   checkCluster({ url, json, timeoutMs }, () => Promise.resolve({}))

@@ -10,7 +10,7 @@ import { expect, suite } from '../harness.js'
 import { freePorts, temporaryDirectory } from '../process/processes.js'
 import { put, write } from '../disk/level/conformance.js'
 import { addressOf, startTestNode, stopTestNodes } from '../net/transport/transport-helpers.js'
-import { withStubServer } from './answering.js'
+import { withStubServer } from './stub-server.js'
 
 const real = thisMachine(() => Promise.resolve({}))
 const DISK = {

@@ -1,7 +1,7 @@
 import { leaveCluster } from '../../src/cli/commands/leave.js'
 import { expect, suite } from '../harness.js'
-import { withStubServer } from './answering.js'
-import type { StubResponse } from './answering.js'
+import { withStubServer } from './stub-server.js'
+import type { StubResponse } from './stub-server.js'
 
 /**
  * Runs `use` with a fake node that gives the responses one after another, and then repeats the last one. Returns the

@@ -1,7 +1,7 @@
 import { parseCommandLine } from '../../src/cli/index.js'
 import { fetchMembersText, renderMembers } from '../../src/cli/commands/members.js'
 import { expect, suite } from '../harness.js'
-import { withStubServer } from './answering.js'
+import { withStubServer } from './stub-server.js'
 
 const MEMBER = {
   name: 'node1',
@@ -130,7 +130,7 @@ suite('gokeydb members', ({ test }) => {
   })
 
   test('names the member to restart once, if the cluster follows an older file, whether the queried node is ready or not', async () => {
-    // test/node/succession.test.ts checks that the node uses these first words.
+    // test/node/coordinator/member-replacement.test.ts checks that the node uses these first words.
     const detail = 'the cluster follows an older file; restart a'
     for (const reasons of [[], [`redundancy: ${detail}`]]) {
       await withResponse(

@@ -1,6 +1,6 @@
 import { fetchPartitionsText, renderPartitions } from '../../src/cli/commands/partitions.js'
 import { expect, suite } from '../harness.js'
-import { withStubServer } from './answering.js'
+import { withStubServer } from './stub-server.js'
 
 const CONFIRMED = {
   partition: 0,

@@ -1,7 +1,7 @@
 import { recoverCluster } from '../../src/cli/commands/recover.js'
 import { expect, suite } from '../harness.js'
-import { withStubServer } from './answering.js'
-import type { StubResponse } from './answering.js'
+import { withStubServer } from './stub-server.js'
+import type { StubResponse } from './stub-server.js'
 
 const recovery = { member: 'a', term: 9, empty: false }
 /** A map with four partitions, the last of which was recovered long ago. */

@@ -4,8 +4,8 @@ import type { ScaleAction } from '../../src/cli/commands/scale.js'
 import { formatHeadline, progressBar, formatProgress, stepsTable, formatSummary } from '../../src/cli/output/plan.js'
 import type { Plan } from '../../src/cli/output/plan.js'
 import { expect, suite } from '../harness.js'
-import { withStubServer } from './answering.js'
-import type { StubResponse } from './answering.js'
+import { withStubServer } from './stub-server.js'
+import type { StubResponse } from './stub-server.js'
 
 const MIB = 1024 * 1024
 const NONE: Plan = {

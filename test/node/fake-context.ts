@@ -1,6 +1,6 @@
 import { Prng, silentLogger, toMemberId } from '../../src/base/index.js'
 import type { MemberId, PeerId } from '../../src/base/index.js'
-import { RpcDispatcher } from '../../src/node/calls/calls.js'
+import { RpcDispatcher } from '../../src/node/calls/rpc-dispatcher.js'
 import type { MessageRelay } from '../../src/node/calls/message-relay.js'
 import type { ClusterContext } from '../../src/node/peers/cluster-context.js'
 import { defaultTuning } from '../../src/ports/index.js'

@@ -1,4 +1,4 @@
-import { RecordRepairer } from '../../src/node/repair/repairs.js'
+import { RecordRepairer } from '../../src/node/repair/record-repairer.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { waitUntilReady, mapOn } from '../node/scaling-world.js'

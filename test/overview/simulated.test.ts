@@ -1,5 +1,5 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
-import { PlacementReporter } from '../../src/node/coordinator/placement-reports.js'
+import { PlacementReporter } from '../../src/node/coordinator/placement-reporter.js'
 import {
   ElectionTracker,
   RemoteMasterCache,

@@ -1,6 +1,6 @@
 import { tokenRequest } from '../../src/page/admin/token-request.js'
 import { fromText } from '../../src/page/keys/bytes.js'
-import { allows } from '../../src/page/keys/rights.js'
+import { allows } from '../../src/page/keys/permissions.js'
 import { formatDuration, parseDuration } from '../../src/page/parts/times.js'
 import { Principal } from '../../src/server/access/index.js'
 import { expect, suite } from '../harness.js'

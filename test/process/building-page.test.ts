@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
-import { DocumentationPage, ScriptedTerminal } from './followed-page.js'
+import { DocumentationPage, ScriptedTerminal } from './documentation-page.js'
 import { temporaryDirectory } from './processes.js'
 
 const FILE = 'docs/getting-started/http-tutorial.md'

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { promisify } from 'node:util'
 import { expect, suite } from '../harness.js'
-import { ScriptedTerminal } from './followed-page.js'
+import { ScriptedTerminal } from './documentation-page.js'
 
 const PAGES = ['README.md', 'docs/getting-started/library.md', 'docs/how-to/migrate-from-leveldb.md']
 

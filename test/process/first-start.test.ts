@@ -7,8 +7,8 @@ import { openDataDirectory } from '../../src/program/data-directory.js'
 import { nodeKey } from '../../src/core/disk-format/index.js'
 import { defaultTuning, DiskError } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
-import { SimulatedCrashError, FileCrashInjector } from './failing-files.js'
-import type { CrashKind } from './failing-files.js'
+import { SimulatedCrashError, FileCrashInjector } from './file-crash-injector.js'
+import type { CrashKind } from './file-crash-injector.js'
 import { temporaryDirectory } from './processes.js'
 
 const claim = { name: toNodeName('node1'), configuration: () => '', tuning: defaultTuning }

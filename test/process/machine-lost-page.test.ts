@@ -1,8 +1,8 @@
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
-import { DocumentationPage, ScriptedTerminal } from './followed-page.js'
-import type { Step } from './followed-page.js'
+import { DocumentationPage, ScriptedTerminal } from './documentation-page.js'
+import type { Step } from './documentation-page.js'
 import { eventually } from './processes.js'
 import { mount, takeSpace, unmount } from './small-disks.js'
 

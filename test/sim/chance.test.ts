@@ -1,4 +1,4 @@
-import { exponential, heavyTail, KeyedRandom } from '../../sim/kernel/chance.js'
+import { exponential, heavyTail, KeyedRandom } from '../../sim/kernel/keyed-random.js'
 import { expect, suite } from '../harness.js'
 
 suite('random numbers with integers only', ({ test }) => {

@@ -1,7 +1,7 @@
 import { DurableLog } from '../../sim/invariants/durable-log.js'
 import { EntryTable } from '../../sim/invariants/entry-table.js'
 import { StateTable } from '../../sim/invariants/state-table.js'
-import { firstDifference, RunLengthTermLog } from '../../sim/invariants/term-runs.js'
+import { firstDifference, RunLengthTermLog } from '../../sim/invariants/run-length-term-log.js'
 import { Prng } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 import { settled } from './invariant-support.js'

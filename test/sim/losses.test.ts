@@ -1,6 +1,6 @@
 import { losingScenario } from '../../sim/nemesis/index.js'
 import { ClusterObserver } from '../../sim/observe/index.js'
-import { AdminCommandRunner } from '../../sim/run/commands.js'
+import { AdminCommandRunner } from '../../sim/run/admin-command-runner.js'
 import { runScenario } from '../../sim/run/index.js'
 import { canSpare, computeTolerance, findWeakGroup } from '../../sim/run/safety.js'
 import { readScenario } from '../../sim/scenario/index.js'

@@ -2,7 +2,7 @@ import type { ChannelLimits, ChannelName } from '../../src/ports/index.js'
 import { calmLink } from '../../sim/network/link-options.js'
 import type { LinkOptions } from '../../sim/network/link-options.js'
 import { expect, suite } from '../harness.js'
-import { A, B, NetworkHarness, numbered, pair, peerOf } from './network-bench.js'
+import { A, B, NetworkHarness, numbered, pair, peerOf } from './network-harness.js'
 
 suite('links of the virtual network', ({ test }) => {
   test('frames arrive complete, in order and after the minimum delay, and their bytes are not copied', () => {

@@ -1,6 +1,6 @@
 import { EventQueue } from '../../sim/kernel/event-queue.js'
 import { NodeClock } from '../../sim/world/node-clock.js'
-import { VirtualScheduler } from '../../sim/world/process-timing.js'
+import { VirtualScheduler } from '../../sim/world/virtual-scheduler.js'
 import { expect, suite } from '../harness.js'
 
 suite('the timing of a simulated process', ({ test }) => {

@@ -1,5 +1,5 @@
-import { withStubServer } from '../cli/answering.js'
-import type { StubResponse } from '../cli/answering.js'
+import { withStubServer } from '../cli/stub-server.js'
+import type { StubResponse } from '../cli/stub-server.js'
 import { expect, suite } from '../harness.js'
 import { eventually } from '../process/processes.js'
 import { WriteLedger } from './ledger.js'

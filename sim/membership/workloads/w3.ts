@@ -1,5 +1,5 @@
 import { Prng } from '../../../src/base/index.js'
-import { exponential } from '../../kernel/chance.js'
+import { exponential } from '../../kernel/keyed-random.js'
 import { row } from '../metrics.js'
 import { createMode } from '../modes.js'
 import type { MemberNode } from '../node.js'

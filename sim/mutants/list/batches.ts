@@ -5,9 +5,9 @@ const OUTCOME = { ...KIND, breaks: 'a batched command has its own outcome', file
 const EVENTS = {
   ...KIND,
   breaks: 'a batched command has its own revision and watch event',
-  file: 'src/core/kv/entry-changes.ts'
+  file: 'src/core/kv/entry-applier.ts'
 }
-const BATCHER = 'src/node/operations/program-batcher.ts'
+const BATCHER = 'src/node/operations/command-batcher.ts'
 const BATCH = 'src/core/programs/batch.ts'
 /** The origin would otherwise hide the master's bug, by retrying each call of a rejected batch alone. */
 const WITHOUT_RETRY = {
@@ -98,7 +98,7 @@ export const batchMutants: readonly Mutant[] = [
     about: 'An origin sends batches before all members can decode them.',
     breaks: 'a log has only what all members can decode',
     scenario: 'trees-patched-during-upgrade',
-    file: 'src/node/operations/programs.ts',
+    file: 'src/node/operations/program-dispatcher.ts',
     find: '>= CLUSTER_VERSION_BATCHES',
     replace: '>= CLUSTER_VERSION_BATCHES - 1'
   },

@@ -4,10 +4,10 @@ const KIND = { area: 'blocks', scenarioKind: 'blocks' } as const
 const ONCE = {
   ...KIND,
   breaks: 'a block is applied at most once, and never after success',
-  file: 'src/core/kv/entry-changes.ts'
+  file: 'src/core/kv/entry-applier.ts'
 }
 const NEWEST = { ...KIND, breaks: 'readers and the disk get the newest value of a key' }
-const OVERLAY = { ...NEWEST, file: 'src/core/kv/overlay.ts' }
+const OVERLAY = { ...NEWEST, file: 'src/core/kv/write-buffer.ts' }
 const EXPIRY = { ...KIND, breaks: 'the keys of a block expire at their time, and are removed' }
 
 /** Bugs in how blocks are applied, kept in memory and stored. */
@@ -62,7 +62,7 @@ export const blockMutants: readonly Mutant[] = [
     ...NEWEST,
     id: 'block-loses-to-its-entry',
     about: 'A single write of a key wins over a block that follows it in the same log entry.',
-    file: 'src/core/kv/records.ts',
+    file: 'src/core/kv/entry-write-set.ts',
     find: 'before?.expiresAtMs !== undefined || this.#isWritten(place.text)',
     replace: 'before?.expiresAtMs !== undefined',
     seedsMax: 40
@@ -121,7 +121,7 @@ export const blockMutants: readonly Mutant[] = [
     ...EXPIRY,
     id: 'block-leaves-old-expiry',
     about: 'A block that replaces an expiring key leaves its old entry in the order by expiry.',
-    file: 'src/core/kv/records.ts',
+    file: 'src/core/kv/entry-write-set.ts',
     find: 'before?.expiresAtMs !== undefined || this.#isWritten(place.text)',
     replace: 'this.#isWritten(place.text)',
     seedsMax: 40

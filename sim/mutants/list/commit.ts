@@ -8,7 +8,7 @@ export const commitMutants: readonly Mutant[] = [
     area: 'commit',
     about: 'An entry of an earlier term is committed as soon as a majority has it (Raft paper, figure 8).',
     breaks: 'committed entries are never overwritten',
-    file: 'src/core/replication/leadership.ts',
+    file: 'src/core/replication/leader-role.ts',
     find: 'if (index <= commitIndex || log.termAt(index) !== term) return',
     replace: 'if (index <= commitIndex || log.termAt(index) === undefined) return',
     scenario: 'figure-8',
@@ -29,7 +29,7 @@ export const commitMutants: readonly Mutant[] = [
     area: 'commit',
     about: 'An entry counts as committed as soon as a single replica has it on its disk.',
     breaks: 'a committed entry is durable on a majority',
-    file: 'src/core/replication/leadership.ts',
+    file: 'src/core/replication/leader-role.ts',
     find: 'const index = toLogIndex(voters.quorumValue(this.#matchOf))',
     replace: 'const index = toLogIndex(Math.max(...voters.members.map(this.#matchOf)))',
     seedsMax: 50
@@ -39,7 +39,7 @@ export const commitMutants: readonly Mutant[] = [
     area: 'commit',
     about: "A set is acknowledged as soon as it is in the master's log.",
     breaks: 'an acknowledged write survives',
-    file: 'src/node/replicas/write-proposer.ts',
+    file: 'src/node/replicas/proposals/write-proposer.ts',
     find: 'for (const work of taken) this.proposed.add(work)',
     replace: lines(
       'for (const work of taken) {',
@@ -55,7 +55,7 @@ export const commitMutants: readonly Mutant[] = [
     about:
       "A request that waits for an entry receives the result of the entry at the same index, even if that is a later master's.",
     breaks: 'an acknowledged write takes effect',
-    file: 'src/node/replicas/awaited-results.ts',
+    file: 'src/node/replicas/proposals/proposal-tracker.ts',
     find: lines('const work = this.#byPeer.get(peer)?.get(sequence)', '    if (work?.generation === generation)'),
     replace: lines(
       'const waiting = [...this.#byPeer.values()].flatMap((works) => [...works.values()])',
@@ -64,7 +64,7 @@ export const commitMutants: readonly Mutant[] = [
     ),
     more: [
       {
-        file: 'src/node/replicas/request-queue.ts',
+        file: 'src/node/replicas/proposals/request-queue.ts',
         find: lines(
           'this.#writes.settleProposed(',
           "      failed('mastership_lost', 'the mastership ended before the write was committed', this.#replica?.master)",

@@ -4,7 +4,7 @@ import type { Mutant } from '../mutant.js'
 const KIND = { area: 'damage', scenarioKind: 'damage' } as const
 const EQUAL = 'all replicas end equal'
 const NOT_LOST = 'a value with a good copy is not lost'
-const REPAIRS = 'src/node/repair/repairs.ts'
+const REPAIRS = 'src/node/repair/record-repairer.ts'
 const HASH = { ...KIND, breaks: EQUAL, file: 'src/node/scrub/bucket-hash.ts' }
 
 /** Bugs in how damage is found and repaired, and how the last good replica is kept. */
@@ -14,7 +14,7 @@ export const damageMutants: readonly Mutant[] = [
     id: 'state-machine-diverges-once',
     about: 'One replica applies one write with other bytes, and stores them with a valid checksum.',
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/node/replicas/kv-machine.ts',
+    file: 'src/node/replicas/state-machine/kv-machine.ts',
     find: '      const unstored = writeBuffer.put(write)',
     replace: lines(
       '      const wrong = hasDiverged ? undefined : write.value',
@@ -23,7 +23,7 @@ export const damageMutants: readonly Mutant[] = [
     ),
     more: [
       {
-        file: 'src/node/replicas/kv-machine.ts',
+        file: 'src/node/replicas/state-machine/kv-machine.ts',
         find: 'export interface KvMachineParts {',
         replace: lines('let hasDiverged = false', 'export interface KvMachineParts {')
       }
@@ -69,7 +69,7 @@ export const damageMutants: readonly Mutant[] = [
     id: 'scrub-repairs-nothing',
     about: 'The scrubber skips damaged records without reporting them.',
     breaks: 'damage is repaired although no client reads it',
-    file: 'src/node/scrub/walk.ts',
+    file: 'src/node/scrub/bucket-scan.ts',
     find: "    worsen(reading, 'repaired')\n",
     replace: "    worsen(reading, 'repaired')\n    if (key.length > 0) return false\n",
     liveness: true,
@@ -100,7 +100,7 @@ export const damageMutants: readonly Mutant[] = [
     id: 'repair-takes-any-version',
     about: 'A damaged record is replaced by whichever version of it a member has.',
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/node/repair/copies.ts',
+    file: 'src/node/repair/record-copies.ts',
     find: '    if (head === undefined) {\n',
     replace: lines('    if (copy.length > 0) return Buffer.from(copy)', '    if (head === undefined) {\n'),
     seedsMax: 40
@@ -110,7 +110,7 @@ export const damageMutants: readonly Mutant[] = [
     id: 'removal-without-verifying',
     about: 'A master removes a member without making sure that another replica is intact.',
     breaks: NOT_LOST,
-    file: 'src/node/coordinator/removals.ts',
+    file: 'src/node/coordinator/replica-removal-guard.ts',
     find: 'storedBytes === 0) return true',
     replace: 'storedBytes >= 0) return true',
     scenario: 'last-copy-is-removed',
@@ -121,7 +121,7 @@ export const damageMutants: readonly Mutant[] = [
     id: 'unheard-member-not-awaited',
     about: 'After a restart, a repair does not wait for a member that has been down since before it.',
     breaks: NOT_LOST,
-    file: 'src/node/repair/repairs.ts',
+    file: 'src/node/repair/record-repairer.ts',
     find: 'this.#startedMs = node.turn.nowMs',
     replace: 'this.#startedMs = -Infinity',
     scenario: 'last-copy-is-unheard-of',
@@ -132,7 +132,7 @@ export const damageMutants: readonly Mutant[] = [
     id: 'merged-half-deleted-at-once',
     about: 'A node that has missed a merge and a split deletes the right half before its new replica has arrived.',
     breaks: NOT_LOST,
-    file: 'src/node/replicas/split-and-merge.ts',
+    file: 'src/node/replicas/split-merge-handler.ts',
     find: 'const isKept = absorbing.id !== partition && !wasRemoved',
     replace: 'const isKept = absorbing.id !== partition && wasRemoved',
     scenario: 'last-copy-misses-merges',
@@ -143,7 +143,7 @@ export const damageMutants: readonly Mutant[] = [
     id: 'wider-half-deleted-at-once',
     about: 'A half that was merged away is deleted if its buckets now belong to several partitions.',
     breaks: NOT_LOST,
-    file: 'src/node/replicas/split-and-merge.ts',
+    file: 'src/node/replicas/split-merge-handler.ts',
     find: '    this.keepSplitOff(partition, range.first, keys)',
     replace:
       "    if (absorbing.id !== partition && absorbing.range.last < range.last) return 'rest'\n    this.keepSplitOff(partition, range.first, keys)",
@@ -166,7 +166,7 @@ export const damageMutants: readonly Mutant[] = [
     id: 'size-of-lost-value-kept',
     about: 'A replica subtracts the cached size of a lost value, while the others subtract that of its hole.',
     breaks: EQUAL,
-    file: 'src/core/kv/overlay.ts',
+    file: 'src/core/kv/write-buffer.ts',
     find: 'forgetSize(text: string): void {\n',
     replace: 'forgetSize(text: string): void {\n    if (text.length > 0) return\n',
     scenario: 'lost-value-with-a-cached-size',

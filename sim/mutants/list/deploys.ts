@@ -30,7 +30,7 @@ export const deployMutants: readonly Mutant[] = [
     id: 'deploy-waits-for-a-replaced-member',
     about: 'The replicas of a replaced member do not count as missing.',
     breaks: SAFE,
-    file: 'src/node/peers/attendance.ts',
+    file: 'src/node/peers/availability-tracker.ts',
     find: 'if (memberById(map, member)?.replacedBy !== undefined) return false',
     replace: ''
   },

@@ -10,7 +10,7 @@ export const determinismMutants: readonly Mutant[] = [
     area: 'determinism',
     about: 'An election timeout depends on the real time.',
     breaks: 'a run depends only on its seed',
-    file: 'src/core/replication/roles.ts',
+    file: 'src/core/replication/role-state-machine.ts',
     find: 'const electionMs = nowMs + backoff * random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax)',
     replace:
       'const electionMs = nowMs + backoff * random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax) + Date.now() % 7',
@@ -42,7 +42,7 @@ export const determinismMutants: readonly Mutant[] = [
     about:
       'The ids of read requests depend on the process id. No check notices that during a run: it shows only when two processes run the same seed.',
     breaks: 'a run depends only on its seed',
-    file: 'src/core/replication/forwarded-reads.ts',
+    file: 'src/core/replication/read-index-forwarder.ts',
     find: 'this.#nextRequest = state.random.uint32() * 0x10000',
     replace: 'this.#nextRequest = state.random.uint32() * 0x10000 + process.pid % 0x10000',
     seedsMax: 5,
@@ -53,7 +53,7 @@ export const determinismMutants: readonly Mutant[] = [
     area: 'determinism',
     about: "The time for which a slave waits for its master depends on the process's memory usage.",
     breaks: 'a run depends only on its seed',
-    file: 'src/core/replication/following.ts',
+    file: 'src/core/replication/follower-role.ts',
     find: 'this.#electionMs = nowMs + random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax)',
     replace:
       'this.#electionMs = nowMs + random.between(options.electionTimeoutMsMin, options.electionTimeoutMsMax) + process.memoryUsage().heapUsed % 5',

@@ -43,7 +43,7 @@ export const durabilityMutants: readonly Mutant[] = [
     area: 'durability',
     about: 'A granted vote is sent before it is on the disk.',
     breaks: 'a granted vote is durable before it is sent',
-    file: 'src/core/replication/roles.ts',
+    file: 'src/core/replication/role-state-machine.ts',
     find: "effects.sendAfter(from, { kind: 'vote-reply', partition, term, preVote, granted })",
     replace: "effects.sendNow(from, { kind: 'vote-reply', partition, term, preVote, granted })",
     scenario: 'vote-durability',
@@ -54,7 +54,7 @@ export const durabilityMutants: readonly Mutant[] = [
     area: 'durability',
     about: 'A candidate requests votes in a term that is not on its own disk.',
     breaks: 'a term is durable before any message of that term is sent',
-    file: 'src/core/replication/candidacy.ts',
+    file: 'src/core/replication/candidate-role.ts',
     find: 'effects.sendAfter(member, {',
     replace: 'effects.sendNow(member, {',
     seedsMax: 100
@@ -64,7 +64,7 @@ export const durabilityMutants: readonly Mutant[] = [
     area: 'durability',
     about: 'A slave acknowledges an append before it is on the disk.',
     breaks: 'an acknowledged entry is durable',
-    file: 'src/core/replication/following.ts',
+    file: 'src/core/replication/follower-role.ts',
     find: 'if (this.#matchedIndex <= durableIndex) {',
     replace: 'if (this.#matchedIndex <= durableIndex || log.lastIndex > durableIndex) {',
     scenario: 'append-durability',
@@ -76,7 +76,7 @@ export const durabilityMutants: readonly Mutant[] = [
     about:
       'The early reply that keeps reads from waiting for the disk also acknowledges entries that are not on the disk yet.',
     breaks: 'an acknowledged entry is durable',
-    file: 'src/core/replication/following.ts',
+    file: 'src/core/replication/follower-role.ts',
     find: 'if (isEchoed) this.#sendReply(true, true, durableIndex, toTerm(0))',
     replace: 'if (isEchoed) this.#sendReply(true, true, this.#matchedIndex, toTerm(0))',
     scenario: 'append-durability',
@@ -87,7 +87,7 @@ export const durabilityMutants: readonly Mutant[] = [
     area: 'durability',
     about: 'A master counts itself as having an entry before the entry is on its own disk.',
     breaks: 'a committed entry is durable on a majority',
-    file: 'src/core/replication/leadership.ts',
+    file: 'src/core/replication/leader-role.ts',
     find: '?? this.#state.durability.durableIndex',
     replace: '?? this.#state.log.lastIndex',
     seedsMax: 100
@@ -108,7 +108,7 @@ export const durabilityMutants: readonly Mutant[] = [
     area: 'durability',
     about: 'Entries that replace overwritten ones count as flushed because the old ones were.',
     breaks: 'an acknowledged entry is durable',
-    file: 'src/core/replication/durability.ts',
+    file: 'src/core/replication/durability-tracker.ts',
     find: 'if (this.#durableIndex > to) this.#durableIndex = to',
     replace: 'if (this.#durableIndex > to && to < 0) this.#durableIndex = to',
     more: [

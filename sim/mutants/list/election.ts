@@ -8,7 +8,7 @@ export const electionMutants: readonly Mutant[] = [
     area: 'election',
     about: 'A voter that replies twice counts as two voters.',
     breaks: 'one master per partition and term',
-    file: 'src/core/replication/candidacy.ts',
+    file: 'src/core/replication/candidate-role.ts',
     find: 'if (!this.#votes.has(from)) this.#votes.set(from, granted)',
     replace: lines(
       'const counted = this.#votes.has(from) ? this.#state.voters.others.find((member) => !this.#votes.has(member)) : from',
@@ -32,7 +32,7 @@ export const electionMutants: readonly Mutant[] = [
     area: 'election',
     about: 'Voters also vote for candidates whose logs lack entries that their own logs have.',
     breaks: 'a master has every committed entry',
-    file: 'src/core/replication/roles.ts',
+    file: 'src/core/replication/role-state-machine.ts',
     find: 'mayVote && log.isCoveredBy(request)',
     replace: 'mayVote && log.lastIndex >= 0',
     seedsMax: 100
@@ -54,12 +54,12 @@ export const electionMutants: readonly Mutant[] = [
     area: 'election',
     about: 'A voter that has voted also votes for another candidate of the same term.',
     breaks: 'all votes of a voter in a term go to the same candidate',
-    file: 'src/core/replication/roles.ts',
+    file: 'src/core/replication/role-state-machine.ts',
     find: 'const isFree = vote === from || (vote === undefined && this.#current.leader === undefined)',
     replace: 'const isFree = vote === from || this.#current.leader === undefined',
     more: [
       {
-        file: 'src/core/replication/roles.ts',
+        file: 'src/core/replication/role-state-machine.ts',
         find: 'this.#state.voteFor(from)',
         replace: 'if (vote === undefined) this.#state.voteFor(from)'
       }
@@ -77,7 +77,7 @@ export const electionMutants: readonly Mutant[] = [
       "if (message.kind === 'vote-request' && !message.transfer && roles.hearsLeader && message.preVote) return true",
     more: [
       {
-        file: 'src/core/replication/roles.ts',
+        file: 'src/core/replication/role-state-machine.ts',
         find: "if (this.#mayCampaign && !isStopping) this.campaign('pre-vote')",
         replace: "if (this.#mayCampaign && !isStopping) this.campaign('election')"
       }
@@ -91,7 +91,7 @@ export const electionMutants: readonly Mutant[] = [
     area: 'election',
     about: 'A candidate ignores the master of its term, and never becomes a follower again.',
     breaks: 'a healed cluster converges',
-    file: 'src/core/replication/roles.ts',
+    file: 'src/core/replication/role-state-machine.ts',
     find: "return this.#current.role === 'leader' ? undefined : this.follow(this.#state.term)",
     replace: 'return undefined',
     seedsMax: 100,
@@ -102,7 +102,7 @@ export const electionMutants: readonly Mutant[] = [
     area: 'election',
     about: 'A master that no longer reaches a majority stays master for ever.',
     breaks: 'a master that can send but receives nothing is replaced',
-    file: 'src/core/replication/leadership.ts',
+    file: 'src/core/replication/leader-role.ts',
     find: 'if (!this.hearsLeader) {',
     replace: 'if (!this.hearsLeader && nowMs < 0) {',
     scenario: 'deaf-master',
@@ -131,7 +131,7 @@ export const electionMutants: readonly Mutant[] = [
     replace: "if (role.role === 'follower' && isLeader && !this.#state.installing) this.#roles.campaign('transfer')",
     more: [
       {
-        file: 'src/core/replication/roles.ts',
+        file: 'src/core/replication/role-state-machine.ts',
         find: lines('candidateRole.requestVotes()', '    this.countVotes()'),
         replace: lines(
           'candidateRole.requestVotes()',

@@ -12,7 +12,7 @@ export const leaseMutants: readonly Mutant[] = [
     about:
       'A master still reads under its lease after it has told another node to campaign, although all others may elect that node at once.',
     breaks: 'linearizable reads',
-    file: 'src/core/replication/leadership.ts',
+    file: 'src/core/replication/leader-role.ts',
     find: lines(
       'return (',
       '      options.clockDriftPercentMax > 0 &&',
@@ -43,7 +43,7 @@ export const leaseMutants: readonly Mutant[] = [
     about:
       'A lease counts from the arrival of the promises, not from the start of the heartbeat round that they acknowledge.',
     breaks: 'linearizable reads',
-    file: 'src/core/replication/leadership.ts',
+    file: 'src/core/replication/leader-role.ts',
     find: 'beganMs + leaseMsOf(reply.promiseMs, options)',
     replace: 'nowMs + leaseMsOf(reply.promiseMs, options)',
     scenario: 'lease-of-late-answers',
@@ -55,7 +55,7 @@ export const leaseMutants: readonly Mutant[] = [
     area: 'leases',
     about: 'When its connection to the master closes, a slave soon starts an election, despite its promise.',
     breaks: 'linearizable reads',
-    file: 'src/core/replication/following.ts',
+    file: 'src/core/replication/follower-role.ts',
     find: 'const { promiseEndMs, random, options } = this.#state',
     replace: 'this.#state.promisedUntilMs = -Infinity\n    const { promiseEndMs, random, options } = this.#state',
     scenarioKind: 'leases',
@@ -80,7 +80,7 @@ export const leaseMutants: readonly Mutant[] = [
     about:
       'A master reads under a lease as soon as a single slave has promised not to elect another master, even if there are four slaves.',
     breaks: 'linearizable reads',
-    file: 'src/core/replication/leadership.ts',
+    file: 'src/core/replication/leader-role.ts',
     find: 'nowMs < voters.quorumValue(this.#promiseOf)',
     replace: 'nowMs < Math.max(...voters.others.map(this.#promiseOf))',
     scenarioKind: 'leases',

@@ -14,7 +14,7 @@ export const logMutants: readonly Mutant[] = [
     replace: '} else if (log.termAt(entry.index) !== entry.term || entry.index > state.commitIndex) {',
     more: [
       {
-        file: 'src/core/replication/following.ts',
+        file: 'src/core/replication/follower-role.ts',
         find: 'assert(this.#matchedIndex <= log.lastIndex, ',
         replace: 'assert(this.#matchedIndex >= 0, '
       }
@@ -68,7 +68,7 @@ export const logMutants: readonly Mutant[] = [
     area: 'log',
     about: 'Entries that a new master has replaced stay on the disk, and return at the next start.',
     breaks: 'a restart finds the log unchanged',
-    file: 'src/core/replication/durability.ts',
+    file: 'src/core/replication/durability-tracker.ts',
     find: lines(
       'if (this.#truncateFrom === undefined || from < this.#truncateFrom) this.#truncateFrom = from',
       '      this.#handedIndex = toLogIndex(from - 1)'

@@ -54,7 +54,7 @@ export const membershipMutants: readonly Mutant[] = [
     area: 'membership',
     about: 'Probe acks are ignored: all members are suspected all the time.',
     breaks: 'no member that responds is declared dead',
-    file: 'src/core/membership/detector.ts',
+    file: 'src/core/membership/failure-detector.ts',
     find: lines('this.#probes.delete(sequence)', '    this.#health.improve()'),
     replace: 'this.#health.improve()',
     seedsMax: 100,

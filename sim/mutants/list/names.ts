@@ -2,7 +2,7 @@ import type { Mutant } from '../mutant.js'
 
 const common = {
   area: 'membership',
-  file: 'src/node/peers/sources.ts',
+  file: 'src/node/peers/seed-resolver.ts',
   scenarioKind: 'names',
   seedsMax: 30,
   liveness: true

@@ -3,7 +3,7 @@ import type { Mutant } from '../mutant.js'
 const COMMON = {
   area: 'map',
   breaks: 'every member reports a second cluster for as long as it is there',
-  file: 'src/node/peers/other-clusters.ts',
+  file: 'src/node/peers/duplicate-cluster-detector.ts',
   scenario: 'two-clusters',
   seedsMax: 1,
   liveness: true

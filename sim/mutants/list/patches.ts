@@ -9,7 +9,7 @@ const KIND = {
 } as const
 const EQUAL = { ...KIND, breaks: "every replica has the records that the master's programs have made" }
 const WRITE = 'src/core/kv/unflushed-write.ts'
-const OVERLAY = 'src/core/kv/overlay.ts'
+const OVERLAY = 'src/core/kv/write-buffer.ts'
 /** No correct master logs such a patch, and checksums reject a damaged entry before it is decoded. */
 const MALFORMED = {
   area: 'programs',
@@ -51,7 +51,7 @@ export const patchMutants: readonly Mutant[] = [
     ...EQUAL,
     id: 'patch-overtakes-write',
     about: 'A patch is applied before an earlier write of its record in the same entry.',
-    file: 'src/core/kv/records.ts',
+    file: 'src/core/kv/entry-write-set.ts',
     find: 'keepsBytes && !this.#isWritten(text)',
     replace: 'keepsBytes'
   },
@@ -76,7 +76,7 @@ export const patchMutants: readonly Mutant[] = [
     id: 'overwrites-before-the-upgrade',
     about: 'A master logs overwrites at cluster version 1.',
     breaks: 'upgrade: no log has what a member cannot decode',
-    file: 'src/node/replicas/wave.ts',
+    file: 'src/node/replicas/proposals/program-batch.ts',
     find: '>= CLUSTER_VERSION_OVERWRITES',
     replace: '>= CLUSTER_VERSION_OVERWRITES - 1',
     scenario: 'trees-patched-during-upgrade'
@@ -124,7 +124,7 @@ export const patchMutants: readonly Mutant[] = [
     ...EQUAL,
     id: 'half-applied-entry-is-stored',
     about: 'A replica that stops in the middle of an entry stores its state before it discards it.',
-    file: 'src/node/replicas/replica.ts',
+    file: 'src/node/replicas/replica/replica.ts',
     find: "this.#repair = 'awaited'",
     replace: lines("this.#repair = 'awaited'", 'this.store()'),
     scenario: 'half-applied-entry'
@@ -133,7 +133,7 @@ export const patchMutants: readonly Mutant[] = [
     ...EQUAL,
     id: 'patched-records-outlive-their-state',
     about: 'A replica that stops in the middle of an entry keeps its dirty records, and patches them again.',
-    file: 'src/node/replicas/replica.ts',
+    file: 'src/node/replicas/replica/replica.ts',
     find: lines('this.machine.discard()', '    this.#touch().discardState(this.#nowMs)', '    this.#rereadAtMs'),
     replace: lines(
       "if (this.#repair !== 'awaited') this.machine.discard()",

@@ -12,8 +12,8 @@ const WOKEN = {
 const FULL = { ...KIND, breaks: 'a full disk lets workers drain a queue', file: 'src/core/programs/run.ts' }
 const WATCHED = { ...KIND, breaks: 'WATCH notices a key that was created and deleted again' }
 const LISTED = { ...ATOMIC, file: 'src/core/programs/commands/origin-commands.ts' }
-const QUEUE = 'src/node/replicas/program-queue.ts'
-const WAITERS = 'src/node/replicas/waiters.ts'
+const QUEUE = 'src/node/replicas/proposals/program-queue.ts'
+const WAITERS = 'src/node/replicas/proposals/blocked-command-table.ts'
 const KEYSPACE = 'src/core/programs/storage/keyspace.ts'
 
 /** Bugs in programs, in the trees of collections, and in blocking commands. */
@@ -56,7 +56,7 @@ export const programMutants: readonly Mutant[] = [
     id: 'output-not-kept',
     about: 'A session keeps the outputs of programs only up to a few bytes.',
     breaks: 'the reply of a program survives a failover',
-    file: 'src/core/kv/outcomes.ts',
+    file: 'src/core/kv/session-result-table.ts',
     find: 'held.output > OUTPUT_BYTES_MAX',
     replace: 'held.output > Math.min(64, OUTPUT_BYTES_MAX)'
   },
@@ -64,7 +64,7 @@ export const programMutants: readonly Mutant[] = [
     ...TREES,
     id: 'plain-write-leaks-trees',
     about: 'A plain write or an expiry forgets the trees of the collection that it replaces.',
-    file: 'src/core/kv/entry-changes.ts',
+    file: 'src/core/kv/entry-applier.ts',
     find: 'this.#records.dropTrees(place, stored)\n    this.#records.replace(place, stored, after)',
     replace: 'this.#records.replace(place, stored, after)'
   },
@@ -72,7 +72,7 @@ export const programMutants: readonly Mutant[] = [
     ...TREES,
     id: 'clear-leaks-trees',
     about: 'The keys of a cleared database are removed without their trees.',
-    file: 'src/core/kv/entry-changes.ts',
+    file: 'src/core/kv/entry-applier.ts',
     find: 'this.#records.dropTrees(place, stored)\n      this.#records.replace(place, stored, undefined)',
     replace: 'this.#records.replace(place, stored, undefined)',
     seedsMax: 200
@@ -81,7 +81,7 @@ export const programMutants: readonly Mutant[] = [
     ...TREES,
     id: 'joined-node-stays',
     about: 'The record of a node that was emptied or joined with its neighbour is not removed.',
-    file: 'src/core/programs/storage/tree.ts',
+    file: 'src/core/programs/storage/counted-btree.ts',
     find: 'for (const id of ids) this.#records.remove(id)',
     replace: 'for (const id of ids.slice(1)) this.#records.remove(id)'
   },
@@ -89,7 +89,7 @@ export const programMutants: readonly Mutant[] = [
     ...TREES,
     id: 'merge-forgets-garbage',
     about: 'A merge drops the counts of the right half for its trees and its garbage.',
-    file: 'src/core/kv/counts.ts',
+    file: 'src/core/kv/partition-counters.ts',
     find: 'trees: right.trees }',
     replace: 'trees: [] }'
   },
@@ -114,7 +114,7 @@ export const programMutants: readonly Mutant[] = [
     ...WOKEN,
     id: 'blocked-command-polls',
     about: 'A blocked command polls twice a second.',
-    file: 'src/node/operations/blocked-commands.ts',
+    file: 'src/node/operations/blocking-command-runner.ts',
     find: 'Math.min(WAIT_MS_MAX, ',
     replace: 'Math.min(WAIT_MS_MAX, 500, '
   },
@@ -139,7 +139,7 @@ export const programMutants: readonly Mutant[] = [
     ...WATCHED,
     id: 'program-leaves-no-tombstone',
     about: 'A key that a program deletes gets no tombstone.',
-    file: 'src/core/kv/entry-changes.ts',
+    file: 'src/core/kv/entry-applier.ts',
     find: 'deletions.add(database, key, keyRevision)\n      else',
     replace: 'deletions.add(database, key, 0)\n      else'
   },

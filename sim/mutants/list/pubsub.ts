@@ -31,7 +31,7 @@ export const pubSubMutants: readonly Mutant[] = [
     id: 'table-not-sent-again',
     about: 'A new link carries only later changes, not the subscriptions that there are.',
     breaks: 'a node catches up with all subscriptions when it reconnects',
-    file: 'src/node/pubsub/links.ts',
+    file: 'src/node/pubsub/link-manager.ts',
     find: 'for (const entry of this.#topics.local()) link.push(changeOf(entry))',
     replace: ''
   },
@@ -40,7 +40,7 @@ export const pubSubMutants: readonly Mutant[] = [
     id: 'guests-not-passed-on',
     about: 'A member does not forward frames between members without replicas.',
     breaks: PROMISE,
-    file: 'src/node/pubsub/links.ts',
+    file: 'src/node/pubsub/link-manager.ts',
     find: 'if (passed.length <= PUBSUB_FRAME_SIZE_BYTES_MAX)',
     replace: 'if (passed.length > PUBSUB_FRAME_SIZE_BYTES_MAX)',
     scenario: 'pubsub-lost-frames'
@@ -59,7 +59,7 @@ export const pubSubMutants: readonly Mutant[] = [
     id: 'one-copy-for-each-topic',
     about: 'A node gets a copy of a message for each of its topics that match.',
     breaks: 'a message arrives at most once',
-    file: 'src/node/pubsub/links.ts',
+    file: 'src/node/pubsub/link-manager.ts',
     find: 'entries.length > 1 ? [...new Set(links)] : links',
     replace: 'links'
   },
@@ -78,7 +78,7 @@ export const pubSubMutants: readonly Mutant[] = [
     id: 'patterns-match-shard-channels',
     about: 'A pattern also matches shard channels.',
     breaks: 'a subscriber gets only what matches its topics',
-    file: 'src/node/pubsub/topics.ts',
+    file: 'src/node/pubsub/topic-registry.ts',
     find: "if (kind === 'channel')",
     replace: 'if (kind.length > 0)'
   },
@@ -87,7 +87,7 @@ export const pubSubMutants: readonly Mutant[] = [
     id: 'published-to-all-nodes',
     about: 'A message with any subscriber is sent to all nodes.',
     breaks: 'a message goes only to nodes with subscribers',
-    file: 'src/node/pubsub/links.ts',
+    file: 'src/node/pubsub/link-manager.ts',
     find: 'for (const peer of countByPeer?.keys() ?? [])',
     replace: 'for (const peer of countByPeer === undefined ? [] : this.#partners.keys())'
   },
@@ -96,7 +96,7 @@ export const pubSubMutants: readonly Mutant[] = [
     id: 'table-outlives-its-connection',
     about: "A node keeps a peer's subscriptions when their connection ends.",
     breaks: 'the counts cover exactly the connected nodes',
-    file: 'src/node/pubsub/links.ts',
+    file: 'src/node/pubsub/link-manager.ts',
     find: lines('if (this.#own.count > 0) this.#replace(partner)', '    else this.#close(partner)'),
     replace: ''
   },
@@ -146,7 +146,7 @@ export const pubSubMutants: readonly Mutant[] = [
     id: 'no-gap-after-a-late-confirmation',
     about: 'A subscriber is not told that a node has learned of it only after SUBSCRIBE was done.',
     breaks: GAP,
-    file: 'src/node/pubsub/links.ts',
+    file: 'src/node/pubsub/link-manager.ts',
     find: 'if (!frame.hasNeverPublished)',
     replace: 'if (frame.hasNeverPublished)',
     scenario: 'pubsub-gaps'
@@ -156,7 +156,7 @@ export const pubSubMutants: readonly Mutant[] = [
     id: 'gap-at-each-confirmation',
     about: 'A confirmation causes a gap for subscribers that the node knew already.',
     breaks: 'no subscriber gets a gap in a healthy cluster',
-    file: 'src/node/pubsub/links.ts',
+    file: 'src/node/pubsub/link-manager.ts',
     find: 'reportNewerThan(confirmedVersion)',
     replace: 'reportNewerThan(confirmedVersion - 1)'
   }

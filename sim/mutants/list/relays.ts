@@ -1,6 +1,6 @@
 import type { Mutant } from '../mutant.js'
 
-const ROUTES = 'src/node/peers/routes.ts'
+const ROUTES = 'src/node/peers/relay-manager.ts'
 
 /** Bugs in what nodes behind NAT decide and report. They are planted to test whether the simulator finds them. */
 export const relayMutants: readonly Mutant[] = [

@@ -97,7 +97,7 @@ export const routingMutants: readonly Mutant[] = [
     ),
     more: [
       {
-        file: 'src/node/replicas/write-admission.ts',
+        file: 'src/node/replicas/proposals/write-admission.ts',
         find: 'if (!machine.owns(work.bucket))',
         replace: 'if (work.bucket < 0)'
       },
@@ -107,7 +107,7 @@ export const routingMutants: readonly Mutant[] = [
         replace: 'this.sealed !== undefined) return MISROUTED'
       },
       {
-        file: 'src/core/kv/counts.ts',
+        file: 'src/core/kv/partition-counters.ts',
         find: 'const count = (this.#keyCounts[at] as number) + keys',
         replace: 'const count = (this.#keyCounts[at] ?? 1) + keys'
       }
@@ -119,7 +119,7 @@ export const routingMutants: readonly Mutant[] = [
     area: 'routing',
     about: 'A read that was not confirmed before its deadline is served from the local state.',
     breaks: 'linearizable reads',
-    file: 'src/node/replicas/request-queue.ts',
+    file: 'src/node/replicas/proposals/request-queue.ts',
     find: "work.settle(failed('read_timeout', 'the master confirmed no read index in time'))",
     replace: 'this.#serve(work, LINEARIZABLE)',
     seedsMax: 200
@@ -140,12 +140,12 @@ export const routingMutants: readonly Mutant[] = [
     area: 'routing',
     about: 'Reads that were not confirmed before their deadline get a response, but never removed from memory.',
     breaks: 'an idle node keeps no data of finished requests',
-    file: 'src/node/replicas/request-queue.ts',
+    file: 'src/node/replicas/proposals/request-queue.ts',
     find: 'if (pending.reads.length === 0) this.#takeReads(pending.id)',
     replace: 'if (pending.reads.length < 0) this.#takeReads(pending.id)',
     more: [
       {
-        file: 'src/node/replicas/request-queue.ts',
+        file: 'src/node/replicas/proposals/request-queue.ts',
         find: 'if (pending[0]?.id === id) return',
         replace: lines(
           'if (pending.some((each) => each.id === id && each.reads.length === 0)) return []',
@@ -160,7 +160,7 @@ export const routingMutants: readonly Mutant[] = [
     area: 'routing',
     about: 'A forwarded write that is sent again replaces the earlier request, which then never gets a response.',
     breaks: 'an idle node keeps no data of finished requests',
-    file: 'src/node/replicas/awaited-results.ts',
+    file: 'src/node/replicas/proposals/proposal-tracker.ts',
     find: 'earlier?.settle(SUPERSEDED_BY_RETRY)',
     replace: 'if (earlier?.generation !== work.generation) earlier?.settle(SUPERSEDED_BY_RETRY)',
     scenario: 'forwarded-writes-let-go',
@@ -182,7 +182,7 @@ export const routingMutants: readonly Mutant[] = [
     area: 'routing',
     about: 'Once a request has waited for a partition, that partition is checked in every turn for ever.',
     breaks: 'an idle node keeps no data of finished requests',
-    file: 'src/node/replicas/request-queues.ts',
+    file: 'src/node/replicas/proposals/request-queues.ts',
     find: 'if (!queue.isBusy) this.#busy.delete(queue)',
     replace: 'if (queue.workCount < 0) this.#busy.delete(queue)',
     seedsMax: 10

@@ -48,7 +48,7 @@ export const scalingMutants: readonly Mutant[] = [
         replace: 'if (this.#sealed !== undefined && this.#sealed < 0) {'
       },
       {
-        file: 'src/node/replicas/write-admission.ts',
+        file: 'src/node/replicas/proposals/write-admission.ts',
         find: 'if (!machine.owns(work.bucket))',
         replace: 'if (work.bucket < 0)'
       }
@@ -60,7 +60,7 @@ export const scalingMutants: readonly Mutant[] = [
     about:
       'A partition that is being merged still serves reads on its old master, even if its keys are already written elsewhere.',
     breaks: 'linearizable reads',
-    file: 'src/node/replicas/request-queue.ts',
+    file: 'src/node/replicas/proposals/request-queue.ts',
     find: 'if (!this.machine.owns(work.bucket)) {',
     replace: 'if (work.bucket < 0) {',
     scenario: 'merge-under-leases',
@@ -136,12 +136,12 @@ export const scalingMutants: readonly Mutant[] = [
     about:
       'At every start, a node again deletes the buckets of its retired replicas, even if another replica on the node now holds those buckets.',
     breaks: 'no acknowledged write is lost',
-    file: 'src/node/replicas/retired-replicas.ts',
+    file: 'src/node/replicas/retired-replica-cleaner.ts',
     find: 'encodeRetired(partition, { index: kept.group.voteFloor, range: undefined })',
     replace: 'encodeRetired(partition, { index: kept.group.voteFloor, range: kept.slice?.range })',
     more: [
       {
-        file: 'src/node/replicas/retired-replicas.ts',
+        file: 'src/node/replicas/retired-replica-cleaner.ts',
         find: 'isRetired: true',
         replace: lines(
           'isRetired: true,',
@@ -162,7 +162,7 @@ export const scalingMutants: readonly Mutant[] = [
     about:
       'If a process ends while it deletes the data of a replica that was moved away, the next one leaves the rest of the data on the disk.',
     breaks: 'a node without a replica has none of its data',
-    file: 'src/node/replicas/retired-replicas.ts',
+    file: 'src/node/replicas/retired-replica-cleaner.ts',
     find: 'this.#clear(partition, boot.slice?.range)',
     replace: 'this.#clear(partition, undefined)',
     scenario: 'deletion-interrupted',

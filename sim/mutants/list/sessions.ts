@@ -110,7 +110,7 @@ export const sessionMutants: readonly Mutant[] = [
     area: 'sessions',
     about: 'Sessions are only in memory: after a restart, a replica does not know which commands it has applied.',
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/node/replicas/kv-machine.ts',
+    file: 'src/node/replicas/state-machine/kv-machine.ts',
     find: 'return [...sessions, {',
     replace: 'return [...sessions.filter(({ kind }) => kind === "delete"), {',
     seedsMax: 50
@@ -131,7 +131,7 @@ export const sessionMutants: readonly Mutant[] = [
     area: 'sessions',
     about: 'A replica that installs a snapshot ignores the sessions in it: all commands seem new to the replica.',
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/node/replicas/kv-machine.ts',
+    file: 'src/node/replicas/state-machine/kv-machine.ts',
     find: 'slice: { ...slice, keyCounts }, sessions, bucketOf })',
     replace: 'slice: { ...slice, keyCounts }, sessions: sessions.slice(0, 0), bucketOf })',
     scenario: 'snapshot-slow-slave',

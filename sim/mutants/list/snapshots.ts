@@ -49,7 +49,7 @@ export const snapshotMutants: readonly Mutant[] = [
     area: 'snapshots',
     about: 'A replica that cannot execute a merge discards its replica. If all replicas do so, no replica is left.',
     breaks: 'an old replica stays until the new one is complete',
-    file: 'src/node/replicas/replica.ts',
+    file: 'src/node/replicas/replica/replica.ts',
     find: 'this.#heldIndex = toLogIndex(index - 1)',
     replace: 'this.#heldIndex = index < 0 ? toLogIndex(index - 1) : undefined',
     scenario: 'slave-back-after-merge',
@@ -72,7 +72,7 @@ export const snapshotMutants: readonly Mutant[] = [
     area: 'snapshots',
     about: 'Only the memory knows that a snapshot has replaced an old replica: after a restart, the old data are read.',
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/node/persistence/bucket-sides.ts',
+    file: 'src/node/persistence/bucket-double-buffer.ts',
     find: 'if (this.#now.includes(true)) commit.put(sidesKey(), encodeSides(this.#now))',
     replace: 'if (this.#now.length < 0) commit.put(sidesKey(), encodeSides(this.#now))',
     scenario: 'snapshot-receiver-crashes',
@@ -124,7 +124,7 @@ export const snapshotMutants: readonly Mutant[] = [
     area: 'snapshots',
     about: "After a snapshot was installed, the log on the disk does not start at the snapshot's position.",
     breaks: 'a restart can continue from every durable state',
-    file: 'src/core/replication/durability.ts',
+    file: 'src/core/replication/durability-tracker.ts',
     find: lines(
       'this.#handedIndex = log.startIndex',
       '    this.#logStartChanged = true',
@@ -149,7 +149,7 @@ export const snapshotMutants: readonly Mutant[] = [
     area: 'snapshots',
     about: 'After a snapshot was installed, a replica continues with its own old revision.',
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/node/replicas/kv-machine.ts',
+    file: 'src/node/replicas/state-machine/kv-machine.ts',
     find: 'arriving.state = new KvState({ revision, slice: { ...slice, keyCounts }',
     replace:
       'arriving.state = new KvState({ revision: this.revision < revision ? this.revision : revision, slice: { ...slice, keyCounts }',
@@ -176,7 +176,7 @@ export const snapshotMutants: readonly Mutant[] = [
         replace: 'if (this.#state.term === 0) this.#state.effects.readsRejected.push(id)'
       },
       {
-        file: 'src/node/replicas/replica.ts',
+        file: 'src/node/replicas/replica/replica.ts',
         find: 'return this.#failure === undefined && !this.#group.isInstalling',
         replace: 'return this.#failure === undefined'
       }

@@ -11,7 +11,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'The applied index is written to disk in one batch, but the values that it covers only in the next batch.',
     breaks: 'an acknowledged write survives, and replicas with the same applied index have the same state',
-    file: 'src/node/replicas/write-back.ts',
+    file: 'src/node/replicas/state-machine/write-back.ts',
     find: 'for (const operation of this.#encoded) commit.add(operation)',
     replace: 'for (const operation of this.#encoded) commit.afterNextFlush(() => { commit.add(operation) })',
     seedsMax: 50
@@ -21,7 +21,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'The applied index and the counters are stored one batch after the values that they belong to.',
     breaks: 'replicas with the same applied index have the same state',
-    file: 'src/node/replicas/write-back.ts',
+    file: 'src/node/replicas/state-machine/write-back.ts',
     find: 'for (const operation of this.#metadata) commit.add(operation)',
     replace: 'commit.afterNextFlush(() => { for (const operation of this.#metadata) commit.add(operation) })',
     seedsMax: 50
@@ -31,7 +31,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'The log is compacted up to the applied index, although the state up to there is not stored yet.',
     breaks: 'an acknowledged write survives',
-    file: 'src/node/replicas/replica.ts',
+    file: 'src/node/replicas/replica/replica.ts',
     find: 'this.#durableApplied = index',
     replace: 'this.#durableApplied = this.#group.appliedIndex',
     scenario: 'write-back-power-failures',
@@ -80,7 +80,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'Reads only use the database, not the applied values that are not stored yet.',
     breaks: 'linearizable reads',
-    file: 'src/node/replicas/kv-machine.ts',
+    file: 'src/node/replicas/state-machine/kv-machine.ts',
     find: 'if (known !== undefined) return this.#unlessExpired(known.value)',
     replace: 'if (known !== undefined && key.length === 0) return this.#unlessExpired(known.value)',
     seedsMax: 20
@@ -100,7 +100,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: "If a key's deletion is not flushed yet, the database is read, which still has the old value.",
     breaks: 'linearizable reads',
-    file: 'src/core/kv/overlay.ts',
+    file: 'src/core/kv/write-buffer.ts',
     find: 'return this.#writes.get(text) ?? this.#inBlocks(bucket, key) ?? this.#cache.get(text)',
     replace: lines(
       'const write = this.#writes.get(text)',
@@ -113,7 +113,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'Values that were cached before a snapshot was installed are still returned afterwards.',
     breaks: 'linearizable reads',
-    file: 'src/core/kv/overlay.ts',
+    file: 'src/core/kv/write-buffer.ts',
     find: 'this.#cache.clear()',
     replace: 'this.#cache.get("")',
     seedsMax: 1000
@@ -134,7 +134,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'A key that cannot be read is reported as missing.',
     breaks: 'a failed read never means "missing"',
-    file: 'src/node/replicas/request-queue.ts',
+    file: 'src/node/replicas/proposals/request-queue.ts',
     find: 'awaitRepair(work, error, this.replica, () => {',
     replace: lines(
       "work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax: moment.ageMsMax })",
@@ -159,12 +159,12 @@ export const storageMutants: readonly Mutant[] = [
     about:
       'A node does not compare the newest batch number on its disk with the one that it had earlier announced as durable.',
     breaks: 'a disk that was rolled back is detected',
-    file: 'src/node/connections/handshakes.ts',
+    file: 'src/node/connections/handshake-manager.ts',
     find: 'if (hello.heardBatch > durableBatch && this.#isAuthoritative(from, hello)) {',
     replace: 'if (hello.heardBatch > durableBatch && hello.heardBatch < 0) {',
     more: [
       {
-        file: 'src/node/connections/handshakes.ts',
+        file: 'src/node/connections/handshake-manager.ts',
         find: 'if (durableBatch >= heardBefore && !isFoundAgain) return false',
         replace: 'if (durableBatch >= 0 && !isFoundAgain) return false'
       }
@@ -177,7 +177,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'A disk that was rolled back is accepted once enough has been written to it by repeated restarts.',
     breaks: 'a disk that was rolled back is detected',
-    file: 'src/node/connections/handshakes.ts',
+    file: 'src/node/connections/handshake-manager.ts',
     find: 'if (durableBatch >= heardBefore && !isFoundAgain) return false',
     replace: 'if (durableBatch >= heardBefore) return false',
     scenario: 'stale-disk-restarted-often',
@@ -188,7 +188,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'A master waits for ever for a replica that has lost entries which it once acknowledged.',
     breaks: 'after healing all replicas are equal',
-    file: 'src/core/replication/leadership.ts',
+    file: 'src/core/replication/leader-role.ts',
     find: 'if (progress.hasRegressed(agreedIndex, reply.round)) {',
     replace: 'if (learners.includes(from) && progress.hasRegressed(agreedIndex, reply.round)) {',
     scenario: 'stale-disk-unnoticed',
@@ -209,7 +209,7 @@ export const storageMutants: readonly Mutant[] = [
     ),
     more: [
       {
-        file: 'src/node/cluster/identity.ts',
+        file: 'src/node/cluster/disk-identity.ts',
         find: 'return this.#unrecognisedSince ?? this.#commit.durable',
         replace: 'return (this.#unrecognisedSince ?? 0) < 0 ? this.#commit.gathering : this.#commit.durable'
       }
@@ -223,7 +223,7 @@ export const storageMutants: readonly Mutant[] = [
     about:
       'If members accept a node only at its second start, it adds no new mark (a random number) to its disk, so it cannot be told from a copy made between the two starts.',
     breaks: 'a copy of a node is never ready',
-    file: 'src/node/cluster/identity.ts',
+    file: 'src/node/cluster/disk-identity.ts',
     find: 'if (this.#isLineageInherited) this.#extendLineage()',
     replace: 'if (this.#isLineageInherited && nowMs < 0) this.#extendLineage()',
     scenario: 'copy-of-a-lonely-start',
@@ -234,7 +234,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'Log records that were overwritten are not deleted, and return at the next start.',
     breaks: 'a restart finds the log unchanged',
-    file: 'src/node/persistence/log-records.ts',
+    file: 'src/node/persistence/raft-log-store.ts',
     find: lines('for (const span of this.#spans.slice(keep)) this.#forget(span)', '    this.#spans.length = keep'),
     replace: 'this.#spans.length = keep',
     seedsMax: 500
@@ -244,7 +244,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'Compaction deletes a record although only its first entries are no longer needed.',
     breaks: 'a restart can continue from every durable state',
-    file: 'src/node/persistence/log-records.ts',
+    file: 'src/node/persistence/raft-log-store.ts',
     find: 'while (drop < this.#spans.length && (this.#spans[drop] as LogRecordSpan).last <= upTo) drop++',
     replace: 'while (drop < this.#spans.length && (this.#spans[drop] as LogRecordSpan).first <= upTo) drop++',
     seedsMax: 200
@@ -254,7 +254,7 @@ export const storageMutants: readonly Mutant[] = [
     area: 'storage',
     about: 'The commit index is not stored together with the entries that were applied because of it.',
     breaks: 'a restart can continue from every durable state',
-    file: 'src/core/replication/durability.ts',
+    file: 'src/core/replication/durability-tracker.ts',
     find: "if (this.#unsavedChange === 'nothing') this.#unsavedChange = 'commit'",
     replace: "if (this.#unsavedChange === 'vote') this.#unsavedChange = 'vote'",
     seedsMax: 20
@@ -265,7 +265,7 @@ export const storageMutants: readonly Mutant[] = [
     about:
       'A replica that is moved away leaves unstored values in memory, where a later replica of the same partition reads them.',
     breaks: 'applied values reach the disk, or are dropped',
-    file: 'src/node/replicas/replica.ts',
+    file: 'src/node/replicas/replica/replica.ts',
     find: 'this.#forgetUnstored()\n    this.machine.discard()\n    this.#group.stop()',
     replace: 'this.#forgetUnstored()\n    this.#group.stop()',
     scenarioKind: 'moving',
@@ -277,7 +277,7 @@ export const storageMutants: readonly Mutant[] = [
     about:
       'The data of a replica that is moved away is deleted before the retirement is stored: after a crash, the replica starts with half of its data.',
     breaks: 'committed entries are never overwritten',
-    file: 'src/node/replicas/retired-replicas.ts',
+    file: 'src/node/replicas/retired-replica-cleaner.ts',
     find: lines('commit.afterUrgentFlush(() => {', '      this.#clear(partition, buckets)', '    })'),
     replace: 'this.#clear(partition, buckets)',
     scenarioKind: 'moving',
@@ -289,7 +289,7 @@ export const storageMutants: readonly Mutant[] = [
     about:
       'A replica that cannot read its state stops until its process is restarted, although its master could send the state again.',
     breaks: 'a replica is repaired if others have its state',
-    file: 'src/node/replicas/replica.ts',
+    file: 'src/node/replicas/replica/replica.ts',
     find: 'this.#resyncBackoff.begin(this.#nowMs)',
     replace: 'if (this.#nowMs >= 0) return this.stop(reason)',
     scenario: 'merged-after-a-read-error',

@@ -7,8 +7,8 @@ const ATOMIC = {
   scenario: 'write-back-power-failures',
   seedsMax: 100
 } as const
-const INTERRUPTED = { ...ATOMIC, scenario: 'write-back-interrupted', file: 'src/node/replicas/replica.ts' }
-const BUDGET = { ...ATOMIC, breaks: 'memory stays bounded', file: 'src/node/replicas/write-back-scheduler.ts' }
+const INTERRUPTED = { ...ATOMIC, scenario: 'write-back-interrupted', file: 'src/node/replicas/replica/replica.ts' }
+const BUDGET = { ...ATOMIC, breaks: 'memory stays bounded', file: 'src/node/replicas/replica/write-back-scheduler.ts' }
 
 /** Bugs in how dirty records are frozen, encoded over several turns, and committed. */
 export const writeBackMutants: readonly Mutant[] = [
@@ -16,7 +16,7 @@ export const writeBackMutants: readonly Mutant[] = [
     ...ATOMIC,
     id: 'frozen-write-overwritten',
     about: 'A later write of a key changes the frozen record too.',
-    file: 'src/core/kv/overlay.ts',
+    file: 'src/core/kv/write-buffer.ts',
     find: 'if (before !== undefined) this.#uncount(before)',
     replace: lines('if (before !== undefined) this.#uncount(before)', 'if (before !== undefined) before.value = value')
   },
@@ -24,7 +24,7 @@ export const writeBackMutants: readonly Mutant[] = [
     ...ATOMIC,
     id: 'write-back-in-several-batches',
     about: 'Each step of a write-back puts its records into the batch of its own turn.',
-    file: 'src/node/replicas/write-back.ts',
+    file: 'src/node/replicas/state-machine/write-back.ts',
     find: 'bytes += DIRTY_OVERHEAD_BYTES + sizeBytes',
     replace: lines(
       'bytes += DIRTY_OVERHEAD_BYTES + sizeBytes',
@@ -36,7 +36,7 @@ export const writeBackMutants: readonly Mutant[] = [
     id: 'log-compacted-at-the-freeze',
     about: 'A state counts as stored when it is frozen, so the log is compacted too early.',
     breaks: 'an acknowledged write survives',
-    file: 'src/node/replicas/replica.ts',
+    file: 'src/node/replicas/replica/replica.ts',
     find: 'this.#parts.writeBacks.enqueue(this)',
     replace: lines('this.#noteStored(upTo.index, machine.storedBytes)', 'this.#parts.writeBacks.enqueue(this)')
   },
@@ -59,7 +59,7 @@ export const writeBackMutants: readonly Mutant[] = [
     ...INTERRUPTED,
     id: 'frozen-writes-outlive-their-state',
     about: 'A state that is discarded leaves its frozen writes in memory, where they are read again.',
-    file: 'src/node/replicas/kv-machine.ts',
+    file: 'src/node/replicas/state-machine/kv-machine.ts',
     find: 'this.#frozen?.uncommitted ?? []',
     replace: 'this.#frozen?.uncommitted.slice(0, 0) ?? []',
     scenario: 'write-back-and-read-error'

@@ -6,7 +6,7 @@ import { visible } from '../model/timelines.js'
 import { nameOf, show, textOf } from '../text.js'
 import { lostNames, savedName } from '../workloads/backups.js'
 import type { ReadExport } from '../workloads/backups.js'
-import type { CheckContext } from './evidence.js'
+import type { CheckContext } from './check-context.js'
 
 /** A collection in a form that can be compared. A hash or a set may have any order. */
 const describeCollection = ({ type, pairs, lastId }: Content): unknown => [

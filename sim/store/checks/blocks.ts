@@ -5,7 +5,7 @@ import { groupBy } from '../group-by.js'
 import { blockName, DEADLINE_MS_MAX } from '../model/blocks.js'
 import type { LoggedBlock } from '../model/blocks.js'
 import { canonical, show } from '../text.js'
-import type { CheckContext } from './evidence.js'
+import type { CheckContext } from './check-context.js'
 import type { Placed } from './writes.js'
 
 export function checkBlocks(checkContext: CheckContext, calls: readonly BlockCall[], placed: Placed): void {

@@ -26,8 +26,8 @@ import type { Content } from '../model/commands.js'
 import type { StoreModel } from '../model/model.js'
 import type { Position } from '../model/partition.js'
 import { nameOf, show, textOf } from '../text.js'
-import type { EventCounters } from '../totals.js'
-import type { Report } from './evidence.js'
+import type { EventCounters } from '../event-counters.js'
+import type { Report } from './check-context.js'
 import { checkTrees } from './trees.js'
 
 /** One replica, as it was on its disk at one moment. */

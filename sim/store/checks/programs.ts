@@ -7,8 +7,8 @@ import { compare, isMarked, runSteps } from '../model/programs.js'
 import type { AppliedProgram } from '../model/programs.js'
 import type { Item } from '../model/timelines.js'
 import { show, textOf } from '../text.js'
-import type { EventCounters } from '../totals.js'
-import type { CheckContext } from './evidence.js'
+import type { EventCounters } from '../event-counters.js'
+import type { CheckContext } from './check-context.js'
 import type { Placed } from './writes.js'
 
 const hasTimedOut = ({ request, response }: ProgramCall): boolean =>

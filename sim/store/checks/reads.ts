@@ -5,7 +5,7 @@ import { evaluate } from '../model/evaluate.js'
 import { bucketFor } from '../model/model.js'
 import type { Item } from '../model/timelines.js'
 import { canonical, show, textOf } from '../text.js'
-import type { CheckContext } from './evidence.js'
+import type { CheckContext } from './check-context.js'
 
 export function checkRead({ model, floors, report, totals, isOverdue }: CheckContext, call: TransactionCall): void {
   const { request, response, isLocal, calledUs, returnedUs } = call

@@ -7,7 +7,7 @@ import { listed, visible } from '../model/timelines.js'
 import type { Item, KeyTimeline } from '../model/timelines.js'
 import { show, textOf } from '../text.js'
 import type { Scan } from '../workloads/scans.js'
-import type { CheckContext } from './evidence.js'
+import type { CheckContext } from './check-context.js'
 
 function isInRange({ prefix, lower, upper }: ScanRequest, key: string): boolean {
   if (prefix !== undefined && !key.startsWith(textOf(prefix))) return false

@@ -4,7 +4,7 @@ import { describeCall } from '../clients.js'
 import type { RecordingStoreClient } from '../clients.js'
 import type { StoreModel } from '../model/model.js'
 import { trueWallMs } from '../wall-time.js'
-import type { CheckContext, Report } from './evidence.js'
+import type { CheckContext, Report } from './check-context.js'
 
 /**
  * How much longer than its time to live a key may be seen, beyond the clocks' error: by reads, and by scans and

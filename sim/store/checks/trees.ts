@@ -6,7 +6,7 @@ import type { DiskEntry } from '../../../src/ports/index.js'
 import { garbageId, treeRecordBytes } from '../../../protocols/kv/index.js'
 import type { Content } from '../model/commands.js'
 import { nameOf, show, textOf } from '../text.js'
-import type { EventCounters } from '../totals.js'
+import type { EventCounters } from '../event-counters.js'
 
 const ID_BYTES = 10
 

@@ -12,7 +12,7 @@ import type { AppliedDeletions } from '../model/blocks.js'
 import { bucketFor } from '../model/model.js'
 import type { AppliedClear, AppliedTransaction } from '../model/model.js'
 import { canonical, show, textOf } from '../text.js'
-import type { CheckContext } from './evidence.js'
+import type { CheckContext } from './check-context.js'
 
 /** For each write with a result, the buckets that it has seen, and the step after which it saw them. */
 export type Placed = Map<Call, ReadonlyArray<{ readonly bucket: number; readonly step: number }>>
@@ -54,7 +54,7 @@ export function checkWrites(checkContext: CheckContext, clients: RecordingStoreC
     commands.delete(name)
   }
   for (const command of [...commands.values()].flat()) {
-    // The simulator's other clients (`../../run/clients.ts`) send the short form. Their responses are checked for
+    // The simulator's other clients (`../../run/client-workload.ts`) send the short form. Their responses are checked for
     // linearizability.
     if (command.isShort) continue
     report('store-results', command.loggedUs, `no client has sent ${show(command.transaction)}, but it was applied`)

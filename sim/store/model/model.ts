@@ -21,9 +21,9 @@ import type {
   TransactionResult
 } from '../../../protocols/kv/index.js'
 import type { BlockCall, ProgramCall, RecordingStoreClient } from '../clients.js'
-import type { LoggedEntry, LogEntryArchive } from '../logs.js'
+import type { LoggedEntry, LogEntryArchive } from '../log-entry-archive.js'
 import { bytesOf, canonical, nameOf, textOf } from '../text.js'
-import type { EventCounters } from '../totals.js'
+import type { EventCounters } from '../event-counters.js'
 import { blockName, evaluateBlock } from './blocks.js'
 import type { AppliedDeletions, LoggedBlock } from './blocks.js'
 import { evaluate } from './evaluate.js'

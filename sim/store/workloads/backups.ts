@@ -8,8 +8,8 @@ import type { ExportResponse, ExportRequest } from '../../../src/ports/index.js'
 import { decodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 import { nameOf, textOf } from '../text.js'
-import { SimulatedClient } from './actor.js'
-import type { WorkloadContext } from './actor.js'
+import { SimulatedClient } from './simulated-client.js'
+import type { WorkloadContext } from './simulated-client.js'
 
 /** An export that was read to its end. */
 export interface ReadExport {

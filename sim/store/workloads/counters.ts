@@ -4,8 +4,8 @@
  */
 import type { Transaction } from '../../../protocols/kv/index.js'
 import { bytesOf } from '../text.js'
-import { SimulatedClient } from './actor.js'
-import type { WorkloadContext } from './actor.js'
+import { SimulatedClient } from './simulated-client.js'
+import type { WorkloadContext } from './simulated-client.js'
 
 export interface Counter {
   readonly database: number

@@ -4,8 +4,8 @@
 import type { Revision } from '../../../src/base/index.js'
 import type { Operation, Transaction } from '../../../protocols/kv/index.js'
 import { bytesOf } from '../text.js'
-import { SimulatedClient } from './actor.js'
-import type { WorkloadContext } from './actor.js'
+import { SimulatedClient } from './simulated-client.js'
+import type { WorkloadContext } from './simulated-client.js'
 
 /** The results that the clients of one lock received. A fencing token is the revision of the lock's key. */
 export interface Lock {

@@ -6,8 +6,8 @@ import type { KeyBound, ScanRequest } from '../../../src/ports/index.js'
 import type { Operation } from '../../../protocols/kv/index.js'
 import type { ScanCall } from '../clients.js'
 import { bytesOf } from '../text.js'
-import { SimulatedClient } from './actor.js'
-import type { WorkloadContext } from './actor.js'
+import { SimulatedClient } from './simulated-client.js'
+import type { WorkloadContext } from './simulated-client.js'
 import { LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
 
 /** One scan, from its first page on. */

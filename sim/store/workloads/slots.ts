@@ -5,8 +5,8 @@
 import type { Transaction } from '../../../protocols/kv/index.js'
 import type { TransactionCall } from '../clients.js'
 import { bytesOf } from '../text.js'
-import { SimulatedClient } from './actor.js'
-import type { WorkloadContext } from './actor.js'
+import { SimulatedClient } from './simulated-client.js'
+import type { WorkloadContext } from './simulated-client.js'
 import type { Counter } from './counters.js'
 
 const CLIENT_COUNT = 3

@@ -6,8 +6,8 @@ import type { WatchEvent, WatchHandle, WatchRequest, WatchTarget } from '../../.
 import type { VirtualNode } from '../../world/world.js'
 import { UNEXPECTED_ERRORS } from '../clients.js'
 import { bytesOf, show } from '../text.js'
-import { SimulatedClient } from './actor.js'
-import type { WorkloadContext } from './actor.js'
+import { SimulatedClient } from './simulated-client.js'
+import type { WorkloadContext } from './simulated-client.js'
 import { DATABASES, LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
 
 /** One action of a watcher, or one event that it received. */

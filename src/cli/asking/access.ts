@@ -1,6 +1,6 @@
-import type { ClientCredentials } from './ask-node.js'
+import type { ClientCredentials } from './node-client.js'
 import { readClientCertificate } from './client-certificate.js'
-import type { ArgumentReader } from '../parsing/arguments.js'
+import type { ArgumentReader } from '../parsing/argument-reader.js'
 import type { Host } from '../parsing/command.js'
 
 /**

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { parseConfig, SETTINGS, show } from '../../config/index.js'
 import { isLoopbackHost } from '../../net/sockets/index.js'
-import { AccessDeniedError, NodeClient } from './ask-node.js'
-import type { ArgumentReader, Environment } from '../parsing/arguments.js'
+import { AccessDeniedError, NodeClient } from './node-client.js'
+import type { ArgumentReader, Environment } from '../parsing/argument-reader.js'
 import type { Flag, Flags } from '../parsing/flag.js'
 
 /** The file that `npm start` runs. */

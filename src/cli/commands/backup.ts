@@ -1,6 +1,12 @@
 import { backUp, BackupError } from '../../client/backup/index.js'
 import { looksLikeAddress } from '../asking/addresses.js'
-import { BackupCommandRunner, CLUSTER_FLAGS, readCluster, readPaths, rejectTerminal } from '../data/backup-run.js'
+import {
+  BackupCommandRunner,
+  CLUSTER_FLAGS,
+  readCluster,
+  readPaths,
+  rejectTerminal
+} from '../data/backup-command-runner.js'
 import { lostFacts, lostLines } from '../data/lost-keys.js'
 import { jsonLine } from '../output/escapes.js'
 import { countText, formatSize } from '../output/text.js'

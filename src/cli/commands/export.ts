@@ -1,7 +1,7 @@
 import { DATABASE_MAX } from '../../../protocols/kv/index.js'
 import { exportKeys } from '../../client/transfer/index.js'
 import { looksLikeAddress } from '../asking/addresses.js'
-import { BackupCommandRunner, CLUSTER_FLAGS, readCluster } from '../data/backup-run.js'
+import { BackupCommandRunner, CLUSTER_FLAGS, readCluster } from '../data/backup-command-runner.js'
 import { ESCAPED_FLAG } from '../data/data-command.js'
 import { lostFacts, lostLines } from '../data/lost-keys.js'
 import { jsonLine } from '../output/escapes.js'

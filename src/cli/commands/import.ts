@@ -5,10 +5,10 @@ import type { ClientCertificate } from '../../client/http/index.js'
 import { importKeys, parseSource, PASSWORD_VARIABLE } from '../../client/transfer/index.js'
 import type { Source } from '../../client/transfer/index.js'
 import { looksLikeAddress } from '../asking/addresses.js'
-import { BackupCommandRunner, CLUSTER_FLAGS, readCluster } from '../data/backup-run.js'
+import { BackupCommandRunner, CLUSTER_FLAGS, readCluster } from '../data/backup-command-runner.js'
 import { ESCAPED_FLAG } from '../data/data-command.js'
 import { ImportReport } from '../data/import-report.js'
-import type { ArgumentReader } from '../parsing/arguments.js'
+import type { ArgumentReader } from '../parsing/argument-reader.js'
 import { defineCommand } from '../parsing/command.js'
 
 const TLS_FLAGS = ['source-ca', 'source-cert', 'source-key'] as const

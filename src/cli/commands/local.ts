@@ -17,7 +17,7 @@ import { surviveClosedOutput } from '../output/closed-output.js'
 import { defineCommand } from '../parsing/command.js'
 import { readOptions, START_EXIT_TEXT, START_FLAGS, startFlagsWithout } from '../start/options.js'
 import type { Options } from '../start/options.js'
-import { STOP_SIGNALS } from '../start/stop-signals.js'
+import { STOP_SIGNALS } from '../start/shutdown-controller.js'
 
 const after: Clock['after'] = (delayMs, body) => {
   const timer = setTimeout(body, delayMs)

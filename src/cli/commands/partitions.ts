@@ -1,6 +1,6 @@
 import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
-import { NodeClient } from '../asking/ask-node.js'
-import type { ClientCredentials } from '../asking/ask-node.js'
+import { NodeClient } from '../asking/node-client.js'
+import type { ClientCredentials } from '../asking/node-client.js'
 import { jsonText, formatTable, UNKNOWN } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'

@@ -1,6 +1,12 @@
 import { restore } from '../../client/backup/index.js'
 import type { Backup } from '../../client/backup/index.js'
-import { BackupCommandRunner, CLUSTER_FLAGS, readCluster, readPaths, rejectTerminal } from '../data/backup-run.js'
+import {
+  BackupCommandRunner,
+  CLUSTER_FLAGS,
+  readCluster,
+  readPaths,
+  rejectTerminal
+} from '../data/backup-command-runner.js'
 import { EXIT } from '../data/exit-codes.js'
 import { lostLines } from '../data/lost-keys.js'
 import { countText } from '../output/text.js'

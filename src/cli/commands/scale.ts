@@ -1,8 +1,8 @@
 import { closest, validatePartitionCount } from '../../base/index.js'
 import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
-import { ClusterClient, WAIT_TIMEOUT_MS } from '../asking/ask-cluster.js'
-import type { CommandIo } from '../asking/ask-cluster.js'
-import { parseRejection } from '../asking/ask-node.js'
+import { ClusterClient, WAIT_TIMEOUT_MS } from '../asking/cluster-client.js'
+import type { CommandIo } from '../asking/cluster-client.js'
+import { parseRejection } from '../asking/node-client.js'
 import { EXIT } from '../data/exit-codes.js'
 import {
   formatHeadline,
@@ -17,7 +17,7 @@ import {
 import type { Plan } from '../output/plan.js'
 import { Terminal } from '../output/terminal.js'
 import { jsonText } from '../output/text.js'
-import type { ArgumentReader } from '../parsing/arguments.js'
+import type { ArgumentReader } from '../parsing/argument-reader.js'
 import { defineCommand } from '../parsing/command.js'
 
 /**

@@ -7,7 +7,7 @@ import { EXIT } from '../data/exit-codes.js'
 import type { Session } from '../data/session.js'
 import { escapeBytes } from '../output/escapes.js'
 import { Table } from '../output/table.js'
-import type { ArgumentReader } from '../parsing/arguments.js'
+import type { ArgumentReader } from '../parsing/argument-reader.js'
 
 /** Larger pages save nothing more, and keep a node from its other clients for longer. */
 const PAGE_KEY_COUNT = 5000

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { dirname, join } from 'node:path'
 import { EXIT } from '../data/exit-codes.js'
 import { defineCommand } from '../parsing/command.js'
-import { STOP_SIGNALS } from '../start/stop-signals.js'
+import { STOP_SIGNALS } from '../start/shutdown-controller.js'
 
 export const simCommand = defineCommand({
   usage: 'sim [options]',

@@ -2,10 +2,10 @@
 import { didYouMean } from '../../base/index.js'
 import { show } from '../../config/index.js'
 import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
-import { NodeClient } from '../asking/ask-node.js'
-import type { ClientCredentials } from '../asking/ask-node.js'
+import { NodeClient } from '../asking/node-client.js'
+import type { ClientCredentials } from '../asking/node-client.js'
 import { jsonText, formatTable } from '../output/text.js'
-import type { ArgumentReader } from '../parsing/arguments.js'
+import type { ArgumentReader } from '../parsing/argument-reader.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 

@@ -2,7 +2,7 @@ import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/address
 import { finish } from '../output/closed-output.js'
 import { jsonText } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
-import { ClusterMonitor } from '../top/follower.js'
+import { ClusterMonitor } from '../top/cluster-monitor.js'
 import { renderFrame } from '../top/frame.js'
 import { Screen } from '../top/screen.js'
 

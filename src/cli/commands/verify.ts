@@ -1,6 +1,6 @@
 import { timeText, verify } from '../../client/backup/index.js'
 import type { Backup } from '../../client/backup/index.js'
-import { BackupCommandRunner, readPaths, rejectTerminal } from '../data/backup-run.js'
+import { BackupCommandRunner, readPaths, rejectTerminal } from '../data/backup-command-runner.js'
 import { lostFacts, lostLines } from '../data/lost-keys.js'
 import { jsonLine } from '../output/escapes.js'
 import { countText, formatSize } from '../output/text.js'

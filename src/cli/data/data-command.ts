@@ -5,8 +5,8 @@ import { ADDRESS_ADVICE, ANY_NODE_FLAGS, localUrls, looksLikeAddress, readUrls }
 import { EXIT, EXIT_TEXT } from './exit-codes.js'
 import { reportFailure } from './session.js'
 import type { Session } from './session.js'
-import { CommandStreams } from '../output/streams.js'
-import type { ArgumentReader } from '../parsing/arguments.js'
+import { CommandStreams } from '../output/command-streams.js'
+import type { ArgumentReader } from '../parsing/argument-reader.js'
 import type { Command, CommandInfo, Context } from '../parsing/command.js'
 import type { Flag, Flags } from '../parsing/flag.js'
 

@@ -6,7 +6,7 @@ import { REASONS } from '../../client/transfer/index.js'
 import type { ImportResult, Reason, RejectedRecord } from '../../client/transfer/index.js'
 import { jsonLine } from '../output/escapes.js'
 import { countText, listText } from '../output/text.js'
-import type { BackupCommandRunner } from './backup-run.js'
+import type { BackupCommandRunner } from './backup-command-runner.js'
 import { EXIT } from './exit-codes.js'
 
 /** `--json` lists at most this many rejected keys. Stderr lists all. */

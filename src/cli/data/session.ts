@@ -2,7 +2,7 @@ import type { Database } from '../../client/database/index.js'
 import type { HttpBackend, JsonObject } from '../../client/http/index.js'
 import { EXIT } from './exit-codes.js'
 import { escapeBytes, jsonLine } from '../output/escapes.js'
-import type { CommandStreams } from '../output/streams.js'
+import type { CommandStreams } from '../output/command-streams.js'
 
 /** The client and streams of a running data command. */
 export interface Session {

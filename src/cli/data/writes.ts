@@ -7,7 +7,7 @@ import { ESCAPED_FLAG, LOCK_VARIABLES } from './data-command.js'
 import { EXIT } from './exit-codes.js'
 import { reportFailure } from './session.js'
 import type { Session } from './session.js'
-import type { ArgumentReader } from '../parsing/arguments.js'
+import type { ArgumentReader } from '../parsing/argument-reader.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 import type { Flag, Flags } from '../parsing/flag.js'
 

@@ -1,8 +1,8 @@
-import type { ClientCredentials } from '../asking/ask-node.js'
+import type { ClientCredentials } from '../asking/node-client.js'
 import type { Machine } from '../doctor/machine.js'
 import type { LocalHost } from '../local/local-lab.js'
-import type { Stdio } from '../output/streams.js'
-import type { ArgumentReader, Environment } from './arguments.js'
+import type { Stdio } from '../output/command-streams.js'
+import type { ArgumentReader, Environment } from './argument-reader.js'
 import type { Flag, Flags } from './flag.js'
 import type { Options } from '../start/options.js'
 

@@ -1,6 +1,6 @@
 import { OVERRIDABLE_KEYS, SETTINGS } from '../../config/index.js'
 import type { KeyOverride } from '../../config/index.js'
-import type { ArgumentReader } from '../parsing/arguments.js'
+import type { ArgumentReader } from '../parsing/argument-reader.js'
 import type { Flags } from '../parsing/flag.js'
 
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const

@@ -1,8 +1,8 @@
 /** A chain is a full backup, and the incremental ones that were made on top of it, oldest first. */
 import { basename, dirname, join } from 'node:path'
 import { BackupError } from './errors.js'
-import { isMissing } from './files.js'
-import type { BackupFileManager, OpenFile } from './files.js'
+import { isMissing } from './backup-file-manager.js'
+import type { BackupFileManager, OpenFile } from './backup-file-manager.js'
 import { sectionName } from './format.js'
 import type { Header, Section } from './format.js'
 import { KeyDigest, withChanges } from './key-streams.js'

@@ -4,7 +4,7 @@ import { checkFunction, checkKey, checkMs, checkOptions, checkSignal } from './a
 import { quoteKey } from './bytes.js'
 import { TEXT } from './encodings.js'
 import { abortError, closedError, GoKeyDbError, unchangedError } from './errors.js'
-import type { BackendHandle } from './handle.js'
+import type { BackendHandle } from './backend-handle.js'
 import { STOP_SHARE } from './lease.js'
 import type { Lease } from './lease.js'
 import { acquireInOrder, WAITER_SUFFIX_BYTES } from './lock-queue.js'

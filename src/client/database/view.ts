@@ -4,7 +4,7 @@ import { quoteKey } from './bytes.js'
 import type { Bytes } from './bytes.js'
 import type { Encoding } from './encodings.js'
 import { GoKeyDbError, unchangedError } from './errors.js'
-import type { BackendHandle } from './handle.js'
+import type { BackendHandle } from './backend-handle.js'
 import type { CollectionEntry, CollectionType, Entry, FenceOptions } from './types.js'
 
 /** A database number with the encodings of its keys and values. */

@@ -16,11 +16,11 @@ import type {
   WatchRequest
 } from '../database/index.js'
 import type { BufferedResponse } from './exchange.js'
-import { NodePool } from './nodes.js'
-import type { NodePoolOptions, Request } from './nodes.js'
+import { NodePool } from './node-pool.js'
+import type { NodePoolOptions, Request } from './node-pool.js'
 import { parseError, isObject, unexpectedResponse } from './failures.js'
 import type { JsonObject } from './failures.js'
-import { RequestBatcher } from './joiner.js'
+import { RequestBatcher } from './request-batcher.js'
 import {
   readBytes,
   bytesJson,

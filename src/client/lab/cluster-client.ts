@@ -2,7 +2,7 @@ import { Agent, request } from 'node:http'
 import { Agent as TlsAgent, request as tlsRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { parseError, isObject, parseObject } from '../http/index.js'
-import type { WriteOutcome } from './ledger.js'
+import type { WriteOutcome } from './history-verifier.js'
 
 /** The deadline that a node is given. It is short, so that a node without a quorum is seen to reject requests. */
 const DEADLINE_MS = 2000

@@ -13,7 +13,7 @@ import {
   valueLostError
 } from '../backup/index.js'
 import type { Cluster, BackupFileManager, KeySelection, ProgressObserver } from '../backup/index.js'
-import type { Entry } from './batch.js'
+import type { Entry } from './import-batch.js'
 import { formatLine } from './ndjson.js'
 
 type Sink = (bytes: Buffer) => Promise<void>

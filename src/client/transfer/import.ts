@@ -1,6 +1,6 @@
 import { BlockWriter } from '../backup/index.js'
 import type { Cluster, KeyName, ProgressObserver } from '../backup/index.js'
-import type { Reason, RejectedRecord } from './batch.js'
+import type { Reason, RejectedRecord } from './import-batch.js'
 import type { Batches } from './sources/source.js'
 
 export interface ImportRequest {

@@ -14,7 +14,7 @@ import {
 import type { CollectionType, Element, Part } from '../../../protocols/kv/index.js'
 import { isObject } from '../http/index.js'
 import type { JsonObject } from '../http/index.js'
-import type { Elements, Entry } from './batch.js'
+import type { Elements, Entry } from './import-batch.js'
 
 /** JSON needs at most six bytes for one (`\u0000`). The rest is for the names and the numbers. */
 export const LINE_BYTES_MAX = 6 * (KEY_SIZE_BYTES_MAX + TREE_RECORD_SIZE_BYTES_MAX) + 1024

@@ -18,10 +18,10 @@ export {
   type StoredBootstrapState,
   type ExpectingInput,
   type OwnStatus
-} from './founding-types.js'
-export { ownStatus } from './founding-expected.js'
-export { describeBootstrap } from './founding-report.js'
-export { startBootstrap, stepBootstrap } from './founding.js'
+} from './bootstrap-types.js'
+export { ownStatus } from './bootstrap-expected.js'
+export { describeBootstrap } from './bootstrap-report.js'
+export { startBootstrap, stepBootstrap } from './bootstrap.js'
 export { recoveryCountOf, remainingMembers } from './lost-members.js'
 export { validateInvite, NEW_INVITE_ADVICE, NO_INVITE_TEXT, REVOKED_TEXT } from './admission-commands.js'
 export {

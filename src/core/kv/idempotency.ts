@@ -15,7 +15,7 @@ import {
 } from '../../../protocols/kv/index.js'
 import type { Block, StoredValue, StoreResult, Transaction } from '../../../protocols/kv/index.js'
 import { idempotencyRecordKey } from './record-keys.js'
-import { hasExpired } from './records.js'
+import { hasExpired } from './entry-write-set.js'
 
 /** How long a result is kept, in ms of logged time. */
 export const IDEMPOTENCY_MS = 10 * 60_000

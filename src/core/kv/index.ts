@@ -3,9 +3,9 @@
  * that are applied but not in the database yet are kept in memory, in the `WriteBuffer`.
  */
 export type { AppliedBlock } from './applied-block.js'
-export { PartitionCounters } from './counts.js'
-export type { TransactionEvaluation } from './evaluation.js'
-export type { ExpiryIndexPage } from './expired-keys.js'
+export { PartitionCounters } from './partition-counters.js'
+export type { TransactionEvaluation } from './transaction-evaluation.js'
+export type { ExpiryIndexPage } from './expired-key-counter.js'
 export {
   checkBlockPreconditions,
   encodeFirstResult,
@@ -15,7 +15,7 @@ export {
   resultForRetry,
   type RetryableWrite
 } from './idempotency.js'
-export { WriteBuffer, type WriteBufferObserver } from './overlay.js'
+export { WriteBuffer, type WriteBufferObserver } from './write-buffer.js'
 export type { UnflushedWrite } from './unflushed-write.js'
 export {
   EXPIRY_INDEX_END,
@@ -36,7 +36,7 @@ export {
   type ParsedRecordKey,
   type RecordRange
 } from './record-keys.js'
-export { hasExpired, locateKey, RECORD_OVERHEAD_BYTES, UnloadedValue, valueBytesOf } from './records.js'
+export { hasExpired, locateKey, RECORD_OVERHEAD_BYTES, UnloadedValue, valueBytesOf } from './entry-write-set.js'
 export { decodeSession, encodeSession } from './session-codec.js'
 export { SEQUENCE_MAX, type Session } from './session.js'
 export { IDEMPOTENCY_BYTES_MAX, KvState, type AppliedCommands, type KvBoot } from './state.js'
@@ -52,4 +52,4 @@ export {
   type ValueReader
 } from './types.js'
 export { transactionBucket, writeBucket } from './write-bucket.js'
-export { KeyBloomFilter } from './key-filter.js'
+export { KeyBloomFilter } from './key-bloom-filter.js'

@@ -1,5 +1,5 @@
 import { DecodeError, Reader, Writer, toGeneration, type Generation, type PeerId } from '../../base/index.js'
-import { toEncodedResult, SessionResultTable, type OutcomeKind } from './outcomes.js'
+import { toEncodedResult, SessionResultTable, type OutcomeKind } from './session-result-table.js'
 import { SEQUENCE_MAX, STAMP_MAX, Session } from './session.js'
 
 const FIELD = {

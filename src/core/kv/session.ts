@@ -1,5 +1,5 @@
 import { assert, type Generation, type PeerId } from '../../base/index.js'
-import { SessionResultTable, type KeptResult } from './outcomes.js'
+import { SessionResultTable, type KeptResult } from './session-result-table.js'
 
 /**
  * The highest sequence number. The next number has to be a safe integer too, because it may become the session's floor

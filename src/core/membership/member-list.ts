@@ -1,7 +1,7 @@
 import { assert } from '../../base/index.js'
 import type { PeerId, Prng } from '../../base/index.js'
 import type { MemberRecord } from '../../../protocols/membership/index.js'
-import { GossipOverlay } from './overlay.js'
+import { GossipOverlay } from './gossip-overlay.js'
 import { isPresent } from './precedence.js'
 import { ProbeRing } from './probe-ring.js'
 import type { Suspicion } from './suspicion.js'

@@ -26,11 +26,11 @@ import { Collection } from './storage/collection.js'
 import { ANY_TAG } from './storage/keyspace.js'
 import type { Keyspace } from './storage/keyspace.js'
 import { decodeRoot } from './storage/root.js'
-import { TreeRecordStore } from './storage/tree-records.js'
+import { TreeRecordStore } from './storage/tree-record-store.js'
 import { HashTable } from './types/hash-table.js'
 import { SortedSet } from './types/sorted-set.js'
 import { Stream } from './types/stream.js'
-import { COST, WorkMeter } from './work.js'
+import { COST, WorkMeter } from './work-meter.js'
 
 /** A collection that gets no further part for this many ms is discarded. */
 const UNFINISHED_MS = 10 * 60_000

@@ -1,7 +1,7 @@
 /** What programs need of an interpreter. `src/lua` implements it. */
 import type { ByteString, Words } from '../../../protocols/kv/index.js'
 import type { Protocol, Reply } from './reply.js'
-import type { WorkMeter } from './work.js'
+import type { WorkMeter } from './work-meter.js'
 
 /** One run of a script. */
 export interface ScriptCall {

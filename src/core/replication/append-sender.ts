@@ -5,7 +5,7 @@ import { entryBytes } from './log.js'
 import type { LogPosition } from './log.js'
 import type { Progress } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
-import type { RoundCounter } from './rounds.js'
+import type { RoundCounter } from './round-counter.js'
 import type { SendWindow } from './send-windows.js'
 
 const noEntries: readonly LogEntry[] = []

@@ -3,7 +3,7 @@ import type { LogIndex, MemberId } from '../../base/index.js'
 import { decodeConfiguration, validateConfiguration } from '../../../protocols/replication/index.js'
 import type { HardState, LogEntry, LoggedConfiguration } from '../../../protocols/replication/index.js'
 import type { LogPosition } from './log.js'
-import type { LogReader } from './released-entries.js'
+import type { LogReader } from './released-entry-reader.js'
 
 /** The state from which a replica starts, as read from its disk. */
 export interface GroupBoot {

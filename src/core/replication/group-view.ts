@@ -1,9 +1,9 @@
 import type { LogIndex, MemberId, Term } from '../../base/index.js'
 import type { LoggedConfiguration } from '../../../protocols/replication/index.js'
-import { isMember } from './configurations.js'
+import { isMember } from './configuration-history.js'
 import { followerView, type FollowerView } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
-import type { RoleStateMachine } from './roles.js'
+import type { RoleStateMachine } from './role-state-machine.js'
 import type { SnapshotPosition } from './snapshot-offer.js'
 
 /**

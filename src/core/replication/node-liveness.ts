@@ -1,7 +1,7 @@
 import type { MemberId, PartitionId, Prng, Term } from '../../base/index.js'
 import type { NodeHeartbeat } from '../../../protocols/replication/index.js'
 import type { GroupTuning } from './options.js'
-import { RoundCounter } from './rounds.js'
+import { RoundCounter } from './round-counter.js'
 
 /**
  * A quiescent (idle) Raft group that must wake up on this node, because `member` has woken its own replica or has

@@ -21,8 +21,8 @@ import { readRanges } from './level-ranges.js'
 import { LevelReadView } from './level-read-view.js'
 import { LevelWriteTarget } from './level-target.js'
 import type { OpenedDirectory } from './opened-directory.js'
-import { SpaceReclaimer } from './reclaimer.js'
-import { DatabaseReopener } from './reopening.js'
+import { SpaceReclaimer } from './space-reclaimer.js'
+import { DatabaseReopener } from './database-reopener.js'
 import { WriteQueue } from './write-queue.js'
 
 const SCAN_CHUNK_BYTES = 256 * 1024

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { DecodeError } from '../../base/index.js'
 import { FormatReader } from './format-reader.js'
 import { parseLogRecords } from './log-file.js'
-import { readEntireFile } from './whole-file.js'
+import { readEntireFile } from './read-file.js'
 
 /** Which files LevelDB needs. */
 export interface Manifest {

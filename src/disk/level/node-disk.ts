@@ -19,7 +19,7 @@ import { corruptDatabaseError, toDiskError } from './disk-errors.js'
 import type { LevelDisk } from './level-disk.js'
 import { openLevelDisk } from './open-level-disk.js'
 import { SegmentDirectory } from './segment-directory.js'
-import { StartupFileChecker } from './start-checks.js'
+import { StartupFileChecker } from './startup-file-checker.js'
 
 const TICK_MS = 1000
 const SCAN_CHUNK_BYTES = 256 * 1024

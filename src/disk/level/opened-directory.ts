@@ -1,8 +1,8 @@
-import type { CompactionBacklog } from './backlog.js'
-import type { CompactionSpaceEstimator } from './first-levels.js'
+import type { CompactionBacklog } from './compaction-backlog.js'
+import type { CompactionSpaceEstimator } from './compaction-space-estimator.js'
 import type { FreeSpaceMeter } from './free-space.js'
 import type { Database } from './level-entries.js'
-import type { TableVerifier } from './table-checks.js'
+import type { TableVerifier } from './table-verifier.js'
 
 /** The results of `openLevelDisk` that other files need. */
 export interface OpenedDirectory {

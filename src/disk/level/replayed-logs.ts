@@ -5,7 +5,7 @@ import { hasCode } from './disk-errors.js'
 import { parseLogRecords } from './log-file.js'
 import { fileName, readManifest } from './manifest.js'
 import { databaseDirectory } from './marker.js'
-import { readEntireFile } from './whole-file.js'
+import { readEntireFile } from './read-file.js'
 
 /**
  * The space that LevelDB needs to open a database, in addition to the size of its logs: for a new manifest and log, and

@@ -1,7 +1,7 @@
 import { DiskError, RANGE_READS_BYTES_MAX } from '../../ports/index.js'
 import type { KeyRange, RangeEntry, RangeRead, RangeResult } from '../../ports/index.js'
 import { attempt } from './errors.js'
-import type { FrozenMemtable } from './overlay.js'
+import type { FrozenMemtable } from './memtable.js'
 import { headOf, loadedSizeOf } from './reference.js'
 
 export type RangesDone = (outcome: readonly RangeResult[] | DiskError) => void

@@ -11,7 +11,7 @@ import type {
 } from '../../ports/index.js'
 import { attempt } from './errors.js'
 import { ValueLoader } from './loader.js'
-import type { FrozenMemtable } from './overlay.js'
+import type { FrozenMemtable } from './memtable.js'
 import { divideAfter, readMerged } from './range-reads.js'
 import type { RangesDone } from './range-reads.js'
 import { isReference, loadedSizeOf } from './reference.js'

@@ -5,7 +5,7 @@ import type { SegmentLogOptions } from './options.js'
 import { HEADER_BYTES } from './record.js'
 import { encodeReference, isExtent, isReference } from './reference.js'
 import type { Extent, Chunk, Position } from './reference.js'
-import type { SegmentManager } from './segments.js'
+import type { SegmentManager } from './segment-manager.js'
 
 /**
  * A client's large value comes in parts, so that the database keeps its head. A slightly smaller one comes in one

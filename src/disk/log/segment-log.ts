@@ -16,7 +16,7 @@ import type {
 } from '../../ports/index.js'
 import { SegmentCleaner } from './cleaner.js'
 import { attempt } from './errors.js'
-import { LostValueFinder } from './lost-values.js'
+import { LostValueFinder } from './lost-value-finder.js'
 import type { SegmentLogOptions } from './options.js'
 import type { RangesDone } from './range-reads.js'
 import { headOf, isExtent, decodeChunks } from './reference.js'

@@ -3,14 +3,14 @@ import { DiskError, START_AS_NEW_NODE, touches } from '../../ports/index.js'
 import type { Disk, DiskDone, DiskOperation, KeyRange, SegmentFiles } from '../../ports/index.js'
 import { putCheckpoint, putLength, putReferrers, readCheckpoint } from './checkpoint-records.js'
 import type { SegmentLogOptions } from './options.js'
-import { Memtable } from './overlay.js'
+import { Memtable } from './memtable.js'
 import { encodeRecord } from './record.js'
 import type { LogRecord } from './record.js'
 import { RecordBuilder, WrittenBufferIndex } from './record-builder.js'
 import { isBefore, sizeOf } from './reference.js'
 import type { Position } from './reference.js'
 import { replay } from './replay.js'
-import { SegmentManager } from './segments.js'
+import { SegmentManager } from './segment-manager.js'
 
 /** A node has one batch in progress, and clears for the replicas that it has lost. Thousands more would be a bug. */
 const JOBS_WAITING_MAX = 4096

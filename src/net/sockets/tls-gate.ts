@@ -2,8 +2,8 @@ import type { Socket } from 'node:net'
 import type { Logger } from '../../base/index.js'
 import { CredentialsWatcher } from '../certificates/index.js'
 import type { CertificateReport, Credentials } from '../certificates/index.js'
-import { TlsHandshakeQueue } from './handshakes.js'
-import { SocketReader } from './incoming.js'
+import { TlsHandshakeQueue } from './tls-handshake-queue.js'
+import { SocketReader } from './socket-reader.js'
 import { isLoopbackAddress } from './loopback.js'
 
 /** The first byte of every TLS connection. No request of HTTP or Redis begins with it. */

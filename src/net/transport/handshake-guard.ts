@@ -1,6 +1,6 @@
 import type { ConnectionProtector, MessageStream } from '@libp2p/interface'
 import type { SendResult } from '@libp2p/utils'
-import type { NetworkIsolator } from './cable.js'
+import type { NetworkIsolator } from './network-isolator.js'
 import { setStackTraces } from './stack-traces.js'
 import { WrappedConnection } from './wrapped-connection.js'
 

@@ -1,7 +1,7 @@
 import type { PrivateKey } from '@libp2p/interface'
 import type { Logger, Multiaddr, PeerId } from '../../base/index.js'
 import { channelLimits, snapshotLimits } from '../../ports/index.js'
-import type { NetworkIsolator } from './cable.js'
+import type { NetworkIsolator } from './network-isolator.js'
 
 /** The options of a transport. */
 export interface TransportOptions {

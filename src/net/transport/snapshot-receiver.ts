@@ -9,7 +9,7 @@ import type { Counters } from './counters.js'
 import { toError } from './errors.js'
 import { decodeFrames } from './frame-decoder.js'
 import type { TransportLimits } from './options.js'
-import type { SnapshotThrottle } from './snapshot-pace.js'
+import type { SnapshotThrottle } from './snapshot-throttle.js'
 import { RESPONSE_FAILED, RESPONSE_OK, REASON_BYTES_MAX } from './snapshot-sender.js'
 import { Watchdog } from './watchdog.js'
 

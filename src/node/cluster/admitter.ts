@@ -1,13 +1,13 @@
 import type { NodeName, PeerId } from '../../base/index.js'
 import { memberByPeer, zonesOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
-import { clusterVersionKnownBy } from '../connections/handshakes.js'
-import type { HandshakeManager } from '../connections/handshakes.js'
+import { clusterVersionKnownBy } from '../connections/handshake-manager.js'
+import type { HandshakeManager } from '../connections/handshake-manager.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
 import type { Admission, JoinRequest } from './admission.js'
-import type { PeerAuthorizer } from './entry-check.js'
-import type { ClusterVersionTracker } from './cluster-versions.js'
+import type { PeerAuthorizer } from './peer-authorizer.js'
+import type { ClusterVersionTracker } from './cluster-version-tracker.js'
 import type { MapExchange } from './map-exchange.js'
 
 /** The coordinator's part in an admission. `EventRouter` implements it. */

@@ -1,8 +1,8 @@
 import type { Epoch, PeerId } from '../../base/index.js'
 import type { ClusterMessage } from '../../../protocols/cluster/index.js'
-import type { HandshakeManager } from '../connections/handshakes.js'
+import type { HandshakeManager } from '../connections/handshake-manager.js'
 import type { Outbox } from '../connections/outbox.js'
-import type { LocalMapStore, MapEpoch } from './map-copy.js'
+import type { LocalMapStore, MapEpoch } from './local-map-store.js'
 
 /**
  * `requestThrottled` queries a peer at most once in this many ms. Keeps a faulty peer from causing an endless loop.

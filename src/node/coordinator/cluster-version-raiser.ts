@@ -1,9 +1,9 @@
 import type { Generation, MemberId, PeerId } from '../../base/index.js'
 import { clusterVersionOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap, ClusterMessage } from '../../../protocols/cluster/index.js'
-import type { RpcDispatcher } from '../calls/calls.js'
-import { FROM_MEMBERS } from '../calls/calls.js'
-import type { ClusterVersionTracker } from '../cluster/cluster-versions.js'
+import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
+import { FROM_MEMBERS } from '../calls/rpc-dispatcher.js'
+import type { ClusterVersionTracker } from '../cluster/cluster-version-tracker.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 

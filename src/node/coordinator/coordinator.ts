@@ -15,20 +15,20 @@ import {
 import { chooseVoters } from '../../core/placement/index.js'
 import { MAP_MEMBER_COUNT_MAX, PLACED_BY_FILE, SYSTEM_VOTER_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, GroupPlacement, MapCommand, PlanView } from '../../../protocols/cluster/index.js'
-import { AvailabilityTracker } from '../peers/attendance.js'
+import { AvailabilityTracker } from '../peers/availability-tracker.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import { BrokenLinkTracker } from './broken-links.js'
-import { MapChangeValidator } from './change-problems.js'
-import { ReplicaPlacer } from './copy-placer.js'
-import type { UnusableReplica } from './copy-placer.js'
-import { FullDiskTracker } from './full-disks.js'
-import { groupsOf, countUnderReplicated } from './missing-copies.js'
-import type { Group } from './missing-copies.js'
-import { MasterReportStore } from './master-reports.js'
-import type { ReportedPlacement } from './master-reports.js'
+import { BrokenLinkTracker } from './broken-link-tracker.js'
+import { MapChangeValidator } from './map-change-validator.js'
+import { ReplicaPlacer } from './replica-placer.js'
+import type { UnusableReplica } from './replica-placer.js'
+import { FullDiskTracker } from './full-disk-tracker.js'
+import { groupsOf, countUnderReplicated } from './under-replication.js'
+import type { Group } from './under-replication.js'
+import { MasterReportStore } from './master-report-store.js'
+import type { ReportedPlacement } from './master-report-store.js'
 import { ReplacementPolicy } from './replacements.js'
 import { ScalePlanExecutor } from './scaling.js'
-import { FailureBackoffTracker } from './setbacks.js'
+import { FailureBackoffTracker } from './failure-backoff-tracker.js'
 
 /** Milliseconds between two checks of the placement. */
 const CHECK_EVERY_MS = 500
@@ -465,7 +465,7 @@ export class Coordinator {
   }
 
   /**
-   * How many partitions lack replicas (`missing-copies.ts`). The result is cached, because every new node polls several
+   * How many partitions lack replicas (`under-replication.ts`). The result is cached, because every new node polls several
    * times a second, and counting takes as long as a check of the placement.
    */
   countUnderReplicated(map: ClusterMap, nowMs: number): number {

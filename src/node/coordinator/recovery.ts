@@ -3,11 +3,11 @@ import type { Epoch, MemberId, Prng } from '../../base/index.js'
 import { memberById, remainingMembers } from '../../core/cluster-map/index.js'
 import type { ClusterMap, GroupReplica, MapCommand } from '../../../protocols/cluster/index.js'
 import type { GroupView } from '../../core/replication/index.js'
-import type { RpcDispatcher } from '../calls/calls.js'
+import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
 import type { MessageRelay } from '../calls/message-relay.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { Replica } from '../replicas/replica.js'
-import { RecoveryPlanner } from './remaining-copies.js'
+import type { Replica } from '../replicas/replica/replica.js'
+import { RecoveryPlanner } from './recovery-planner.js'
 
 /** Members that have not yet reported their replicas are queried again at this interval, in ms. */
 const REQUEST_EVERY_MS = 300

@@ -2,9 +2,9 @@ import type { MemberId } from '../../base/index.js'
 import { stayingMembers } from '../../core/cluster-map/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand, MapMember } from '../../../protocols/cluster/index.js'
-import type { AvailabilityTracker } from '../peers/attendance.js'
+import type { AvailabilityTracker } from '../peers/availability-tracker.js'
 import type { MemberHealth } from '../peers/member-health.js'
-import type { MasterReportStore } from './master-reports.js'
+import type { MasterReportStore } from './master-report-store.js'
 
 /** A coordinator whose process has just started needs this many ms to hear from the running members. */
 const ABSENT_MS_MIN = 1000

@@ -3,8 +3,8 @@ import { partitionById } from '../../core/cluster-map/index.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import { absentNames } from '../peers/member-health.js'
 import type { PeerHealth } from '../peers/peer-health.js'
-import type { ReplicaLocations } from '../requests/forwarded-requests.js'
-import type { PlacementReporter } from './placement-reports.js'
+import type { ReplicaLocations } from '../requests/forwarded-request-tracker.js'
+import type { PlacementReporter } from './placement-reporter.js'
 
 /**
  * Tells which nodes have a partition's replicas, according to the cluster map and to the last report of the partition's

@@ -4,7 +4,7 @@ import { NO_ZONES, othersInZone } from '../../core/placement/index.js'
 import type { ZoneOf } from '../../core/placement/index.js'
 import { PARTITION_REPLICA_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { Configuration } from '../../../protocols/replication/index.js'
-import type { SpareReplicaPolicy } from './spare-copies.js'
+import type { SpareReplicaPolicy } from './spare-replicas.js'
 
 /** What a master knows about another member of its group. */
 export interface StepFollower {

@@ -30,10 +30,10 @@ import type {
   PlanView,
   ScalePlan
 } from '../../../protocols/cluster/index.js'
-import type { AvailabilityTracker } from '../peers/attendance.js'
-import type { MapChangeValidator } from './change-problems.js'
-import { LaggingMemberTracker } from './laggards.js'
-import type { MasterReportStore } from './master-reports.js'
+import type { AvailabilityTracker } from '../peers/availability-tracker.js'
+import type { MapChangeValidator } from './map-change-validator.js'
+import { LaggingMemberTracker } from './lagging-member-tracker.js'
+import type { MasterReportStore } from './master-report-store.js'
 import { groupAt, planSteps } from './plan-steps.js'
 import type { PlannedPartition } from './plan-steps.js'
 

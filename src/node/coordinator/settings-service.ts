@@ -9,7 +9,7 @@ import {
   SETTING_NAMES
 } from '../../core/cluster-map/index.js'
 import type { ClusterMap, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
-import type { RpcReply, RpcRequest } from '../calls/calls.js'
+import type { RpcReply, RpcRequest } from '../calls/rpc-dispatcher.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { Coordinator } from './coordinator.js'
 

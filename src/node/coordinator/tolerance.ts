@@ -3,12 +3,12 @@ import type { MemberId, PartitionId } from '../../base/index.js'
 import { rolesOf, zonesIn } from '../../core/cluster-map/index.js'
 import { quorumOf } from '../../core/replication/index.js'
 import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/index.js'
-import { spareRelays } from '../peers/routes.js'
-import type { RelayedPair } from '../peers/routes.js'
+import { spareRelays } from '../peers/relay-manager.js'
+import type { RelayedPair } from '../peers/relay-manager.js'
 import { zonesOfRelays } from '../../ports/index.js'
 import type { ZoneReport } from '../../ports/index.js'
-import type { Replica } from '../replicas/replica.js'
-import type { ReportedPlacement } from './master-reports.js'
+import type { Replica } from '../replicas/replica/replica.js'
+import type { ReportedPlacement } from './master-report-store.js'
 
 /**
  * After this many ms without a master, a partition's failure tolerance counts as 0. Elections and leadership transfers

@@ -9,10 +9,10 @@ import type { CountQuery, QueryResult, ScanQuery } from '../../../protocols/kv/i
 import type { Failed, Requester, StoreOptions } from '../../ports/index.js'
 import type { ClusterView } from '../context/cluster-view.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { DeferredResponseQueue } from '../requests/deferred-answers.js'
+import type { DeferredResponseQueue } from '../requests/deferred-response-queue.js'
 import type { Gateway } from '../requests/gateway.js'
-import type { ListingScheduler } from './listings.js'
-import type { ScanCursorTable } from './numbered-places.js'
+import type { ListingScheduler } from './scans/listing-scheduler.js'
+import type { ScanCursorTable } from './scans/scan-cursor-table.js'
 
 /** The context in which clients' calls are executed. */
 export interface StoreContext extends ClusterContext {

@@ -18,8 +18,8 @@ import {
 } from './bucket-requests.js'
 import type { StepDone, StoreContext } from './bucket-requests.js'
 import type { Page, PageRequest } from './scan-page.js'
-import { firstPageOf } from './scans.js'
-import type { ScanExecutor } from './scans.js'
+import { firstPageOf } from './scan-executor.js'
+import type { ScanExecutor } from './scan-executor.js'
 
 /** How many commands of one clear, or of one lane of a prefix, are in progress at a time. */
 const COMMAND_COUNT_MAX = 64

@@ -1,6 +1,6 @@
-import type { RequestQueue } from '../replicas/request-queue.js'
+import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 import type { StoreContext } from './bucket-requests.js'
-import { ownProgram } from './programs.js'
+import { ownProgram } from './program-dispatcher.js'
 
 /** How often a master looks for garbage while there was none, in ms, and how soon it looks again while there is. */
 const CHECK_EVERY_MS = { idle: 1000, busy: 10 } as const

@@ -2,7 +2,7 @@ import { assert } from '../../base/index.js'
 import type { Bucket, PartitionId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import type { StoreContext } from './bucket-requests.js'
-import { OWN_TIMEOUT_MS, ownProgram } from './programs.js'
+import { OWN_TIMEOUT_MS, ownProgram } from './program-dispatcher.js'
 
 const RETRY_MS = 500
 

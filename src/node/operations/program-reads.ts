@@ -4,10 +4,10 @@ import { Keyspace, runProgram, WorkMeter } from '../../core/programs/index.js'
 import type { Host } from '../../core/programs/index.js'
 import { encodeProgramOutput } from '../../../protocols/kv/index.js'
 import type { Program, ProgramOutput, WaitQuery } from '../../../protocols/kv/index.js'
-import { failed } from '../replicas/pending-request.js'
-import type { PendingRead, ReadMoment } from '../replicas/pending-request.js'
-import { ProgramSource } from '../replicas/program-source.js'
-import type { RequestQueue } from '../replicas/request-queue.js'
+import { failed } from '../replicas/proposals/pending-request.js'
+import type { PendingRead, ReadMoment } from '../replicas/proposals/pending-request.js'
+import { ProgramSource } from '../replicas/proposals/program-source.js'
+import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 
 /** In a turn's budget for reads, a unit of work counts as this many bytes. */
 const BYTES_PER_WORK = 128

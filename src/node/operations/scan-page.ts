@@ -7,8 +7,8 @@ import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/inde
 import type { Failed } from '../../ports/index.js'
 import { failure, inParallel, splitByPartition, restOf } from './bucket-requests.js'
 import type { Deadline, StoreContext } from './bucket-requests.js'
-import { countOfFullPage, PageMerge } from './page-merge.js'
-import type { ScanPosition, ScanParameters } from './scan-cursor.js'
+import { countOfFullPage, PageMerge } from './scans/page-merge.js'
+import type { ScanPosition, ScanParameters } from './scans/scan-cursor.js'
 import { transact } from './transact.js'
 
 /**

@@ -4,7 +4,7 @@ import type { NodeContext } from '../context/node-context.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { MemberHealth } from './member-health.js'
 import type { PeerHealth } from './peer-health.js'
-import type { RelayManager } from './routes.js'
+import type { RelayManager } from './relay-manager.js'
 
 /** The context of the modules from `peers` upward, which may also know the cluster, the replicas and the peers. */
 export interface ClusterContext extends NodeContext {

@@ -2,8 +2,8 @@ import type { Generation, MemberId, PeerId } from '../../base/index.js'
 import { memberById, rolesOf } from '../../core/cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterView } from '../context/cluster-view.js'
-import { FaultyReplicaTracker } from './faulty-copies.js'
-import { HangingDiskTracker } from './hanging-disks.js'
+import { FaultyReplicaTracker } from './faulty-replica-tracker.js'
+import { HangingDiskTracker } from './hanging-disk-tracker.js'
 import type { PeerHealth } from './peer-health.js'
 
 /**

@@ -8,11 +8,11 @@ import type { NodeOptions } from '../../ports/index.js'
 import type { Hello } from '../connections/link.js'
 import type { ClusterContext } from './cluster-context.js'
 import { buildMembershipOptions } from './membership-options.js'
-import { IDLE_CHECK_EVERY_MS, IdleConnectionDetector } from './idle-connections.js'
-import { PeerDiscovery, isAliveOrSuspect } from './bootstrap.js'
+import { IDLE_CHECK_EVERY_MS, IdleConnectionDetector } from './idle-connection-detector.js'
+import { PeerDiscovery, isAliveOrSuspect } from './peer-discovery.js'
 import type { PeerHealth } from './peer-health.js'
-import { DeadConnectionDetector } from './silences.js'
-import { DialFailureTracker } from './unreached-members.js'
+import { DeadConnectionDetector } from './dead-connection-detector.js'
+import { DialFailureTracker } from './dial-failure-tracker.js'
 
 /**
  * The delay of the first DHT search if no peer has connected, in ms. Configured and remembered addresses are tried

@@ -66,9 +66,9 @@ import type { HardState, LogEntry } from '../../../protocols/replication/index.j
 import { buildSalvage } from './partition-boot.js'
 import type { DamagedBoot, FoundLogRecord, PartitionBoot, Salvage } from './partition-boot.js'
 import { withEdits } from './file-edits.js'
-import { WatchHistoryLoader } from './history-boot.js'
-import { decodeLogRecord, releasesEntries } from './log-records.js'
-import type { LogRecordSpan } from './log-records.js'
+import { WatchHistoryLoader } from './watch-history-loader.js'
+import { decodeLogRecord, releasesEntries } from './raft-log-store.js'
+import type { LogRecordSpan } from './raft-log-store.js'
 import type { DiskEntry, DiskOperation, NodeTuning, RangeEntry } from '../../ports/index.js'
 import { START_AS_NEW_NODE, DiskError } from '../../ports/index.js'
 

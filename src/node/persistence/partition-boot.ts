@@ -4,7 +4,7 @@ import type { Session } from '../../core/kv/index.js'
 import type { GroupBoot, LogPosition } from '../../core/replication/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { LogEntry, LoggedConfiguration } from '../../../protocols/replication/index.js'
-import type { LogRecordSpan } from './log-records.js'
+import type { LogRecordSpan } from './raft-log-store.js'
 
 /** The widest gap in a log, in entries, that is attributed to damaged records. */
 const GAP_COUNT_MAX = 2 ** 20

@@ -21,7 +21,7 @@ import type {
   RangeResult,
   Turn
 } from '../../ports/index.js'
-import type { BucketDoubleBuffer } from './bucket-sides.js'
+import type { BucketDoubleBuffer } from './bucket-double-buffer.js'
 
 /** How many jobs the disk works on together. Each may hold `RANGE_READS_BYTES_MAX`, and a few reads more. */
 const RUNNING_MAX = 4

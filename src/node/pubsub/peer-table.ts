@@ -1,7 +1,7 @@
 import type { PeerId } from '../../base/index.js'
 import type { Topic } from '../../ports/index.js'
 import { SubscriptionTableSize } from './table-size.js'
-import type { TopicEntry, TopicRegistry } from './topics.js'
+import type { TopicEntry, TopicRegistry } from './topic-registry.js'
 
 /** The limit on a peer's connected members without replicas: twice what a member accepts. */
 const GUESTS_MAX = 1024

@@ -17,10 +17,10 @@ import type {
 import type { ClusterContext } from '../peers/cluster-context.js'
 import type { WatchService } from '../watches/watch-service.js'
 import type { ReliableLink } from './link.js'
-import { LinkManager, QUEUE_BYTES_MAX } from './links.js'
-import { KeyspaceNotifier } from './notifications.js'
-import { SubscriptionRegistry } from './subscriptions.js'
-import { TopicRegistry } from './topics.js'
+import { LinkManager, QUEUE_BYTES_MAX } from './link-manager.js'
+import { KeyspaceNotifier } from './keyspace-notifier.js'
+import { SubscriptionRegistry } from './subscription-registry.js'
+import { TopicRegistry } from './topic-registry.js'
 
 /** How long a change of subscriptions waits for the other nodes, in ms. */
 const CONFIRM_MS_MAX = 2000

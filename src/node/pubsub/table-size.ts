@@ -1,4 +1,4 @@
-import type { TopicEntry } from './topics.js'
+import type { TopicEntry } from './topic-registry.js'
 
 /** With these two limits, a node's subscription table takes at most some 70 MB on each node. */
 export const TOPICS_MAX = 100_000

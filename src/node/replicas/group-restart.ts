@@ -17,7 +17,7 @@ import { encodeHardState } from '../../../protocols/replication/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import { emptyPartition } from '../persistence/boot.js'
 import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
-import type { AppliedPosition } from './machine.js'
+import type { AppliedPosition } from './state-machine/machine.js'
 
 /** What is needed to start a Raft group again after all replicas of its log were lost. */
 export interface GroupRestart {

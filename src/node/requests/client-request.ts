@@ -12,9 +12,9 @@ import type {
 } from '../../../protocols/kv/index.js'
 import type { Failed, KvResponse, ProgramResponse, Requester, StoreOptions } from '../../ports/index.js'
 import type { RequestChannel } from '../connections/outbox.js'
-import { clientNumberOf } from '../replicas/idempotency-reserve.js'
-import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
-import { hasIdempotencyKey } from '../replicas/write-needs.js'
+import { clientNumberOf } from '../replicas/proposals/idempotency-reserve.js'
+import type { PendingRead, RequestResult, PendingWrite } from '../replicas/proposals/pending-request.js'
+import { hasIdempotencyKey } from '../replicas/state-machine/write-needs.js'
 
 /**
  * How long a request waits for a master to be found before it is sent through another node, in ms. Longer than an

@@ -27,14 +27,14 @@ import type {
   RequestOptions,
   RequestOwner
 } from './client-request.js'
-import { DeadlineQueue } from './deadlines.js'
-import { ForwardedRequestTracker } from './forwarded-requests.js'
-import type { ReplicaLocations } from './forwarded-requests.js'
-import { RequestBatchPolicy } from './request-batches.js'
+import { DeadlineQueue } from './deadline-queue.js'
+import { ForwardedRequestTracker } from './forwarded-request-tracker.js'
+import type { ReplicaLocations } from './forwarded-request-tracker.js'
+import { RequestBatchPolicy } from './request-batch-policy.js'
 import { SequenceWindow } from './sequence-window.js'
-import { UnroutedRequestQueue } from './unrouted-requests.js'
-import { IDS_PER_GENERATION, NO_KEY } from '../replicas/pending-request.js'
-import type { RequestResult } from '../replicas/pending-request.js'
+import { UnroutedRequestQueue } from './unrouted-request-queue.js'
+import { IDS_PER_GENERATION, NO_KEY } from '../replicas/proposals/pending-request.js'
+import type { RequestResult } from '../replicas/proposals/pending-request.js'
 
 /** How long a rejected request waits before it is routed again, in ms, if the rejection named no other node to try. */
 const RETRY_DELAY_MS = 20

@@ -18,7 +18,7 @@ import type {
   RequestOutcome,
   StoreCall
 } from '../../ports/index.js'
-import { HotKeyTracker } from './recent-keys.js'
+import { HotKeyTracker } from './hot-key-tracker.js'
 
 /** Rates cover the current second and this many before it. */
 const RATE_SECONDS = 3

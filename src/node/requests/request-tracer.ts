@@ -3,7 +3,7 @@ import { memberById } from '../../core/cluster-map/index.js'
 import type { ReplicaTrace } from '../../../protocols/kv/index.js'
 import type { RequestHop, RequestTrace } from '../../ports/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { Replica } from '../replicas/replica.js'
+import type { Replica } from '../replicas/replica/replica.js'
 import type { ClientRequest, Tracer } from './client-request.js'
 
 /** Of a request that is routed again and again, only this many of the last hops are kept. */

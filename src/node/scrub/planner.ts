@@ -2,12 +2,12 @@ import { BUCKET_COUNT, toBucket } from '../../base/index.js'
 import type { BucketRange } from '../../base/index.js'
 import { ALL_BUCKETS } from '../../core/disk-format/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { KvMachine } from '../replicas/kv-machine.js'
-import type { RequestQueue } from '../replicas/request-queue.js'
+import type { KvMachine } from '../replicas/state-machine/kv-machine.js'
+import type { RequestQueue } from '../replicas/proposals/request-queue.js'
 import { DAMAGED, DIFFERS, OUTVOTED, UNCOMPARED, UNREAD } from './ledger.js'
 import type { ScrubLedger } from './ledger.js'
-import { COST } from './pace.js'
-import type { ScrubPassRunner } from './passes.js'
+import { COST } from './throttle.js'
+import type { ScrubPassRunner } from './pass-runner.js'
 
 /** One pass covers about this much work, or one bucket. With more, read views stay open for longer. */
 const PASS_COST = 4 * 1024 * 1024

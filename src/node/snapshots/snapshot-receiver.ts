@@ -18,7 +18,7 @@ import { DiskError } from '../../ports/index.js'
 import type { InstallCompletion } from '../../ports/index.js'
 import type { RecordName } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { Replica } from '../replicas/replica.js'
+import type { Replica } from '../replicas/replica/replica.js'
 import { stateRanges } from '../persistence/state-ranges.js'
 
 /**

@@ -23,11 +23,11 @@ import { FETCHED_TOGETHER_MAX, fetchAll, describeFetchFailure } from '../context
 import type { FetchResult, RecordRepairs } from '../context/record-repairs.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { monitorFreeSpace } from '../persistence/filling-disk.js'
-import type { Replica } from '../replicas/replica.js'
-import type { SnapshotProgress } from '../replicas/log-pace.js'
+import type { Replica } from '../replicas/replica/replica.js'
+import type { SnapshotProgress } from '../replicas/replica/log-throttle.js'
 import { stateRanges } from '../persistence/state-ranges.js'
 import type { Scrubber } from '../scrub/scrubber.js'
-import type { ReplicaVerifier } from './verified-copies.js'
+import type { ReplicaVerifier } from './replica-verifier.js'
 
 /**
  * Approximate limits of one frame. A single record with a 1 MiB value may exceed them. Larger frames cost less per

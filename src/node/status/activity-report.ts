@@ -4,7 +4,7 @@ import { bucketOf } from '../../core/placement/index.js'
 import { LATENCY_BOUNDS_MS } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, NodeActivity } from '../../../protocols/cluster/index.js'
 import type { ActivityReport, Latency, PlacedKey, Rates } from '../../ports/index.js'
-import { keyId, largest, WINDOW_MS } from '../requests/recent-keys.js'
+import { keyId, largest, WINDOW_MS } from '../requests/hot-key-tracker.js'
 
 /**
  * The maximum number of keys in a list. A client is shown fewer, because keys that it may not read are removed

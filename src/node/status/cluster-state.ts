@@ -5,7 +5,7 @@ import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocol
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterState, GroupState, MasterNews, MemberState } from '../../ports/index.js'
 import type { SurveyResults } from './survey.js'
-import { hasData } from '../coordinator/master-reports.js'
+import { hasData } from '../coordinator/master-report-store.js'
 import { relayedLinks } from './reports.js'
 import type { NodeView } from './reports.js'
 

@@ -11,7 +11,7 @@ import {
 } from '../../core/cluster-map/index.js'
 import type { ClusterMap, SettingRequest } from '../../../protocols/cluster/index.js'
 import type { NodeOptions, RequestReport, SettingsReport } from '../../ports/index.js'
-import { configuredSettings } from '../cluster/founding-setup.js'
+import { configuredSettings } from '../cluster/bootstrap-setup.js'
 import type { SettingsResponse } from '../coordinator/settings-service.js'
 
 /**

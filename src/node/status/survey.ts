@@ -1,11 +1,11 @@
 import { Prng } from '../../base/index.js'
 import type { MemberId, PartitionId, Term } from '../../base/index.js'
 import type { ClusterMap, MasteredPartition, NodeCondition } from '../../../protocols/cluster/index.js'
-import type { RpcReply, RpcDispatcher } from '../calls/calls.js'
-import { BroadcastRpc } from '../calls/members-question.js'
-import { createIdGenerator } from '../calls/open-calls.js'
+import type { RpcReply, RpcDispatcher } from '../calls/rpc-dispatcher.js'
+import { BroadcastRpc } from '../calls/broadcast-rpc.js'
+import { createIdGenerator } from '../calls/pending-call-table.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { PlacementReporter } from '../coordinator/placement-reports.js'
+import type { PlacementReporter } from '../coordinator/placement-reporter.js'
 
 /**
  * How long a survey (a round of requests to the other members) waits for replies, in ms. This is long enough to connect

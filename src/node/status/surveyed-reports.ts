@@ -11,7 +11,7 @@ import type { MasterState, SurveyedMember, SurveyedPartition } from '../../ports
 import { betterClaim } from './survey.js'
 import type { SurveyResults, MasterClaim, SurveyResponse } from './survey.js'
 import { isCaughtUpLearner } from './cluster-state.js'
-import { hasFaults } from './integrity.js'
+import { hasFaults } from './integrity-reporter.js'
 import { joiningText, readinessReport } from './readiness.js'
 import { memberReports, partitionReports } from './reports.js'
 import type { NodeView } from './reports.js'

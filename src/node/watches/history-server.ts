@@ -3,7 +3,7 @@ import { recoveryCountOf } from '../../core/cluster-map/index.js'
 import { spanBytes } from '../../../protocols/kv/index.js'
 import type { ChangeSpan, PullResponse, PullRejection, PullRequest } from '../../../protocols/kv/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
-import type { ChangeHistory } from './history.js'
+import type { ChangeHistory } from './change-history.js'
 import { contains, overlaps } from './ranges.js'
 import type { WatchedBuckets } from './watched-buckets.js'
 

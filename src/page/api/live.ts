@@ -5,7 +5,7 @@ import { readEvents } from './events.js'
 import { isVisible, useWhileVisible } from './hooks.js'
 import { pause } from './pause.js'
 import { ApiError, asApiError, requestJson, unreachable } from './requests.js'
-import { ObservableValue, useStore } from './store.js'
+import { ObservableValue, useStore } from './observable-value.js'
 
 /** The web UI's cluster state. Views read it with `useStore(live)`; the shell keeps the one stream that feeds it. */
 export interface Live {

@@ -1,4 +1,4 @@
-import { ObservableValue, useStore } from './store.js'
+import { ObservableValue, useStore } from './observable-value.js'
 
 const hash = new ObservableValue(location.hash)
 addEventListener('hashchange', () => {

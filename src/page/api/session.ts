@@ -1,4 +1,4 @@
-import { ObservableValue } from './store.js'
+import { ObservableValue } from './observable-value.js'
 
 /** A value in the browser's storage. If the user has blocked that, the value lasts until the next reload. */
 export function storedText(area: 'sessionStorage' | 'localStorage', name: string): ObservableValue<string | undefined> {

@@ -11,7 +11,7 @@ import { Partitions } from './partitions.js'
 import { RunningPlan } from './plan.js'
 import { RecentChanges } from './recent.js'
 import { Scrubs } from './scrubs.js'
-import { HealthSummary } from './verdict.js'
+import { HealthSummary } from './health-summary.js'
 
 export function ClusterView(): JSX.Element | null {
   const { overview, error } = useStore(live)

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { type ApiError, asApiError, pause, useAction } from '../api/index.js'
 import { Button, Dialog, Field, Notice, ErrorNotice, announce, pluralize } from '../parts/index.js'
 import { type Bytes, KEY_BYTES_MAX, keyText, parseKey } from './bytes.js'
-import type { DatabaseClient } from './database.js'
+import type { DatabaseClient } from './database-client.js'
 
 /** Once this many keys are counted, the user need not wait for the full count. */
 const ENOUGH_KEY_COUNT = 100_000

@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import type { TokenPermissions } from '../api/index.js'
 import { Button, Field } from '../parts/index.js'
 import { type Bytes, KEY_BYTES_MAX, NO_BYTES, keyText, parseKey } from './bytes.js'
-import { scopesOf } from './rights.js'
+import { scopesOf } from './permissions.js'
 
 /** The state of the keys view that is kept in the URL. */
 export interface KeysLocation {

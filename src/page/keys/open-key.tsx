@@ -18,7 +18,7 @@ import {
 import { type Bytes, keyText, toArray } from './bytes.js'
 import { CollectionView } from './collection.js'
 import { KINDS } from './collections.js'
-import type { DatabaseClient, Stored } from './database.js'
+import type { DatabaseClient, Stored } from './database-client.js'
 import { EditKey, unlessConflict } from './edit-key.js'
 import type { OpenKey } from './use-keys.js'
 import { ValueView } from './value.js'

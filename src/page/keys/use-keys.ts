@@ -2,10 +2,10 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { type ApiError, ObservableValue, asApiError, pause, useWhileVisible } from '../api/index.js'
 import type { Bytes } from './bytes.js'
-import type { DatabaseClient, Stored } from './database.js'
+import type { DatabaseClient, Stored } from './database-client.js'
 import { type Change, KeyTree, type Row } from './key-tree.js'
 import { type Liveness, followChanges } from './live-changes.js'
-import type { Scope } from './rights.js'
+import type { Scope } from './permissions.js'
 import { coalesce } from './tasks.js'
 
 /** Changes are drawn together, this often. */

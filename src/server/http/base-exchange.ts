@@ -3,7 +3,7 @@ import { AssertionError, type KvErrorDetail } from '../../base/index.js'
 import type { NodeApi, RequestTrace } from '../../ports/index.js'
 import type { Connection } from './connection/connections.js'
 import { errorText, statusByCode } from './answer/error-status.js'
-import { LARGE_RESPONSE_BYTES_MIN, type LargeResponse, awaitLargeResponse } from './answer/large-answer.js'
+import { LARGE_RESPONSE_BYTES_MIN, type LargeResponse, awaitLargeResponse } from './answer/large-response.js'
 import { SUBSCRIBE_PATH, WATCH_PATH } from './paths.js'
 import {
   type CommonHeaders,
@@ -21,7 +21,7 @@ import {
   unexpected
 } from './answer/reply.js'
 import type { CompletedRequest, ArrivingRequest } from './middleware/hooks.js'
-import type { OrderedRequest } from './connection/request-order.js'
+import type { OrderedRequest } from './connection/pipeline-sequencer.js'
 import type { HeaderName } from './fast/head.js'
 import { serverTiming } from './answer/server-timing.js'
 import type { HttpShared } from './shared.js'

@@ -5,7 +5,7 @@ import { type HttpResponse, BaseExchange } from './base-exchange.js'
 import { readBody } from './request/body.js'
 import type { Connection } from './connection/connections.js'
 import { type HeaderName, PROXY_HEADERS, TERM_HEADERS } from './fast/head.js'
-import { LARGE_RESPONSE_BYTES_MIN, type LargeResponse } from './answer/large-answer.js'
+import { LARGE_RESPONSE_BYTES_MIN, type LargeResponse } from './answer/large-response.js'
 import { splitPath } from './paths.js'
 import {
   type CommonHeaders,

@@ -1,6 +1,6 @@
 export { statusByCode } from './answer/error-status.js'
 export { type HttpOptions, httpOptionsDefault } from './options.js'
 export { createMiddleware } from './middleware/middleware.js'
-export { CorsGuard } from './middleware/web-pages.js'
+export { CorsGuard } from './middleware/cors-guard.js'
 export { HttpServer, createHttpServer } from './server.js'
 export type { NewInvite } from './options.js'

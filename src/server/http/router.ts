@@ -3,7 +3,7 @@ import type { KvErrorDetail } from '../../base/index.js'
 import { type Route, byPathAndMethod } from './declaration/index.js'
 import type { Exchange } from './exchange.js'
 import type { RequiredPermission } from './middleware/access-control.js'
-import { quote } from './request/refusal.js'
+import { quote } from './request/request-error.js'
 import { routes } from './routes/index.js'
 import { respondWithReadiness } from './routes/readiness.js'
 

@@ -2,11 +2,11 @@ import type { Authenticator, RateLimitedLogger } from '../access/index.js'
 import type { ResourceBudget, NodeApi } from '../../ports/index.js'
 import type { BodyQueue } from './request/body-queue.js'
 import type { ConnectionRegistry } from './connection/connections.js'
-import type { LongLivedRequestTracker } from './connection/lasting-requests.js'
+import type { LongLivedRequestTracker } from './connection/long-lived-requests.js'
 import type { HttpOptions } from './options.js'
 import type { OverviewFeed } from './routes/overview-feed.js'
 import type { MiddlewareChain } from './middleware/hooks.js'
-import type { RequestCounter } from './middleware/request-counts.js'
+import type { RequestCounter } from './middleware/request-counter.js'
 import type { ScanPageWriter } from './store/key-list.js'
 
 /** What all requests of one server share. */

@@ -8,7 +8,7 @@ import { OutboxManager } from './pubsub/outbox.js'
 import type { ReadAheadBudget } from './read-ahead.js'
 import type { Reply } from './resp/outgoing.js'
 import { ScriptCache } from './script-cache.js'
-import { ReadinessCache } from './sentinel/outlook.js'
+import { ReadinessCache } from './sentinel/readiness-cache.js'
 import type { Session } from './session.js'
 
 /** The Redis version that this port emulates. Clients use it to choose their commands. */

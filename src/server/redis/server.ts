@@ -9,7 +9,7 @@ import { clientOf } from './commands/client-list.js'
 import { Connection, STALLED_CHECK_COUNT, WAIT_CHECK_MS } from './connection.js'
 import { beginsCommand, beginsRedis } from './first-bytes.js'
 import type { RedisNode, RedisOptions } from './options.js'
-import { MOVE_CHECK_MS, ClientRedirector } from './sentinel/mover.js'
+import { MOVE_CHECK_MS, ClientRedirector } from './sentinel/client-redirector.js'
 import { ServerState } from './server-state.js'
 
 /**

@@ -4,7 +4,7 @@
  */
 import { option, parseOptions, UsageError } from '../../support/options.js'
 import { restoreCollections } from './collections.js'
-import { followBackupGuide } from './the-page.js'
+import { followBackupGuide } from './guide.js'
 import { backUpManyKeys } from './many-keys.js'
 import { backUpThroughFaults, restoreThroughFaults } from './faults.js'
 

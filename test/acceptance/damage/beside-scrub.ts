@@ -9,7 +9,7 @@ import { prepareWrk } from '../../support/wrk.js'
 import { formatPercent, ratioOfSums } from '../../support/statistics.js'
 import { json } from '../../process/processes.js'
 import { showProgress } from './rounds.js'
-import { DamageTestCluster } from './trio.js'
+import { DamageTestCluster } from './cluster.js'
 
 const SHARE_MIN = 0.95
 /** The scrub period. The first scrub begins one period after bootstrap, and outlasts the measurement. */

@@ -3,10 +3,10 @@ import { Prng } from '../../../src/base/index.js'
 import { formatSize, formatTable } from '../../../src/cli/output/text.js'
 import { each } from '../../process/processes.js'
 import { damageValue, listDataFiles, flipBit } from './files.js'
-import { requestWithRetry, randomText } from './keys.js'
+import { requestWithRetry, randomText } from './key-workload.js'
 import { classifyOutcome } from './one-node.js'
 import { showProgress } from './rounds.js'
-import { DamageTestCluster } from './trio.js'
+import { DamageTestCluster } from './cluster.js'
 
 const LARGE_COUNT = 1000
 /** Small values per MB of large ones, so that LevelDB's tables hold mostly values, as in production. */

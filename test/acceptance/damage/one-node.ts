@@ -1,6 +1,6 @@
 import { damageAnyFile, damageOldSegment, pick, readFileVersions } from './files.js'
 import type { Round } from './rounds.js'
-import type { Exit, RestartableNode } from './trio.js'
+import type { Exit, RestartableNode } from './cluster.js'
 
 const NO_COUNTS = { repaired: 0, corrected: 0, snapshotsReceived: 0 }
 

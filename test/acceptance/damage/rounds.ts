@@ -1,7 +1,7 @@
 import { Prng } from '../../../src/base/index.js'
 import { barText, formatTable } from '../../../src/cli/output/text.js'
-import { KeyWorkload } from './keys.js'
-import { DamageTestCluster } from './trio.js'
+import { KeyWorkload } from './key-workload.js'
+import { DamageTestCluster } from './cluster.js'
 
 export interface Plan {
   readonly seed: number

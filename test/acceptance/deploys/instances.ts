@@ -3,8 +3,8 @@ import { SETTINGS } from '../../../src/config/index.js'
 import { connect } from '../../../src/index.js'
 import { sendHttp, eventually, NodeProcess, temporaryDirectory } from '../../process/processes.js'
 import { ApplicationProcess } from '../embedded/applications.js'
-import { IncrementWorkload } from '../embedded/counting.js'
-import type { CallEvent } from '../embedded/counting.js'
+import { IncrementWorkload } from '../embedded/increment-workload.js'
+import type { CallEvent } from '../embedded/increment-workload.js'
 
 export const INSTANCE_COUNT = 3
 /** The pause between two increments of a counter by one instance, in ms. It limits the call log of a long run. */

@@ -3,7 +3,7 @@ import { defaultTuning } from '../../../src/ports/index.js'
 import { option, parseOptions } from '../../support/options.js'
 import { eventually, freePorts, json } from '../../process/processes.js'
 import { runChecks, type Check } from '../checks.js'
-import { expectExactlyOnce } from '../embedded/counting.js'
+import { expectExactlyOnce } from '../embedded/increment-workload.js'
 import { INSTANCE_COUNT, startApplication, startCommand } from './instances.js'
 import type { Instance, InstanceOptions, StopMode } from './instances.js'
 

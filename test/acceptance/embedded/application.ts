@@ -5,8 +5,8 @@
 import { openSync, writeSync } from 'node:fs'
 import { open } from '../../../src/index.js'
 import type { OpenOptions } from '../../../src/index.js'
-import { IncrementWorkload } from './counting.js'
-import type { CallEvent } from './counting.js'
+import { IncrementWorkload } from './increment-workload.js'
+import type { CallEvent } from './increment-workload.js'
 
 export type ApplicationCommand =
   | 'count'

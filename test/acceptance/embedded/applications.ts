@@ -9,8 +9,8 @@ import type { OpenOptions } from '../../../src/index.js'
 import { expect } from '../../harness.js'
 import { endWithTests, eventually, freePorts, json, temporaryDirectory } from '../../process/processes.js'
 import type { ApplicationCommand } from './application.js'
-import { expectExactlyOnce, expectNoFailure, slowestMsOf } from './counting.js'
-import type { CallEvent } from './counting.js'
+import { expectExactlyOnce, expectNoFailure, slowestMsOf } from './increment-workload.js'
+import type { CallEvent } from './increment-workload.js'
 import { fetchSamples, fetchMetricSum } from './metrics.js'
 
 const PARTITION_COUNT = 4

@@ -6,8 +6,8 @@ import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
 import { pause } from '../../waiting.js'
 import { withCluster } from '../store/cluster.js'
-import { IncrementWorkload, expectExactlyOnce, expectNoFailure, slowestMsOf } from './counting.js'
-import type { CallEvent } from './counting.js'
+import { IncrementWorkload, expectExactlyOnce, expectNoFailure, slowestMsOf } from './increment-workload.js'
+import type { CallEvent } from './increment-workload.js'
 import { fetchMetricSum } from './metrics.js'
 
 const WRITES_PER_SECOND = 2000

@@ -12,9 +12,9 @@ import { sendHttp, each, eventually } from '../../process/processes.js'
 import { runChecks } from '../checks.js'
 import type { Check } from '../checks.js'
 import { cacheOf } from '../fetched.js'
-import { addLatency } from './distance.js'
+import { addLatency } from './latency.js'
 import { pingByKubo } from './kubo.js'
-import { LinkTestCluster, LargeWriteWorkload } from './trio.js'
+import { LinkTestCluster, LargeWriteWorkload } from './cluster.js'
 
 const USAGE = `npm run suite -- links [long] [slow] [fall] [kubo]    without a name: all
   --seconds 15    how long each load lasts

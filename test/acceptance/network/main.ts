@@ -8,9 +8,9 @@ import { Cluster } from './cluster.js'
 import { FAULTS } from './faults.js'
 import type { Fault } from './faults.js'
 import { NetworkLab, MACHINES } from './lab.js'
-import { CpuContentionMeter } from './waiting.js'
-import { AvailabilityMonitor } from './watch.js'
-import type { Gap } from './watch.js'
+import { CpuContentionMeter } from './cpu-contention-meter.js'
+import { AvailabilityMonitor } from './availability-monitor.js'
+import type { Gap } from './availability-monitor.js'
 
 const USAGE = `npm run suite -- network [PART-OF-A-FAULT'S-NAME …] [--logs DIR]    five nodes in two networks, and what breaks between them
   shows the longest time without a successful set through any node that is not cut off; ends with the totals, and with 1 where that was too long

@@ -6,8 +6,8 @@ import { option, parseOptions, UsageError } from '../../support/options.js'
 import { LAYOUT_DEFAULT, startGoKeyDb } from '../../support/cluster.js'
 import type { GoKeyDb, Layout } from '../../support/cluster.js'
 import { runCheck } from '../checks.js'
-import { httpProtocol, PipelinedLoadGenerator, redisProtocol } from './pipelines.js'
-import type { Counts } from './pipelines.js'
+import { httpProtocol, PipelinedLoadGenerator, redisProtocol } from './pipelined-load-generator.js'
+import type { Counts } from './pipelined-load-generator.js'
 
 const USAGE = `npm run suite -- overload [http] [redis]    ten times the load that three nodes can carry, and the time after
   --times 10  --seconds 10  --cpu-percent 0 (of a core for each node; 0: all)  --connections 512

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from '../../harness.js'
 import { sendHttp, eventually, freePorts, getKey, MAIN, setKey, StopWaitingError } from '../../process/processes.js'
-import { waitForOutput, start } from './stranger.js'
-import type { Command, InstallSandbox } from './stranger.js'
+import { waitForOutput, start } from './install-sandbox.js'
+import type { Command, InstallSandbox } from './install-sandbox.js'
 import { differences, installedVersions, lockedVersions } from './versions.js'
 
 /** The root of the checkout. The path is relative to `dist/test/acceptance/package`, where this file runs. */

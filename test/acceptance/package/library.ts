@@ -7,8 +7,8 @@ import { installPackages } from '../fetched.js'
 import { ROOT } from './checks.js'
 import type { Checks } from './checks.js'
 import { generateReference, REFERENCE } from './reference.js'
-import { waitForOutput, start } from './stranger.js'
-import type { InstallSandbox } from './stranger.js'
+import { waitForOutput, start } from './install-sandbox.js'
+import type { InstallSandbox } from './install-sandbox.js'
 
 const tool = async (path: string): Promise<string> => join(await installPackages('package'), 'node_modules', path)
 

@@ -9,8 +9,8 @@ import { join, resolve } from 'node:path'
 import { temporaryDirectory } from '../../process/processes.js'
 import { CHECKS, ROOT } from './checks.js'
 import { LIBRARY_CHECKS, TOOL_CHECKS } from './library.js'
-import { waitForOutput, start, InstallSandbox } from './stranger.js'
-import type { Setup } from './stranger.js'
+import { waitForOutput, start, InstallSandbox } from './install-sandbox.js'
+import type { Setup } from './install-sandbox.js'
 
 /**
  * The first is the oldest Node.js that `engines` allows. The versions of npm differ in how they treat bundled packages

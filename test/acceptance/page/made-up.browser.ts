@@ -5,7 +5,7 @@ import { eventually } from '../../process/processes.js'
 import { slowness } from '../../slowness.js'
 import { browserSuite } from './browser.js'
 import { type LocalCluster, startLocal } from './local-cluster.js'
-import { StubbingProxy } from './made-up-node.js'
+import { StubbingProxy } from './stubbing-proxy.js'
 import { after as afterFailover, duringFailover, healthy, withMember, withPartitions } from '../../page/overviews.js'
 
 const RATES = {

@@ -1,8 +1,8 @@
 import { expect } from '../../harness.js'
 import { eventually, NodeProcess } from '../../process/processes.js'
 import type { Check } from '../checks.js'
-import { addressOf, expectOneCluster, VirtualLan } from './site.js'
-import type { LanNodeProcess } from './site.js'
+import { addressOf, expectOneCluster, VirtualLan } from './virtual-lan.js'
+import type { LanNodeProcess } from './virtual-lan.js'
 
 const OURS = { GOKEYDB_CLUSTER_SECRET: 'the secret of this cluster' }
 const THEIRS = { GOKEYDB_CLUSTER_SECRET: 'the secret of the neighbour' }

@@ -4,8 +4,8 @@ import { parse } from 'yaml'
 import type { Check } from '../checks.js'
 import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
-import { addressOf, DOMAIN, LISTEN, expectOneCluster, VirtualLan } from './site.js'
-import type { LanNodeProcess } from './site.js'
+import { addressOf, DOMAIN, LISTEN, expectOneCluster, VirtualLan } from './virtual-lan.js'
+import type { LanNodeProcess } from './virtual-lan.js'
 
 const NAME = `db.${DOMAIN}`
 

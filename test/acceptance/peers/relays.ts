@@ -6,8 +6,8 @@ import type { Multiaddr } from '../../../src/base/index.js'
 import { derivePrologue } from '../../../src/net/transport/secret.js'
 import type { NetworkNamespace } from '../../process/namespaces.js'
 import { eventually } from '../../process/processes.js'
-import { addressOf, LISTEN, expectOneCluster, VirtualLan } from './site.js'
-import type { LanNodeProcess } from './site.js'
+import { addressOf, LISTEN, expectOneCluster, VirtualLan } from './virtual-lan.js'
+import type { LanNodeProcess } from './virtual-lan.js'
 
 const RESERVATION_MS = 6000
 const SECRET = 'a secret of the three nodes'

@@ -1,7 +1,7 @@
 import { parseOptions, UsageError } from '../../support/options.js'
 import { sendHttp, eventually } from '../../process/processes.js'
 import { SetGetWorkload } from './load.js'
-import { BackendCluster } from './nodes.js'
+import { BackendCluster } from './backend-cluster.js'
 import { isInstalled, PAGE_PROXIES, startProxy } from './proxies.js'
 import type { ProxyKind } from './proxies.js'
 

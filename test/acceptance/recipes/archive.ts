@@ -1,6 +1,6 @@
 import { chmodSync, copyFileSync, cpSync, readdirSync, realpathSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Step } from '../../process/followed-page.js'
+import type { Step } from '../../process/documentation-page.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import { Shell } from './shell.js'
 import type { Environment } from './shell.js'

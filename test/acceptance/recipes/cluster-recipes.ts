@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { expect } from '../../harness.js'
-import type { Step } from '../../process/followed-page.js'
+import type { Step } from '../../process/documentation-page.js'
 import { eventually } from '../../process/processes.js'
 import type { Recipe } from './recipe.js'
-import type { VirtualLan } from './site.js'
+import type { VirtualLan } from './virtual-lan.js'
 import {
   configuredThree,
   copyFiles,

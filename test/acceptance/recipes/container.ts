@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect } from '../../harness.js'
-import type { Step } from '../../process/followed-page.js'
+import type { Step } from '../../process/documentation-page.js'
 import { eventually, temporaryDirectory } from '../../process/processes.js'
 import { installed, unpackDeployFiles } from './archive.js'
 import type { Installed } from './archive.js'

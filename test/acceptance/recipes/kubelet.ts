@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { temporaryDirectory } from '../../process/processes.js'
-import type { MachineShell, VirtualLan } from './site.js'
+import type { MachineShell, VirtualLan } from './virtual-lan.js'
 
 interface Probe {
   readonly httpGet: { readonly path: string; readonly port: string }

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { expect } from '../../harness.js'
-import type { Step } from '../../process/followed-page.js'
+import type { Step } from '../../process/documentation-page.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import { unpackDeployFiles } from './archive.js'
 import { FakeKubelet } from './kubelet.js'

@@ -13,7 +13,7 @@ import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
 import { SECURITY_RECIPES } from './security.js'
 import { SERVICE_RECIPE } from './service.js'
-import { VirtualLan } from './site.js'
+import { VirtualLan } from './virtual-lan.js'
 import { pages } from './three.js'
 import { TOUR_RECIPE } from './tour.js'
 

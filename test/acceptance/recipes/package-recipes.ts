@@ -4,7 +4,7 @@ import { expect } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import { copyOfCheckout, installed } from './archive.js'
 import type { Recipe } from './recipe.js'
-import type { VirtualLan } from './site.js'
+import type { VirtualLan } from './virtual-lan.js'
 import { configuredThree, checkHealth, restart, startThree, stepsOf, whileWriting } from './three.js'
 
 const installNew = stepsOf('upgrade', 'Upgrade each node')

@@ -1,11 +1,11 @@
 import { copyFileSync, cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../../harness.js'
-import type { Step } from '../../process/followed-page.js'
+import type { Step } from '../../process/documentation-page.js'
 import { eventually } from '../../process/processes.js'
 import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
-import type { MachineShell, VirtualLan } from './site.js'
+import type { MachineShell, VirtualLan } from './virtual-lan.js'
 import { checkHealth, stepsOf } from './three.js'
 import { startedLaptop } from './tour.js'
 

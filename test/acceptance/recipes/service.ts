@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import { expect } from '../../harness.js'
-import type { Step } from '../../process/followed-page.js'
+import type { Step } from '../../process/documentation-page.js'
 import { run } from '../../process/namespaces.js'
 import { eventually, temporaryDirectory } from '../../process/processes.js'
 import { installed, unpackDeployFiles } from './archive.js'
 import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
-import type { MachineShell, VirtualLan } from './site.js'
+import type { MachineShell, VirtualLan } from './virtual-lan.js'
 import { admit, configuredThree, checkHealth, start, stepsOf, whileWriting } from './three.js'
 
 const [setUp, isReady, restart] = stepsOf('production', 'As a service') as [Step, Step, Step]

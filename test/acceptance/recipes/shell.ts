@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process'
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { followStep } from '../../process/followed-page.js'
-import type { Step } from '../../process/followed-page.js'
+import { followStep } from '../../process/documentation-page.js'
+import type { Step } from '../../process/documentation-page.js'
 import { endWithTests, eventually, StopWaitingError, temporaryDirectory } from '../../process/processes.js'
 
 /** The timeout for one block of commands, in ms. Only a block that hangs reaches it. */

@@ -1,9 +1,9 @@
 import { expect } from '../../harness.js'
-import { DocumentationPage } from '../../process/followed-page.js'
+import { DocumentationPage } from '../../process/documentation-page.js'
 import { eventually, temporaryDirectory } from '../../process/processes.js'
 import { copyCheckoutTo, QUIET_NPM } from './archive.js'
 import type { Recipe } from './recipe.js'
-import type { MachineShell, VirtualLan } from './site.js'
+import type { MachineShell, VirtualLan } from './virtual-lan.js'
 
 const READY_MS_MAX = 120_000
 

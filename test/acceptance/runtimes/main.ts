@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, suite } from '../../harness.js'
 import { standaloneFlags, MAIN, NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import { waitForOutput, start } from '../package/stranger.js'
+import { waitForOutput, start } from '../package/install-sandbox.js'
 
 const PROGRAM = fileURLToPath(new URL('program.js', import.meta.url))
 const BUN = 'bun@1.5.0'

@@ -2,7 +2,7 @@ import { sendHttp, each, eventually, getKey, json, setKey, StopWaitingError } fr
 import type { NodeProcess } from '../../process/processes.js'
 import { findLost, writeKeys } from '../../support/all-keys.js'
 import { copyingSeconds } from './copying-time.js'
-import { CHECK_EVERY_MS, JoinedCluster } from '../../support/joined-nodes.js'
+import { CHECK_EVERY_MS, JoinedCluster } from '../../support/joined-cluster.js'
 import { WriteLedger } from '../../support/ledger.js'
 import { option, parseOptions } from '../../support/options.js'
 import { nameOf, SteadyLoad } from '../../support/steady-load.js'

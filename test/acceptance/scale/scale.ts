@@ -1,6 +1,6 @@
 import { sendHttp } from '../../process/processes.js'
 import { findLost, writeKeys } from '../../support/all-keys.js'
-import { JoinedCluster } from '../../support/joined-nodes.js'
+import { JoinedCluster } from '../../support/joined-cluster.js'
 import { WriteLedger } from '../../support/ledger.js'
 import { VALUE_BYTES } from '../../support/requests.js'
 import { scaleTo } from './moves.js'

@@ -1,5 +1,5 @@
 import { sendHttp, eventually } from '../../process/processes.js'
-import { JoinedCluster } from '../../support/joined-nodes.js'
+import { JoinedCluster } from '../../support/joined-cluster.js'
 import { risingFigures } from './figures.js'
 import type { Figures } from './figures.js'
 import { measure, PROBED, formatFigures } from './soak.js'

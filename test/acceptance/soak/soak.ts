@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs'
 import { sendHttp, eventually, json } from '../../process/processes.js'
 import { findLost, writeKeys } from '../../support/all-keys.js'
-import { CHECK_EVERY_MS, JoinedCluster } from '../../support/joined-nodes.js'
+import { CHECK_EVERY_MS, JoinedCluster } from '../../support/joined-cluster.js'
 import { WriteLedger } from '../../support/ledger.js'
 import { SteadyLoad } from '../../support/steady-load.js'
 import { risingFigures } from './figures.js'

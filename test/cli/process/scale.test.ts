@@ -1,6 +1,6 @@
 import { expect, suite } from '../../harness.js'
 import { eventually, NodeProcess } from '../../process/processes.js'
-import { withStubServer } from '../answering.js'
+import { withStubServer } from '../stub-server.js'
 
 suite('gokeydb scale, as a process', ({ test }) => {
   test('stops watching on Ctrl-C, says so, and cancels nothing', async () => {

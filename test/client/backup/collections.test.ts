@@ -19,8 +19,8 @@ import { temporaryDirectory } from '../../process/processes.js'
 import { fillCollections, readCollections } from './collections.js'
 import { isLaterPage, isPage, keysSent, runIntercepted } from './helpers.js'
 import type { RequestInterceptor } from './helpers.js'
-import { run, start } from './sides.js'
-import type { BackupTestNode } from './sides.js'
+import { run, start } from './test-node.js'
+import type { BackupTestNode } from './test-node.js'
 
 const COUNT = 1300
 const KEY_COUNT = 2 * 7 + 5 + 3

@@ -1,7 +1,7 @@
 /** Tests that a corrupt backup is rejected, and that the error locates the corruption. */
 import { chmod, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { syncName, resolveTarget } from '../../../src/client/backup/files.js'
+import { syncName, resolveTarget } from '../../../src/client/backup/backup-file-manager.js'
 import { BLOCK_HEAD_BYTES, CHECKSUM_BYTES, PREAMBLE } from '../../../src/client/backup/format.js'
 import type { SectionClose } from '../../../src/client/backup/format.js'
 import { BackupError } from '../../../src/client/backup/index.js'

@@ -7,8 +7,8 @@ import { expect, suite } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import { isPage, keysSent, runIntercepted } from './helpers.js'
 import type { RequestInterceptor } from './helpers.js'
-import { run, start } from './sides.js'
-import type { BackupTestNode } from './sides.js'
+import { run, start } from './test-node.js'
+import type { BackupTestNode } from './test-node.js'
 
 const scored = (count: number): string[] => Array.from({ length: count }, (_, at) => [`${at}.5`, `m${at}`]).flat()
 const linesOf = (...lines: object[]): string => lines.map((line) => `${JSON.stringify({ db: 1, ...line })}\n`).join('')

@@ -13,8 +13,8 @@ import { expect, suite } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import type { Words } from '../../server/redis/resp-client.js'
 import { EXPIRES_AT_MS } from './collections.js'
-import { run, start } from './sides.js'
-import type { BackupTestNode } from './sides.js'
+import { run, start } from './test-node.js'
+import type { BackupTestNode } from './test-node.js'
 
 const KIB = 1024
 const RUN_COUNT = Number(process.env['ROUND_TRIP_RUNS'] ?? 6)

@@ -1,6 +1,6 @@
 /** Collections as parts and as lines of JSON. */
 import { Readable } from 'node:stream'
-import type { Entry } from '../../../src/client/transfer/batch.js'
+import type { Entry } from '../../../src/client/transfer/import-batch.js'
 import { formatLine } from '../../../src/client/transfer/ndjson.js'
 import { read } from '../../../src/client/transfer/sources/lines.js'
 import { checkBlock, decodeElements, decodeSavedKeys, encodeSavedKeys } from '../../../protocols/kv/index.js'

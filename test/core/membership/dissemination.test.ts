@@ -1,7 +1,7 @@
 import { Prng } from '../../../src/base/index.js'
 import type { PeerId } from '../../../src/base/index.js'
 import { defaultMembershipOptions } from '../../../src/core/membership/index.js'
-import { BroadcastQueue } from '../../../src/core/membership/dissemination.js'
+import { BroadcastQueue } from '../../../src/core/membership/broadcast-queue.js'
 import { retransmitLimit } from '../../../src/core/membership/options.js'
 import { suite, expect } from '../../harness.js'
 import { SingleNodeHarness, peerOf, record, updatesOf } from './records.js'

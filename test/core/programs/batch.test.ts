@@ -3,7 +3,7 @@ import type { Program } from '../../../protocols/kv/index.js'
 import { DecodeError, Prng, toBucket } from '../../../src/base/index.js'
 import { Keyspace, runBatch, runProgram, WorkMeter } from '../../../src/core/programs/index.js'
 import { expect, suite } from '../../harness.js'
-import { MemoryRecordStore } from './records.js'
+import { MemoryRecordStore } from './memory-record-store.js'
 
 const HOST = { random: new Prng('batch'), scripts: undefined }
 const LOGGED = { isLogged: true, freeSpace: 'ample' } as const

@@ -1,7 +1,7 @@
 import { firstIdAt } from '../../../src/core/programs/commands/stream-ids.js'
 import { withLengthPrefix } from '../../../src/core/programs/storage/byte-strings.js'
 import { expect, suite } from '../../harness.js'
-import { MemoryRecordStore } from './records.js'
+import { MemoryRecordStore } from './memory-record-store.js'
 
 /** Elements are long, so that few of them make a deep tree. */
 const element = (number: number): string => String(number).padStart(100, '0')

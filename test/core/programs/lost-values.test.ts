@@ -1,6 +1,6 @@
 import { DecodeError } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
-import { MemoryRecordStore } from './records.js'
+import { MemoryRecordStore } from './memory-record-store.js'
 
 /**
  * Records in which the key `lost` has lost both its value and its header, so it looks like an empty string whatever its

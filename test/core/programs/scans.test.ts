@@ -1,5 +1,5 @@
 import { expect, suite } from '../../harness.js'
-import { MemoryRecordStore } from './records.js'
+import { MemoryRecordStore } from './memory-record-store.js'
 
 const fields = (count: number): string[] => Array.from({ length: count }, (_, at) => `f${at}`)
 

@@ -2,7 +2,7 @@ import { garbageId, HAS_TREE_RECORDS, patchBytes, typeOfTag } from '../../../pro
 import { keyText, Prng, textHash } from '../../../src/base/index.js'
 import { SortedSet } from '../../../src/core/programs/types/sorted-set.js'
 import { expect, suite } from '../../harness.js'
-import { MemoryRecordStore } from './records.js'
+import { MemoryRecordStore } from './memory-record-store.js'
 
 const itemsOf = (values: string[]): Array<{ key: string; value: string }> => values.map((value) => ({ key: '', value }))
 

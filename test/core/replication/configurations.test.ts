@@ -15,7 +15,7 @@ import {
   timeoutNow,
   voteReply,
   voteRequest
-} from './bench.js'
+} from './replica-harness.js'
 
 const members = (...numbers: number[]) => numbers.map(member)
 const logged = (index: number, voters: number[], learners: number[] = []): LoggedConfiguration => ({

@@ -1,6 +1,6 @@
 import { toMemberId } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
-import { accepted, ReplicaHarness } from './bench.js'
+import { accepted, ReplicaHarness } from './replica-harness.js'
 
 /** Counts the heartbeats of 12 intervals. Followers reply at once, and never become quiescent. */
 function countHeartbeats(harness: ReplicaHarness, peerCount: number, followers = [2, 3]): number {

@@ -1,6 +1,15 @@
 import { expect, suite } from '../../harness.js'
-import { accepted, append, ReplicaHarness, member, readRequest, timeoutNow, voteReply, voteRequest } from './bench.js'
-import type { ReplicaHarnessOptions } from './bench.js'
+import {
+  accepted,
+  append,
+  ReplicaHarness,
+  member,
+  readRequest,
+  timeoutNow,
+  voteReply,
+  voteRequest
+} from './replica-harness.js'
+import type { ReplicaHarnessOptions } from './replica-harness.js'
 
 /**
  * With these options, a follower's promise not to elect another leader lasts 300 ms (three heartbeat intervals). The

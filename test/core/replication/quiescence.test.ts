@@ -1,7 +1,7 @@
 import { toMemberId } from '../../../src/base/index.js'
 import type { NodeHeartbeat } from '../../../protocols/replication/index.js'
 import { expect, suite } from '../../harness.js'
-import { accepted, append, ReplicaHarness, member, partition, voteRequest } from './bench.js'
+import { accepted, append, ReplicaHarness, member, partition, voteRequest } from './replica-harness.js'
 import { SimulatedRaftCluster } from './cluster.js'
 import type { VirtualRaftNode } from './virtual-node.js'
 

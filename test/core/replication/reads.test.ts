@@ -9,7 +9,7 @@ import {
   readRequest,
   rejected,
   voteRequest
-} from './bench.js'
+} from './replica-harness.js'
 
 const newestRound = (harness: ReplicaHarness): number =>
   Math.max(...harness.peekSent('append').map(({ round }) => round))

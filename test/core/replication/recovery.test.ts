@@ -1,7 +1,7 @@
 import { toLogIndex, toMemberId, toTerm } from '../../../src/base/index.js'
 import { recoveredStart, recoveryTerm } from '../../../src/core/replication/index.js'
 import { expect, suite } from '../../harness.js'
-import { append, ReplicaHarness, voteRequest } from './bench.js'
+import { append, ReplicaHarness, voteRequest } from './replica-harness.js'
 
 const FAR = toTerm(1_000_000)
 

@@ -1,7 +1,7 @@
 import { toLogIndex, toMemberId } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
-import { accepted, ReplicaHarness, readRequest } from './bench.js'
-import type { ReplicaHarnessOptions } from './bench.js'
+import { accepted, ReplicaHarness, readRequest } from './replica-harness.js'
+import type { ReplicaHarnessOptions } from './replica-harness.js'
 
 const DELAY_MS = 10
 

@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os'
 import type { BallastFile } from '../../../src/disk/level/ballast.js'
-import type { CompactionSpaceEstimator } from '../../../src/disk/level/first-levels.js'
+import type { CompactionSpaceEstimator } from '../../../src/disk/level/compaction-space-estimator.js'
 import { FreeSpaceMeter } from '../../../src/disk/level/free-space.js'
 import { expect, suite } from '../../harness.js'
 

@@ -7,7 +7,7 @@ import { yamux } from '@libp2p/yamux'
 import { HandshakeGuard } from '../../../src/net/transport/handshake-guard.js'
 import { channelTable } from '../../../src/net/transport/index.js'
 import { FRAMES_WHILE_FULL_MAX, COALESCED_BYTES_MAX, muxer } from '../../../src/net/transport/muxer.js'
-import { HELD_WINDOW_BYTES_MAX } from '../../../src/net/transport/window-updates.js'
+import { HELD_WINDOW_BYTES_MAX } from '../../../src/net/transport/window-update-batcher.js'
 import { FLAG, FrameParser, TYPE, WINDOW_BYTES_MAX } from '../../../src/net/transport/yamux-frames.js'
 import { expect, suite } from '../../harness.js'
 

@@ -13,7 +13,7 @@ import { RedisServer, redisOptionsDefault } from '../../../src/server/redis/inde
 import type { RedisOptions } from '../../../src/server/redis/index.js'
 import type { MapToken } from '../../../protocols/cluster/index.js'
 import { startInterceptingNode } from '../redis/fixture.js'
-import type { InterceptingNode } from '../redis/gated-node.js'
+import type { InterceptingNode } from '../redis/intercepting-node.js'
 import { RespClient } from '../redis/resp-client.js'
 
 export interface AuthFixture {

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { formFields, parseForm } from '../../../src/server/http/request/form.js'
-import { RequestError } from '../../../src/server/http/request/refusal.js'
+import { RequestError } from '../../../src/server/http/request/request-error.js'
 import { expect, suite } from '../../harness.js'
 
 const fields = formFields('key', 'value', 'ttl')

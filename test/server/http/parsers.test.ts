@@ -9,7 +9,7 @@ import {
 import { statusByCode } from '../../../src/server/http/index.js'
 import { parseJsonDelete, parseJsonSet } from '../../../src/server/http/request/json-body.js'
 import { bodyFormat, validateCharset, wantsJson } from '../../../src/server/http/request/media.js'
-import { RequestError } from '../../../src/server/http/request/refusal.js'
+import { RequestError } from '../../../src/server/http/request/request-error.js'
 import { expect, suite } from '../../harness.js'
 import { slowness } from '../../slowness.js'
 

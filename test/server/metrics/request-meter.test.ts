@@ -1,6 +1,6 @@
 import { Histogram, Prng } from '../../../src/base/index.js'
 import { activityReport } from '../../../src/node/status/activity-report.js'
-import { WINDOW_MS } from '../../../src/node/requests/recent-keys.js'
+import { WINDOW_MS } from '../../../src/node/requests/hot-key-tracker.js'
 import { RequestMeter } from '../../../src/node/requests/request-meter.js'
 import type { CompletedRequest } from '../../../src/node/requests/request-meter.js'
 import type { ActivityReport } from '../../../src/ports/index.js'

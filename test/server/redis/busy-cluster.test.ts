@@ -4,7 +4,7 @@ import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { withRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
-import type { StoreCall } from './gated-node.js'
+import type { StoreCall } from './intercepting-node.js'
 
 const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
   Array.from({ length: count }, (_each, at) => make(at))

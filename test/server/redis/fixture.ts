@@ -18,7 +18,7 @@ import type { RedisOptions } from '../../../src/server/redis/index.js'
 import { expect } from '../../harness.js'
 import { startGrownCluster } from '../../node/scaling-world.js'
 import { until } from '../../waiting.js'
-import { InterceptingNode } from './gated-node.js'
+import { InterceptingNode } from './intercepting-node.js'
 import { RespClient } from './resp-client.js'
 import type { Words } from './resp-client.js'
 

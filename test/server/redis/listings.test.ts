@@ -1,7 +1,7 @@
 /** `KEYS`, `SCAN`, `DBSIZE` and `RANDOMKEY` in the scripts and transactions of a database above 0. */
 import { toBucket } from '../../../src/base/index.js'
 import { valueRecordKey } from '../../../src/core/kv/index.js'
-import { KeyJournal } from '../../../src/node/replicas/key-journal.js'
+import { KeyJournal } from '../../../src/node/replicas/state-machine/key-journal.js'
 import { expect, suite } from '../../harness.js'
 import { converse, startRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'

@@ -4,7 +4,7 @@ import { until } from '../../waiting.js'
 import { withAuth } from '../access/fixture.js'
 import type { AuthFixture } from '../access/fixture.js'
 import { converse, startInterceptingNode } from './fixture.js'
-import { InterceptingNode } from './gated-node.js'
+import { InterceptingNode } from './intercepting-node.js'
 import { CLOSED } from './resp-client.js'
 
 /** A node that can delay the pub/sub results that depend on other nodes. */

@@ -1,11 +1,11 @@
 import type { Socket } from 'node:net'
 import type { MemberReport, SurveyedMember } from '../../../src/ports/index.js'
 import { NodeAddressResolver } from '../../../src/server/redis/sentinel/addresses.js'
-import { computeReadiness } from '../../../src/server/redis/sentinel/outlook.js'
+import { computeReadiness } from '../../../src/server/redis/sentinel/readiness-cache.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { converse, withRedis } from './fixture.js'
-import type { InterceptingNode } from './gated-node.js'
+import type { InterceptingNode } from './intercepting-node.js'
 
 /** A surveyed member with only the fields that matter here. The client queries node `a`. */
 const member = (name: string, fields: Partial<SurveyedMember> = {}): SurveyedMember =>

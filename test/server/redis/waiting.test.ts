@@ -1,7 +1,7 @@
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { withRedis } from './fixture.js'
-import type { InterceptingNode } from './gated-node.js'
+import type { InterceptingNode } from './intercepting-node.js'
 import { encodeCommands } from './resp-client.js'
 
 const DROPPED =

@@ -1,4 +1,4 @@
-/** `WATCH` of keys that change and change back. `test/node/programs.test.ts` has failovers. */
+/** `WATCH` of keys that change and change back. `test/node/replicas/programs.test.ts` has failovers. */
 import { expect, suite } from '../../harness.js'
 import { startRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'

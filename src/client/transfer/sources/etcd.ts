@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { backoffMs } from '../../database/index.js'
 import { parseObject, createSender } from '../../http/index.js'
 import type { JsonObject } from '../../http/index.js'
-import { ImportBatch, prefixEnd } from '../batch.js'
+import { ImportBatch, prefixEnd } from '../import-batch.js'
 import { explainConnectionError, hostText, PASSWORD_ADVICE } from './source.js'
 import type { Batches, Server, SourceOptions } from './source.js'
 

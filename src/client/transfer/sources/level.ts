@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import { withSpaceAdvice } from '../../backup/index.js'
-import { ImportBatch, prefixEnd } from '../batch.js'
+import { ImportBatch, prefixEnd } from '../import-batch.js'
 import type { Batches, SourceOptions } from './source.js'
 
 const BATCH_KEY_COUNT = 2000

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { open, stat } from 'node:fs/promises'
 import { isSameKey } from '../../backup/index.js'
-import { ImportBatch } from '../batch.js'
+import { ImportBatch } from '../import-batch.js'
 import { parseEntry, LINE_BYTES_MAX, NOT_JSON } from '../ndjson.js'
 import type { CollectionLine } from '../ndjson.js'
 import type { Batches, SourceOptions } from './source.js'

@@ -2,7 +2,7 @@
 import { VALUE_SIZE_BYTES_MAX, VALUE_TYPES } from '../../../../protocols/kv/index.js'
 import type { CollectionType, Element } from '../../../../protocols/kv/index.js'
 import { keyName } from '../../backup/index.js'
-import { ImportBatch } from '../batch.js'
+import { ImportBatch } from '../import-batch.js'
 import { ErrorReply } from './redis-connection.js'
 import type { Command, Reply } from './redis-connection.js'
 import { expiryOf, isWrongType, MISSING, PIPELINE_BYTES_TARGET, wordOf } from './redis-reading.js'

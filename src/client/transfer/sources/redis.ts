@@ -1,5 +1,5 @@
 /** A running Redis or Valkey, or a whole cluster of them. */
-import { ImportBatch } from '../batch.js'
+import { ImportBatch } from '../import-batch.js'
 import { readCollections } from './redis-collections.js'
 import { ErrorReply } from './redis-connection.js'
 import { expiryOf, isWrongType, MISSING, PIPELINE_BYTES_TARGET, wordOf } from './redis-reading.js'

@@ -1,5 +1,5 @@
 import type { ClientCertificate } from '../../http/index.js'
-import type { ImportBatch, Selection } from '../batch.js'
+import type { ImportBatch, Selection } from '../import-batch.js'
 
 /** A server's address and credentials. */
 export interface Server {

@@ -2,7 +2,7 @@
 import { INTEGER_MAX, INTEGER_MIN } from '../../../../protocols/kv/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError } from '../errors.js'
-import type { WorkMeter } from '../work.js'
+import type { WorkMeter } from '../work-meter.js'
 import { bigint, required } from './arguments.js'
 import { writeCommand } from './command.js'
 import type { Command, Context } from './command.js'

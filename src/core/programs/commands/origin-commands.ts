@@ -4,7 +4,7 @@ import type { ByteString, ListingScope, Words } from '../../../../protocols/kv/i
 import { StepInterruption } from '../errors.js'
 import { decodeReply, errorReply, isError } from '../reply.js'
 import type { Reply } from '../reply.js'
-import { COST } from '../work.js'
+import { COST } from '../work-meter.js'
 import type { Context } from './command.js'
 import { createMatcher } from './members.js'
 

@@ -5,7 +5,7 @@ import type { ByteString, ScriptPermissions, Words } from '../../../../protocols
 import { CommandError, LimitError, needsRollback, RollbackError } from '../errors.js'
 import { errorReply, isError, OK } from '../reply.js'
 import type { Reply } from '../reply.js'
-import { COST } from '../work.js'
+import { COST } from '../work-meter.js'
 import { integer, truncateForError, word } from './arguments.js'
 import { fitsArity, readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'

@@ -2,7 +2,7 @@
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, SYNTAX } from '../errors.js'
 import { HashTable } from '../types/hash-table.js'
-import { COST } from '../work.js'
+import { COST } from '../work-meter.js'
 import { atLeast, parseDouble, integer, word } from './arguments.js'
 import { readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'

@@ -2,7 +2,7 @@
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, SYNTAX } from '../errors.js'
 import type { Reply } from '../reply.js'
-import type { WorkMeter } from '../work.js'
+import type { WorkMeter } from '../work-meter.js'
 import { integer, word } from './arguments.js'
 import { readCommand } from './command.js'
 import type { Args, Context } from './command.js'

@@ -7,7 +7,7 @@ import {
 } from '../../../../protocols/kv/index.js'
 import type { ByteString, Effects, KeyEffect, TreeEffect, ValueType } from '../../../../protocols/kv/index.js'
 import { bytesOf } from './byte-strings.js'
-import type { RecordContent } from './content.js'
+import type { RecordContent } from './record-content.js'
 
 /** An immutable version of an existing key. */
 export interface Entry {

@@ -1,11 +1,11 @@
 import { HAS_TREE_RECORDS } from '../../../../protocols/kv/index.js'
 import type { ByteString, CollectionType } from '../../../../protocols/kv/index.js'
-import type { WorkMeter } from '../work.js'
+import type { WorkMeter } from '../work-meter.js'
 import type { Root } from './root.js'
-import { CountedBTree } from './tree.js'
-import type { TreeOwner } from './tree.js'
+import { CountedBTree } from './counted-btree.js'
+import type { TreeOwner } from './counted-btree.js'
 import { TreeNode } from './tree-node.js'
-import type { TreeRecordStore } from './tree-records.js'
+import type { TreeRecordStore } from './tree-record-store.js'
 
 const EMPTY = new TreeNode('', 0)
 const TREE_COUNTS: Readonly<Record<CollectionType, number>> = { hash: 1, list: 1, set: 1, zset: 2, stream: 2 }

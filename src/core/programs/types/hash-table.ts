@@ -2,9 +2,9 @@ import { textHash } from '../../../base/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { encodeFixedUint, readFixedUint, withLengthPrefix, splitLengthPrefixed } from '../storage/byte-strings.js'
 import type { Collection } from '../storage/collection.js'
-import { byKey } from '../storage/tree.js'
-import type { Item, CountedBTree } from '../storage/tree.js'
-import { COST } from '../work.js'
+import { byKey } from '../storage/counted-btree.js'
+import type { Item, CountedBTree } from '../storage/counted-btree.js'
+import { COST } from '../work-meter.js'
 
 /** Up to this many fields are kept in the order of their insertion, as in Redis. Applications rely on that. */
 const SMALL_COUNT_MAX = 128

@@ -1,7 +1,7 @@
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import type { Collection } from '../storage/collection.js'
-import { byKey } from '../storage/tree.js'
-import type { Item, CountedBTree } from '../storage/tree.js'
+import { byKey } from '../storage/counted-btree.js'
+import type { Item, CountedBTree } from '../storage/counted-btree.js'
 import { HashTable } from './hash-table.js'
 
 const SCORE_BYTES = 8

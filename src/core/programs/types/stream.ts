@@ -1,7 +1,7 @@
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { encodeFixedUint, readFixedUint, withLengthPrefix, splitLengthPrefixed } from '../storage/byte-strings.js'
 import type { Collection } from '../storage/collection.js'
-import type { CountedBTree } from '../storage/tree.js'
+import type { CountedBTree } from '../storage/counted-btree.js'
 
 /** ms(8) ‖ sequence(8), big-endian, so that ids compare as strings. */
 export type StreamId = ByteString

@@ -1,7 +1,7 @@
 /** Helpers for responses with server-sent events (WHATWG HTML, section 9.2). */
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { Exchange } from '../exchange.js'
-import type { ResponseStream } from './answer-stream.js'
+import type { ResponseStream } from './response-stream.js'
 import { errorObject } from './error-status.js'
 import { CommonHeaders } from './reply.js'
 

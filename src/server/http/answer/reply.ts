@@ -1,7 +1,7 @@
 import type { KvErrorDetail, Logger } from '../../../base/index.js'
 import { redactSecrets } from '../../access/index.js'
 import { retryAfterSeconds } from './error-status.js'
-import { quote } from '../request/refusal.js'
+import { quote } from '../request/request-error.js'
 
 /**
  * An element of a flat list of headers, in which each value follows its name. `writeHead` is fastest with such a list.

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { callerOf, ClientLimiter, ConnectionPermit } from '../../access/index.js'
 import type { Caller } from '../../access/index.js'
-import { PipelineSequencer } from './request-order.js'
+import { PipelineSequencer } from './pipeline-sequencer.js'
 
 /**
  * Maximum number of pending requests of one connection. At this limit, reading from the connection pauses until one
@@ -21,7 +21,7 @@ interface NewestRequest {
 /** The state of a client's connection. */
 export interface Connection {
   readonly socket: Socket
-  /** Stands between the socket and node:http, once that has the connection (`http-stream.ts`). */
+  /** Stands between the socket and node:http, once that has the connection (`throttled-socket-stream.ts`). */
   stream: (Duplex & { onResponseSent(): void; destroySoon(): void }) | undefined
   readonly caller: Caller
   readonly permit: ConnectionPermit

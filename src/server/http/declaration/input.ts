@@ -7,7 +7,7 @@ import { DECIMAL_NUMBER } from '../request/fields.js'
 import { type FormFields, formFields, parseForm, parseQuery } from '../request/form.js'
 import { checkObject, parseJson, parseJsonFields } from '../request/json-body.js'
 import { validateCharset, formatOf, validateFormat } from '../request/media.js'
-import { RequestError, badRequest, quote } from '../request/refusal.js'
+import { RequestError, badRequest, quote } from '../request/request-error.js'
 import { type Fields, type Schema, timeout } from './schemas.js'
 
 /** What a handler gets for these fields. */

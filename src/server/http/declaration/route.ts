@@ -6,7 +6,7 @@ import type { Exchange } from '../exchange.js'
 import { queryBytes } from '../request/form.js'
 import { FORM, validateFormat } from '../request/media.js'
 import type { RequiredPermission } from '../middleware/access-control.js'
-import { badRequest } from '../request/refusal.js'
+import { badRequest } from '../request/request-error.js'
 import { FieldReader, type Input } from './input.js'
 import { type Fields, type Schema, errorSchema, object } from './schemas.js'
 

@@ -1,6 +1,6 @@
 import { ANONYMOUS, type RateLimitedLogger, redactSecrets } from '../../access/index.js'
 import type { Logger } from '../../../base/index.js'
-import { quote } from '../request/refusal.js'
+import { quote } from '../request/request-error.js'
 import type { CompletedRequest, Middleware } from './hooks.js'
 
 /** The statuses of rejected requests, whose number no client rate limit bounds. */

@@ -2,7 +2,7 @@ import type { RateLimitedLogger } from '../../access/index.js'
 import type { Logger } from '../../../base/index.js'
 import { AccessLog } from './access-log.js'
 import type { Middleware } from './hooks.js'
-import { CorsGuard } from './web-pages.js'
+import { CorsGuard } from './cors-guard.js'
 
 /** The settings of a node that its middleware depends on. */
 export interface MiddlewareSettings {

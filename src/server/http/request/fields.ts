@@ -1,6 +1,6 @@
 import { type Consistency, DATABASE_MAX, type Expiry, TIME_MS_MAX } from '../../../../protocols/kv/index.js'
 import { TIMEOUT_MS_MAX, validateKey, validateValue } from '../../../ports/index.js'
-import { RequestError, badRequest, quote } from './refusal.js'
+import { RequestError, badRequest, quote } from './request-error.js'
 
 /** The checks of the routes that parse their requests themselves, and the wording that the schemas share with them. */
 

@@ -1,5 +1,5 @@
 import { viewOf } from '../../../base/index.js'
-import { RequestError, badRequest } from './refusal.js'
+import { RequestError, badRequest } from './request-error.js'
 
 /**
  * Parses `application/x-www-form-urlencoded` (WHATWG URL standard, "application/x-www-form-urlencoded parsing") to

@@ -2,7 +2,7 @@ import { DecodeError, decodeUtf8 } from '../../../base/index.js'
 import type { Expiry } from '../../../../protocols/kv/index.js'
 import { checkKey, checkTtl, checkValue } from './fields.js'
 import type { FormFields } from './form.js'
-import { RequestError, badRequest } from './refusal.js'
+import { RequestError, badRequest } from './request-error.js'
 
 const QUOTE = 0x22
 const BACKSLASH = 0x5c

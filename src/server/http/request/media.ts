@@ -1,5 +1,5 @@
 import { isAscii } from 'node:buffer'
-import { RequestError } from './refusal.js'
+import { RequestError } from './request-error.js'
 
 /** The format of a request's body. */
 export type BodyFormat = 'form' | 'json' | 'multipart'

@@ -8,7 +8,7 @@ import { responsesOverloaded } from '../answer/reply.js'
 import { relayedSchema } from './members.js'
 import { planState } from './plans.js'
 import { scrubFields, zones } from './status.js'
-import { ResponseStream, SharedChunk, type StreamOwner } from '../answer/answer-stream.js'
+import { ResponseStream, SharedChunk, type StreamOwner } from '../answer/response-stream.js'
 import { toJson } from '../answer/to-json.js'
 
 const STARTING: KvErrorDetail = { code: 'not_ready', reason: 'it is still starting' }

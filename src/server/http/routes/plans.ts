@@ -2,7 +2,7 @@ import * as v from 'valibot'
 import { BUCKET_COUNT, validatePartitionCount } from '../../../base/index.js'
 import { respondToChange, changeResponses, changeRoute, route, s, timeout } from '../declaration/index.js'
 import type { Exchange, ReportBody } from '../exchange.js'
-import { quote } from '../request/refusal.js'
+import { quote } from '../request/request-error.js'
 import { reportsOverloaded } from '../answer/reply.js'
 import { jsonBytes } from '../answer/to-json.js'
 

@@ -5,7 +5,7 @@ import type { KvErrorDetail } from '../../../base/index.js'
 import { type Permissions, isOwnSecret, newSecret } from '../../access/index.js'
 import { type Input, respondToChange, errorResponse, jsonResponse, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
-import { quote } from '../request/refusal.js'
+import { quote } from '../request/request-error.js'
 import { readJsonHeaders, withoutCluster } from '../answer/reply.js'
 import { toJson } from '../answer/to-json.js'
 

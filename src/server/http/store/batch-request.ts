@@ -27,7 +27,7 @@ import {
   quoteLongIntegers,
   rejectRepeatedName
 } from '../request/json-body.js'
-import { RequestError, badRequest } from '../request/refusal.js'
+import { RequestError, badRequest } from '../request/request-error.js'
 import { revisionCheck } from './conditions.js'
 
 /** Parses the body of `POST /v1/batch`. */

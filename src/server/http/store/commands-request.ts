@@ -6,7 +6,7 @@ import { readableKey } from '../../../ports/index.js'
 import type { ByteString, ProgramStep, Words } from '../../../../protocols/kv/index.js'
 import { checkDatabase } from '../request/fields.js'
 import { checkObject, encodedBytes, isMostlyStrings } from '../request/json-body.js'
-import { RequestError, badRequest, quote } from '../request/refusal.js'
+import { RequestError, badRequest, quote } from '../request/request-error.js'
 import { fieldOf, parseChecks, parseExactly } from './batch-request.js'
 
 /** Enough for 10,000 arguments with indentation. `JSON.parse` needs seconds for megabytes of brackets. */

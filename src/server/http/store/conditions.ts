@@ -2,7 +2,7 @@ import { toRevision } from '../../../base/index.js'
 import { type Check, IDEMPOTENCY_KEY_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import type { BaseExchange } from '../base-exchange.js'
 import { badValue } from '../request/fields.js'
-import { RequestError, badRequest } from '../request/refusal.js'
+import { RequestError, badRequest } from '../request/request-error.js'
 
 /**
  * The headers `If-Match`, `If-None-Match` (RFC 9110 section 13.1) and `Idempotency-Key`. A key's entity tag is its

@@ -4,7 +4,7 @@ import type { ExportResponse, ExportRequest } from '../../../ports/index.js'
 import { errorResponse, jsonResponse, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { CommonHeaders } from '../answer/reply.js'
-import { MANY_KEYS } from '../connection/request-order.js'
+import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
 
 const pageHeaders = new CommonHeaders('Content-Type', 'application/octet-stream', 'Cache-Control', 'no-store')
 

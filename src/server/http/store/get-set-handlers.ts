@@ -1,10 +1,10 @@
 import { isTextKey } from '../../../ports/index.js'
-import { respondToDelete, respondToGet, respondToSet } from './get-set-answers.js'
+import { respondToDelete, respondToGet, respondToSet } from './get-set-responses.js'
 import type { BaseExchange } from '../base-exchange.js'
 import { type SetQuery, parseGet } from './get-set-requests.js'
 import type { SetRequest } from '../request/json-body.js'
 import { wantsJson } from '../request/media.js'
-import { RequestError, badRequest } from '../request/refusal.js'
+import { RequestError, badRequest } from '../request/request-error.js'
 import { readKey, setOperation, writeKey } from './one-key.js'
 
 /**

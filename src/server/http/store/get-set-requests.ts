@@ -3,7 +3,7 @@ import { checkConsistency, checkKey, checkTimeout, checkTtl, checkValue } from '
 import { formFields, parseForm } from '../request/form.js'
 import { type SetRequest, parseJsonSet } from '../request/json-body.js'
 import type { BodyFormat } from '../request/media.js'
-import { RequestError } from '../request/refusal.js'
+import { RequestError } from '../request/request-error.js'
 
 /** Parses and checks requests to `/get` and `/set`. */
 

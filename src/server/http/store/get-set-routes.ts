@@ -12,7 +12,7 @@ import { deleteValue, getValue, setValue } from './get-set-handlers.js'
 import { parseJsonDelete } from '../request/json-body.js'
 import { FORM, bodyFormat, validateCharset, formatOf } from '../request/media.js'
 import { readMultipart } from '../request/multipart.js'
-import { RequestError } from '../request/refusal.js'
+import { RequestError } from '../request/request-error.js'
 import {
   conflict,
   consistency,

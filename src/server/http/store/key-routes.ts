@@ -1,5 +1,5 @@
 import { type KvResponse, VALUE_BYTES_MAX } from '../../../ports/index.js'
-import { type ReadForm, respondToGet, valueHeaders } from './get-set-answers.js'
+import { type ReadForm, respondToGet, valueHeaders } from './get-set-responses.js'
 import type { BaseExchange } from '../base-exchange.js'
 import {
   type ResponseShape,
@@ -15,7 +15,7 @@ import { checkConsistency, checkDatabase, checkKey, checkSeconds, checkTimeout, 
 import { formFields, parseForm, queryBytes, unescapePath } from '../request/form.js'
 import { validateEncoding, wantsJson } from '../request/media.js'
 import { KEY_PATH } from '../paths.js'
-import { RequestError, badRequest } from '../request/refusal.js'
+import { RequestError, badRequest } from '../request/request-error.js'
 import { type Revisions, matches, parseRevisions } from './conditions.js'
 import { readKey, setOperation, writeKey } from './one-key.js'
 import { failedCondition } from './outcomes.js'
@@ -33,7 +33,7 @@ import {
   writtenHeaders,
   writtenSchema
 } from './schemas.js'
-import { WAIT_MS_MAX, LongPollRead } from './waiting-read.js'
+import { WAIT_MS_MAX, LongPollRead } from './long-poll-read.js'
 
 const deleteFields = formFields('key', 'db', 'timeout')
 const putFields = formFields(...deleteFields.names, 'ttl')

@@ -11,7 +11,7 @@ import {
 import type { Check, Expiry, Operation, Transaction } from '../../../../protocols/kv/index.js'
 import type { BaseExchange } from '../base-exchange.js'
 import { JsonWriter } from '../answer/json-writer.js'
-import { RequestError } from '../request/refusal.js'
+import { RequestError } from '../request/request-error.js'
 import { type Header, jsonHeaders } from '../answer/reply.js'
 import { parseConditions, parseIdempotencyKey } from './conditions.js'
 import { RESPONSE_LOST, errorOf } from './outcomes.js'

@@ -1,7 +1,7 @@
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { TransactionResponse } from '../../../ports/index.js'
 import { INVALID_REASONS, type InvalidReason, type Transaction } from '../../../../protocols/kv/index.js'
-import { quote } from '../request/refusal.js'
+import { quote } from '../request/request-error.js'
 
 /** Converts the outcome of an uncommitted transaction to an HTTP error. */
 

@@ -2,7 +2,7 @@
 import type { Transaction } from '../../../../protocols/kv/index.js'
 import { badValue, checkInteger } from '../request/fields.js'
 import { checkObject, isMostlyStrings } from '../request/json-body.js'
-import { RequestError, badRequest } from '../request/refusal.js'
+import { RequestError, badRequest } from '../request/request-error.js'
 import { parseBatchFields, fieldOf, hasRoundedInteger, parseExactly } from './batch-request.js'
 
 export const TRANSACTION_COUNT_MAX = 1000

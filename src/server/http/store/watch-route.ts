@@ -14,10 +14,10 @@ import { admitEventStream, endEventStream, eventHeaders } from '../answer/event-
 import type { Exchange } from '../exchange.js'
 import { badValue, checkKey } from '../request/fields.js'
 import { WATCH_PATH } from '../paths.js'
-import { RequestError, badRequest } from '../request/refusal.js'
+import { RequestError, badRequest } from '../request/request-error.js'
 import { responsesOverloaded } from '../answer/reply.js'
-import { MANY_KEYS } from '../connection/request-order.js'
-import { ResponseStream, type StreamOwner } from '../answer/answer-stream.js'
+import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
+import { ResponseStream, type StreamOwner } from '../answer/response-stream.js'
 import { encodeChanges } from './event-data.js'
 import { base64, collectionType, expiresAt, keyInJson, optionalValue, revision } from './schemas.js'
 

@@ -3,11 +3,11 @@ import type { Command as Row, ErrorReply } from '../../../core/programs/index.js
 import type { Publication } from '../../../ports/index.js'
 import type { ListingScope } from '../../../../protocols/kv/index.js'
 import type { Action } from '../execution/action.js'
-import type { RetryingStore } from '../execution/patient-store.js'
+import type { RetryingStore } from '../execution/retrying-store.js'
 import type { Reply } from '../resp/outgoing.js'
 import type { ServerState } from '../server-state.js'
 import type { Session } from '../session.js'
-import type { PermissionCheck } from './needs.js'
+import type { PermissionCheck } from './permissions.js'
 
 /** The arguments, without the command's name. Their number fits the command's arity. */
 export type Args = readonly Buffer[]

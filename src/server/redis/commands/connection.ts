@@ -2,7 +2,7 @@
 import { ANONYMOUS, isOwnSecret, Principal } from '../../access/index.js'
 import { OK, status } from '../../../core/programs/index.js'
 import { CommandError, failureReply, SYNTAX, wrongArity } from '../errors.js'
-import { copyBuffers } from '../resp/copies.js'
+import { copyBuffers } from '../resp/copy-buffers.js'
 import { mapReply, TextReply, utf8 } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { REDIS_VERSION } from '../server-state.js'
@@ -11,7 +11,7 @@ import { databaseNumber, required, truncateArg, subcommands, word } from './argu
 import { clientOf, fieldsOf, listClients, unblockClient } from './client-list.js'
 import { control, local } from './command.js'
 import type { Args, Command, Context } from './command.js'
-import { anyToken } from './needs.js'
+import { anyToken } from './permissions.js'
 
 const PONG = status('PONG')
 const LABEL_BYTES_MAX = 256

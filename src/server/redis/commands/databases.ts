@@ -9,7 +9,7 @@ import { integer, required, word } from './arguments.js'
 import { exclusive } from './command.js'
 import type { Args, Command, ExclusiveContext } from './command.js'
 import { compileGlob } from './glob.js'
-import { anyToken, entireDatabase } from './needs.js'
+import { anyToken, entireDatabase } from './permissions.js'
 
 /** The most keys in one page. */
 const PAGE_KEY_COUNT_MAX = 1000

@@ -5,15 +5,15 @@ import { status } from '../../../core/programs/index.js'
 import type { Publication, TopicKind } from '../../../ports/index.js'
 import { CommandError } from '../errors.js'
 import { LETTERS } from '../pubsub/encoding.js'
-import { copyBuffers } from '../resp/copies.js'
+import { copyBuffers } from '../resp/copy-buffers.js'
 import { EncodedList } from '../resp/reply-writer.js'
 import { required, subcommands, word } from './arguments.js'
 import type { Subcommands } from './arguments.js'
 import { exclusive, local, publishCommand } from './command.js'
 import type { Command } from './command.js'
 import { compileGlob } from './glob.js'
-import { anyToken } from './needs.js'
-import type { PermissionCheck } from './needs.js'
+import { anyToken } from './permissions.js'
+import type { PermissionCheck } from './permissions.js'
 
 /** A listing may compare this many bytes. The node does nothing else meanwhile, for some 100 ms. */
 const LISTING_STEPS_MAX = 32_000_000

@@ -7,7 +7,7 @@ import { latin1 } from '../resp/reply-writer.js'
 import { required, subcommands, word } from './arguments.js'
 import { local } from './command.js'
 import type { Args, Command, Context, ExclusiveContext } from './command.js'
-import { anyToken, mayRunScripts } from './needs.js'
+import { anyToken, mayRunScripts } from './permissions.js'
 
 export const SCRIPT_CALLS: ReadonlySet<string> = new Set(['eval', 'evalsha', 'eval_ro', 'evalsha_ro'])
 

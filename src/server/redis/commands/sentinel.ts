@@ -6,11 +6,11 @@ import { mapReply, utf8 } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { NodeAddressResolver } from '../sentinel/addresses.js'
 import type { Address } from '../sentinel/addresses.js'
-import type { ClusterReadiness } from '../sentinel/outlook.js'
+import type { ClusterReadiness } from '../sentinel/readiness-cache.js'
 import { truncateArg, subcommands, word } from './arguments.js'
 import { exclusive, local } from './command.js'
 import type { Args, Command, Context, ExclusiveContext } from './command.js'
-import { anyToken } from './needs.js'
+import { anyToken } from './permissions.js'
 
 /** The most sentinels that are listed. Clients need only a few, and some connect to every one. */
 const SENTINEL_COUNT_MAX = 16

@@ -15,7 +15,7 @@ import { exclusive, local } from './command.js'
 import type { Args, Command } from './command.js'
 import { compileGlob } from './glob.js'
 import { info } from './info.js'
-import { admin, anyToken } from './needs.js'
+import { admin, anyToken } from './permissions.js'
 import { configSet, NOTIFICATION_SETTING } from './notification-flags.js'
 
 /** The settings of Redis that have a counterpart here. Only one can be changed. */

@@ -8,7 +8,7 @@ import { CommandError, failureReply, notAtomic } from '../errors.js'
 import { latin1 } from '../resp/reply-writer.js'
 import { control, exclusive, local } from './command.js'
 import type { Args, Command, ExclusiveContext } from './command.js'
-import { anyToken, authorizeKeys } from './needs.js'
+import { anyToken, authorizeKeys } from './permissions.js'
 
 /** How many keys `WATCH` reads at a time. Their values are of no use, but come with the revisions. */
 const READ_COUNT_MAX = 4

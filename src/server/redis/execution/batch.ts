@@ -15,7 +15,7 @@ import { programReply, replyBytes } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { isPlain, stepTag, wordsOf } from './action.js'
 import type { Action, Plain } from './action.js'
-import type { RetryingStore } from './patient-store.js'
+import type { RetryingStore } from './retrying-store.js'
 
 /** One command, or all that an `EXEC` has queued. */
 export interface Job {

@@ -8,8 +8,8 @@ import type { Reply } from '../resp/outgoing.js'
 import { actionBytes, isPlain } from './action.js'
 import { firstKey, isWrite, runBatch } from './batch.js'
 import type { Attempt, Job, Outcome } from './batch.js'
-import { fanOutJobs } from './spread.js'
-import type { CompositeJob } from './spread.js'
+import { fanOutJobs } from './fan-out.js'
+import type { CompositeJob } from './fan-out.js'
 
 /** The size in bytes beyond which no further job is added to a batch. */
 const BATCH_BYTES_MAX = 256 * 1024

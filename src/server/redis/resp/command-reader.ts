@@ -1,5 +1,5 @@
 import { VALUE_BYTES_MAX } from '../../../ports/index.js'
-import { copyBuffers } from './copies.js'
+import { copyBuffers } from './copy-buffers.js'
 import { isHttpLine, splitInline } from './inline-command.js'
 import { scanGets, scanSets } from './runs.js'
 

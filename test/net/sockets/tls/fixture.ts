@@ -21,7 +21,7 @@ import type { TlsGateOptions } from '../../../../src/net/sockets/index.js'
 import { FakeNode } from '../../../server/http/fake-node.js'
 import { temporaryDirectory } from '../../../process/processes.js'
 import { startInterceptingNode } from '../../../server/redis/fixture.js'
-import type { InterceptingNode } from '../../../server/redis/gated-node.js'
+import type { InterceptingNode } from '../../../server/redis/intercepting-node.js'
 
 export const DAY_MS = 86_400_000
 

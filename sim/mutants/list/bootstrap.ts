@@ -1,0 +1,74 @@
+import type { Mutant } from '../mutant.js'
+
+const CORE = 'src/core/cluster-map/bootstrap-expected.ts'
+const common = { area: 'map', scenarioKind: 'expect', seedsMax: 100 } as const
+
+/** Bugs in how identically configured nodes bootstrap their cluster. */
+export const bootstrapMutants: readonly Mutant[] = [
+  {
+    ...common,
+    id: 'bootstraps-one-short',
+    about: 'A cluster is bootstrapped by one node fewer than expected.',
+    breaks: 'a cluster needs the agreement of N identities',
+    file: CORE,
+    find: '.length + 1 >= expectedOf(setup)',
+    replace: '.length + 2 >= expectedOf(setup)'
+  },
+  {
+    ...common,
+    id: 'promise-sent-before-flush',
+    about: 'A node tells the proposer of its promise before that is durable.',
+    breaks: 'a promise outlives a crash',
+    file: 'src/node/cluster/cluster-bootstrapper.ts',
+    find: 'this.#node.commit.afterBatch(this.#promiseBatch, () => {',
+    replace: 'this.#node.commit.afterBatch(this.#node.commit.durable, () => {'
+  },
+  {
+    ...common,
+    id: 'absent-proposer-releases',
+    about: 'A node abandons its promise when it loses contact with the proposer.',
+    breaks: 'a promise is released only if its cluster can never be bootstrapped',
+    file: CORE,
+    find: 'return status === undefined || status.round < round ||',
+    replace: 'if (status === undefined) return false\n    return status.round < round ||',
+    scenario: 'alike-founder-loses-its-disk'
+  },
+  {
+    ...common,
+    id: 'resumed-with-another-map',
+    about: 'A node whose proposer is gone proposes a new cluster instead of the one that it has promised.',
+    breaks: 'an identity counts towards one cluster',
+    file: CORE,
+    find: 'record.promised?.map ?? firstMap(setup, round, partners)',
+    replace: 'firstMap(setup, round, partners)',
+    more: [
+      {
+        file: CORE,
+        find: 'if (record.promised !== undefined && record.promised.map.clusterId !== map.clusterId) return record',
+        replace: ''
+      }
+    ],
+    scenario: 'alike-founder-loses-its-disk'
+  },
+  {
+    ...common,
+    id: 'untried-address-ignored',
+    about: 'Nodes bootstrap a cluster while the dial to a discovered address is still in progress.',
+    breaks: 'no cluster is bootstrapped until every discovered address has been dialled',
+    file: 'src/node/cluster/bootstrap-peers.ts',
+    find: 'if (unsearched !== undefined) return unsearched',
+    replace: "if (unsearched?.includes('no answer yet') === true) return unsearched",
+    scenario: 'alike-late-crowd'
+  },
+  {
+    ...common,
+    id: 'bootstrap-never-resumed',
+    about: 'Nodes wait for ever for a proposer that has lost its disk.',
+    breaks: 'an interrupted bootstrap continues where that is safe',
+    file: CORE,
+    find: '(resumed === undefined || hasQuorums(resumed, peersOf(setup, partners)))',
+    replace: 'resumed === undefined',
+    scenario: 'alike-founder-loses-its-disk',
+    liveness: true
+  }
+]

@@ -1,0 +1,477 @@
+import { SYSTEM_PARTITION } from '../../src/base/index.js'
+import type { Prng } from '../../src/base/index.js'
+import {
+  dataKeyOn,
+  decodeReplicaState,
+  decodeValueHeader,
+  describeKey,
+  encodeReplicaState,
+  isDataKey,
+  isHole,
+  parseDataKey,
+  parseMetaKey,
+  replicaStateKey
+} from '../../src/core/disk-format/index.js'
+import type { DiskEntry, KvResponse } from '../../src/ports/index.js'
+import { idOf, singleKeyRange } from '../disk/byte-map.js'
+import { isForgery } from '../disk/record-corruption.js'
+import { SegmentDisk } from '../disk/segment-disk.js'
+import { logRecordSpan } from '../observe/index.js'
+import type { ClusterObserver } from '../observe/index.js'
+import { DETECTABLE_CORRUPTIONS } from '../scenario/faults.js'
+import type { CorruptionKind } from '../scenario/faults.js'
+import type { Action, Scenario } from '../scenario/index.js'
+import { readReplicas, EventCounters } from '../store/index.js'
+import type { VirtualNode, World } from '../world/world.js'
+import type { ClientWorkload } from './client-workload.js'
+import type { Request } from './history.js'
+
+interface DamageContext {
+  readonly world: World
+  readonly scenario: Scenario
+  readonly clients: ClientWorkload
+  readonly observer: ClusterObserver
+  violate(invariant: string, text: string, node?: string): void
+}
+
+type DamageAction = Extract<Action, { readonly do: 'damage' }>
+
+const COLD_PREFIX = 'cold-'
+/** Maximum number of records that one step tries to damage. */
+const TRIES_MAX = 6
+/** How long a healed cluster may take to find and repair all damage, in virtual ms. */
+const REPAIR_MS = 60_000
+const POLL_MS = 500
+/** A master's disk shows within this many µs that it has dropped a part of its log. */
+const LOG_DROP_US = 3_000_000
+
+/** A node's disk at one moment. Records are indexed by `nameOf`. */
+interface DiskState {
+  readonly node: VirtualNode
+  readonly disk: SegmentDisk
+  /** The records of the node's complete replicas, as they were written. */
+  readonly records: ReadonlyMap<string, DiskEntry>
+  readonly appliedIndexes: ReadonlyMap<number, number>
+}
+
+export const hasDamage = ({ steps }: Scenario): boolean => steps.some(({ action }) => action.do === 'damage')
+
+const mayMove = ({ replicas, late, steps }: Scenario): boolean =>
+  replicas > 0 || late.length > 0 || steps.some(({ action }) => action.do === 'scale')
+
+/** A shortened log leads to snapshots, which can spread a forgery to a majority before any comparison. */
+const needsCompleteLogs = ({ steps }: Scenario): boolean =>
+  steps.some(({ action }) => action.do === 'damage' && (isForgery(action.kind) || action.kind === 'no-majority'))
+
+/**
+ * A new replica can get a destroyed value from a log, or from a snapshot in progress, after others have replaced it by
+ * a hole of size 0. Their byte counts then differ (`src/node/repair/DESIGN.md`, "Limitations").
+ */
+const maySizesDiffer = (scenario: Scenario): boolean =>
+  hasOneVoter(scenario) ||
+  (mayMove(scenario) && scenario.steps.some(({ action }) => action.do === 'damage' && action.kind === 'every-replica'))
+
+/**
+ * Whether a group may have a single voter. Such a voter also creates a hole of size 0, to replay the overwrite of a
+ * record that no member has any more.
+ */
+const hasOneVoter = ({ replicas, steps }: Scenario): boolean =>
+  replicas === 2 || steps.some(({ action }) => action.do === 'edit' && action.replicas === 2)
+
+/** Sets the partition's bytes to 0 in a replica's state record. Returns any other record as it is. */
+function withoutSize(key: Uint8Array, value: Uint8Array): Uint8Array {
+  const meta = key[0] === replicaStateKey(SYSTEM_PARTITION)[0] ? parseMetaKey(key) : undefined
+  if (meta?.kind !== 'replica-state') return value
+  const state = decodeReplicaState(meta.partition, value)
+  if (state.slice === undefined) return value
+  return encodeReplicaState(meta.partition, { ...state, slice: { ...state.slice, sizeBytes: 0 } })
+}
+
+/** A record's id, which is the same on the front and back side of its bucket. */
+const nameOf = (storageKey: Uint8Array): string => idOf(dataKeyOn(false, storageKey))
+/** The key as clients know it, if it is in database 0. */
+const keyOf = (storageKey: Uint8Array): string => idOf(parseDataKey(storageKey).key)
+const revisionOf = ({ key, value }: DiskEntry): number => decodeValueHeader(key, value).revision
+
+/**
+ * Damages the records of clients on the real log, and checks that the cluster repairs them (`sim/README.md`, "Damage").
+ */
+export class DamageInjector {
+  readonly totals = new EventCounters()
+  readonly #context: DamageContext
+  /** The cold keys that were written exactly once. */
+  readonly #cold = new Set<string>()
+  /** The records that were damaged on every replica, by `keyOf`. */
+  readonly #destroyed = new Map<string, Uint8Array>()
+  /** With `hasOneVoter`: the damaged records that clients may overwrite, by `keyOf`. */
+  readonly #replayed = new Map<string, Uint8Array>()
+  /** Keys that have a different value on every node. */
+  readonly #disputed = new Set<string>()
+  /** The keys that were damaged on any replica, and whether further damage to each is forbidden. */
+  readonly #corrupted = new Map<string, boolean>()
+  /** Nodes that have had a forged value, on which the majority disagrees with them. */
+  readonly #outvoted = new Set<string>()
+  /**
+   * Nodes that may need a resync: clients may overwrite their damaged value on all other nodes before a log entry needs
+   * it here.
+   */
+  readonly #mayNeedResync = new Set<string>()
+  readonly #isUsed: boolean
+  /** The time at which the check of the latest snapshot installation is due, in µs. */
+  #checkDueUs = 0
+  /** When each replica last began to install a snapshot. */
+  readonly #installedAtUs = new Map<string, number>()
+
+  constructor(context: DamageContext) {
+    this.#context = context
+    this.#isUsed = hasDamage(context.scenario)
+    const harmsOtherwise = context.scenario.steps.some(
+      ({ action }) => action.do === 'disk' && action.fault === 'bit-rot-data'
+    )
+    context.world.onValueLost = (key) => {
+      this.totals.add('damage: responses that a value is lost')
+      if (!harmsOtherwise && ![...this.#destroyed.keys()].some((each) => new RegExp(`${each}\\b`).test(key)))
+        context.violate('nothing-lost', `a client is told that ${key} is lost, but a good copy was left`)
+    }
+    if (!this.#isUsed) return
+    const hidesSizes = maySizesDiffer(context.scenario)
+    // A hole (the marker of a lost value) counts as the original value, so that the other invariants need not know
+    // about losses.
+    const asWritten = (key: Uint8Array, value: Uint8Array): Uint8Array => {
+      if (!isDataKey(key)) return hidesSizes ? withoutSize(key, value) : value
+      if (!isHole(value)) return value
+      const destroyed = this.#destroyed.get(keyOf(key)) ?? this.#replayed.get(keyOf(key))
+      if (destroyed === undefined)
+        context.violate('nothing-lost', `${describeKey(key)} is stored as a hole, but a good copy was left`)
+      return destroyed ?? value
+    }
+    context.observer.asWritten = asWritten
+    for (const { disk } of context.world.nodes.values()) if (disk instanceof SegmentDisk) disk.asWritten = asWritten
+  }
+
+  /** Sets keys that no client reads or writes before the final checks. */
+  writeColdKeys(count: number, random: Prng): void {
+    const { world } = this.#context
+    const write = (key: string, attempt: number): void => {
+      const running = world.running()
+      const again = (): void => {
+        world.events.after(POLL_MS * 1000, () => {
+          if (attempt < TRIES_MAX) write(key, attempt + 1)
+        })
+      }
+      if (running.length === 0) return again()
+      this.#send(pick(random, running), 'set', key, `${key}.${attempt}`, (response) => {
+        if (response?.kind !== 'set') again()
+        else if (attempt === 0) this.#cold.add(key)
+      })
+    }
+    for (let at = 0; at < count; at++) write(`${COLD_PREFIX}${at}`, 0)
+  }
+
+  #send(
+    node: VirtualNode,
+    kind: Request['kind'],
+    key: string,
+    value: string | undefined,
+    over: (response: KvResponse | undefined) => void
+  ): void {
+    const request = { kind, key, value, through: node.name, timeoutUs: 3_000_000, consistency: 'linearizable' } as const
+    this.#context.clients.send(node, request, over)
+  }
+
+  /** Executes a `damage` step. Does nothing if the node has no record that can take this damage within the rules. */
+  execute({ kind, key }: DamageAction, node: VirtualNode, random: Prng, note: (text: string) => void): void {
+    const replicas = [...this.#context.world.nodes.values()].flatMap(readDiskState)
+    const own = replicas.find((replica) => replica.node === node)
+    if (own === undefined) return
+    const needsCold = !DETECTABLE_CORRUPTIONS.some((each) => each === kind)
+    const needsLarge = !needsCold && kind !== 'record-bit'
+    const candidates = [...own.records.values()].filter(
+      (record) =>
+        (!needsLarge || own.disk.isInSegment(record.key)) &&
+        (key === undefined ? !needsCold || this.#cold.has(keyOf(record.key)) : key === keyOf(record.key))
+    )
+    const done = random
+      .shuffle(candidates)
+      .slice(0, TRIES_MAX)
+      .filter((record) => own.disk.badRecords(singleKeyRange(record.key)).length === 0)
+      .find((record) => {
+        if (kind === 'every-replica') return this.#destroy(replicas, record, random)
+        if (kind === 'no-majority') return this.#dispute(replicas, own, record, random)
+        return this.#corrupt(replicas, own, kind, record, random)
+      })
+    this.totals.add(done === undefined ? 'damage: steps skipped' : `damage: ${kind}`)
+    if (done !== undefined) note(`${kind} on ${node.name}: ${describeKey(done.key)}`)
+    else if (key !== undefined) this.#context.violate('expectation', `${key} cannot take ${kind} on ${node.name}`)
+  }
+
+  #corrupt(
+    replicas: readonly DiskState[],
+    own: DiskState,
+    harm: CorruptionKind,
+    record: DiskEntry,
+    random: Prng
+  ): boolean {
+    const { name } = own.node
+    const isForged = isForgery(harm)
+    const keepersOf = (victim: DiskEntry): DiskState[] =>
+      replicas.filter((replica) => replica !== own && this.#keeps(replica, victim))
+    const isAllowed = (victim: DiskEntry): boolean => {
+      const key = keyOf(victim.key)
+      // Without a head or a checksum, the last good replica is of use only if its node is not behind the logs.
+      const keepersMin = !own.disk.hasOnlyKey(victim.key) ? 1 : mayMove(this.#context.scenario) ? Infinity : 2
+      if (!isForged) return this.#corrupted.get(key) !== true && keepersOf(victim).length >= keepersMin
+      const honest = keepersOf(victim).filter(({ node }) => !this.#outvoted.has(node.name))
+      const holders = replicas.filter(({ records }) => records.has(nameOf(victim.key)))
+      return !this.#corrupted.has(key) && 2 * honest.length > holders.length
+    }
+    const sparesLogs = !isForged && needsCompleteLogs(this.#context.scenario)
+    const victims = tryCorrupt(own, harm, record, random, isAllowed, sparesLogs)?.victims
+    if (victims === undefined) return false
+    for (const victim of victims) {
+      this.#corrupted.set(keyOf(victim.key), isForged)
+      if (!keyOf(victim.key).startsWith(COLD_PREFIX)) {
+        this.#mayNeedResync.add(name)
+        if (hasOneVoter(this.#context.scenario)) this.#replayed.set(keyOf(victim.key), victim.value)
+      }
+      if (keepersOf(victim).length === 1) this.totals.add('damage: values with one good copy left')
+    }
+    if (isForged) this.#outvoted.add(name)
+    this.totals.add('damage: records hit', victims.length)
+    return true
+  }
+
+  /**
+   * Whether a replica has this value or a later one, and is not being removed. The cluster verifies the remaining
+   * replicas once a removal is due, so it cannot know of damage that comes after that.
+   */
+  #keeps({ node, disk, records }: DiskState, record: DiskEntry): boolean {
+    const own = records.get(nameOf(record.key))
+    if (
+      own === undefined ||
+      revisionOf(own) < revisionOf(record) ||
+      disk.badRecords(singleKeyRange(own.key)).length > 0
+    )
+      return false
+    const { bucket } = parseDataKey(record.key)
+    const placements = this.#context.world
+      .running()
+      .flatMap(({ driver }) => driver?.map()?.partitions ?? [])
+      .filter(({ buckets }) => buckets.first <= bucket && bucket <= buckets.last)
+    return placements.length > 0 && placements.every(({ replicas }) => replicas.includes(node.name))
+  }
+
+  #destroy(replicas: readonly DiskState[], record: DiskEntry, random: Prng): boolean {
+    const harms: CorruptionKind[] = ['value-bit', 'value-zeros', 'record-bit']
+    const isDone = this.#corruptEach(replicas, record, random, (disk, key) =>
+      disk.isInSegment(key) ? pick(random, harms) : 'record-bit'
+    )
+    if (isDone) this.#destroyed.set(keyOf(record.key), record.value)
+    return isDone
+  }
+
+  #dispute(replicas: readonly DiskState[], own: DiskState, record: DiskEntry, random: Prng): boolean {
+    const others = replicas.filter((replica) => replica !== own)
+    const isEverywhere = replicas.every(({ records }) => records.has(nameOf(record.key)))
+    const isDone =
+      isEverywhere && this.#outvoted.size === 0 && this.#corruptEach(others, record, random, () => 'other-value')
+    if (isDone) this.#disputed.add(keyOf(record.key))
+    return isDone
+  }
+
+  /** Corrupts exactly this record, either on all of these replicas that have it or on none. */
+  #corruptEach(
+    replicas: readonly DiskState[],
+    record: DiskEntry,
+    random: Prng,
+    harmFor: (disk: SegmentDisk, key: Uint8Array) => CorruptionKind
+  ): boolean {
+    if (this.#corrupted.has(keyOf(record.key))) return false
+    const sparesLogs = needsCompleteLogs(this.#context.scenario)
+    const outcomes = replicas.flatMap((replica) => {
+      const own = replica.records.get(nameOf(record.key))
+      if (own === undefined) return []
+      return [tryCorrupt(replica, harmFor(replica.disk, own.key), own, random, (hit) => hit === own, sparesLogs)]
+    })
+    const isDone = outcomes.length > 0 && !outcomes.includes(undefined)
+    if (isDone) this.#corrupted.set(keyOf(record.key), true)
+    else for (const outcome of outcomes) outcome?.undo()
+    return isDone
+  }
+
+  /**
+   * A node begins to install a snapshot. If no replica ever moves, it must have been outvoted, be behind the logs, or
+   * have had damage that a repair by value may not fix.
+   */
+  installing(name: string, partition: number): void {
+    const { scenario, observer, world } = this.#context
+    if (!this.#isUsed || partition === SYSTEM_PARTITION) return
+    this.totals.add('damage: snapshots installed')
+    if (mayMove(scenario) || this.#outvoted.has(name) || this.#mayNeedResync.has(name)) return
+    // A master resends a snapshot whose response was lost in a crash (seed 10050).
+    const replica = `${name} ${partition}`
+    const isRepeated = world.events.nowUs < (this.#installedAtUs.get(replica) ?? -Infinity) + LOG_DROP_US
+    this.#installedAtUs.set(replica, world.events.nowUs)
+    if (isRepeated) return
+    const { commitIndex } = observer.logOf(name, partition)
+    this.#checkDueUs = world.events.nowUs + LOG_DROP_US
+    world.events.after(LOG_DROP_US, () => {
+      const others = [...world.nodes.keys()].filter((other) => other !== name)
+      if (others.every((other) => observer.logOf(other, partition).base <= commitIndex))
+        this.#context.violate(
+          'needless-resync',
+          `its replica of partition ${partition} was replaced without need`,
+          name
+        )
+    })
+  }
+
+  /**
+   * Waits for the repairs before any client reads the cold keys. Then checks the keys that the cluster cannot heal, and
+   * overwrites them. To be called when the faults have ended.
+   */
+  async settle(lost: ReadonlySet<string>): Promise<void> {
+    if (!this.#isUsed) return
+    const { world, violate } = this.#context
+    const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
+    const unhealable = [...this.#destroyed.keys(), ...this.#disputed]
+    const isRepaired = await this.#settles(() => {
+      // Healing may have started a node just now. Its disk counts too.
+      const starting = [...world.nodes.values()].find((node) => node.isUp && node.driver === undefined)
+      if (starting !== undefined) return `${starting.name} is still starting`
+      const mistaken = present().find(
+        ({ driver }) => (driver?.status().integrity.lostValues ?? 0) > this.#destroyed.size
+      )
+      if (mistaken === undefined) return findUnrepaired(present(), unhealable)
+      violate('nothing-lost', 'it reports a lost value, but a good copy was left', mistaken.name)
+      return undefined
+    })
+    if (!isRepaired) return
+    await this.#settles(() => findFalseTolerance(present(), unhealable), POLL_MS, 'status')
+    // Wait, so that a wrong scrub verdict has time to overwrite data and be detected.
+    if (this.#disputed.size > 0) await world.run(LOG_DROP_US / 1000)
+    for (const key of this.#disputed) {
+      if (!present().some((node) => hasBad(node, key)))
+        violate('needless-resync', `${key} was overwritten, although no majority had the same value`)
+    }
+    for (const [at, key] of unhealable.entries()) {
+      if (this.#destroyed.has(key))
+        for (const { name } of present()) await this.#retry(() => world.node(name), 'get', key)
+      await this.#retry(() => present()[0], this.#destroyed.has(key) && at % 2 === 1 ? 'delete' : 'set', key)
+    }
+    await this.#settles(() => findUnrepaired(present(), []) ?? openDamage(present()))
+    await world.run(Math.max(0, this.#checkDueUs - world.events.nowUs) / 1000)
+  }
+
+  /** Retries a request until it succeeds, or a get is told that the value is lost. The history checks the rest. */
+  async #retry(through: () => VirtualNode | undefined, kind: Request['kind'], key: string): Promise<void> {
+    let violation: string | undefined = `${kind} ${key} got no response`
+    let attempt = 0
+    let isOpen = false
+    await this.#settles(() => {
+      const node = through()
+      if (violation === undefined || isOpen) return violation
+      if (node?.driver === undefined) return kind === 'get' ? undefined : violation
+      isOpen = true
+      this.#send(node, kind, key, kind === 'set' ? `healed.${attempt++}` : undefined, (response) => {
+        isOpen = false
+        const code = response?.kind === 'failed' ? response.detail.code : undefined
+        const isOver = response !== undefined && (code === undefined || (kind === 'get' && code === 'value_lost'))
+        violation = isOver ? undefined : `${kind} ${key} through ${node.name} gives ${JSON.stringify(response)}`
+      })
+      return violation
+    }, 20)
+  }
+
+  async #settles(
+    findViolation: () => string | undefined,
+    pollMs = POLL_MS,
+    promise = 'damage-healed'
+  ): Promise<boolean> {
+    for (let waitedMs = 0; ; waitedMs += pollMs) {
+      const found = findViolation()
+      if (found === undefined) return true
+      if (waitedMs >= REPAIR_MS) {
+        this.#context.violate(promise, `${REPAIR_MS / 1000} s after healing, ${found}`)
+        return false
+      }
+      await this.#context.world.run(pollMs)
+    }
+  }
+}
+
+function readDiskState(node: VirtualNode): DiskState[] {
+  const { disk } = node
+  if (!(disk instanceof SegmentDisk) || node.isGone || node.hasDeparted) return []
+  const replicas = readReplicas(node, 0, () => false)
+  const records = new Map(replicas.flatMap((each) => each.records).map((record) => [nameOf(record.key), record]))
+  const appliedIndexes = new Map(replicas.map(({ partition, index }) => [partition, index]))
+  return [{ node, disk, records, appliedIndexes }]
+}
+
+/**
+ * Corrupts a record, and undoes that if it affects a record that is not allowed. Allowed are the values of complete
+ * replicas for which `isAllowed` is true and, unless `sparesLogs`, log entries that the stored state contains.
+ */
+function tryCorrupt(
+  { disk, records, appliedIndexes }: DiskState,
+  harm: CorruptionKind,
+  { key }: DiskEntry,
+  random: Prng,
+  isAllowed: (victim: DiskEntry) => boolean,
+  sparesLogs: boolean
+): { readonly victims: readonly DiskEntry[]; readonly undo: () => void } | undefined {
+  const bad = new Set(disk.badRecords().map((record) => idOf(record.key)))
+  const undo = disk.harm(harm, key, random)
+  if (undo === undefined) return undefined
+  const hit = disk.badRecords().filter((record) => !bad.has(idOf(record.key)))
+  const victims = hit.flatMap((record) => {
+    const own = isDataKey(record.key) ? records.get(nameOf(record.key)) : undefined
+    return own !== undefined && idOf(own.key) === idOf(record.key) ? own : []
+  })
+  const appliedCount = hit.filter((record) => {
+    const span = logRecordSpan(record)
+    return !sparesLogs && span !== undefined && span.last <= (appliedIndexes.get(span.partition) ?? 0)
+  }).length
+  if (victims.length > 0 && victims.length + appliedCount === hit.length && victims.every(isAllowed))
+    return { victims, undo }
+  undo()
+  return undefined
+}
+
+const badRecordsOf = ({ disk }: VirtualNode): DiskEntry[] =>
+  disk instanceof SegmentDisk ? disk.badRecords().filter(({ key }) => isDataKey(key)) : []
+
+const hasBad = (node: VirtualNode, key: string): boolean =>
+  badRecordsOf(node).some((record) => keyOf(record.key) === key)
+
+function findUnrepaired(nodes: readonly VirtualNode[], except: readonly string[]): string | undefined {
+  for (const node of nodes) {
+    const record = badRecordsOf(node).find(({ key }) => !except.includes(keyOf(key)))
+    if (record !== undefined) return `${describeKey(record.key)} is still damaged on ${node.name}`
+  }
+  return undefined
+}
+
+function openDamage(nodes: readonly VirtualNode[]): string | undefined {
+  for (const { name, driver } of nodes) {
+    const { damagedBuckets = 0, differingBuckets = 0, lostValues = 0 } = driver?.status().integrity ?? {}
+    if (damagedBuckets + differingBuckets + lostValues > 0)
+      return `all is repaired, but ${name} reports ${JSON.stringify({ damagedBuckets, differingBuckets, lostValues })}`
+  }
+  return undefined
+}
+
+/**
+ * Finds a node that reports that a node failure is tolerated, although one of these keys has fewer than two good
+ * replicas.
+ */
+function findFalseTolerance(nodes: readonly VirtualNode[], keys: readonly string[]): string | undefined {
+  const key = keys.find((each) => nodes.filter((node) => hasBad(node, each)).length >= 2)
+  const node = nodes.find(({ driver }) => (driver?.status().failureTolerance ?? 0) > 0)
+  return key === undefined || node === undefined
+    ? undefined
+    : `${node.name} counts the bad replicas of ${key} as intact`
+}
+
+const pick = <Item>(random: Prng, items: readonly Item[]): Item => items[random.below(items.length)] as Item

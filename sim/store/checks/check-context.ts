@@ -1,0 +1,19 @@
+import type { STORE_GUARANTEES } from '../../invariants/names.js'
+import type { StoreModel } from '../model/model.js'
+import type { EventCounters } from '../event-counters.js'
+import type { ReadFloorTracker } from './read-floor-tracker.js'
+
+export type StoreGuarantee = keyof typeof STORE_GUARANTEES
+
+/** Reports that a guarantee of the store was violated at a virtual time, in µs. */
+export type Report = (guarantee: StoreGuarantee, atUs: number, text: string) => void
+
+/** The context shared by all checks of responses. */
+export interface CheckContext {
+  readonly model: StoreModel
+  readonly floors: ReadFloorTracker
+  readonly report: Report
+  readonly totals: EventCounters
+  /** Whether a request that was sent at `calledUs` must no longer see a key with this expiry time, by the true time. */
+  readonly isOverdue: (request: 'read' | 'scan', expiresAtMs: number | undefined, calledUs: number) => boolean
+}

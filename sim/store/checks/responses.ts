@@ -1,0 +1,60 @@
+import type { Call, RecordingStoreClient } from '../clients.js'
+import type { ReadExport } from '../workloads/backups.js'
+import type { Scan } from '../workloads/scans.js'
+import { isReadOnly } from '../../../protocols/kv/index.js'
+import { checkExport, checkRestore } from './backups.js'
+import { checkBlocks } from './blocks.js'
+import type { CheckContext } from './check-context.js'
+import { ReadFloorTracker } from './read-floor-tracker.js'
+import { checkPrograms, checkUnlogged, checkWatched, isUnlogged } from './programs.js'
+import { checkRead } from './reads.js'
+import { checkCount, checkPage, checkScan } from './scans.js'
+import { checkPrefixCleared, checkWrites } from './writes.js'
+import type { Placed } from './writes.js'
+
+/**
+ * Checks all responses against the model in time order, because each response limits how old a state later requests may
+ * see.
+ */
+export function checkResponses(
+  given: Omit<CheckContext, 'floors'>,
+  clients: RecordingStoreClient,
+  scans: readonly Scan[],
+  readExports: readonly ReadExport[] = []
+): Placed {
+  const checkContext: CheckContext = { ...given, floors: new ReadFloorTracker() }
+  const checks: Array<{ readonly call: Call; readonly check: () => void }> = []
+  const add = <Some extends Call>(
+    calls: readonly Some[],
+    check: (checkContext: CheckContext, call: Some) => void
+  ): void => {
+    for (const call of calls)
+      if (call.response !== undefined)
+        checks.push({
+          call,
+          check: () => {
+            check(checkContext, call)
+          }
+        })
+  }
+  const placed = checkWrites(checkContext, clients)
+  checkBlocks(checkContext, clients.blocks, placed)
+  checkPrograms(checkContext, clients.programs, placed)
+  checkWatched(checkContext)
+  add([...placed.keys()], ({ floors }, call) => {
+    for (const { bucket, step } of placed.get(call) ?? []) floors.raise(bucket, step, call.returnedUs)
+  })
+  add(
+    clients.transactions.filter(({ request }) => isReadOnly(request)),
+    checkRead
+  )
+  add(clients.programs.filter(isUnlogged), checkUnlogged)
+  add(clients.pages, checkPage)
+  add(clients.counts, checkCount)
+  add(clients.clears, checkPrefixCleared)
+  for (const { check } of checks.sort((a, b) => a.call.returnedUs - b.call.returnedUs)) check()
+  for (const scan of scans) checkScan(checkContext, scan)
+  for (const exported of readExports) checkExport(checkContext, exported)
+  for (const exported of readExports) checkRestore(checkContext, exported)
+  return placed
+}

@@ -1,0 +1,135 @@
+import { Prng } from '../../../src/base/index.js'
+import type { StoreOptions } from '../../../src/ports/index.js'
+import type { Transaction } from '../../../protocols/kv/index.js'
+import { padValue } from '../../scenario/index.js'
+import type { StoreLoad } from '../../scenario/scenario.js'
+import type { VirtualNode, World } from '../../world/world.js'
+import type { RecordingStoreClient, TransactionCall } from '../clients.js'
+import type { EventCounters } from '../event-counters.js'
+
+/** The context shared by all workloads of a run. */
+export interface WorkloadContext {
+  readonly world: World
+  readonly seed: string
+  readonly load: StoreLoad
+  /** See `SegmentSetup`. */
+  readonly paddedOneIn: number
+  readonly clients: RecordingStoreClient
+  readonly totals: EventCounters
+  /** Set when the faults end. Clients then finish what they have begun, and begin nothing new. */
+  isClosing: boolean
+  /** Number of clients with an operation in progress that they must finish. */
+  busyCount: number
+}
+
+/** How long a client waits before it looks again for a node that takes requests, in µs. */
+const RETRY_US = 50_000
+
+/**
+ * One simulated client. It has random numbers of its own, so that leaving out one workload does not change what the
+ * others draw.
+ */
+export class SimulatedClient {
+  readonly stage: WorkloadContext
+  readonly name: string
+  readonly random: Prng
+  #uniqueCount = 0
+
+  constructor(stage: WorkloadContext, name: string) {
+    this.stage = stage
+    this.name = name
+    this.random = new Prng(`${stage.seed}/store/${name}`)
+  }
+
+  pick<Item>(items: readonly Item[]): Item {
+    return items[this.random.below(items.length)] as Item
+  }
+
+  /** A text that occurs only once in the run. */
+  unique(): string {
+    return `${this.name}.${this.#uniqueCount++}`
+  }
+
+  /** Like `unique`, but long if the scenario pads values. */
+  uniqueValue(): string {
+    return padValue(this.unique(), this.stage.paddedOneIn)
+  }
+
+  /** Some timeouts are very short, so that outcomes are unknown even without a fault. */
+  options(): StoreOptions {
+    const { timeoutUsMin, timeoutUsMax } = this.stage.load
+    const isHasty = !this.stage.isClosing && this.random.chance(1, 20)
+    return {
+      timeoutMs: isHasty ? this.random.between(1, 3) : Math.ceil(this.random.between(timeoutUsMin, timeoutUsMax) / 1000)
+    }
+  }
+
+  /** Calls `next` after a random time, which is `meanUs` on average. */
+  after(meanUs: number, next: () => void): void {
+    this.stage.world.events.after(this.random.between(1, 2 * Math.ceil(meanUs)), next)
+  }
+
+  /**
+   * Calls `step` again and again until the run is closing, with `share` of the load's rate. It does not wait for
+   * responses.
+   */
+  keepSending(share: number, step: () => void): void {
+    this.loop(share, (again) => {
+      step()
+      again()
+    })
+  }
+
+  /** Like `keepSending`, but the pause before the next round begins only when `round` calls `again`. */
+  loop(share: number, round: (again: () => void) => void): void {
+    const { stage } = this
+    if (stage.load.operationsPerSecond <= 0) return
+    this.after(1_000_000 / (share * stage.load.operationsPerSecond), () => {
+      if (stage.isClosing) return
+      stage.busyCount++
+      round(() => {
+        stage.busyCount--
+        this.loop(share, round)
+      })
+    })
+  }
+
+  /**
+   * Calls `use` with a random node that takes requests, as soon as there is one. It is not the node `avoided`, unless
+   * there is no other.
+   */
+  withNode(use: (node: VirtualNode) => void, avoided?: string): void {
+    const { world } = this.stage
+    const open = [...world.running(), ...world.withoutReplicas].filter((node) => node.isOpen)
+    const others = open.filter(({ name }) => name !== avoided)
+    if (open.length > 0) use(this.pick(others.length > 0 ? others : open))
+    else
+      world.events.after(RETRY_US, () => {
+        this.withNode(use, avoided)
+      })
+  }
+
+  transact(transaction: Transaction, over: (call: TransactionCall) => void, avoided?: string): void {
+    this.withNode((node) => {
+      this.stage.clients.transact(node, transaction, this.options(), over)
+    }, avoided)
+  }
+
+  /**
+   * Retries a transaction through different nodes until it has a result. The transaction must only read, or have an
+   * idempotency key.
+   */
+  transactWithRetry(transaction: Transaction, over: (call: TransactionCall) => void, avoided?: string): void {
+    this.transact(
+      transaction,
+      (call) => {
+        if (call.response !== undefined && call.response.kind !== 'failed') over(call)
+        else
+          this.after(RETRY_US, () => {
+            this.transactWithRetry(transaction, over, call.through)
+          })
+      },
+      avoided
+    )
+  }
+}

@@ -1,0 +1,152 @@
+/** What `backup`, `restore`, `verify`, `import` and `export` share. Their work is done in `src/client`. */
+import { messageOf } from '../../base/index.js'
+import { BackupError, BackupFileManager } from '../../client/backup/index.js'
+import type { ProgressObserver } from '../../client/backup/index.js'
+import { GoKeyDbError, TIMEOUT_MS_MAX } from '../../client/database/index.js'
+import { NodePool } from '../../client/http/index.js'
+import { ADDRESS_ADVICE, ANY_NODE_FLAGS, localUrls, readUrls } from '../asking/addresses.js'
+import { TIMEOUT_MS_MIN } from './data-command.js'
+import { EXIT } from './exit-codes.js'
+import { sanitizeText } from '../output/escapes.js'
+import { CommandStreams } from '../output/command-streams.js'
+import type { Stdio } from '../output/command-streams.js'
+import { Terminal } from '../output/terminal.js'
+import { barText, countText, formatDuration, formatSize } from '../output/text.js'
+import type { ArgumentReader } from '../parsing/argument-reader.js'
+import type { Context } from '../parsing/command.js'
+import type { Flags } from '../parsing/flag.js'
+
+/** How often the progress is shown, in ms: redrawn at a terminal, and as a line of its own in a log. */
+const REDRAW_EVERY_MS = 100
+const LINE_EVERY_MS = 10_000
+/** No rate is shown before this many ms, because it would be unreliable. */
+const RATE_AFTER_MS = 500
+/** A backup or a restore is long and runs unattended, so it waits for a node to restart. */
+const TIMEOUT_MS_DEFAULT = 60_000
+
+/** The flags of `backup` and `restore`. `readCluster` reads them. */
+export const CLUSTER_FLAGS = {
+  ...ANY_NODE_FLAGS,
+  timeout: { value: 'TIME', help: `for how long a request is tried while nodes fail (${TIMEOUT_MS_DEFAULT / 1000}s)` }
+} as const satisfies Flags
+
+interface ClusterAddress {
+  /** Empty for the cluster on this machine. */
+  readonly urls: readonly string[]
+  readonly timeoutMs: number
+}
+
+export const readCluster = (args: ArgumentReader): ClusterAddress => ({
+  urls: readUrls(args),
+  timeoutMs: args.ms('timeout', TIMEOUT_MS_MIN, TIMEOUT_MS_MAX) ?? TIMEOUT_MS_DEFAULT
+})
+
+/** The files that the words name. @param dash what `-` stands for */
+export function readPaths(args: ArgumentReader, dash: 'stdin' | 'stdout'): readonly string[] {
+  const { command, words, usage } = args
+  if (words.length === 0 || words.includes(''))
+    args.reject(command, `needs the name of a file, or - for ${dash}; ${usage}`)
+  if (dash === 'stdin' && words.filter((word) => word === '-').length > 1)
+    args.reject('-', 'stdin can be read only once')
+  return words
+}
+
+/**
+ * Rejects `-` if it refers to a terminal.
+ * @param stream the stream that `-` stands for
+ * @throws {BackupError}
+ */
+export function rejectTerminal(paths: readonly string[], stream: { readonly isTTY?: boolean }): void {
+  if (paths.includes('-') && stream.isTTY === true)
+    throw new BackupError('a backup is not text, and - is a terminal here; name a file, or use a pipe')
+}
+
+/** The files, connections and progress display of one backup, restore, verify, import or export. */
+export class BackupCommandRunner {
+  readonly streams: CommandStreams
+  readonly files: BackupFileManager
+  readonly progress: ProgressReporter
+  readonly #context: Context
+  readonly #startMs = performance.now()
+  #nodes: NodePool | undefined
+
+  constructor(context: Context) {
+    this.#context = context
+    this.streams = new CommandStreams(context.stdio)
+    this.files = new BackupFileManager(context.stdio.stdin)
+    this.progress = new ProgressReporter(context.stdio.stderr)
+  }
+
+  /** The time since the start: `in 1.5 s`. */
+  get took(): string {
+    return `in ${((performance.now() - this.#startMs) / 1000).toFixed(1)} s`
+  }
+
+  async connect({ urls, timeoutMs }: ClusterAddress): Promise<NodePool> {
+    const { token, certificate } = await this.#context.getCredentials()
+    this.#nodes = new NodePool({ urls: urls.length > 0 ? urls : localUrls(), timeoutMs, token, certificate })
+    return this.#nodes
+  }
+
+  say(line: string, stream: 'stdout' | 'stderr' = 'stdout'): void {
+    this.progress.clear()
+    this.#context.stdio[stream].write(`${sanitizeText(line)}\n`)
+  }
+
+  /** @returns the exit code: that of `work` or 0, 1 if nothing was changed, or 5 if a restore has stopped halfway */
+  async perform(work: (run: BackupCommandRunner) => Promise<number | void>): Promise<number> {
+    try {
+      return (await work(this)) ?? EXIT.done
+    } catch (error) {
+      const advice = error instanceof GoKeyDbError && error.code === 'unreachable' ? ADDRESS_ADVICE : ''
+      this.say(`${messageOf(error)}${advice}`, 'stderr')
+      return error instanceof BackupError && error.hasChangedCluster ? EXIT.unknown : EXIT.failed
+    } finally {
+      this.#nodes?.close()
+      await this.files.close()
+    }
+  }
+}
+
+/** Shows the progress on stderr. */
+class ProgressReporter implements ProgressObserver {
+  readonly #terminal: Terminal
+  #shownAtMs: number
+  /** The first report of the present step, from which its rate is measured. */
+  #first = { step: '', done: 0, atMs: 0 }
+
+  constructor(stderr: Stdio['stderr']) {
+    this.#terminal = new Terminal(stderr)
+    this.#shownAtMs = this.#terminal.redraw === undefined ? this.#terminal.nowMs() : -Infinity
+  }
+
+  progress(step: string, done: number, total: number, unit: 'keys' | 'elements' | 'bytes'): void {
+    const { redraw, say, nowMs } = this.#terminal
+    if (step !== this.#first.step) this.#first = { step, done, atMs: nowMs() }
+    if (nowMs() < this.#shownAtMs + (redraw === undefined ? LINE_EVERY_MS : REDRAW_EVERY_MS)) return
+    this.#shownAtMs = nowMs()
+    const share = Math.min(1, done / Math.max(1, total))
+    const elapsedMs = nowMs() - this.#first.atMs
+    const perSecond = elapsedMs < RATE_AFTER_MS ? 0 : Math.round((1000 * (done - this.#first.done)) / elapsedMs)
+    const isKnown = total !== Infinity
+    const parts = [
+      isKnown && `${Math.floor(100 * share)} %`,
+      step,
+      unit === 'bytes' ? formatSize(done) : countText(done, unit.slice(0, -1)),
+      perSecond > 0 && `${unit === 'bytes' ? formatSize(perSecond) : perSecond}/s`,
+      perSecond > 0 && isKnown && `${formatDuration((1000 * Math.max(0, total - done)) / perSecond)} left`
+    ]
+    const text = sanitizeText(parts.filter((part) => part !== false).join(', '))
+    if (redraw === undefined) say(text)
+    else redraw(isKnown ? `${barText(share)} ${text}` : text)
+  }
+
+  note(sentence: string): void {
+    this.#terminal.say(sanitizeText(sentence))
+  }
+
+  /** Removes the bar, so that the next output takes its line. */
+  clear(): void {
+    this.#terminal.redraw?.('')
+  }
+}

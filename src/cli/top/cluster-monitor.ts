@@ -1,0 +1,129 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { messageOf } from '../../base/index.js'
+import { parseError, isObject, parseObject, ServerEventParser } from '../../client/http/index.js'
+import type { Activity, Json, Overview } from '../../overview/index.js'
+import { otherUrls } from '../asking/cluster-client.js'
+import { readResponse, NodeClient, parseRejection } from '../asking/node-client.js'
+import type { NodeResponse, ClientCredentials } from '../asking/node-client.js'
+import { isHealth } from '../commands/check.js'
+import { isPlan, isInProgress } from '../output/plan.js'
+import type { DashboardState } from './frame.js'
+
+/** A node sends data every second. After this many ms without any, it counts as frozen or isolated. */
+const SILENCE_MS_MAX = 4000
+const FIGURES_EVERY_MS = 1000
+/** The pause in ms before the next node is tried. */
+const RETRY_MS = 250
+
+const isOverview = (body: unknown): body is Json<Overview> =>
+  isObject(body) && isHealth(body['health']) && Array.isArray(body['members']) && Array.isArray(body['partitions'])
+const isActivity = (body: unknown): body is Json<Activity> =>
+  isObject(body) &&
+  isObject(body['total']) &&
+  ['nodes', 'hotKeys', 'slowKeys', 'hotPartitions', 'slowPartitions'].every((name) => Array.isArray(body[name]))
+
+const toError = ({ status, body }: NodeResponse, node: NodeClient): Error =>
+  parseRejection(body) ?? node.unexpectedResponse(status)
+
+/** Keeps the state of `gokeydb top` up to date, through any member that responds. */
+export class ClusterMonitor {
+  dashboard: DashboardState
+  readonly #firstUrl: string
+  readonly #credentials: ClientCredentials
+  #node: NodeClient
+  #onChange: () => void = () => {}
+
+  constructor(url: string, credentials: ClientCredentials) {
+    this.#firstUrl = url
+    this.#credentials = credentials
+    this.#node = new NodeClient(url, 'top', [], credentials)
+    this.dashboard = { url, overview: undefined, activity: 'not polled yet', plan: undefined, staleReason: undefined }
+  }
+
+  /** Fetches the state once. @throws {Error} if the node does not respond, or rejects the request */
+  async fetchOnce(): Promise<void> {
+    const response = await this.#node.request('/v1/overview')
+    if (response.status !== 200 || !isOverview(response.body)) throw toError(response, this.#node)
+    this.#update({ overview: response.body })
+    await this.#readActivity()
+  }
+
+  /** Follows the cluster until the process ends. */
+  async follow(changed: () => void): Promise<never> {
+    this.#onChange = changed
+    return await Promise.race([this.#followOverview(), this.#pollActivity()])
+  }
+
+  #update(change: Partial<DashboardState>): void {
+    this.dashboard = { ...this.dashboard, ...change }
+    this.#onChange()
+  }
+
+  async #followOverview(): Promise<never> {
+    for (;;) {
+      const { url } = this.#node
+      const reason = await this.#readEvents().catch(messageOf)
+      if (reason === undefined) continue
+      this.#update({ staleReason: `${url}: ${reason.replace(`${url}: `, '')}`, activity: 'no node responds' })
+      const urls = [...new Set([this.#firstUrl, ...otherUrls(this.dashboard.overview?.members ?? [], this.#firstUrl)])]
+      this.#node = new NodeClient(urls[(urls.indexOf(url) + 1) % urls.length] as string, 'top', [], this.#credentials)
+      await sleep(RETRY_MS)
+    }
+  }
+
+  /**
+   * @returns why the stream has ended. Undefined if only its credential has expired: a signature lasts a minute, and
+   * the next request has a new one
+   */
+  async #readEvents(): Promise<string | undefined> {
+    const node = this.#node
+    const abort = new AbortController()
+    const watchdog = setTimeout(() => {
+      abort.abort()
+    }, SILENCE_MS_MAX)
+    try {
+      const response = await node.open('/v1/overview', { accept: 'text/event-stream' }, abort.signal)
+      if (response.status !== 200) throw toError(await readResponse(response), node)
+      const parser = new ServerEventParser()
+      const decoder = new TextDecoder()
+      for await (const chunk of response.body) {
+        watchdog.refresh()
+        const events = parser.push(decoder.decode(chunk, { stream: true }))
+        const overview = parseObject(events.findLast(({ name }) => name === 'message')?.data ?? '')
+        if (isOverview(overview)) this.#update({ url: node.url, overview, staleReason: undefined })
+        if (events.some(({ name, data }) => name === 'ended' && parseError(parseObject(data))?.code === 'unauthorized'))
+          return undefined
+      }
+      return 'it has ended the stream'
+    } catch (error) {
+      throw abort.signal.aborted ? new Error(`silent for ${SILENCE_MS_MAX / 1000} s`) : error
+    } finally {
+      clearTimeout(watchdog)
+      abort.abort()
+    }
+  }
+
+  async #pollActivity(): Promise<never> {
+    for (;;) {
+      await sleep(FIGURES_EVERY_MS)
+      if (this.dashboard.staleReason === undefined) await this.#readActivity()
+    }
+  }
+
+  async #readActivity(): Promise<void> {
+    const node = this.#node
+    const state = this.dashboard.overview?.plan?.state
+    const [activity, plan] = await Promise.all([
+      node
+        .request('/v1/activity', 'GET', SILENCE_MS_MAX)
+        .then((response) => (isActivity(response.body) ? response.body : toError(response, node).message), messageOf),
+      state === 'running' || state === 'cancelling'
+        ? node.request(`/v1/cluster/plan?timeout=${FIGURES_EVERY_MS}`, 'GET', SILENCE_MS_MAX).then(
+            ({ body }) => body,
+            () => undefined
+          )
+        : undefined
+    ])
+    if (node === this.#node) this.#update({ activity, plan: isPlan(plan) && isInProgress(plan) ? plan : undefined })
+  }
+}

@@ -1,0 +1,93 @@
+import { isWrite } from './backend.js'
+import type { Backend, RequestOptions, ScanRequest, StoredEntry, Transaction, TransactionResponse } from './backend.js'
+import { abortError, closedError, unchangedError } from './errors.js'
+import type { GoKeyDbError, Outcome } from './errors.js'
+import { MessagePublisher } from './message-publisher.js'
+import { abortable } from './time.js'
+
+/** The maximum number of keys in one page of a listing. */
+const PAGE_KEY_COUNT = 1000
+
+/** An open backend, which all views of a `Database` share. It tracks the calls that `close` has to wait for. */
+export class BackendHandle {
+  readonly backend: Backend
+  /** The newest `update` of each key, by database and key. */
+  readonly updates = new Map<string, Promise<unknown>>()
+  readonly publisher: MessagePublisher
+  readonly #closing = new AbortController()
+  #pendingCount = 0
+  #onIdle: (() => void) | undefined
+  #closed: Promise<void> | undefined
+
+  constructor(backend: Backend) {
+    this.backend = backend
+    this.publisher = new MessagePublisher(backend)
+  }
+
+  /** Aborts when `close` is called. */
+  get closing(): AbortSignal {
+    return this.#closing.signal
+  }
+
+  /** Runs a call, unless the database is closed. Once it has begun, it can make all its requests. */
+  call<Result>(body: () => Promise<Result>): Promise<Result> {
+    return this.closing.aborted ? Promise.reject(closedError()) : this.hold(body)
+  }
+
+  /** Runs `body`, and makes `close` wait for it. */
+  async hold<Result>(body: () => Promise<Result>): Promise<Result> {
+    this.#pendingCount++
+    try {
+      return await body()
+    } finally {
+      if (--this.#pendingCount === 0) this.#onIdle?.()
+    }
+  }
+
+  /** Makes a request, which ends at once if its signal aborts. @param outcome the outcome to report on abort */
+  request<Result>({ signal }: RequestOptions, outcome: Outcome, send: () => Promise<Result>): Promise<Result> {
+    if (signal?.aborted === true) return Promise.reject(abortError(signal, 'unchanged'))
+    return abortable(send(), signal, (aborted) => abortError(aborted, outcome))
+  }
+
+  transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse> {
+    const outcome = isWrite(transaction) ? 'unknown' : 'unchanged'
+    return this.request(options, outcome, () => this.backend.transact(transaction, options))
+  }
+
+  /**
+   * The pages of a scan, with at most `limit` keys in all, which may be Infinity. The timeout holds for each page.
+   * @param onLost gets the error for each lost value, and the scan continues. Without it, the first is thrown
+   * @param pageKeyCount the most keys of one page
+   */
+  async *pages(
+    request: ScanRequest,
+    options: RequestOptions,
+    onLost?: (error: GoKeyDbError) => void,
+    pageKeyCount = PAGE_KEY_COUNT
+  ): AsyncGenerator<readonly StoredEntry[], void> {
+    const limit = Math.min(request.limit, pageKeyCount)
+    let cursor: string | undefined
+    for (let left = request.limit; left > 0;) {
+      const next = { ...request, limit, cursor }
+      const page = await this.call(() => this.request(options, 'unchanged', () => this.backend.scan(next, options)))
+      if (page.lost !== undefined) {
+        const error = unchangedError('value_lost', page.lost)
+        if (onLost === undefined) throw error
+        onLost(error)
+      }
+      yield page.entries.slice(0, left)
+      left = page.cursor === undefined ? 0 : left - page.entries.length
+      cursor = page.cursor
+    }
+  }
+
+  close(): Promise<void> {
+    this.#closed ??= new Promise<void>((resolve) => {
+      this.#onIdle = resolve
+      if (this.#pendingCount === 0) resolve()
+    }).then(() => this.backend.close())
+    this.#closing.abort(closedError())
+    return this.#closed
+  }
+}

@@ -1,0 +1,380 @@
+/** Batches transactions into requests to `/v1/transactions` (`DESIGN.md`, "Request batching"). */
+import { TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/limits.js'
+import { bucketOf, databaseBucket } from '../../core/placement/key-bucket.js'
+import {
+  abortError,
+  after,
+  afterInput,
+  afterTick,
+  bytesOf,
+  GoKeyDbError,
+  isTemporary,
+  isWrite,
+  messageOf,
+  nowMs,
+  onAbort,
+  randomId,
+  TIMEOUT_MS_MAX,
+  wallMs
+} from '../database/index.js'
+import type { RequestOptions, Transaction, TransactionResponse } from '../database/index.js'
+import type { NodePool } from './node-pool.js'
+import { RESPONSE_BYTES_MAX } from './exchange.js'
+import { RetryTracker, unexpectedResponse, unreachable } from './failures.js'
+import { readNumber, parseObject, stepJson, parseTransactionResponse } from './json.js'
+
+/** A node takes 1,000 transactions in a request. With fewer, it works on one request while the next is written. */
+const REQUEST_CALL_COUNT_MAX = 500
+/** In characters of JSON. Only a single transaction may be longer. */
+const REQUEST_LENGTH_MAX = 256 * 1024
+/**
+ * The maximum number of requests in flight, each on its own connection. Further calls wait, and form larger batches.
+ */
+const REQUEST_COUNT_MAX = 64
+/** The maximum number of calls in flight. By default, a node accepts 10,000 from all its clients together. */
+const IN_FLIGHT_COUNT_MAX = 2000
+const BEGUN_LENGTH_MAX = 8 * 1024 * 1024
+/** The minimum interval between two sweeps for timed-out calls, in ms. */
+const SWEEP_MS_MIN = 20
+const JSON_TYPE = { 'content-type': 'application/json' }
+
+interface Call {
+  /** The encoded transaction. Once a write has started, it includes the idempotency slot and sequence number. */
+  json: string
+  readonly length: number
+  /** The idempotency slots of the write's bucket. Undefined for a read. */
+  readonly slots: SlotPool | undefined
+  readonly attempts: RetryTracker
+  /** Calls of one lane can share a request. Lower ones are sent first. Odd ones are local reads. */
+  readonly lane: number
+  /** Whether the call has the default timeout, which does not run while the queue advances. */
+  readonly hasDefaultTimeout: boolean
+  readonly resolve: (response: TransactionResponse) => void
+  readonly reject: (error: GoKeyDbError) => void
+  stopListening: (() => void) | undefined
+  hasBegun: boolean
+  /** The retry deadline by `wallMs`. The cluster's idempotency record also expires while this machine sleeps. */
+  wallEndMs: number
+  slot: number
+  /** The request in flight that carries this call. */
+  flight: InFlightRequest | undefined
+}
+
+/** The idempotency slots of one bucket. They are reused last in, first out, so that the cluster keeps few records. */
+interface SlotPool {
+  readonly free: number[]
+  count: number
+}
+
+interface InFlightRequest {
+  readonly url: string
+  /** The number of calls that still wait for this request. */
+  openCount: number
+  /** Aborts when all calls of this request have been abandoned. */
+  readonly abandoned: AbortController
+}
+
+interface Lane {
+  /** Calls to retry. They already count as in flight, so they must not wait behind new calls. */
+  readonly again: Call[]
+  fresh: Call[]
+  /** The index of the first call in `fresh` that has not been taken. */
+  index: number
+}
+
+/**
+ * Batches the transactions of one session into requests. Each call has its own result, deadline and signal, and is
+ * retried individually.
+ */
+export class RequestBatcher {
+  readonly #nodes: NodePool
+  readonly #session = randomId()
+  readonly #pending = new Set<Call>()
+  readonly #lanes = new Map<number, Lane>()
+  readonly #slotsByBucket: SlotPool[] = []
+  #sequence = 0
+  #requestCount = 0
+  #inFlightCount = 0
+  #inFlightLength = 0
+  /** When the queue last moved. Infinity until the tick of its first call is over, however long that takes. */
+  #movedAtMs = Infinity
+  #isFlushDue = false
+  #sweepAtMs = Infinity
+  #cancelSweep = (): void => {}
+  /** Functions that cancel the backoff timers. */
+  readonly #pauses = new Set<() => void>()
+
+  constructor(nodes: NodePool) {
+    this.#nodes = nodes
+  }
+
+  transact(transaction: Transaction, { timeoutMs, signal, consistency }: RequestOptions): Promise<TransactionResponse> {
+    return new Promise((resolve, reject) => {
+      const writes = isWrite(transaction)
+      const attempts = new RetryTracker(writes ? 'repeatable' : 'read', timeoutMs ?? this.#nodes.timeoutMs)
+      const json = encodeTransaction(transaction)
+      const call: Call = {
+        json,
+        length: json.length,
+        slots: writes ? this.#slotsOf(transaction) : undefined,
+        attempts,
+        lane: 2 * (32 - Math.clz32(attempts.attemptMs)) + Number(!writes && consistency === 'local'),
+        hasDefaultTimeout: timeoutMs === undefined,
+        resolve,
+        reject,
+        stopListening: undefined,
+        hasBegun: false,
+        wallEndMs: Infinity,
+        slot: -1,
+        flight: undefined
+      }
+      if (this.#pending.size === 0) this.#movedAtMs = Infinity
+      this.#pending.add(call)
+      this.#sweepBy(attempts.endMs)
+      this.#laneOf(call).fresh.push(call)
+      this.#flushSoon()
+      if (signal !== undefined)
+        call.stopListening = onAbort(signal, () => {
+          this.#abandon(call, abortError(signal, writes && call.hasBegun ? 'unknown' : 'unchanged'))
+        })
+    })
+  }
+
+  #slotsOf({ database, operations: [first] }: Transaction): SlotPool {
+    const bucket = database === 0 ? bucketOf(bytesOf(first?.key ?? '')) : databaseBucket(database)
+    return (this.#slotsByBucket[bucket] ??= { free: [], count: 0 })
+  }
+
+  #laneOf({ lane: key }: Call): Lane {
+    const lane = this.#lanes.get(key) ?? { again: [], fresh: [], index: 0 }
+    this.#lanes.set(key, lane)
+    return lane
+  }
+
+  #flushSoon(): void {
+    if (this.#isFlushDue || this.#lanes.size === 0) return
+    this.#isFlushDue = true
+    afterTick(() => {
+      this.#isFlushDue = false
+      this.#movedAtMs = Math.min(this.#movedAtMs, nowMs())
+      for (const [key, lane] of [...this.#lanes].sort(([one], [other]) => one - other)) {
+        while (this.#requestCount < REQUEST_COUNT_MAX) {
+          const calls = this.#take(lane)
+          if (calls.length === 0) break
+          void this.#send(calls)
+        }
+        if (2 * lane.index >= lane.fresh.length) [lane.fresh, lane.index] = [lane.fresh.slice(lane.index), 0]
+        if (lane.again.length + lane.fresh.length === 0) this.#lanes.delete(key)
+      }
+    })
+  }
+
+  /** The calls of the next request. */
+  #take(lane: Lane): Call[] {
+    const now = nowMs()
+    const wallNow = wallMs()
+    const calls: Call[] = []
+    for (let length = 0; calls.length < REQUEST_CALL_COUNT_MAX;) {
+      const call = lane.again.at(-1) ?? lane.fresh[lane.index]
+      if (call === undefined) break
+      if (wallNow > call.wallEndMs) call.attempts.endMs = now
+      if (this.#isLive(call, now)) {
+        if (calls.length > 0 && length + call.length > REQUEST_LENGTH_MAX) break
+        if (!call.hasBegun && !this.#begin(call, wallNow)) break
+        length += call.length
+        calls.push(call)
+      }
+      if (lane.again.pop() === undefined) lane.index++
+    }
+    return calls
+  }
+
+  /** @returns false if too many calls have begun */
+  #begin(call: Call, wallNow: number): boolean {
+    if (this.#inFlightCount >= IN_FLIGHT_COUNT_MAX || this.#inFlightLength >= BEGUN_LENGTH_MAX) return false
+    this.#inFlightCount++
+    this.#inFlightLength += call.length
+    call.hasBegun = true
+    if (call.slots !== undefined) {
+      call.wallEndMs = wallNow + TIMEOUT_MS_MAX
+      call.slot = call.slots.free.pop() ?? call.slots.count++
+      call.json = `{"slot":${call.slot},"sequence":${++this.#sequence},${call.json.slice(1)}`
+    }
+    return true
+  }
+
+  async #send(calls: readonly Call[]): Promise<void> {
+    const nodes = this.#nodes
+    const node = nodes.current
+    const flight: InFlightRequest = { url: node.url, openCount: calls.length, abandoned: new AbortController() }
+    const { signal } = flight.abandoned
+    let attemptMs = Infinity
+    for (const call of calls) {
+      call.flight = flight
+      attemptMs = Math.min(attemptMs, call.attempts.attemptMs)
+    }
+    const request = {
+      method: 'POST',
+      path: (calls[0] as Call).lane % 2 === 1 ? '/v1/transactions?consistency=local' : '/v1/transactions',
+      headers: JSON_TYPE,
+      body: `{"session":"${this.#session}","transactions":[${calls.map(({ json }) => json).join()}]}`,
+      effect: 'repeatable'
+    } as const
+    const fail = (failures: ReadonlyArray<readonly [Call, GoKeyDbError]>): void => {
+      const temporary = failures.find(([, error]) => isTemporary(error))
+      if (temporary !== undefined) nodes.recordFailure(node, temporary[1])
+      this.#retry(failures)
+    }
+    const sentMs = nowMs()
+    this.#requestCount++
+    try {
+      const exchange = await nodes.open(node, request, attemptMs, signal, 200)
+      const decoder = new TextDecoder()
+      let rest = ''
+      for await (const chunk of exchange.chunks()) {
+        const lines = decoder.decode(chunk, { stream: true }).split('\n')
+        lines[0] = rest + (lines[0] as string)
+        rest = lines.pop() as string
+        if (rest.length > RESPONSE_BYTES_MAX) throw unexpectedResponse('a line without an end', 'unknown')
+        const openCount = flight.openCount
+        const failures = this.#resolveCalls(lines, calls, flight)
+        if (openCount - flight.openCount > failures.length) {
+          this.#movedAtMs = nowMs()
+          nodes.recordSuccess(node)
+        }
+        fail(failures)
+      }
+      if (rest !== '' && !rest.startsWith('{')) throw unexpectedResponse('it is not JSON', 'unknown')
+      if (flight.openCount > 0) throw unreachable(node.url, new Error('its response is not complete'), true)
+    } catch (cause) {
+      if (signal.aborted) nodes.recordAbandoned(node, sentMs)
+      const error = errorOf(cause)
+      fail(calls.filter((call) => call.flight === flight).map((call) => [detachCall(call), error]))
+    } finally {
+      this.#requestCount--
+      this.#flushSoon()
+    }
+  }
+
+  /** Resolves calls from these response lines. @returns the failed calls */
+  #resolveCalls(
+    lines: readonly string[],
+    calls: readonly Call[],
+    flight: InFlightRequest
+  ): Array<[Call, GoKeyDbError]> {
+    const failures: Array<[Call, GoKeyDbError]> = []
+    const responses = lines.filter((line) => line !== '').map((line) => parseObject(line) ?? {})
+    // A malformed response must throw before any call is detached from the request.
+    const responded = responses.map((json) => calls[readNumber(json, 'index')])
+    for (const [index, json] of responses.entries()) {
+      const call = responded[index]
+      if (call?.flight !== flight) continue
+      detachCall(call)
+      try {
+        call.resolve(parseTransactionResponse(json))
+        this.#settle(call)
+      } catch (error) {
+        failures.push([call, errorOf(error)])
+      }
+    }
+    return failures
+  }
+
+  /** Calls that failed together back off together, so that they are batched again. */
+  #retry(failures: ReadonlyArray<readonly [Call, GoKeyDbError]>): void {
+    const paused: Call[] = []
+    let shortestMs = Infinity
+    for (const [call, error] of failures) {
+      const pauseMs = call.attempts.recordFailure(error, this.#nodes)
+      if (pauseMs === undefined) this.#abandon(call, call.attempts.error(this.#nodes.count))
+      else if (pauseMs === 0) this.#laneOf(call).again.push(call)
+      else {
+        paused.push(call)
+        shortestMs = Math.min(shortestMs, pauseMs)
+      }
+    }
+    this.#flushSoon()
+    if (paused.length === 0) return
+    const cancel = after(shortestMs, () => {
+      this.#pauses.delete(cancel)
+      for (const call of paused) this.#laneOf(call).again.push(call)
+      this.#flushSoon()
+    })
+    this.#pauses.add(cancel)
+  }
+
+  /** Whether a call is still pending. Rejects the call if it has timed out. */
+  #isLive(call: Call, now: number): boolean {
+    if (!this.#pending.has(call)) return false
+    const { attempts, flight } = call
+    if (call.hasDefaultTimeout && !call.hasBegun)
+      attempts.endMs = Math.max(attempts.endMs, Math.min(this.#movedAtMs, now) + attempts.timeoutMs)
+    if (now < attempts.endMs) return true
+    if (flight !== undefined) attempts.note(unreachable(flight.url, new Error('the time is over'), true))
+    this.#abandon(call, attempts.error(this.#nodes.count))
+    return false
+  }
+
+  #sweepBy(atMs: number): void {
+    if (atMs >= this.#sweepAtMs) return
+    this.#cancelSweep()
+    this.#sweepAtMs = atMs
+    this.#cancelSweep = afterInput(atMs - nowMs(), () => {
+      const now = nowMs()
+      let nextMs = Infinity
+      for (const call of this.#pending) if (this.#isLive(call, now)) nextMs = Math.min(nextMs, call.attempts.endMs)
+      this.#sweepAtMs = Infinity
+      this.#sweepBy(Math.max(nextMs, now + SWEEP_MS_MIN))
+    })
+  }
+
+  #abandon(call: Call, error: GoKeyDbError): void {
+    const { flight } = call
+    detachCall(call)
+    if (flight?.openCount === 0) flight.abandoned.abort()
+    call.reject(error)
+    this.#settle(call)
+  }
+
+  /**
+   * Frees the idempotency slot even if the write's outcome is unknown: after reuse with a higher sequence number, that
+   * write is applied once or rejected.
+   */
+  #settle(call: Call): void {
+    if (!this.#pending.delete(call)) return
+    call.stopListening?.()
+    if (call.hasBegun) {
+      this.#inFlightCount--
+      this.#inFlightLength -= call.length
+      call.slots?.free.push(call.slot)
+      this.#flushSoon()
+    }
+    if (this.#pending.size > 0) return
+    // No timer keeps an idle process alive.
+    this.#cancelSweep()
+    this.#sweepAtMs = Infinity
+    for (const cancel of this.#pauses) cancel()
+    this.#pauses.clear()
+  }
+}
+
+/** Detaches a call from its request. */
+function detachCall(call: Call): Call {
+  if (call.flight !== undefined) call.flight.openCount--
+  call.flight = undefined
+  return call
+}
+
+const errorOf = (error: unknown): GoKeyDbError =>
+  error instanceof GoKeyDbError ? error : unexpectedResponse(messageOf(error), 'unknown')
+
+/** Escapes can make text six times as long, which no request has space for. Base64 always fits. */
+function encodeTransaction(transaction: Transaction, mayBeText = true): string {
+  const { database, checks, operations } = transaction
+  const json = JSON.stringify({
+    db: database === 0 ? undefined : database,
+    checks: checks.length === 0 ? undefined : checks.map((check) => stepJson(check, mayBeText)),
+    operations: operations.map((operation) => stepJson(operation, mayBeText))
+  })
+  return mayBeText && json.length > TRANSACTION_SIZE_BYTES_MAX ? encodeTransaction(transaction, false) : json
+}

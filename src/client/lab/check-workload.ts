@@ -1,0 +1,240 @@
+import type { Clock, Timer } from './clock.js'
+import type { ClusterClient } from './cluster-client.js'
+import { HistoryVerifier } from './history-verifier.js'
+import type { Write } from './history-verifier.js'
+import type { CheckReport, LabNodeState } from './report.js'
+
+/** One write and one read begin this often: 40 of each in a second. */
+const TICK_MS = 25
+/** A key that the check could not delete expires after this time. */
+export const TTL_MS = 600_000
+/** A key that is this old is no longer verified, because it may expire before a read is served. */
+const VERIFIABLE_MS_MAX = TTL_MS - 60_000
+/**
+ * A write is read again when it is this old, and its node has had no fault for as long: a rejected write might appear
+ * when the node is back.
+ */
+export const SETTLE_MS = 5000
+const AUDIT_EVERY_MS = 500
+/** The limit of a batch. */
+const AUDIT_KEYS_MAX = 128
+/** The maximum number of failed writes that are retried to measure the outage. The oldest ones suffice. */
+const RETRYING_MAX = 8
+const RETRY_AFTER_MS = 100
+/** How long a stopping check tries to read its last writes. */
+export const FINISH_MS_MAX = 10_000
+
+export interface CheckWorld extends Clock {
+  readonly client: ClusterClient
+  readonly nodes: () => ReadonlyArray<{ readonly name: string; readonly state: LabNodeState }>
+  /** A write that began at `sinceMs` has been acknowledged now, or is still being tried. */
+  readonly onWaited: (sinceMs: number) => void
+}
+
+interface Entry extends Write {
+  readonly sentAtMs: number
+  /** Whether the key is being deleted, so that a read of it proves nothing any more. */
+  isRetired: boolean
+}
+
+/**
+ * A workload through all nodes, also the frozen and the isolated ones, whose responses `HistoryVerifier` verifies (`DESIGN.md`,
+ * "The check").
+ */
+export class CheckWorkload {
+  readonly #world: CheckWorld
+  readonly #prefix: string
+  readonly #verifier = new HistoryVerifier()
+  /** The writes that have not been read again. `VERIFIABLE_MS_MAX` bounds them to about 50,000. */
+  readonly #unaudited = new Set<Entry>()
+  /** By node: when it was last seen in another state than `running`. */
+  readonly #faultyAtMs = new Map<string, number>()
+  #latest: Entry | undefined
+  #state: CheckReport['state'] = 'running'
+  #timer: Timer | undefined
+  #tickCount = 0
+  #turn = 0
+  #writingCount = 0
+  #retryingCount = 0
+  #finishByMs = Infinity
+
+  /** Starts at once. @param prefix of all keys; no key may begin with it yet, and it has no braces */
+  constructor(world: CheckWorld, prefix: string) {
+    this.#world = world
+    this.#prefix = prefix
+    this.#tick()
+    void this.#audit()
+  }
+
+  report(): CheckReport {
+    return { state: this.#state, prefix: this.#prefix, ...this.#verifier.counts() }
+  }
+
+  /** Stops writing, reads the last writes again, and deletes them. */
+  finish(): void {
+    if (this.#state !== 'running') return
+    this.#state = 'finishing'
+    this.#timer?.cancel()
+    this.#finishByMs = this.#world.nowMs() + FINISH_MS_MAX
+  }
+
+  /** Stops at once. The keys are left to expire. */
+  abort(): void {
+    this.#state = 'stopped'
+    this.#timer?.cancel()
+    for (const entry of this.#unaudited) this.#verifier.recordUnverified(entry)
+    this.#unaudited.clear()
+    this.#world.client.close()
+  }
+
+  #tick(): void {
+    this.#timer = this.#world.after(TICK_MS, () => {
+      this.#tick()
+    })
+    const count = ++this.#tickCount
+    const nodes = this.#world.nodes()
+    for (const { name, state } of nodes) if (state !== 'running') this.#faultyAtMs.set(name, this.#world.nowMs())
+    const listening = nodes.filter(({ state }) => state === 'running' || state === 'frozen' || state === 'cut')
+    const targets = listening.length > 0 ? listening : nodes
+    // The reader's distance from the writer changes each round, so that every node reads the writes of every node.
+    const writer = targets[count % targets.length]
+    const reader = targets[(count + Math.floor(count / targets.length)) % targets.length]
+    if (writer !== undefined) void this.#writeUntilAcknowledged(writer.name, `${this.#prefix}{${count}}`)
+    if (reader !== undefined) void this.#readLatest(reader.name)
+  }
+
+  /**
+   * Does what a client with retries does. Each attempt has a key of its own, which the common tag puts into the same
+   * partition.
+   */
+  async #writeUntilAcknowledged(node: string, tagged: string): Promise<void> {
+    const sinceMs = this.#world.nowMs()
+    const wasSound = this.#healthyNodes().includes(node)
+    let isDone = await this.#write(node, tagged)
+    if (!wasSound || !this.#healthyNodes().includes(node)) return
+    this.#world.onWaited(sinceMs)
+    if (this.#retryingCount >= RETRYING_MAX) return
+    this.#retryingCount++
+    for (let attempt = 2; !isDone; attempt++) {
+      await this.#sleep(RETRY_AFTER_MS)
+      if (this.#state !== 'running') break
+      isDone = await this.#write(this.#nextHealthyNode(), `${tagged}.${attempt}`)
+      this.#world.onWaited(sinceMs)
+    }
+    this.#retryingCount--
+  }
+
+  /** @returns whether the write was acknowledged */
+  async #write(node: string, key: string): Promise<boolean> {
+    const sentAtMs = this.#world.nowMs()
+    const value = `written by the fault lab through ${node}`
+    this.#writingCount++
+    const outcome = await this.#world.client.set(node, { key, value, ttlMs: TTL_MS })
+    this.#writingCount--
+    if (this.#state === 'stopped') return false
+    const entry = { key, value, node, outcome, sentAtMs, isRetired: false }
+    this.#verifier.recordWrite(entry)
+    this.#unaudited.add(entry)
+    if (outcome === 'acknowledged') this.#latest = entry
+    return outcome === 'acknowledged'
+  }
+
+  async #readLatest(node: string): Promise<void> {
+    const entry = this.#latest
+    if (entry === undefined || entry.isRetired) return
+    const found = await this.#world.client.get(node, entry.key)
+    if (found !== undefined && !entry.isRetired && !this.#mayHaveExpired(entry))
+      this.#verifier.read(entry, node, found.value)
+  }
+
+  async #audit(): Promise<void> {
+    while (this.#state !== 'stopped') {
+      const due = this.#takeDue()
+      const verifiedCount = due.length === 0 ? 0 : await this.#readAgain(due)
+      const isDrained = this.#writingCount === 0 && this.#unaudited.size === 0
+      if (this.#state === 'finishing' && (isDrained || this.#world.nowMs() >= this.#finishByMs)) {
+        // Faults leave keys behind: a deletion has failed, or a write with an unknown outcome came after its key was
+        // read.
+        await this.#world.client.deletePrefix(this.#nextHealthyNode(), this.#prefix)
+        return this.abort()
+      }
+      if (verifiedCount < AUDIT_KEYS_MAX / 2)
+        await this.#sleep(this.#state === 'running' ? AUDIT_EVERY_MS : RETRY_AFTER_MS)
+    }
+  }
+
+  /**
+   * The next writes to read again. They move to the end of the queue, so that a partition without a quorum does not
+   * hold up the others.
+   */
+  #takeDue(): Entry[] {
+    const nowMs = this.#world.nowMs()
+    const due: Entry[] = []
+    for (const entry of this.#unaudited) {
+      const isSettled = nowMs - Math.max(entry.sentAtMs, this.#faultyAtMs.get(entry.node) ?? -Infinity) >= SETTLE_MS
+      if (this.#mayHaveExpired(entry)) {
+        this.#unaudited.delete(entry)
+        this.#verifier.recordUnverified(entry)
+      } else if (
+        due.length < AUDIT_KEYS_MAX &&
+        (isSettled || this.#state === 'finishing' || nowMs - entry.sentAtMs > TTL_MS / 2)
+      ) {
+        due.push(entry)
+      }
+    }
+    for (const entry of due) {
+      this.#unaudited.delete(entry)
+      this.#unaudited.add(entry)
+    }
+    return due
+  }
+
+  /** Verifies and deletes the keys that can be read. @returns their number */
+  async #readAgain(entries: readonly Entry[]): Promise<number> {
+    const node = this.#nextHealthyNode()
+    const responses = await this.#world.client.getMany(
+      node,
+      entries.map(({ key }) => key)
+    )
+    const present: string[] = []
+    let verifiedCount = 0
+    for (const [index, entry] of entries.entries()) {
+      const found = responses[index]
+      if (found === undefined || this.#mayHaveExpired(entry) || !this.#unaudited.delete(entry)) continue
+      verifiedCount++
+      entry.isRetired = true
+      this.#verifier.recordAudit(entry, found.value)
+      if (found.value !== undefined) present.push(entry.key)
+    }
+    if (present.length > 0) await this.#world.client.deleteMany(node, present)
+    return verifiedCount
+  }
+
+  #mayHaveExpired({ sentAtMs }: Entry): boolean {
+    return this.#world.nowMs() - sentAtMs > VERIFIABLE_MS_MAX
+  }
+
+  /**
+   * The nodes that have had no fault for a while, or else the best that there are. One that is just back may need
+   * seconds to find the others.
+   */
+  #healthyNodes(): string[] {
+    const nodes = this.#world.nodes()
+    const running = nodes.filter(({ state }) => state === 'running')
+    const settled = running.filter(
+      ({ name }) => this.#world.nowMs() - (this.#faultyAtMs.get(name) ?? -Infinity) >= SETTLE_MS
+    )
+    return ([settled, running].find(({ length }) => length > 0) ?? nodes).map(({ name }) => name)
+  }
+
+  #nextHealthyNode(): string {
+    const names = this.#healthyNodes()
+    return names[this.#turn++ % names.length] ?? ''
+  }
+
+  #sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.#world.after(ms, resolve)
+    })
+  }
+}

@@ -1,0 +1,331 @@
+import { randomBytes } from 'node:crypto'
+import { unreachable } from '../../base/index.js'
+import type { KvErrorDetail } from '../../base/index.js'
+import { CheckWorkload, SETTLE_MS } from './check-workload.js'
+import type { Clock, Timer } from './clock.js'
+import type { ClusterClient } from './cluster-client.js'
+import { isLabMessage } from './messages.js'
+import type { LabResponse, LabCall, ToNode, ToSupervisor } from './messages.js'
+import type { Fault, FaultKind, LabNodeState, LabReport } from './report.js'
+import { scenarioError, scenarioYaml } from './scenario.js'
+import type { Layout } from './scenario.js'
+
+/**
+ * How long the node that a client talks to is killed or frozen by default. The client could not request the repair
+ * through that node.
+ */
+export const OWN_FAULT_MS = 5000
+/** How long a fault of the relaying node is delayed, so that the node can deliver the response first. */
+export const DELIVERY_MS_MAX = 1000
+/** The check stops when no client has called the lab for this long. */
+export const UNWATCHED_MS_MAX = 30_000
+/** Beyond this number, the oldest faults that have ended are forgotten. */
+export const FAULTS_MAX = 200
+/** A write that began this long before a fault may have been caught by it. */
+const IN_FLIGHT_MS = 100
+
+const STATE_BY_KIND = { kill: 'killed', freeze: 'frozen', cut: 'cut' } as const
+const BEGUN = { kill: 'is killed', freeze: 'is frozen', cut: 'is isolated' } as const
+const ENDED = { kill: 'is started again', freeze: 'is thawed', cut: 'is reconnected' } as const
+
+/** `running` means that the node's ports are listening. */
+export type ProcessState = Extract<LabNodeState, 'starting' | 'running' | 'stopped' | 'by_hand'>
+
+/** The nodes' processes, by name. */
+export interface Processes {
+  stateOf(name: string): ProcessState
+  /** Why a node has stopped by itself, or what the lab can do with one that was started by hand. */
+  noteOf(name: string): string | undefined
+  kill(name: string): void
+  /** Starts a node that has stopped or was killed, as soon as its old process is gone. */
+  restart(name: string): void
+  freeze(name: string, isFrozen: boolean): void
+  send(name: string, message: ToNode): void
+}
+
+export interface LabWorld extends Clock {
+  readonly layout: Layout
+  readonly processes: Processes
+  /** False on Windows, which has no SIGSTOP. */
+  readonly canFreeze: boolean
+  readonly newClient: () => ClusterClient
+  /** Prints one line to the terminal. */
+  readonly say: (line: string) => void
+}
+
+type Entry = { -readonly [Field in keyof Fault]: Fault[Field] }
+
+interface ActiveFault {
+  readonly fault: Entry
+  timer: Timer | undefined
+  /** Until the fault is injected: the id of the call whose response the node must deliver first. */
+  awaitedId: number | undefined
+}
+
+const rejected = (reason: string): KvErrorDetail => ({ code: 'change_rejected', reason })
+
+/**
+ * The supervisor's side of the fault lab: it serves the calls that nodes relay, and remembers what was done
+ * (`DESIGN.md`).
+ */
+export class FaultLab {
+  readonly #world: LabWorld
+  readonly #startMs: number
+  readonly #activeFaults = new Map<string, ActiveFault>()
+  #faults: Entry[] = []
+  #check: CheckWorkload | undefined
+  #unwatched: Timer | undefined
+  #isStopping = false
+
+  constructor(world: LabWorld) {
+    this.#world = world
+    this.#startMs = world.nowMs()
+  }
+
+  /** Takes a message from the ipc channel of the node `from`. */
+  receive(from: string, message: unknown): void {
+    if (!isLabMessage<ToSupervisor>(message)) return
+    if (message.lab === 'call') {
+      this.#world.processes.send(from, {
+        lab: 'response',
+        id: message.id,
+        response: this.#respond(from, message.id, message.call)
+      })
+    } else {
+      const active = this.#activeFaults.get(from)
+      if (active?.awaitedId === message.id) this.#inject(active)
+    }
+  }
+
+  /** To be called after a node's process has ended, for whatever reason. */
+  onExit(name: string): void {
+    if (this.#isStopping || this.#world.processes.stateOf(name) !== 'stopped') return
+    const active = this.#activeFaults.get(name)
+    if (active !== undefined && active.fault.kind !== 'kill') this.#forget(active)
+    const isRepairDue = [...this.#activeFaults.values()].some(({ fault }) => fault.dueAtMs !== null)
+    if (!isRepairDue && !this.#world.layout.names.some((each) => this.#canRelay(each))) this.#repairAll()
+  }
+
+  /** To be called before the nodes are stopped. Thaws and reconnects them, so that they can stop in order. */
+  stop(): void {
+    this.#isStopping = true
+    this.#unwatched?.cancel()
+    this.#check?.abort()
+    for (const active of this.#activeFaults.values()) {
+      if (active.fault.kind === 'kill') this.#forget(active)
+      else this.#repair(active)
+    }
+  }
+
+  #respond(from: string, id: number, call: LabCall): LabResponse {
+    if (this.#isStopping) return { kind: 'failed', detail: { code: 'stopping' } }
+    this.#unwatched?.cancel()
+    this.#unwatched = this.#world.after(UNWATCHED_MS_MAX, () => {
+      this.#check?.finish()
+    })
+    for (const [name, active] of this.#activeFaults)
+      if (this.#world.processes.stateOf(name) === 'by_hand') this.#forget(active)
+    if (call.do === 'scenario') return this.#scenario(call.partitions)
+    const detail = this.#execute(from, id, call)
+    return detail === undefined ? { kind: 'report', report: this.#report(from) } : { kind: 'failed', detail }
+  }
+
+  #execute(from: string, id: number, call: Exclude<LabCall, { readonly do: 'scenario' }>): KvErrorDetail | undefined {
+    const { names } = this.#world.layout
+    if ('node' in call && call.node !== undefined && !names.includes(call.node)) {
+      return {
+        code: 'bad_request',
+        field: 'node',
+        reason: `must be one of the nodes that "gokeydb local" has started: ${names.join(', ')}`
+      }
+    }
+    if ('node' in call && call.node !== undefined && this.#stateOf(call.node) === 'by_hand')
+      return rejected(this.#world.processes.noteOf(call.node) ?? '')
+    switch (call.do) {
+      case 'fault':
+        return this.#cause(call, call.node === from ? id : undefined)
+      case 'start-check':
+        return this.#startCheck()
+      case 'repair':
+        if (call.node === undefined) this.#repairAll()
+        else this.#repairNode(call.node)
+        break
+      case 'stop-check':
+        this.#check?.finish()
+        break
+      case 'clear':
+        this.#faults = this.#faults.filter(({ endedAtMs }) => endedAtMs === null)
+        break
+      case 'report':
+        break
+      default:
+        unreachable(call)
+    }
+    return undefined
+  }
+
+  /** @param ownId the id of the call, if it came through the node that it concerns */
+  #cause(
+    { kind, node, forMs }: Extract<LabCall, { readonly do: 'fault' }>,
+    ownId: number | undefined
+  ): KvErrorDetail | undefined {
+    const error = this.#validateFault(kind, node)
+    if (error !== undefined) return rejected(error)
+    const isLastRelay =
+      ownId !== undefined || !this.#world.layout.names.some((name) => name !== node && this.#canRelay(name))
+    const lastsMs = forMs ?? (kind !== 'cut' && isLastRelay ? OWN_FAULT_MS : undefined)
+    const atMs = this.#nowMs()
+    const fault = {
+      kind,
+      node,
+      atMs,
+      endedAtMs: null,
+      dueAtMs: lastsMs === undefined ? null : atMs + lastsMs,
+      pauseMs: null
+    }
+    const active: ActiveFault = { fault, timer: undefined, awaitedId: kind === 'cut' ? undefined : ownId }
+    this.#activeFaults.set(node, active)
+    this.#faults.push(fault)
+    const oldest = this.#faults.findIndex(({ endedAtMs }) => endedAtMs !== null)
+    if (this.#faults.length > FAULTS_MAX && oldest !== -1) this.#faults.splice(oldest, 1)
+    if (active.awaitedId === undefined) this.#inject(active)
+    else
+      active.timer = this.#world.after(DELIVERY_MS_MAX, () => {
+        this.#inject(active)
+      })
+    return undefined
+  }
+
+  #validateFault(kind: FaultKind, node: string): string | undefined {
+    const state = this.#stateOf(node)
+    if (kind === 'freeze' && !this.#world.canFreeze) return 'this operating system cannot freeze a process'
+    if (state === 'running' || (state === 'starting' && kind === 'kill')) return undefined
+    return state === 'starting'
+      ? `${node} is still starting; try again in a moment`
+      : `${node} is ${state === 'cut' ? 'isolated' : state}; repair it first`
+  }
+
+  #inject(active: ActiveFault): void {
+    const { processes, say, after } = this.#world
+    const { kind, node, atMs, dueAtMs } = active.fault
+    active.timer?.cancel()
+    active.awaitedId = undefined
+    say(`lab: ${node} ${BEGUN[kind]}${dueAtMs === null ? '' : ` for ${(dueAtMs - atMs) / 1000} s`}`)
+    if (kind === 'kill') processes.kill(node)
+    else if (kind === 'freeze') processes.freeze(node, true)
+    else processes.send(node, { lab: 'cut', isCut: true })
+    active.timer =
+      dueAtMs === null
+        ? undefined
+        : after(Math.max(0, dueAtMs - this.#nowMs()), () => {
+            this.#repair(active)
+          })
+  }
+
+  #repairAll(): void {
+    for (const active of this.#activeFaults.values()) this.#repair(active)
+  }
+
+  #repairNode(node: string): void {
+    const active = this.#activeFaults.get(node)
+    if (active !== undefined) this.#repair(active)
+    else if (this.#stateOf(node) === 'stopped') this.#world.processes.restart(node)
+  }
+
+  #repair(active: ActiveFault): void {
+    const { processes, say } = this.#world
+    const { kind, node } = active.fault
+    this.#forget(active)
+    if (active.awaitedId !== undefined || processes.stateOf(node) === 'by_hand') return
+    say(`lab: ${node} ${ENDED[kind]}`)
+    if (kind === 'kill') processes.restart(node)
+    else if (kind === 'freeze') processes.freeze(node, false)
+    else processes.send(node, { lab: 'cut', isCut: false })
+  }
+
+  #forget({ fault, timer }: ActiveFault): void {
+    timer?.cancel()
+    fault.endedAtMs = this.#nowMs()
+    this.#activeFaults.delete(fault.node)
+  }
+
+  #startCheck(): KvErrorDetail | undefined {
+    const { nowMs, after, newClient } = this.#world
+    const state = this.#check?.report().state
+    if (state === 'finishing') return rejected('the last check is still deleting its keys; try again in a few seconds')
+    if (state === 'running') return undefined
+    const world = {
+      nowMs,
+      after,
+      client: newClient(),
+      nodes: () => this.#nodes(),
+      onWaited: (sinceMs: number) => {
+        this.#notePause(sinceMs)
+      }
+    }
+    this.#check = new CheckWorkload(world, `gokeydb-lab:${randomBytes(4).toString('hex')}:`)
+    return undefined
+  }
+
+  /**
+   * Attributes a write outage to the fault that most recently began or ended before it. Candidates are active faults,
+   * and those that the check has seen and that have just ended.
+   */
+  #notePause(sinceMs: number): void {
+    const beganMs = sinceMs - this.#startMs
+    let cause: Entry | undefined
+    let causeMs = -Infinity
+    for (const fault of this.#faults) {
+      const endedAtMs = fault.endedAtMs ?? Infinity
+      if (
+        fault.atMs > Math.min(beganMs + IN_FLIGHT_MS, this.#nowMs()) ||
+        endedAtMs + (fault.pauseMs === null ? 0 : SETTLE_MS) < beganMs
+      )
+        continue
+      const changedMs = endedAtMs <= beganMs ? endedAtMs : fault.atMs
+      if (changedMs >= causeMs) [cause, causeMs] = [fault, changedMs]
+    }
+    if (cause !== undefined) cause.pauseMs = Math.max(cause.pauseMs ?? 0, Math.round(this.#world.nowMs() - sinceMs))
+  }
+
+  #scenario(partitions: number | undefined): LabResponse {
+    const layout = { ...this.#world.layout, partitions: partitions ?? this.#world.layout.partitions }
+    const error = scenarioError(layout, this.#faults)
+    return error === undefined
+      ? { kind: 'scenario', yaml: scenarioYaml(layout, this.#faults, this.#nowMs()) }
+      : { kind: 'failed', detail: rejected(error) }
+  }
+
+  #report(node: string): LabReport {
+    return {
+      available: true,
+      node,
+      nowMs: this.#nowMs(),
+      ownFaultSeconds: OWN_FAULT_MS / 1000,
+      nodes: this.#nodes(),
+      faults: this.#faults,
+      check: this.#check?.report() ?? null,
+      scenarioError: scenarioError(this.#world.layout, this.#faults) ?? null
+    }
+  }
+
+  #nodes(): LabReport['nodes'] {
+    const { layout, processes } = this.#world
+    return layout.names.map((name) => ({ name, state: this.#stateOf(name), note: processes.noteOf(name) ?? null }))
+  }
+
+  #stateOf(name: string): LabNodeState {
+    const kind = this.#activeFaults.get(name)?.fault.kind
+    return kind === undefined ? this.#world.processes.stateOf(name) : STATE_BY_KIND[kind]
+  }
+
+  /** Whether a client can reach the lab through this node, now or in a moment. */
+  #canRelay(name: string): boolean {
+    const state = this.#stateOf(name)
+    return state === 'running' || state === 'starting' || state === 'cut'
+  }
+
+  #nowMs(): number {
+    return Math.round(this.#world.nowMs() - this.#startMs)
+  }
+}

@@ -1,0 +1,274 @@
+import { assert, unreachable, type ClusterId, type PeerId } from '../../base/index.js'
+import { validateClusterMap, type RejectionCode } from '../../../protocols/cluster/index.js'
+import { reject, requestMap, send } from './bootstrap-effects.js'
+import { INITIAL_EXPECTING_PHASE, stepExpecting } from './bootstrap-expected.js'
+import { describeDifference } from './bootstrap-report.js'
+import type {
+  BootstrapEffect,
+  BootstrapInput,
+  BootstrapRecord,
+  BootstrapSetup,
+  BootstrapState,
+  BootstrapStep,
+  StoredBootstrapState
+} from './bootstrap-types.js'
+import { beginProposing, stepProposing } from './bootstrap-proposer.js'
+import { memberByName } from './lookup.js'
+import { createInitialMap } from './map.js'
+
+type Input<Kind extends BootstrapInput['kind']> = Extract<BootstrapInput, { readonly kind: Kind }>
+
+/**
+ * Bootstrapping is how the nodes listed in a configuration file agree on a cluster id and the first cluster map: the
+ * first-listed node proposes an id, and the others accept it.
+ * Returns the state in which this node starts: the node waits for a cluster to be bootstrapped, bootstraps one, joins
+ * one, or already belongs to one.
+ */
+export function startBootstrap(setup: BootstrapSetup, stored: StoredBootstrapState, nowMs: number): BootstrapStep {
+  const { record } = stored
+  const promise = record.accepted ?? record.contender
+  const { role, names, ownName, ownPeer } = setup
+  assert(role === 'joiner' || names.includes(ownName), 'this node is not listed in the configuration file')
+  assert(
+    role !== 'first-listed' || names[0] === ownName,
+    'a node with the role first-listed must come first in the configuration file'
+  )
+  const at = (phase: BootstrapState['phase']): BootstrapStep => ({ state: { record, phase }, effects: [] })
+  if (stored.clusterId !== undefined) return at({ kind: 'member', clusterId: stored.clusterId })
+  if (role === 'joiner') return at({ kind: 'joining' })
+  const isAlone = role === 'lone' || (role === 'first-listed' && names.length === 1)
+  if (promise !== undefined && (role === 'named' || isAlone)) return at({ kind: 'promised', clusterId: promise })
+  switch (role) {
+    case 'expecting':
+      // A promise that was made during an earlier start with a configuration file remains binding.
+      return at(
+        promise === undefined || promise === record.promised?.map.clusterId
+          ? INITIAL_EXPECTING_PHASE
+          : { kind: 'promised', clusterId: promise }
+      )
+    case 'named':
+      return at({ kind: 'waiting' })
+    case 'lone':
+      return bootstrapAlone(setup, record)
+    case 'first-listed':
+      if (isAlone) return bootstrapAlone(setup, record)
+      return record.proposed === undefined
+        ? at({ kind: 'waiting' })
+        : { state: beginProposing(record, record.proposed, nowMs), effects: [] }
+    default:
+      return unreachable(role)
+  }
+
+  function bootstrapAlone(plan: BootstrapSetup, promises: BootstrapRecord): BootstrapStep {
+    const clusterId = promises.proposed ?? plan.freshClusterId
+    const map = createInitialMap({
+      ...plan,
+      clusterId,
+      bound: new Map([[ownName, ownPeer]]),
+      zones: new Map([[ownName, plan.ownZones]])
+    })
+    return { state: { record: promises, phase: { kind: 'member', clusterId } }, effects: [{ kind: 'bootstrap', map }] }
+  }
+}
+
+/**
+ * Handles one input. Inputs must be passed in the order of their arrival. Messages may be lost, duplicated or late;
+ * none of them causes an exception.
+ */
+export function stepBootstrap(
+  setup: BootstrapSetup,
+  state: BootstrapState,
+  input: BootstrapInput,
+  nowMs: number
+): BootstrapStep {
+  if (input.kind === 'status' || input.kind === 'absence' || input.kind === 'blocker')
+    return state.phase.kind === 'gathering'
+      ? stepExpecting(setup, state.record, state.phase, input)
+      : { state, effects: [] }
+  const proposed = stepProposing(setup, state, input, nowMs)
+  if (proposed !== undefined) return proposed
+  switch (input.kind) {
+    case 'hello':
+      return { state, effects: handleHello(setup, state, input) }
+    case 'proposal':
+      return handleProposal(setup, state, input)
+    case 'acceptance':
+      return { state, effects: handleLateAcceptance(state, input) }
+    case 'map':
+      return handleMap(setup, state, input)
+    case 'rejection':
+      return handleRejection(setup, state, input, nowMs)
+    case 'tick':
+      return { state, effects: [] }
+    default:
+      return unreachable(input)
+  }
+}
+
+function rejectForeign(peer: PeerId, own: ClusterId, other: ClusterId): BootstrapEffect {
+  return reject(
+    peer,
+    'foreign_cluster',
+    `the two nodes belong to different clusters, ${own} and ${other}: if one of them was started on an empty disk by mistake, stop it, move its data directory away, and start it with --join`,
+    own
+  )
+}
+
+/**
+ * The cluster that this node belongs to or whose proposal it has accepted, if any. This node rejects the map of any
+ * other cluster.
+ */
+function settledClusterId({ phase }: BootstrapState): ClusterId | undefined {
+  return phase.kind === 'member' || phase.kind === 'promised' ? phase.clusterId : undefined
+}
+
+function handleHello(
+  setup: BootstrapSetup,
+  state: BootstrapState,
+  { peer, clusterName, clusterId }: Input<'hello'>
+): BootstrapEffect[] {
+  const own = settledClusterId(state)
+  if (clusterName !== setup.clusterName) {
+    return [
+      reject(
+        peer,
+        'foreign_cluster',
+        `this node is configured for cluster "${setup.clusterName}", not "${clusterName}"`,
+        own
+      )
+    ]
+  }
+  if (clusterId === undefined) return []
+  if (own !== undefined && clusterId !== own) return [rejectForeign(peer, own, clusterId)]
+  if (state.phase.kind === 'member') return []
+  return [requestMap(peer)]
+}
+
+function handleProposal(
+  setup: BootstrapSetup,
+  state: BootstrapState,
+  { peer, name, clusterId, configuration, supersedes }: Input<'proposal'>
+): BootstrapStep {
+  const rejected = (code: RejectionCode, reason: string, own?: ClusterId): BootstrapStep => ({
+    state,
+    effects: [reject(peer, code, reason, own)]
+  })
+  const own = settledClusterId(state)
+  if (state.phase.kind === 'member') return rejected('bootstrap_rejected', `this node belongs to cluster ${own}`, own)
+  if (setup.role === 'joiner' || setup.role === 'lone')
+    return rejected('bootstrap_rejected', 'this node was told to join a cluster, not to bootstrap one')
+  if (setup.role === 'expecting')
+    return rejected('bootstrap_rejected', 'this node was started with --expect, not with the configuration file')
+  if (configuration !== setup.configuration) {
+    return rejected(
+      'configuration_differs',
+      `the cluster sections differ: ${describeDifference(setup.configuration, configuration)}`
+    )
+  }
+  if (setup.role === 'first-listed')
+    return rejected('name_taken', `this node is ${setup.ownName}, the first-listed, itself`)
+  if (name !== setup.names[0])
+    return rejected(
+      'bootstrap_rejected',
+      `only ${setup.names[0]}, the first-listed, may found the cluster, not ${name}`
+    )
+  const isOther = own !== undefined && own !== clusterId
+  if (isOther && own !== supersedes)
+    return rejected('bootstrap_rejected', `this node accepted cluster ${own} before`, own)
+  const record = { ...state.record, accepted: clusterId, contender: isOther ? own : state.record.contender }
+  return {
+    state: { record, phase: { kind: 'promised', clusterId } },
+    effects: [{ kind: 'persist', record }, send(peer, { kind: 'bootstrap-accept', clusterId })]
+  }
+}
+
+/**
+ * Handles an acceptance that came too late for the peer to be in the first map. The peer gets the map, and will then
+ * request membership.
+ */
+function handleLateAcceptance(state: BootstrapState, { peer, clusterId }: Input<'acceptance'>): BootstrapEffect[] {
+  const { phase } = state
+  return phase.kind === 'member' && phase.clusterId === clusterId
+    ? [{ kind: 'offer-map', peer }]
+    : withdraw(state, peer, clusterId)
+}
+
+/**
+ * Tells a peer that `clusterId`, which the peer has accepted, will never be bootstrapped. This node can be sure of that
+ * in two cases: it proposed `clusterId` but belongs to another cluster, or it has bootstrapped another cluster itself.
+ */
+function withdraw({ record, phase }: BootstrapState, peer: PeerId, clusterId: ClusterId): BootstrapEffect[] {
+  if (
+    phase.kind !== 'member' ||
+    phase.clusterId === clusterId ||
+    (record.proposed !== clusterId && record.proposed !== phase.clusterId)
+  )
+    return []
+  return [
+    reject(
+      peer,
+      'bootstrap_withdrawn',
+      `cluster ${clusterId} will not be bootstrapped: this node belongs to cluster ${phase.clusterId}`,
+      clusterId
+    )
+  ]
+}
+
+/**
+ * Handles a rejection. If it says that the proposer has withdrawn the cluster id that this node accepted, this node
+ * clears its acceptance.
+ */
+function handleRejection(
+  setup: BootstrapSetup,
+  state: BootstrapState,
+  { peer, name, code, clusterId, isBootstrapped }: Input<'rejection'>,
+  nowMs: number
+): BootstrapStep {
+  if (clusterId === undefined) return { state, effects: [] }
+  if (code !== 'bootstrap_withdrawn')
+    return { state, effects: isBootstrapped === true ? [] : withdraw(state, peer, clusterId) }
+  const isPromise = state.phase.kind === 'promised' && state.phase.clusterId === clusterId && name === setup.names[0]
+  if (!isPromise || setup.role !== 'named') return { state, effects: [] }
+  const { accepted, contender } = state.record
+  const record = {
+    ...state.record,
+    accepted: accepted === clusterId ? undefined : accepted,
+    contender: contender === clusterId ? undefined : contender
+  }
+  return {
+    state: startBootstrap(setup, { record, clusterId: undefined }, nowMs).state,
+    effects: [{ kind: 'persist', record }, requestMap(peer)]
+  }
+}
+
+function handleMap(setup: BootstrapSetup, state: BootstrapState, { peer, map }: Input<'map'>): BootstrapStep {
+  const rejected = (effect: BootstrapEffect): BootstrapStep => ({ state, effects: [effect] })
+  const own = settledClusterId(state)
+  if (own !== undefined && map.clusterId !== own) return rejected(rejectForeign(peer, own, map.clusterId))
+  if (state.phase.kind === 'member') return { state, effects: [] }
+  const error = validateClusterMap(map)
+  if (error !== undefined) return rejected(reject(peer, 'configuration_differs', `the map is wrong: ${error}`, own))
+  // The map may lack this node's name, if this node replaces a member that was removed. The node then recognises its
+  // cluster by the other names in the configuration file. The first-listed node does not need these names: it learns
+  // the cluster's id from the handshakes of the other nodes, and stores that id in `record.contender`.
+  const known = setup.role === 'first-listed' ? [setup.ownName] : setup.names
+  const isExpected =
+    own !== undefined ||
+    state.phase.kind === 'joining' ||
+    state.phase.kind === 'gathering' ||
+    map.clusterId === state.record.contender ||
+    known.some((name) => memberByName(map, name) !== undefined)
+  if (!isExpected)
+    return rejected(
+      reject(
+        peer,
+        'configuration_differs',
+        `the map of cluster ${map.clusterId} does not name ${known.join(', ')}`,
+        own
+      )
+    )
+  return {
+    state: { record: state.record, phase: { kind: 'member', clusterId: map.clusterId } },
+    effects: [{ kind: 'adopt', map }]
+  }
+}

@@ -1,0 +1,381 @@
+import { DecodeError, toBucket, toRevision } from '../../base/index.js'
+import type { Bucket, Revision } from '../../base/index.js'
+import {
+  countRevisions,
+  mayRestoreExpiry,
+  SavedKeyCursor,
+  storedValue,
+  withExpiry
+} from '../../../protocols/kv/index.js'
+import type {
+  Block,
+  CommandResult,
+  Effects,
+  LoggedWrite,
+  Removal,
+  StoreResult,
+  Transaction
+} from '../../../protocols/kv/index.js'
+import { AppliedBlock } from './applied-block.js'
+import type { PartitionCounters } from './partition-counters.js'
+import { TransactionEvaluation } from './transaction-evaluation.js'
+import {
+  checkBlockPreconditions,
+  encodeFirstResult,
+  recordExpiryMs,
+  recordKeyOf,
+  resultForRetry
+} from './idempotency.js'
+import { applyPatch } from './patches.js'
+import { idempotencyRecordKey, isExpiryRecord, parseRecordKey, recordText } from './record-keys.js'
+import { hasExpired, locateKey, EntryWriteSet, valueBytesOf } from './entry-write-set.js'
+import type { KeyLocation } from './entry-write-set.js'
+import type { Tombstones } from './tombstones.js'
+import type { KvChange, KvPatch, KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
+
+const NO_KEY = new Uint8Array(0)
+/** The revision offsets of a key outside a batch. */
+const UNBATCHED = Uint8Array.of(0)
+/**
+ * The changes of one entry list at most this many bytes of previous values. An entry of short deletes could otherwise
+ * hold a GiB of them.
+ */
+const PREVIOUS_BYTES_MAX = 16 * 1024 * 1024
+/**
+ * An idempotency slot can always be reused. But its record grows only while all records take less than this share of
+ * their limit, which keeps it out of the master's reserve for small clients.
+ */
+const SLOT_GROWTH_SHARE = 3 / 4
+
+export interface EntryOptions {
+  readonly revision: Revision
+  /** See `CommandEntry.aheadMs`. */
+  readonly aheadMs: number
+  readonly listsChanges: boolean
+  readonly idempotencyBytesMax: number
+  readonly sizeOf: SizeReader
+  readonly patchableSizeOf: SizeReader
+  readonly tombstones: Tombstones
+}
+
+/**
+ * Executes the commands and removals of one log entry. Whether a command may take effect at all is decided before, by
+ * `KvState`.
+ */
+export class EntryApplier {
+  /** The partition's newest revision. */
+  revision: Revision
+  /** The changes for watchers. Undefined unless `listsChanges` is set. */
+  readonly changes: KvChange[] | undefined
+  readonly #counts: PartitionCounters
+  readonly #records: EntryWriteSet
+  readonly #options: EntryOptions
+  #previousBytes = 0
+
+  constructor(counts: PartitionCounters, read: ValueReader, options: EntryOptions) {
+    this.revision = options.revision
+    this.changes = options.listsChanges ? [] : undefined
+    this.#counts = counts
+    this.#records = new EntryWriteSet(counts, read, options.patchableSizeOf)
+    this.#options = options
+  }
+
+  get writes(): readonly KvWrite[] {
+    return this.#records.writes
+  }
+
+  get patches(): readonly KvPatch[] {
+    return this.#records.patches
+  }
+
+  get blocks(): readonly AppliedBlock[] {
+    return this.#records.blocks
+  }
+
+  /** @param bucket the bucket of the write, which the partition owns */
+  run(write: LoggedWrite, bucket: Bucket): Exclude<CommandResult, { readonly kind: 'expired' }> {
+    switch (write.op) {
+      case 'set':
+        return this.#set(locateKey(this.#counts, bucket, 0, write.key), write.value)
+      case 'delete':
+        return this.#delete(locateKey(this.#counts, bucket, 0, write.key))
+      case 'transaction':
+        return this.#runOnce(write.transaction, bucket)
+      case 'block':
+        return this.#runBlockOnce(write.block, bucket)
+      case 'effects':
+        return this.#applyEffects(write.effects)
+      case 'program':
+        throw new DecodeError('a program in a log')
+      case 'clear':
+        return this.#clear(write)
+      case 'time':
+        return { kind: 'time-logged' }
+    }
+  }
+
+  /**
+   * This and `#delete` do what `#transact` would do with one operation and no check, without the lists and the Map that
+   * several operations need.
+   */
+  #set(place: KeyLocation, value: Uint8Array): CommandResult & { readonly kind: 'set' } {
+    const after = { value, revision: this.#nextRevision() }
+    // Watchers get the previous value.
+    const isDone = this.changes === undefined && this.#records.overwrite(place, after, this.#options.sizeOf)
+    if (!isDone) this.#change(place, this.#records.read(place.bucket, place.record, place.text), after)
+    return { kind: 'set', revision: after.revision }
+  }
+
+  #delete(place: KeyLocation): CommandResult & { readonly kind: 'delete' } {
+    const stored = this.#records.read(place.bucket, place.record, place.text)
+    if (stored === undefined) return { kind: 'delete', deleted: false, revision: this.revision }
+    const revision = this.#nextRevision()
+    this.#change(place, stored, undefined)
+    return { kind: 'delete', deleted: !hasExpired(stored, this.#counts.timeMs), revision }
+  }
+
+  /**
+   * Applies a program's effects. The master computed them against exactly this state, and has already released the
+   * trees of replaced keys.
+   */
+  #applyEffects({ bucket, database, keys, trees, treeBytes, garbageCount, result, slot }: Effects): StoreResult {
+    const { revision } = result
+    if (revision < this.revision + countRevisions(keys))
+      throw new DecodeError("a program's effects were made for an earlier state: the replica state is damaged")
+    this.revision = revision
+    const { deletions, expiries } = this.#options.tombstones
+    const changes: KvChange[] | undefined = this.changes && []
+    for (const { key, patch, typeTag, expiresAtMs, keepsRevision, revisionOffsets = UNBATCHED } of keys) {
+      const keyRevision = toRevision(revision - (revisionOffsets[revisionOffsets.length - 1] as number))
+      const place = locateKey(this.#counts, bucket, database, key)
+      const stored = this.#records.read(bucket, place.record, place.text)
+      const kept = keepsRevision ? stored?.revision : undefined
+      const after = patch && storedValue(applyPatch(stored, patch), kept ?? keyRevision, expiresAtMs, typeTag)
+      if (after === undefined) deletions.add(database, key, keyRevision)
+      else if (keepsRevision && mayRestoreExpiry(stored?.expiresAtMs, expiresAtMs))
+        expiries.add(database, key, keyRevision)
+      if (changes !== undefined && !keepsRevision)
+        for (const [at, offset] of revisionOffsets.entries())
+          this.#list(changes, place, at === 0 ? stored : after, after, toRevision(revision - offset))
+      this.#records.replace(place, stored, after)
+    }
+    for (const change of changes?.sort((a, b) => a.revision - b.revision) ?? []) this.changes?.push(change)
+    for (const { id, patch } of trees) this.#records.patchTree(bucket, database, id, patch, revision)
+    this.#counts.countTrees({ bucket, database, treeBytes, garbageCount })
+    if (slot !== undefined) this.#fillSlot(bucket, idempotencyRecordKey(0, slot.name, true), slot.value)
+    return result
+  }
+
+  /**
+   * Runs a transaction, unless its idempotency key has a result already. The result is stored in the same step as the
+   * changes.
+   */
+  #runOnce(transaction: Transaction, bucket: Bucket): StoreResult {
+    const record = recordKeyOf(transaction)
+    if (record === undefined) return this.#transact(transaction, bucket)
+    const { timeMs, idempotencyBytes } = this.#counts
+    const { idempotencyBytesMax } = this.#options
+    const text = recordText(bucket, record)
+    const stored = this.#records.read(bucket, record, text)
+    const repeated =
+      stored === undefined || hasExpired(stored, timeMs) ? undefined : resultForRetry(transaction, stored.value)
+    if (repeated !== undefined) return repeated
+    const isSlot = transaction.idempotencySequence !== undefined
+    const reused = isSlot ? stored : undefined
+    if (reused === undefined && idempotencyBytes >= idempotencyBytesMax)
+      return { kind: 'rejected', reason: 'idempotency_full' }
+    const result = this.#transact(transaction, bucket)
+    const mayGrow = reused === undefined || idempotencyBytes < SLOT_GROWTH_SHARE * idempotencyBytesMax
+    const first = {
+      value: encodeFirstResult(transaction, result, mayGrow ? Infinity : valueBytesOf(reused)),
+      revision: toRevision(0),
+      expiresAtMs: recordExpiryMs(timeMs, isSlot, reused?.expiresAtMs)
+    }
+    this.#records.replaceIdempotency(bucket, record, text, stored, first)
+    return result
+  }
+
+  #runBlockOnce(block: Block, bucket: Bucket): StoreResult {
+    const record = recordKeyOf(block)
+    if (record === undefined) return this.#writeBlock(block, bucket)
+    const slot = this.#records.read(bucket, record, recordText(bucket, record))
+    const blocker = checkBlockPreconditions(block, slot, this.#counts, this.#options.idempotencyBytesMax)
+    if (blocker !== undefined) return blocker
+    const result = this.#writeBlock(block, bucket)
+    this.#fillSlot(bucket, record, encodeFirstResult(block, result, Infinity))
+    return result
+  }
+
+  #fillSlot(bucket: Bucket, record: Uint8Array, value: Uint8Array): void {
+    const text = recordText(bucket, record)
+    const slot = this.#records.read(bucket, record, text)
+    this.#records.replaceIdempotency(bucket, record, text, slot, {
+      value,
+      revision: toRevision(0),
+      expiresAtMs: recordExpiryMs(this.#counts.timeMs, true, slot?.expiresAtMs)
+    })
+  }
+
+  #writeBlock({ keys, mode }: Block, bucket: Bucket): StoreResult {
+    const counts = this.#counts
+    const { timeMs } = counts
+    const wasEmpty = counts.keyCountIn(bucket) === 0
+    const revision = (this.revision + 1) as Revision // `#nextRevision` checks it before it is used
+    const block = new AppliedBlock(keys, { bucket, revision, timeMs, aheadMs: this.#options.aheadMs, wasEmpty })
+    let [written, kept, expired, deleted] = [0, 0, 0, 0]
+    for (const at = new SavedKeyCursor(keys); at.next();) {
+      const place = locateKey(counts, bucket, at.database, at.key)
+      const stored = wasEmpty ? undefined : this.#records.read(bucket, place.record, place.text)
+      const exists = stored !== undefined && !hasExpired(stored, timeMs)
+      const after = block.valueOf(at)
+      if (at.isDeleted) deleted += Number(exists)
+      else if (after === undefined) expired++
+      else if (exists && mode === 'keep') kept++
+      else written++
+      if (exists ? mode === 'keep' : after === undefined) continue
+      if (this.revision !== revision) this.#nextRevision()
+      if (after === undefined) this.#addTombstone(place, stored)
+      if (this.changes !== undefined) this.#list(this.changes, place, stored, after)
+      this.#records.dropTrees(place, stored)
+      this.#records.replaceInBlock(block, at, place, stored, after)
+    }
+    if (block.keyCount > 0) this.#records.blocks.push(block)
+    return { kind: 'block', revision: this.revision, written, kept, expired, deleted }
+  }
+
+  #transact(transaction: Transaction, bucket: Bucket): StoreResult {
+    const counts = this.#counts
+    const { result, keys } = new TransactionEvaluation(transaction, {
+      counts,
+      bucket,
+      read: this.#records.read,
+      revision: this.revision,
+      timeMs: counts.timeMs,
+      aheadMs: this.#options.aheadMs
+    })
+    if (result.kind !== 'committed') return result
+    if (result.revision !== this.revision) this.#nextRevision()
+    for (const { place, stored, now, written, isChanged } of keys) {
+      if (isChanged) this.#change(place, stored, now)
+      else if (written === 'expiry' && now?.expiresAtMs !== stored?.expiresAtMs)
+        this.#records.replace(place, stored, now)
+    }
+    return result
+  }
+
+  /** Changes a key at the newest revision. If the key had expired, watchers get that event first. */
+  #change(place: KeyLocation, stored: StoredValue | undefined, after: StoredValue | undefined): void {
+    if (after === undefined) this.#addTombstone(place, stored)
+    if (this.changes !== undefined) this.#list(this.changes, place, stored, after)
+    this.#records.dropTrees(place, stored)
+    this.#records.replace(place, stored, after)
+  }
+
+  /**
+   * A tombstone has the revision of the deleted record, so removing a key that expired before a `WATCH` is no conflict.
+   * A lost record has the revision 0.
+   */
+  #addTombstone({ database, key }: KeyLocation, stored: StoredValue | undefined): void {
+    const revision = stored === undefined || stored.revision === 0 ? this.revision : stored.revision
+    this.#options.tombstones.deletions.add(database, key, revision)
+  }
+
+  #list(
+    changes: KvChange[],
+    { bucket, database, key }: KeyLocation,
+    stored: StoredValue | undefined,
+    after: StoredValue | undefined,
+    revision = this.revision
+  ): void {
+    const fits = this.#previousBytes + valueBytesOf(stored) <= PREVIOUS_BYTES_MAX
+    if (fits) this.#previousBytes += valueBytesOf(stored)
+    let previous: KvChange['previous'] = fits ? previousOf(stored) : 'omitted'
+    if (stored !== undefined && hasExpired(stored, this.#counts.timeMs)) {
+      changes.push({ kind: 'expired', bucket, lastBucket: bucket, database, key, revision, previous })
+      previous = undefined
+    }
+    if (after !== undefined)
+      changes.push(
+        withExpiry(
+          after.typeTag === undefined
+            ? { kind: 'set', bucket, lastBucket: bucket, database, key, revision, previous, value: after.value }
+            : { kind: 'set', bucket, lastBucket: bucket, database, key, revision, previous, typeTag: after.typeTag },
+          after.expiresAtMs
+        )
+      )
+    else if (previous !== undefined)
+      changes.push({ kind: 'delete', bucket, lastBucket: bucket, database, key, revision, previous })
+  }
+
+  #clear({ database: which, buckets }: LoggedWrite & { op: 'clear' }): StoreResult {
+    const { first } = buckets
+    const last = toBucket(Math.min(buckets.last, this.#counts.last))
+    const cleared = this.#counts.clear(which, { first, last })
+    for (const database of cleared.keys()) this.#options.tombstones.deletions.add(database, undefined, this.revision)
+    const revision = cleared.size === 0 ? this.revision : this.#nextRevision()
+    for (const { bucket, database } of this.changes === undefined ? [] : this.#counts.entries.databases) {
+      if (database !== 0 && cleared.has(database))
+        this.changes?.push({
+          kind: 'cleared',
+          bucket,
+          lastBucket: bucket,
+          database,
+          key: NO_KEY,
+          revision,
+          previous: undefined
+        })
+    }
+    if (cleared.has(0))
+      this.changes?.push({
+        kind: 'cleared',
+        bucket: first,
+        lastBucket: last,
+        database: 0,
+        key: NO_KEY,
+        revision,
+        previous: undefined
+      })
+    return { kind: 'cleared', revision, keyCount: [...cleared.values()].reduce((sum, count) => sum + count, 0), last }
+  }
+
+  /**
+   * Removes a record if it has expired or belongs to an old generation. Each replica rechecks this, because the key may
+   * have been rewritten since the master found it. Each expiry is a change with its own revision.
+   */
+  remove({ bucket, record }: Removal): void {
+    const text = recordText(bucket, record)
+    const stored = isExpiryRecord(record) ? undefined : this.#records.read(bucket, record, text)
+    if (stored === undefined) return
+    const parsed = parseRecordKey(record)
+    const isEnded = hasExpired(stored, this.#counts.timeMs)
+    if (parsed.kind !== 'value') {
+      if (isEnded) this.#records.replaceIdempotency(bucket, record, text, stored, undefined)
+      return
+    }
+    const { database, generation, key } = parsed
+    const place = { bucket, database, generation, key, record, text }
+    if (generation !== this.#counts.generation(bucket, database)) {
+      this.#records.dropTrees(place, stored)
+      this.#records.replace(place, stored, undefined)
+    } else if (isEnded) {
+      this.#nextRevision()
+      this.#change(place, stored, undefined)
+    }
+  }
+
+  #nextRevision(): Revision {
+    if (this.revision === Number.MAX_SAFE_INTEGER)
+      throw new DecodeError('the revision counter has reached 2^53: the replica state is damaged')
+    this.revision = toRevision(this.revision + 1)
+    return this.revision
+  }
+}
+
+/** A damaged value must not keep its key from being replaced or deleted just because someone watches it. */
+function previousOf(stored: StoredValue | undefined): KvChange['previous'] {
+  try {
+    return stored?.typeTag === undefined ? stored?.value : 'omitted'
+  } catch {
+    return 'omitted'
+  }
+}

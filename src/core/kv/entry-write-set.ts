@@ -1,0 +1,269 @@
+import { DecodeError } from '../../base/index.js'
+import type { Bucket, Revision } from '../../base/index.js'
+import { garbageId, HAS_TREE_RECORDS, treeRecordBytes } from '../../../protocols/kv/index.js'
+import type { Patch, SavedKeyCursor } from '../../../protocols/kv/index.js'
+import { findInBlocks } from './applied-block.js'
+import type { AppliedBlock } from './applied-block.js'
+import type { PartitionCounters } from './partition-counters.js'
+import { applyPatch, patchedSize } from './patches.js'
+import {
+  expiryIndexKeyBytes,
+  expiryRecordKey,
+  expiryIndexValue,
+  recordText,
+  treeRecordKey,
+  treeRecordText,
+  valueRecordKey
+} from './record-keys.js'
+import type { KvPatch, KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
+
+/** Where a client's key is stored. */
+export interface KeyLocation {
+  readonly bucket: Bucket
+  readonly database: number
+  readonly generation: number
+  readonly key: Uint8Array
+  /** The record's key, and `recordText` of it. */
+  readonly record: Uint8Array
+  readonly text: string
+}
+
+/** Bytes that a record takes beyond its key and value: bucket, revision, checksum, and the database's overhead. */
+export const RECORD_OVERHEAD_BYTES = 32
+
+/** Where a key is read and written at present. */
+export function locateKey(counts: PartitionCounters, bucket: Bucket, database: number, key: Uint8Array): KeyLocation {
+  const generation = counts.generation(bucket, database)
+  const record = valueRecordKey(database, generation, key)
+  return { bucket, database, generation, key, record, text: recordText(bucket, record) }
+}
+
+/**
+ * Stands for a record whose value is not kept in memory. The value is read again whenever it is used, so the record
+ * must not have been written since.
+ */
+export class UnloadedValue implements StoredValue {
+  readonly revision: Revision
+  declare readonly expiresAtMs?: number
+  declare readonly typeTag?: number
+  readonly sizeBytes: number
+  readonly #read: () => StoredValue | undefined
+
+  constructor(
+    { revision, expiresAtMs, typeTag }: Omit<StoredValue, 'value'>,
+    sizeBytes: number,
+    read: () => StoredValue | undefined
+  ) {
+    this.revision = revision
+    if (expiresAtMs !== undefined) this.expiresAtMs = expiresAtMs
+    if (typeTag !== undefined) this.typeTag = typeTag
+    this.sizeBytes = sizeBytes
+    this.#read = read
+  }
+
+  /** @throws what the reader throws, and {DecodeError} if the record is gone */
+  get value(): Uint8Array {
+    const stored = this.#read()
+    if (stored === undefined)
+      throw new DecodeError('a record that was just read is missing: the replica state is damaged')
+    return stored.value
+  }
+}
+
+/** The bytes of a record's value, or 0 if there is no record. Loads nothing. */
+export const valueBytesOf = (stored: StoredValue | undefined): number =>
+  stored === undefined ? 0 : stored instanceof UnloadedValue ? stored.sizeBytes : stored.value.length
+
+/** Whether a key has expired at this time, although its record may still be there. */
+export const hasExpired = ({ expiresAtMs }: Pick<StoredValue, 'expiresAtMs'>, timeMs: number): boolean =>
+  expiresAtMs !== undefined && expiresAtMs <= timeMs
+
+/**
+ * The records of a partition while one log entry is applied. Reads see the entry's earlier writes. Every write goes
+ * through this class, which keeps the counts and the expiry index consistent.
+ */
+export class EntryWriteSet {
+  readonly writes: KvWrite[] = []
+  /** The blocks that the entry has applied. For any record, `writes` is newer than these. */
+  readonly blocks: AppliedBlock[] = []
+  /**
+   * The entry's patches, also older than `writes`. They are only collected here, so an entry that fails halfway changes
+   * no record.
+   */
+  readonly patches: KvPatch[] = []
+  /** The size of each record after its `patches`. */
+  #patchedSizes: Map<string, number> | undefined
+  readonly #patchableSizeOf: SizeReader
+  readonly #counts: PartitionCounters
+  readonly #read: ValueReader
+  /** The newest of `writes` for each record. Filled lazily, on a read. */
+  readonly #written = new Map<string, StoredValue | undefined>()
+  #enteredCount = 0
+
+  /** Both functions see records as they were before the entry. See `WriteBuffer.patchableSizeOf`. */
+  constructor(counts: PartitionCounters, read: ValueReader, patchableSizeOf: SizeReader) {
+    this.#patchableSizeOf = patchableSizeOf
+    this.#counts = counts
+    this.#read = read
+  }
+
+  /** The newest value of a record, even if it has expired. It ignores `patches`: no command reads a tree. */
+  readonly read: ValueReader = (bucket, record, text) => {
+    if (this.#isWritten(text)) return this.#written.get(text)
+    const found = findInBlocks(this.blocks, bucket, record)
+    return found === undefined ? this.#read(bucket, record, text) : found.value
+  }
+
+  #isWritten(text: string): boolean {
+    for (; this.#enteredCount < this.writes.length; this.#enteredCount++) {
+      const write = this.writes[this.#enteredCount] as KvWrite
+      this.#written.set(write.text, write.value)
+    }
+    return this.#written.has(text)
+  }
+
+  /**
+   * Does what `replace` does, without reading the record.
+   * @param sizeOf knows records as they were before the entry
+   * @returns false, and does nothing, if the record has to be read
+   */
+  overwrite(
+    { bucket, database, generation, record, text }: KeyLocation,
+    after: StoredValue,
+    sizeOf: SizeReader
+  ): boolean {
+    const beforeBytes = sizeOf(text)
+    if (beforeBytes === undefined || this.#isWritten(text)) return false
+    if (this.blocks.length > 0) return false
+    this.#counts.count(bucket, database, generation, 0, after.value.length - beforeBytes)
+    this.#write(bucket, record, text, undefined, after)
+    return true
+  }
+
+  /** Writes or deletes a client's key. @param before what `read` returns for it */
+  replace(place: KeyLocation, before: StoredValue | undefined, after: StoredValue | undefined): void {
+    this.#count(place, before, after)
+    this.#write(place.bucket, place.record, place.text, before, after)
+  }
+
+  /**
+   * Does what `replace` does, for the key of a block at which the cursor is. The caller has to add the block to
+   * `blocks` after its last key.
+   */
+  replaceInBlock(
+    block: AppliedBlock,
+    at: SavedKeyCursor,
+    place: KeyLocation,
+    before: StoredValue | undefined,
+    after: StoredValue | undefined
+  ): void {
+    // Falls back to a single write: a block cannot delete the old expiry index entry, or supersede a single write.
+    if (before?.expiresAtMs !== undefined || this.#isWritten(place.text)) return this.replace(place, before, after)
+    this.#count(place, before, after)
+    block.add(at, place.generation, after?.expiresAtMs)
+    if (after?.expiresAtMs === undefined) return
+    this.#counts.countOthers(place.bucket, RECORD_OVERHEAD_BYTES + expiryIndexKeyBytes(place.record), 0)
+    this.#counts.expired.count(place.bucket, place.record, after.expiresAtMs, 1, after.value.length)
+  }
+
+  #count(
+    { bucket, database, generation, key }: KeyLocation,
+    before: StoredValue | undefined,
+    after: StoredValue | undefined
+  ): void {
+    const keys = (after === undefined ? 0 : 1) - (before === undefined ? 0 : 1)
+    this.#counts.count(
+      bucket,
+      database,
+      generation,
+      keys,
+      keys * key.length + valueBytesOf(after) - valueBytesOf(before)
+    )
+  }
+
+  /** Changes or deletes a record of a tree. The caller counts it. */
+  patchTree(bucket: Bucket, database: number, id: Uint8Array, patch: Patch | undefined, revision: Revision): void {
+    const text = treeRecordText(bucket, database, id)
+    const keepsBytes = patch !== undefined && patch.keptStart + patch.keptEnd > 0
+    if (keepsBytes && !this.#isWritten(text)) {
+      const sizes = (this.#patchedSizes ??= new Map<string, number>())
+      const beforeBytes = sizes.get(text) ?? this.#patchableSizeOf(text)
+      if (beforeBytes !== undefined) {
+        sizes.set(text, patchedSize(beforeBytes, patch))
+        this.patches.push({ text, patch, revision })
+        return
+      }
+    }
+    const key = treeRecordKey(database, id)
+    const before = keepsBytes ? this.read(bucket, key, text) : undefined
+    this.writes.push({ bucket, key, text, value: patch && { value: applyPatch(before, patch), revision } })
+  }
+
+  /**
+   * To be called when a key loses its value by anything but a program. If that is a collection with records of its own,
+   * its root goes onto the garbage stack, from which the master removes them. A lost root cannot be pushed.
+   */
+  dropTrees({ bucket, database }: KeyLocation, before: StoredValue | undefined): void {
+    if (before?.typeTag === undefined || before instanceof UnloadedValue) return
+    const { value: bytes, revision } = before
+    if (((bytes.at(-1) ?? 0) & HAS_TREE_RECORDS) === 0) return
+    const { treeBytes, garbageCount } = this.#counts.treesOf(bucket, database)
+    this.patchTree(bucket, database, garbageId(garbageCount), { keptStart: 0, keptEnd: 0, bytes }, revision)
+    this.#counts.countTrees({
+      bucket,
+      database,
+      treeBytes: treeBytes + treeRecordBytes(bytes.length),
+      garbageCount: garbageCount + 1
+    })
+  }
+
+  /** Writes or deletes the record of an idempotency key. */
+  replaceIdempotency(
+    bucket: Bucket,
+    record: Uint8Array,
+    text: string,
+    before: StoredValue | undefined,
+    after: StoredValue | undefined
+  ): void {
+    // Most writes of an idempotency slot leave the counts and the expiry index unchanged.
+    if (before?.expiresAtMs === after?.expiresAtMs && valueBytesOf(before) === valueBytesOf(after)) {
+      this.writes.push({ bucket, key: record, text, value: after })
+      return
+    }
+    const sizeOf = (stored: StoredValue | undefined): number =>
+      stored === undefined ? 0 : RECORD_OVERHEAD_BYTES + record.length + valueBytesOf(stored)
+    this.#counts.countOthers(bucket, 0, sizeOf(after) - sizeOf(before))
+    this.#write(bucket, record, text, before, after)
+  }
+
+  #write(
+    bucket: Bucket,
+    record: Uint8Array,
+    text: string,
+    before: StoredValue | undefined,
+    after: StoredValue | undefined
+  ): void {
+    this.writes.push({ bucket, key: record, text, value: after })
+    if (before?.expiresAtMs === undefined && after?.expiresAtMs === undefined) return
+    const { expired } = this.#counts
+    if (after?.expiresAtMs !== undefined) expired.count(bucket, record, after.expiresAtMs, 1, after.value.length)
+    if (before?.expiresAtMs !== undefined) expired.count(bucket, record, before.expiresAtMs, -1, valueBytesOf(before))
+    // The new entry comes first, so that the bucket's count does not pass through 0 when a key is renewed.
+    if (after?.expiresAtMs !== undefined) {
+      this.#updateExpiryIndex(
+        bucket,
+        expiryRecordKey(after.expiresAtMs, record),
+        expiryIndexValue(after),
+        before?.expiresAtMs !== after.expiresAtMs
+      )
+    }
+    if (before?.expiresAtMs !== undefined && before.expiresAtMs !== after?.expiresAtMs)
+      this.#updateExpiryIndex(bucket, expiryRecordKey(before.expiresAtMs, record), undefined, true)
+  }
+
+  #updateExpiryIndex(bucket: Bucket, key: Uint8Array, value: StoredValue | undefined, isCounted: boolean): void {
+    this.writes.push({ bucket, key, text: recordText(bucket, key), value })
+    if (isCounted)
+      this.#counts.countOthers(bucket, (value === undefined ? -1 : 1) * (RECORD_OVERHEAD_BYTES + key.length), 0)
+  }
+}

@@ -1,0 +1,356 @@
+import { assert, BUCKET_COUNT, DecodeError, toBucket } from '../../base/index.js'
+import type { Bucket, BucketCounts, BucketRange, Catalog, DatabaseCounts, Slice, TreeCounts } from '../../base/index.js'
+import { ExpiredKeyCounter } from './expired-key-counter.js'
+import type { Amount } from './types.js'
+
+type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
+
+/** Database 0 has an entry for each bucket, and every other database has one. */
+const idOf = (bucket: Bucket, database: number): number => (database === 0 ? bucket : BUCKET_COUNT + database)
+
+/** The fields of a `Slice` that `PartitionCounters` loads and maintains. */
+export type CountedSlice = Pick<Slice, 'range' | 'keyCounts' | 'sizeBytes' | 'catalog'>
+
+/**
+ * A partition's in-memory metadata: its buckets, how many keys and bytes each database has in them, the databases'
+ * generations, and the logged time. All of it but `expired` is replicated state.
+ */
+export class PartitionCounters {
+  /** The logged time, as Unix time in ms. It never decreases. */
+  timeMs: number
+  /** Commands that began up to this time are rejected, because their sessions may be forgotten. It never decreases. */
+  forgottenMs: number
+  readonly first: Bucket
+  /** Counts expired keys. Must be notified of every client key that enters or leaves the expiry index. */
+  readonly expired: ExpiredKeyCounter = new ExpiredKeyCounter(this)
+  /** Number of keys in each bucket, from the first bucket on. */
+  readonly #keyCounts: number[]
+  #keyCount: number
+  #sizeBytes: number
+  readonly #databases = new Map<number, Mutable<DatabaseCounts>>()
+  readonly #buckets = new Map<Bucket, Mutable<BucketCounts>>()
+  readonly #trees = new Map<number, TreeCounts>()
+  /**
+   * The entries of both maps in the catalog's order, or undefined if one was added or removed since they were sorted.
+   */
+  #sorted: Pick<Catalog, 'databases' | 'buckets'> | undefined
+  /** Sums over all buckets. */
+  #expiryBytes = 0
+  #idempotencyBytes = 0
+  #clearedCount = 0
+
+  constructor({ range, keyCounts, sizeBytes, catalog }: CountedSlice) {
+    assert(keyCounts.length === range.last - range.first + 1, 'a slice counts the keys of each of its buckets')
+    this.first = range.first
+    this.#keyCounts = [...keyCounts]
+    this.#keyCount = keyCounts.reduce((sum, count) => sum + count, 0)
+    this.#sizeBytes = sizeBytes
+    this.timeMs = catalog?.timeMs ?? 0
+    this.forgottenMs = catalog?.forgottenMs ?? 0
+    if (catalog !== undefined) this.#enter(catalog)
+  }
+
+  #enter({ databases, buckets, trees = [] }: Pick<Catalog, 'databases' | 'buckets' | 'trees'>): void {
+    for (const each of trees) this.#trees.set(idOf(each.bucket, each.database), each)
+    for (const each of databases) {
+      this.#databases.set(idOf(each.bucket, each.database), { ...each })
+      this.#clearedCount += each.clearedCount
+    }
+    for (const { bucket, expiryBytes, idempotencyBytes } of buckets)
+      this.countOthers(bucket, expiryBytes, idempotencyBytes)
+    this.#sorted = undefined
+    this.expired.reset()
+  }
+
+  get last(): Bucket {
+    return toBucket(this.first + this.#keyCounts.length - 1)
+  }
+
+  /** The number of keys on disk, including expired and cleared ones. */
+  get keyCount(): number {
+    return this.#keyCount
+  }
+
+  /** The keys that clients can read, as far as `expired` knows. */
+  get liveKeyCount(): number {
+    return Math.max(0, this.#keyCount - this.#clearedCount - this.expired.keyCount)
+  }
+
+  get sizeBytes(): number {
+    return this.#sizeBytes
+  }
+
+  /** The bytes of the expiry index. 0 if and only if nothing in the partition has an expiry. */
+  get expiryBytes(): number {
+    return this.#expiryBytes
+  }
+
+  expiryBytesIn(bucket: Bucket): number {
+    return this.#buckets.get(bucket)?.expiryBytes ?? 0
+  }
+
+  get idempotencyBytes(): number {
+    return this.#idempotencyBytes
+  }
+
+  /** The keys of old generations that are still on the disk. */
+  get clearedCount(): number {
+    return this.#clearedCount
+  }
+
+  /** The counters as a slice. Its arrays are live views, which change with this object. */
+  get slice(): CountedSlice {
+    const counted = {
+      range: { first: this.first, last: this.last },
+      keyCounts: this.#keyCounts,
+      sizeBytes: this.#sizeBytes
+    }
+    const { forgottenMs, timeMs, trees } = this
+    if (forgottenMs + timeMs + this.#databases.size + this.#buckets.size + trees.length === 0) return counted
+    return {
+      ...counted,
+      catalog: { ...(forgottenMs > 0 && { forgottenMs }), timeMs, ...this.entries, ...(trees.length > 0 && { trees }) }
+    }
+  }
+
+  /** The tree counters of all buckets and databases, in catalog order. */
+  get trees(): TreeCounts[] {
+    return [...this.#trees.values()].sort((left, right) => left.bucket - right.bucket || left.database - right.database)
+  }
+
+  treesOf(bucket: Bucket, database: number): TreeCounts {
+    return this.#trees.get(idOf(bucket, database)) ?? { bucket, database, treeBytes: 0, garbageCount: 0 }
+  }
+
+  /** Replaces what `treesOf` returns. Trees count towards `sizeBytes`. */
+  countTrees(after: TreeCounts): void {
+    const { bucket, database, treeBytes } = after
+    this.#sizeBytes = Math.max(0, this.#sizeBytes + treeBytes - this.treesOf(bucket, database).treeBytes)
+    if (treeBytes + after.garbageCount === 0) this.#trees.delete(idOf(bucket, database))
+    else this.#trees.set(idOf(bucket, database), after)
+  }
+
+  get entries(): Pick<Catalog, 'databases' | 'buckets'> {
+    return (this.#sorted ??= {
+      databases: [...this.#databases.values()].sort(
+        (left, right) => left.bucket - right.bucket || left.database - right.database
+      ),
+      buckets: [...this.#buckets.values()].sort((left, right) => left.bucket - right.bucket)
+    })
+  }
+
+  holds(bucket: Bucket): boolean {
+    return bucket >= this.first && bucket < this.first + this.#keyCounts.length
+  }
+
+  /** The keys of all databases in a bucket, including expired and cleared ones. 0 for a bucket of another partition. */
+  keyCountIn(bucket: Bucket): number {
+    return this.#keyCounts[bucket - this.first] ?? 0
+  }
+
+  /** The generation in which the database's keys of this bucket are read and written. */
+  generation(bucket: Bucket, database: number): number {
+    return this.#databases.size === 0 ? 0 : (this.#databases.get(idOf(bucket, database))?.generation ?? 0)
+  }
+
+  /**
+   * Counts a change of a client's key.
+   * @param keys 1 if the key is new, -1 if it is gone
+   * @throws {DecodeError} if the counts contradict the data
+   */
+  count(bucket: Bucket, database: number, generation: number, keys: number, bytes: number): void {
+    const at = bucket - this.first
+    const count = (this.#keyCounts[at] as number) + keys
+    if (count < 0)
+      throw new DecodeError(
+        `a key exists although the key count of bucket ${bucket} is 0: the replica state is damaged`
+      )
+    this.#keyCounts[at] = count
+    this.#keyCount += keys
+    // A split only estimates the bytes of plain keys in each half, so more bytes may be deleted later than were
+    // counted.
+    this.#sizeBytes = Math.max(0, this.#sizeBytes + bytes)
+    if (database !== 0 || (this.#databases.size > 0 && this.#databases.has(bucket)))
+      this.#countInDatabase(this.#entry(bucket, database), generation, keys, bytes)
+  }
+
+  #countInDatabase(entry: Mutable<DatabaseCounts>, generation: number, keys: number, bytes: number): void {
+    if (generation === entry.generation) {
+      entry.keyCount += keys
+      entry.sizeBytes += bytes
+    } else {
+      entry.clearedCount += keys
+      entry.clearedBytes = entry.clearedCount === 0 ? 0 : Math.max(0, entry.clearedBytes + bytes)
+      this.#clearedCount += keys
+    }
+    if (Math.min(entry.keyCount, entry.sizeBytes, entry.clearedCount) < 0)
+      throw new DecodeError(`database ${entry.database} has more keys than were counted: the replica state is damaged`)
+    if (entry.keyCount > 0 || entry.generation > 0) return
+    this.#databases.delete(idOf(entry.bucket, entry.database))
+    this.#sorted = undefined
+  }
+
+  #entry(bucket: Bucket, database: number): Mutable<DatabaseCounts> {
+    let entry = this.#databases.get(idOf(bucket, database))
+    if (entry === undefined) {
+      entry = { bucket, database, generation: 0, keyCount: 0, sizeBytes: 0, clearedCount: 0, clearedBytes: 0 }
+      this.#databases.set(idOf(bucket, database), entry)
+      this.#sorted = undefined
+    }
+    return entry
+  }
+
+  /** Counts a change of records that hold no client's key. @throws {DecodeError} if the counts contradict the data */
+  countOthers(bucket: Bucket, expiryBytes: number, idempotencyBytes: number): void {
+    let entry = this.#buckets.get(bucket)
+    if (entry === undefined) {
+      entry = { bucket, expiryBytes: 0, idempotencyBytes: 0 }
+      this.#buckets.set(bucket, entry)
+      this.#sorted = undefined
+    }
+    entry.expiryBytes += expiryBytes
+    entry.idempotencyBytes += idempotencyBytes
+    this.#expiryBytes += expiryBytes
+    this.#idempotencyBytes += idempotencyBytes
+    if (entry.expiryBytes < 0 || entry.idempotencyBytes < 0)
+      throw new DecodeError(`bucket ${bucket} has more records than were counted: the replica state is damaged`)
+    if (entry.expiryBytes > 0 || entry.idempotencyBytes > 0) return
+    this.#buckets.delete(bucket)
+    this.#sorted = undefined
+  }
+
+  /**
+   * Generation 0 of database 0, which has no entries so that plain writes need none: the keys in each bucket, and their
+   * average size. The bytes in all are exact until the partition's first split.
+   */
+  #plain(): { readonly keyCounts: readonly number[]; readonly bytesPerKey: number } {
+    const keyCounts = [...this.#keyCounts]
+    let keyCount = this.#keyCount
+    let sizeBytes = this.#sizeBytes
+    for (const each of this.#databases.values()) {
+      keyCounts[each.bucket - this.first] =
+        (keyCounts[each.bucket - this.first] as number) - each.keyCount - each.clearedCount
+      keyCount -= each.keyCount + each.clearedCount
+      sizeBytes -= each.sizeBytes + each.clearedBytes
+    }
+    for (const { treeBytes } of this.#trees.values()) sizeBytes -= treeBytes
+    return { keyCounts, bytesPerKey: keyCount <= 0 ? 0 : Math.max(0, sizeBytes) / keyCount }
+  }
+
+  /**
+   * The keys of a database in those of these buckets that the partition has. Expired keys, and the trees of deleted
+   * collections, are counted until they are removed.
+   */
+  amountOf(database: number, { first, last }: BucketRange): Amount {
+    if (database !== 0) {
+      const entry = this.#databases.get(BUCKET_COUNT + database)
+      return entry === undefined || entry.bucket < first || entry.bucket > last
+        ? { keyCount: 0, sizeBytes: 0 }
+        : { keyCount: entry.keyCount, sizeBytes: entry.sizeBytes + this.treesOf(entry.bucket, database).treeBytes }
+    }
+    const plain = this.#plain()
+    let keyCount = 0
+    let sizeBytes = 0
+    for (let bucket = Math.max(first, this.first); bucket <= Math.min(last, this.last); bucket++) {
+      const entry = this.#databases.get(bucket)
+      const count = entry?.keyCount ?? plain.keyCounts[bucket - this.first] ?? 0
+      keyCount += count
+      sizeBytes += (entry?.sizeBytes ?? count * plain.bytesPerKey) + (this.#trees.get(bucket)?.treeBytes ?? 0)
+    }
+    return { keyCount, sizeBytes: Math.round(sizeBytes) }
+  }
+
+  /**
+   * Like `amountOf`, minus the keys known to have expired. `expired` does not count per bucket, so it is used only if
+   * `buckets` covers all of the database's buckets here.
+   */
+  liveAmountOf(database: number, buckets: BucketRange): Amount {
+    const all = this.amountOf(database, buckets)
+    if (database === 0 && (buckets.first > this.first || buckets.last < this.last)) return all
+    const expired = this.expired.amountOf(database)
+    const keyCount = Math.max(0, all.keyCount - expired.keyCount)
+    return { keyCount, sizeBytes: keyCount === 0 ? 0 : Math.max(0, all.sizeBytes - expired.sizeBytes) }
+  }
+
+  /**
+   * Begins a new generation wherever the database has keys in these buckets, all of which the partition must have.
+   * @returns how many keys each database had, if it had any
+   */
+  clear(which: number | 'all', { first, last }: BucketRange): ReadonlyMap<number, number> {
+    if (which === 0 || which === 'all') {
+      const { keyCounts, bytesPerKey } = this.#plain()
+      for (let bucket: number = first; bucket <= last; bucket++) {
+        const keyCount = keyCounts[bucket - this.first] as number
+        if (keyCount > 0)
+          Object.assign(this.#entry(toBucket(bucket), 0), { keyCount, sizeBytes: Math.round(keyCount * bytesPerKey) })
+      }
+    }
+    const cleared = new Map<number, number>()
+    for (const entry of this.entries.databases as ReadonlyArray<Mutable<DatabaseCounts>>) {
+      const { bucket, database, keyCount } = entry
+      if (keyCount === 0 || bucket < first || bucket > last || (which !== 'all' && database !== which)) continue
+      cleared.set(database, (cleared.get(database) ?? 0) + keyCount)
+      this.#clearedCount += keyCount
+      entry.clearedCount += keyCount
+      entry.clearedBytes += entry.sizeBytes
+      entry.keyCount = entry.sizeBytes = 0
+      entry.generation++
+    }
+    for (const database of cleared.keys()) this.expired.onCleared(database)
+    if (cleared.has(0) && (first > this.first || last < this.last)) this.expired.reset()
+    return cleared
+  }
+
+  /** Splits off bucket `at` and all higher ones. @returns their counts, with the same logged time */
+  split(at: Bucket): CountedSlice {
+    const plain = this.#plain()
+    const range = { first: at, last: this.last }
+    const databases = this.entries.databases.filter(({ bucket }) => bucket >= at)
+    const buckets = this.entries.buckets.filter(({ bucket }) => bucket >= at).map((each) => ({ ...each }))
+    const plainCount = plain.keyCounts.slice(at - this.first).reduce((sum, each) => sum + each, 0)
+    // Without databases, the bytes are split exactly as by releases that predate databases, which may hold other
+    // replicas of this partition.
+    let sizeBytes =
+      this.#databases.size + this.#trees.size > 0
+        ? Math.floor(plainCount * plain.bytesPerKey)
+        : Math.floor(this.#sizeBytes * (plainCount / Math.max(1, this.#keyCount)))
+    for (const each of databases) {
+      sizeBytes += each.sizeBytes + each.clearedBytes
+      this.#clearedCount -= each.clearedCount
+      this.#databases.delete(idOf(each.bucket, each.database))
+    }
+    const trees = this.trees.filter(({ bucket }) => bucket >= at)
+    for (const each of trees) {
+      sizeBytes += each.treeBytes
+      this.#trees.delete(idOf(each.bucket, each.database))
+    }
+    for (const { bucket, expiryBytes, idempotencyBytes } of buckets)
+      this.countOthers(bucket, -expiryBytes, -idempotencyBytes)
+    this.#sorted = undefined
+    const keyCounts = this.#keyCounts.splice(at - this.first)
+    this.#keyCount -= keyCounts.reduce((sum, each) => sum + each, 0)
+    this.#sizeBytes = Math.max(0, this.#sizeBytes - sizeBytes)
+    this.expired.reset()
+    const catalog = { timeMs: this.timeMs, forgottenMs: this.forgottenMs, databases, buckets, trees }
+    return new PartitionCounters({ range, keyCounts, sizeBytes, catalog }).slice
+  }
+
+  /**
+   * Takes over the buckets that follow this partition's. The greater logged time is kept, so that no expired key
+   * reappears.
+   */
+  absorb(right: PartitionCounters): void {
+    assert(right.first === this.last + 1, 'a partition absorbs its right neighbour')
+    this.#keyCounts.push(...right.#keyCounts)
+    this.#keyCount += right.#keyCount
+    this.#sizeBytes += right.#sizeBytes
+    this.timeMs = Math.max(this.timeMs, right.timeMs)
+    this.forgottenMs = Math.max(this.forgottenMs, right.forgottenMs)
+    this.#enter({ ...right.entries, trees: right.trees })
+  }
+
+  /** Adds empty buckets up to the one before `end`. */
+  padUntil(end: number): void {
+    while (this.first + this.#keyCounts.length < end) this.#keyCounts.push(0)
+  }
+}

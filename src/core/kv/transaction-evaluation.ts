@@ -1,0 +1,199 @@
+import { toRevision } from '../../base/index.js'
+import type { Bucket, Revision } from '../../base/index.js'
+import { definitionOf, storedValue, TIME_MS_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import type {
+  Check,
+  Expiry,
+  KeyEditor,
+  Operation,
+  OperationResult,
+  Transaction,
+  TransactionResult
+} from '../../../protocols/kv/index.js'
+import type { PartitionCounters } from './partition-counters.js'
+import { hasExpired, locateKey, UnloadedValue, valueBytesOf } from './entry-write-set.js'
+import type { KeyLocation } from './entry-write-set.js'
+import type { StoredValue, ValueReader } from './types.js'
+
+/** The state against which a transaction is evaluated. */
+export interface EvaluationContext {
+  readonly counts: PartitionCounters
+  readonly bucket: Bucket
+  readonly read: ValueReader
+  /** The partition's newest revision. If the transaction changes a key, it uses the next one. */
+  readonly revision: Revision
+  /** Keys that expire at this time or earlier are absent. Times to live count from it. */
+  readonly timeMs: number
+  /** The offset that is added to a client's absolute expiry time (`CommandEntry.aheadMs`). */
+  readonly aheadMs: number
+}
+
+/** Bytes of the stored values that a transaction has touched, returned, and has to write again. */
+interface Totals {
+  touchedBytes: number
+  returnedBytes: number
+  rewrittenBytes: number
+}
+
+/** A key that a transaction has read or written. */
+class TouchedKey implements KeyEditor {
+  readonly place: KeyLocation
+  /** The key's record before the transaction, even if it has expired. */
+  readonly stored: StoredValue | undefined
+  /** The key's value after the operations so far. It is expired if one of them set an expiry in the past. */
+  now: StoredValue | undefined
+  /** `value`: the key got a value, or was deleted. `expiry`: nothing but its expiry was changed. */
+  written: 'value' | 'expiry' | undefined
+  readonly #situation: EvaluationContext
+  readonly #totals: Totals
+
+  constructor(place: KeyLocation, stored: StoredValue | undefined, situation: EvaluationContext, totals: Totals) {
+    this.place = place
+    this.stored = this.now = stored
+    this.#situation = situation
+    this.#totals = totals
+  }
+
+  /** The key as a check or an operation finds it. */
+  get visible(): StoredValue | undefined {
+    return this.now === undefined || hasExpired(this.now, this.#situation.timeMs) ? undefined : this.now
+  }
+
+  /**
+   * Whether the key needs a new revision. It does not if it had no record before the transaction, and has none
+   * afterwards.
+   */
+  get isChanged(): boolean {
+    return this.written === 'value' && (this.stored !== undefined || this.now !== undefined)
+  }
+
+  /**
+   * Clamps an expiry in the past to the current time, so that nothing is inserted into the expiry index before the
+   * logged time.
+   */
+  resolveExpiry(expiry: Expiry | undefined): number | undefined {
+    if (expiry === undefined) return undefined
+    const { timeMs, aheadMs } = this.#situation
+    return Math.min(TIME_MS_MAX, Math.max(timeMs, expiry.ms + (expiry.kind === 'after' ? timeMs : aheadMs)))
+  }
+
+  put(value: Uint8Array, expiresAtMs: number | undefined, typeTag?: number): void {
+    this.now = storedValue(value, nextRevision(this.#situation), expiresAtMs, typeTag)
+    this.written = 'value'
+  }
+
+  delete(): void {
+    this.now = undefined
+    this.written = 'value'
+  }
+
+  setExpiry(found: StoredValue, expiresAtMs: number | undefined): void {
+    this.now = storedValue(found.value, found.revision, expiresAtMs, found.typeTag)
+    this.written ??= 'expiry'
+  }
+
+  mayRewrite(found: StoredValue): boolean {
+    if (this.written !== undefined) return true // the key is going to be written anyway
+    if (this.#totals.rewrittenBytes + valueBytesOf(found) > TRANSACTION_SIZE_BYTES_MAX) return false
+    this.#totals.rewrittenBytes += valueBytesOf(found)
+    return true
+  }
+}
+
+const nextRevision = ({ revision }: EvaluationContext): Revision => (revision + 1) as Revision
+
+/** Evaluates one transaction without changing anything. The caller writes `keys` if the transaction is committed. */
+export class TransactionEvaluation {
+  readonly result: TransactionResult
+  readonly #situation: EvaluationContext
+  readonly #database: number
+  readonly #keys = new Map<string, TouchedKey>()
+  readonly #totals: Totals = { touchedBytes: 0, returnedBytes: 0, rewrittenBytes: 0 }
+
+  /** @throws what `situation.read` throws */
+  constructor(transaction: Transaction, situation: EvaluationContext) {
+    this.#situation = situation
+    this.#database = transaction.database
+    this.result = this.#evaluate(transaction)
+  }
+
+  /** The touched keys, in order of first access. */
+  get keys(): Iterable<TouchedKey> {
+    return this.#keys.values()
+  }
+
+  #evaluate({ checks, operations, onFailure }: Transaction): TransactionResult {
+    for (const [at, check] of checks.entries()) {
+      const found = withRevision(this.#touch(check.key).visible)
+      if (!holds(check, found)) return { kind: 'conflict', check: at, revision: found?.revision ?? toRevision(0) }
+    }
+    const results: OperationResult[] = []
+    for (const operation of operations) {
+      const result = this.#run(operation, this.#touch(operation.key))
+      if (result.kind === 'invalid' && onFailure === 'abort')
+        return { kind: 'invalid', operation: results.length, reason: result.reason }
+      results.push(result)
+    }
+    let { revision } = this.#situation
+    for (const touched of this.#keys.values()) if (touched.isChanged) revision = nextRevision(this.#situation)
+    return { kind: 'committed', revision, results }
+  }
+
+  #touch(key: Uint8Array): TouchedKey {
+    const { counts, bucket, read } = this.#situation
+    const place = locateKey(counts, bucket, this.#database, key)
+    let touched = this.#keys.get(place.text)
+    if (touched === undefined) {
+      let stored = read(bucket, place.record, place.text)
+      // A few bytes of checks and deletes can name 256 values of 1 MiB. Keeping them all could exhaust the memory of
+      // every replica at once.
+      this.#totals.touchedBytes += valueBytesOf(stored)
+      if (
+        stored !== undefined &&
+        stored.typeTag === undefined &&
+        this.#totals.touchedBytes > TRANSACTION_SIZE_BYTES_MAX
+      )
+        stored = new UnloadedValue(stored, valueBytesOf(stored), () => read(bucket, place.record, place.text))
+      touched = new TouchedKey(place, stored, this.#situation, this.#totals)
+      this.#keys.set(place.text, touched)
+    }
+    return touched
+  }
+
+  #run(operation: Operation, touched: TouchedKey): OperationResult {
+    const definition = definitionOf(operation.op)
+    const found = definition.foundBytes === 'ignored' ? touched.visible : withRevision(touched.visible)
+    if (definition.foundBytes === 'returned') {
+      if (this.#totals.returnedBytes + valueBytesOf(found) > TRANSACTION_SIZE_BYTES_MAX)
+        return { kind: 'invalid', reason: 'result_too_large' }
+      this.#totals.returnedBytes += valueBytesOf(found)
+    }
+    return definition.evaluate(operation, found, touched)
+  }
+}
+
+/**
+ * No key has revision 0, except a hole whose revision is lost too. Other replicas may know it.
+ * @throws what reading the hole's value throws
+ */
+function withRevision(found: StoredValue | undefined): StoredValue | undefined {
+  if (found?.revision === 0) void found.value
+  return found
+}
+
+function holds(check: Check, found: StoredValue | undefined): boolean {
+  if (found === undefined) return check.kind === 'absent'
+  switch (check.kind) {
+    case 'absent':
+      return false
+    case 'present':
+      return true
+    case 'revision':
+      return (
+        found.revision === check.revision &&
+        (check.expiresAtMs === undefined || check.expiresAtMs === (found.expiresAtMs ?? 'never'))
+      )
+    case 'value':
+      return found.typeTag === undefined && Buffer.compare(found.value, check.value) === 0
+  }
+}

@@ -1,0 +1,339 @@
+import { assert, keyText, type BatchNumber, type Bucket, type BucketRange } from '../../base/index.js'
+import { findInBlocks, type AppliedBlock } from './applied-block.js'
+import { KeyBloomFilter } from './key-bloom-filter.js'
+import { isExpiryText, isValueRecord, isValueText, recordText } from './record-keys.js'
+import { SizeCache } from './size-cache.js'
+import type { KvPatch, KvWrite, SizeReader, StoredValue } from './types.js'
+import { UnflushedWrite } from './unflushed-write.js'
+import { type CachedValue, ValueCache } from './value-cache.js'
+
+/** The cache of sizes may take this share of the memory for the cache of values, in addition. */
+const SIZES_SHARE = 1 / 4
+/** The key filter may take this additional share of the value cache's memory, while blocks fill empty buckets. */
+const FILTER_SHARE = 1 / 4
+/** The filter is dropped after this many single writes without a block, so that writes stop paying for its upkeep. */
+const FILTER_IDLE_COUNT = 65_536
+/**
+ * This many writes move to the cache in one step, at about 2 µs each. Once a later batch with writes is durable too,
+ * the rest moves at once.
+ */
+const RELEASE_STEP_COUNT = 128
+const NO_BLOCKS: readonly AppliedBlock[] = []
+
+interface StoredWrites {
+  readonly batch: BatchNumber
+  readonly writes: UnflushedWrite[]
+}
+
+/** Another cache of the applied state, which has to follow every change of a client's key. */
+export interface WriteBufferObserver {
+  onWrite(write: KvWrite): void
+  /** Equivalent to reporting each write of `block.forEachWrite`. */
+  onBlockWrite(block: AppliedBlock): void
+  /** Invalidates the cache, because the state has changed other than by writes. */
+  forget(): void
+}
+
+/**
+ * Values that are applied but not in the database yet (`src/node/DESIGN.md`, "Applied means readable"), and a cache of
+ * values that are in the database. The state machines look here before they read the database. This class limits only
+ * the size of the cache. The state machines must flush the unwritten values to the database before `sizeBytes` grows
+ * too large.
+ */
+export class WriteBuffer {
+  readonly #writes = new Map<string, UnflushedWrite>()
+  /** The writes of each storage batch, oldest batch first. A key that was written again later occurs several times. */
+  readonly #batches: StoredWrites[] = []
+  /** Writes that are in the database, and how many of them have been moved to the cache. */
+  #releasing: StoredWrites | undefined
+  #releasedCount = 0
+  /** By bucket, oldest first. A record that is in `#writes` is at least as new there as in any of these. */
+  readonly #blocks = new Map<Bucket, AppliedBlock[]>()
+  /** The blocks that are in a storage batch, oldest batch first. */
+  readonly #storedBlocks: Array<{ readonly batch: BatchNumber; readonly blocks: readonly AppliedBlock[] }> = []
+  readonly #filterBytes: number
+  #filter: KeyBloomFilter | undefined
+  #filterIdleCount = 0
+  readonly #cache: ValueCache
+  readonly #sizes: SizeCache
+  readonly #observers: readonly WriteBufferObserver[]
+  #sizeBytes = 0
+  #frozenBytes = 0
+  #writtenBytes = 0
+
+  /** @param cacheBytesMax memory for the cache of values that are in the database (0 disables the cache) */
+  constructor(cacheBytesMax = 0, ...observers: WriteBufferObserver[]) {
+    this.#observers = observers
+    this.#cache = new ValueCache(cacheBytesMax)
+    this.#sizes = new SizeCache(SIZES_SHARE * cacheBytesMax)
+    this.#filterBytes = FILTER_SHARE * cacheBytesMax
+  }
+
+  /** Bytes of the keys and values that are not in the database yet, or still wait for `releaseMore`. */
+  get sizeBytes(): number {
+    return this.#sizeBytes
+  }
+
+  /** `sizeBytes` without the frozen writes. */
+  get dirtyBytes(): number {
+    return this.#sizeBytes - this.#frozenBytes
+  }
+
+  /** Bytes of all values that were ever `put`, including overwritten ones. */
+  get writtenBytes(): number {
+    return this.#writtenBytes
+  }
+
+  get count(): number {
+    return this.#writes.size
+  }
+
+  /**
+   * Adds a write.
+   * @returns the write if the caller has to put it into a batch, or undefined if it replaced an earlier write that is
+   * not frozen
+   */
+  put(given: KvWrite): UnflushedWrite | undefined {
+    const { text, value } = given
+    this.#writtenBytes += value?.value.length ?? 0
+    for (const observer of this.#observers) observer.onWrite(given)
+    const isPlain = value?.expiresAtMs === undefined && value?.typeTag === undefined
+    if (isValueText(text)) this.#sizes.put(text, isPlain ? value?.value.length : undefined)
+    if (this.#filter !== undefined && ++this.#filterIdleCount > FILTER_IDLE_COUNT) this.#filter = undefined
+    this.#filter?.add(given.bucket, text)
+    return this.#enter(given)
+  }
+
+  /**
+   * Adds a block, which the caller has to put into a batch before any single write that is still waiting for one.
+   * @returns single writes for a batch, as `put` does: a record that had one gets the block's value there too
+   */
+  putBlock(block: AppliedBlock): UnflushedWrite[] {
+    const { bucket, sizeBytes } = block
+    this.#writtenBytes += sizeBytes
+    this.#sizeBytes += sizeBytes
+    for (const observer of this.#observers) observer.onBlockWrite(block)
+    this.#blocks.set(bucket, [...this.blocksOf(bucket), block])
+    if (block.wasEmpty && this.#filterBytes > 0) (this.#filter ??= new KeyBloomFilter(this.#filterBytes)).cover(bucket)
+    this.#filterIdleCount = 0
+    const unstored: UnflushedWrite[] = []
+    block.forEachRecord((key, value) => {
+      const text = recordText(bucket, key)
+      if (isValueRecord(key)) {
+        this.#cache.drop(text)
+        this.#sizes.put(text, undefined)
+        this.#filter?.add(bucket, text)
+      }
+      const write = this.#writes.has(text) ? this.#enter({ bucket, key, text, value }) : undefined
+      if (write !== undefined) unstored.push(write)
+    })
+    return unstored
+  }
+
+  #enter(given: KvWrite): UnflushedWrite | undefined {
+    const { text, value } = given
+    const before = this.#writes.get(text)
+    if (before === undefined || before.isFrozen) {
+      if (before !== undefined) this.#uncount(before)
+      const write = new UnflushedWrite(given)
+      this.#writes.set(text, write)
+      this.#sizeBytes += write.sizeBytes
+      return write
+    }
+    this.#sizeBytes -= before.sizeBytes
+    before.value = value
+    this.#sizeBytes += before.sizeBytes
+    return undefined
+  }
+
+  /** Makes these writes immutable. Later writes of their keys create new objects. */
+  freeze(writes: readonly UnflushedWrite[]): void {
+    for (const write of writes) {
+      if (!write.isFrozen && write.isCurrent) this.#frozenBytes += write.sizeBytes
+      write.isFrozen = true
+    }
+  }
+
+  /** Records that `batch` contains these writes, and freezes them. Batch numbers never decrease. */
+  store(writes: readonly UnflushedWrite[], batch: BatchNumber): void {
+    const newest = this.#batches.at(-1)?.batch
+    assert(newest === undefined || newest <= batch, `batch ${batch} comes after batch ${newest}`)
+    if (newest !== batch) this.#batches.push({ batch, writes: [] })
+    const stored = this.#batches.at(-1) as StoredWrites
+    this.freeze(writes)
+    for (const write of writes) stored.writes.push(write)
+  }
+
+  /** Records that `batch` contains these blocks. */
+  storeBlocks(blocks: readonly AppliedBlock[], batch: BatchNumber): void {
+    this.#storedBlocks.push({ batch, blocks })
+  }
+
+  /**
+   * Removes writes that no batch will ever contain, because their replica is being deleted. The caller has to call
+   * `forget` before these keys are read again, because the cache may have older values of them.
+   */
+  drop(writes: readonly UnflushedWrite[], blocks: readonly AppliedBlock[] = []): void {
+    for (const block of blocks) this.#removeBlock(block)
+    this.#filter = undefined
+    for (const write of writes) this.#remove(write)
+    this.#sizes.clear()
+  }
+
+  /**
+   * Removes all values of these hash buckets, even those that are in a batch. Called when the buckets' data in the
+   * database has been replaced.
+   */
+  replaceBuckets({ first, last }: BucketRange): void {
+    for (const write of this.#writes.values()) if (write.bucket >= first && write.bucket <= last) this.#remove(write)
+    for (const [bucket, blocks] of this.#blocks)
+      if (bucket >= first && bucket <= last) for (const block of blocks) this.#removeBlock(block)
+    this.forget()
+  }
+
+  /**
+   * Returns undefined if the database has to be read. An entry whose `value` is undefined means that there is no such
+   * key.
+   */
+  get(bucket: Bucket, key: Uint8Array, text = keyText(key)): CachedValue | undefined {
+    return this.#writes.get(text) ?? this.#inBlocks(bucket, key) ?? this.#cache.get(text)
+  }
+
+  #inBlocks(bucket: Bucket, key: Uint8Array): CachedValue | undefined {
+    return this.#blocks.size === 0 ? undefined : findInBlocks(this.blocksOf(bucket), bucket, key)
+  }
+
+  /** True only if there is certainly no such record. Then not even `get` is needed. */
+  lacks(bucket: Bucket, key: Uint8Array, text: string): boolean {
+    return this.#filter !== undefined && isValueRecord(key) && this.#filter.lacks(bucket, text)
+  }
+
+  /** Whether the record has a write that the database may not have yet. */
+  isWritten(bucket: Bucket, key: Uint8Array): boolean {
+    let isWritten = this.#writes.has(recordText(bucket, key))
+    // Unlike `find`, this also sees the expiry index.
+    for (const block of this.blocksOf(bucket))
+      block.forEachRecord((record) => {
+        isWritten ||= Buffer.compare(record, key) === 0
+      })
+    return isWritten
+  }
+
+  readonly sizeOf: SizeReader = (text) => this.#sizes.get(text)
+
+  /**
+   * The size of a value that `patch` may change: a dirty one that is not frozen, so that nothing but its bytes has to
+   * be updated. Any other record is changed by `put`.
+   */
+  readonly patchableSizeOf: SizeReader = (text) => {
+    const write = this.#writes.get(text)
+    return write?.isFrozen === false ? write.valueBytes : undefined
+  }
+
+  /** Changes a record of a tree that `patchableSizeOf` knows. */
+  patch(change: KvPatch): void {
+    const write = this.#writes.get(change.text)
+    assert(write !== undefined, 'only a dirty record is patched')
+    const beforeBytes = write.sizeBytes
+    write.patch(change)
+    this.#sizeBytes += write.sizeBytes - beforeBytes
+    this.#writtenBytes += change.patch.bytes.length
+  }
+
+  /** The record's write, if the database may not have it yet. A later write of the record may change this object. */
+  unflushedWrite(text: string): Pick<UnflushedWrite, 'valueBytes' | 'copyText'> | undefined {
+    return this.#writes.get(text)
+  }
+
+  /** Evicts the record's cached size, so its next write must read the previous value. */
+  forgetSize(text: string): void {
+    this.#sizes.put(text, undefined)
+  }
+
+  /**
+   * All single writes that are not in the database yet, and some that just arrived there, in no order. A later write of
+   * a key may change its object.
+   */
+  get unflushed(): Iterable<KvWrite> {
+    return this.#writes.values()
+  }
+
+  /**
+   * The bucket's blocks that are not in the database yet, oldest first. `unflushed` is newer. The list never changes.
+   */
+  blocksOf(bucket: Bucket): readonly AppliedBlock[] {
+    return this.#blocks.get(bucket) ?? NO_BLOCKS
+  }
+
+  /**
+   * Caches a value that was read from the database, or undefined for a missing key. The key must not have a newer
+   * write.
+   */
+  cacheRead(key: Uint8Array, value: StoredValue | undefined, text = keyText(key)): void {
+    this.#cache.put(text, value)
+  }
+
+  /**
+   * Empties the caches, because a change to the database bypassed `put`: a snapshot was installed, or a former
+   * replica's data was deleted.
+   */
+  forget(): void {
+    this.releaseMore(Infinity)
+    this.#cache.clear()
+    this.#sizes.clear()
+    this.#filter = undefined
+    for (const observer of this.#observers) observer.forget()
+  }
+
+  /**
+   * To be called when every write up to `batch` is in the database. Begins to move these writes to the cache;
+   * `releaseMore` continues.
+   */
+  release(batch: BatchNumber): void {
+    while ((this.#storedBlocks[0]?.batch ?? Infinity) <= batch)
+      for (const block of this.#storedBlocks.shift()?.blocks ?? []) this.#removeBlock(block)
+    while (this.#batches[0] !== undefined && this.#batches[0].batch <= batch) {
+      this.releaseMore(Infinity) // so that no backlog can grow
+      this.#releasing = this.#batches.shift()
+      this.#releasedCount = 0
+      this.releaseMore()
+    }
+  }
+
+  /** To be called in every turn. Moves some more of the writes that are in the database to the cache. */
+  releaseMore(countMax = RELEASE_STEP_COUNT): void {
+    if (this.#releasing === undefined) return
+    const { writes } = this.#releasing
+    for (const end = Math.min(writes.length, this.#releasedCount + countMax); this.#releasedCount < end;) {
+      const write = writes[this.#releasedCount++] as UnflushedWrite
+      if (!write.isCurrent) continue
+      this.#remove(write)
+      if (!isExpiryText(write.text)) this.#cache.put(write.text, write.value)
+    }
+    if (this.#releasedCount === writes.length) this.#releasing = undefined
+  }
+
+  #removeBlock(block: AppliedBlock): void {
+    const blocks = this.blocksOf(block.bucket)
+    if (!blocks.includes(block)) return // its bucket was replaced
+    this.#sizeBytes -= block.sizeBytes
+    if (blocks.length === 1) this.#blocks.delete(block.bucket)
+    else
+      this.#blocks.set(
+        block.bucket,
+        blocks.filter((each) => each !== block)
+      )
+  }
+
+  #remove(write: UnflushedWrite): void {
+    if (!write.isCurrent) return
+    this.#writes.delete(write.text)
+    this.#uncount(write)
+  }
+
+  #uncount(write: UnflushedWrite): void {
+    write.isCurrent = false
+    this.#sizeBytes -= write.sizeBytes
+    if (write.isFrozen) this.#frozenBytes -= write.sizeBytes
+  }
+}

@@ -1,0 +1,107 @@
+import type { PeerId, Prng } from '../../base/index.js'
+import { ProbeRing } from './probe-ring.js'
+import { NeighbourRings } from './neighbour-rings.js'
+
+/**
+ * The overlay is switched off only when the number of members falls below this percentage of `meshMembersMax`. Without
+ * this hysteresis, one member that joins and leaves repeatedly would switch the overlay on and off.
+ */
+const MESH_BELOW_PERCENT = 90
+
+export interface GossipOverlayParts {
+  readonly own: PeerId
+  readonly random: Prng
+  readonly meshMembersMax: number
+  /**
+   * All present (alive or suspect) members except this node. The caller updates this list, and calls `onInserted` or
+   * `onRemoved` for each change.
+   */
+  readonly members: ProbeRing
+}
+
+/**
+ * Selects the members that this node watches, that is, probes and gossips to. With up to `meshMembersMax` members, a
+ * node watches all present ones (the mesh). With more members, it only watches its neighbours on several
+ * pseudo-randomly ordered rings of all members (the overlay), which limits its number of connections (SCALE.md,
+ * "Overlay").
+ */
+export class GossipOverlay {
+  readonly #members: ProbeRing
+  readonly #meshMembersMax: number
+  readonly #rings: NeighbourRings
+  /** The neighbours, in the order in which they are probed. Empty while the overlay is off. */
+  readonly #watched: ProbeRing
+  #neighbours: ReadonlySet<PeerId> = new Set()
+  #isOn = false
+
+  constructor(parts: GossipOverlayParts) {
+    this.#members = parts.members
+    this.#meshMembersMax = parts.meshMembersMax
+    this.#rings = new NeighbourRings(parts.own)
+    this.#watched = new ProbeRing(parts.random)
+  }
+
+  /** Whether only neighbours are watched. */
+  get isOn(): boolean {
+    return this.#isOn
+  }
+
+  /**
+   * Whether connections to members that are not neighbours may be closed. These connections must stay open while the
+   * number of members is between 90 and 100 % of `meshMembersMax`. If the cluster has shrunk into that range, this
+   * node's overlay is still on. But a node that started after the cluster shrank has its overlay off. That node watches
+   * all members, so it would reopen a closed connection at once.
+   */
+  get isSparse(): boolean {
+    return this.#isOn && this.#count > this.#meshMembersMax
+  }
+
+  /** The members to probe, to gossip to and to use for indirect probes. */
+  get watched(): ProbeRing {
+    return this.#isOn ? this.#watched : this.#members
+  }
+
+  /** Whether the overlay is on and the peer is a neighbour in it. */
+  isNeighbour(peer: PeerId): boolean {
+    return this.#neighbours.has(peer)
+  }
+
+  /** To be called when a member has become present. */
+  onInserted(peer: PeerId): void {
+    if (this.#isOn) {
+      if (this.#rings.insert(peer)) this.#apply()
+    } else if (this.#count > this.#meshMembersMax) {
+      this.#isOn = true
+      this.#build()
+    }
+  }
+
+  /** To be called when a member is no longer present. */
+  onRemoved(peer: PeerId): void {
+    if (!this.#isOn) return
+    if (this.#count * 100 < this.#meshMembersMax * MESH_BELOW_PERCENT) {
+      this.#isOn = false
+      this.#rings.clear()
+      this.#apply()
+    } else if (this.#rings.has(peer)) this.#build()
+  }
+
+  /** Present members, this node included. */
+  get #count(): number {
+    return this.#members.peers.length + 1
+  }
+
+  /** Builds the rings from all present members, when the overlay begins and whenever a neighbour has gone. */
+  #build(): void {
+    this.#rings.clear()
+    for (const peer of this.#members.peers) this.#rings.insert(peer)
+    this.#apply()
+  }
+
+  #apply(): void {
+    const before = this.#neighbours
+    this.#neighbours = this.#rings.neighbours()
+    for (const peer of before) if (!this.#neighbours.has(peer)) this.#watched.remove(peer)
+    for (const peer of this.#neighbours) if (!before.has(peer)) this.#watched.insert(peer)
+  }
+}

@@ -1,0 +1,132 @@
+import type { ByteString, Patch } from '../../../../protocols/kv/index.js'
+import { COST } from '../work-meter.js'
+import type { WorkMeter } from '../work-meter.js'
+import { bytesOf } from './byte-strings.js'
+import { decodeRoot, diffRootCounts, encodeRoot, rootBytes } from './root.js'
+import type { Root } from './root.js'
+import { TreeNode } from './tree-node.js'
+
+/** A patch that keeps fewer bytes is not worth the read that it costs each replica. */
+const KEPT_BYTES_MIN = 48
+const NO_BYTES = new Uint8Array(0)
+
+/**
+ * The bytes of a record, which never change. Stored ones are read when they are first used, and nodes and roots are
+ * encoded only if their text is needed.
+ */
+export class RecordContent {
+  readonly length: number
+  #text: ByteString | undefined
+  #node: TreeNode | undefined
+  #root: Root | undefined
+  readonly #read: (() => ByteString) | undefined
+
+  constructor(length: number, text: ByteString | undefined, read?: () => ByteString) {
+    this.length = length
+    this.#text = text
+    this.#read = read
+  }
+
+  static of(text: ByteString): RecordContent {
+    return new RecordContent(text.length, text)
+  }
+
+  static ofNode(node: TreeNode): RecordContent {
+    const content = new RecordContent(node.sizeBytes, undefined)
+    content.#node = node
+    return content
+  }
+
+  static ofRoot(root: Root): RecordContent {
+    const content = new RecordContent(rootBytes(root), undefined)
+    content.#root = root
+    return content
+  }
+
+  /** Whether `node` can return without a disk read. */
+  get hasNode(): boolean {
+    return this.#node !== undefined
+  }
+
+  /** @throws what `text` throws */
+  node(work: WorkMeter, height: number): TreeNode {
+    return (this.#node ??= new TreeNode(this.text(work), height))
+  }
+
+  /** @throws what `text` throws, and {DecodeError} */
+  root(work: WorkMeter): Root {
+    return (this.#root ??= decodeRoot(this.text(work)))
+  }
+
+  /** The text, or undefined if it has not been read from disk yet. */
+  #loadedText(): ByteString | undefined {
+    return (this.#text ??= this.#node?.text ?? (this.#root && encodeRoot(this.#root)))
+  }
+
+  /**
+   * Each use counts as work, because its bytes are then compared or copied.
+   * @param usedBytes how many of them the caller compares at most. Reading them from the disk counts in full
+   * @throws what reading throws, and {LimitError}
+   */
+  text(work: WorkMeter, usedBytes = this.length): ByteString {
+    work.spend(COST.byte * (this.#text === undefined ? this.length : Math.min(this.length, usedBytes)))
+    return (this.#text ??= this.#loadedText() ?? (this.#read as () => ByteString)())
+  }
+
+  /**
+   * Computes the patch from `before` to this content, which must be new. Relies only on bytes that were already read.
+   * Only a content from `ofRoot`, or from `ofNode` with a branch, may return `Patch.overwrites`.
+   */
+  patchFrom(before: RecordContent | undefined): Patch {
+    if (before === this) return { keptStart: this.length, keptEnd: 0, bytes: NO_BYTES }
+    if (before === undefined) return this.#diffText('')
+    return (
+      (before.#node && this.#node?.diffItems(before.#node)) ??
+      this.#diffCounts(before) ??
+      this.#diffText(before.#loadedText() ?? '')
+    )
+  }
+
+  #diffCounts(before: RecordContent): Patch | undefined {
+    if (before.length !== this.length) return undefined
+    const overwrites: number[] = []
+    const visit = (offset: number, byte: number): void => void overwrites.push(offset >> 8, offset & 0xff, byte)
+    const hasSameItems =
+      this.#root && before.#root
+        ? diffRootCounts(this.#root, before.#root, visit)
+        : before.#node && this.#node?.diffCounts(before.#node, visit)
+    if (hasSameItems !== true) return undefined
+    return {
+      keptStart: this.length,
+      keptEnd: 0,
+      bytes: NO_BYTES,
+      overwrites: overwrites.length === 0 ? undefined : Buffer.from(overwrites)
+    }
+  }
+
+  #diffText(old: ByteString): Patch {
+    const text = this.#loadedText() as ByteString
+    const shorter = Math.min(old.length, text.length)
+    if (shorter >= KEPT_BYTES_MIN) {
+      const keptStart = longest(shorter, (from, to) => old.slice(from, to) === text.slice(from, to))
+      const keptEnd = longest(
+        shorter - keptStart,
+        (from, to) => old.slice(old.length - to, old.length - from) === text.slice(text.length - to, text.length - from)
+      )
+      if (keptStart + keptEnd >= KEPT_BYTES_MIN)
+        return { keptStart, keptEnd, bytes: bytesOf(text.slice(keptStart, text.length - keptEnd)) }
+    }
+    return { keptStart: 0, keptEnd: 0, bytes: bytesOf(text) }
+  }
+}
+
+/** The length of the run that two strings share. Comparing halves is quicker than comparing character by character. */
+function longest(lengthMax: number, isEqual: (from: number, to: number) => boolean): number {
+  let low = 0
+  for (let high = lengthMax; low < high;) {
+    const middle = (low + high + 1) >>> 1
+    if (isEqual(low, middle)) low = middle
+    else high = middle - 1
+  }
+  return low
+}

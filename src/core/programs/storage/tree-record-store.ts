@@ -1,0 +1,170 @@
+import { DecodeError, keyText } from '../../../base/index.js'
+import { garbageId, treeRecordBytes } from '../../../../protocols/kv/index.js'
+import type { ByteString } from '../../../../protocols/kv/index.js'
+import { COST } from '../work-meter.js'
+import type { WorkMeter } from '../work-meter.js'
+import { encodeFixedUint } from './byte-strings.js'
+import { RecordContent } from './record-content.js'
+import { encodeRoot } from './root.js'
+import type { TreeSource } from './source.js'
+import { TreeNode } from './tree-node.js'
+import { UndoableRecordMap } from './undoable-record-map.js'
+
+/** Up to this many leaves that are in memory are removed at once. A queue empties one leaf after the other. */
+const FEW_COUNT = 8
+/** Removing this many large elements takes as long as reading a node. */
+const REFERENCES_PER_READ = 4
+
+const countedBytes = (content: RecordContent | undefined): number =>
+  content === undefined ? 0 : treeRecordBytes(content.length)
+
+/** The counters that an undo must restore along with the records. */
+export interface TreeTotals {
+  /** See `TreeCounts`. */
+  treeBytes: number
+  garbageCount: number
+  /** The bytes among `treeBytes` that the programs so far have put onto the garbage stack. */
+  pushedBytes: number
+  /** How many ids the present program has used. */
+  idCount: number
+}
+
+/**
+ * The records of one database's trees in one bucket: nodes, large elements, and the garbage stack. Each record of that
+ * stack has the top nodes of trees that no key leads to any more.
+ */
+export class TreeRecordStore {
+  readonly versions: UndoableRecordMap<RecordContent>
+  readonly work: WorkMeter
+  /** Whether all replicas know `Patch.overwrites`. If not, changed branches and roots are kept as text. */
+  readonly mayOverwrite: boolean
+  totals: TreeTotals
+  /**
+   * The revision that the current program gets if it changes anything. It is unique, so new record ids begin with it.
+   */
+  revision = 0
+  readonly #source: TreeSource
+  /** How many more nodes `release` may read. */
+  #readCount = 0
+
+  constructor(source: TreeSource, work: WorkMeter, mayOverwrite = false) {
+    this.mayOverwrite = mayOverwrite
+    this.#source = source
+    this.work = work
+    this.totals = { treeBytes: source.treeBytes, garbageCount: source.garbageCount, pushedBytes: 0, idCount: 0 }
+    this.versions = new UndoableRecordMap((id) => {
+      work.spend(COST.read)
+      const stored = source.treeRecord(id)
+      return stored && new RecordContent(stored.sizeBytes, undefined, stored.read)
+    })
+  }
+
+  newId(): ByteString {
+    const id = encodeFixedUint(this.revision, 7) + encodeFixedUint(this.totals.idCount++, 3)
+    this.versions.assume(id, undefined)
+    return id
+  }
+
+  /** @throws {DecodeError} if there is no such record */
+  content(id: ByteString): RecordContent {
+    const content = this.versions.get(id)
+    if (content === undefined)
+      throw new DecodeError('a record of a collection is missing: the replica state is damaged')
+    return content
+  }
+
+  node(id: ByteString, height: number): TreeNode {
+    return this.content(id).node(this.work, height)
+  }
+
+  putNode(id: ByteString, node: TreeNode): void {
+    this.#replace(id, this.mayOverwrite || node.height === 0 ? RecordContent.ofNode(node) : RecordContent.of(node.text))
+  }
+
+  #isLoaded(id: ByteString): boolean {
+    return this.versions.has(id) && this.versions.get(id)?.hasNode === true
+  }
+
+  put(id: ByteString, text: ByteString): RecordContent {
+    const content = RecordContent.of(text)
+    this.#replace(id, content)
+    return content
+  }
+
+  remove(id: ByteString): void {
+    this.#replace(id, undefined)
+  }
+
+  #replace(id: ByteString, after: RecordContent | undefined): void {
+    const before = this.versions.get(id)
+    this.work.spend(COST.write + (before === undefined ? COST.byte * (after?.length ?? 0) : 0))
+    // A lost record may have another size than was counted.
+    this.totals.treeBytes = Math.max(0, this.totals.treeBytes + countedBytes(after) - countedBytes(before))
+    this.versions.set(id, after)
+  }
+
+  /**
+   * Frees the subtrees of a node's items from `from` (included) to `to` (excluded). Subtrees that would need a disk
+   * read go onto the garbage stack instead, so the cost of a deletion does not depend on its size.
+   */
+  release(node: TreeNode, from = 0, to = node.length): void {
+    let rest = ''
+    for (let at = from; at < to; at++) {
+      if (node.height === 0) {
+        if (!node.isReferenceAt(at)) continue
+        const id = node.idAt(at)
+        this.versions.assume(id, this.#unread(id, node.referencedBytesAt(at)))
+        this.remove(id)
+      } else if (this.#readCount > 0) this.#releaseChild(node.idAt(at), node.height - 1)
+      else if (node.height === 1 && to - from <= FEW_COUNT && this.#isLoaded(node.idAt(at)))
+        this.#releaseChild(node.idAt(at), 0)
+      else rest += node.items(at, at + 1)
+    }
+    if (rest === '') return
+    const id = keyText(garbageId(this.totals.garbageCount++))
+    this.versions.assume(id, undefined)
+    const garbage = this.put(id, encodeRoot({ nodes: [new TreeNode(rest, node.height)], flags: 0 }))
+    this.totals.pushedBytes += countedBytes(garbage)
+  }
+
+  /** A lazy placeholder for a stored record, needed if its removal is undone. */
+  #unread(id: ByteString, length: number): RecordContent {
+    return new RecordContent(length, undefined, () => {
+      const stored = this.#source.treeRecord(id)
+      if (stored === undefined) throw new DecodeError('a large element is missing: the replica state is damaged')
+      return stored.read()
+    })
+  }
+
+  #releaseChild(id: ByteString, height: number): void {
+    const child = this.#isLost(id) ? undefined : this.node(id, height)
+    this.#readCount -= child?.height === 0 ? 1 + child.referenceCount / REFERENCES_PER_READ : 1
+    this.remove(id)
+    if (child !== undefined) this.release(child)
+  }
+
+  /**
+   * Whether a record is lost on all replicas. Its subtree is then unreachable, and stays on disk. Garbage may also be
+   * missing, after a recovery from a replica that had lost its root.
+   */
+  #isLost(id: ByteString): boolean {
+    if (this.versions.has(id)) return this.versions.get(id) === undefined
+    return this.#source.treeRecord(id)?.isLost ?? true
+  }
+
+  /** Removes garbage, from the top of the stack, until about this many records were read. */
+  collect(count: number): void {
+    this.#readCount = count
+    try {
+      while (this.#readCount > 0 && this.totals.garbageCount > 0) {
+        const id = keyText(garbageId(--this.totals.garbageCount))
+        const nodes = this.#isLost(id) ? [] : this.content(id).root(this.work).nodes
+        this.remove(id)
+        for (const node of nodes) this.release(node)
+        for (const node of nodes) this.#readCount -= (1 + node.referenceCount) / REFERENCES_PER_READ
+      }
+    } finally {
+      this.#readCount = 0
+    }
+  }
+}

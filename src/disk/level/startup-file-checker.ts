@@ -1,0 +1,116 @@
+import { stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { DecodeError } from '../../base/index.js'
+import type { Logger } from '../../base/index.js'
+import { describeCause, hasCode } from './disk-errors.js'
+import { writeFileDurably } from './durable-file.js'
+import { fileName, readManifest } from './manifest.js'
+import { databaseDirectory, inspectDirectory, writeFormat } from './marker.js'
+import { checkReplayedLogs } from './replayed-logs.js'
+import { readEntireFile } from './read-file.js'
+
+/**
+ * An error is reported only after this many failed attempts, with pauses: files change while they are read, and a
+ * checkpoint may resolve it.
+ */
+const TRY_COUNT = 4
+const PAUSE_MS = 200
+
+/** `NodeDisk` implements this interface. */
+interface CheckedDisk {
+  readonly database: { rotateLog(): Promise<void> }
+  findReplayError(): string | undefined
+}
+
+const ignoreMissing = (error: unknown): undefined => {
+  if (!hasCode(error, 'ENOENT')) throw error
+}
+
+/**
+ * Repeats the startup checks while the node runs, because a running node never reads these files again. Data that is
+ * still in memory is rewritten (`DESIGN.md`, "When a file is damaged").
+ */
+export class StartupFileChecker {
+  readonly #directory: string
+  readonly #disk: CheckedDisk
+  readonly #log: Logger
+  /** The contents of small files that never change, by path. */
+  readonly #kept = new Map<string, Buffer>()
+  #running: Promise<string | undefined> | undefined
+  #isClosed = false
+
+  constructor(directory: string, disk: CheckedDisk, log: Logger) {
+    this.#directory = directory
+    this.#disk = disk
+    this.#log = log
+  }
+
+  /**
+   * Remembers the file's current content, and restores it whenever a check finds it changed. @throws the system's error
+   */
+  async keep(path: string): Promise<void> {
+    this.#kept.set(path, await readEntireFile(path))
+  }
+
+  /** Never rejects. @returns why the next start would fail, or undefined if no reason was found */
+  run(): Promise<string | undefined> {
+    return (this.#running ??= this.#run()
+      .catch((error: unknown) => {
+        this.#log.warn('the files of the data directory cannot be checked now', { reason: describeCause(error) })
+        return undefined
+      })
+      .finally(() => {
+        this.#running = undefined
+      }))
+  }
+
+  async #run(): Promise<string | undefined> {
+    if (this.#isClosed) return undefined
+    // LevelDB's log is always rotated, because a truncated log looks intact.
+    await this.#disk.database.rotateLog()
+    let error = await this.#findError()
+    for (let count = 1; error !== undefined && count < TRY_COUNT; count++) {
+      await pause(PAUSE_MS)
+      error = await this.#findError()
+    }
+    // No file is restored after an error, which may mean that the directory now belongs to another node.
+    if (error !== undefined || this.#isClosed) return error
+    const rewritten = (file: string): void => this.#log.warn('a damaged file is written again', { file })
+    if (!(await inspectDirectory(this.#directory)).hasFormat) {
+      await writeFormat(this.#directory)
+      rewritten('format.json')
+    }
+    for (const [path, contents] of this.#kept) {
+      if ((await readEntireFile(path).catch(ignoreMissing))?.equals(contents) === true) continue
+      await writeFileDurably(path, contents)
+      rewritten(path)
+    }
+    return undefined
+  }
+
+  async #findError(): Promise<string | undefined> {
+    const database = databaseDirectory(this.#directory)
+    try {
+      const manifest = await readManifest(database)
+      if (manifest === undefined) throw new DecodeError('CURRENT or the manifest is missing')
+      // LevelDB records a log number in the manifest whenever it opens the database.
+      if (manifest.logNumber === 0) throw new DecodeError('the manifest is damaged')
+      await checkReplayedLogs(this.#directory)
+      for (const [number, sizeBytes] of manifest.tables) {
+        const name = fileName(number, 'ldb')
+        if ((await stat(join(database, name)).catch(ignoreMissing))?.size !== sizeBytes)
+          throw new DecodeError(`${name} is missing or cut`)
+      }
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error
+      return `${database}: ${error.message}`
+    }
+    return this.#isClosed ? undefined : this.#disk.findReplayError()
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await this.#running
+  }
+}

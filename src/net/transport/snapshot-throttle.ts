@@ -1,0 +1,63 @@
+import { setTimeout as pause } from 'node:timers/promises'
+import type { SnapshotFrames } from '../../ports/index.js'
+import type { EventLoopIdleWaiter } from './idle-waiter.js'
+
+/**
+ * After this many bytes, a stream waits until this node is idle. A wait takes at least two turns of the event loop, and
+ * a turn takes milliseconds if the machine is short of CPU time. With a higher value, snapshots are faster under load;
+ * with a lower one, clients of a busy node wait less.
+ */
+const BYTES_PER_WAIT = 192 * 1024
+/** How often a stream polls the disk while the disk is behind with its writes, in ms. */
+const DISK_CHECK_MS = 20
+
+/** The disk to which incoming snapshots are written. */
+export interface ReceivingDisk {
+  /**
+   * Whether the disk has such a backlog from earlier writes that more data would soon stall all writes, including those
+   * of clients.
+   */
+  isBehind(): boolean
+  /** The longest wait for the disk, in ms. It must be shorter than the time after which a sender times out. */
+  readonly waitMsMax: number
+}
+
+/**
+ * Slows down snapshots while this node is busy, so that clients come first. The bytes of all streams in one direction
+ * are counted together, so concurrent snapshots share one rate.
+ */
+export class SnapshotThrottle {
+  readonly #idleWaiter: Pick<EventLoopIdleWaiter, 'wait'>
+  readonly #disk: ReceivingDisk | undefined
+  #bytes = 0
+
+  /** @param disk undefined for outgoing snapshots */
+  constructor(idleWaiter: Pick<EventLoopIdleWaiter, 'wait'>, disk?: ReceivingDisk) {
+    this.#idleWaiter = idleWaiter
+    this.#disk = disk
+  }
+
+  /** Counts the bytes of a frame, and resolves when its stream may continue. */
+  async #after(frameBytes: number): Promise<void> {
+    this.#bytes += frameBytes
+    if (this.#bytes < BYTES_PER_WAIT) return
+    this.#bytes = 0
+    await this.#idleWaiter.wait()
+    const disk = this.#disk
+    if (disk === undefined) return
+    for (const endMs = performance.now() + disk.waitMsMax; disk.isBehind() && performance.now() < endMs;)
+      await pause(DISK_CHECK_MS, undefined, { ref: false })
+  }
+
+  /** Yields the frames at the throttled rate. Does not wait while `isUrgent` returns true. */
+  async *pass(frames: SnapshotFrames, isUrgent = (): boolean => false): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const frame of frames) {
+      if (typeof frame === 'function') {
+        await new Promise<void>(frame)
+        continue
+      }
+      yield frame
+      if (!isUrgent()) await this.#after(frame.length)
+    }
+  }
+}

@@ -1,0 +1,76 @@
+import type { MemberId, PeerId } from '../../base/index.js'
+import type { ClusterView } from '../context/cluster-view.js'
+import type { NodeContext } from '../context/node-context.js'
+import { buildMessage } from './rpc-dispatcher.js'
+import type { Access, RpcReply, RpcHandler, RpcRequest, RpcDispatcher, RpcName } from './rpc-dispatcher.js'
+import type { MessageRelay } from './message-relay.js'
+import type { Call, Schedule } from './pending-call-table.js'
+import { PendingCallTable } from './pending-call-table.js'
+
+interface Declaration<Name extends RpcName> extends Access, Schedule {
+  readonly callback: RpcHandler<Name, PeerId>
+  /** Receives late replies, for which no poll is waiting. */
+  readonly onLateReply?: (member: MemberId, reply: RpcReply<Name> & { readonly id: number }, nowMs: number) => void
+}
+
+/** One request that is sent to several members (scatter-gather). */
+export interface Poll<Name extends RpcName> {
+  readonly deadlineMs: number
+  /** The members that have not replied yet. The poll ends when this is empty. */
+  readonly awaited: Set<MemberId>
+  /** Checked at every tick: whether to stop waiting for a member. */
+  readonly shouldStopWaiting?: (member: MemberId) => boolean
+  /** Sends the request to the members that are due now. `send` returns false if there is no route to the member. */
+  attempt(send: (member: MemberId, request: RpcRequest<Name>) => boolean): void
+  take(member: MemberId, reply: RpcReply<Name>, nowMs: number): void
+  /** Called once when the poll ends, at its deadline at the latest. */
+  end(nowMs: number): void
+}
+
+/** Both sides of a scatter-gather RPC: polls many members at once, and responds to the polls of other nodes. */
+export class BroadcastRpc<Name extends RpcName> {
+  readonly #cluster: ClusterView
+  readonly #relay: MessageRelay
+  readonly #name: Name
+  readonly #open: PendingCallTable<Call & { readonly poll: Poll<Name> }>
+
+  constructor(node: NodeContext, calls: RpcDispatcher, name: Name, declared: Declaration<Name>) {
+    this.#cluster = node.cluster
+    this.#relay = calls.relay
+    this.#name = name
+    this.#open = new PendingCallTable(declared)
+    calls.addTicks(this)
+    calls.onRequest(name, declared, declared.callback)
+    calls.onReply(name, (reply, member, nowMs) => {
+      const poll = this.#open.get(reply.id)?.poll
+      if (poll?.awaited.delete(member) !== true) return declared.onLateReply?.(member, reply, nowMs)
+      poll.take(member, reply, nowMs)
+      if (poll.awaited.size === 0) this.#open.close(reply.id)?.poll.end(nowMs)
+    })
+  }
+
+  /** @returns the id of the requests */
+  request(poll: Poll<Name>, nowMs: number): number {
+    const attempt = (id: number): void =>
+      poll.attempt((member, request) => {
+        const peer = this.#cluster.peerOf(member)
+        return peer !== undefined && this.#relay.send([peer], buildMessage(`${this.#name}-request`, id, request))
+      })
+    const id = this.#open.open({ deadlineMs: poll.deadlineMs, attempt, abort: (atMs) => poll.end(atMs), poll }, nowMs)
+    if (poll.awaited.size === 0) this.#open.close(id)?.poll.end(nowMs)
+    return id
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#open.nextDeadlineMs
+  }
+
+  tick(nowMs: number): void {
+    this.#open.tick(nowMs, awaitsNobody)
+  }
+}
+
+function awaitsNobody({ poll }: { readonly poll: Pick<Poll<never>, 'awaited' | 'shouldStopWaiting'> }): boolean {
+  for (const member of poll.awaited) if (poll.shouldStopWaiting?.(member) === true) poll.awaited.delete(member)
+  return poll.awaited.size === 0
+}

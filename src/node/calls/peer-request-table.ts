@@ -1,0 +1,53 @@
+import type { Bucket, PeerId } from '../../base/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import type { KvResponseMessage, Query } from '../../../protocols/kv/index.js'
+import type { NodeContext } from '../context/node-context.js'
+import type { RequestResult } from '../replicas/proposals/pending-request.js'
+import type { RpcDispatcher } from './rpc-dispatcher.js'
+import { PendingCallTable } from './pending-call-table.js'
+import type { Call } from './pending-call-table.js'
+
+/** A request to one peer. */
+interface PeerRequest extends Call {
+  /** Undefined if this node handles the request locally, with `PeerRequestTable.settle`. */
+  readonly peer: PeerId | undefined
+  /** Whether a result ends the request. By default, each does. */
+  readonly accepts?: (result: RequestResult) => boolean
+  settle(result: RequestResult): void
+}
+
+/**
+ * Requests to a specific peer, on the key-value streams. The gateway's requests use the same streams, so the ids have
+ * to be the gateway's. The owner calls `tick`.
+ */
+export class PeerRequestTable extends PendingCallTable<PeerRequest> {
+  constructor(calls: RpcDispatcher, ids: { nextId(): number }, everyMs: number) {
+    super({ nextId: () => ids.nextId(), everyMs, startMode: 'at-once' })
+    calls.addResponses(this)
+  }
+
+  /** @returns false if no request waits for this response */
+  onResponse(from: PeerId, response: KvResponseMessage): boolean {
+    if (this.count === 0) return false
+    const request = this.get(response.id)
+    if (request?.peer !== from || request.accepts?.(response) === false) return false
+    const { id, ...result } = response
+    this.settle(id, result)
+    return true
+  }
+
+  settle(id: number, result: RequestResult): void {
+    this.close(id)?.settle(result)
+  }
+}
+
+/** Sends a query that the peer itself handles. A request has to name a bucket, even if its receiver needs none. */
+export function sendQuery(
+  { cluster: { map, epoch }, outbox }: NodeContext,
+  peer: PeerId,
+  request: { readonly id: number; readonly bucket: Bucket; readonly query: Query; readonly timeoutMs: number }
+): void {
+  if (map === undefined) return
+  const partition = partitionAt(map, request.bucket).id
+  outbox.kv(peer, { kind: 'request', request: { ...request, partition, epoch, op: 'query', consistency: 'local' } })
+}

@@ -1,0 +1,147 @@
+import { assert } from '../../base/index.js'
+import type { MemberId, PeerId, Prng } from '../../base/index.js'
+import type { ClusterMessage, ForwardableMessage, RebalancingMessage } from '../../../protocols/cluster/index.js'
+import type { KvResponseMessage } from '../../../protocols/kv/index.js'
+import { COSTLY_KINDS } from '../cluster/cluster.js'
+import { PeerRateLimiter } from '../connections/peer-rate-limiter.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import { MessageRelay } from './message-relay.js'
+
+type Kind = ForwardableMessage['kind']
+type MessageOf<Of extends string> = Extract<ForwardableMessage, { readonly kind: Of }>
+type NameOf<Of> = Of extends { readonly kind: `${infer Name}-request`; readonly id: number } ? Name : never
+
+/** The name of an RPC, a pair of messages with an id: `plan` stands for `plan-request` and `plan-reply`. */
+export type RpcName = NameOf<ForwardableMessage>
+/** The fields of an RPC's request, and of its reply, without kind and id. */
+export type RpcRequest<Name extends RpcName> = Omit<MessageOf<`${Name}-request`>, 'kind' | 'id'>
+export type RpcReply<Name extends RpcName> = Omit<MessageOf<`${Name}-reply`>, 'kind' | 'id'>
+
+/** Access control and rate limiting for one kind of message. */
+export interface Access {
+  /** `trusted` adds the peers that are not members, but may serve clients (`PeerAuthorizer.isTrusted`). */
+  readonly from: 'members' | 'trusted'
+  /**
+   * Set if a small request causes a response that may be large, or take long to compute. `PeerRateLimiter` then counts
+   * the requests: in the peer's `shared` account, or in one of their `own`. The latter is for requests that any client
+   * can make its node send, which must not keep that node from fetching the map or revoking a token.
+   */
+  readonly cost?: 'shared' | 'own'
+}
+
+export const FROM_MEMBERS: Access = { from: 'members' }
+
+/** Handles a request, and responds by calling `reply`, now or later. Without a reply, the sender retries. */
+export type RpcHandler<Name extends RpcName, From> = (
+  request: RpcRequest<Name>,
+  from: From,
+  reply: (response: RpcReply<Name>) => void,
+  nowMs: number
+) => void
+
+type Handler<Message> = (message: Message, from: PeerId, nowMs: number) => void
+
+interface Tickable {
+  tick(nowMs: number): void
+  readonly nextDeadlineMs: number
+}
+
+/**
+ * Dispatches the messages of other nodes to registered handlers, and drives the retries of this node's RPCs
+ * (`DESIGN.md`, "Calls between nodes").
+ */
+export class RpcDispatcher {
+  readonly relay: MessageRelay
+  readonly limits: PeerRateLimiter
+  readonly #node: ClusterContext
+  readonly #handlers = new Map<string, Access & { readonly handle: Handler<never> }>()
+  readonly #ticking: Tickable[] = []
+  readonly #waiting: Array<{ onResponse(from: PeerId, response: KvResponseMessage): boolean }> = []
+
+  constructor(node: ClusterContext, random: Prng) {
+    this.#node = node
+    this.relay = new MessageRelay(node, random)
+    this.limits = new PeerRateLimiter(node.cluster)
+  }
+
+  /** Registers the one handler of a kind of message. */
+  on<Of extends Kind>(kind: Of, access: Access, handle: Handler<MessageOf<Of>>): void {
+    this.#register(kind, access, handle)
+  }
+
+  /** Registers the handler of an RPC's requests. Its reply gets the request's id. */
+  onRequest<Name extends RpcName>(name: Name, access: Access, callback: RpcHandler<Name, PeerId>): void {
+    this.#register(`${name}-request`, access, (request: RpcRequest<Name> & { readonly id: number }, from, nowMs) => {
+      const reply = (responded: RpcReply<Name>): void => {
+        this.relay.send([from], buildMessage(`${name}-reply`, request.id, responded))
+      }
+      callback(request, from, reply, nowMs)
+    })
+  }
+
+  /** Registers the handler of an RPC's replies. Replies from non-members are ignored. */
+  onReply<Name extends RpcName>(
+    name: Name,
+    handle: (reply: RpcReply<Name> & { readonly id: number }, member: MemberId, nowMs: number) => void
+  ): void {
+    this.#register(`${name}-reply`, FROM_MEMBERS, (reply: RpcReply<Name> & { readonly id: number }, from, nowMs) => {
+      const member = this.#node.cluster.memberOf(from)
+      if (member !== undefined) handle(reply, member, nowMs)
+    })
+  }
+
+  #register(kind: string, access: Access, handle: Handler<never>): void {
+    assert(!this.#handlers.has(kind), 'a kind of message has one handler')
+    this.#handlers.set(kind, { ...access, handle })
+  }
+
+  /** Registers `calls` for ticks. Ticks are delivered in the order of registration. */
+  addTicks(calls: Tickable): void {
+    this.#ticking.push(calls)
+  }
+
+  /** Registers `calls` for the responses that arrive on the key-value streams. */
+  addResponses(calls: { onResponse(from: PeerId, response: KvResponseMessage): boolean }): void {
+    this.#waiting.push(calls)
+  }
+
+  /** Applies the rate limit if the message is costly. @returns whether to handle the message */
+  allows(peer: PeerId, message: ClusterMessage, nowMs: number): boolean {
+    const { kind } = message.kind === 'forward' ? message.message : message
+    const cost = COSTLY_KINDS.has(kind) ? 'shared' : this.#handlers.get(kind)?.cost
+    return cost === undefined || this.limits.allows(peer, nowMs, cost === 'own' ? kind : '')
+  }
+
+  /** Handles a message from a connected peer that belongs to this cluster. */
+  step(from: PeerId, message: RebalancingMessage, nowMs: number): void {
+    const { cluster } = this.#node
+    const isOpenToTrusted = this.#handlers.get(message.kind)?.from === 'trusted'
+    if (isOpenToTrusted ? !cluster.entry.isTrusted(from) : !cluster.isMember(from)) return
+    // The origin of a forwarded message is always a member.
+    const own = message.kind === 'forward' ? this.relay.step(from, message) : { from, message }
+    if (own !== undefined) this.#handlers.get(own.message.kind)?.handle(own.message as never, own.from, nowMs)
+  }
+
+  /** @returns false if no call waits for the response, which then belongs to the gateway */
+  onResponse(from: PeerId, response: KvResponseMessage): boolean {
+    for (const calls of this.#waiting) if (calls.onResponse(from, response)) return true
+    return false
+  }
+
+  tick(nowMs: number): void {
+    for (const calls of this.#ticking) calls.tick(nowMs)
+  }
+
+  get nextDeadlineMs(): number {
+    let nextMs = Infinity
+    for (const calls of this.#ticking) nextMs = Math.min(nextMs, calls.nextDeadlineMs)
+    return nextMs
+  }
+}
+
+/** Builds a message. The types of the callers' parameters make sure that `fields` fit `kind`. */
+export const buildMessage = (
+  kind: `${RpcName}-${'request' | 'reply'}`,
+  id: number,
+  fields: object
+): ForwardableMessage => ({ ...fields, kind, id }) as ForwardableMessage

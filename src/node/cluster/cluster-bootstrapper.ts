@@ -1,0 +1,193 @@
+import type { BatchNumber, PeerId } from '../../base/index.js'
+import { describeBootstrap, ownStatus, startBootstrap, stepBootstrap } from '../../core/cluster-map/index.js'
+import type { BootstrapEffect, BootstrapInput, BootstrapSetup, BootstrapState } from '../../core/cluster-map/index.js'
+import { encodeBootstrapRecord, bootstrapKey } from '../../core/disk-format/index.js'
+import type { ClusterMap, BootstrapStatus, RejectionCode } from '../../../protocols/cluster/index.js'
+import type { HandshakeManager } from '../connections/handshake-manager.js'
+import type { Hello } from '../connections/link.js'
+import type { NodeContext } from '../context/node-context.js'
+import { BootstrapPeers } from './bootstrap-peers.js'
+import type { MapExchange } from './map-exchange.js'
+
+/** Milliseconds after which a node that was started with `expect` repeats its status, in case it was lost. */
+const STATUS_EVERY_MS = 500
+
+/** The callbacks through which `ClusterBootstrapper` reports to its owner. `Cluster` implements them. */
+export interface BootstrapperOwner {
+  /**
+   * This node has created a cluster map, or adopted one from a peer. From now on, it belongs to the cluster that the
+   * map describes.
+   */
+  joinCluster(map: ClusterMap): void
+  /** This node rejects a peer. */
+  onPeerRejected(peer: PeerId, code: RejectionCode, reason: string): void
+}
+
+/**
+ * Bootstraps a cluster, or joins one. Functions without I/O (`src/core/cluster-map/bootstrap.ts`) make the decisions and
+ * return effects, which this class executes. A message is sent only when everything that earlier effects wrote to disk
+ * is durable. That way, even after a crash, this node remembers what it has promised its peers, such as accepting a
+ * proposed cluster id.
+ */
+export class ClusterBootstrapper {
+  readonly #node: NodeContext
+  readonly #cluster: BootstrapperOwner
+  readonly #exchange: MapExchange
+  readonly #bootstrapPeers: BootstrapPeers
+  #setup: BootstrapSetup
+  #state: BootstrapState
+  /** The effects that `startBootstrap` returned. `begin` executes them, once the rest of the node exists. */
+  #firstEffects: readonly BootstrapEffect[]
+  #promiseBatch: BatchNumber
+  #wakeAtMs = Infinity
+  /** The last logged description of what this node is waiting for. */
+  #logged = ''
+
+  constructor(
+    node: NodeContext,
+    cluster: BootstrapperOwner,
+    exchange: MapExchange,
+    handshakes: HandshakeManager,
+    setup: BootstrapSetup
+  ) {
+    const { boot, turn } = node
+    this.#node = node
+    this.#cluster = cluster
+    this.#exchange = exchange
+    this.#bootstrapPeers = new BootstrapPeers(node, handshakes)
+    this.#setup = setup
+    this.#promiseBatch = node.commit.durable
+    const { state, effects } = startBootstrap(
+      setup,
+      { record: boot.bootstrap, clusterId: boot.node.clusterId },
+      turn.nowMs
+    )
+    this.#state = state
+    this.#firstEffects = effects
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#wakeAtMs
+  }
+
+  /** What this node is still waiting for before it can bootstrap or join a cluster, as text for operators. */
+  get waiting(): ReturnType<typeof describeBootstrap> {
+    return describeBootstrap(this.#setup, this.#state)
+  }
+
+  /** How many nodes this one expects for bootstrapping a cluster. Undefined without `expect`, or with a durable map. */
+  get expected(): number | undefined {
+    const isWaiting = this.#node.cluster.clusterId === undefined && this.#state.phase.kind !== 'promised'
+    return isWaiting ? this.#setup.expected?.count : undefined
+  }
+
+  get #isGathering(): boolean {
+    return this.#state.phase.kind === 'gathering'
+  }
+
+  begin(nowMs: number): void {
+    this.#execute(this.#firstEffects)
+    this.#firstEffects = []
+    if (this.#state.phase.kind === 'proposing' || this.#isGathering) this.#wakeAtMs = nowMs
+  }
+
+  tick(nowMs: number): void {
+    if (this.#isGathering) for (const input of this.#bootstrapPeers.take(nowMs)) this.step(input, nowMs)
+    if (nowMs < this.#wakeAtMs) return
+    this.#wakeAtMs = Infinity
+    this.step({ kind: 'tick' }, nowMs)
+    if (!this.#isGathering) return
+    this.#wakeAtMs = nowMs + STATUS_EVERY_MS
+    this.#announce(this.#bootstrapPeers.peers)
+    const { waiting } = this
+    if (waiting !== this.#logged) this.#node.log.info(waiting)
+    this.#logged = waiting
+  }
+
+  /** A handshake has arrived, and may yet be rejected. */
+  onHello(hello: Hello, nowMs: number): void {
+    if (this.#isGathering) this.#bootstrapPeers.noteMember(hello, nowMs)
+  }
+
+  onHandshake(peer: PeerId, hello: Hello, nowMs: number): void {
+    if (this.#isGathering && this.#bootstrapPeers.onHandshake(peer, hello, nowMs)) this.#announce([peer])
+  }
+
+  onStatus(peer: PeerId, hello: Hello, status: BootstrapStatus, nowMs: number): void {
+    if (this.#isGathering) this.#bootstrapPeers.recordStatus(peer, hello, status, nowMs)
+  }
+
+  onDisconnected(peer: PeerId): void {
+    if (this.#isGathering) this.#bootstrapPeers.forget(peer)
+  }
+
+  #announce(peers: readonly PeerId[]): void {
+    const { record, phase } = this.#state
+    if (phase.kind !== 'gathering') return
+    const status = this.#bootstrapPeers.message(ownStatus(this.#setup, record, phase))
+    this.#node.commit.afterBatch(this.#promiseBatch, () => {
+      for (const peer of peers) if (this.#node.transport.isConnected(peer)) this.#node.outbox.cluster(peer, status)
+    })
+  }
+
+  /**
+   * A peer that knows only this cluster version is about to be counted as a bootstrap member, so the cluster must not
+   * begin with a higher one.
+   */
+  limitClusterVersion(clusterVersion: number): void {
+    if (clusterVersion < (this.#setup.clusterVersion ?? 1)) this.#setup = { ...this.#setup, clusterVersion }
+  }
+
+  step(input: BootstrapInput, nowMs: number): void {
+    const { state, effects } = stepBootstrap(this.#setup, this.#state, input, nowMs)
+    this.#state = state
+    this.#execute(effects)
+  }
+
+  storeAgain(): void {
+    this.#node.commit.put(bootstrapKey(), encodeBootstrapRecord(this.#state.record))
+  }
+
+  #execute(effects: readonly BootstrapEffect[]): void {
+    const { commit, outbox, log } = this.#node
+    for (const effect of effects) {
+      switch (effect.kind) {
+        case 'persist':
+          commit.put(bootstrapKey(), encodeBootstrapRecord(effect.record))
+          this.#promiseBatch = commit.gathering
+          break
+        case 'bootstrap':
+        case 'adopt':
+          if (effect.kind === 'bootstrap') {
+            const { clusterId, members } = effect.map
+            commit.afterUrgentFlush(() => {
+              log.info('this node has bootstrapped a cluster', {
+                clusterId,
+                members: members.map(({ name }) => name).join(' ')
+              })
+            })
+          }
+          this.#cluster.joinCluster(effect.map)
+          this.#promiseBatch = commit.gathering
+          break
+        case 'announce':
+          this.#announce(this.#bootstrapPeers.peers)
+          break
+        case 'send':
+          if (effect.message.kind === 'refuse')
+            this.#cluster.onPeerRejected(effect.peer, effect.message.code, effect.message.reason)
+          commit.afterBatch(this.#promiseBatch, () => {
+            outbox.cluster(effect.peer, effect.message)
+          })
+          break
+        case 'offer-map':
+          commit.afterBatch(this.#promiseBatch, () => {
+            this.#exchange.offer(effect.peer, undefined)
+          })
+          break
+        case 'wake':
+          this.#wakeAtMs = Math.min(this.#wakeAtMs, effect.atMs)
+      }
+    }
+  }
+}

@@ -1,0 +1,144 @@
+import type { MemberId } from '../../base/index.js'
+import { clusterVersionOf } from '../../core/cluster-map/index.js'
+import { encodeClusterVersion, clusterVersionKey } from '../../core/disk-format/index.js'
+import type { ClusterVersionHolder, ClusterVersionReport } from '../../ports/index.js'
+import { clusterVersionKnownBy } from '../connections/handshake-manager.js'
+import type { HandshakeManager } from '../connections/handshake-manager.js'
+import type { NodeContext } from '../context/node-context.js'
+
+/** At most this many members are named in one sentence. */
+const NAMES_MAX = 8
+
+/**
+ * Which cluster version this node knows, which one its disk requires, and which members keep the cluster from a
+ * higher one (`src/core/cluster-map/DESIGN.md`, "Cluster versions").
+ */
+export class ClusterVersionTracker {
+  /** The highest cluster version that this release knows. */
+  readonly known: number
+  readonly #node: NodeContext
+  readonly #handshakes: HandshakeManager
+  #required: number
+  #promised: number
+
+  /** @param clusterVersions `stored` is the cluster version that the disk required when the process started */
+  constructor(
+    node: NodeContext,
+    handshakes: HandshakeManager,
+    clusterVersions: { readonly known: number; readonly stored: number }
+  ) {
+    this.#node = node
+    this.#handshakes = handshakes
+    this.known = clusterVersions.known
+    this.#required = clusterVersions.stored
+    this.#promised = clusterVersions.stored
+  }
+
+  /**
+   * The highest cluster version that was passed to `promise`, whether or not it is durable yet. This node helps to
+   * admit no peer that knows less.
+   */
+  get required(): number {
+    return this.#required
+  }
+
+  /** No release that knows less than this cluster version can start on this disk. */
+  get promised(): number {
+    return this.#promised
+  }
+
+  /**
+   * Records in the next disk batch that no release below `clusterVersion` may start here. Does nothing if that is
+   * recorded already, or if this release does not know the cluster version.
+   * @returns whether a record is written
+   */
+  promise(clusterVersion: number): boolean {
+    if (clusterVersion <= this.#required || clusterVersion > this.known) return false
+    const { commit } = this.#node
+    this.#required = clusterVersion
+    commit.put(clusterVersionKey(), encodeClusterVersion(clusterVersion))
+    commit.afterUrgentFlush(() => {
+      this.#promised = clusterVersion
+    })
+    return true
+  }
+
+  storeAgain(): void {
+    if (this.#required > 1) this.#node.commit.put(clusterVersionKey(), encodeClusterVersion(this.#required))
+  }
+
+  /**
+   * The highest cluster version that a member's process knows according to its handshake, or undefined if the member is
+   * not connected.
+   */
+  knownBy(member: MemberId): number | undefined {
+    const { cluster } = this.#node
+    if (member === cluster.selfMember) return this.known
+    const peer = cluster.peerOf(member)
+    const hello = peer === undefined ? undefined : this.#handshakes.helloOf(peer)
+    return hello === undefined ? undefined : clusterVersionKnownBy(hello)
+  }
+
+  get report(): ClusterVersionReport {
+    const current = clusterVersionOf(this.#node.cluster.map)
+    const isLow = current < this.known && this.#node.cluster.map !== undefined
+    return {
+      current,
+      known: this.known,
+      heldBackBy: isLow ? this.#holders(current + 1) : [],
+      advice: isLow ? this.#explainLowVersion() : undefined
+    }
+  }
+
+  /**
+   * Which members keep the cluster from its next cluster version, and what to do about them. For operators and clients.
+   */
+  #explainLowVersion(): string {
+    const { map } = this.#node.cluster
+    if (map === undefined) return 'this node does not belong to a cluster yet'
+    const holders = this.#holders(clusterVersionOf(map) + 1)
+    const say = (reason: ClusterVersionHolder['reason'], one: string, many: string): string[] => {
+      const names = holders.flatMap((holder) => (holder.reason === reason ? holder.name : []))
+      const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''
+      return names.length === 0
+        ? []
+        : [`${names.slice(0, NAMES_MAX).join(', ')}${more} ${names.length === 1 ? one : many}`]
+    }
+    const reasons = [
+      ...say(
+        'older',
+        'runs an older version: upgrade it (docs/how-to/upgrade.md)',
+        'run an older version: upgrade them (docs/how-to/upgrade.md)'
+      ),
+      ...say(
+        'absent',
+        'cannot be reached: start it with the new release, or remove it with "gokeydb leave"',
+        'cannot be reached: start them with the new release, or remove them with "gokeydb leave"'
+      ),
+      ...say(
+        'unconnected',
+        'is not connected to this node, and may run an older version',
+        'are not connected to this node, and may run an older version'
+      )
+    ]
+    return reasons.length === 0
+      ? 'all members run the new release, and the coordinator is about to raise the cluster version: try again in a moment'
+      : reasons.join('; ')
+  }
+
+  /** In a large cluster most members are not connected, so those are only listed if no other member is to blame. */
+  #holders(clusterVersion: number): ClusterVersionHolder[] {
+    const {
+      cluster: { map },
+      events
+    } = this.#node
+    const holders = (map?.members ?? []).flatMap(({ id, name, peer }): ClusterVersionHolder[] => {
+      // A name without a node holds no data, and its node will be checked when it comes.
+      const known = peer === undefined ? clusterVersion : this.knownBy(id)
+      if (known !== undefined) return known < clusterVersion ? [{ name, reason: 'older' }] : []
+      return [{ name, reason: events.isPresent(id) ? 'unconnected' : 'absent' }]
+    })
+    const certain = holders.filter(({ reason }) => reason !== 'unconnected')
+    return certain.length > 0 ? certain : holders
+  }
+}

@@ -1,0 +1,193 @@
+import { toEpoch } from '../../base/index.js'
+import type { Epoch } from '../../base/index.js'
+import { memberById } from '../../core/cluster-map/index.js'
+import { MAP_CHANGE_COUNT_MAX } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
+import type { MapResponse, MapCallback, MapReport } from '../../ports/index.js'
+import type { Cluster } from './cluster.js'
+import { mapChange, mapReport, unnamed } from './map-report.js'
+
+/**
+ * Maximum number of clients that wait at this node for the cluster map to change. Further clients are told to retry.
+ * The HTTP port lets fewer wait, and shares those among its clients (`src/server/http/connection/long-lived-requests.ts`).
+ */
+export const MAP_WATCHERS_MAX = 4096
+/**
+ * A client may need changes that were made before this process started. They are requested from other nodes every
+ * `REQUEST_EVERY_MS`. The client waits up to `OLD_CHANGES_MS_MAX`, because a process that has just started has to find
+ * the other nodes first.
+ */
+const OLD_CHANGES_MS_MAX = 2000
+const REQUEST_EVERY_MS = 100
+
+interface Watcher {
+  readonly after: Epoch
+  readonly deadlineMs: number
+  /**
+   * The time until which this watcher waits for changes that only other nodes know, or undefined if it needs no such
+   * changes.
+   */
+  requestUntilMs: number | undefined
+  readonly callback: MapCallback
+}
+
+/**
+ * Clients that wait for the map to change. Each client sends the epoch (version) that it has, and gets all later
+ * changes in order, once the newest map is durable here. Epochs are the same on all nodes, so a client may continue at
+ * another node.
+ */
+export class MapWatchRegistry {
+  readonly #cluster: Cluster
+  readonly #watchers = new Set<Watcher>()
+  /** The newest map that is durable here. */
+  #map: ClusterMap | undefined
+  /** The time at which `tick` next checks the watchers, or Infinity if there are none. */
+  #nextAtMs = Infinity
+  /** The earliest time at which this node queries the other nodes for old changes again. */
+  #requestAtMs = -Infinity
+  #isClosed = false
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster
+  }
+
+  get watcherCount(): number {
+    return this.#watchers.size
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#nextAtMs
+  }
+
+  /** The newest durable map as a report, or undefined if this node belongs to no cluster yet. */
+  report(): MapReport | undefined {
+    return this.#map && mapReport(this.#map)
+  }
+
+  /**
+   * @param after the epoch that the client has
+   * @param callback called once, unless the watch is cancelled first
+   * @returns a function that cancels the watch
+   */
+  watch(after: number, timeoutMs: number, nowMs: number, callback: MapCallback): () => void {
+    if (this.#isClosed) callback({ kind: 'failed', detail: { code: 'stopping' } })
+    else if (this.#map === undefined)
+      callback({ kind: 'failed', detail: { code: 'not_ready', reason: 'it belongs to no cluster yet' } })
+    else if (this.#watchers.size >= MAP_WATCHERS_MAX) {
+      callback({
+        kind: 'failed',
+        detail: {
+          code: 'overloaded',
+          reason: `${MAP_WATCHERS_MAX} clients watch the map here already`,
+          retryAfterSeconds: 1
+        }
+      })
+    } else {
+      const watcher: Watcher = {
+        after: toEpoch(after),
+        deadlineMs: nowMs + timeoutMs,
+        requestUntilMs: undefined,
+        callback
+      }
+      this.#watchers.add(watcher)
+      this.#nextAtMs = nowMs
+      return () => {
+        this.#watchers.delete(watcher)
+      }
+    }
+    return () => {}
+  }
+
+  /** To be called when a new map has become durable on this node. */
+  onMapStored(map: ClusterMap, nowMs: number): void {
+    this.#map = map
+    this.#nextAtMs = nowMs
+  }
+
+  /**
+   * Handles changes sent by another node. If a watcher is waiting for old changes, this node uses them to extend its
+   * history further back.
+   */
+  onChanges(after: Epoch, commands: readonly MapCommand[], nowMs: number): void {
+    const isWanted = [...this.#watchers].some(({ requestUntilMs }) => requestUntilMs !== undefined)
+    if (!isWanted || after >= this.#cluster.history.since) return
+    this.#cluster.history.prepend(after, commands)
+    this.#nextAtMs = nowMs
+  }
+
+  tick(nowMs: number): void {
+    const map = this.#map
+    if (nowMs < this.#nextAtMs || map === undefined) return
+    this.#nextAtMs = Infinity
+    const responses = new Map<Epoch, MapResponse>()
+    let requestAfter: Epoch | undefined
+    for (const watcher of this.#watchers) {
+      const response = this.#buildResponse(watcher, map, nowMs, responses)
+      if (response !== undefined) {
+        this.#watchers.delete(watcher)
+        watcher.callback(response)
+      } else {
+        const { after, deadlineMs, requestUntilMs } = watcher
+        this.#nextAtMs = Math.min(this.#nextAtMs, deadlineMs)
+        if (requestUntilMs !== undefined) requestAfter = toEpoch(Math.min(after, requestAfter ?? after))
+      }
+    }
+    if (requestAfter !== undefined) this.#requestOldChanges(requestAfter, nowMs)
+  }
+
+  #requestOldChanges(after: Epoch, nowMs: number): void {
+    if (nowMs >= this.#requestAtMs) {
+      this.#requestAtMs = nowMs + REQUEST_EVERY_MS
+      this.#cluster.requestOldChanges(after) // the responses arrive through `onChanges`
+    }
+    this.#nextAtMs = Math.min(this.#nextAtMs, this.#requestAtMs)
+  }
+
+  /**
+   * @param responses a cache of the responses built in this call of `tick`, keyed by the watcher's epoch
+   * @returns the response, or undefined if the watcher has to keep waiting
+   */
+  #buildResponse(
+    watcher: Watcher,
+    map: ClusterMap,
+    nowMs: number,
+    responses: Map<Epoch, MapResponse>
+  ): MapResponse | undefined {
+    const { after, deadlineMs } = watcher
+    if (map.epoch <= after) return nowMs < deadlineMs ? undefined : { kind: 'changes', epoch: after, changes: [] }
+    let response = responses.get(after) ?? this.#changes(after, map)
+    if (response === undefined) {
+      const mayBeRequested = after > 0 && map.epoch - after <= MAP_CHANGE_COUNT_MAX
+      watcher.requestUntilMs ??= mayBeRequested ? Math.min(deadlineMs, nowMs + OLD_CHANGES_MS_MAX) : nowMs
+      if (nowMs < watcher.requestUntilMs) return undefined
+      response = { kind: 'map', map: mapReport(map) }
+    }
+    responses.set(after, response)
+    return response
+  }
+
+  #changes(after: Epoch, map: ClusterMap): MapResponse | undefined {
+    const { history } = this.#cluster
+    const commands = history.between(after, map.epoch)
+    return (
+      commands && {
+        kind: 'changes',
+        epoch: map.epoch,
+        changes: commands.map((command, index) =>
+          mapChange(
+            toEpoch(after + 1 + index),
+            command,
+            (member) => memberById(map, member)?.name ?? history.removedName(member) ?? unnamed(member)
+          )
+        )
+      }
+    )
+  }
+
+  /** The node stops: watchers get an error, and should retry at another node. */
+  close(): void {
+    this.#isClosed = true
+    for (const { callback } of this.#watchers) callback({ kind: 'failed', detail: { code: 'stopping' } })
+    this.#watchers.clear()
+  }
+}

@@ -1,0 +1,194 @@
+import type { MemberId, PeerId } from '../../base/index.js'
+import {
+  validateInvite,
+  isClosed,
+  isRevoked,
+  memberByPeer,
+  NEW_INVITE_ADVICE,
+  NO_INVITE_TEXT,
+  recoveryCountOf,
+  REVOKED_TEXT
+} from '../../core/cluster-map/index.js'
+import { certificateStatement, proofStatement } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, InviteProof, RejectionCode } from '../../../protocols/cluster/index.js'
+import type { OwnInvite } from '../../ports/index.js'
+import type { AuthorizationResult } from '../connections/handshake-manager.js'
+import type { Hello } from '../connections/link.js'
+import type { NodeContext } from '../context/node-context.js'
+
+/**
+ * A member that has left keeps its permissions for this many ms. It has to learn that it has left, and to finish its
+ * clients' requests.
+ */
+const FORMER_MEMBER_GRACE_MS = 60_000
+/**
+ * How often the accepted peers are checked again, in ms. Invites expire, and so do the permissions of former members.
+ */
+const CHECK_EVERY_MS = 1000
+
+const FORGED = `the invite is forged, or was not signed for this node: ${NEW_INVITE_ADVICE}`
+
+const notInvited = (reason: string): AuthorizationResult => ({ code: 'not_invited', reason })
+
+/**
+ * Decides which peers this node talks to, by its own copy of the cluster map (`src/core/cluster-map/DESIGN.md`,
+ * "Invites and revoked nodes"). Revoked peers get nothing. If the cluster is closed, a peer with an invite gets the map
+ * and gossip, and only members get keys and may request changes. A member without replicas counts as one while its
+ * invite is unused.
+ */
+export class PeerAuthorizer {
+  readonly #node: NodeContext
+  /** Whether to believe a peer that is no member, and claims to have a newer map (`MapTrustPolicy`). */
+  readonly #trusts: (peer: PeerId) => boolean
+  readonly #invite: OwnInvite | undefined
+  /** The time until which each former member keeps its permissions. */
+  readonly #formerMembers = new Map<PeerId, number>()
+  /** The connected members without replicas whose invites were valid at the last check. */
+  readonly #invited = new Set<PeerId>()
+  #checkAtMs = 0
+
+  /** @param invite the invite with which this node was started */
+  constructor(node: NodeContext, trusts: (peer: PeerId) => boolean, invite: OwnInvite | undefined) {
+    this.#node = node
+    this.#trusts = trusts
+    this.#invite = invite
+  }
+
+  /** The epoch of the last revocation of a token or a node, or 0 if there was none. */
+  get revokedEpoch(): number {
+    return this.#node.cluster.map?.revokedEpoch ?? 0
+  }
+
+  isRevoked(peer: PeerId): boolean {
+    return isRevoked(this.#node.cluster.map, peer)
+  }
+
+  /** Whether a peer may read and write keys, and request reports and changes, once its handshake is accepted. */
+  isTrusted(peer: PeerId): boolean {
+    const {
+      cluster: { map },
+      turn
+    } = this.#node
+    if (map?.admission === undefined) return true
+    if (isRevoked(map, peer)) return false
+    if (this.#invited.has(peer)) return true
+    return (
+      !isClosed(map) ||
+      memberByPeer(map, peer) !== undefined ||
+      turn.nowMs < (this.#formerMembers.get(peer) ?? -Infinity)
+    )
+  }
+
+  onDisconnected(peer: PeerId): void {
+    this.#invited.delete(peer)
+  }
+
+  /** To be called when `map` replaces `before`. @returns the members whose nodes `map` has revoked */
+  onMapChanged(before: ClusterMap, map: ClusterMap): MemberId[] {
+    if (!isClosed(map) || (before.members === map.members && before.admission === map.admission)) return []
+    const { nowMs } = this.#node.turn
+    for (const [peer, untilMs] of this.#formerMembers) if (untilMs <= nowMs) this.#formerMembers.delete(peer)
+    // Members that a recovery has removed have no requests to finish, and may have been stolen.
+    const leaving = recoveryCountOf(map) === recoveryCountOf(before) ? before.members : []
+    for (const { peer } of leaving)
+      if (peer !== undefined && memberByPeer(map, peer) === undefined)
+        this.#formerMembers.set(peer, nowMs + FORMER_MEMBER_GRACE_MS)
+    return before.members.flatMap(({ id, peer }) =>
+      peer !== undefined && isRevoked(map, peer) && !isRevoked(before, peer) ? id : []
+    )
+  }
+
+  /** Whether it is time to check the accepted peers again. True once in each interval. */
+  isCheckDue(): boolean {
+    const { nowMs } = this.#node.turn
+    if (nowMs < this.#checkAtMs) return false
+    this.#checkAtMs = nowMs + CHECK_EVERY_MS
+    return true
+  }
+
+  authorize(peer: PeerId, hello: Hello): AuthorizationResult {
+    const { map } = this.#node.cluster
+    this.#invited.delete(peer)
+    if (map === undefined || this.isTrusted(peer)) return 'accept'
+    if (isRevoked(map, peer)) return { code: 'revoked', reason: REVOKED_TEXT }
+    const error = this.#validateInvite(map, peer, hello.invite)
+    if (error === undefined && hello.hasNoReplicas === true) this.#invited.add(peer)
+    if (error === undefined) return 'accept'
+    // A false signature ends the connection. Otherwise each repeated handshake would cost a verification.
+    if (error === FORGED) return notInvited(FORGED)
+    // The peer may have been admitted, or invited, after the epoch of this node's map.
+    const { invite: proof } = hello
+    const isNewer =
+      proof !== undefined &&
+      proof.certificate.epoch > map.epoch &&
+      map.admission?.invites.some(({ key }) => key === proof.certificate.key) !== true
+    if (hello.clusterId !== map.clusterId || hello.epoch <= map.epoch) return isNewer ? 'wait' : notInvited(error)
+    return this.#trusts(peer) && isNewer ? this.#authorizeByIssuer(map, peer, proof) : 'wait'
+  }
+
+  /**
+   * The key of the invite with which an accepted peer may be admitted. A former member was accepted without a look at
+   * its invite.
+   */
+  inviteOf(peer: PeerId, hello: Hello | undefined): PeerId | undefined {
+    const { map } = this.#node.cluster
+    if (map === undefined || !isClosed(map)) return undefined
+    return this.isTrusted(peer) && this.#validateInvite(map, peer, hello?.invite) !== undefined
+      ? undefined
+      : hello?.invite?.certificate.key
+  }
+
+  /** Why an invite does not let this peer in now, or undefined if it does. */
+  #validateInvite(map: ClusterMap, peer: PeerId, proof: InviteProof | undefined): string | undefined {
+    if (proof === undefined) return validateInvite(map, undefined)
+    const { key, expiresAtMs } = proof.certificate
+    // The certificate's time only serves the message: the map forgets invites that have expired.
+    const known = map.admission?.invites.find((invite) => invite.key === key) ?? { state: 'unused', expiresAtMs }
+    if (known.state === 'unused' && known.expiresAtMs <= this.#node.time.timeMs(this.#node.turn.nowMs))
+      return `the invite has expired, or the members' clocks disagree: ${NEW_INVITE_ADVICE}`
+    return validateInvite(map, key) ?? (this.#isHolder(map, peer, proof) ? undefined : FORGED)
+  }
+
+  #isHolder({ clusterId }: ClusterMap, peer: PeerId, { certificate, signature }: InviteProof): boolean {
+    return this.#node.signatures.verify(certificate.key, proofStatement(clusterId, peer), signature)
+  }
+
+  /**
+   * Accepts a peer that a member of this map has invited after this map's epoch. If no such member is left to send the
+   * newer map, this is the only way to tell a node that joined in the meantime from an outsider.
+   */
+  #authorizeByIssuer(map: ClusterMap, peer: PeerId, proof: InviteProof): AuthorizationResult {
+    const { cluster, signatures } = this.#node
+    const { certificate } = proof
+    if (cluster.memberOf(certificate.issuer) === undefined) return 'wait'
+    const isSigned = signatures.verify(
+      certificate.issuer,
+      certificateStatement(map.clusterId, certificate),
+      certificate.signature
+    )
+    return isSigned && this.#isHolder(map, peer, proof) ? 'accept' : notInvited(FORGED)
+  }
+
+  /**
+   * Whether a node without a cluster may adopt this map. An invited node takes it only from the members that its invite
+   * names.
+   */
+  mayAdopt(from: PeerId, { clusterId }: ClusterMap): boolean {
+    return this.#invite === undefined || (this.#invite.clusterId === clusterId && this.#invite.members.includes(from))
+  }
+
+  /**
+   * Whether a rejection shows that this node will never get in, so that its process should end.
+   * @param epoch of the rejecting peer's map
+   */
+  isFinal(from: PeerId, code: RejectionCode, epoch: number, reason?: string): boolean {
+    const { cluster } = this.#node
+    const isAuthoritative =
+      cluster.map === undefined ? this.#invite?.members.includes(from) === true : cluster.memberOf(from) !== undefined
+    if (!isAuthoritative || code !== 'not_invited') return isAuthoritative && code === 'revoked'
+    // A newer map that lacks this member has removed it. An older one may not know it yet.
+    if (cluster.selfMember !== undefined) return epoch > cluster.epoch
+    // This process sends its invite, so a rejection for a missing one responds to an earlier process.
+    return this.#invite !== undefined && epoch >= cluster.epoch && reason !== NO_INVITE_TEXT
+  }
+}

@@ -1,0 +1,188 @@
+import type { NodeName } from '../../base/index.js'
+import { fileShapeOf, namedShapeOf, runningPlan, valuesOf } from '../../core/cluster-map/index.js'
+import type { SettingValues } from '../../core/cluster-map/index.js'
+import type { ClusterMap, FileSettings, SettingEdit, SettingName } from '../../../protocols/cluster/index.js'
+import type { CoordinatorRpc } from '../calls/coordinator-rpc.js'
+import { configuredSettings } from '../cluster/bootstrap-setup.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import { editOutcome } from './edit-outcome.js'
+import type { EditOutcome } from './edit-outcome.js'
+import type { SettingsResponse } from './settings-service.js'
+
+/** Milliseconds to wait for the coordinator's response. */
+const RESPONSE_TIMEOUT_MS = 10_000
+/**
+ * How often this node checks its copy of the cluster map while an edit of its configuration file is open (unfinished),
+ * in ms.
+ */
+const CHECK_EVERY_MS = 1000
+/** How long to wait before proposing a postponed edit again, in ms. A change of the map ends the wait early. */
+const RETRY_MS = 10_000
+/**
+ * How long to wait before proposing an edit again after the coordinator abandoned the edit's plan, in ms. A plan is the
+ * series of steps that executes a change. Only one plan can run at a time, so the pause gives operators a chance to
+ * start another.
+ */
+const RETRY_ABORTED_MS = 60_000
+
+const MESSAGES = {
+  accepted: 'the cluster follows an edit of the configuration file',
+  waiting:
+    'an edit of the configuration file has to wait, and is proposed again until it is followed or a newer request replaces it',
+  dropped: 'the cluster does not follow an edit of the configuration file'
+} as const satisfies Record<EditOutcome['outcome'], string>
+
+const NO_RESPONSE = 'no coordinator is elected, or it cannot be reached; "gokeydb members" shows which'
+
+/**
+ * Proposes the settings that were edited in this node's configuration file to the coordinator (the node that manages
+ * the cluster map), and logs the outcome of each (`src/core/cluster-map/SETTINGS.md`, "Files and commands"). An edit
+ * stays open, even across restarts, until its plan is completed or the edit is dropped.
+ */
+export class ConfigEditProposer {
+  readonly #node: ClusterContext
+  readonly #rpc: CoordinatorRpc<'settings'>
+  readonly #self: NodeName
+  /** Undefined if this node was started without a file. */
+  readonly #file: (Omit<FileSettings, 'edits'> & { readonly values: SettingValues }) | undefined
+  #edits: readonly SettingEdit[]
+  /** The last outcome that was logged for each setting. */
+  readonly #outcomes = new Map<SettingName, EditOutcome>()
+  /**
+   * The map epoch (version) in the coordinator's last response. Until this node's map is that new, no edit is marked
+   * completed or proposed again.
+   */
+  #respondedEpoch = 0
+  #requestedMs = -Infinity
+  /** The last time the coordinator abandoned a plan for an edit: the plan's epoch, and when this node noticed. */
+  #aborted: { readonly epoch: number; readonly sinceMs: number } | undefined
+  #isSilenceLogged = false
+  #checkAtMs: number
+
+  /** @param record this node's record on disk, which has the open edits */
+  constructor(node: ClusterContext, rpc: CoordinatorRpc<'settings'>) {
+    const { name, origin, clusterName } = node.options
+    const file = configuredSettings(origin)
+    this.#node = node
+    this.#rpc = rpc
+    this.#self = name
+    this.#file = file && { ...file, values: valuesOf(fileShapeOf(file.partitionCount, file.placement)) }
+    this.#edits = file === undefined ? [] : (node.boot.node.edits ?? [])
+    this.#checkAtMs = this.#edits.length === 0 ? Infinity : node.turn.nowMs
+    if (file !== undefined) this.#reportName(clusterName)
+  }
+
+  /**
+   * A cluster's name cannot change. If the file has a different name, every start logs a warning, because new nodes
+   * cannot join with that file.
+   */
+  #reportName(value: string): void {
+    const kept = this.#node.cluster.map?.clusterName
+    if (kept === undefined || kept === value) return
+    const detail = `a cluster keeps the name with which it was bootstrapped; this node stays a member, but a new node cannot join with this file: set cluster.name to ${kept} again`
+    this.#node.log.warn(MESSAGES.dropped, { setting: 'name', value, outcome: 'dropped', detail })
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#checkAtMs
+  }
+
+  /**
+   * Why the cluster does not apply an edit of this node's configuration file, as text for operators. Undefined if the
+   * cluster applies the edits, or if the coordinator has not responded yet.
+   */
+  get rejection(): string | undefined {
+    const { map } = this.#node.cluster
+    const present = this.#outcomes.size === 0 || map === undefined ? undefined : valuesOf(namedShapeOf(map))
+    return [...this.#outcomes].find(
+      ([setting, { outcome }]) => outcome !== 'accepted' && present?.[setting] !== this.#file?.values[setting]
+    )?.[1].detail
+  }
+
+  tick(nowMs: number): void {
+    const file = this.#file
+    if (nowMs < this.#checkAtMs || file === undefined) return
+    this.#checkAtMs = this.#edits.length === 0 ? Infinity : nowMs + CHECK_EVERY_MS
+    const { map, selfMember } = this.#node.cluster
+    if (selfMember === undefined || map === undefined || map.epoch < this.#respondedEpoch) return
+    if (this.#edits.every(({ before }) => before.length === 0) && !this.#isRetryDue(map, file.values, nowMs)) return
+    this.#checkAtMs = Infinity
+    this.#requestedMs = nowMs
+    this.#rpc.request(
+      { file: { partitionCount: file.partitionCount, placement: file.placement, edits: this.#edits } },
+      RESPONSE_TIMEOUT_MS,
+      nowMs,
+      (response) => {
+        this.#checkAtMs = nowMs + CHECK_EVERY_MS
+        if (response !== undefined) this.#onResponse(response, file.values)
+        else if (!this.#isSilenceLogged)
+          this.#node.log.warn('an edit of the configuration file has no response yet, and is proposed again', {
+            reason: NO_RESPONSE
+          })
+        this.#isSilenceLogged = response === undefined
+      }
+    )
+  }
+
+  /**
+   * Checks the acknowledged edits against this node's map and closes the completed ones. Returns whether to propose the
+   * others again now.
+   */
+  #isRetryDue(map: ClusterMap, values: SettingValues, nowMs: number): boolean {
+    const { health, log } = this.#node
+    if (runningPlan(map) !== undefined) return false
+    const present = valuesOf(namedShapeOf(map))
+    const completed = this.#edits.filter(
+      ({ setting }) => this.#outcomes.get(setting)?.outcome === 'accepted' && present[setting] === values[setting]
+    )
+    for (const { setting } of completed)
+      log.info('an edit of the configuration file has been fully applied', { setting, value: values[setting] })
+    if (completed.length > 0) this.#keep(this.#edits.filter((edit) => !completed.includes(edit)))
+    if (this.#edits.length === 0) return false
+    const { plan } = map
+    const abandoned =
+      plan?.state === 'cancelled' && plan.cancelledByOperator !== true
+        ? valuesOf(namedShapeOf(map, plan.to))
+        : undefined
+    const givenUp = this.#edits.filter(
+      ({ setting }) => abandoned?.[setting] === values[setting] && present[setting] !== values[setting]
+    )
+    if (plan === undefined || givenUp.length === 0)
+      return map.epoch > this.#respondedEpoch || nowMs >= this.#requestedMs + RETRY_MS
+    if (this.#aborted?.epoch !== plan.epoch) {
+      this.#aborted = { epoch: plan.epoch, sinceMs: nowMs }
+      for (const { setting } of givenUp)
+        this.#report(setting, values, {
+          outcome: 'waiting',
+          detail: `${plan.reason}; it is proposed again once no member is missing`,
+          isWarning: true
+        })
+    }
+    return (
+      nowMs >= Math.max(this.#aborted.sinceMs + RETRY_ABORTED_MS, this.#requestedMs + RETRY_MS) &&
+      map.members.every(({ id }) => health.isPresent(id))
+    )
+  }
+
+  #onResponse(response: SettingsResponse, values: SettingValues): void {
+    this.#respondedEpoch = response.epoch
+    for (const { setting } of this.#edits)
+      this.#report(setting, values, editOutcome(response, setting, values[setting], this.#self))
+    const open = this.#edits.filter(({ setting }) => this.#outcomes.get(setting)?.outcome !== 'dropped')
+    if (open.length < this.#edits.length || open.some(({ before }) => before.length > 0))
+      this.#keep(open.map(({ setting }) => ({ setting, before: [] })))
+  }
+
+  /** Logs an outcome, unless it is the same as the last one. */
+  #report(setting: SettingName, values: SettingValues, found: EditOutcome): void {
+    const { outcome, detail, isWarning } = found
+    if (this.#outcomes.get(setting)?.detail === detail) return
+    this.#outcomes.set(setting, found)
+    this.#node.log[isWarning ? 'warn' : 'info'](MESSAGES[outcome], { setting, value: values[setting], outcome, detail })
+  }
+
+  #keep(edits: readonly SettingEdit[]): void {
+    this.#edits = edits
+    this.#node.cluster.storeEdits(edits)
+  }
+}

@@ -1,0 +1,358 @@
+import type { KvErrorDetail, PeerId, Prng } from '../../base/index.js'
+import { applyMapCommand, memberByPeer, recordScale } from '../../core/cluster-map/index.js'
+import type {
+  ChangeOutcome,
+  ClusterMap,
+  ClusterMessage,
+  MapCommand,
+  SettingRequest
+} from '../../../protocols/cluster/index.js'
+import type { CallOptions, Requester } from '../../ports/index.js'
+import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
+import { coordinatorSchedule, WAITING_MAX } from '../calls/coordinator-rpc.js'
+import type { MessageRelay } from '../calls/message-relay.js'
+import type { Call } from '../calls/pending-call-table.js'
+import { PendingCallTable } from '../calls/pending-call-table.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+
+/**
+ * If a change is not committed within this many ms, the coordinator forgets the request. The node that sent the request
+ * retries it.
+ */
+const FORGET_MS = 10_000
+/**
+ * Milliseconds after which a change fails if too few voters of the map's Raft group can be reached. A voter that is
+ * only restarting, or has lost its connections for a moment, is back by then.
+ */
+const UNDECIDABLE_MS = 3000
+
+/**
+ * Changes that clients may request. Members may also request that a node is admitted, and that their own zones change.
+ * All other changes are made by the coordinator itself.
+ */
+const REQUESTABLE: ReadonlyArray<MapCommand['kind']> = [
+  'leave',
+  'stay',
+  'scale',
+  'cancel',
+  'recover',
+  'add-token',
+  'revoke-token',
+  'add-invite',
+  'cancel-invites',
+  'revoke-node'
+]
+
+export type Rejected = Extract<ChangeOutcome, { readonly kind: 'rejected' }>
+
+/** The outcome of a change that a client requested. */
+export type ChangeResult =
+  | Exclude<ChangeOutcome, { kind: 'not-coordinator' }>
+  | {
+      readonly kind: 'timeout'
+      /** Whether the change was certainly not made, because the request was sent to no node that could decide it. */
+      readonly unchanged: boolean
+    }
+  | {
+      /** The client's credential was invalidated while the request was pending. */
+      readonly kind: 'invalidated'
+      readonly detail: KvErrorDetail
+    }
+
+/** Decides about requested changes, in addition to the rules of the map. `CoordinatorService` implements it. */
+export interface ChangeReview {
+  /**
+   * Whether the outcome of a change depends on facts that will be known in a moment. The coordinator then does not
+   * respond yet, and the node that sent the request retries it.
+   */
+  isUndecided(map: ClusterMap, command: MapCommand, nowMs: number): boolean
+  /**
+   * Called if a recovery is requested on a node that is not the coordinator. (In a recovery, Raft groups that have lost
+   * their quorum continue from the remaining replicas.) This node may have to begin the recovery itself, because there
+   * may be no coordinator.
+   * @returns why the recovery is impossible, or undefined if this node knows of no reason
+   */
+  recoverMap(command: MapCommand & { readonly kind: 'recover' }, nowMs: number): string | undefined
+  /** Why the coordinator rejects a change that the map would allow, or undefined if there is no objection. */
+  validate(map: ClusterMap, command: MapCommand): string | undefined
+  /**
+   * Completes a command with details that only the coordinator knows. Returns the complete command, or why the
+   * coordinator rejects it.
+   */
+  complete(map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Rejected
+  /**
+   * Called when the coordinator has proposed `requests` as the map's new list of requested settings (number of
+   * partitions, placement).
+   */
+  onRecorded(map: ClusterMap, requests: readonly SettingRequest[]): void
+}
+
+interface Change {
+  readonly command: MapCommand
+  readonly requester: Requester | undefined
+  readonly sinceMs: number
+  /** Whether a coordinator may have received the request, or may still receive it. */
+  isSent: boolean
+}
+
+interface Proposed {
+  /** The node that passed the request on, or undefined if a client of this node made it. */
+  readonly peer: PeerId | undefined
+  readonly id: number
+  readonly command: MapCommand
+  /**
+   * Whether this is a `scale` command that is recorded in the map's list of requested settings, but changes nothing
+   * else. The map's epoch (version) then does not reveal whether the command is committed.
+   */
+  readonly isOnlyRecorded: boolean
+  readonly forgetAtMs: number
+  /** Whether a committed map has shown the change. */
+  isMade: boolean
+}
+
+/** A recovery may have begun on this node without a coordinator, so its outcome is always unknown. */
+const timedOut = ({ command, isSent }: Change): ChangeResult => ({
+  kind: 'timeout',
+  unchanged: !isSent && command.kind !== 'recover'
+})
+
+/**
+ * Changes of the map that operators request, for example that a member leaves. Any node passes a request on to the
+ * coordinator, which responds once the change is committed. Changes are idempotent, so a request is retried until there
+ * is a response.
+ */
+export class MapChangeProposer {
+  readonly #node: ClusterContext
+  readonly #relay: MessageRelay
+  readonly #review: ChangeReview
+  readonly #pending: PendingCallTable<Call & { readonly callback: (response: ChangeResult) => void }>
+  /**
+   * The coordinator's pending proposals for the clients of all nodes, at most `WAITING_MAX`. They are checked before
+   * each round of `#pending`.
+   */
+  #proposed: Proposed[] = []
+  /** The epoch of the map in which `#noteMade` last looked for the proposed changes. */
+  #notedEpoch: number | undefined
+
+  constructor(node: ClusterContext, calls: RpcDispatcher, review: ChangeReview, random: Prng) {
+    this.#node = node
+    this.#relay = calls.relay
+    this.#review = review
+    this.#pending = new PendingCallTable({
+      ...coordinatorSchedule(random),
+      beforeRound: (nowMs) => this.#settle(nowMs)
+    })
+    calls.addTicks(this)
+    calls.on('change-request', { from: 'trusted', cost: 'shared' }, (request, from, nowMs) =>
+      this.#request(from, request, nowMs)
+    )
+    calls.onReply('change', ({ id, outcome }) => this.#reply(undefined, id, outcome))
+  }
+
+  /**
+   * Number of pending changes: those that clients of this node have requested, plus those that this node has proposed
+   * as the coordinator.
+   */
+  get count(): number {
+    return this.#pending.count + this.#proposed.length
+  }
+
+  get nextDeadlineMs(): number {
+    return this.count > 0 ? this.#pending.nextRoundMs : Infinity
+  }
+
+  /** A client of this node requests a change. @param callback called once */
+  request(
+    command: MapCommand,
+    { timeoutMs, requester }: CallOptions,
+    nowMs: number,
+    callback: (response: ChangeResult) => void
+  ): void {
+    if (this.#pending.count >= WAITING_MAX)
+      return callback({
+        kind: 'rejected',
+        code: 'outdated',
+        reason: `${WAITING_MAX} changes of the cluster are waiting already`
+      })
+    const change: Change = { command, requester, sinceMs: nowMs, isSent: false }
+    this.#pending.open(
+      {
+        deadlineMs: nowMs + timeoutMs,
+        attempt: (id, atMs) => this.#attempt(id, change, atMs),
+        abort: () => callback(this.#checkInvalidation(change) ?? timedOut(change)),
+        callback
+      },
+      nowMs
+    )
+  }
+
+  /** Another node has sent a change that one of its clients requests. */
+  #request(
+    from: PeerId,
+    { id, command, revokedEpoch }: ClusterMessage & { readonly kind: 'change-request' },
+    nowMs: number
+  ): void {
+    // The client's credential may have been revoked. Its node learns of that by gossip, and checks the credential again
+    // before it retries.
+    if ((revokedEpoch ?? 0) < (this.#node.cluster.map?.revokedEpoch ?? 0)) return
+    const outcome = this.#consider(from, id, command, nowMs)
+    if (outcome !== undefined) this.#reply(from, id, outcome)
+  }
+
+  tick(nowMs: number): void {
+    if (this.#proposed.length > 0) this.#noteMade()
+    this.#pending.tick(nowMs)
+  }
+
+  /**
+   * Marks the proposals that the map shows as applied. By the next round the map may hide a change: a cancelled plan
+   * may have ended, and another one begun.
+   */
+  #noteMade(): void {
+    const map = this.#node.replicas.coordinatorMap
+    if (map === undefined || map.epoch === this.#notedEpoch) return
+    this.#notedEpoch = map.epoch
+    for (const proposed of this.#proposed)
+      proposed.isMade ||= !proposed.isOnlyRecorded && applyMapCommand(map, proposed.command).outcome === 'unchanged'
+  }
+
+  #attempt(id: number, change: Change, nowMs: number): void {
+    const invalidated = this.#checkInvalidation(change)
+    if (invalidated !== undefined) return this.#pending.close(id)?.callback(invalidated)
+    if (
+      nowMs >= change.sinceMs + UNDECIDABLE_MS &&
+      change.command.kind !== 'recover' &&
+      this.#node.health.absentMapVoters.length > 0
+    )
+      return this.#pending.close(id)?.callback(timedOut(change))
+    const outcome = this.#consider(undefined, id, change.command, nowMs)
+    if (outcome?.kind === 'not-coordinator') this.#sendToVoters(id, change)
+    else if (outcome !== undefined) this.#reply(undefined, id, outcome)
+    else if (this.#proposed.some((each) => each.peer === undefined && each.id === id)) change.isSent = true
+  }
+
+  /**
+   * The result if the client's credential was invalidated. An administrator may revoke its own token. The new map then
+   * arrives before the coordinator's response.
+   */
+  #checkInvalidation({ command, requester, isSent }: Change): ChangeResult | undefined {
+    const detail = requester?.invalidation?.()
+    if (detail === undefined) return undefined
+    const { map } = this.#node.cluster
+    if (!isSent || map === undefined) return { kind: 'invalidated', detail }
+    const isRevocation = command.kind === 'revoke-token' || command.kind === 'revoke-node'
+    if (isRevocation && applyMapCommand(map, command).outcome === 'unchanged') return { kind: 'done' }
+    return {
+      kind: 'invalidated',
+      detail: {
+        code: 'change_unknown',
+        reason: "the client's permissions were invalidated while the change was in progress"
+      }
+    }
+  }
+
+  #sendToVoters(id: number, change: Change): void {
+    const { cluster } = this.#node
+    const revokedEpoch = cluster.map?.revokedEpoch
+    const message = {
+      kind: 'change-request' as const,
+      id,
+      command: change.command,
+      ...(revokedEpoch === undefined ? {} : { revokedEpoch })
+    }
+    // A recovery is sent to all members, because the map's Raft group may have no voter left.
+    const isSent =
+      change.command.kind === 'recover'
+        ? this.#relay.send(
+            (cluster.map?.members ?? []).flatMap(({ peer }) => peer ?? []),
+            message
+          )
+        : this.#relay.sendToVoters(message)
+    if (isSent) change.isSent = true
+  }
+
+  /**
+   * If this node is the coordinator, proposes or rejects a requested change. Returns the outcome, or undefined if it is
+   * not known yet.
+   */
+  #consider(peer: PeerId | undefined, id: number, command: MapCommand, nowMs: number): ChangeOutcome | undefined {
+    const map = this.#node.replicas.coordinatorMap
+    if (map === undefined) {
+      const error = command.kind === 'recover' ? this.#review.recoverMap(command, nowMs) : undefined
+      return peer === undefined && error !== undefined
+        ? { kind: 'rejected', code: 'placement_impossible', reason: error }
+        : { kind: 'not-coordinator' }
+    }
+    if (this.#proposed.some((each) => each.peer === peer && each.id === id)) return undefined
+    const isAdmissionByMember =
+      command.kind === 'admit' && (peer === undefined || memberByPeer(map, peer) !== undefined)
+    const isOwnZone = command.kind === 'zone' && command.peer === (peer ?? this.#node.options.peer)
+    if (!isAdmissionByMember && !isOwnZone && !REQUESTABLE.includes(command.kind))
+      return { kind: 'rejected', code: 'outdated', reason: `clients may not request "${command.kind}"` }
+    // A new coordinator may not have applied the last changes of its predecessor yet. Its outdated map could then show
+    // that the requested change is already made, or is impossible.
+    if (command.kind === 'recover' ? this.#node.replicas.isMapChanging : this.#node.replicas.isMapOutdated)
+      return undefined
+    if (this.#review.isUndecided(map, command, nowMs)) return undefined
+    const complete = this.#review.complete(map, command, nowMs)
+    if (complete.kind === 'rejected') return complete
+    const { outcome } = applyMapCommand(map, complete)
+    if (typeof outcome === 'object') return { kind: 'rejected', code: outcome.rejected, reason: outcome.reason }
+    const objection = outcome === 'changed' ? this.#review.validate(map, complete) : undefined
+    if (objection !== undefined) return { kind: 'rejected', code: 'placement_impossible', reason: objection }
+    // A `scale` command is recorded in the map even if the cluster already has that number of partitions. An operator
+    // may earlier have requested another number by editing a node's configuration file. If that edit has not taken
+    // effect yet, the recorded command overrules it.
+    const requests =
+      command.kind === 'scale'
+        ? recordScale(
+            map,
+            peer === undefined ? this.#node.options.name : memberByPeer(map, peer)?.name,
+            command,
+            complete
+          )
+        : undefined
+    if (outcome === 'unchanged' && requests === undefined) return { kind: 'done' }
+    if (requests !== undefined && this.#node.replicas.isMapChanging) return undefined
+    if (this.#proposed.length >= WAITING_MAX || !this.#node.replicas.proposeMap(complete, requests))
+      return { kind: 'not-coordinator' }
+    if (requests !== undefined) this.#review.onRecorded(map, requests)
+    this.#proposed.push({
+      peer,
+      id,
+      command: complete,
+      isOnlyRecorded: outcome === 'unchanged',
+      forgetAtMs: nowMs + FORGET_MS,
+      isMade: false
+    })
+    this.#pending.expedite(nowMs)
+    return undefined
+  }
+
+  /**
+   * Responds to the requests that are decided. The coordinator's map contains committed changes only, and so shows
+   * whether a proposed change was made.
+   */
+  #settle(nowMs: number): void {
+    const map = this.#node.replicas.coordinatorMap
+    this.#proposed = this.#proposed.filter((proposed) => {
+      if (map === undefined || nowMs >= proposed.forgetAtMs) return false
+      if (proposed.isOnlyRecorded && this.#node.replicas.isMapChanging) return true
+      const outcome = proposed.isMade ? 'unchanged' : applyMapCommand(map, proposed.command).outcome
+      if (outcome === 'changed') return true
+      this.#reply(
+        proposed.peer,
+        proposed.id,
+        typeof outcome === 'object'
+          ? { kind: 'rejected', code: outcome.rejected, reason: outcome.reason }
+          : { kind: 'done' }
+      )
+      return false
+    })
+  }
+
+  #reply(peer: PeerId | undefined, id: number, outcome: ChangeOutcome): void {
+    if (peer !== undefined) this.#relay.send([peer], { kind: 'change-reply', id, outcome })
+    else if (outcome.kind !== 'not-coordinator') this.#pending.close(id)?.callback(outcome)
+  }
+}

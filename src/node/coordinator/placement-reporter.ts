@@ -1,0 +1,87 @@
+import type { MemberId, PartitionId } from '../../base/index.js'
+import type { ClusterMap, ReplicaFaults, GroupPlacement } from '../../../protocols/cluster/index.js'
+import type { MessageRelay } from '../calls/message-relay.js'
+import type { ClusterView } from '../context/cluster-view.js'
+import type { Coordinator } from './coordinator.js'
+import type { ReportedPlacement } from './master-report-store.js'
+
+/**
+ * In clusters of up to this many members, each partition's master sends its placement reports to every
+ * member.
+ */
+const REPORT_TO_ALL_MAX = 32
+
+/**
+ * The listeners: the members that masters report to. The voters of the system partition (the cluster map's Raft group)
+ * always listen, because any of them can become that group's leader. That leader is the coordinator, which decides on
+ * placement. In small clusters, all other members listen too, and use the reports for their `/status`.
+ */
+export const listenersOf = ({ members, systemVoters }: ClusterMap): readonly MemberId[] =>
+  members
+    .filter(({ id, peer }) => peer !== undefined && (members.length <= REPORT_TO_ALL_MAX || systemVoters.includes(id)))
+    .map(({ id }) => id)
+
+/**
+ * Sends this node's reports about the partitions whose master it is, and gives access to the reports that other masters
+ * have sent here.
+ */
+export class PlacementReporter {
+  readonly #cluster: ClusterView
+  readonly #relay: MessageRelay
+  readonly #coordinator: Coordinator
+  /** Whether masters report to this node, cached with the cluster map from which it was computed. */
+  #listening: { readonly map: ClusterMap | undefined; readonly isListener: boolean } = {
+    map: undefined,
+    isListener: false
+  }
+
+  constructor(cluster: ClusterView, relay: MessageRelay, coordinator: Coordinator) {
+    this.#cluster = cluster
+    this.#relay = relay
+    this.#coordinator = coordinator
+  }
+
+  /**
+   * Sends reports to all listeners, not only to the coordinator: the next coordinator needs them, and each node's
+   * `/status` shows how many more nodes the cluster can lose.
+   * @param diskHangsMs how long this node's current disk write has been overdue, or undefined if its disk does not hang
+   */
+  send(placements: readonly GroupPlacement[], diskHangsMs?: number): void {
+    const { map, selfMember: self } = this.#cluster
+    if (map === undefined || self === undefined) return
+    const listeners = listenersOf(map)
+    if (listeners.includes(self)) this.#coordinator.report(placements, self)
+    const peers = listeners.flatMap((member) => this.#cluster.peerOf(member) ?? [])
+    this.#relay.send(peers, {
+      kind: 'placement-report',
+      placements,
+      ...(diskHangsMs === undefined ? {} : { diskHangsMs: Math.ceil(diskHangsMs) })
+    })
+  }
+
+  /** Tells the listeners which of this node's own replicas are not intact. */
+  sendFaults(faults: ReplicaFaults): void {
+    const { map } = this.#cluster
+    const peers = (map === undefined ? [] : listenersOf(map)).flatMap((member) => this.#cluster.peerOf(member) ?? [])
+    this.#relay.send(peers, { kind: 'placement-report', placements: [], faults })
+  }
+
+  /**
+   * The last report of a partition's master. Undefined if none has arrived yet, or if masters do not report to this
+   * node.
+   */
+  of(partition: PartitionId): ReportedPlacement | undefined {
+    return this.isListener ? this.#coordinator.reportOf(partition) : undefined
+  }
+
+  /** Whether masters report to this node. */
+  get isListener(): boolean {
+    const { map } = this.#cluster
+    if (map !== this.#listening.map) {
+      // this is called for every partition, so it is decided only once for each map
+      const self = this.#cluster.selfMember
+      this.#listening = { map, isListener: map !== undefined && self !== undefined && listenersOf(map).includes(self) }
+    }
+    return this.#listening.isListener
+  }
+}

@@ -1,0 +1,548 @@
+import type { MemberId, PartitionId } from '../../base/index.js'
+import {
+  goalOf,
+  hasDesiredRole,
+  hasSameReplicas,
+  isSameList,
+  memberById,
+  preferredZoneOf,
+  rolesOf,
+  stayingMembers,
+  zonesIn
+} from '../../core/cluster-map/index.js'
+import type { GroupRoles } from '../../core/cluster-map/index.js'
+import { MoveBudget, nextMoves, othersInZone } from '../../core/placement/index.js'
+import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, GroupPlacement, MapCommand, MapPartition } from '../../../protocols/cluster/index.js'
+import type { AvailabilityTracker } from '../peers/availability-tracker.js'
+import type { BrokenLinkTracker } from './broken-link-tracker.js'
+import type { MapChangeValidator } from './map-change-validator.js'
+import type { FullDiskTracker } from './full-disk-tracker.js'
+import type { MasterReportStore } from './master-report-store.js'
+import { computeMoveLimits, MOVES_MAX, NO_LIMITS } from './move-limits.js'
+import { groupAt } from './plan-steps.js'
+import type { ReplicaPlacement } from './scaling.js'
+import type { FailureBackoffTracker } from './failure-backoff-tracker.js'
+
+/**
+ * Some placement changes create no new replica, for example a change of the preferred master (the member that should be
+ * the Raft leader). One call of `placeReplicas` returns at most this many of them. Changes to small partitions are not
+ * counted.
+ */
+const LARGE_CHANGES_MAX = 8
+
+const NO_ROLES: GroupRoles = { voters: [], learners: [] }
+
+/** Moves the first replica that is among `leaders` to the front. */
+function withFirstOf(replicas: readonly MemberId[], leaders: readonly MemberId[]): readonly MemberId[] {
+  const first = replicas.find((member) => leaders.includes(member))
+  return first === undefined ? replicas : [first, ...replicas.filter((member) => member !== first)]
+}
+
+/**
+ * A replica that is unusable although its member runs, for example because the replica cannot be read
+ * (`GroupPlacement.unusable`).
+ */
+export interface UnusableReplica {
+  readonly partition: PartitionId
+  readonly member: MemberId
+}
+
+/** Members that are present (not known to be down), but might never finish receiving a new replica of any partition. */
+interface UnfitMembers {
+  readonly all: readonly MemberId[]
+  /** The members in `all` whose disks are full now, or that are flapping. */
+  readonly unsteady: readonly MemberId[]
+}
+
+/** The parts of the coordinator that the placement of replicas depends on. */
+export interface ReplicaPlacerParts {
+  readonly reports: MasterReportStore
+  readonly availability: AvailabilityTracker
+  readonly validator: MapChangeValidator
+  readonly links: BrokenLinkTracker
+  readonly unusable: FailureBackoffTracker<UnusableReplica>
+  readonly fullDisks: FullDiskTracker
+  /**
+   * Whether a group's member should be replaced although it runs: the master does not reach it, or its replica is
+   * unusable.
+   */
+  isUnusable(placement: GroupPlacement, member: MemberId): boolean
+}
+
+/**
+ * Chooses the members that should hold each partition's replicas: replaces missing replicas, and balances replicas and
+ * preferred masters. It only computes changes of the desired placement. The `Coordinator` decides when to propose them.
+ */
+export class ReplicaPlacer implements ReplicaPlacement {
+  readonly #parts: ReplicaPlacerParts
+  readonly #reports: MasterReportStore
+  readonly #availability: AvailabilityTracker
+
+  constructor(parts: ReplicaPlacerParts) {
+    this.#parts = parts
+    this.#reports = parts.reports
+    this.#availability = parts.availability
+  }
+
+  /**
+   * The members that may hold replicas: those that are not leaving, and are present or expected back. If there are too
+   * few such members, leaving or absent members may be added.
+   */
+  candidates(map: ClusterMap, nowMs: number): readonly MemberId[] {
+    const staying = stayingMembers(map).map(({ id }) => id)
+    const candidates = staying.filter((member) => this.#availability.isAwaited(map, member, nowMs))
+    // If too few staying members are present, leaving members keep their replicas for now. If the absent members do not
+    // return soon, the leaving members will have to stay in the cluster (`MapChangeValidator.isNeeded`).
+    const lackingCount =
+      Math.min(map.replicaCount, staying.length) - staying.filter(this.#availability.isPresent).length
+    if (lackingCount > 0)
+      candidates.push(
+        ...map.members
+          .filter(({ id, leaving }) => leaving && this.#availability.isPresent(id))
+          .slice(0, lackingCount)
+          .map(({ id }) => id)
+      )
+    // With an even number of replicas, the last one does not vote (`rolesOf`). So if there are too few candidates and
+    // their number is even, add an absent member: the number becomes odd, and all replicas vote. The partition still
+    // tolerates the same number of failures. But its quorum is larger, so each write must reach more disks.
+    // One that has no replica cannot get any, and would stop all balancing. It only keeps two from counting as a pair.
+    const isUseful = (member: MemberId): boolean =>
+      candidates.length <= 2 || map.partitions.some(({ replicas }) => replicas.includes(member))
+    const absent = this.#availability.missing(map, nowMs).find((each) => !candidates.includes(each) && isUseful(each))
+    if (absent !== undefined && candidates.length < map.replicaCount && candidates.length % 2 === 0)
+      candidates.push(absent)
+    return candidates.sort((a, b) => a - b)
+  }
+
+  /**
+   * The next changes of the desired placement. In the lists and maps here, partitions are referred to by their index in
+   * `partitions`.
+   * @param how `repair` only replaces missing replicas, as far as the limits on concurrent moves allow. `repair-all`
+   * does the same, but ignores those limits. `balance` repairs and balances.
+   */
+  placeReplicas(
+    map: ClusterMap,
+    members: readonly MemberId[],
+    how: 'repair' | 'repair-all' | 'balance',
+    nowMs: number
+  ): readonly MapCommand[] {
+    const present = members.filter(this.#availability.isPresent)
+    if (present.length === 0) return []
+    // A partition without a quorum cannot change before a voter returns. It is left out here, so that it does not delay
+    // repairs of the others.
+    const partitions = map.partitions.filter((partition) => !this.#parts.validator.isWithoutQuorum(partition))
+    const unfit = this.#unfit(present)
+    const avoided = partitions.map((partition) => this.#avoided(map, partition, present, unfit))
+    const attainable = partitions.map((partition, index) =>
+      this.#attainable(map, partition, avoided[index] ?? [], nowMs)
+    )
+    // `current` omits voters that the master cannot reach and replicas for which a disk has no free space, so that
+    // `nextMoves` replaces them. If there is no replacement, the partition keeps them.
+    const surplus = this.#surplus(map, present)
+    const current = partitions.map((partition, index) =>
+      (attainable[index] ?? []).filter(
+        (member) => !this.#isToBeReplaced(partition, member, avoided[index] ?? [], surplus)
+      )
+    )
+    // `busy` holds the partitions that are still moving, unless a desired replica would probably never be complete
+    // (`#attainable`). `arriving` lists, for each member, the busy partitions that are moving to that member.
+    const busy = new Set<number>()
+    const arriving = new Map<MemberId, number[]>()
+    partitions.forEach((partition, index) => {
+      if (this.#reports.isSettled(partition) || attainable[index]?.length !== partition.replicas.length) return
+      busy.add(index)
+      const placement = this.#reports.of(partition.id) ?? NO_ROLES
+      // This move waits for working voters, not for the new member. So it is left out of `arriving`, and that member
+      // may receive other partitions.
+      if (this.#lacksAbleVoters(partition.id)) return
+      for (const member of partition.replicas)
+        if (!hasDesiredRole(placement, rolesOf(partition.replicas), member))
+          arriving.set(member, [...(arriving.get(member) ?? []), index])
+    })
+    const stalled = new Set(
+      partitions.flatMap((partition, index) => (busy.has(index) && this.#isStalled(partition) ? [index] : []))
+    )
+    const sizesBytes = partitions.map(({ id }) => this.#reports.weightOf(id))
+    // In a cluster of two members, the same member is the only voter of every partition (`#inOrderOfRoles`), so
+    // preferred masters are not balanced.
+    const isPair = members.length === 2 && map.replicaCount > 1
+    const avoids = (index: number, member: MemberId): boolean => avoided[index]?.includes(member) === true
+    const zoneOf = zonesIn(map)
+    const preferredZone = preferredZoneOf(map)
+    const movesOf = (repairsOnly: boolean): ReturnType<typeof nextMoves<MemberId>> =>
+      nextMoves({
+        partitions: current,
+        members,
+        receivers: present,
+        replicaCount: map.replicaCount,
+        busy,
+        stalled,
+        arriving,
+        sizesBytes,
+        ...(how === 'repair-all' ? NO_LIMITS : computeMoveLimits(map, this.#reports.smallPartitionBytes)),
+        repairsOnly,
+        spreads: how === 'balance',
+        zoneOf,
+        preferredZone,
+        avoids
+      })
+    // When it balances, `nextMoves` may choose an avoided member for a missing replica and then drop that move, so the
+    // replica stays missing. A pure repair never chooses such a member. So if any member is avoided, repairs come
+    // first.
+    const repairs = avoided.every((each) => each.length === 0) ? [] : movesOf(true)
+    const moves = repairs.length > 0 ? repairs : movesOf(how !== 'balance' || isPair)
+    const moved = new Map(moves.map(({ partition, to }) => [partition, to]))
+    // A member that cannot get its replica stays in the placement until a move replaces it, even if other moves have to
+    // finish first. Dropping the member earlier could leave two desired replicas, of which only one votes. The master
+    // would then take the vote away from a working replica.
+    const awaitsTurn = (index: number): boolean => {
+      const kept = attainable[index] ?? []
+      return (
+        kept.length < map.replicaCount && present.some((member) => !kept.includes(member) && !avoids(index, member))
+      )
+    }
+    // Repairs do not choose masters, so the preferred zone is applied here too.
+    const leaders = present.filter(
+      (member) => preferredZone !== undefined && zoneOf(member) === preferredZone && !unfit.unsteady.includes(member)
+    )
+    const commands = partitions.flatMap((partition, index): MapCommand[] => {
+      const { id, replicas } = partition
+      const chosen = moved.get(index) ?? (awaitsTurn(index) ? replicas : (attainable[index] ?? replicas))
+      const desired = this.#preferConnectedMaster(
+        withFirstOf(this.padWithVoters(map, partition, chosen, nowMs), leaders)
+      )
+      const to =
+        desired.length % 2 === 0
+          ? this.#inOrderOfRoles(map, id, desired, isPair ? map.systemVoters[0] : undefined, nowMs)
+          : desired
+      return to.length === 0 || isSameList(to, replicas) ? [] : [{ kind: 'place', partition: id, from: replicas, to }]
+    })
+    if (how === 'repair-all') return this.#limitTrials(commands)
+    // Commands that only change the preferred master move no data, so the limits on moves do not apply to them. They
+    // have a limit of their own, because clients wait for each new master.
+    let largeCount = 0
+    return this.#limitTrials(commands)
+      .filter((command) => !this.#isLargeWithoutTransfer(command) || ++largeCount <= LARGE_CHANGES_MAX)
+      .slice(0, MOVES_MAX)
+  }
+
+  /**
+   * Returns the `chosen` placement, padded with the partition's current voters if it is smaller than the old placement.
+   * A placement of two replicas has only one voter, so going from three members to two would leave every write on a
+   * single disk. A voter that is not expected back is kept only if that makes the number of replicas odd. Keeping such
+   * a voter does not reduce the number of further failures that the partition tolerates.
+   */
+  padWithVoters(
+    map: ClusterMap,
+    partition: MapPartition,
+    chosen: readonly MemberId[],
+    nowMs: number
+  ): readonly MemberId[] {
+    const count = Math.min(map.replicaCount, partition.replicas.length)
+    if (chosen.length >= count) return chosen
+    const voters = this.#reports
+      .votersOf(partition)
+      .filter((member) => !chosen.includes(member) && memberById(map, member)?.leaving === false)
+    const awaited = voters.filter((member) => this.#availability.isAwaited(map, member, nowMs))
+    const kept = [...chosen, ...awaited]
+    if (kept.length % 2 === 0) kept.push(...voters.filter((member) => !awaited.includes(member)).slice(0, 1))
+    const to = kept.slice(0, count)
+    return hasSameReplicas(to, partition.replicas) ? partition.replicas : to
+  }
+
+  /**
+   * Returns a function that checks a placement before it is proposed. The function finds a member whose new replica
+   * would probably never be complete. If the placement were proposed anyway, that replica would be withdrawn
+   * immediately.
+   */
+  createFeasibilityCheck(
+    map: ClusterMap,
+    nowMs: number
+  ): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined {
+    if (map.replicaCount === PLACED_BY_FILE) return () => undefined
+    const present = this.candidates(map, nowMs).filter(this.#availability.isPresent)
+    const unfit = this.#unfit(present)
+    return (partition, to) => {
+      const newMembers = to.filter((member) => !partition.replicas.includes(member))
+      if (newMembers.length === 0) return undefined
+      const avoided = this.#avoided(map, { ...partition, replicas: to }, present, unfit)
+      return newMembers.find((member) => this.#isInfeasible(partition, member, avoided))
+    }
+  }
+
+  /** Whether a new replica on a member would probably never be complete. */
+  #isInfeasible({ id }: MapPartition, member: MemberId, avoided: readonly MemberId[]): boolean {
+    if (!avoided.includes(member)) return false
+    const placement = this.#reports.of(id)
+    return (
+      this.#parts.fullDisks.wasFull(member) ||
+      this.#unusableOn(id).includes(member) ||
+      (placement !== undefined &&
+        (this.#parts.isUnusable(placement, member) ||
+          this.#parts.links.unreachableFrom(placement.master).includes(member)))
+    )
+  }
+
+  /** The members whose replicas of a partition were unusable lately. */
+  #unusableOn(id: PartitionId): readonly MemberId[] {
+    return this.#parts.unusable.current.flatMap(({ partition, member }) => (partition === id ? [member] : []))
+  }
+
+  /** The members to avoid for every partition. */
+  #unfit(present: readonly MemberId[]): UnfitMembers {
+    const { fullDisks, unusable } = this.#parts
+    // An unusable replica may be due to the member's disk, which could fail for other partitions too.
+    const failing = unusable.current.map(({ member }) => member)
+    const unsteady = present.filter((member) => fullDisks.isFull(member) || this.#availability.isFlapping(member))
+    return {
+      all: present.filter(
+        (member) => unsteady.includes(member) || fullDisks.isAvoided(member) || failing.includes(member)
+      ),
+      unsteady
+    }
+  }
+
+  /** Leaves out moves that would bring too many replicas at once to a member whose disk was full before. */
+  #limitTrials(commands: readonly MapCommand[]): readonly MapCommand[] {
+    const counts = new Map<MemberId, number>()
+    return commands.filter((command) => {
+      if (command.kind !== 'place') return true
+      const newMembers = command.to.filter((member) => !command.from.includes(member))
+      if (newMembers.some((member) => (counts.get(member) ?? 0) >= this.#parts.fullDisks.newReplicasMax(member)))
+        return false
+      for (const member of newMembers) counts.set(member, (counts.get(member) ?? 0) + 1)
+      return true
+    })
+  }
+
+  /**
+   * Present members that get no new replica of a partition because that replica might never be complete: their disks
+   * are nearly full or cannot be read, the partition's master does not reach them, or they are flapping. If that leaves
+   * too few members for all replicas, the list is narrowed in steps until enough are left: first to the `unsteady`
+   * members, then to the unsteady members that do not have the partition's data yet, and finally to an empty list.
+   */
+  #avoided(
+    map: ClusterMap,
+    { id, replicas }: MapPartition,
+    present: readonly MemberId[],
+    { all, unsteady }: UnfitMembers
+  ): readonly MemberId[] {
+    const placement = this.#reports.of(id)
+    // The preferred master, or the next replica that is present.
+    const master = replicas.find((member) => present.includes(member))
+    const useless =
+      placement === undefined
+        ? []
+        : [...(placement.silent ?? []), ...(placement.unusable ?? [])].filter((member) =>
+            this.#parts.isUnusable(placement, member)
+          )
+    useless.push(...(master === undefined ? [] : this.#parts.links.unreachableFrom(master)), ...this.#unusableOn(id))
+    const unfit = [all, unsteady, unsteady.filter((member) => !this.#reports.hasData(id, member)), []]
+    const choices =
+      useless.length === 0
+        ? unfit
+        : unfit.map((members) => present.filter((member) => members.includes(member) || useless.includes(member)))
+    return choices.find((avoided) => present.length - avoided.length >= map.replicaCount) ?? []
+  }
+
+  /**
+   * The replicas, the preferred master first. If the first member does not reach all others, a present member that
+   * reaches them all comes first.
+   */
+  #preferConnectedMaster(replicas: readonly MemberId[]): readonly MemberId[] {
+    const reachesAll = (member: MemberId): boolean =>
+      !this.#parts.links.unreachableFrom(member).some((other) => replicas.includes(other))
+    const [first] = replicas
+    if (first === undefined || reachesAll(first)) return replicas
+    const connected = replicas.find((member) => this.#availability.isPresent(member) && reachesAll(member))
+    return connected === undefined ? replicas : [connected, ...replicas.filter((member) => member !== connected)]
+  }
+
+  /**
+   * Chooses which of an even number of replicas does not vote, by putting it last (`rolesOf`). The first choice is a
+   * member that is not expected back. The second choice is a member whose disk is nearly full. Such a member is chosen
+   * only if all replicas are present and have their data, so that another replica can take over its vote. Otherwise it
+   * is one from the zone with the most replicas, so that the voters are spread evenly too.
+   * @param soleVoter in a cluster of two members, the only voter of the system partition (which replicates the cluster
+   * map). This member is made the only voter of every other partition too, so that the cluster survives the loss of the
+   * other member. If each member were the voter of some partitions, the loss of either member would stop the cluster.
+   */
+  #inOrderOfRoles(
+    map: ClusterMap,
+    id: PartitionId,
+    replicas: readonly MemberId[],
+    soleVoter: MemberId | undefined,
+    nowMs: number
+  ): readonly MemberId[] {
+    const mayYield = replicas.every(
+      (member) => this.#availability.isPresent(member) && this.#reports.hasData(id, member)
+    )
+    const rank = (member: MemberId): number => {
+      if (member === soleVoter) return 0
+      if (!this.#availability.isAwaited(map, member, nowMs)) return 3
+      return mayYield && this.#parts.fullDisks.isFull(member) ? 2 : 1
+    }
+    const beside = (member: MemberId): number => othersInZone(replicas, member, zonesIn(map))
+    const [last] = replicas.slice(-1)
+    const mayVote = last !== undefined && this.#availability.isPresent(last) && !this.#parts.fullDisks.isFull(last)
+    const learner = mayVote
+      ? replicas.reduceRight((best, member) => (beside(member) > beside(best) ? member : best))
+      : last
+    return [...replicas].sort((a, b) => rank(a) - rank(b) || Number(a === learner) - Number(b === learner))
+  }
+
+  /**
+   * A partition's desired replicas, without new ones that would probably never be complete: those on members that are
+   * not expected back, whose disks are nearly full, or that the master does not reach. A voter that waits for a
+   * snapshot on a full disk is left out too. Otherwise the move would never end, because the old replica is kept until
+   * that voter has its data.
+   */
+  #attainable(
+    map: ClusterMap,
+    partition: MapPartition,
+    avoided: readonly MemberId[],
+    nowMs: number
+  ): readonly MemberId[] {
+    const { id, replicas } = partition
+    const placement = this.#reports.of(id)
+    if (placement === undefined || this.#reports.isPlaced(id, replicas)) return replicas
+    const { voters, full = [], unavailable = [] } = placement
+    const isKeptVoter = (member: MemberId): boolean =>
+      voters.includes(member) && !(full.includes(member) && unavailable.includes(member))
+    return replicas.filter(
+      (member) =>
+        isKeptVoter(member) ||
+        (this.#availability.isAwaited(map, member, nowMs) && !this.#isInfeasible(partition, member, avoided))
+    )
+  }
+
+  /**
+   * The next moves if the configuration file determines where replicas are. A member that was absent at the end of the
+   * last plan (a change of the number of partitions) gets its replicas once it is present. If all members that the file
+   * names for a partition were absent at that time, other members hold the partition's replicas. The replicas stay
+   * there until enough of the named members are present to take them all over.
+   */
+  completeGroups(map: ClusterMap): MapCommand[] {
+    const goal = map.plan === undefined ? undefined : goalOf(map.plan)
+    if (goal === undefined || goal.replicaCount !== PLACED_BY_FILE) return []
+    const arriving = map.partitions.filter(
+      (partition) => !this.#reports.isSettled(partition) && partition.replicas.every(this.#availability.isPresent)
+    )
+    const mayMove = this.throttle(map, arriving)
+    return map.partitions.flatMap((partition): MapCommand[] => {
+      const { id, range, replicas } = partition
+      const group = groupAt(goal, range.first) ?? replicas
+      const to = group.filter(
+        (member) =>
+          replicas.includes(member) ||
+          (memberById(map, member)?.leaving === false && this.#availability.isPresent(member))
+      )
+      const isUnchanged =
+        to.length < replicas.length || hasSameReplicas(to, replicas) || !this.#reports.isSettled(partition)
+      return isUnchanged || !mayMove([partition], to) ? [] : [{ kind: 'place', partition: id, from: replicas, to }]
+    })
+  }
+
+  /**
+   * For each member whose disk has been full for too long, the partitions whose replicas should move to other members.
+   * The largest are chosen.
+   */
+  #surplus(map: ClusterMap, present: readonly MemberId[]): ReadonlyMap<MemberId, ReadonlySet<PartitionId>> {
+    const surplus = new Map<MemberId, ReadonlySet<PartitionId>>()
+    for (const member of present) {
+      const keptCount = this.#parts.fullDisks.keptCount(member)
+      if (keptCount === Infinity) continue
+      const held = map.partitions.filter(({ replicas }) => replicas.includes(member)).map(({ id }) => id)
+      const sizeOf = (partition: PartitionId): number => this.#reports.of(partition)?.slice?.sizeBytes ?? 0
+      surplus.set(
+        member,
+        new Set(held.sort((a, b) => sizeOf(b) - sizeOf(a)).slice(0, Math.max(0, held.length - keptCount)))
+      )
+    }
+    return surplus
+  }
+
+  /**
+   * Whether a member should be replaced although the group already has its desired voters and learners: the partition's
+   * master does not reach the member, its replica is unusable, or its disk is full. False if there are too few other
+   * members to replace it (see `#avoided`).
+   */
+  #isToBeReplaced(
+    { id, replicas }: MapPartition,
+    member: MemberId,
+    avoided: readonly MemberId[],
+    surplus: ReadonlyMap<MemberId, ReadonlySet<PartitionId>>
+  ): boolean {
+    const placement = this.#reports.of(id)
+    if (placement === undefined || !avoided.includes(member) || !this.#reports.isPlaced(id, replicas)) return false
+    return surplus.get(member)?.has(id) === true || this.#parts.isUnusable(placement, member)
+  }
+
+  /** Whether a command changes the placement of a partition that is not small, and makes no new replica of it. */
+  #isLargeWithoutTransfer(command: MapCommand): boolean {
+    return (
+      command.kind === 'place' &&
+      this.#reports.weightOf(command.partition) > 0 &&
+      command.to.every((member) => command.from.includes(member))
+    )
+  }
+
+  /**
+   * Whether a partition's move is waiting for something other than the transfer of data. That is so if the group has
+   * too few working voters, or if no desired member both lacks the data and can accept it. Such a move may last
+   * indefinitely, so it must not keep other partitions from moving.
+   */
+  #isStalled({ id, replicas }: MapPartition): boolean {
+    const placement = this.#reports.of(id)
+    if (placement === undefined) return false
+    const { full = [], silent = [], unusable = [] } = placement
+    const lacking = replicas.filter((member) => !this.#reports.hasData(id, member))
+    return (
+      this.#lacksAbleVoters(id) ||
+      lacking.every(
+        (member) => !this.#availability.isPresent(member) || [...full, ...silent, ...unusable].includes(member)
+      )
+    )
+  }
+
+  /**
+   * Whether a partition lacks a majority of voters that are present and can store entries. It might then be unable to
+   * commit the steps of a move.
+   */
+  #lacksAbleVoters(id: PartitionId): boolean {
+    const placement = this.#reports.of(id)
+    if (placement === undefined) return false
+    const { voters, full = [], unavailable = [] } = placement
+    return (
+      2 *
+        voters.filter((member) => this.#availability.isPresent(member) && ![...full, ...unavailable].includes(member))
+          .length <=
+      voters.length
+    )
+  }
+
+  /**
+   * Returns a function that tells whether all the given partitions may now begin to move to the given members. The
+   * function counts the moves in progress, and those that it has allowed in earlier calls. A change that makes no new
+   * replica counts like the move of a small partition.
+   */
+  throttle(
+    map: ClusterMap,
+    inFlight: readonly MapPartition[]
+  ): (partitions: readonly MapPartition[], to: readonly MemberId[]) => boolean {
+    const budget = new MoveBudget<MemberId>(computeMoveLimits(map, this.#reports.smallPartitionBytes))
+    for (const partition of inFlight)
+      if (!this.#isStalled(partition)) budget.begin(this.#reports.weightOf(partition.id))
+    return (partitions, to) => {
+      const weights = partitions.map(({ id, replicas }) =>
+        to.every((member) => replicas.includes(member) || this.#reports.hasReplica(id, member))
+          ? 0
+          : this.#reports.weightOf(id)
+      )
+      if (!weights.every((weight) => budget.mayBegin(weight))) return false
+      for (const weight of weights) budget.begin(weight)
+      return true
+    }
+  }
+}

@@ -1,0 +1,58 @@
+import type { MemberId } from '../../base/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { Replica } from '../replicas/replica/replica.js'
+import type { ReplicaVerifier } from '../snapshots/replica-verifier.js'
+
+/**
+ * Decides whether a master may remove a member, whose replica is then deleted (`../snapshots/DESIGN.md`, "The last intact replica").
+ */
+export class ReplicaRemovalGuard {
+  readonly #node: ClusterContext
+  readonly #verified: ReplicaVerifier
+  readonly #desired = new WeakMap<Replica, readonly MemberId[]>()
+
+  constructor(node: ClusterContext, verified: ReplicaVerifier) {
+    this.#node = node
+    this.#verified = verified
+  }
+
+  /**
+   * Tracks a replica's desired placement. To be called for every replica at each check, and so at each change of the
+   * map.
+   */
+  follow(replica: Replica, desired: readonly MemberId[]): void {
+    const before = this.#desired.get(replica)
+    if (before?.every((member) => desired.includes(member)) !== true) this.#verified.invalidate(replica)
+    this.#desired.set(replica, desired)
+  }
+
+  /**
+   * Whether the master may remove this follower now. If not, the master's own replica is verified, and the caller has
+   * to retry. A follower that has been silent for `replaceAfterMs` may be removed, whatever data it has.
+   */
+  allows(replica: Replica, member: MemberId): boolean {
+    const { health, options, repairs, turn } = this.#node
+    const {
+      machine: { slice, storedBytes },
+      group: { followers, configuration }
+    } = replica
+    const leaver = followers.find((each) => each.member === member)
+    if (slice === undefined || leaver === undefined || storedBytes === 0) return true
+    if (leaver.hasLostLog) return this.#verified.ensure(replica)
+    // The member may be running behind a broken link, and a repair may be waiting for its response.
+    const isQueried = health.isPresent(member) && repairs.openIn(slice.range).length > 0
+    if (turn.nowMs - leaver.silentSinceMs >= options.tuning.replaceAfterMs && !isQueried) return true
+    const desired = this.#desired.get(replica) ?? []
+    const hasNewReplica =
+      !desired.includes(member) &&
+      followers.some(
+        (each) =>
+          desired.includes(each.member) &&
+          this.#verified.hasSent(replica, each.member) &&
+          each.hasState &&
+          each.matchIndex >= configuration.index
+      )
+    // The member to be removed may have been away when a value was found to be lost, so it is queried again.
+    return (hasNewReplica && repairs.lostIn(slice.range).length === 0) || this.#verified.ensure(replica)
+  }
+}

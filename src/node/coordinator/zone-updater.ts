@@ -1,0 +1,48 @@
+import { hasSameZones, memberByPeer, zonesOf } from '../../core/cluster-map/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { MapChangeProposer } from './map-change-proposer.js'
+
+/** The interval between requests to update this node's zones, in ms. Each request is retried for as long. */
+const REQUEST_EVERY_MS = 2000
+
+/**
+ * Sends the coordinator this node's configured zones for as long as the map lists different ones. That also undoes a
+ * late request of an earlier process.
+ */
+export class ZoneUpdater {
+  readonly #node: ClusterContext
+  readonly #changes: MapChangeProposer
+  #map: ClusterMap | undefined
+  #differs = false
+  #requestAtMs = 0
+
+  constructor(node: ClusterContext, changes: MapChangeProposer) {
+    this.#node = node
+    this.#changes = changes
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#differs ? this.#requestAtMs : Infinity
+  }
+
+  tick(map: ClusterMap | undefined, nowMs: number): void {
+    const { options, log } = this.#node
+    if (map !== this.#map) {
+      const member = map && memberByPeer(map, options.peer)
+      const differs = member !== undefined && !hasSameZones(member, options)
+      if (differs && !this.#differs)
+        log.info('this node requests that the cluster record its new zone or preferred zone', { ...zonesOf(options) })
+      this.#map = map
+      this.#differs = differs
+    }
+    if (nowMs < this.nextDeadlineMs) return
+    this.#requestAtMs = nowMs + REQUEST_EVERY_MS
+    this.#changes.request(
+      { kind: 'zone', peer: options.peer, ...zonesOf(options) },
+      { timeoutMs: REQUEST_EVERY_MS },
+      nowMs,
+      () => {}
+    )
+  }
+}

@@ -1,0 +1,112 @@
+import { DecodeError, toEpoch } from '../base/index.js'
+import type { PeerId } from '../base/index.js'
+import { decodeClusterFrame } from '../../protocols/cluster/index.js'
+import { readRevokedEpoch } from '../../protocols/index.js'
+import { decodeKvFrame } from '../../protocols/kv/index.js'
+import { decodeMembershipFrame } from '../../protocols/membership/index.js'
+import { decodePubSubFrame } from '../../protocols/pubsub/index.js'
+import { decodeReplicationFrame } from '../../protocols/replication/index.js'
+import type { NodeParts } from './assembly.js'
+import type { EarlyFrame } from './connections/early-frame-buffer.js'
+
+/** Decodes the frames of peers, and gives each message to the part that handles it. */
+export class FrameDispatcher {
+  readonly #parts: NodeParts
+  /** The map's epoch when a frame was last held back for a newer one. */
+  #heldAtEpoch = 0
+
+  constructor(parts: NodeParts) {
+    this.#parts = parts
+  }
+
+  dispatch(peer: PeerId, frame: EarlyFrame, nowMs: number): void {
+    this.#parts.peerManager.onFrameReceived(peer)
+    this.dispatchHeld(nowMs) // the new frame must not overtake held frames
+    this.#handle(peer, frame, nowMs)
+  }
+
+  /** Handles the frames that have waited for the current map. */
+  dispatchHeld(nowMs: number): void {
+    const { cluster, heldFrames } = this.#parts
+    if (heldFrames.peerCount === 0 || cluster.epoch === this.#heldAtEpoch) return
+    for (const peer of heldFrames.peers) for (const frame of heldFrames.take(peer)) this.#handle(peer, frame, nowMs)
+  }
+
+  #handle(peer: PeerId, frame: EarlyFrame, nowMs: number): void {
+    const { channel, payload } = frame
+    const { calls } = this.#parts
+    try {
+      if (channel === 'cluster') {
+        for (const message of decodeClusterFrame(payload))
+          if (calls.allows(peer, message, nowMs)) this.#parts.cluster.step(peer, message, nowMs)
+        return
+      }
+      // Frames on the other channels are only handled once the peer's handshake is accepted. A few that arrive earlier
+      // are stored until then. Replication messages that arrive earlier are dropped, because Raft resends them.
+      if (!this.#parts.cluster.isAccepted(peer)) {
+        // A peer that has disconnected since may never return.
+        if (channel !== 'replication' && channel !== 'urgent' && this.#parts.transport.isConnected(peer))
+          this.#parts.early.keep(peer, { channel, payload })
+        return
+      }
+      switch (channel) {
+        case 'replication':
+        case 'urgent': {
+          const member = this.#parts.cluster.memberOf(peer)
+          if (member === undefined || this.#holdsBack(peer, frame)) return
+          for (const message of decodeReplicationFrame(payload)) {
+            if (message.kind === 'vote-request') this.#parts.replicas.onVoteRequest(message.partition, nowMs)
+            this.#parts.replicas.step(member, message, nowMs)
+          }
+          return
+        }
+        case 'membership':
+          for (const message of decodeMembershipFrame(payload))
+            if (message.kind !== 'digest' || calls.limits.allows(peer, nowMs))
+              this.#parts.peerManager.step(peer, message, nowMs)
+          return
+        case 'pubsub':
+          if (this.#parts.cluster.entry.isTrusted(peer)) this.#parts.pubsub.links.step(peer, decodePubSubFrame(payload))
+          return
+        case 'kv':
+        case 'values':
+          if (!this.#parts.cluster.entry.isTrusted(peer) || this.#holdsBack(peer, frame)) return
+          for (const message of decodeKvFrame(payload)) {
+            if (message.kind === 'request') this.#parts.receivedRequests.request(peer, message.request, nowMs)
+            else if (message.kind === 'response') {
+              if (!calls.onResponse(peer, message.response)) this.#parts.gateway.response(peer, message.response)
+            } else if (message.kind === 'inquiry') this.#parts.receivedRequests.inquiry(peer, message.ids)
+            else if (message.kind === 'inquiry-reply')
+              this.#parts.gateway.inquiryReply(peer, channel, message.ids, nowMs)
+            else if (message.kind === 'records-request' || message.kind === 'records-reply')
+              this.#parts.repairs.step(peer, message, nowMs)
+            else if (message.kind === 'entries-request' || message.kind === 'entries-reply')
+              this.#parts.logRepairs.step(peer, message)
+            else this.#parts.watches.step(peer, message)
+          }
+      }
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error
+      this.#parts.log.warn('a peer sent a frame that cannot be decoded; the connection is closed', {
+        peer,
+        channel,
+        reason: error.message
+      })
+      this.#parts.effects.emit({ kind: 'hang-up', peer })
+    }
+  }
+
+  /**
+   * Holds a frame about keys or logs back while its sender knows of a revocation that this node does not (`DESIGN.md`,
+   * "Revoking permissions").
+   */
+  #holdsBack(peer: PeerId, frame: EarlyFrame): boolean {
+    const { cluster, heldFrames } = this.#parts
+    const revokedEpoch = readRevokedEpoch(frame.payload)
+    if (revokedEpoch <= cluster.epoch) return false
+    this.#heldAtEpoch = cluster.epoch
+    heldFrames.keep(peer, frame)
+    cluster.compare(peer, toEpoch(revokedEpoch))
+    return true
+  }
+}

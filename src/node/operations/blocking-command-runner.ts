@@ -1,0 +1,233 @@
+import type { Bucket, KvErrorDetail, Revision } from '../../base/index.js'
+import { bytesOf, encodeReply, NO_ARRAY } from '../../core/programs/index.js'
+import { VALUE_TYPES, WAIT_KEY_COUNT_MAX } from '../../../protocols/kv/index.js'
+import type { ProgramStep, WaitQuery } from '../../../protocols/kv/index.js'
+import { validateKey } from '../../ports/index.js'
+import type { BlockingRequest, Failed, ProgramResponse, StoreOptions } from '../../ports/index.js'
+import type { ClientRequest } from '../requests/client-request.js'
+import { failure } from './bucket-requests.js'
+import type { StoreContext } from './bucket-requests.js'
+import { stepBucket } from './program-dispatcher.js'
+import type { ProgramDispatcher } from './program-dispatcher.js'
+
+/** A longer wait is renewed after this many ms. The renewal fails if the client's permissions have been revoked. */
+const WAIT_MS_MAX = 60_000
+const CANCEL_TIMEOUT_MS = 1000
+const STOPPED: KvErrorDetail = { code: 'stopping' }
+const TOO_SLOW: KvErrorDetail = { code: 'read_timeout', reason: "the master's offers expired before they were claimed" }
+/**
+ * A claim is sent this many turns after its offer, because a disconnect that reached this machine before the offer may
+ * still be unread. Sockets are polled between two turns, and one that has data shows its end only at the second poll.
+ */
+const CLAIM_DELAY_TURNS = 2
+
+/** One blocking command, from its arrival to its response. */
+interface BlockedCommand {
+  readonly request: BlockingRequest
+  readonly options: StoreOptions
+  readonly callback: (response: ProgramResponse) => void
+  readonly bucket: Bucket
+  readonly ticket: number
+  readonly arrivedMs: number
+  step: ProgramStep
+  /** For a command that only reads: the revision at which it has found nothing. */
+  after: Revision | undefined
+  /** The query with which the command waits at the master. Undefined while the command is being executed. */
+  waiting: ClientRequest | undefined
+  isCancelled: boolean
+  /** The start of the command's current series of late claims. */
+  lateSinceMs: number | undefined
+}
+
+/**
+ * Executes `StoreApi.runBlocking`. A command waits at the master as a query, which changes nothing and holds no
+ * sequence number. When the master wakes it, it is tried as an ordinary program. So an element is only taken for a
+ * client that is still connected (`../replicas/DESIGN.md`, "Blocking commands").
+ */
+export class BlockingCommandRunner {
+  readonly #node: StoreContext
+  readonly #programs: ProgramDispatcher
+  readonly #all = new Map<BlockingRequest, BlockedCommand>()
+  /** The commands that have an offer, oldest first, each with the turn in which it claims. */
+  readonly #offered: Array<{ readonly blocked: BlockedCommand; readonly dueTurn: number }> = []
+  #turnCount = 0
+
+  constructor(node: StoreContext, programs: ProgramDispatcher) {
+    this.#node = node
+    this.#programs = programs
+  }
+
+  get count(): number {
+    return this.#all.size
+  }
+
+  begin(request: BlockingRequest, options: StoreOptions, callback: (response: ProgramResponse) => void): void {
+    const error = this.#validate(request)
+    if (error !== undefined) return callback(failure(error))
+    const { database, step } = request
+    const blocked: BlockedCommand = {
+      request,
+      options,
+      callback,
+      bucket: stepBucket(database, step),
+      ticket: this.#node.gateway.nextId(),
+      arrivedMs: this.#node.turn.nowMs,
+      step,
+      after: undefined,
+      waiting: undefined,
+      isCancelled: false,
+      lateSinceMs: undefined
+    }
+    this.#all.set(request, blocked)
+    // A stream read runs once first, to find the position after which it waits.
+    if (request.type === 'stream') this.#try(blocked)
+    else this.#wait(blocked)
+  }
+
+  #validate({ keys }: BlockingRequest): KvErrorDetail | undefined {
+    // Blocked commands get half of the request limit. The rest is for the commands that will wake them.
+    if (2 * this.#all.size >= this.#node.options.tuning.requestsMax)
+      return { code: 'overloaded', reason: `${this.#all.size} commands are blocked`, retryAfterSeconds: 1 }
+    if (keys.length > WAIT_KEY_COUNT_MAX)
+      return { code: 'bad_request', field: 'keys', reason: `a command can wait for at most ${WAIT_KEY_COUNT_MAX}` }
+    let error: KvErrorDetail | undefined
+    for (const key of keys) error ??= validateKey(bytesOf(key))
+    return error
+  }
+
+  /** Fails a command with `stopping`, unless an attempt is in flight and finds an element. */
+  cancel(request: BlockingRequest): void {
+    const blocked = this.#all.get(request)
+    if (blocked === undefined || blocked.isCancelled) return
+    blocked.isCancelled = true
+    if (blocked.waiting !== undefined) this.#node.gateway.withdraw(blocked.waiting, STOPPED)
+  }
+
+  /** Cancels all blocked commands, before the node stops. */
+  cancelAll(): void {
+    for (const request of this.#all.keys()) this.cancel(request)
+  }
+
+  /** Sends the claims that are due. To be called after a turn's inputs, which may cancel commands. */
+  sendClaims(): void {
+    for (let next = this.#offered[0]; next !== undefined && next.dueTurn <= this.#turnCount; next = this.#offered[0]) {
+      this.#offered.shift()
+      if (next.blocked.isCancelled) this.#fail(next.blocked, failure(STOPPED))
+      else this.#try(next.blocked)
+    }
+  }
+
+  /** To be called at the end of each turn. */
+  endTurn(): void {
+    this.#turnCount++
+    if (this.#offered.length > 0) this.#node.scheduler.requestTurn()
+  }
+
+  #acceptOffer(blocked: BlockedCommand): void {
+    // A stream read consumes nothing, so it needs no claim delay.
+    if (blocked.request.type === 'stream') this.#try(blocked)
+    else this.#offered.push({ blocked, dueTurn: this.#turnCount + CLAIM_DELAY_TURNS })
+  }
+
+  #acceptRenewedOffer(blocked: BlockedCommand): void {
+    const { nowMs } = this.#node.turn
+    blocked.lateSinceMs ??= nowMs
+    if (nowMs - blocked.lateSinceMs < blocked.options.timeoutMs) this.#acceptOffer(blocked)
+    else this.#fail(blocked, failure(TOO_SLOW))
+  }
+
+  #leftMs({ request, arrivedMs }: BlockedCommand): number {
+    return Math.max(0, Math.ceil(arrivedMs + request.waitMs - this.#node.turn.nowMs))
+  }
+
+  #query(blocked: BlockedCommand, waitMs: number, timeoutMs: number): WaitQuery {
+    const { request, after, ticket, arrivedMs } = blocked
+    return {
+      kind: 'wait',
+      database: request.database,
+      keys: request.keys.map((key) => ({ key: bytesOf(key) })),
+      typeTag: VALUE_TYPES.indexOf(request.type),
+      after,
+      peer: this.#node.gateway.self,
+      ticket,
+      arrivedBeforeMs: Math.round(this.#node.turn.nowMs - arrivedMs) + timeoutMs,
+      endsBeforeMs: timeoutMs - waitMs,
+      isRenewed: waitMs < this.#leftMs(blocked)
+    }
+  }
+
+  #wait(blocked: BlockedCommand): void {
+    const { gateway, turn } = this.#node
+    const { bucket, options } = blocked
+    const waitMs = Math.min(WAIT_MS_MAX, this.#leftMs(blocked))
+    // Rounded up to seconds, because the gateway keeps one list for each timeout in use.
+    const timeoutMs = 1000 * Math.ceil((waitMs + options.timeoutMs) / 1000)
+    const query = this.#query(blocked, waitMs, timeoutMs)
+    blocked.waiting = gateway.query(
+      bucket,
+      query,
+      { timeoutMs, requester: options.requester },
+      (found) => {
+        blocked.waiting = undefined
+        if (found.kind === 'failed') this.#fail(blocked, found)
+        else if (found.result.isReady) this.#acceptOffer(blocked)
+        else this.#resume(blocked, query.isRenewed)
+      },
+      turn.nowMs
+    )
+  }
+
+  #try(blocked: BlockedCommand): void {
+    const { request, options, step, ticket } = blocked
+    const { database, protocol } = request
+    const onResult = (response: ProgramResponse): void => {
+      if (response.kind === 'failed') return this.#fail(blocked, response)
+      if (response.stop?.kind === 'offer') return this.#acceptRenewedOffer(blocked)
+      if (response.stop?.kind !== 'blocked') return this.#end(blocked, response)
+      blocked.lateSinceMs = undefined
+      blocked.step = { ...step, commands: [response.stop.words] }
+      if (request.type === 'stream') blocked.after = response.revision
+      this.#resume(blocked, true)
+    }
+    this.#programs.run({ database, protocol, steps: [step] }, options, onResult, ticket)
+  }
+
+  /**
+   * Continues a command whose attempt found nothing. @param isExpected whether the master may be keeping its position
+   * in the wait queue
+   */
+  #resume(blocked: BlockedCommand, isExpected: boolean): void {
+    if (blocked.isCancelled) return this.#fail(blocked, failure(STOPPED))
+    if (this.#leftMs(blocked) > 0) return this.#wait(blocked)
+    if (isExpected) this.#leaveQueue(blocked)
+    const replies = [encodeReply(NO_ARRAY, blocked.request.protocol)]
+    this.#end(blocked, {
+      kind: 'ran',
+      revision: 0 as Revision,
+      hasOffers: false,
+      replies,
+      messages: [],
+      stop: undefined
+    })
+  }
+
+  #fail(blocked: BlockedCommand, given: Failed): void {
+    this.#leaveQueue(blocked)
+    this.#end(blocked, given)
+  }
+
+  /**
+   * Withdraws the command from the master's wait queue. Otherwise the master would wait for it, and then consider this
+   * node stalled.
+   */
+  #leaveQueue(blocked: BlockedCommand): void {
+    const { gateway, turn } = this.#node
+    const query = { ...this.#query(blocked, 0, 0), keys: [] }
+    gateway.query(blocked.bucket, query, { timeoutMs: CANCEL_TIMEOUT_MS }, () => {}, turn.nowMs)
+  }
+
+  #end({ request, callback }: BlockedCommand, given: ProgramResponse): void {
+    this.#all.delete(request)
+    callback(given)
+  }
+}

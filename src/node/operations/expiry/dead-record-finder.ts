@@ -1,0 +1,199 @@
+import type { Bucket } from '../../../base/index.js'
+import {
+  EXPIRY_INDEX_END,
+  expiryRecordKey,
+  generationRange,
+  indexedValueBytes,
+  parseRecordKey,
+  RECORD_OVERHEAD_BYTES
+} from '../../../core/kv/index.js'
+import type { WatchedKeys } from '../../../../protocols/cluster/index.js'
+import type { Removal } from '../../../../protocols/kv/index.js'
+import type { BucketRead, BucketResult } from '../../persistence/range-reader.js'
+import type { KvMachine } from '../../replicas/state-machine/kv-machine.js'
+import { WatchedExpiryFinder } from './watched-expiry-finder.js'
+import type { Round } from './watched-expiry-finder.js'
+
+/** One round reads from at most this many buckets. */
+const ROUND_BUCKETS_MAX = 64
+/** The bytes that a record with a short key adds to `expiryBytes`. */
+const SHORT_ORDER_BYTES = RECORD_OVERHEAD_BYTES + expiryRecordKey(0).length + 4
+/**
+ * One entry removes values of about this many bytes in all, because every replica reads each value before it removes
+ * it.
+ */
+const ROUND_BYTES_MAX = 1024 * 1024
+
+/** How far a bucket's expiry index was read. */
+interface ExpiryCursor {
+  /**
+   * Everything before this record key is removed, or its removal is in the log. Reading on from here skips the
+   * database's tombstones.
+   */
+  from: Uint8Array
+  /** No record at or after `from` expires before this time. */
+  dueMs: number
+  /** Whether the last read found more expired records than its limit. */
+  hasBacklog: boolean
+}
+
+/**
+ * Finds the records of one partition that have expired, or belong to a database that was cleared. It holds one cursor
+ * for each bucket, and no keys. The cursors assume that every removal it has returned gets applied. So it has to be
+ * replaced if the master or the partition's buckets change.
+ */
+export class DeadRecordFinder {
+  readonly #machine: KvMachine
+  readonly #expiries = new Map<Bucket, ExpiryCursor>()
+  /** For each bucket and cleared database, the record key at which reading its old generations resumes. */
+  readonly #cleared = new Map<string, Uint8Array>()
+  readonly #watched: WatchedExpiryFinder
+  /** The kinds of rounds, in the order in which they are tried. */
+  readonly #kinds: Array<(countMax: number) => Round | undefined> = [
+    (countMax) => this.#expiredRound(countMax),
+    (countMax) => this.#clearedRound(countMax),
+    (countMax) => this.watchedRound(countMax)
+  ]
+
+  constructor(machine: KvMachine) {
+    this.#machine = machine
+    this.#watched = new WatchedExpiryFinder(machine)
+  }
+
+  /**
+   * The buckets in which something may have expired by this time, the longest overdue first. Not to be called while a
+   * round is being read.
+   */
+  dueBuckets(timeMs: number): Bucket[] {
+    const { counts, newExpiries } = this.#machine
+    for (const [bucket, expiresAtMs] of newExpiries) {
+      const cursor = this.#cursor(bucket)
+      const from = expiryRecordKey(expiresAtMs)
+      if (Buffer.compare(from, cursor.from) < 0) cursor.from = from
+      cursor.dueMs = Math.min(cursor.dueMs, expiresAtMs)
+    }
+    newExpiries.clear()
+    const due = counts.entries.buckets.map(({ bucket }) => bucket).filter((bucket) => this.#isDue(bucket, timeMs))
+    return due.sort((left, right) => this.#cursor(left).dueMs - this.#cursor(right).dueMs)
+  }
+
+  #cursor(bucket: Bucket): ExpiryCursor {
+    let cursor = this.#expiries.get(bucket)
+    if (cursor === undefined) {
+      cursor = { from: expiryRecordKey(0), dueMs: 0, hasBacklog: false }
+      this.#expiries.set(bucket, cursor)
+    }
+    return cursor
+  }
+
+  /**
+   * The next round of at most `countMax` removals, or undefined if nothing is dead. Expired, cleared and watched keys
+   * take turns, so that none starves.
+   */
+  round(countMax: number): Round | undefined {
+    for (const [at, kind] of this.#kinds.entries()) {
+      const round = kind(countMax)
+      if (round === undefined) continue
+      this.#kinds.push(...this.#kinds.splice(at, 1))
+      return round
+    }
+    return undefined
+  }
+
+  /** Makes later rounds check these keys, in the buckets in which something is due by this time. */
+  searchWatched(watched: readonly WatchedKeys[], timeMs: number): void {
+    const due = [...this.#expiries].filter(([, { dueMs }]) => dueMs <= timeMs)
+    this.#watched.begin(watched, new Set(due.map(([bucket]) => bucket)))
+  }
+
+  /** `round`, for watched keys only. */
+  watchedRound(countMax: number): Round | undefined {
+    return this.#watched.round(countMax, (bucket) => this.#isDue(bucket, this.#machine.counts.timeMs))
+  }
+
+  #isDue(bucket: Bucket, timeMs: number): boolean {
+    return this.#machine.counts.expiryBytesIn(bucket) > 0 && this.#cursor(bucket).dueMs <= timeMs
+  }
+
+  #expiredRound(countMax: number): Round | undefined {
+    const { counts } = this.#machine
+    const { timeMs } = counts
+    const due = this.dueBuckets(timeMs)
+    if (due.length === 0) return undefined
+    // 1.5 times the average, so that one read is enough for most buckets.
+    const expected = (1.5 * counts.expired.keyCount) / due.length
+    const share = Math.ceil(Math.max(expected, countMax / Math.min(ROUND_BUCKETS_MAX, due.length)))
+    const reads: BucketRead[] = []
+    let left = countMax
+    for (const bucket of due) {
+      if (left === 0 || reads.length === ROUND_BUCKETS_MAX) break
+      const { from, hasBacklog } = this.#cursor(bucket)
+      // Each bucket costs a seek, which takes as long as many removals. So a bucket with a known backlog is read
+      // completely.
+      const count = Math.min(left, hasBacklog ? Math.ceil(counts.expiryBytesIn(bucket) / SHORT_ORDER_BYTES) : share)
+      left -= count
+      const bytesMax = (ROUND_BYTES_MAX * count) / countMax
+      // One record more tells when the bucket is due again.
+      reads.push({ bucket, from, to: EXPIRY_INDEX_END, reverse: false, countMax: count + 1, bytesMax })
+    }
+    return {
+      reads,
+      removals: (results) => {
+        const removals: Removal[] = []
+        let bytes = 0
+        for (const [at, { records, rest }] of results.entries()) {
+          const { bucket } = reads[at] as BucketRead
+          const cursor = this.#cursor(bucket)
+          const stop = records.find(({ key, stored }) => {
+            const parsed = parseRecordKey(key)
+            if (parsed.kind !== 'expiry') return false
+            cursor.dueMs = parsed.expiresAtMs
+            if (parsed.expiresAtMs > timeMs || removals.length === countMax || bytes >= ROUND_BYTES_MAX) return true
+            bytes += parsed.record.length + indexedValueBytes(stored.value)
+            removals.push({ bucket, record: parsed.record })
+            return false
+          })
+          const from = stop?.key ?? rest?.from
+          cursor.from = from === undefined ? EXPIRY_INDEX_END : Uint8Array.from(from)
+          if (from === undefined) cursor.dueMs = Infinity
+          cursor.hasBacklog = cursor.dueMs <= timeMs
+        }
+        return removals
+      }
+    }
+  }
+
+  #clearedRound(countMax: number): Round | undefined {
+    const { counts } = this.#machine
+    if (counts.clearedCount === 0) return undefined
+    const chosen: Array<BucketRead & { readonly id: string }> = []
+    let left = countMax
+    for (const { bucket, database, generation, clearedCount } of counts.entries.databases) {
+      if (left === 0 || chosen.length === ROUND_BUCKETS_MAX) break
+      if (clearedCount === 0) continue
+      const id = `${bucket} ${database}`
+      const { from, to } = generationRange(database, 0, generation - 1)
+      const count = Math.min(left, clearedCount)
+      left -= count
+      chosen.push({
+        id,
+        bucket,
+        from: this.#cleared.get(id) ?? from,
+        to,
+        reverse: false,
+        countMax: count,
+        bytesMax: (ROUND_BYTES_MAX * count) / countMax
+      })
+    }
+    return {
+      reads: chosen,
+      removals: (results) =>
+        chosen.flatMap(({ id, bucket }, at) => {
+          const { records, rest } = results[at] as BucketResult
+          if (rest === undefined) this.#cleared.delete(id)
+          else this.#cleared.set(id, rest.from)
+          return records.map(({ key }) => ({ bucket, record: key }))
+        })
+    }
+  }
+}

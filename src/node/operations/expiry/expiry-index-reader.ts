@@ -1,0 +1,102 @@
+import { DecodeError } from '../../../base/index.js'
+import { EXPIRY_INDEX_END } from '../../../core/kv/index.js'
+import type { ExpiryIndexPage } from '../../../core/kv/index.js'
+import type { ClusterContext } from '../../peers/cluster-context.js'
+import type { BucketRead, BucketResult } from '../../persistence/range-reader.js'
+import type { RequestQueue } from '../../replicas/proposals/request-queue.js'
+import { reportDamage } from './expiry-reaper.js'
+
+/** How often the replicas are checked, and how long the reader pauses after a read, in ms. */
+const CHECK_EVERY_MS = 1000
+const PAUSE_MS = 10
+/** One job reads this many records, or under load this many for each key of a background step. */
+const RECORD_COUNT_MAX = 4096
+const RECORDS_PER_KEY = 4
+/** The minimum number of records to read from a bucket, to amortize the seek. */
+const BUCKET_RECORD_COUNT_MIN = 64
+const JOB_BYTES_MAX = 1024 * 1024
+
+/**
+ * Reads the expiry index for the replicas whose `ExpiredKeyCounter` lack what is going to expire soon: after a restart, a
+ * snapshot, a split or a merge, and where keys expire in too many different seconds. One job runs at a time.
+ */
+export class ExpiryIndexReader {
+  readonly #node: ClusterContext
+  /** The replicas that may have something to read, in round-robin order. */
+  readonly #waiting = new Set<RequestQueue>()
+  #checkAtMs = 0
+  /** The earliest time of the next read. Infinity while a read is in flight. */
+  #readAtMs = 0
+
+  constructor(node: ClusterContext) {
+    this.#node = node
+  }
+
+  /** The periodic checks need no timer: membership and heartbeats cause enough turns. */
+  get nextDeadlineMs(): number {
+    return this.#waiting.size === 0 ? Infinity : this.#readAtMs
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs >= this.#checkAtMs) {
+      this.#checkAtMs = nowMs + CHECK_EVERY_MS
+      for (const queue of this.#node.replicas.queues.all())
+        if (queue.machine.counts.expiryBytes > 0) this.#waiting.add(queue)
+    }
+    if (nowMs < this.nextDeadlineMs) return
+    for (const queue of this.#waiting) {
+      this.#waiting.delete(queue)
+      if (this.#plan(queue).length > 0) return this.#read(queue)
+    }
+  }
+
+  #plan(queue: RequestQueue): BucketRead[] {
+    const { queues } = this.#node.replicas
+    if (queues.get(queue.machine.partition) !== queue || !queue.replica.serves) return []
+    const count = Math.min(RECORD_COUNT_MAX, RECORDS_PER_KEY * queues.backgroundThrottle.keyCountMax)
+    const unread = queue.machine.counts.expired.unread(queue.timeMs).slice(0, count / BUCKET_RECORD_COUNT_MIN)
+    return unread.map(({ bucket, from }) => ({
+      bucket,
+      from,
+      to: EXPIRY_INDEX_END,
+      reverse: false,
+      countMax: Math.floor(count / unread.length),
+      bytesMax: JOB_BYTES_MAX / unread.length,
+      givesDamage: true
+    }))
+  }
+
+  #read(queue: RequestQueue): void {
+    this.#readAtMs = Infinity
+    let reads: readonly BucketRead[] = []
+    let take = (_parts: readonly ExpiryIndexPage[]): void => {}
+    this.#node.ranges.read(
+      () => {
+        take = queue.machine.counts.expired.beginReading()
+        return (reads = this.#plan(queue))
+      },
+      (outcome) => {
+        this.#readAtMs = this.#node.turn.nowMs + PAUSE_MS
+        // The next periodic check retries.
+        if (outcome.kind === 'failed' || this.#plan(queue).length === 0) {
+          take([])
+          if (outcome.kind === 'failed' && outcome.isDamage && queue.replica.serves)
+            queue.replica.readFailed(outcome.reason)
+          return
+        }
+        reportDamage(queue.replica, reads, outcome.results)
+        try {
+          take(reads.flatMap(({ bucket }, at) => partOf(bucket, outcome.results[at] as BucketResult)))
+          this.#waiting.add(queue)
+        } catch (error) {
+          if (!(error instanceof DecodeError)) throw error
+          queue.replica.readFailed(error.message)
+        }
+      }
+    )
+  }
+}
+
+/** Converts a read's result. Returns an empty list if the disk skipped the read. */
+const partOf = (bucket: BucketRead['bucket'], { records, rest, last }: BucketResult): ExpiryIndexPage[] =>
+  rest !== undefined && last === undefined ? [] : [{ bucket, records, rest: rest?.from }]

@@ -1,0 +1,315 @@
+import { DecodeError } from '../../../base/index.js'
+import { encodeCommandEntry, ENTRY_REMOVAL_COUNT_MAX } from '../../../../protocols/kv/index.js'
+import type { Removal } from '../../../../protocols/kv/index.js'
+import { DiskError, sessionKeptMsOf } from '../../../ports/index.js'
+import type { ClusterContext } from '../../peers/cluster-context.js'
+import type { BucketRead, BucketResult, RangeOutcome } from '../../persistence/range-reader.js'
+import type { Replica } from '../../replicas/replica/replica.js'
+import type { RequestQueue } from '../../replicas/proposals/request-queue.js'
+import { UnreadableRecord } from '../../replicas/state-machine/stored-values.js'
+import { DeadRecordFinder } from './dead-record-finder.js'
+import type { WatchedKeysRpc } from './watched-keys.js'
+import type { Round } from './watched-expiry-finder.js'
+
+/** How often a master checks for expired keys, in ms. */
+const CHECK_EVERY_MS = 1000
+/**
+ * A failover loses the time that has passed at half speed (`PartitionClock`) and was not logged. So that time is logged
+ * whenever it has grown by this many ms.
+ */
+const SLOW_UNLOGGED_MS_MAX = 1000
+/** While there is something to remove, rounds begin this many ms apart at the least. */
+const STEP_EVERY_MS = 10
+/** How many of a node's partitions read for a round at once. */
+const ROUNDS_MAX = 8
+/** The rounds in progress remove at most this many records together. More would only make clients wait longer. */
+const IN_FLIGHT_COUNT_MAX = 3 * ENTRY_REMOVAL_COUNT_MAX
+/**
+ * After each periodic check, a partition may remove this many records, and this many watched keys, without being
+ * throttled. So the few keys that usually expire are on time under any load.
+ */
+const PROMPT_COUNTS = { any: 16, watched: 64 } as const
+/**
+ * If a partition has been behind and larger than before for this many ms, clients create dead records too fast.
+ * Removals then run unthrottled.
+ */
+const BACKLOG_MS_MAX = 5 * 60_000
+
+/** A partition with this node as its master, in which something is going to expire or was cleared. */
+interface Job {
+  readonly queue: RequestQueue
+  readonly term: number
+  readonly sliceVersion: number
+  readonly dead: DeadRecordFinder
+  isReading: boolean
+  /** The index of the job's newest entry. The next round begins once it is applied. */
+  lastIndex: number
+  /** At most how many records its newest round removes. */
+  countMax: number
+  /** The kinds of rounds that the job may still begin without being throttled. */
+  readonly prompt: Set<keyof typeof PROMPT_COUNTS>
+  /** The last check at which the job had just become active or had not grown, and the partition's records then. */
+  progress: Progress
+}
+
+interface Progress {
+  readonly atMs: number
+  readonly expiryBytes: number
+  readonly clearedCount: number
+}
+
+const progressOf = (
+  {
+    machine: {
+      counts: { expiryBytes, clearedCount }
+    }
+  }: RequestQueue,
+  atMs: number
+): Progress => ({ atMs, expiryBytes, clearedCount })
+
+/**
+ * Expires keys and removes them from the disks, in the partitions that this node is the master of. Once a second it
+ * logs the time wherever something is due, which makes those keys invisible all at once. Then it logs their names,
+ * round by round in the time left over by client requests, and also those of cleared databases' keys. It also removes
+ * the idle sessions of members without replicas.
+ */
+export class ExpiryReaper {
+  readonly #node: ClusterContext
+  readonly #watched: WatchedKeysRpc
+  #jobs = new Map<RequestQueue, Job>()
+  /** The jobs that may have something to remove, in the order in which they get their next round. */
+  readonly #active = new Set<Job>()
+  #checkAtMs = 0
+  #queryAtMs = 0
+  #forgetAtMs = 0
+  /** For each replica with sessions that can be forgotten: when the newest write had begun at the last `#forget`. */
+  #newestMs = new Map<RequestQueue, number>()
+  #stepAtMs = 0
+  /** The test clock's time up to which all due expiries have been logged. Undefined without a test clock. */
+  #checkedTestTimeMs: number | undefined
+
+  constructor(node: ClusterContext, watched: WatchedKeysRpc) {
+    this.#node = node
+    this.#watched = watched
+  }
+
+  /** Without jobs, the turns that membership and heartbeats cause are enough to notice a new one. */
+  get nextDeadlineMs(): number {
+    if (this.#jobs.size === 0) return Infinity
+    return this.#active.size === 0 ? this.#checkAtMs : Math.min(this.#checkAtMs, this.#stepAtMs)
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs >= this.#checkAtMs || this.#node.time.testTimeMs !== this.#checkedTestTimeMs) this.#check(nowMs)
+    if (this.#active.size > 0 && nowMs >= this.#stepAtMs) this.#step(nowMs)
+    if (nowMs >= this.#forgetAtMs) this.#forget(nowMs)
+  }
+
+  /** Proposes to remove the sessions that have had no new write since the last call. No wall clock is involved. */
+  #forget(nowMs: number): void {
+    this.#forgetAtMs = nowMs + sessionKeptMsOf(this.#node.options.tuning)
+    const before = this.#newestMs
+    this.#newestMs = new Map()
+    for (const queue of this.#node.replicas.queues.all()) {
+      const { machine, replica } = queue
+      const newestMs = machine.newestSessionMs()
+      if (newestMs === 0) continue
+      this.#newestMs.set(queue, newestMs)
+      const forgetMs = machine.newestSessionMs(before.get(queue) ?? 0)
+      if (forgetMs === 0 || !mayRemove(queue)) continue
+      replica.tick(nowMs) // an idle replica's clock is out of date
+      if (mayRemove(queue)) replica.propose('commands', encodeCommandEntry({ origins: [], forgetMs }))
+    }
+  }
+
+  #check(nowMs: number): void {
+    this.#checkAtMs = nowMs + CHECK_EVERY_MS
+    this.#checkedTestTimeMs = this.#node.time.testTimeMs
+    const before = this.#jobs
+    this.#jobs = new Map()
+    const behind: Job[] = []
+    for (const queue of this.#node.replicas.queues.all()) {
+      const { machine, replica } = queue
+      if ((machine.counts.expiryBytes === 0 && machine.counts.clearedCount === 0) || !mayRemove(queue)) continue
+      const known = before.get(queue)
+      const job = known !== undefined && isCurrent(known) ? known : newJob(queue, nowMs)
+      this.#jobs.set(queue, job)
+      const { timeMs, clock } = queue
+      const isDue =
+        job.isReading ||
+        job.dead.dueBuckets(timeMs).length > 0 ||
+        (clock.isSlow && timeMs >= machine.counts.timeMs + SLOW_UNLOGGED_MS_MAX)
+      if (!isDue && machine.counts.clearedCount === 0) continue
+      if (!this.#active.has(job) || !hasGrown(job)) job.progress = progressOf(queue, nowMs)
+      if (isDue && this.#active.has(job) && machine.isWatched) behind.push(job)
+      this.#active.add(job)
+      job.prompt.add('any')
+      // Wait for the last entry to be applied, so that a master without a quorum does not append one every second.
+      if (isDue && replica.group.appliedIndex >= job.lastIndex) this.#propose(job, [], nowMs)
+      else if (isDue) this.#checkedTestTimeMs = undefined
+    }
+    if (behind.length > 0 && nowMs >= this.#queryAtMs) this.#searchWatched(behind, nowMs)
+  }
+
+  /** Prioritizes watched keys in jobs that are behind. Otherwise `expired` events would wait for the entire backlog. */
+  #searchWatched(jobs: readonly Job[], nowMs: number): void {
+    this.#queryAtMs = nowMs + CHECK_EVERY_MS
+    this.#watched.query(nowMs, (watched) => {
+      for (const job of jobs.filter(isCurrent)) {
+        job.dead.searchWatched(watched, job.queue.timeMs)
+        job.prompt.add('watched')
+      }
+    })
+  }
+
+  #step(nowMs: number): void {
+    this.#stepAtMs = nowMs + STEP_EVERY_MS
+    for (const job of this.#active) if (this.#jobs.get(job.queue) !== job || !isCurrent(job)) this.#end(job)
+    const { backgroundThrottle } = this.#node.replicas.queues
+    const inFlight = [...this.#active].filter(isInFlight)
+    let readingCount = inFlight.filter(({ isReading }) => isReading).length
+    let inFlightCount = inFlight.reduce((sum, { countMax }) => sum + countMax, 0)
+    let freeCount = backgroundThrottle.freeKeyCount(nowMs)
+    for (const job of [...this.#active]) {
+      if (readingCount >= ROUNDS_MAX) return
+      if (isInFlight(job) || job.queue.replica.holdsWrites(nowMs)) continue
+      const isOverdue = nowMs >= job.progress.atMs + BACKLOG_MS_MAX
+      // A partition that grows does not pause, so that it keeps up with clients that write expiring keys.
+      const allowed = isOverdue ? Infinity : hasGrown(job) ? backgroundThrottle.keyCountMax - inFlightCount : freeCount
+      const spareCount = Math.max(0, Math.min(allowed, ENTRY_REMOVAL_COUNT_MAX, IN_FLIGHT_COUNT_MAX - inFlightCount))
+      if (!this.#begin(job, spareCount)) continue
+      readingCount++
+      if (spareCount === 0) continue
+      backgroundThrottle.begin(spareCount, nowMs, () => !isInFlight(job))
+      freeCount -= spareCount
+      inFlightCount += spareCount
+    }
+  }
+
+  /** @returns whether a round has begun */
+  #begin(job: Job, spareCount: number): boolean {
+    job.countMax = Math.max(spareCount, PROMPT_COUNTS.watched)
+    let round = job.prompt.delete('watched') ? job.dead.watchedRound(job.countMax) : undefined
+    if (round === undefined) {
+      job.countMax = Math.max(spareCount, job.prompt.delete('any') ? PROMPT_COUNTS.any : 0)
+      if (job.countMax === 0) return false
+      round = job.dead.round(job.countMax)
+    }
+    this.#active.delete(job)
+    if (round === undefined) return false
+    this.#active.add(job) // to the back of the queue
+    this.#read(job, round)
+    return true
+  }
+
+  #read(job: Job, round: Round): void {
+    job.isReading = true
+    this.#node.ranges.read(
+      () => (isCurrent(job) ? round.reads.map((read) => ({ ...read, givesDamage: true })) : []),
+      (outcome) => {
+        job.isReading = false
+        if (this.#jobs.get(job.queue) === job && isCurrent(job)) this.#found(job, round, outcome)
+        else this.#end(job)
+      }
+    )
+  }
+
+  #found(job: Job, round: Round, outcome: RangeOutcome<BucketResult>): void {
+    const { replica } = job.queue
+    if (outcome.kind === 'failed') {
+      this.#end(job)
+      if (outcome.isDamage) replica.readFailed(outcome.reason)
+      return
+    }
+    try {
+      reportDamage(replica, round.reads, outcome.results)
+      const dead = round.removals(outcome.results)
+      const removals = dead.filter((removal) => hasHead(job.queue, removal))
+      if (removals.length > 0) this.#propose(job, removals, this.#node.turn.nowMs)
+      if (removals.length < dead.length) this.#end(job)
+    } catch (error) {
+      if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
+      this.#end(job)
+      replica.readFailed(error.message)
+    }
+  }
+
+  #propose(job: Job, removals: readonly Removal[], nowMs: number): void {
+    const { replica, machine, clock } = job.queue
+    const stamp = machine.counts.expiryBytes > 0 ? clock.stamp(machine.counts.timeMs, nowMs) : undefined
+    if (stamp === undefined && removals.length === 0) return
+    replica.tick(nowMs) // an idle replica's clock is out of date
+    if (
+      isCurrent(job) &&
+      replica.propose('commands', encodeCommandEntry({ origins: [], removals, ...stamp })).kind === 'accepted'
+    )
+      job.lastIndex = replica.group.lastIndex
+    else this.#end(job)
+  }
+
+  /** Drops a job. The next periodic check starts again with new cursors. */
+  #end(job: Job): void {
+    this.#active.delete(job)
+    if (this.#jobs.get(job.queue) === job) this.#jobs.delete(job.queue)
+  }
+}
+
+/** Reports the damaged records among these results for repair. */
+export function reportDamage(replica: Replica, reads: readonly BucketRead[], results: readonly BucketResult[]): void {
+  for (const [at, { bucket }] of reads.entries())
+    for (const { key, damage, isHole } of results[at]?.records ?? [])
+      if (damage !== undefined && isHole !== true) replica.repairs.reportDamage(bucket, key, damage.reason, 'read')
+}
+
+/**
+ * A removal needs the record's head. Without one, it waits until the record is repaired or a hole.
+ * @throws {DiskError}
+ */
+function hasHead({ machine, replica }: RequestQueue, { bucket, record }: Removal): boolean {
+  try {
+    machine.peekRecord(bucket, record)
+    return true
+  } catch (error) {
+    if (!(error instanceof UnreadableRecord)) throw error
+    replica.repairs.reportDamage(bucket, record, error.message, 'write')
+    return false
+  }
+}
+
+function newJob(queue: RequestQueue, nowMs: number): Job {
+  const {
+    replica: {
+      group: { term }
+    },
+    machine
+  } = queue
+  const idle = { isReading: false, lastIndex: 0, countMax: 0 }
+  return {
+    queue,
+    term,
+    sliceVersion: machine.sliceVersion,
+    dead: new DeadRecordFinder(machine),
+    prompt: new Set(),
+    progress: progressOf(queue, nowMs),
+    ...idle
+  }
+}
+
+/**
+ * Whether a partition has more records that are going to expire, or that were cleared, than when it last made progress.
+ */
+const hasGrown = ({
+  queue: {
+    machine: { counts }
+  },
+  progress
+}: Job): boolean => counts.expiryBytes > progress.expiryBytes || counts.clearedCount > progress.clearedCount
+
+const mayRemove = ({ replica, machine }: RequestQueue): boolean =>
+  replica.isMaster && replica.serves && machine.sealed === undefined
+
+const isCurrent = ({ queue, term, sliceVersion }: Job): boolean =>
+  mayRemove(queue) && queue.replica.group.term === term && queue.machine.sliceVersion === sliceVersion
+
+const isInFlight = ({ isReading, lastIndex, queue }: Job): boolean =>
+  isReading || queue.replica.group.appliedIndex < lastIndex

@@ -1,0 +1,109 @@
+import type { Bucket } from '../../../base/index.js'
+import { hasExpired, valueRecordRange } from '../../../core/kv/index.js'
+import { bucketOf, tagBucket } from '../../../core/placement/index.js'
+import type { WatchedKeys } from '../../../../protocols/cluster/index.js'
+import type { Removal } from '../../../../protocols/kv/index.js'
+import type { KeyRange } from '../../../ports/index.js'
+import type { BucketRead, BucketResult } from '../../persistence/range-reader.js'
+import type { KvMachine } from '../../replicas/state-machine/kv-machine.js'
+import { spanOf } from '../scans/key-spans.js'
+import { nameOf } from './watched-keys.js'
+
+/** A round begins this many ranges, at a seek each, and continues this many. */
+const BEGUN_COUNT_MAX = 256
+const CONTINUED_COUNT_MAX = 16
+/** A round reads at least this many records of each range, and this many bytes of all together. */
+const RECORD_COUNT_MIN = 4
+const ROUND_BYTES_MAX = 1024 * 1024
+/** The maximum number of unfinished ranges to remember. Others restart in the next pass. */
+const UNFINISHED_COUNT_MAX = 4096
+
+/** Reads that find dead records, and the function that turns their results into removals. */
+export interface Round {
+  readonly reads: readonly BucketRead[]
+  /** @throws {DecodeError} */
+  removals(results: readonly BucketResult[]): Removal[]
+}
+
+/** The records of a watched key or prefix in one bucket, as far as they are still to be read. */
+interface Range extends KeyRange {
+  readonly id: string
+  readonly bucket: Bucket
+}
+
+/**
+ * Finds the expired keys among those that are watched, by reading these keys instead of the expiry index. So the time
+ * that it takes does not depend on how many other keys have expired. A pass begins each range, and those that are not
+ * finished at once are continued behind all others: a watched cache does not hold up a watched lock.
+ */
+export class WatchedExpiryFinder {
+  readonly #machine: KvMachine
+  #pass: Iterator<Range, undefined> | undefined
+  readonly #unfinished = new Map<string, Range>()
+
+  constructor(machine: KvMachine) {
+    this.#machine = machine
+  }
+
+  /** Begins a pass through these buckets, unless one is in progress. */
+  begin(watched: readonly WatchedKeys[], buckets: ReadonlySet<Bucket>): void {
+    this.#pass ??= this.#ranges(watched, buckets)
+  }
+
+  *#ranges(watched: readonly WatchedKeys[], buckets: ReadonlySet<Bucket>): Generator<Range, undefined> {
+    for (const each of watched) {
+      const { database, isPrefix, key } = each
+      const only = isPrefix && database === 0 ? tagBucket(key) : bucketOf(key, database)
+      if (only !== undefined && !buckets.has(only)) continue
+      const span = spanOf(isPrefix ? { prefix: key } : { prefix: key, upper: { key, isIncluded: true } })
+      const name = nameOf(each)
+      for (const bucket of only === undefined ? buckets : [only]) {
+        const id = `${bucket} ${name}`
+        if (this.#unfinished.has(id)) continue
+        yield { id, bucket, ...valueRecordRange(database, this.#machine.counts.generation(bucket, database), span) }
+      }
+    }
+  }
+
+  /**
+   * The next round of at most `countMax` removals, or undefined if nothing is left to read.
+   * @param isDue whether a bucket may still have expired keys
+   */
+  round(countMax: number, isDue: (bucket: Bucket) => boolean): Round | undefined {
+    const ranges: Range[] = []
+    while (this.#pass !== undefined && ranges.length < BEGUN_COUNT_MAX) {
+      const range = this.#pass.next().value
+      if (range === undefined) this.#pass = undefined
+      else if (isDue(range.bucket)) ranges.push(range)
+    }
+    const rangeCountMax = ranges.length + CONTINUED_COUNT_MAX
+    for (const range of this.#unfinished.values()) {
+      if (ranges.length === rangeCountMax) break
+      this.#unfinished.delete(range.id)
+      if (isDue(range.bucket)) ranges.push(range)
+    }
+    if (ranges.length === 0) return undefined
+    const limits = {
+      reverse: false,
+      headsSuffice: true,
+      countMax: Math.max(RECORD_COUNT_MIN, Math.floor(countMax / ranges.length)),
+      bytesMax: ROUND_BYTES_MAX / ranges.length
+    }
+    return {
+      reads: ranges.map(({ bucket, from, to }) => ({ bucket, from, to, ...limits })),
+      removals: (results) => {
+        const removals: Removal[] = []
+        for (const [at, { records, rest }] of results.entries()) {
+          const range = ranges[at] as Range
+          const expired = records.filter(({ stored }) => hasExpired(stored, this.#machine.counts.timeMs))
+          const taken = expired.splice(0, countMax - removals.length)
+          for (const { key } of taken) removals.push({ bucket: range.bucket, record: key })
+          const from = expired[0]?.key ?? rest?.from
+          if (from !== undefined && this.#unfinished.size < UNFINISHED_COUNT_MAX)
+            this.#unfinished.set(range.id, { ...range, from: Uint8Array.from(from) })
+        }
+        return removals
+      }
+    }
+  }
+}

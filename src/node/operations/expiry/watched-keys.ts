@@ -1,0 +1,83 @@
+import { Prng } from '../../../base/index.js'
+import type { MemberId } from '../../../base/index.js'
+import { WATCHED_BYTES_MAX, WATCHED_COUNT_MAX } from '../../../../protocols/cluster/index.js'
+import type { WatchedKeys } from '../../../../protocols/cluster/index.js'
+import type { RpcDispatcher } from '../../calls/rpc-dispatcher.js'
+import { BroadcastRpc } from '../../calls/broadcast-rpc.js'
+import { createIdGenerator } from '../../calls/pending-call-table.js'
+import type { ClusterContext } from '../../peers/cluster-context.js'
+
+/** How long the replies are awaited, in ms. */
+const WAIT_MS_MAX = 300
+/** A master looks at this many keys and prefixes of all members together. */
+const COUNT_MAX = 4 * WATCHED_COUNT_MAX
+
+/** The watches of this node's clients. `WatchService` implements this interface. */
+export interface OwnWatches {
+  /** Each key or prefix once. `text` has one character for each byte. */
+  targets(): Iterable<{ readonly database: number; readonly kind: 'key' | 'prefix'; readonly text: string }>
+}
+
+/**
+ * Queries the connected members for the keys and prefixes that their clients watch, and responds to such queries. Only
+ * a master that is behind with its removals sends one, so watches otherwise cost nothing here.
+ */
+export class WatchedKeysRpc {
+  readonly #node: ClusterContext
+  readonly #watches: OwnWatches
+  readonly #rpc: BroadcastRpc<'watched'>
+
+  constructor(node: ClusterContext, calls: RpcDispatcher, watches: OwnWatches) {
+    this.#node = node
+    this.#watches = watches
+    this.#rpc = new BroadcastRpc(node, calls, 'watched', {
+      from: 'members',
+      cost: 'own',
+      nextId: createIdGenerator(new Prng(`${node.options.seed}/watched`).uint32() + 1),
+      everyMs: Infinity,
+      startMode: 'at-once',
+      callback: (_request, _from, reply) => {
+        reply({ watched: this.#own() })
+      }
+    })
+  }
+
+  /** @param done called once, possibly synchronously, with the distinct keys and prefixes */
+  query(nowMs: number, done: (watched: readonly WatchedKeys[]) => void): void {
+    const { cluster } = this.#node
+    const found = new Map<string, WatchedKeys>()
+    const add = (watched: readonly WatchedKeys[]): void => {
+      for (const each of watched) if (found.size < COUNT_MAX) found.set(nameOf(each), each)
+    }
+    add(this.#own())
+    const awaited = new Set<MemberId>()
+    this.#rpc.request(
+      {
+        deadlineMs: nowMs + WAIT_MS_MAX,
+        awaited,
+        attempt: (send) => {
+          for (const peer of cluster.connectedPeers) {
+            const member = cluster.memberOf(peer)
+            if (member !== undefined && send(member, {})) awaited.add(member)
+          }
+        },
+        take: (_member, { watched }) => add(watched),
+        end: () => done([...found.values()])
+      },
+      nowMs
+    )
+  }
+
+  #own(): WatchedKeys[] {
+    const watched: WatchedKeys[] = []
+    let bytes = 0
+    for (const { database, kind, text } of this.#watches.targets()) {
+      if (watched.length === WATCHED_COUNT_MAX || (bytes += text.length) > WATCHED_BYTES_MAX) break
+      watched.push({ database, isPrefix: kind === 'prefix', key: Buffer.from(text, 'latin1') })
+    }
+    return watched
+  }
+}
+
+export const nameOf = ({ database, isPrefix, key }: WatchedKeys): string =>
+  `${database} ${isPrefix} ${Buffer.from(key).toString('latin1')}`

@@ -1,0 +1,141 @@
+/**
+ * The client-facing side of a backup: makes a replica hold an export, and fetches its pages from the node that holds
+ * it. Keeps nothing between calls.
+ */
+import { BUCKET_COUNT, toBucket } from '../../base/index.js'
+import { HELD_CURSOR_BYTES_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import type { HeldQuery } from '../../../protocols/kv/index.js'
+import type { ExportResponse, ExportRequest, StoreOptions } from '../../ports/index.js'
+import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
+import { PeerRequestTable, sendQuery } from '../calls/peer-request-table.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { RequestResult } from '../replicas/proposals/pending-request.js'
+import type { Gateway } from '../requests/gateway.js'
+import { failure, checkMapKnown } from './bucket-requests.js'
+import type { ExportRegistry } from './exports/export-registry.js'
+
+/** The most pages that are being fetched at once. Each may have about 2 MiB. */
+const FETCHING_COUNT_MAX = 16
+/**
+ * An export's id is the cluster's id, the member that holds it, and its number there. So any node of the cluster can
+ * find it, and no other.
+ */
+const EXPORT_ID = /^(.+)\.(\d{1,9})\.(\d{1,16})$/
+
+const ALL_BUCKETS = { first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) }
+const NOTHING = new Uint8Array(0)
+
+type ExportCallback = (response: ExportResponse) => void
+
+const gone = (reason: string): ExportResponse => failure({ code: 'export_gone', reason })
+
+/** Executes `StoreApi.export`. */
+export class ExportCallHandler {
+  readonly #node: ClusterContext
+  readonly #gateway: Gateway
+  readonly #held: ExportRegistry
+  /**
+   * Page requests in flight. They are never resent, since a second page would queue behind the first. The client
+   * retries instead.
+   */
+  readonly fetching: PeerRequestTable
+
+  constructor(node: ClusterContext, calls: RpcDispatcher, gateway: Gateway, held: ExportRegistry) {
+    this.#node = node
+    this.#gateway = gateway
+    this.#held = held
+    this.fetching = new PeerRequestTable(calls, gateway, Infinity)
+  }
+
+  take(request: ExportRequest, { timeoutMs, requester }: StoreOptions, told: ExportCallback): void {
+    const respond: ExportCallback = (response) => {
+      const invalidation = requester?.invalidation?.()
+      told(invalidation === undefined ? response : failure(invalidation))
+    }
+    const { cluster, time, turn } = this.#node
+    const error = checkMapKnown(cluster)
+    if (error !== undefined) return respond(failure(error))
+    if (request.step !== 'hold') return this.#fetch(request, timeoutMs, respond)
+    this.#gateway.query(
+      request.bucket,
+      { kind: 'hold' },
+      { timeoutMs, requester },
+      (response) => {
+        if (response.kind === 'failed') return respond(response)
+        const { kind: _, member, exportNumber, ...rest } = response.result
+        const clusterId = cluster.clusterId ?? ''
+        const aheadMs = time.isKnown ? Math.max(0, rest.timeMs - time.timeMs(turn.nowMs)) : 0
+        respond({ kind: 'held', id: `${clusterId}.${member}.${exportNumber}`, clusterId, aheadMs, ...rest })
+      },
+      turn.nowMs
+    )
+  }
+
+  #fetch(request: Exclude<ExportRequest, { readonly step: 'hold' }>, timeoutMs: number, respond: ExportCallback): void {
+    const {
+      cluster: { map, clusterId, selfMember },
+      peerManager,
+      turn
+    } = this.#node
+    const [, ofCluster, member, exportNumber] = EXPORT_ID.exec(request.id) ?? []
+    const read = request.step === 'read' ? request : undefined
+    const { cursor = NOTHING, buckets = ALL_BUCKETS, database, prefix = NOTHING } = read ?? {}
+    if (!Number.isSafeInteger(Number(exportNumber)))
+      return respond(failure({ code: 'bad_request', field: 'id', reason: 'is not that of an export' }))
+    if (cursor.length > HELD_CURSOR_BYTES_MAX)
+      return respond(failure({ code: 'bad_request', field: 'cursor', reason: 'is not that of a page' }))
+    if (buckets.first > buckets.last)
+      return respond(failure({ code: 'bad_request', field: 'last', reason: 'must not be below "first"' }))
+    if (prefix.length > KEY_SIZE_BYTES_MAX)
+      return respond(
+        failure({ code: 'bad_request', field: 'prefix', reason: `has more than ${KEY_SIZE_BYTES_MAX} bytes` })
+      )
+    if (map === undefined || ofCluster !== clusterId) return respond(gone('it belongs to another cluster'))
+    const holder = map.members.find(({ id }) => id === Number(member))
+    if (holder?.peer === undefined || (holder.id !== selfMember && !peerManager.isPresent(holder.id)))
+      return respond(gone('its node cannot be reached'))
+    if (this.fetching.count >= FETCHING_COUNT_MAX)
+      return respond(
+        failure({
+          code: 'overloaded',
+          reason: `${FETCHING_COUNT_MAX} pages of backups are being read`,
+          retryAfterSeconds: 1
+        })
+      )
+    const query: HeldQuery = {
+      kind: 'held',
+      exportNumber: Number(exportNumber),
+      cursor,
+      buckets,
+      database,
+      prefix,
+      isRelease: request.step === 'release'
+    }
+    const peer = holder.id === selfMember ? undefined : holder.peer
+    this.fetching.open(
+      {
+        peer,
+        deadlineMs: turn.nowMs + timeoutMs,
+        attempt: (id) => {
+          if (peer === undefined) this.#held.respond(query, (result) => this.fetching.settle(id, result))
+          else sendQuery(this.#node, peer, { id, bucket: toBucket(0), query, timeoutMs })
+        },
+        abort: () =>
+          respond(failure({ code: 'read_timeout', reason: 'the node that holds the export has not responded' })),
+        settle: (result) => respond(toResponse(result))
+      },
+      turn.nowMs
+    )
+  }
+}
+
+function toResponse(result: RequestResult): ExportResponse {
+  if (result.kind === 'failed')
+    return result.code === 'overloaded'
+      ? failure({ code: 'overloaded', reason: result.reason, retryAfterSeconds: 1 })
+      : gone(result.reason)
+  if (result.kind !== 'query' || result.result.kind !== 'held')
+    return failure({ code: 'internal', reason: `a node responded to the read of an export with "${result.kind}"` })
+  const { keys, checksum, cursor } = result.result
+  return { kind: 'page', keys, checksum, cursor }
+}

@@ -1,0 +1,401 @@
+/**
+ * The replica's side of a backup: keeps a partition's state of one moment, and gives it out page by page
+ * (`src/client/backup/DESIGN.md`).
+ */
+import { DecodeError, toBucket } from '../../../base/index.js'
+import type { Bucket, BucketRange } from '../../../base/index.js'
+import { crc32, decodeRecordHeader, decodeValueRecord } from '../../../core/disk-format/index.js'
+import {
+  PartitionCounters,
+  hasExpired,
+  parseRecordKey,
+  VALUE_RECORDS_END,
+  valueRecordRange
+} from '../../../core/kv/index.js'
+import { tagBucket } from '../../../core/placement/index.js'
+import { collectionTypeOf, encodeSavedKeys } from '../../../../protocols/kv/index.js'
+import type { HeldQuery, HoldResult, SavedKey, StoredValue } from '../../../../protocols/kv/index.js'
+import type { Damage, KeyRange } from '../../../ports/index.js'
+import { DiskError } from '../../../ports/index.js'
+import { FETCHED_TOGETHER_MAX, fetchAll, describeFetchFailure } from '../../context/record-repairs.js'
+import type { FetchResult } from '../../context/record-repairs.js'
+import type { ClusterContext } from '../../peers/cluster-context.js'
+import { monitorFreeSpace } from '../../persistence/filling-disk.js'
+import type { BucketRead, BucketResult, FrozenState } from '../../persistence/range-reader.js'
+import { failed } from '../../replicas/proposals/pending-request.js'
+import type { PendingRead, RequestResult } from '../../replicas/proposals/pending-request.js'
+import type { RequestQueue } from '../../replicas/proposals/request-queue.js'
+import { ExportTreeReader, DamagedTreeError } from './export-tree-reader.js'
+import type { RepairedRecords } from './export-tree-reader.js'
+import { spanOf } from '../scans/key-spans.js'
+
+/**
+ * The maximum number of open exports. Each holds the writes that were not flushed at its moment, a few MiB at most. A
+ * backup needs three at a time.
+ */
+const HELD_COUNT_MAX = 16
+/**
+ * An export keeps overwritten data on the disk. So it is released if it is not read for this many ms, or not at all
+ * within `UNREAD_MS_MAX`. The latter happens if a query was sent twice, or its response was lost.
+ */
+export const HELD_IDLE_MS_MAX = 60_000
+const UNREAD_MS_MAX = 15_000
+/**
+ * A page ends once it reaches about this many keys or the byte limit. Larger pages would block the event loop for more
+ * than a few ms.
+ */
+const PAGE_COUNT_MAX = 2000
+const PAGE_BYTES_MAX = 512 * 1024
+/** Each start of a node has its own range of export numbers, so that no old number names a new export. */
+const NUMBERS_PER_GENERATION = 2 ** 32
+const GENERATIONS = 2 ** 20
+/** The bytes of a collection count this many times in a page, because its trees are read without a pause. */
+const PART_WEIGHT = 2
+const CURSOR_HEAD_BYTES = 18
+const NOTHING = new Uint8Array(0)
+const FOREIGN_CURSOR = 'the cursor is not one of this export'
+
+interface OpenExport {
+  readonly state: FrozenState
+  readonly trees: ExportTreeReader
+  readonly buckets: BucketRange
+  /** A copy: the logged time, the generations and the numbers of keys at the export's moment. */
+  readonly counts: PartitionCounters
+  readonly isDiskFilling: () => boolean
+  /**
+   * Called for damage beyond single records. Triggers a resync if the replica still has the damaged state. The next
+   * export then comes from another replica.
+   */
+  readonly onDamage: (reason: string) => void
+  /**
+   * For each bucket that is partly read, the last cursor whose count this node has made itself. A client can send any
+   * bytes as a cursor, so no other count proves damage.
+   */
+  readonly ownCursors: Map<Bucket, Uint8Array>
+  releaseAtMs: number
+}
+
+/** Where a page begins: at the record key `from`, after `passedCount` records of the bucket. */
+interface ExportPosition {
+  readonly bucket: Bucket
+  readonly passedCount: number
+  readonly from: Uint8Array
+  /** Inside that record's collection: the number of the next part, and the rank of its first element. */
+  readonly inside?: { readonly number: number; readonly rank: number }
+}
+
+const gone = (reason: string): RequestResult => failed('misrouted', reason)
+
+function buildPage(keys: readonly SavedKey[], next: ExportPosition | undefined): RequestResult {
+  const bytes = encodeSavedKeys(keys)
+  return {
+    kind: 'query',
+    result: { kind: 'held', keys: bytes, checksum: crc32(bytes), cursor: next && encodeCursor(next) },
+    ageMsMax: 0
+  }
+}
+
+/**
+ * The exports that this node holds for backups. An export stays valid whatever becomes of its replica, until it is
+ * released or the process ends.
+ */
+export class ExportRegistry {
+  readonly #node: ClusterContext
+  readonly #held = new Map<number, OpenExport>()
+  #lastNumber: number
+
+  constructor(node: ClusterContext) {
+    this.#node = node
+    this.#lastNumber = (node.boot.generation % GENERATIONS) * NUMBERS_PER_GENERATION
+  }
+
+  /** Keeps the replica's applied state, from the bucket of `work` on, and settles `work`. @throws {DiskError} */
+  hold(queue: RequestQueue, work: PendingRead): void {
+    const {
+      cluster: { selfMember },
+      ranges,
+      replicas,
+      commit,
+      turn
+    } = this.#node
+    if (selfMember === undefined) return work.settle(failed('misrouted', 'this node is not a member'))
+    if (this.#held.size >= HELD_COUNT_MAX)
+      return work.settle(failed('overloaded', `${HELD_COUNT_MAX} exports are held for backups already`))
+    const {
+      machine,
+      machine: { sliceVersion },
+      replica
+    } = queue
+    const counts = new PartitionCounters(machine.slice)
+    const buckets = { first: work.bucket, last: counts.last }
+    const exportNumber = ++this.#lastNumber
+    const onDamage = (reason: string): void => {
+      if (replicas.queueAt(buckets.first) === queue && replica.serves && machine.sliceVersion === sliceVersion)
+        replica.readFailed(reason)
+    }
+    const state = ranges.freeze(buckets)
+    this.#held.set(exportNumber, {
+      state,
+      trees: new ExportTreeReader(state),
+      buckets,
+      counts,
+      isDiskFilling: monitorFreeSpace(commit),
+      onDamage,
+      ownCursors: new Map(),
+      releaseAtMs: turn.nowMs + UNREAD_MS_MAX
+    })
+    const point = {
+      partition: machine.partition,
+      index: replica.group.appliedIndex,
+      revision: machine.revision,
+      timeMs: queue.timeMs
+    }
+    work.settle({
+      kind: 'query',
+      result: { kind: 'hold', member: selfMember, exportNumber, buckets, ...point, ...contentsOf(counts, buckets) },
+      ageMsMax: 0
+    })
+  }
+
+  /**
+   * Calls `settle` once, now or later. A failure other than `overloaded` means that the export cannot be read any
+   * more.
+   */
+  respond(query: HeldQuery, settle: (result: RequestResult) => void): void {
+    const { exportNumber, cursor, isRelease } = query
+    const { ranges, repairs, turn } = this.#node
+    const held = this.#held.get(exportNumber)
+    const end = (result: RequestResult): void => {
+      this.#release(exportNumber)
+      settle(result)
+    }
+    if (isRelease) return end(buildPage([], undefined))
+    if (held === undefined)
+      return settle(gone(`its node has restarted, or it was released or not read for ${HELD_IDLE_MS_MAX / 1000} s`))
+    if (held.isDiskFilling()) return end(gone('the disk of its node is getting full'))
+    const buckets = {
+      first: toBucket(Math.max(held.buckets.first, query.buckets.first)),
+      last: toBucket(Math.min(held.buckets.last, query.buckets.last))
+    }
+    const place = decodeCursor(cursor, buckets)
+    if (place === undefined) return settle(gone(FOREIGN_CURSOR))
+    held.releaseAtMs = turn.nowMs + HELD_IDLE_MS_MAX
+    const reads = readsFrom(held.counts, { ...query, buckets }, place)
+    if (reads.length === 0) return settle(buildPage([], undefined))
+    ranges.read(
+      () => (this.#held.has(exportNumber) ? reads : []),
+      (outcome) => {
+        if (!this.#held.has(exportNumber)) return settle(gone('it was released'))
+        if (outcome.kind === 'failed') {
+          if (outcome.isDamage) held.onDamage(outcome.reason)
+          return end(gone(outcome.reason))
+        }
+        const damages = outcome.results
+          .flatMap(({ records }) => records.flatMap(({ damage }) => damage ?? []))
+          .slice(0, FETCHED_TOGETHER_MAX)
+        const repaired: RepairedRecords = new Map()
+        const respond = (fetched: FetchResult[]): void => {
+          if (!this.#held.has(exportNumber)) return settle(gone('it was released'))
+          let page: RequestResult
+          try {
+            page = collect(held, { ...query, buckets }, place, reads, outcome.results, [...fetched], repaired)
+          } catch (error) {
+            if (error instanceof DamagedTreeError)
+              return repairs.fetch(error.damage, 'backup', (found) => {
+                repaired.set(error.text, found)
+                if (found.kind === 'record' || found.kind === 'lost') respond(fetched)
+                else settle(gone(describeFetchFailure(found)))
+              })
+            if (!(error instanceof DiskError || error instanceof DecodeError)) throw error
+            if (error instanceof DecodeError || error.code !== 'closed') held.onDamage(error.message)
+            return end(gone(error.message))
+          }
+          settle(page)
+        }
+        if (damages.length === 0) respond([])
+        else fetchAll(repairs, damages, 'backup', respond)
+      },
+      held.state
+    )
+  }
+
+  #release(exportNumber: number): void {
+    this.#held.get(exportNumber)?.state.readView.close()
+    this.#held.delete(exportNumber)
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#held.size === 0
+      ? Infinity
+      : Math.min(...[...this.#held.values()].map(({ releaseAtMs }) => releaseAtMs))
+  }
+
+  tick(nowMs: number): void {
+    if (this.#held.size > 0)
+      for (const [exportNumber, { releaseAtMs }] of this.#held) if (nowMs >= releaseAtMs) this.#release(exportNumber)
+  }
+}
+
+function contentsOf(counts: PartitionCounters, buckets: BucketRange): Pick<HoldResult, 'keyCount' | 'databases'> {
+  const others = counts.entries.databases.filter(({ bucket, database }) => database > 0 && bucket >= buckets.first)
+  const used = [{ database: 0, ...counts.amountOf(0, buckets) }, ...others].filter(({ keyCount }) => keyCount > 0)
+  return {
+    keyCount: used.reduce((sum, { keyCount }) => sum + keyCount, 0),
+    databases: used.map(({ database }) => database).sort((a, b) => a - b)
+  }
+}
+
+function encodeCursor({ bucket, passedCount, from, inside }: ExportPosition): Uint8Array {
+  const cursor = Buffer.allocUnsafe(CURSOR_HEAD_BYTES + from.length)
+  cursor.writeUIntBE(passedCount, cursor.writeUInt16BE(bucket), 6)
+  cursor.writeUIntBE(inside?.rank ?? 0, cursor.writeUInt32BE(inside?.number ?? 0, 8), 6)
+  cursor.set(from, CURSOR_HEAD_BYTES)
+  return cursor
+}
+
+function decodeCursor(cursor: Uint8Array, { first, last }: BucketRange): ExportPosition | undefined {
+  if (cursor.length === 0) return { bucket: first, passedCount: 0, from: NOTHING }
+  const bytes = Buffer.from(cursor)
+  const bucket = bytes.length < CURSOR_HEAD_BYTES ? -1 : bytes.readUInt16BE()
+  if (bucket < first || bucket > last) return undefined
+  const place = {
+    bucket: toBucket(bucket),
+    passedCount: bytes.readUIntBE(2, 6),
+    from: bytes.subarray(CURSOR_HEAD_BYTES)
+  }
+  const inside = { number: bytes.readUInt32BE(8), rank: bytes.readUIntBE(12, 6) }
+  return inside.number === 0 ? place : { ...place, inside }
+}
+
+const isUnfiltered = ({ database, prefix }: HeldQuery): boolean => database === undefined && prefix.length === 0
+
+/** For each bucket, the ranges of its records that have the selected keys, in their order. */
+function selectedRanges(counts: PartitionCounters, query: HeldQuery): (bucket: Bucket) => readonly KeyRange[] {
+  if (isUnfiltered(query)) return () => [{ from: NOTHING, to: VALUE_RECORDS_END }]
+  const { database: wanted, prefix } = query
+  const [span, tagged] = [spanOf({ prefix }), tagBucket(prefix)]
+  const others = counts.entries.databases.filter(({ database, keyCount }) => database > 0 && keyCount > 0)
+  return (bucket) =>
+    [
+      ...((tagged ?? bucket) === bucket ? [0] : []),
+      ...others.filter((each) => each.bucket === bucket).map(({ database }) => database)
+    ]
+      .filter((database) => (wanted ?? database) === database)
+      .map((database) => valueRecordRange(database, counts.generation(bucket, database), span))
+}
+
+/** The reads of the next buckets that have keys, as many as are expected to fill a page. */
+function readsFrom(counts: PartitionCounters, query: HeldQuery, place: ExportPosition): BucketRead[] {
+  const rangesIn = selectedRanges(counts, query)
+  const reads: BucketRead[] = []
+  let remainingCount = Math.min(PAGE_COUNT_MAX, (PAGE_BYTES_MAX * counts.keyCount) / Math.max(1, counts.sizeBytes))
+  for (let at: number = place.bucket; at <= query.buckets.last && (remainingCount > 0 || reads.length === 0); at++) {
+    const bucket = toBucket(at)
+    if (counts.keyCountIn(bucket) === 0) continue
+    const { from, passedCount } = bucket === place.bucket ? place : { from: NOTHING, passedCount: 0 }
+    const ranges = rangesIn(bucket).filter(({ to }) => Buffer.compare(from, to) < 0)
+    for (const range of ranges)
+      reads.push({
+        bucket,
+        from: Buffer.compare(from, range.from) > 0 ? from : range.from,
+        to: range.to,
+        reverse: false,
+        countMax: PAGE_COUNT_MAX,
+        bytesMax: PAGE_BYTES_MAX,
+        givesDamage: true
+      })
+    if (ranges.length > 0) remainingCount -= counts.keyCountIn(bucket) - passedCount
+  }
+  // A large collection fills many pages, and each would read the keys after it needlessly.
+  return place.inside === undefined ? reads : reads.map((read) => ({ ...read, countMax: 1 }))
+}
+
+/**
+ * Makes a page of the keys that were visible at the export's moment. A bucket that is read completely must have as many
+ * records as were counted, or some are lost.
+ * @param fetched for the first damaged records, in their order. The page ends before the next one
+ * @throws as `ExportTreeReader.part` does
+ */
+function collect(
+  { counts, trees, onDamage, ownCursors }: OpenExport,
+  query: HeldQuery,
+  place: ExportPosition,
+  reads: readonly BucketRead[],
+  results: readonly BucketResult[],
+  fetched: FetchResult[],
+  repaired: RepairedRecords
+): RequestResult {
+  const keys: SavedKey[] = []
+  let sizeBytes = 0
+  let next: ExportPosition | undefined
+  const isOwnPlace =
+    (place.passedCount === 0 && place.from.length === 0) ||
+    Buffer.compare(ownCursors.get(place.bucket) ?? NOTHING, query.cursor) === 0
+  const isOwnCount = (bucket: Bucket): boolean => isUnfiltered(query) && (isOwnPlace || bucket !== place.bucket)
+  const endInside = (end: ExportPosition): RequestResult => {
+    if (isOwnCount(end.bucket)) ownCursors.set(end.bucket, encodeCursor(end))
+    return buildPage(keys, end)
+  }
+  for (const [at, { records, rest }] of results.entries()) {
+    const { bucket } = reads[at] as BucketRead
+    let passedCount = bucket === place.bucket ? place.passedCount : 0
+    for (const { key: record, stored: read, damage } of records) {
+      if (sizeBytes >= PAGE_BYTES_MAX || (damage !== undefined && fetched.length === 0))
+        return endInside({ bucket, passedCount, from: record })
+      passedCount++
+      const stored = damage === undefined ? read : toReplacement(damage, fetched.shift() as FetchResult)
+      if (typeof stored === 'string') return gone(stored)
+      const parsed = parseRecordKey(record)
+      if (
+        parsed.kind !== 'value' ||
+        parsed.generation !== counts.generation(bucket, parsed.database) ||
+        hasExpired(stored, counts.timeMs)
+      )
+        continue
+      const { database, key } = parsed
+      const { value, expiresAtMs } = stored
+      const type = collectionTypeOf(stored.typeTag)
+      if (type === undefined || value === undefined) {
+        keys.push({ bucket, database, key, value, expiresAtMs: value && expiresAtMs })
+        sizeBytes += record.length + (value?.length ?? 0)
+        continue
+      }
+      const isResumed = bucket === place.bucket && Buffer.compare(record, place.from) === 0
+      for (let { number, rank } = (isResumed ? place.inside : undefined) ?? { number: 0, rank: 0 }; ; number++) {
+        if (sizeBytes >= PAGE_BYTES_MAX)
+          return endInside({ bucket, passedCount: passedCount - 1, from: record, inside: { number, rank } })
+        const found = trees.part({ bucket, database, type, root: value }, rank, repaired)
+        const part = { type, number, isLast: found?.nextRank === undefined }
+        keys.push({ bucket, database, key, value: found?.value, expiresAtMs: found && expiresAtMs, part })
+        sizeBytes += record.length + PART_WEIGHT * (found?.value.length ?? 0)
+        if (found?.nextRank === undefined) break
+        rank = found.nextRank
+      }
+    }
+    if (rest !== undefined) return endInside({ bucket, passedCount, from: rest.from })
+    if (isUnfiltered(query) && passedCount !== counts.keyCountIn(bucket)) {
+      if (!isOwnCount(bucket)) return gone(FOREIGN_CURSOR)
+      const reason = `the disk of its node has ${passedCount} of the ${counts.keyCountIn(bucket)} keys of bucket ${bucket}`
+      onDamage(reason)
+      return gone(reason)
+    }
+    if (isOwnCount(bucket)) ownCursors.delete(bucket)
+    const following = reads[at + 1]
+    if (following?.bucket === bucket) next = { bucket, passedCount, from: following.from }
+    else if (bucket < query.buckets.last) next = { bucket: toBucket(bucket + 1), passedCount: 0, from: NOTHING }
+    else next = undefined
+    if (sizeBytes >= PAGE_BYTES_MAX || keys.length >= PAGE_COUNT_MAX) break
+  }
+  return buildPage(keys, next)
+}
+
+/**
+ * The replacement for a damaged record, without a value if the value is lost. A string says why the export has to end.
+ */
+function toReplacement(
+  { key }: Damage,
+  fetched: FetchResult
+): (Omit<StoredValue, 'value'> & { readonly value?: Uint8Array }) | string {
+  if (fetched.kind === 'record') return decodeValueRecord(key, fetched.record)
+  return fetched.kind === 'lost' ? decodeRecordHeader(key, fetched.hole) : describeFetchFailure(fetched)
+}

@@ -1,0 +1,80 @@
+import { DecodeError } from '../../../base/index.js'
+import type { Bucket } from '../../../base/index.js'
+import { decodeValueRecord } from '../../../core/disk-format/index.js'
+import { recordText, treeRecordKey } from '../../../core/kv/index.js'
+import { readPart } from '../../../core/programs/index.js'
+import type { CollectionType, StoredValue } from '../../../../protocols/kv/index.js'
+import { DamageError } from '../../../ports/index.js'
+import type { Damage } from '../../../ports/index.js'
+import type { FetchResult } from '../../context/record-repairs.js'
+import type { FrozenState } from '../../persistence/range-reader.js'
+
+/** Replacements from other replicas for damaged records, by `recordText`. */
+export type RepairedRecords = Map<string, FetchResult>
+
+/** A record of a tree is damaged, and has to be fetched. */
+export class DamagedTreeError extends Error {
+  override readonly name = 'DamagedTreeError'
+  readonly text: string
+  readonly damage: Damage
+
+  constructor(text: string, damage: Damage) {
+    super(damage.reason)
+    this.text = text
+    this.damage = damage
+  }
+}
+
+interface Stored {
+  readonly bucket: Bucket
+  readonly database: number
+  readonly type: CollectionType
+  readonly root: Uint8Array
+}
+
+/** Reads the collections of an export. */
+export class ExportTreeReader {
+  readonly #state: FrozenState
+  #unflushed: ReadonlyMap<string, StoredValue | undefined> | undefined
+
+  constructor(state: FrozenState) {
+    this.#state = state
+  }
+
+  /**
+   * See `readPart`. Undefined if no replica has a good copy of one of the part's records.
+   * @throws {DamagedTreeError | DiskError | DecodeError}
+   */
+  part(
+    { bucket, database, type, root }: Stored,
+    rank: number,
+    repaired: RepairedRecords
+  ): ReturnType<typeof readPart> | undefined {
+    try {
+      return readPart(type, root, (id) => this.#read(bucket, treeRecordKey(database, id), repaired), rank)
+    } catch (error) {
+      if (error instanceof DamagedTreeError && repaired.has(error.text)) return undefined
+      throw error
+    }
+  }
+
+  #read(bucket: Bucket, record: Uint8Array, repaired: RepairedRecords): Uint8Array | undefined {
+    const { writeBuffer, sides, readView } = this.#state
+    const text = recordText(bucket, record)
+    this.#unflushed ??= new Map(Array.from(writeBuffer.unflushed, (write) => [write.text, write.value]))
+    if (this.#unflushed.has(text)) return this.#unflushed.get(text)?.value
+    const key = sides.dataKey(bucket, record)
+    const fetched = repaired.get(text)
+    if (fetched?.kind === 'record') return decodeValueRecord(key, fetched.record).value
+    let bytes: Uint8Array | undefined
+    try {
+      bytes = readView.get(key)
+      return bytes && decodeValueRecord(key, bytes).value
+    } catch (error) {
+      if (error instanceof DamageError) throw new DamagedTreeError(text, error.damage)
+      if (error instanceof DecodeError)
+        throw new DamagedTreeError(text, { key, reason: error.message, ...(bytes && { bytes }) })
+      throw error
+    }
+  }
+}

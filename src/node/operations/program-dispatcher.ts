@@ -1,0 +1,197 @@
+import type { Bucket, KvErrorDetail, PartitionId } from '../../base/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import { bytesOf, hasWrites, LOGGED_READ_BYTES_MAX } from '../../core/programs/index.js'
+import {
+  CLUSTER_VERSION_BATCHES,
+  decodeProgramOutput,
+  PROGRAM_SIZE_BYTES_MAX,
+  programBytes,
+  STEP_SIZE_BYTES_MAX,
+  stepBytes
+} from '../../../protocols/kv/index.js'
+import type { Program, ProgramStep, StoreResult } from '../../../protocols/kv/index.js'
+import { validateDatabase } from '../../ports/index.js'
+import type { ProgramResponse, ProgramRequest, StoreOptions } from '../../ports/index.js'
+import type { CommandResponse } from '../requests/client-request.js'
+import { failure, checkMapKnown } from './bucket-requests.js'
+import type { StoreContext } from './bucket-requests.js'
+import { isBatchable, CommandBatcher } from './command-batcher.js'
+import { failureOf } from './transact.js'
+
+/** A partition is told that it may drop outputs once it keeps this many bytes of them for this node. */
+const UNCONFIRMED_BYTES_MAX = 128 * 1024
+/** The memory overhead of a retained output, in bytes. */
+const OUTPUT_OVERHEAD_BYTES = 32
+/** The timeout of an `ownProgram`, in ms. */
+export const OWN_TIMEOUT_MS = 5000
+
+interface KeptOutput {
+  readonly sequence: number
+  readonly bytes: number
+}
+
+/** The bucket of a step's keys. A step without keys can run anywhere. */
+export const stepBucket = (database: number, step: ProgramStep | undefined): Bucket =>
+  bucketOf(bytesOf(step?.tag ?? ''), database)
+
+/** A program without steps, for the node's own purposes. */
+export const ownProgram = (bucket: Bucket, database: number): Program => ({
+  bucket,
+  database,
+  protocol: 2,
+  steps: [],
+  scripts: []
+})
+
+/** Executes `StoreApi.run`: sends a program to its partition, as a read or as a write. */
+export class ProgramDispatcher {
+  readonly batcher: CommandBatcher
+  readonly #node: StoreContext
+  /** For each partition, the programs whose outputs have arrived since this node last acknowledged outputs. */
+  readonly #unconfirmed = new Map<PartitionId, { readonly outputs: KeptOutput[]; bytes: number }>()
+
+  constructor(node: StoreContext) {
+    this.#node = node
+    this.batcher = new CommandBatcher(node, (bucket) => this.#createDecoder(bucket))
+  }
+
+  /** @param ticket see `Program.ticket` */
+  run(
+    request: ProgramRequest,
+    options: StoreOptions,
+    callback: (response: ProgramResponse) => void,
+    ticket?: number
+  ): void {
+    const { database, protocol, steps, scripts = [], permissions, replyBytesMax } = request
+    const error = validateDatabase(database) ?? checkMapKnown(this.#node.cluster)
+    if (error !== undefined) return callback(failure(error))
+    const full: Program = {
+      bucket: stepBucket(database, steps[0]),
+      database,
+      protocol,
+      steps,
+      scripts,
+      permissions,
+      replyBytesMax,
+      ticket
+    }
+    const isWrite = hasWrites(steps)
+    if (isWrite && this.#node.cluster.clusterVersion >= CLUSTER_VERSION_BATCHES && isBatchable(full))
+      return this.batcher.add(full, options, callback)
+    const excess = validateSize(full)
+    if (excess !== undefined) return callback(failure(excess))
+    if (isWrite || request.isOrdered !== true) return this.#sendWithoutScripts(full, isWrite, options, callback)
+    // The read is ordered through the log. If its reply is too long to be logged, the read is executed right
+    // afterwards.
+    this.#sendWithoutScripts({ ...full, replyBytesMax: LOGGED_READ_BYTES_MAX }, true, options, (first) => {
+      if (first.kind === 'ran' && first.stop?.kind === 'full' && first.replies.length === 0)
+        this.#sendWithoutScripts(full, false, options, callback)
+      else callback(first)
+    })
+  }
+
+  /**
+   * Sends a program without its script sources, which are long and usually cached at the master. They are sent only if
+   * the master requests them.
+   */
+  #sendWithoutScripts(
+    full: Program,
+    isLogged: boolean,
+    options: StoreOptions,
+    callback: (response: ProgramResponse) => void
+  ): void {
+    const { scripts } = full
+    const short =
+      scripts.length === 0 ? full : { ...full, scripts: scripts.map(({ sum }) => ({ sum, text: undefined })) }
+    this.#send(short, isLogged, options, (first) => {
+      if (first.kind === 'ran' && first.stop?.kind === 'scripts') this.#send(full, isLogged, options, callback)
+      else callback(first)
+    })
+  }
+
+  #send(
+    program: Program,
+    isLogged: boolean,
+    options: StoreOptions,
+    callback: (response: ProgramResponse) => void
+  ): void {
+    const { gateway, turn } = this.#node
+    const { bucket } = program
+    if (!isLogged) {
+      gateway.query(
+        bucket,
+        { kind: 'program', program },
+        options,
+        (found) => callback(found.kind === 'failed' ? found : toResponse(found.result.result)),
+        turn.nowMs
+      )
+      return
+    }
+    const decode = this.#createDecoder(bucket)
+    gateway.command(bucket, { op: 'program', program }, options, (done) => callback(decode(done)), turn.nowMs)
+  }
+
+  /** The decoder for the response to the gateway's next write. */
+  #createDecoder(bucket: Bucket): (response: CommandResponse) => ProgramResponse {
+    const { nextSequence: sequence, floor } = this.#node.gateway
+    return (done) => {
+      if (done.kind === 'command' && done.result.kind === 'program')
+        this.#recordOutput(
+          bucket,
+          { sequence, bytes: OUTPUT_OVERHEAD_BYTES + (done.result.output?.length ?? 0) },
+          floor
+        )
+      return done.kind === 'failed' ? done : toResponse(done.result)
+    }
+  }
+
+  /**
+   * A session drops outputs when this node's floor passes them. But one write that waits for another partition holds
+   * that floor, and the last outputs would stay until the next write.
+   * @param loggedFloor the program was logged with at least this floor
+   */
+  #recordOutput(bucket: Bucket, output: KeptOutput, loggedFloor: number): void {
+    const { cluster, gateway, turn } = this.#node
+    if (cluster.map === undefined) return
+    const { id } = partitionAt(cluster.map, bucket)
+    let kept = this.#unconfirmed.get(id)
+    if (kept === undefined) {
+      if (this.#unconfirmed.size >= 2 * cluster.map.partitions.length) this.#unconfirmed.clear() // drop merged partitions
+      this.#unconfirmed.set(id, (kept = { outputs: [], bytes: 0 }))
+    }
+    while ((kept.outputs[0]?.sequence ?? Infinity) < loggedFloor)
+      kept.bytes -= (kept.outputs.shift() as KeptOutput).bytes
+    kept.outputs.push(output)
+    kept.bytes += output.bytes
+    if (kept.bytes < UNCONFIRMED_BYTES_MAX) return
+    this.#unconfirmed.delete(id)
+    const received = kept.outputs.map(({ sequence }) => sequence).filter((each) => each >= gateway.floor)
+    const program = { ...ownProgram(bucket, 0), received }
+    gateway.command(bucket, { op: 'program', program }, { timeoutMs: OWN_TIMEOUT_MS }, () => {}, turn.nowMs)
+  }
+}
+
+function validateSize(program: Program): KvErrorDetail | undefined {
+  const tooLarge = (count: number, countMax: number): KvErrorDetail | undefined =>
+    count > countMax ? { code: 'batch_too_large', what: 'bytes', count, countMax } : undefined
+  let error = tooLarge(programBytes(program), PROGRAM_SIZE_BYTES_MAX)
+  for (const step of program.steps) error ??= tooLarge(stepBytes(step), STEP_SIZE_BYTES_MAX)
+  return error
+}
+
+function toResponse(result: StoreResult): ProgramResponse {
+  if (result.kind !== 'program') return failureOf(result)
+  if (result.output === undefined)
+    return failure({ code: 'write_unknown', reason: 'it has run, but its reply is no longer kept' })
+  const { replies, messages, stop, revisionOffsets } = decodeProgramOutput(result.output)
+  return {
+    kind: 'ran',
+    revision: result.revision,
+    hasOffers: result.hasOffers,
+    replies,
+    messages,
+    stop,
+    revisionOffsets
+  }
+}

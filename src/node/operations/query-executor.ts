@@ -1,0 +1,92 @@
+import { toBucket } from '../../base/index.js'
+import { valueBytesOf } from '../../core/kv/index.js'
+import type { Host } from '../../core/programs/index.js'
+import type { CountQuery, Query, Transaction } from '../../../protocols/kv/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import { failed } from '../replicas/proposals/pending-request.js'
+import type { PendingRead, ReadMoment } from '../replicas/proposals/pending-request.js'
+import type { RequestQueue } from '../replicas/proposals/request-queue.js'
+import type { ExportRegistry } from './exports/export-registry.js'
+import type { ListingCache } from './scans/listing-cache.js'
+import { endWait, readProgram } from './program-reads.js'
+import { ReplicaScanServer } from './scans/replica-scan-server.js'
+
+/**
+ * Serves queries at a replica that has the query's bucket, and whose state is as new as the query's consistency needs.
+ */
+export class QueryExecutor {
+  readonly scans: ReplicaScanServer
+  readonly #held: ExportRegistry
+  readonly #host: Host
+
+  constructor(node: ClusterContext, listings: ListingCache, held: ExportRegistry, host: Host) {
+    this.#host = host
+    this.#held = held
+    this.scans = new ReplicaScanServer(node, listings)
+  }
+
+  /**
+   * Executes a query. Must settle `work`, now or later.
+   * @throws {DiskError | DecodeError} if the state cannot be read; the caller then settles `work`
+   */
+  respond(queue: RequestQueue, work: PendingRead, query: Query, moment: ReadMoment): void {
+    switch (query.kind) {
+      case 'head':
+        work.settle({
+          kind: 'query',
+          result: { kind: 'head', range: queue.machine.slice.range, revision: queue.machine.revision },
+          ageMsMax: moment.ageMsMax
+        })
+        return
+      case 'transaction':
+        this.#read(queue, work, query.transaction, moment)
+        return
+      case 'program':
+        readProgram(queue, work, query.program, this.#host, moment)
+        return
+      case 'wait':
+        endWait(queue, work, query)
+        return
+      case 'scan':
+        this.scans.respond({ queue, work, query, moment })
+        return
+      case 'count':
+        this.#count(queue, work, query, moment)
+        return
+      case 'hold':
+        this.#held.hold(queue, work)
+        return
+      case 'held':
+      case 'place':
+        work.settle(failed('misrouted', 'a replica keeps no cursors'))
+    }
+  }
+
+  #count(
+    { machine: { counts } }: RequestQueue,
+    work: PendingRead,
+    { database, buckets }: CountQuery,
+    { ageMsMax }: ReadMoment
+  ): void {
+    work.settle({
+      kind: 'query',
+      result: {
+        kind: 'count',
+        last: toBucket(Math.min(buckets.last, counts.last)),
+        ...counts.liveAmountOf(database, buckets)
+      },
+      ageMsMax
+    })
+  }
+
+  #read(queue: RequestQueue, work: PendingRead, transaction: Transaction, { isLocal, ageMsMax }: ReadMoment): void {
+    const { result, keys } = queue.machine.evaluate(transaction, work.bucket, isLocal ? queue.timeMs : undefined)
+    let readBytes = 0
+    for (const { stored } of keys) {
+      if (!isLocal && queue.waitsForTime(work, stored?.expiresAtMs)) return
+      readBytes += valueBytesOf(stored)
+    }
+    queue.countRead(readBytes)
+    work.settle({ kind: 'query', result: { kind: 'transaction', result }, ageMsMax })
+  }
+}

@@ -1,0 +1,127 @@
+import type { KvErrorDetail } from '../../base/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import type { FoundKey } from '../../../protocols/kv/index.js'
+import { validateDatabase, readableKey, SCAN_LIMIT_MAX } from '../../ports/index.js'
+import type { ScanResponse, ScanRequest, StoreOptions } from '../../ports/index.js'
+import { validateBound, bucketsOf, Deadline, failure, checkMapKnown } from './bucket-requests.js'
+import type { StoreContext } from './bucket-requests.js'
+import { isEmptySpan, sharedPrefixOf, spanOf } from './scans/key-spans.js'
+import { parseNumericCursor } from './scans/scan-cursor-table.js'
+import { decodeCursor, encodeCursor, NO_CURSOR, OTHER_SCAN } from './scans/scan-cursor.js'
+import type { ScanPosition } from './scans/scan-cursor.js'
+import { ScanPageCollector } from './scan-page.js'
+import type { Page, PageRequest } from './scan-page.js'
+
+/** An error message shows this many characters of a cursor. */
+const SHOWN_LENGTH_MAX = 80
+
+/** Executes `StoreApi.scan` (`DESIGN.md`, "Scans"). */
+export class ScanExecutor {
+  readonly #node: StoreContext
+
+  constructor(node: StoreContext) {
+    this.#node = node
+  }
+
+  scan(request: ScanRequest, options: StoreOptions, callback: (response: ScanResponse) => void): void {
+    const { cluster, scanCursors } = this.#node
+    const { clusterId } = cluster
+    const error = validateRequest(request) ?? checkMapKnown(cluster)
+    if (error !== undefined || clusterId === undefined) {
+      callback(failure(error ?? { code: 'not_ready', reason: 'it has not found its cluster yet' }))
+      return
+    }
+    const first = firstPageOf(request)
+    const { subject, buckets } = first
+    const { cursor, hasNumericCursor = false } = request
+    const deadline = new Deadline(this.#node, options)
+    const cursorOf = (next: ScanPosition): string =>
+      hasNumericCursor
+        ? scanCursors.createCursor(subject, next, options.requester?.client)
+        : encodeCursor(clusterId, subject, next)
+    const continueAt = (place: ScanPosition): void => {
+      this.page({ ...first, place }, deadline, (page) => {
+        if (page.kind === 'failed') return callback(page)
+        // A page ends before a lost value. The next page fails with an error that says how to resume after that value.
+        const lostAt = request.withValues ? page.keys.findIndex(({ value, type }) => (value ?? type) === undefined) : -1
+        if (lostAt < 0)
+          return callback({
+            kind: 'page',
+            keys: page.keys,
+            cursor: page.next && cursorOf(page.next),
+            ...(hasNumericCursor && { bounds: [place.after, page.next?.after] })
+          })
+        const { key } = page.keys[Math.max(0, lostAt - 1)] as FoundKey
+        const next = cursorOf({ bucket: bucketOf(key, request.database), after: key })
+        if (lostAt > 0) callback({ kind: 'page', keys: page.keys.slice(0, lostAt), cursor: next })
+        else callback(failure({ code: 'value_lost', key: readableKey(key), cursor: next }))
+      })
+    }
+    if (cursor === undefined || (hasNumericCursor && cursor === '0')) {
+      continueAt(first.place)
+      return
+    }
+    const named = hasNumericCursor
+      ? (parseNumericCursor(cursor) ?? NO_CURSOR)
+      : decodeCursor(clusterId, subject, cursor)
+    if (typeof named === 'string') callback(failure(cursorError(cursor, named)))
+    else if (named.bucket < buckets.first || named.bucket > buckets.last)
+      callback(failure(cursorError(cursor, OTHER_SCAN)))
+    else if ('after' in named) continueAt(named)
+    else
+      scanCursors.find(subject, named, options.timeoutMs, (after) => {
+        continueAt({ bucket: named.bucket, after })
+      })
+  }
+
+  /** Gathers a page for a request that has been checked. `done` may be called before this returns. */
+  page(request: PageRequest, deadline: Deadline, done: (page: Page) => void): void {
+    if (isEmptySpan(request.subject.span)) {
+      done({ kind: 'page', keys: [], next: undefined })
+      return
+    }
+    this.#node.listings.run<Page>(deadline, { buckets: request.buckets, keyCount: request.limit }, done, (gathered) => {
+      new ScanPageCollector(this.#node, request, deadline, gathered).begin()
+    })
+  }
+}
+
+/** The first page of a scan. The request's cursor is not examined. */
+export function firstPageOf(request: ScanRequest): PageRequest {
+  const { database, reverse, order, withValues, limit } = request
+  const span = spanOf(request)
+  const buckets = bucketsOf(database, sharedPrefixOf(span))
+  return {
+    subject: { database, span, reverse, order },
+    buckets,
+    place: { bucket: buckets.first, after: undefined },
+    withValues,
+    limit
+  }
+}
+
+function validateRequest({
+  database,
+  prefix,
+  lower,
+  upper,
+  limit,
+  order,
+  hasNumericCursor
+}: ScanRequest): KvErrorDetail | undefined {
+  if (hasNumericCursor === true && order !== 'any')
+    return { code: 'bad_request', field: 'order', reason: `a numeric cursor needs the order "any", not "${order}"` }
+  if (!Number.isInteger(limit) || limit < 1 || limit > SCAN_LIMIT_MAX)
+    return { code: 'bad_request', field: 'limit', reason: `${limit} is not an integer from 1 to ${SCAN_LIMIT_MAX}` }
+  return (
+    validateDatabase(database) ??
+    validateBound('prefix', prefix) ??
+    validateBound('from', lower?.key) ??
+    validateBound('to', upper?.key)
+  )
+}
+
+function cursorError(cursor: string, reason: string): KvErrorDetail {
+  const shown = cursor.length > SHOWN_LENGTH_MAX ? `${cursor.slice(0, SHOWN_LENGTH_MAX)}…` : cursor
+  return { code: 'bad_request', field: 'cursor', reason: `${JSON.stringify(shown)} ${reason}` }
+}

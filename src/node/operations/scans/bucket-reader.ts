@@ -1,0 +1,261 @@
+import { BUCKET_COUNT, keyText } from '../../../base/index.js'
+import type { Bucket } from '../../../base/index.js'
+import { hasExpired, parseRecordKey, valueRecordRange } from '../../../core/kv/index.js'
+import { foundBytes } from '../../../../protocols/kv/index.js'
+import type { FoundKey, KeySpan, ScanQuery } from '../../../../protocols/kv/index.js'
+import type { BucketRead, BucketResult } from '../../persistence/range-reader.js'
+import type { RequestQueue } from '../../replicas/proposals/request-queue.js'
+import { containsSpan, endOf, spanAfter, spanOf, startOf, withStart } from './key-spans.js'
+import type { ListingCache } from './listing-cache.js'
+import { countOfFullPage } from './page-merge.js'
+import type { PageLimits, PagePart, RunRead } from './page-merge.js'
+import { toFoundKey, CACHED_RANGE_BYTES } from './cached-range.js'
+import type { CachedKeys, CachedRange, CacheScope } from './cached-range.js'
+
+/** Each read of a bucket in a scan requests this many times the keys of the one before, as far as memory allows. */
+const GROWTH_FACTOR = 3
+/**
+ * A bucket with expired keys is read further ahead: by this many records per expired key, and at most
+ * `EXPIRED_AHEAD_MAX` per round.
+ */
+const EXPIRED_FACTOR = 3
+const EXPIRED_AHEAD_MAX = 10_000
+/** This many pages of a repeated listing stay in memory. Of any other scan, only the first does. */
+const REPEATED_PAGES_MAX = 8
+
+/** One read of a round, as it was planned at the round's moment. */
+export interface PlannedRead {
+  readonly request: RunRead<Bucket>
+  /** The disk read. Undefined if the cache has the complete result. */
+  readonly disk: BucketRead | undefined
+  readonly known: CachedKeys
+  /**
+   * The cached range that the read will fill, the preceding range, and the keys carried over from the preceding range.
+   */
+  readonly next?: {
+    readonly cachedRange: CachedRange
+    readonly before: CachedRange | undefined
+    readonly keys: FoundKey[]
+  }
+}
+
+const NOTHING_KNOWN: CachedKeys = { keys: [], end: 'cached-range' }
+const ALL_KEYS = spanOf({})
+const NO_KEYS: PagePart = { keys: [], after: undefined }
+
+/** Executes one query's bucket reads: from cached ranges first, and from the disk beyond their ends. */
+export class BucketReader {
+  readonly #cache: ListingCache
+  readonly #queue: RequestQueue
+  readonly #query: ScanQuery
+  /** The unread part of the query's span. */
+  readonly #span: KeySpan
+  readonly #isOneBucket: boolean
+  /** A walk in the order `any` finishes bucket after bucket, and has nothing to read ahead. */
+  readonly #usesCache: boolean
+  /**
+   * Whether this is a first page over many buckets that was not requested recently. It may be the only page, so only
+   * reads that reach the end of the span are cached: they may have skipped many deleted keys.
+   */
+  readonly #isFirstTime: boolean
+  readonly #values: CacheScope['values']
+  readonly #expiredCounts = new Map<Bucket, number>()
+  /** The buckets that were read from the disk. */
+  readonly #read = new Set<Bucket>()
+  /** The limits of the query's first read: a bucket's share of the page. */
+  #share: PageLimits | undefined
+
+  constructor(cache: ListingCache, queue: RequestQueue, query: ScanQuery) {
+    this.#cache = cache
+    this.#queue = queue
+    this.#query = query
+    this.#span = spanAfter(query.span, query.after, query.reverse)
+    this.#isOneBucket = query.buckets.first === query.buckets.last
+    const isMerge = query.order === 'bytes' && !this.#isOneBucket
+    this.#usesCache = cache.isEnabled && (isMerge || this.#isOneBucket)
+    this.#isFirstTime =
+      this.#usesCache &&
+      isMerge &&
+      query.after === undefined &&
+      !cache.isRepeated(`${query.buckets.first} ${keyText(startOf(query.span, query.reverse) ?? ALL_KEYS.from)}`)
+    this.#values = !query.withValues ? 'none' : isMerge ? 'small' : 'all'
+  }
+
+  get hasMetExpired(): boolean {
+    return this.#expiredCounts.size > 0
+  }
+
+  /**
+   * Caches that a bucket is empty. Listing its future keys then needs no disk read, which would have to skip all its
+   * tombstones.
+   */
+  noteEmpty(bucket: Bucket): void {
+    if (!this.#usesCache || this.#aheadBytes < CACHED_RANGE_BYTES) return
+    const subject = this.#cacheScopeOf(bucket)
+    const known = this.#cache.find(subject, this.#span, 'last')
+    if (known === undefined || !containsSpan(known.span, this.#span))
+      this.#cache.fill(this.#cache.begin(subject, ALL_KEYS, this.#aheadBytes), NO_KEYS)
+  }
+
+  /**
+   * Returns the result from the cache, if possible. In a multi-bucket scan it may have fewer keys than requested,
+   * because the merge may need no more. A single-bucket page is from one point in time.
+   */
+  fromMemory(request: RunRead<Bucket>, timeMs: number): PagePart | undefined {
+    this.#share ??= request
+    const { known } = this.#lookUp(request, this.#isOneBucket ? 'farthest' : 'last')
+    if (known.end === 'cached-range' && (this.#isOneBucket || known.keys.length === 0)) return undefined
+    return this.#withoutExpired(request, partOf(known), timeMs)
+  }
+
+  /**
+   * Plans a read. Must be called on the same state that the disk read will see. @param readCount the number of reads in
+   * the round
+   */
+  plan(request: RunRead<Bucket>, readCount: number): PlannedRead {
+    const { database, reverse, after } = this.#query
+    const subject = this.#cacheScopeOf(request.run.source)
+    const { bucket } = subject
+    const { cachedRange: before, known } = this.#lookUp(request, 'farthest')
+    if (known.end !== 'cached-range') return { request, disk: undefined, known }
+    const limits = this.#limitsOf(request, known, before)
+    const span = before === undefined ? limits.span : withStart(limits.span, endOf(before.span, reverse), reverse)
+    const expiredCount = EXPIRED_FACTOR * (this.#expiredCounts.get(bucket) ?? 0)
+    const { from, to } = valueRecordRange(database, subject.generation, span)
+    const disk: BucketRead = {
+      bucket,
+      from,
+      to,
+      reverse,
+      countMax: limits.countMax + Math.min(Math.ceil(EXPIRED_AHEAD_MAX / readCount), expiredCount),
+      bytesMax: limits.bytesMax,
+      headsSuffice: this.#values !== 'all',
+      givesDamage: true
+    }
+    if (!this.#usesCache) return { request, disk, known }
+    // The new cached range keeps what the query has read, because the page may end before it.
+    const { passed, keys = [] } = before?.divide(this.#span) ?? {}
+    const full = before === undefined ? span : withStart(span, startOf(before.span, reverse), reverse)
+    const cachedRange = this.#cache.begin(subject, spanAfter(full, passed, reverse), this.#aheadBytes)
+    cachedRange.readCount = limits.countMax
+    cachedRange.keptCount =
+      before === undefined ? Number(after === undefined) : Math.max(0, before.keptCount - Number(passed !== undefined))
+    return { request, disk, known, next: { cachedRange, before, keys } }
+  }
+
+  /** Cancels a planned read whose result will not be cached. */
+  cancel({ next }: PlannedRead): void {
+    if (next !== undefined) this.#cache.drop(next.cachedRange)
+  }
+
+  /**
+   * Ends a planned read. Undefined if the disk has left it out, to limit its memory.
+   * @param timeMs hides keys, as it was when the read was planned; `loggedMs` is the logged time of that moment
+   */
+  end(planned: PlannedRead, result: BucketResult | undefined, timeMs: number, loggedMs: number): PagePart | undefined {
+    const { request, known, next } = planned
+    if (result === undefined) return this.#withoutExpired(request, partOf(known), timeMs)
+    const { records, rest, last } = result
+    const isLeftOut = rest !== undefined && last === undefined
+    const isWanted = !this.#isFirstTime || rest === undefined || next?.before !== undefined
+    const isKept = next !== undefined && isWanted && !isLeftOut && records.every(({ damage }) => damage === undefined)
+    if (!isKept) this.cancel(planned)
+    if (isLeftOut) return undefined
+    this.#read.add(request.run.source)
+    const read = records.map(({ key, stored, damage, valueBytes }) =>
+      toFoundKey(clientKeyOf(key), stored, damage === undefined ? this.#values : 'none', valueBytes)
+    )
+    const after = rest === undefined || last === undefined ? undefined : clientKeyOf(last)
+    if (isKept)
+      this.#cache.fill(next.cachedRange, { keys: next.keys.concat(withoutExpired(read, loggedMs)), after }, next.before)
+    const part = this.#withoutExpired(request, { keys: known.keys.concat(read), after }, timeMs)
+    const count = isKept ? countOfFullPage(part.keys, request) : undefined
+    if (count === undefined || count === part.keys.length) return part
+    return { keys: part.keys.slice(0, count), after: part.keys[count - 1]?.key }
+  }
+
+  get #aheadBytes(): number {
+    return this.#cache.aheadBytes(this.#isOneBucket ? 1 : BUCKET_COUNT)
+  }
+
+  #cacheScopeOf(bucket: Bucket): CacheScope {
+    const { database, reverse } = this.#query
+    const generation = this.#queue.machine.counts.generation(bucket, database)
+    return { bucket, database, generation, reverse, values: this.#values }
+  }
+
+  #spanOf({ span, after, reverse }: RunRead<Bucket>): KeySpan {
+    return span === this.#query.span && after === this.#query.after ? this.#span : spanAfter(span, after, reverse)
+  }
+
+  #lookUp(
+    request: RunRead<Bucket>,
+    choice: 'last' | 'farthest'
+  ): { readonly cachedRange: CachedRange | undefined; readonly known: CachedKeys } {
+    const span = this.#spanOf(request)
+    const cachedRange = this.#usesCache
+      ? this.#cache.find(this.#cacheScopeOf(request.run.source), span, choice)
+      : undefined
+    if (cachedRange === undefined) return { cachedRange, known: NOTHING_KNOWN }
+    if (request.after === undefined) cachedRange.keptCount = REPEATED_PAGES_MAX
+    // Only single-bucket scans cache key objects: these take three times the memory, too much for 1,024 buckets.
+    cachedRange.isRepeated ||= this.#isOneBucket && cachedRange.keptCount > 1
+    const countMax = request.countMax + EXPIRED_FACTOR * (this.#expiredCounts.get(request.run.source) ?? 0)
+    const known = this.#cache.read(
+      cachedRange,
+      span,
+      { countMax, bytesMax: request.bytesMax },
+      this.#queue.machine.counts.timeMs
+    )
+    this.#queue.countRead(known.keys.reduce((sum, found) => sum + foundBytes(found), 0))
+    return { cachedRange, known }
+  }
+
+  /**
+   * The limits of a disk read. A query's first read of a bucket is sized by the scan's progress and the cache's memory,
+   * not by the merge's request, which overestimates to save rounds.
+   */
+  #limitsOf(
+    request: RunRead<Bucket>,
+    known: CachedKeys,
+    before: CachedRange | undefined
+  ): Pick<PageLimits, 'span' | 'countMax' | 'bytesMax'> {
+    const countMax = Math.max(1, request.countMax - known.keys.length)
+    const bytesMax = known.keys.reduce((left, found) => left - foundBytes(found), request.bytesMax)
+    if (!this.#usesCache || this.#read.has(request.run.source))
+      return { span: this.#spanOf(request), countMax, bytesMax }
+    const aheadBytes = this.#aheadBytes
+    const aheadCount =
+      before === undefined ? 0 : Math.min(GROWTH_FACTOR * before.readCount, Math.ceil(aheadBytes / before.meanKeyBytes))
+    const span = spanAfter(this.#query.span, request.after, request.reverse)
+    if (this.#isOneBucket) return { span, countMax: Math.max(countMax, aheadCount), bytesMax }
+    const share = this.#share ?? request
+    // In an average page, a bucket uses a quarter of its share of the bytes.
+    return {
+      span,
+      countMax: Math.max(Math.min(countMax, share.countMax), aheadCount),
+      bytesMax: Math.max(aheadBytes, Math.ceil(share.bytesMax / 4))
+    }
+  }
+
+  #withoutExpired({ run: { source } }: RunRead<Bucket>, part: PagePart, timeMs: number): PagePart {
+    const keys = withoutExpired(part.keys, timeMs)
+    if (keys === part.keys) return part
+    this.#expiredCounts.set(source, (this.#expiredCounts.get(source) ?? 0) + part.keys.length - keys.length)
+    return { keys, after: part.after }
+  }
+}
+
+const partOf = ({ keys, end }: CachedKeys): PagePart => ({ keys, after: end === 'span' ? undefined : keys.at(-1)?.key })
+
+/** Filters out expired keys. Returns the same array in the usual case that there are none. */
+function withoutExpired(keys: readonly FoundKey[], timeMs: number): readonly FoundKey[] {
+  for (const found of keys) if (hasExpired(found, timeMs)) return keys.filter((each) => !hasExpired(each, timeMs))
+  return keys
+}
+
+/** The client's key in the key of a value's record. */
+function clientKeyOf(record: Uint8Array): Uint8Array {
+  const parsed = parseRecordKey(record)
+  return parsed.kind === 'value' ? parsed.key : record
+}

@@ -1,0 +1,215 @@
+import { textHash } from '../../../base/index.js'
+import type { Bucket } from '../../../base/index.js'
+import { isValueRecord, parseRecordKey } from '../../../core/kv/index.js'
+import type { AppliedBlock, KvWrite, WriteBufferObserver } from '../../../core/kv/index.js'
+import type { KeySpan } from '../../../../protocols/kv/index.js'
+import { compareEdges, containsSpan, endOf, startOf } from './key-spans.js'
+import type { PageLimits, PagePart } from './page-merge.js'
+import { CachedRange } from './cached-range.js'
+import type { CachedKeys, CacheScope } from './cached-range.js'
+
+/** Every write to a bucket is compared with the bucket's cached ranges, so there must be few. */
+const BUCKET_RANGES_MAX = 32
+/** How many queries are remembered, to recognise one that is repeated. */
+const SEEN_COUNT_MAX = 2048
+/**
+ * A cached range that is unused for one to two intervals of this many ms is evicted, so that writes no longer have to
+ * update it.
+ */
+const SWEEP_MS = 60_000
+/** The share of the memory that scans in progress divide among their buckets. The rest is for repeated listings. */
+const AHEAD_SHARE = 0.6
+/** The read-ahead limit in bytes. At this size, a read's fixed cost is already negligible. */
+const AHEAD_BYTES_MAX = 128 * 1024
+
+/**
+ * Caches the key ranges that scans have read. Every applied write updates them, so they always show the applied state
+ * (`src/node/operations/DESIGN.md`, "Scans").
+ */
+export class ListingCache implements WriteBufferObserver {
+  readonly #bytesMax: number
+  /** All cached ranges, in eviction order (second-chance algorithm). */
+  readonly #cachedRanges = new Set<CachedRange>()
+  /** Each bucket's cached ranges, least recently used first. */
+  readonly #byBucket = new Map<Bucket, CachedRange[]>()
+  /** The cached ranges that hold the read-ahead of an unfinished scan. */
+  readonly #ahead = new Set<CachedRange>()
+  readonly #seen = new Set<number>()
+  #sweepAtMs = 0
+  #sizeBytes = 0
+
+  /** @param bytesMax 0 disables the cache */
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax
+  }
+
+  get isEnabled(): boolean {
+    return this.#bytesMax > 0
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#cachedRanges.size > 0 ? this.#sweepAtMs : Infinity
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.nextDeadlineMs) return
+    for (const cachedRange of this.#cachedRanges) {
+      if (cachedRange.isIdle) this.drop(cachedRange)
+      cachedRange.isIdle = true
+    }
+    this.#sweepAtMs = nowMs + SWEEP_MS
+  }
+
+  /** Whether a query with this description was made lately. */
+  isRepeated(text: string): boolean {
+    const hash = textHash(text)
+    if (this.#seen.has(hash)) return true
+    if (this.#seen.size === SEEN_COUNT_MAX) this.#seen.clear()
+    this.#seen.add(hash)
+    return false
+  }
+
+  /** How many bytes a scan of this many buckets may read ahead in each. */
+  aheadBytes(bucketCount: number): number {
+    return Math.min(
+      AHEAD_BYTES_MAX,
+      Math.floor((AHEAD_SHARE * this.#bytesMax) / Math.max(bucketCount, this.#ahead.size))
+    )
+  }
+
+  /**
+   * Finds a cached range that contains the start of `span`, or ends exactly there.
+   * @param choice `last`: the most recently used range, which is faster to find; `farthest`: the range that reaches
+   * farthest
+   */
+  find(subject: CacheScope, span: KeySpan, choice: 'last' | 'farthest'): CachedRange | undefined {
+    const cachedRanges = this.#byBucket.get(subject.bucket)
+    if (cachedRanges === undefined) return undefined
+    const { reverse } = subject
+    const start = startOf(span, reverse)
+    let best: CachedRange | undefined
+    for (let at = cachedRanges.length - 1; at >= 0 && (best === undefined || choice === 'farthest'); at--) {
+      const cachedRange = cachedRanges[at] as CachedRange
+      if (!matchesScope(cachedRange, subject) || compareEdges(startOf(cachedRange.span, reverse), start, reverse) > 0)
+        continue
+      if (compareEdges(endOf(cachedRange.span, reverse), best ? endOf(best.span, reverse) : start, reverse) >= 0)
+        best = cachedRange
+    }
+    if (best === undefined) return undefined
+    if (cachedRanges.at(-1) !== best) cachedRanges.push(...cachedRanges.splice(cachedRanges.indexOf(best), 1))
+    best.isUsed = true
+    best.isIdle = false
+    return best
+  }
+
+  /** `CachedRange.read`, which may change the cached range's size. */
+  read(
+    cachedRange: CachedRange,
+    span: KeySpan,
+    limits: Pick<PageLimits, 'countMax' | 'bytesMax'>,
+    loggedMs: number
+  ): CachedKeys {
+    this.#sizeBytes -= cachedRange.sizeBytes
+    const known = cachedRange.read(span, limits, loggedMs)
+    this.#sizeBytes += cachedRange.sizeBytes
+    this.#trim()
+    return known
+  }
+
+  /**
+   * Creates a cached range, on the same state that its disk read will see. The caller has to `fill` or `drop` it.
+   * @param roomBytes by how much writes may make it grow
+   */
+  begin(subject: CacheScope, span: KeySpan, roomBytes: number): CachedRange {
+    // Copy the bounds: they may be views that keep a large frame in memory.
+    const own = { from: new Uint8Array(span.from), to: span.to && new Uint8Array(span.to) }
+    const cachedRange = new CachedRange(subject, own, roomBytes)
+    const cachedRanges = this.#byBucket.get(subject.bucket) ?? []
+    this.#byBucket.set(subject.bucket, cachedRanges)
+    this.#cachedRanges.add(cachedRange)
+    this.#sizeBytes += cachedRange.sizeBytes
+    if (cachedRanges.push(cachedRange) > BUCKET_RANGES_MAX) this.drop(cachedRanges[0] as CachedRange)
+    return cachedRange
+  }
+
+  /**
+   * Fills a cached range, unless it has been dropped meanwhile, and drops the cached ranges that lie within it.
+   * @param before the cached range that it continues
+   */
+  fill(cachedRange: CachedRange, { keys, after }: PagePart, before?: CachedRange): void {
+    if (!this.#cachedRanges.has(cachedRange)) return
+    this.#sizeBytes -= cachedRange.sizeBytes
+    cachedRange.fill(keys, after)
+    this.#sizeBytes += cachedRange.sizeBytes
+    if (cachedRange.sizeBytes > this.#bytesMax) return this.drop(cachedRange)
+    if (before !== undefined) {
+      this.#ahead.delete(before)
+      before.isUsed = false
+      cachedRange.isUsed = true
+      if (after !== undefined) this.#ahead.add(cachedRange)
+      if (before.keptCount === 0) this.drop(before)
+    }
+    const { subject, span } = cachedRange
+    for (const other of this.#byBucket.get(subject.bucket)?.filter((each) => each !== cachedRange) ?? [])
+      if (matchesScope(other, subject) && containsSpan(span, other.span)) this.drop(other)
+    this.#trim()
+  }
+
+  drop(cachedRange: CachedRange): void {
+    if (!this.#cachedRanges.delete(cachedRange)) return
+    this.#ahead.delete(cachedRange)
+    this.#sizeBytes -= cachedRange.sizeBytes
+    const { bucket } = cachedRange.subject
+    const cachedRanges = this.#byBucket.get(bucket) as CachedRange[]
+    cachedRanges.splice(cachedRanges.indexOf(cachedRange), 1)
+    if (cachedRanges.length === 0) this.#byBucket.delete(bucket)
+  }
+
+  onWrite(write: KvWrite): void {
+    if (this.#byBucket.size === 0) return
+    const cachedRanges = this.#byBucket.get(write.bucket)
+    if (cachedRanges === undefined || !isValueRecord(write.key)) return
+    const record = parseRecordKey(write.key)
+    if (record.kind !== 'value') return
+    for (const cachedRange of cachedRanges) {
+      if (cachedRange.subject.database !== record.database || cachedRange.subject.generation !== record.generation)
+        continue
+      this.#sizeBytes -= cachedRange.sizeBytes
+      cachedRange.write(record.key, write.value)
+      this.#sizeBytes += cachedRange.sizeBytes
+    }
+    this.#trim()
+  }
+
+  onBlockWrite(block: AppliedBlock): void {
+    if (this.#byBucket.has(block.bucket))
+      block.forEachWrite((write) => {
+        this.onWrite(write)
+      })
+  }
+
+  forget(): void {
+    for (const cachedRange of this.#cachedRanges) this.drop(cachedRange)
+  }
+
+  #trim(): void {
+    if (this.#sizeBytes <= this.#bytesMax) return
+    // Evict more than necessary, because each new iteration of a `Set` has to skip its deleted entries.
+    for (const cachedRange of this.#cachedRanges) {
+      if (this.#sizeBytes <= 0.98 * this.#bytesMax) return
+      if (!cachedRange.isUsed) this.drop(cachedRange)
+      else if (this.#cachedRanges.delete(cachedRange)) this.#cachedRanges.add(cachedRange)
+      cachedRange.isUsed = false
+    }
+  }
+}
+
+const matchesScope = (
+  { subject, isFilled }: CachedRange,
+  { database, generation, reverse, values }: CacheScope
+): boolean =>
+  isFilled &&
+  subject.database === database &&
+  subject.generation === generation &&
+  subject.reverse === reverse &&
+  subject.values === values

@@ -1,0 +1,197 @@
+import { foundBytes } from '../../../../protocols/kv/index.js'
+import type { FoundKey, KeySpan } from '../../../../protocols/kv/index.js'
+import { compareKeys, spanBefore } from './key-spans.js'
+
+/**
+ * The limits of a page: the first keys of `span` after `after`, until there are `countMax` of them or their bytes
+ * exceed `bytesMax`.
+ */
+export interface PageLimits {
+  readonly span: KeySpan
+  readonly after: Uint8Array | undefined
+  readonly reverse: boolean
+  readonly countMax: number
+  readonly bytesMax: number
+}
+
+/**
+ * Some keys in order, and the key after which more may follow: the last one that was examined. Undefined if no more
+ * follow.
+ */
+export interface PagePart {
+  readonly keys: readonly FoundKey[]
+  readonly after: Uint8Array | undefined
+}
+
+/** A sorted sequence of keys that no other run has: a bucket, or the buckets of a partition. */
+export interface Run<Source> {
+  source: Source
+  /** The run has been read up to this key. */
+  after: Uint8Array | undefined
+  /** Whether the run has nothing more for this page. */
+  isDone: boolean
+}
+
+/** The next read of a run. */
+export interface RunRead<Source> extends PageLimits {
+  readonly run: Run<Source>
+}
+
+/**
+ * Merges sorted runs into one page, in rounds: the caller executes `nextReads`, passes their results to `add`, and
+ * repeats until no reads are left. Each run is read for its share of the page and a little more. The merge keeps only
+ * the best page so far. Once that is full, a run is read again only if it may have a key before the page's last one,
+ * and only up to that key. So memory is bounded by a page and a round. If the keys are spread evenly, the second round
+ * is the last. If they are not, fewer runs stay open in each round, and their shares grow.
+ */
+export class PageMerge<Source> {
+  readonly #limits: PageLimits
+  readonly #compare: (one: Uint8Array, other: Uint8Array) => number
+  #open: Array<Run<Source>> = []
+  #keys: FoundKey[] = []
+  /** The keys of the reads since the last round. */
+  #added: Array<readonly FoundKey[]> = []
+  /** The page's last key, if the page is full. */
+  #horizon: Uint8Array | undefined
+
+  constructor(limits: PageLimits, sources: readonly Source[]) {
+    this.#limits = limits
+    this.#compare = limits.reverse ? (one, other) => compareKeys(other, one) : compareKeys
+    for (const source of sources) this.addRun(source, limits.after)
+  }
+
+  /** Adds a run that has been read up to `after`, because a source has turned out to be two. */
+  addRun(source: Source, after: Uint8Array | undefined): void {
+    this.#open.push({ source, after, isDone: false })
+  }
+
+  /**
+   * The reads of the next round, the most urgent first. None if the page is complete. The caller may leave out all but
+   * the first.
+   */
+  nextReads(): Array<RunRead<Source>> {
+    this.#settle()
+    const { reverse, countMax, bytesMax } = this.#limits
+    const open = this.#open
+    const span = spanBefore(this.#limits.span, this.#horizon, reverse)
+    const mean = countMax / open.length
+    // Hashed keys follow a Poisson distribution, so two standard deviations more than the mean are enough for some 98 %
+    // of the runs.
+    const share = Math.floor(mean + 2 * Math.sqrt(mean)) + 1
+    const bytesShare = Math.min(bytesMax, Math.ceil((2 * bytesMax) / open.length))
+    return open.map((run, at) => {
+      // The difference is below 1 only if a peer has sent keys out of order.
+      const remainingCount = Math.max(1, countMax - this.#countUpTo(run.after))
+      // A run that lags behind all others may hold the whole rest of the page, as the keys of one {tag} do.
+      const isLagging = at === 0 && run.after !== this.#limits.after
+      return {
+        run,
+        span,
+        after: run.after,
+        reverse,
+        countMax: isLagging ? remainingCount : Math.min(remainingCount, share),
+        bytesMax: isLagging ? bytesMax : bytesShare
+      }
+    })
+  }
+
+  /** Takes the result of a read. */
+  add(run: Run<Source>, { keys, after }: PagePart): void {
+    run.after = after ?? run.after
+    run.isDone = after === undefined
+    if (keys.length > 0) this.#added.push(keys)
+  }
+
+  /**
+   * The keys that are certain so far: the whole page, once no reads are left. Undefined if some run has not been read
+   * at all.
+   */
+  page(): PagePart | undefined {
+    this.#settle()
+    const [slowest] = this.#open
+    if (slowest === undefined) return { keys: this.#keys, after: this.#horizon }
+    if (slowest.after === this.#limits.after) return undefined
+    return { keys: this.#keys.slice(0, this.#countUpTo(slowest.after)), after: slowest.after }
+  }
+
+  /** Cuts the keys down to one page, and closes the runs that can add nothing to it. */
+  #settle(): void {
+    const compare = this.#compare
+    if (this.#added.length > 0) {
+      const { reverse, countMax } = this.#limits
+      const added = mergeAll(this.#added, reverse, countMax)
+      const keys = mergeTwo(this.#keys, added, reverse, countMax)
+      const count = countOfFullPage(keys, this.#limits)
+      keys.length = count ?? keys.length
+      this.#horizon = count === undefined ? undefined : keys.at(-1)?.key
+      this.#keys = keys
+      this.#added = []
+    }
+    const horizon = this.#horizon
+    this.#open = this.#open
+      .filter(
+        ({ after, isDone }) => !isDone && (horizon === undefined || after === undefined || compare(after, horizon) < 0)
+      )
+      .sort(({ after: one }, { after: other }) =>
+        one === other || one === undefined || other === undefined
+          ? Number(other === undefined) - Number(one === undefined)
+          : compare(one, other)
+      )
+  }
+
+  /** How many of the page's keys are at or before `key`. */
+  #countUpTo(key: Uint8Array | undefined): number {
+    if (key === undefined) return 0
+    let [low, high] = [0, this.#keys.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (this.#compare((this.#keys[middle] as FoundKey).key, key) <= 0) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+}
+
+/** The first `countMax` keys of sorted lists, of which there is at least one. */
+function mergeAll(lists: ReadonlyArray<readonly FoundKey[]>, reverse: boolean, countMax: number): readonly FoundKey[] {
+  if (lists.length === 1) return lists[0] as readonly FoundKey[]
+  const half = lists.length >> 1
+  const [one, other] = [lists.slice(0, half), lists.slice(half)]
+  return mergeTwo(mergeAll(one, reverse, countMax), mergeAll(other, reverse, countMax), reverse, countMax)
+}
+
+/**
+ * Merges two sorted lists. Several times as fast as `sort`, which calls a function for each comparison, and sorts short
+ * lists anew.
+ */
+function mergeTwo(
+  one: readonly FoundKey[],
+  other: readonly FoundKey[],
+  reverse: boolean,
+  countMax: number
+): FoundKey[] {
+  const keys: FoundKey[] = []
+  let oneAt = 0
+  let otherAt = 0
+  while (oneAt < one.length && otherAt < other.length && keys.length < countMax) {
+    const isOne = compareKeys((one[oneAt] as FoundKey).key, (other[otherAt] as FoundKey).key) < 0 !== reverse
+    keys.push((isOne ? one[oneAt++] : other[otherAt++]) as FoundKey)
+  }
+  while (oneAt < one.length && keys.length < countMax) keys.push(one[oneAt++] as FoundKey)
+  while (otherAt < other.length && keys.length < countMax) keys.push(other[otherAt++] as FoundKey)
+  return keys
+}
+
+/** How many of these keys fill a page, or undefined if all of them do not. */
+export function countOfFullPage(
+  keys: readonly FoundKey[],
+  { countMax, bytesMax }: Pick<PageLimits, 'countMax' | 'bytesMax'>
+): number | undefined {
+  let count = 0
+  let sizeBytes = 0
+  while (count < keys.length) {
+    sizeBytes += foundBytes(keys[count] as FoundKey)
+    if (++count === countMax || sizeBytes > bytesMax) return count
+  }
+  return undefined
+}

@@ -1,0 +1,306 @@
+import { toBucket } from '../../../base/index.js'
+import type { Bucket } from '../../../base/index.js'
+import { hasExpired, recordText } from '../../../core/kv/index.js'
+import { foundBytes } from '../../../../protocols/kv/index.js'
+import type { ScanQuery, ScanResult } from '../../../../protocols/kv/index.js'
+import type { Damage } from '../../../ports/index.js'
+import type { ClusterContext } from '../../peers/cluster-context.js'
+import type { BucketRecord, BucketResult } from '../../persistence/range-reader.js'
+import { failed, MOVED } from '../../replicas/proposals/pending-request.js'
+import type { PendingRead, ReadMoment, RequestResult } from '../../replicas/proposals/pending-request.js'
+import type { RequestQueue } from '../../replicas/proposals/request-queue.js'
+import { BucketReader } from './bucket-reader.js'
+import type { PlannedRead } from './bucket-reader.js'
+import { BucketWalk } from './bucket-walk.js'
+import type { ListingCache } from './listing-cache.js'
+import { PageMerge } from './page-merge.js'
+import type { RunRead } from './page-merge.js'
+import { FairLimiter } from './fair-limiter.js'
+
+/**
+ * Concurrency limits for scans. Each running scan holds up to one page. More than twice the jobs of the `RangeReader`
+ * would only wait there.
+ */
+const CONCURRENCY = { runningMax: 8, waitingMax: 4096 }
+/**
+ * After this many ms, or a quarter of its time if that is less, a scan responds with what it has. So a long run of
+ * expired keys neither keeps other scans waiting nor makes the requesting node believe that its request was lost. The
+ * ms count from when every bucket has been read once. With large values that takes many rounds, after which only one
+ * key is certain, and the next query would have to read them all again.
+ */
+const BUSY_MS_MAX = 200
+/**
+ * Without expired keys, this many rounds are made however long they take. On a busy node, stopping earlier would only
+ * throw reads away.
+ */
+const USUAL_ROUNDS_MAX = 4
+
+/**
+ * One turn serves only one page with this many bytes, because writing a page for the client takes as long as hundreds
+ * of other requests.
+ */
+const LARGE_PAGE_BYTES = 256 * 1024
+
+/** A scan waits for the repair of this many records at a time. */
+const REPAIRS_MAX = 1024
+
+type DamagedRecord = BucketRecord & { readonly bucket: Bucket; readonly damage: Damage }
+
+const isDamaged = (record: BucketRecord): record is BucketRecord & { readonly damage: Damage } =>
+  record.damage !== undefined
+
+/** A scan query that has reached a replica. */
+interface ScanTask {
+  readonly queue: RequestQueue
+  readonly work: PendingRead
+  readonly query: ScanQuery
+  readonly moment: ReadMoment
+}
+
+/** Serves the scan queries that reach this node's replicas. */
+export class ReplicaScanServer {
+  readonly #node: ClusterContext
+  readonly #listings: ListingCache
+  readonly #limiter = new FairLimiter(CONCURRENCY.runningMax)
+  /** Callbacks that each deliver one large page. Their scans keep their permits until then. */
+  readonly #largePages: Array<() => void> = []
+  /** `readBytes`: the keys and values that scans have read from the disk. */
+  readonly totals = { readBytes: 0 }
+
+  constructor(node: ClusterContext, listings: ListingCache) {
+    this.#node = node
+    this.#listings = listings
+  }
+
+  /** Settles `work`, now or later. The replica's state must be as new as the query's consistency needs. */
+  respond(task: ScanTask): void {
+    const { sliceVersion } = task.queue.machine
+    if (this.#limiter.waitingCount >= CONCURRENCY.waitingMax)
+      return task.work.settle(failed('overloaded', `${CONCURRENCY.waitingMax} scans are waiting for the disk`))
+    const work = (leave: () => void): void => {
+      const reader = new BucketReader(this.#listings, task.queue, task.query)
+      new ReplicaScan(this.#node, reader, this.totals, task, sliceVersion, (result) => {
+        const respond = (): void => {
+          if (task.moment.isLocal || !task.queue.pageWaitsForTime(task.work, firstExpiryMs(result)))
+            task.work.settle(result)
+          leave()
+        }
+        if (pageBytes(result) < LARGE_PAGE_BYTES) respond()
+        else if (this.#largePages.push(respond) === 1) this.#inNextTurn()
+      }).next()
+    }
+    this.#limiter.enter({ work, weight: 0 })
+  }
+
+  deliverLargePage(): void {
+    const respond = this.#largePages.shift()
+    if (this.#largePages.length > 0) this.#inNextTurn()
+    respond?.()
+  }
+
+  #inNextTurn(): void {
+    this.#node.turn.input({ kind: 'work-done', completion: { kind: 'large-page-due' } })
+  }
+}
+
+const pageBytes = (response: RequestResult): number =>
+  response.kind === 'query' && response.result.kind === 'scan'
+    ? response.result.keys.reduce((sum, found) => sum + foundBytes(found), 0)
+    : 0
+
+/** The earliest expiry among the keys of a response, or Infinity. */
+function firstExpiryMs(response: RequestResult): number {
+  if (response.kind !== 'query' || response.result.kind !== 'scan') return Infinity
+  return response.result.keys.reduce((least, { expiresAtMs = Infinity }) => Math.min(least, expiresAtMs), Infinity)
+}
+
+/** One query, from its first round of disk reads to its response. Each round sees the replica's state at one moment. */
+class ReplicaScan {
+  readonly #node: ClusterContext
+  readonly #reader: BucketReader
+  readonly #totals: ReplicaScanServer['totals']
+  readonly #task: ScanTask
+  readonly #sliceVersion: number
+  readonly #done: (result: RequestResult) => void
+  readonly #last: Bucket
+  readonly #page: PageMerge<Bucket> | BucketWalk
+  #pauseAtMs: number
+  #hasResult = false
+  /** The `recordText` of the records that have turned out to be lost. */
+  readonly #lost = new Set<string>()
+  #roundCount = 0
+
+  constructor(
+    node: ClusterContext,
+    reader: BucketReader,
+    totals: ReplicaScanServer['totals'],
+    task: ScanTask,
+    sliceVersion: number,
+    done: (result: RequestResult) => void
+  ) {
+    this.#node = node
+    this.#reader = reader
+    this.#totals = totals
+    this.#task = task
+    this.#sliceVersion = sliceVersion
+    this.#done = done
+    const {
+      query,
+      queue: {
+        machine: { counts }
+      },
+      work
+    } = task
+    const { first } = query.buckets
+    this.#last = toBucket(Math.min(query.buckets.last, counts.last))
+    const buckets = Array.from({ length: Math.max(0, this.#last - first + 1) }, (_, at) => toBucket(first + at))
+    this.#page =
+      query.order === 'any'
+        ? new BucketWalk(query, buckets, (bucket) => counts.keyCountIn(bucket))
+        : new PageMerge(
+            query,
+            buckets.filter((bucket) => counts.keyCountIn(bucket) > 0)
+          )
+    if (this.#isValid) for (const bucket of buckets) if (counts.keyCountIn(bucket) === 0) reader.noteEmpty(bucket)
+    this.#pauseAtMs = node.turn.nowMs + (work.deadlineMs - node.turn.nowMs) / 4
+  }
+
+  /** Whether the replica still has the buckets, and a state that continues the one for which the query was admitted. */
+  get #isValid(): boolean {
+    const {
+      queue,
+      queue: { replica, machine },
+      query: {
+        buckets: { first }
+      }
+    } = this.#task
+    return (
+      this.#node.replicas.queueAt(first) === queue &&
+      replica.serves &&
+      machine.sliceVersion === this.#sliceVersion &&
+      machine.owns(first)
+    )
+  }
+
+  /** Begins the next round, or responds. */
+  next(): void {
+    const {
+      work,
+      moment: { ageMsMax }
+    } = this.#task
+    const { nowMs } = this.#node.turn
+    if (!this.#isValid) {
+      this.#done(failed('misrouted', MOVED))
+      return
+    }
+    const reads = this.#page.nextReads()
+    const result = reads.length === 0 || this.#shouldPause(nowMs) ? this.#result() : undefined
+    if (result !== undefined) this.#done({ kind: 'query', result, ageMsMax })
+    else if (nowMs >= work.deadlineMs) this.#done(failed('read_timeout', 'the disk was not read in time'))
+    else {
+      const dry = reads.filter((read) => !this.#tookFromMemory(read))
+      if (dry.length > 0) this.#read(dry)
+      else this.next()
+    }
+  }
+
+  /** Whether the scan should return a partial result now. Called once per round. */
+  #shouldPause(nowMs: number): boolean {
+    if (this.#roundCount === 0) return false
+    this.#hasResult ||= this.#result() !== undefined
+    if (this.#hasResult) this.#pauseAtMs = Math.min(this.#pauseAtMs, nowMs + BUSY_MS_MAX)
+    return nowMs > this.#pauseAtMs && (this.#reader.hasMetExpired || this.#roundCount >= USUAL_ROUNDS_MAX)
+  }
+
+  /**
+   * A page from memory frees its permit at once, so it counts against the turn's byte budget. Once that is used up,
+   * scans wait for a job of the disk, which may then have nothing to read.
+   */
+  #tookFromMemory(read: RunRead<Bucket>): boolean {
+    const part = this.#task.queue.hasReadBudget ? this.#reader.fromMemory(read, this.#timeMs) : undefined
+    if (part !== undefined) this.#page.add(read.run, part)
+    return part !== undefined
+  }
+
+  /**
+   * Keys that expire at this time or earlier are hidden. Records must be checked against the time at which they were
+   * read, because they may be renewed later.
+   */
+  get #timeMs(): number {
+    const { queue, moment } = this.#task
+    return moment.isLocal ? queue.timeMs : queue.machine.counts.timeMs
+  }
+
+  #read(reads: ReadonlyArray<RunRead<Bucket>>): void {
+    const reader = this.#reader
+    let [timeMs, loggedMs] = [0, 0]
+    let planned: readonly PlannedRead[] = []
+    this.#node.ranges.read(
+      () => {
+        if (!this.#isValid) return []
+        timeMs = this.#timeMs
+        loggedMs = this.#task.queue.machine.counts.timeMs
+        planned = reads.map((read) => reader.plan(read, reads.length))
+        this.#roundCount++
+        return planned.flatMap(({ disk }) => disk ?? [])
+      },
+      (outcome) => {
+        const onDisk = planned.filter(({ disk }) => disk !== undefined)
+        const results = new Map<PlannedRead, BucketResult>(
+          outcome.kind === 'read' ? outcome.results.map((result, at) => [onDisk[at] as PlannedRead, result]) : []
+        )
+        const needed: DamagedRecord[] = []
+        for (const [{ request }, { records }] of results)
+          for (const record of records) {
+            this.#totals.readBytes += record.key.length + record.stored.value.length
+            const damaged = isDamaged(record) ? { ...record, bucket: request.run.source } : undefined
+            if (damaged !== undefined && this.#needsRepair(damaged, timeMs)) needed.push(damaged)
+          }
+        for (const read of planned) {
+          const isUsed = outcome.kind === 'read' && needed.length === 0
+          const part = isUsed ? reader.end(read, results.get(read), timeMs, loggedMs) : undefined
+          if (!isUsed) reader.cancel(read)
+          if (part !== undefined) this.#page.add(read.request.run, part)
+        }
+        if (needed.length > 0 && this.#isValid) return this.#repair(needed.slice(0, REPAIRS_MAX))
+        if (outcome.kind === 'read' || !this.#isValid) {
+          this.next()
+          return
+        }
+        if (outcome.isDamage) this.#task.queue.replica.readFailed(outcome.reason)
+        this.#done(failed(outcome.isDamage ? 'storage_failed' : 'overloaded', outcome.reason))
+      }
+    )
+  }
+
+  #needsRepair({ bucket, key, stored, damage, isHole }: DamagedRecord, timeMs: number): boolean {
+    if (isHole !== true && damage.head === undefined) return true
+    return this.#task.query.withValues && !hasExpired(stored, timeMs) && !this.#lost.has(recordText(bucket, key))
+  }
+
+  /** Repeats the round once these records are repaired, or known to be lost. */
+  #repair(records: readonly DamagedRecord[]): void {
+    let openCount = records.length
+    let error: string | undefined
+    for (const record of records)
+      this.#node.repairs.repair(record, record.damage.reason, 'read', (outcome) => {
+        if (outcome.kind === 'lost') this.#lost.add(recordText(record.bucket, record.key))
+        if (outcome.kind === 'unknown') error = outcome.reason
+        if (--openCount > 0) return
+        if (error === undefined) this.next()
+        else this.#done(failed('storage_failed', error))
+      })
+  }
+
+  /** The part of the page that is final so far. Undefined if it would not advance the scan. */
+  #result(): ScanResult | undefined {
+    const part = this.#page.page()
+    if (part === undefined) return undefined
+    const { keys, after } = part
+    const bucket = this.#page instanceof BucketWalk ? this.#page.bucket : undefined
+    if (bucket === undefined) return { kind: 'scan', keys, last: this.#last, after }
+    const { query } = this.#task
+    if (bucket === query.buckets.first && after === query.after) return undefined
+    return { kind: 'scan', keys, last: after === undefined ? toBucket(bucket - 1) : bucket, after }
+  }
+}

@@ -1,0 +1,158 @@
+/**
+ * Cursors that are integers below 2^53, as Redis clients in JavaScript need them: bucket(10 bits) ‖ member(13) ‖
+ * place(30). A key does not fit into such a number. So the node that makes the cursor keeps the key under the number
+ * `place`, and other nodes query it. If the node is gone or has forgotten the key, the bucket begins again: keys may
+ * come twice, but none is left out. The place 0 is the beginning of a bucket.
+ */
+import { FairQueue, Prng, toBucket } from '../../../base/index.js'
+import type { Bucket } from '../../../base/index.js'
+import type { PlaceQuery } from '../../../../protocols/kv/index.js'
+import type { Holder } from '../../../ports/index.js'
+import type { RpcDispatcher } from '../../calls/rpc-dispatcher.js'
+import { PeerRequestTable, sendQuery } from '../../calls/peer-request-table.js'
+import type { NodeContext } from '../../context/node-context.js'
+import type { RequestResult } from '../../replicas/proposals/pending-request.js'
+import type { Gateway } from '../../requests/gateway.js'
+import { checksumParameters } from './scan-cursor.js'
+import type { ScanPosition, ScanParameters } from './scan-cursor.js'
+
+const PLACES = 2 ** 30
+const MEMBERS = 2 ** 13
+/** Each start of a node advances the cursor numbers by this much, so that an old cursor does not name a new key. */
+const PLACES_PER_GENERATION = 2 ** 24
+/**
+ * The keys of this many newest cursors are kept, plus a separate number of used cursors in case a page is retried: at
+ * most 11 MiB. With a shared limit, one fast scan would make all slow scans restart their buckets repeatedly.
+ */
+const KEPT_COUNT_MAX = 10_000
+const USED_COUNT_MAX = 1000
+/**
+ * Another node is queried at these intervals, in ms, and counts as gone after `LOOKUP_MS_MAX`, or after half of the page's
+ * time if that is less.
+ */
+const LOOKUP_RETRY_MS = 250
+const LOOKUP_MS_MAX = 1000
+/** With more remote cursor lookups in flight than this, a scan restarts its bucket without a lookup. */
+const LOOKUP_COUNT_MAX = 4096
+
+interface Kept {
+  readonly client: Holder | undefined
+  readonly bucket: Bucket
+  readonly subject: number
+  readonly after: Uint8Array
+}
+
+/** The keys of cursors, by place. When there are too many, the client that has most loses its oldest. */
+class CursorKeyCache {
+  readonly #byPlace = new Map<number, Kept>()
+  readonly #byClient = new FairQueue<Holder | undefined, number>()
+  readonly #countMax: number
+
+  constructor(countMax: number) {
+    this.#countMax = countMax
+  }
+
+  get(place: number): Kept | undefined {
+    return this.#byPlace.get(place)
+  }
+
+  add(place: number, kept: Kept): void {
+    this.#byPlace.set(place, kept)
+    this.#byClient.add(kept.client, place)
+    if (this.#byPlace.size > this.#countMax) this.delete(this.#byClient.oldestOfLongest() as number)
+  }
+
+  delete(place: number): boolean {
+    this.#byClient.delete(this.#byPlace.get(place)?.client, place)
+    return this.#byPlace.delete(place)
+  }
+}
+
+/** The parts of a numeric cursor. */
+export interface NumericCursor {
+  readonly bucket: Bucket
+  readonly member: number
+  readonly place: number
+}
+
+/** Undefined unless the text is an integer below 2^53, in decimal. */
+export function parseNumericCursor(text: string): NumericCursor | undefined {
+  const number = Number(text)
+  if (!/^\d{1,16}$/.test(text) || !Number.isSafeInteger(number)) return undefined
+  return {
+    bucket: toBucket(Math.floor(number / PLACES / MEMBERS)),
+    member: Math.floor(number / PLACES) % MEMBERS,
+    place: number % PLACES
+  }
+}
+
+/** Makes numeric cursors, and finds their keys again, here or at the node that made them. */
+export class ScanCursorTable {
+  readonly #node: NodeContext
+  readonly #kept = new CursorKeyCache(KEPT_COUNT_MAX)
+  readonly #used = new CursorKeyCache(USED_COUNT_MAX)
+  /** Lookups in flight to the nodes that created the cursors. */
+  readonly lookups: PeerRequestTable
+  #lastPlace: number
+
+  constructor(node: NodeContext, calls: RpcDispatcher, gateway: Gateway) {
+    this.lookups = new PeerRequestTable(calls, gateway, LOOKUP_RETRY_MS)
+    this.#node = node
+    // All members without replicas have the same member number and generation, and may get each other's cursors.
+    this.#lastPlace =
+      node.options.hasNoReplicas === true
+        ? new Prng(`${node.options.seed}/places`).below(PLACES)
+        : (node.boot.generation % (PLACES / PLACES_PER_GENERATION)) * PLACES_PER_GENERATION
+  }
+
+  createCursor(subject: ScanParameters, { bucket, after }: ScanPosition, client?: Holder): string {
+    if (after === undefined) return String(bucket * MEMBERS * PLACES)
+    const place = (this.#lastPlace = (this.#lastPlace % (PLACES - 1)) + 1)
+    // Copy the key, so that it does not keep its page in memory.
+    this.#kept.add(place, { client, bucket, subject: checksumParameters(subject), after: Uint8Array.from(after) })
+    return String((bucket * MEMBERS + ((this.#node.cluster.selfMember ?? 0) % MEMBERS)) * PLACES + place)
+  }
+
+  /** The key of a cursor that this node has made, if it still has it. */
+  keyOf({ bucket, subject, place }: PlaceQuery): Uint8Array | undefined {
+    const kept = this.#kept.get(place) ?? this.#used.get(place)
+    if (kept?.bucket !== bucket || kept.subject !== subject) return undefined
+    if (this.#kept.delete(place)) this.#used.add(place, kept)
+    return kept.after
+  }
+
+  /**
+   * Finds the key after which a scan continues. `done` may be called before this returns, and gets undefined if the
+   * bucket has to begin again.
+   */
+  find(
+    subject: ScanParameters,
+    { bucket, member, place }: NumericCursor,
+    timeoutMs: number,
+    done: (after: Uint8Array | undefined) => void
+  ): void {
+    const {
+      cluster: { map, selfMember },
+      turn: { nowMs }
+    } = this.#node
+    const query: PlaceQuery = { kind: 'place', bucket, subject: checksumParameters(subject), place }
+    const peer = map?.members.find(({ id }) => id % MEMBERS === member)?.peer
+    if (member === (selfMember ?? 0) % MEMBERS) done(this.keyOf(query))
+    else if (place === 0 || peer === undefined || this.lookups.count >= LOOKUP_COUNT_MAX) done(undefined)
+    else
+      this.lookups.open(
+        {
+          peer,
+          deadlineMs: nowMs + Math.min(LOOKUP_MS_MAX, timeoutMs / 2),
+          attempt: (id) => sendQuery(this.#node, peer, { id, bucket, query, timeoutMs: LOOKUP_RETRY_MS }),
+          abort: () => done(undefined),
+          accepts: (result) => placeOf(result) !== undefined,
+          settle: (result) => done(placeOf(result)?.after)
+        },
+        nowMs
+      )
+  }
+}
+
+const placeOf = (result: RequestResult): { readonly after: Uint8Array | undefined } | undefined =>
+  result.kind === 'query' && result.result.kind === 'place' ? result.result : undefined

@@ -1,0 +1,83 @@
+import { outcomeByCode } from '../../base/index.js'
+import { rejectCall } from '../../ports/index.js'
+import type { ProgramResponse, ProgramRequest, StoreCall, StoreOptions } from '../../ports/index.js'
+import { BlockingCommandRunner } from './blocking-command-runner.js'
+import type { StoreContext } from './bucket-requests.js'
+import { ClearOperation } from './clear.js'
+import { count } from './count.js'
+import { LostMessageReporter } from './lost-message-reporter.js'
+import type { CommandBatcher } from './command-batcher.js'
+import { ProgramDispatcher, stepBucket } from './program-dispatcher.js'
+import { ScanExecutor } from './scan-executor.js'
+import { transact } from './transact.js'
+import { writeBlock } from './write-block.js'
+
+/** Passes each call of `StoreApi` to the part that executes it. */
+export class StoreCallDispatcher {
+  readonly blocked: BlockingCommandRunner
+  readonly lostMessages: LostMessageReporter
+  readonly batcher: CommandBatcher
+  readonly #node: StoreContext
+  readonly #programs: ProgramDispatcher
+  readonly #scans: ScanExecutor
+
+  /** @param reportLoss see `PubSubApi.reportLoss` */
+  constructor(node: StoreContext, reportLoss: () => void) {
+    this.#node = node
+    this.#programs = new ProgramDispatcher(node)
+    this.batcher = this.#programs.batcher
+    this.blocked = new BlockingCommandRunner(node, this.#programs)
+    this.lostMessages = new LostMessageReporter(node, reportLoss)
+    this.#scans = new ScanExecutor(node)
+  }
+
+  /** Passes the claims and batches that are due to the gateway. To be called in every turn, before it routes. */
+  flush(nowMs: number): void {
+    this.blocked.sendClaims()
+    this.batcher.flush(nowMs)
+  }
+
+  take(call: StoreCall): void {
+    const node = this.#node
+    switch (call.call) {
+      case 'transact':
+        transact(node, call.transaction, call.options, node.responses.defer(call.respond, call))
+        return
+      case 'run':
+        this.#run(call.request, call.options, node.responses.defer(call.respond, call))
+        return
+      case 'run-blocking':
+        this.blocked.begin(call.request, call.options, node.responses.defer(call.respond, call))
+        return
+      case 'cancel-blocking':
+        this.blocked.cancel(call.request)
+        return
+      case 'block':
+        writeBlock(node, call.block, call.options, node.responses.defer(call.respond, call))
+        return
+      case 'scan':
+        this.#scans.scan(call.request, call.options, node.responses.defer(call.respond, call))
+        return
+      case 'clear':
+        new ClearOperation(node, this.#scans, call.options, node.responses.defer(call.respond, call)).begin(
+          call.request
+        )
+        return
+      case 'count':
+        count(node, call.database, call.options, node.responses.defer(call.respond, call))
+        return
+      default:
+        rejectCall(call, { code: 'not_implemented', feature: call.call })
+    }
+  }
+
+  #run(request: ProgramRequest, options: StoreOptions, callback: (result: ProgramResponse) => void): void {
+    if ((request.scripts?.length ?? 0) === 0 && request.hasMessages !== true)
+      return this.#programs.run(request, options, callback)
+    this.#programs.run(request, options, (result) => {
+      if (result.kind === 'failed' && outcomeByCode[result.detail.code] === 'unknown')
+        this.lostMessages.add(stepBucket(request.database, request.steps[0]))
+      callback(result)
+    })
+  }
+}

@@ -1,0 +1,25 @@
+import type { PeerId } from '../../base/index.js'
+import { LAN, WRONG_SECRET } from '../../ports/index.js'
+import type { Discovery } from './seed-resolver.js'
+
+/**
+ * A place where a cluster may exist that this node has not seen, as text for operators, or undefined if there is none
+ * (`src/node/cluster/DESIGN.md`, "Discovery before bootstrapping").
+ * @param isIntroduced whether a connected peer has sent a handshake that this node accepts
+ */
+export function findBootstrapBlocker(
+  { unresolved, addresses }: Discovery,
+  isIntroduced: (peer: PeerId) => boolean
+): string | undefined {
+  const locked = addresses.find((address) => address.state === 'failed' && address.reason === WRONG_SECRET)
+  if (locked !== undefined) return `the node at ${locked.multiaddr} has another secret, and may belong to a cluster`
+  const [source] = unresolved
+  if (source !== undefined)
+    return `there is no response yet from ${source === LAN ? 'mDNS' : `the name server for ${source}`}`
+  for (const address of addresses) {
+    if (address.state === 'untried') return `${address.multiaddr} has not been tried yet`
+    if (address.state === 'connected' && !isIntroduced(address.peer))
+      return `the node at ${address.multiaddr} has not said yet whether it belongs to a cluster`
+  }
+  return undefined
+}

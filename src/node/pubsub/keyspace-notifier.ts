@@ -1,0 +1,209 @@
+import { keyText } from '../../base/index.js'
+import type { KvErrorDetail } from '../../base/index.js'
+import { NOTIFICATION_FLAGS_DEFAULT } from '../../ports/index.js'
+import type { KeyChange, Topic, WatchEvent, WatchReader, WatchTarget } from '../../ports/index.js'
+import type { NodeContext } from '../context/node-context.js'
+import type { WatchService } from '../watches/watch-service.js'
+import { buildNotifications, notifiedKeys, notifiesAny } from './notified-keys.js'
+import type { NotifiedKeys } from './notified-keys.js'
+import type { SubscriptionRegistry } from './subscription-registry.js'
+import type { TopicEntry, TopicRegistry } from './topic-registry.js'
+
+/** A watch that has ended is opened again within this many ms. */
+const RETRY_MS = 250
+/**
+ * The watch budget that each notification topic is charged. A watch of the longest key takes 2.5 KiB, so half of the
+ * budget is left for clients' watches.
+ */
+const TOPIC_BYTES = 5 * 1024
+
+/** One watch, and the topics that it serves. Topics with the same keys share it, and so have one order. */
+interface Feed {
+  readonly target: WatchTarget
+  readonly entries: Set<TopicEntry>
+  /** The reader of the feed's watch. Undefined while no watch is open. */
+  reader: WatchReader | undefined
+  /** The position at which the last watch ended, and the next one resumes. */
+  position: string | undefined
+  /** Whether every change from now on will be delivered, at once or later from the history. */
+  hasBegun: boolean
+  /**
+   * Whether subscribers expect the feed's events: the feed has begun before, or a `subscribe` has stopped waiting for
+   * that.
+   */
+  isExpected: boolean
+}
+
+const nameOf = ({ database, kind, key }: WatchTarget): string => `${database} ${kind} ${keyText(key)}`
+
+/** Turns changes of keys into publications for this node's own subscribers (`DESIGN.md`). */
+export class KeyspaceNotifier {
+  readonly #node: NodeContext
+  readonly #watches: WatchService
+  readonly #topics: TopicRegistry
+  readonly #subscriptions: SubscriptionRegistry
+  /** The topics of this node's subscribers that a notification can match. */
+  readonly #notified = new Map<TopicEntry, NotifiedKeys>()
+  #namedCount = 0
+  readonly #feeds = new Map<string, Feed>()
+  #flags: string | undefined
+  #retryAtMs = Infinity
+  /** The deadline of the next turn. */
+  nextDeadlineMs = Infinity
+
+  constructor(node: NodeContext, watches: WatchService, topics: TopicRegistry, subscriptions: SubscriptionRegistry) {
+    this.#node = node
+    this.#watches = watches
+    this.#topics = topics
+    this.#subscriptions = subscriptions
+  }
+
+  get flags(): string {
+    return this.#flags ?? NOTIFICATION_FLAGS_DEFAULT
+  }
+
+  setFlags(flags: string): void {
+    this.#flags = flags
+    for (const [entry, keys] of this.#notified) this.#serve(entry, keys, this.#isOn(keys))
+  }
+
+  #isOn({ isNamed }: NotifiedKeys): boolean {
+    return (isNamed || this.#flags !== undefined) && notifiesAny(this.flags)
+  }
+
+  /** The keys whose notifications the topic matches. Undefined unless the topic has a subscriber on this node. */
+  #keysOf(topic: Topic): NotifiedKeys | undefined {
+    const entry = this.#notified.size === 0 ? undefined : this.#topics.get(topic)
+    return entry && this.#notified.get(entry)
+  }
+
+  /**
+   * The error if these topics exceed the limit. Topics that do not name notifications need no limit: they share one
+   * watch.
+   */
+  checkLimit(topics: readonly Topic[]): KvErrorDetail | undefined {
+    const countMax = Math.floor(this.#node.options.tuning.watchesBytesMax / TOPIC_BYTES)
+    const count = topics.filter(
+      (topic) => this.#keysOf(topic) === undefined && notifiedKeys(topic)?.isNamed === true
+    ).length
+    if (this.#namedCount + count <= countMax) return undefined
+    const reason = `its clients may subscribe to at most ${countMax} channels and patterns of keyspace notifications; use one pattern for many keys`
+    return { code: 'overloaded', reason, retryAfterSeconds: 1 }
+  }
+
+  /** A topic has got its first subscriber on this node, or has lost its last. */
+  onTopicChanged(entry: TopicEntry, hasSubscribers: boolean): void {
+    const keys = hasSubscribers ? notifiedKeys(entry.topic) : this.#notified.get(entry)
+    if (keys === undefined) return
+    if (hasSubscribers) this.#notified.set(entry, keys)
+    else this.#notified.delete(entry)
+    if (keys.isNamed) this.#namedCount += hasSubscribers ? 1 : -1
+    this.#serve(entry, keys, hasSubscribers && this.#isOn(keys))
+  }
+
+  /** @returns a test of whether the watches that these topics need have begun */
+  createStartedCheck(topics: readonly Topic[]): () => boolean {
+    const feeds = this.#findStartingFeeds(topics)
+    return () => feeds.every(({ hasBegun, entries }) => hasBegun || entries.size === 0)
+  }
+
+  /** A `subscribe` is done. A watch for its topics that begins only later causes a gap. */
+  confirm(topics: readonly Topic[]): void {
+    for (const feed of this.#findStartingFeeds(topics)) feed.isExpected = true
+  }
+
+  #findStartingFeeds(topics: readonly Topic[]): Feed[] {
+    const feeds: Feed[] = []
+    for (const topic of topics) {
+      const keys = this.#keysOf(topic)
+      const feed = keys !== undefined && this.#isOn(keys) ? this.#feeds.get(nameOf(keys.target)) : undefined
+      if (feed?.hasBegun === false) feeds.push(feed)
+    }
+    return feeds
+  }
+
+  #serve(entry: TopicEntry, { target }: NotifiedKeys, isOn: boolean): void {
+    const name = nameOf(target)
+    let feed = this.#feeds.get(name)
+    if (isOn) {
+      if (feed === undefined) {
+        feed = {
+          target,
+          entries: new Set(),
+          reader: undefined,
+          position: undefined,
+          hasBegun: false,
+          isExpected: false
+        }
+        this.#feeds.set(name, feed)
+        this.#open(feed)
+      }
+      feed.entries.add(entry)
+    } else if (feed?.entries.delete(entry) === true && feed.entries.size === 0) {
+      this.#feeds.delete(name)
+      if (feed.reader !== undefined) this.#watches.takeOwn({ call: 'cancel-watch', reader: feed.reader })
+      feed.reader = undefined
+      this.#checkSoon()
+    }
+  }
+
+  #open(feed: Feed): void {
+    const reader: WatchReader = {
+      event: (event) => {
+        if (feed.reader === reader) this.#take(feed, event)
+        return true
+      }
+    }
+    feed.reader = reader
+    const request = { targets: [feed.target], since: feed.position, withPrevious: false, latestOnly: false }
+    this.#watches.takeOwn({ call: 'watch', request, reader })
+  }
+
+  #take(feed: Feed, event: WatchEvent): void {
+    if (event.kind === 'changes') for (const change of event.changes) this.#notify(feed, change)
+    else if (event.kind === 'reset') {
+      feed.hasBegun = false
+      this.#node.log.warn('subscribers have missed keyspace notifications, because the history of changes is gone')
+    } else if (event.kind === 'ended') {
+      feed.reader = undefined
+      feed.position = event.position
+      feed.hasBegun = event.position !== undefined && event.position !== 'start'
+      this.#retryAtMs = Math.min(this.#retryAtMs, this.#node.turn.nowMs + RETRY_MS)
+      this.#checkSoon()
+    } else if (!feed.hasBegun) {
+      feed.hasBegun = true
+      if (feed.isExpected)
+        for (const { subscribers } of feed.entries)
+          for (const subscriber of subscribers) this.#subscriptions.gaps.report(subscriber, 'local')
+      feed.isExpected = true
+      this.#checkSoon()
+    }
+  }
+
+  /** Delivers a change only to the feed's own topics: another feed may bring the same change for its topics. */
+  #notify({ entries }: Feed, change: KeyChange): void {
+    for (const publication of buildNotifications(change, this.flags)) {
+      const { channel } = publication
+      const matching: TopicEntry[] = []
+      for (const entry of entries)
+        if (entry.glob?.matches(channel) ?? Buffer.compare(entry.topic.name, channel) === 0) matching.push(entry)
+      this.#subscriptions.deliver(publication, matching)
+    }
+  }
+
+  #checkSoon(): void {
+    this.nextDeadlineMs = 0
+    this.#node.scheduler.requestTurn()
+  }
+
+  /** To be called in every turn. @returns whether a watch may have begun */
+  endTurn(nowMs: number): boolean {
+    if (nowMs < this.nextDeadlineMs) return false
+    if (nowMs >= this.#retryAtMs) {
+      this.#retryAtMs = Infinity
+      for (const feed of this.#feeds.values()) if (feed.reader === undefined) this.#open(feed)
+    }
+    this.nextDeadlineMs = this.#retryAtMs
+    return true
+  }
+}

@@ -1,0 +1,355 @@
+import { toEpoch } from '../../base/index.js'
+import type { PeerId } from '../../base/index.js'
+import { encodePubSubFrame, PUBSUB_FRAME_SIZE_BYTES_MAX } from '../../../protocols/pubsub/index.js'
+import type { LinkItem, PubSubFrame } from '../../../protocols/pubsub/index.js'
+import type { Publication } from '../../ports/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import { CHECK_EVERY_MS, ReliableLink, sessionNumber } from './link.js'
+import type { TopicChange } from './link.js'
+import { OutageTracker } from './outage-tracker.js'
+import { PeerSubscriptionTable } from './peer-table.js'
+import type { SubscriptionRegistry } from './subscription-registry.js'
+import type { TopicEntry, TopicRegistry } from './topic-registry.js'
+
+/** A link with this many bytes in its queue takes no more publications. Changes of the table may double that size. */
+export const QUEUE_BYTES_MAX = 32 * 1024 * 1024
+/**
+ * Heartbeats are a second apart, or further if a node would send more than 50 a second. But they come often enough that
+ * no connection counts as idle.
+ */
+const heartbeatChecks = (linkCount: number): number => Math.min(200, Math.max(10, linkCount / 5))
+/** A check that is this many ms late means that this node was paused. */
+const PAUSE_MS_MIN = 1000
+
+/** A node to which this one has a link. */
+interface LinkedPeer {
+  readonly peer: PeerId
+  readonly link: ReliableLink
+  readonly table: PeerSubscriptionTable
+  /** The member that passes frames on, if the peer is a member without replicas that is not connected. */
+  via: PeerId | undefined
+}
+
+const changeOf = ({ topic, subscribers }: TopicEntry): TopicChange => ({
+  kind: 'topic',
+  space: topic.kind,
+  name: topic.name,
+  subscriberCount: subscribers.size
+})
+
+/**
+ * The links to other nodes: which are needed, the route to each, and the subscription tables that they exchange
+ * (`DESIGN.md`).
+ */
+export class LinkManager {
+  readonly counts = { published: 0, sent: 0, received: 0, linksGivenUp: 0 }
+  /** The version of this node's subscription table. Incremented with each change. */
+  version = 0
+  /** The time of the next check of the links. Infinity while there is nothing to check. */
+  checkAtMs = Infinity
+  readonly #node: ClusterContext
+  readonly #topics: TopicRegistry
+  readonly #own: SubscriptionRegistry
+  readonly #outages: OutageTracker
+  readonly #partners = new Map<PeerId, LinkedPeer>()
+  /** The members without replicas that are connected to this node. */
+  readonly #guests = new Set<PeerId>()
+  #sessionCount = 0
+  #hasLostMessages = false
+  /** Whether a link may have something to send. */
+  #isTouched = false
+  /** Whether the set of links, or the route to one, may be out of date. */
+  #isStale = false
+
+  constructor(node: ClusterContext, topics: TopicRegistry, own: SubscriptionRegistry) {
+    this.#node = node
+    this.#topics = topics
+    this.#own = own
+    this.#outages = new OutageTracker(node, own.gaps, (peer) => this.#partners.get(peer)?.link)
+  }
+
+  get perPeer(): Readonly<Record<string, number>> {
+    const direct = [...this.#partners.values()].filter(({ via }) => via === undefined)
+    return { pubsubLinks: direct.length, pubsubGuests: this.#guests.size }
+  }
+
+  /** Whether everything that can be sent has been sent. */
+  get isSettled(): boolean {
+    return !this.#isTouched && [...this.#partners.values()].every(({ link }) => link.isStuck || !link.hasUnsent)
+  }
+
+  /**
+   * Whether every responsive peer has this version of the table, and has listed its connected members without replicas.
+   */
+  isConfirmed(version: number): boolean {
+    if (this.#isStale) this.#refresh()
+    for (const { link, table } of this.#partners.values())
+      if (!link.isStuck && !(table.isComplete && link.confirmedVersion >= version)) return false
+    return true
+  }
+
+  /** A topic of this node has got or lost a subscriber. */
+  onTopicChanged(entry: TopicEntry, by: 1 | -1): void {
+    const [change, isNew, version] = [changeOf(entry), entry.subscribers.size === by, ++this.version]
+    this.#broadcast((link) => link.pushChange(change, isNew, version))
+  }
+
+  /** This node has got its first subscription, so it needs links to all others. */
+  openAll(): void {
+    this.#refresh()
+    this.#touch()
+  }
+
+  /** The links to the nodes that subscribe to any of these topics. */
+  to(entries: readonly TopicEntry[]): ReliableLink[] {
+    const links: ReliableLink[] = []
+    for (const { countByPeer } of entries)
+      for (const peer of countByPeer?.keys() ?? []) links.push((this.#partners.get(peer) as LinkedPeer).link)
+    return entries.length > 1 ? [...new Set(links)] : links
+  }
+
+  send(publication: Publication, links: readonly ReliableLink[]): void {
+    for (const link of links) link.push(publication)
+    this.counts.published++
+    this.counts.sent += links.length
+    if (links.length > 0) this.#touch()
+  }
+
+  /** See `PubSubApi.reportLoss`. */
+  reportLoss(): void {
+    this.#hasLostMessages = true
+    this.#own.gaps.reportAll('remote')
+    this.#broadcast((link) => link.pushGap())
+    this.#touch()
+  }
+
+  onAccepted(peer: PeerId, hasNoReplicas: boolean): void {
+    if (hasNoReplicas) this.#setGuest(peer, true)
+    const link = this.#partners.get(peer)?.link
+    if (link === undefined && this.#own.count === 0) return
+    if (link !== undefined) link.quietChecks = 0
+    link?.probe()
+    this.#isStale = this.#isTouched = true
+  }
+
+  onDisconnected(peer: PeerId): void {
+    this.#setGuest(peer, false)
+    const partner = this.#partners.get(peer)
+    if (partner === undefined) return
+    if (this.#own.count > 0) this.#replace(partner)
+    else this.#close(partner)
+    this.#isStale = this.#isTouched = true
+  }
+
+  onDialFailed(peer: PeerId): void {
+    const link = this.#partners.get(peer)?.link
+    if (link === undefined || this.#isDirect(peer)) return
+    link.markStuck()
+    this.#isTouched = true
+  }
+
+  /** Takes a frame of an accepted and trusted peer. */
+  step(sender: PeerId, frame: PubSubFrame): void {
+    const { cluster, options, outbox } = this.#node
+    if (frame.to !== undefined) {
+      if (!this.#guests.has(frame.to) || !this.#isDirect(frame.to)) return
+      const passed = encodePubSubFrame({ ...frame, to: undefined, from: sender })
+      if (passed.length <= PUBSUB_FRAME_SIZE_BYTES_MAX) outbox.pubsub(frame.to, passed)
+      return
+    }
+    const peer = frame.from ?? sender
+    if (frame.from !== undefined && (options.hasNoReplicas !== true || !cluster.isMember(sender))) return
+    // This node must learn of the sender's revocations before it delivers anything (`../DESIGN.md`, "Revoking permissions").
+    // The link retransmits the dropped frame.
+    if (frame.revokedEpoch > cluster.epoch) return cluster.compare(sender, toEpoch(frame.revokedEpoch))
+    if (peer === options.peer || cluster.entry.isRevoked(peer)) return
+    this.#isTouched = true
+    const partner = this.#pairSessions(peer, frame)
+    if (partner === undefined) return
+    if (peer !== sender && !this.#isDirect(peer)) {
+      this.#isStale ||= partner.via !== sender
+      partner.via = sender
+      // A link to the forwarding member reports when the peer is gone.
+      if (!this.#partners.has(sender)) this.#open(sender)
+    }
+    if (frame.peerSession !== partner.link.session) partner.link.acknowledge()
+    else this.#receive(partner, frame)
+  }
+
+  #receive(partner: LinkedPeer, frame: PubSubFrame): void {
+    const { link } = partner
+    const { confirmedVersion, isEstablished } = link
+    for (const item of link.take(frame)) this.#apply(partner, item)
+    if (link.confirmedVersion === confirmedVersion) return
+    if (!frame.hasNeverPublished) this.#own.gaps.reportNewerThan(confirmedVersion)
+    if (!isEstablished) this.#outages.needsUpdate = true
+  }
+
+  /** Pairs the two ends of a link (`DESIGN.md`, "Sessions"). @returns undefined if the frame's end is outdated */
+  #pairSessions(peer: PeerId, { session, peerSession }: PubSubFrame): LinkedPeer | undefined {
+    let partner = this.#partners.get(peer) ?? this.#open(peer)
+    if (session < partner.link.peerSession) return undefined
+    if (partner.link.peerSession !== 0 && session > partner.link.peerSession) partner = this.#replace(partner)
+    const { link } = partner
+    if (link.peerSession !== 0 || (peerSession !== 0 && peerSession !== link.session)) return partner
+    link.peerSession = session
+    link.quietChecks = 0
+    for (const guest of this.#guests) link.push({ kind: 'guest', peer: guest, isConnected: true })
+    for (const entry of this.#topics.local()) link.push(changeOf(entry))
+    link.push({ kind: 'table-end' }, this.version)
+    return partner
+  }
+
+  #apply({ peer, table }: LinkedPeer, item: LinkItem): void {
+    if (item.kind === 'topic') table.set({ kind: item.space, name: item.name }, item.subscriberCount)
+    else if (item.kind === 'gap') this.#own.gaps.reportAll('remote')
+    else if (item.kind === 'channel' || item.kind === 'shard') {
+      this.counts.received++
+      this.#own.deliver(item, this.#topics.matching(item))
+    } else {
+      this.#isStale ||= item.kind === 'guest' || !table.isComplete
+      if (item.kind === 'table-end') table.isComplete = true
+      else if (this.#node.cluster.isMember(peer)) {
+        table.setGuest(item.peer, item.isConnected)
+        // A member without replicas may publish and leave before this node has a link to it.
+        if (!item.isConnected && item.peer !== this.#node.options.peer && !this.#partners.has(item.peer))
+          this.#own.gaps.reportAll('remote')
+      }
+    }
+  }
+
+  /** Sends the links' queued items, and checks them when it is time. @returns whether anything may have changed */
+  endTurn(nowMs: number): boolean {
+    const isCheckDue = nowMs >= this.checkAtMs
+    if (!isCheckDue && !this.#isTouched) return false
+    if (isCheckDue) this.#check()
+    if (isCheckDue || this.#isStale) this.#refresh()
+    if (nowMs - this.checkAtMs >= PAUSE_MS_MIN) this.#outages.notePause(nowMs)
+    if (this.#own.count > 0 && (isCheckDue || this.#outages.needsUpdate)) this.#outages.update(nowMs)
+    this.#isTouched = false
+    const { outbox, cluster } = this.#node
+    const { revokedEpoch } = cluster.entry
+    const hasNeverPublished = this.counts.published === 0 && !this.#hasLostMessages
+    let needsChecks = this.#own.count > 0
+    for (const { peer, link, table, via } of this.#partners.values()) {
+      const to = via === undefined ? undefined : peer
+      for (let frame = link.nextFrame(); frame !== undefined; frame = link.nextFrame())
+        outbox.pubsub(
+          via ?? peer,
+          encodePubSubFrame(Object.assign(frame, { revokedEpoch, to, from: undefined, hasNeverPublished }))
+        )
+      needsChecks ||= link.needsChecks || table.hasTopics
+    }
+    if (isCheckDue || this.checkAtMs === Infinity) this.checkAtMs = needsChecks ? nowMs + CHECK_EVERY_MS : Infinity
+    return true
+  }
+
+  #check(): void {
+    for (const guest of this.#guests) if (!this.#isDirect(guest)) this.#setGuest(guest, false)
+    const everyChecks = heartbeatChecks(this.#partners.size)
+    for (const partner of [...this.#partners.values()]) {
+      const { link, table, peer } = partner
+      link.check(this.#own.count > 0 || table.hasTopics ? everyChecks : Infinity)
+      if (!link.isBlocked && link.queuedBytes <= 2 * QUEUE_BYTES_MAX) continue
+      this.counts.linksGivenUp++
+      this.#node.log.warn(
+        'a node does not keep up with publications: closing the connection, and dropping those that wait',
+        { peer, droppedBytes: link.queuedBytes }
+      )
+      // Messages must not be lost between nodes that stay connected, so close the connection too.
+      if (this.#isDirect(peer)) this.#node.effects.emit({ kind: 'hang-up', peer })
+      this.#replace(partner)
+    }
+  }
+
+  /** Closes the links that have no route, and opens those that this node's subscribers need. */
+  #refresh(): void {
+    this.#isStale = false
+    for (const partner of this.#partners.values()) if (!this.#route(partner)) this.#close(partner)
+    if (this.#own.count === 0) return
+    const { cluster, options } = this.#node
+    const need = (peer: PeerId): void => {
+      if (peer === options.peer || this.#partners.has(peer)) return
+      const partner = this.#open(peer)
+      if (!this.#route(partner)) this.#partners.delete(peer)
+    }
+    for (const peer of [...cluster.acceptedPeers, ...this.#guests]) if (this.#isDirect(peer)) need(peer)
+    for (const { peer } of cluster.map?.members ?? []) if (peer !== undefined && this.#isPresent(peer)) need(peer)
+    for (const { table } of this.#partners.values()) for (const guest of table.guests) need(guest)
+  }
+
+  /** Chooses the route to a peer. @returns false if there is none */
+  #route(partner: LinkedPeer): boolean {
+    const { peer, link, via } = partner
+    const { cluster } = this.#node
+    partner.via = undefined
+    // This node does not need the stuck link. A peer that needs it keeps probing.
+    if (this.#own.count === 0 && link.isStuck && (link.peerSession === 0 || !this.#isDirect(via ?? peer))) return false
+    if (this.#isDirect(peer)) return true
+    // A member needs no open connection, because sending a frame dials it.
+    if (cluster.isMember(peer)) return this.#isPresent(peer)
+    if (cluster.entry.isRevoked(peer)) return false
+    let host = via === undefined ? undefined : this.#partners.get(via)
+    if (host !== undefined && (!this.#isDirect(host.peer) || (host.table.isComplete && !host.table.guests.has(peer))))
+      host = undefined
+    if (host === undefined || host.link.isStuck || link.isStuck) {
+      const hosts = [...this.#partners.values()].filter((each) => each.table.guests.has(peer) && !each.link.isStuck)
+      // While the peer is unresponsive, rotate through the members that it is connected to.
+      host = hosts[Math.floor(link.quietChecks / 10) % hosts.length] ?? host
+    }
+    partner.via = host?.peer
+    if (partner.via !== via) link.probe()
+    return host !== undefined
+  }
+
+  #isDirect(peer: PeerId): boolean {
+    const { cluster } = this.#node
+    return cluster.isAccepted(peer) && cluster.entry.isTrusted(peer)
+  }
+
+  #isPresent(peer: PeerId): boolean {
+    return this.#node.peerManager.goneSinceMs(peer) === undefined
+  }
+
+  #open(peer: PeerId): LinkedPeer {
+    const link = new ReliableLink(sessionNumber(this.#node.boot.generation, ++this.#sessionCount))
+    const partner = { peer, link, table: new PeerSubscriptionTable(peer, this.#topics), via: undefined }
+    this.#partners.set(peer, partner)
+    this.#touch()
+    return partner
+  }
+
+  #close({ peer, link, table }: LinkedPeer): void {
+    if (this.#own.count > 0) this.#outages.noteLoss(peer, link)
+    table.clear()
+    link.close()
+    this.#partners.delete(peer)
+  }
+
+  /** Replaces a link with a new one that has empty tables and queues. A stuck peer stays marked as stuck. */
+  #replace(old: LinkedPeer): LinkedPeer {
+    this.#close(old)
+    const partner = this.#open(old.peer)
+    partner.link.quietChecks = old.link.quietChecks
+    partner.via = old.via
+    this.#isStale = true
+    return partner
+  }
+
+  #setGuest(peer: PeerId, isConnected: boolean): void {
+    if (this.#guests.has(peer) === isConnected) return
+    if (isConnected) this.#guests.add(peer)
+    else this.#guests.delete(peer)
+    this.#broadcast((link) => link.push({ kind: 'guest', peer, isConnected }))
+  }
+
+  #broadcast(tell: (link: ReliableLink) => void): void {
+    for (const { link } of this.#partners.values()) if (link.peerSession !== 0) tell(link)
+    if (this.#partners.size > 0) this.#touch()
+  }
+
+  #touch(): void {
+    if (!this.#isTouched) this.#node.scheduler.requestTurn()
+    this.#isTouched = true
+  }
+}

@@ -1,0 +1,149 @@
+import { DecodeError, SYSTEM_PARTITION, toLogIndex } from '../../base/index.js'
+import type { LogIndex, MemberId, PartitionId, PeerId } from '../../base/index.js'
+import { partitionById } from '../../core/cluster-map/index.js'
+import { computeChecksum, encodeWithChecksum, logKey } from '../../core/disk-format/index.js'
+import type { LogRepairMessage } from '../../../protocols/kv/index.js'
+import { decodeLogEntries, writeLogEntries } from '../../../protocols/replication/index.js'
+import type { LogEntry } from '../../../protocols/replication/index.js'
+import { DiskError } from '../../ports/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { Replica } from '../replicas/replica/replica.js'
+import { restoreLogRecord } from './log-remains.js'
+import type { ReceivedLog } from './log-remains.js'
+
+/** The time between two attempts doubles from the first to the second value, in ms. */
+const RETRY_MS = { min: 1000, max: 8000 }
+/** The size limits of a reply. A single entry may exceed them. */
+const REPLY = { bytesMax: 1024 * 1024, countMax: 1024 }
+
+interface Attempt {
+  readonly first: LogIndex
+  /** The entries that each queried member has sent so far, from `first` on. */
+  readonly logs: Map<MemberId, ReceivedLog>
+  readonly waitMs: number
+  /** The time of the next attempt. Infinity while the restored record is being written. */
+  dueMs: number
+}
+
+/**
+ * Restores the damaged log of a replica that no master replaces (`DESIGN.md`, "Entries that only logs have"), and
+ * responds to the members that do the same.
+ */
+export class LogRepairer {
+  /** No timer is needed: a node runs a turn at least once a second. */
+  readonly nextDeadlineMs = Infinity
+  readonly #node: ClusterContext
+  readonly #attempts = new WeakMap<Replica, Attempt>()
+  #lookAtMs = 0
+
+  constructor(node: ClusterContext) {
+    this.#node = node
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.#lookAtMs) return
+    this.#lookAtMs = nowMs + RETRY_MS.min
+    const { cluster, health, replicas } = this.#node
+    const { map } = cluster
+    for (const replica of replicas.all) {
+      const first = replica.damagedBoot?.wanted?.first
+      if (first === undefined || map === undefined || nowMs < replica.ledAtMs + RETRY_MS.min) continue
+      const before = this.#attempts.get(replica)
+      if (nowMs < (before?.dueMs ?? 0)) continue
+      const { partition } = replica
+      const placed = partition === SYSTEM_PARTITION ? map.systemVoters : partitionById(map, partition)?.replicas
+      const { voters = [] } = replica.damagedBoot?.salvage?.boot.group.configuration ?? {}
+      const members = [...new Set([...(placed ?? []), ...voters])].filter(
+        (member) => member !== cluster.selfMember && health.isPresent(member)
+      )
+      const waitMs = Math.min(RETRY_MS.max, Math.max(RETRY_MS.min, 2 * (before?.waitMs ?? 0)))
+      const logs = new Map(members.map((member) => [member, { entries: [], isIntact: true }]))
+      this.#attempts.set(replica, { first, logs, waitMs, dueMs: nowMs + waitMs })
+      for (const member of members) this.#request(member, partition, first)
+    }
+  }
+
+  #request(member: MemberId, partition: PartitionId, index: LogIndex): void {
+    const peer = this.#node.cluster.peerOf(member)
+    if (peer !== undefined) this.#node.outbox.kv(peer, { kind: 'entries-request', partition, index })
+  }
+
+  /** Handles a message of a peer. Only members get responses, and only theirs are used. */
+  step(from: PeerId, message: LogRepairMessage): void {
+    const { cluster, replicas, outbox } = this.#node
+    const { partition } = message
+    const [member, replica] = [cluster.memberOf(from), replicas.get(partition)]
+    if (member === undefined || replica === undefined) return
+    if (message.kind === 'entries-reply')
+      return this.#onEntries(replica, member, { entries: entriesIn(message.entries), isIntact: message.isIntact })
+    let bytes = 0
+    const found = this.#entriesFrom(replica, message.index)
+    if (found === undefined) return
+    const entries = found.entries.filter(({ payload }, at) => (bytes += payload.length) <= REPLY.bytesMax || at === 0)
+    const encoded = encodeWithChecksum(
+      logKey(partition, message.index),
+      (writer) => void writeLogEntries(writer, entries)
+    )
+    outbox.kv(from, { kind: 'entries-reply', partition, entries: encoded, isIntact: found.isIntact }, 'values')
+  }
+
+  /** The rest of the record that has this entry. It may be damaged: the receiver may need the part that is intact. */
+  #entriesFrom(replica: Replica, index: LogIndex): ReceivedLog | undefined {
+    const found = replica.damagedBoot?.logRecords ?? []
+    const at = found.findLastIndex(({ first }) => first <= index)
+    const { first = found[at]?.first, last = (found[at + 1]?.first ?? Infinity) - 1 } = replica.logRecordOf(index) ?? {}
+    if (first === undefined) return undefined
+    try {
+      const key = logKey(replica.partition, first)
+      const record = found[at]?.damage?.remains ?? this.#node.disk.get(key)
+      const entries = entriesIn(record)
+        .filter((entry) => entry.index >= index && entry.index <= last)
+        .slice(0, REPLY.countMax)
+      if (record === undefined || entries.length === 0) return undefined
+      return { entries, isIntact: computeChecksum(key, record) === Buffer.from(record.subarray(0, 4)).readUInt32BE() }
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      return undefined
+    }
+  }
+
+  #onEntries(replica: Replica, member: MemberId, { entries, isIntact }: ReceivedLog): void {
+    const { commit, log, replicas } = this.#node
+    const { partition, damagedBoot } = replica
+    const attempt = this.#attempts.get(replica)
+    const received = attempt?.logs.get(member)
+    const remains = damagedBoot?.wanted?.damage?.remains
+    const [next] = entries
+    if (!damagedBoot || !remains || !attempt || !received || !next || attempt.dueMs === Infinity) return
+    const known = received.entries
+    if (next.index !== attempt.first + known.length || next.term < (known.at(-1)?.term ?? 0)) return
+    for (const entry of entries) known.push(entry)
+    received.isIntact &&= isIntact
+    const key = logKey(partition, attempt.first)
+    const record = restoreLogRecord(key, remains, attempt.logs.values())
+    if (record === undefined) {
+      // An entry takes at least four bytes besides its payload.
+      if (known.reduce((sum, { payload }) => sum + payload.length + 4, 0) < remains.length)
+        this.#request(member, partition, toLogIndex(attempt.first + known.length))
+      return
+    }
+    attempt.dueMs = Infinity
+    commit.put(key, record)
+    commit.afterUrgentFlush(() => {
+      if (replicas.get(partition) !== replica || replica.damagedBoot !== damagedBoot) return
+      log.info('a damaged record of a log was repaired', { partition, index: attempt.first })
+      replicas.reopen(replica, damagedBoot.withRepairedRecord(record))
+      this.#lookAtMs = 0
+    })
+  }
+}
+
+/** The entries of a record, whatever its checksum says. None if they cannot be decoded. */
+function entriesIn(record: Uint8Array | undefined): LogEntry[] {
+  try {
+    return record === undefined ? [] : decodeLogEntries(record.subarray(4))
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error
+    return []
+  }
+}

@@ -1,0 +1,79 @@
+import type { BucketRange } from '../../base/index.js'
+import type { RecordName } from '../context/record-repairs.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import { holderOf } from './responses.js'
+import { readCopy } from './record-copies.js'
+
+/**
+ * The maximum number of tracked lost records. Beyond it the oldest is evicted, and is detected again when it is read.
+ */
+const COUNT_MAX = 10_000
+/** `list` checks each record against the disk at most this often, in ms. */
+const CHECK_EVERY_MS = 1000
+/** For this many ms after a lost record was replaced, other members are still told of its hole. */
+const REPLACED_KEPT_MS = 60_000
+
+export interface LostRecord extends RecordName {
+  /** The `Remains.id` of what is on the disk, and of what was there before a hole took its place. */
+  readonly ids: readonly string[]
+  readonly hole: Uint8Array
+  /** When the members last responded. */
+  readonly atMs: number
+}
+
+/** The records that this process has found to be lost, by their `recordText`. */
+export class LostRecordRegistry {
+  readonly #node: ClusterContext
+  readonly #records = new Map<string, LostRecord & { checkedMs: number }>()
+  readonly #replaced = new Map<string, { readonly hole: Uint8Array; readonly untilMs: number }>()
+
+  constructor(node: ClusterContext) {
+    this.#node = node
+  }
+
+  get(text: string): LostRecord | undefined {
+    return this.#records.get(text)
+  }
+
+  set(text: string, record: LostRecord): void {
+    this.#records.delete(text)
+    if (this.#records.size >= COUNT_MAX) this.#records.delete(this.#records.keys().next().value as string)
+    this.#records.set(text, { ...record, checkedMs: record.atMs })
+  }
+
+  /** The hole of a record that is lost, or was until a moment ago. */
+  holeOf(text: string): Uint8Array | undefined {
+    const replaced = this.#replaced.get(text)
+    const isRecent = replaced !== undefined && this.#node.turn.nowMs < replaced.untilMs
+    return this.#records.get(text)?.hole ?? (isRecent ? replaced.hole : undefined)
+  }
+
+  delete(text: string): void {
+    const hole = this.#records.get(text)?.hole
+    if (hole === undefined) return
+    this.#records.delete(text)
+    if (this.#replaced.size >= COUNT_MAX) this.#replaced.delete(this.#replaced.keys().next().value as string)
+    this.#replaced.set(text, { hole, untilMs: this.#node.turn.nowMs + REPLACED_KEPT_MS })
+  }
+
+  /**
+   * Lists the lost records in a range. Also drops those that were overwritten, since this class does not see writes.
+   */
+  list({ first, last }: BucketRange): RecordName[] {
+    const node = this.#node
+    const names: RecordName[] = []
+    for (const [text, lost] of this.#records) {
+      const { bucket, key } = lost
+      if (bucket < first || bucket > last) continue
+      let isGone = holderOf(node, bucket) === undefined || node.writeBuffer.get(bucket, key, text) !== undefined
+      if (!isGone && node.turn.nowMs >= lost.checkedMs + CHECK_EVERY_MS) {
+        lost.checkedMs = node.turn.nowMs
+        const copy = readCopy(node, lost, true)
+        isGone = copy.kind === 'damaged' ? !lost.ids.includes(copy.remains.id) : copy.kind !== 'failed'
+      }
+      if (isGone) this.delete(text)
+      else names.push({ bucket, key })
+    }
+    return names
+  }
+}

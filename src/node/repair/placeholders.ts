@@ -1,0 +1,79 @@
+/** Placeholders for lost records that have no head. Every replica computes the same bytes. */
+import { DecodeError, keyText, toRevision } from '../../base/index.js'
+import type { Bucket } from '../../base/index.js'
+import { encodeHole, encodeValueRecord } from '../../core/disk-format/index.js'
+import { EXPIRY_INDEX_END, expiryRecordKey, isExpiryRecord, parseRecordKey } from '../../core/kv/index.js'
+import type { ParsedRecordKey } from '../../core/kv/index.js'
+import { withExpiry } from '../../../protocols/kv/index.js'
+import type { NodeContext } from '../context/node-context.js'
+import { copyInMemory, headOf, readCopy } from './record-copies.js'
+
+/** The limits on one read of the expiry index. */
+const PAGE = { countMax: 2048, bytesMax: 256 * 1024 }
+
+/**
+ * Makes a placeholder for each of these records of one bucket. The expiry index still tells when a record expires, so
+ * its hole is removed in time, and together with its entry there.
+ * @param done gets the placeholders in the order of `keys`, in a later turn, or undefined if the index cannot be read
+ */
+export function createPlaceholders(
+  node: NodeContext,
+  bucket: Bucket,
+  keys: readonly Uint8Array[],
+  done: (records: readonly Uint8Array[] | undefined) => void
+): void {
+  const expiries = new Map<string, number | undefined>(keys.map((key) => [keyText(key), undefined]))
+  const readFrom = (from: Uint8Array): void => {
+    node.ranges.read(
+      () => [{ bucket, from, to: EXPIRY_INDEX_END, reverse: false, givesDamage: true, ...PAGE }],
+      (outcome) => {
+        const result = outcome.kind === 'read' ? outcome.results[0] : undefined
+        if (result === undefined) return done(undefined)
+        for (const { key } of result.records) {
+          const entry = parseExpiryKey(key)
+          if (entry !== undefined && expiries.has(keyText(entry.record)))
+            expiries.set(keyText(entry.record), entry.expiresAtMs)
+        }
+        if (result.rest !== undefined) readFrom(result.rest.from)
+        else done(keys.map((key) => createPlaceholder(node, bucket, key, expiries.get(keyText(key)))))
+      }
+    )
+  }
+  readFrom(expiryRecordKey(0))
+}
+
+function createPlaceholder(
+  node: NodeContext,
+  bucket: Bucket,
+  key: Uint8Array,
+  expiresAtMs: number | undefined
+): Uint8Array {
+  const storageKey = node.sides.dataKey(bucket, key)
+  const revision = toRevision(0)
+  const entry = parseExpiryKey(key)
+  if (entry === undefined)
+    return encodeHole(storageKey, withExpiry({ revision, sizeBytes: 0, checksum: 0 }, expiresAtMs))
+  // An entry of the expiry index holds only the size of another record, so it can be written anew.
+  const name = { bucket, key: entry.record }
+  const other = copyInMemory(node, name) ?? readCopy(node, name, true)
+  const head =
+    other.kind === 'record'
+      ? headOf(node.sides.dataKey(bucket, entry.record), other.record)
+      : other.kind === 'damaged'
+        ? other.remains.head
+        : undefined
+  const value = Buffer.allocUnsafe(4)
+  value.writeUInt32BE(head?.sizeBytes ?? 0)
+  return encodeValueRecord(storageKey, { value, revision })
+}
+
+/** Parses a key of the expiry index. Undefined for any other key, including a damaged one. */
+function parseExpiryKey(key: Uint8Array): (ParsedRecordKey & { readonly kind: 'expiry' }) | undefined {
+  try {
+    const parsed = isExpiryRecord(key) ? parseRecordKey(key) : undefined
+    return parsed?.kind === 'expiry' ? parsed : undefined
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error
+    return undefined
+  }
+}

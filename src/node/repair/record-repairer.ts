@@ -1,0 +1,581 @@
+import { MIB } from '../../base/index.js'
+import type { Bucket, BucketRange, MemberId, PeerId } from '../../base/index.js'
+import { memberById, partitionAt } from '../../core/cluster-map/index.js'
+import { describeKey, splitValueRecord, isHole, LARGE_VALUE_BYTES, parseDataKey } from '../../core/disk-format/index.js'
+import { recordText } from '../../core/kv/index.js'
+import { RECORD_KEY_SIZE_BYTES_MAX, REPAIR_RECORD_COUNT_MAX } from '../../../protocols/kv/index.js'
+import type { ReplicaRecord, RepairMessage } from '../../../protocols/kv/index.js'
+import type { FetchResult, DamageSource, RecordName, RecordRepairs, RepairOutcome } from '../context/record-repairs.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import { canResync } from '../replicas/replica/resync-backoff.js'
+import { buildRecordResponse, holderOf, classifyResponse } from './responses.js'
+import type { ResponseClass, PresentDamage } from './responses.js'
+import {
+  copyInMemory,
+  headOf,
+  holeFor,
+  isIntactRecord,
+  readCopy,
+  extractRemains,
+  restoreRecord
+} from './record-copies.js'
+import type { Remains } from './record-copies.js'
+import { LostRecordRegistry } from './lost-record-registry.js'
+import { createPlaceholders } from './placeholders.js'
+
+/** The maximum number of record repairs without a waiter. For further damaged records, only the buckets are marked. */
+const OPEN_MAX = 4096
+/**
+ * A step begins attempts for `REPAIR_RECORD_COUNT_MAX` records or this many bytes: 6,400 records or 50 MiB a second.
+ */
+const STEP_EVERY_MS = 20
+const STEP_BYTES = MIB
+/**
+ * No attempt begins while this many bytes are requested, or buffered in responses. This is half of a stream's queue.
+ */
+const AWAITED_BYTES_MAX = 8 * MIB
+/** A node sends about this many bytes in one reply, and four times as many per step interval. */
+const REPLY_BYTES = 2 * MIB
+/** The time between two attempts doubles from the first to the second value. A reader brings it back to the first. */
+const RETRY_MS = { min: 1000, max: 30_000 }
+/** The initial retry delay in ms if all members have responded, and one may soon have a good copy. */
+const UNDECIDED_RETRY_MS = 50
+/** How long requests and replicas wait for a repair, and how long the readers of frozen states do, in ms. */
+const WAIT_MS = { present: 2000, frozen: 5000 }
+/** For this many ms after the members have responded, a lost record is not requested again. */
+const LOST_FRESH_MS = 5000
+/** For this many ms, a member in the middle of a split or merge keeps a record from counting as lost. */
+const UNCLEAR_MS = 10_000
+/** At most one message of a kind is logged in this many ms. A missing file has thousands of values. */
+const LOG_EVERY_MS = 10_000
+
+/**
+ * A reader that waits for a repair. With `remains`, it reads a frozen state. Otherwise it reads the current record
+ * again, unless that is lost.
+ */
+interface Waiter {
+  readonly remains: Remains | undefined
+  readonly done: (fetched: FetchResult) => void
+  /** The deadline. Set in the next step, because the time of a call between turns is not known. */
+  untilMs: number | undefined
+}
+
+/** The repair of one record. */
+interface Job extends RecordName {
+  readonly text: string
+  readonly reason: string
+  readonly finder: DamageSource
+  waiters: Waiter[]
+  /** Whether the replica has stopped at an entry that needs this record. */
+  blocksReplay: boolean
+  /** The damage as of the last disk read. Undefined if the current record needs no repair. */
+  damage: PresentDamage | undefined
+  stage: 'requesting' | 'needs-stand-in' | 'writing'
+  readonly beganMs: number
+  dueMs: number
+  attempt: Attempt | undefined
+  attemptCount: number
+  /** A response that can be evaluated once this replica has caught up with its sender, by member. */
+  readonly ahead: Map<MemberId, ReplicaRecord>
+}
+
+interface Attempt {
+  readonly id: number
+  readonly atMs: number
+  /** Whether the attempt queries all members whose responses count. The first attempt queries only one. */
+  readonly isComplete: boolean
+  readonly silent: Set<MemberId>
+  /** The members that have responded, and may have or get a good copy. */
+  readonly undecided: Set<MemberId>
+  /** A member's hole with the head that the record here lacks. */
+  hole: Uint8Array | undefined
+  /** Intact records that could not be matched without a head. One may match the head of `hole`. */
+  readonly unmatched: Uint8Array[]
+}
+
+const OVERWRITTEN: FetchResult = { kind: 'overwritten' }
+
+/** Replaces damaged records with good copies from the other members of their groups (`DESIGN.md`). */
+export class RecordRepairer implements RecordRepairs {
+  readonly counts = { found: 0, repaired: 0, fetchedBytes: 0, lost: 0 }
+  readonly overflowed = new Set<Bucket>()
+  nextDeadlineMs = Infinity
+  readonly #node: ClusterContext
+  /** The repairs in progress, by `recordText`, oldest first. */
+  readonly #jobs = new Map<string, Job>()
+  readonly #lost: LostRecordRegistry
+  readonly #loggedMs = new Map<string, number>()
+  readonly #startedMs: number
+  #stepAtMs = 0
+  #nextId: number
+  #isCreatingPlaceholders = false
+  #responseBudget = { untilMs: 0, bytes: 0 }
+
+  constructor(node: ClusterContext) {
+    this.#node = node
+    this.#lost = new LostRecordRegistry(node)
+    this.#startedMs = node.turn.nowMs
+    this.#nextId = (node.boot.generation % 2 ** 20) * 2 ** 32 // Ids include the generation, so that responses to an earlier process are ignored.
+  }
+
+  get isBusy(): boolean {
+    return this.#jobs.size > 0
+  }
+
+  reportDamage(bucket: Bucket, key: Uint8Array, reason: string, finder: DamageSource): void {
+    const text = recordText(bucket, key)
+    this.#node.writeBuffer.forgetSize(text) // as in `#refreshDamage`; another member may finish its repair first
+    if (this.#jobs.size < OPEN_MAX || this.#jobs.has(text)) this.#open({ bucket, key }, reason, finder)
+    else this.overflowed.add(bucket)
+  }
+
+  readonly fetch: RecordRepairs['fetch'] = (damage, finder, done) => {
+    this.#wait(this.#open(parseDataKey(damage.key), damage.reason, finder), extractRemains(damage), done)
+  }
+
+  repair(record: RecordName, reason: string, finder: DamageSource, done: (outcome: RepairOutcome) => void): void {
+    const job = this.#open(record, reason, finder)
+    job.blocksReplay ||= finder === 'write' && holderOf(this.#node, job.bucket)?.serves === false
+    this.#wait(job, undefined, (fetched) => {
+      done(fetched.kind === 'lost' || fetched.kind === 'unknown' ? fetched : { kind: 'changed' })
+    })
+  }
+
+  openIn({ first, last }: BucketRange): Bucket[] {
+    const buckets = new Set(this.overflowed)
+    for (const { bucket, text } of this.#jobs.values()) if (this.#lost.get(text) === undefined) buckets.add(bucket)
+    return [...buckets].filter((bucket) => bucket >= first && bucket <= last).sort((one, other) => one - other)
+  }
+
+  lostIn(buckets: BucketRange): RecordName[] {
+    return this.#lost.list(buckets)
+  }
+
+  markRescanned(bucket: Bucket): void {
+    this.overflowed.delete(bucket)
+    // A file may have been put back.
+    for (const { key } of this.#lost.list({ first: bucket, last: bucket }))
+      this.#open({ bucket, key }, 'it was lost', 'scrub')
+  }
+
+  #open({ bucket, key }: RecordName, reason: string, finder: DamageSource): Job {
+    const text = recordText(bucket, key)
+    let job = this.#jobs.get(text)
+    if (job !== undefined) return job
+    job = {
+      bucket,
+      key: Buffer.from(key),
+      text,
+      reason,
+      finder,
+      waiters: [],
+      blocksReplay: false,
+      damage: undefined,
+      stage: 'requesting',
+      beganMs: this.#node.turn.nowMs,
+      dueMs: 0,
+      attempt: undefined,
+      attemptCount: 0,
+      ahead: new Map()
+    }
+    this.#jobs.set(text, job)
+    this.#wake()
+    return job
+  }
+
+  #wait(job: Job, remains: Remains | undefined, done: Waiter['done']): void {
+    job.waiters.push({ remains, done, untilMs: undefined })
+    // A replica that has stopped since the last attempt evaluates the responses differently.
+    if (job.damage?.sinceIndex !== undefined && !job.damage.replica.serves) job.dueMs = 0
+    job.dueMs = Math.min(job.dueMs, (job.attempt?.atMs ?? 0) + RETRY_MS.min)
+    this.#wake()
+  }
+
+  #wake(): void {
+    if (this.nextDeadlineMs <= this.#stepAtMs) return
+    this.nextDeadlineMs = this.#stepAtMs
+    this.#node.scheduler.requestTurn()
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.nextDeadlineMs) return
+    this.#stepAtMs = nowMs + STEP_EVERY_MS
+    let awaitedBytes = 0
+    const due: Job[] = []
+    for (const job of Array.from(this.#jobs.values())) {
+      if (job.waiters.length > 0) this.#endWaits(job, nowMs)
+      for (const [member, response] of job.ahead) {
+        awaitedBytes += response.record?.length ?? 0
+        if ((job.damage?.replica.group.appliedIndex ?? Infinity) < (response.position?.index ?? 0)) continue
+        job.ahead.delete(member)
+        this.#evaluate(job, member, response, job.attempt)
+      }
+      if (job.stage !== 'requesting' || this.#jobs.get(job.text) !== job) continue
+      if (nowMs >= job.dueMs) due.push(job)
+      else if (job.attempt !== undefined && job.attempt.silent.size > 0 && nowMs < job.attempt.atMs + RETRY_MS.min)
+        awaitedBytes += sizeOf(job)
+    }
+    if (awaitedBytes < AWAITED_BYTES_MAX) this.#begin(due, nowMs)
+    this.#createPlaceholders()
+    let nextMs = Infinity
+    for (const { stage, dueMs, waiters, ahead } of this.#jobs.values()) {
+      if (stage === 'requesting') nextMs = Math.min(nextMs, ahead.size > 0 ? 0 : dueMs)
+      for (const { untilMs = 0 } of waiters) nextMs = Math.min(nextMs, untilMs)
+    }
+    this.nextDeadlineMs = Math.max(nextMs, this.#stepAtMs)
+  }
+
+  #endWaits(job: Job, nowMs: number): void {
+    const reason = `${job.reason}; no other node has sent a good copy yet`
+    this.#notifyWaiters(job, (waiter) => {
+      waiter.untilMs ??= nowMs + (waiter.remains === undefined ? WAIT_MS.present : WAIT_MS.frozen)
+      return nowMs >= waiter.untilMs ? { kind: 'unknown', reason } : undefined
+    })
+    if (job.waiters.length > 0 || job.stage !== 'requesting' || this.#jobs.size <= OPEN_MAX) return
+    this.#jobs.delete(job.text)
+    this.overflowed.add(job.bucket)
+  }
+
+  /** Begins the attempts of one step, first for the records that something waits for. */
+  #begin(due: readonly Job[], nowMs: number): void {
+    const id = this.#nextId++
+    const requests = new Map<PeerId, RecordName[]>()
+    let bytes = 0
+    const ordered = [
+      ...due.filter(({ waiters }) => waiters.length > 0),
+      ...due.filter(({ waiters }) => waiters.length === 0)
+    ]
+    for (const job of ordered.slice(0, REPAIR_RECORD_COUNT_MAX)) {
+      if (bytes >= STEP_BYTES) break
+      const needsMembers = this.#tryLocally(job, nowMs)
+      bytes += sizeOf(job)
+      if (needsMembers)
+        for (const peer of this.#attempt(job, id, nowMs))
+          requests.set(peer, [...(requests.get(peer) ?? []), { bucket: job.bucket, key: job.key }])
+    }
+    for (const [peer, records] of requests) this.#node.outbox.kv(peer, { kind: 'records-request', id, records })
+  }
+
+  /** Tries to repair the record from this node's memory and disk. @returns whether the members have to be queried */
+  #tryLocally(job: Job, nowMs: number): boolean {
+    const node = this.#node
+    const onDisk = readCopy(node, job)
+    if (onDisk.kind === 'failed') return this.#abort(job, onDisk.reason)
+    const isKnown = job.damage !== undefined
+    this.#refreshDamage(job, onDisk.kind === 'damaged' ? onDisk.remains : undefined)
+    const { damage } = job
+    const lost = this.#lost.get(job.text)
+    const isLost = damage !== undefined && lost?.ids.includes(damage.remains.id) === true
+    if (!isLost) this.#lost.delete(job.text)
+    if (damage !== undefined && !isKnown && !isLost && damage.remains.hole === undefined) {
+      this.counts.found++
+      this.#log('warn', 'a record is damaged, and is fetched from another node', job)
+    }
+    const own = [copyInMemory(node, job), onDisk].map((copy) => (copy?.kind === 'record' ? copy.record : undefined))
+    if (this.#take(job, own)) return false
+    if (isLost && nowMs < lost.atMs + LOST_FRESH_MS) this.#notifyLost(job, lost.ids, lost.hole)
+    else if (job.key.length > RECORD_KEY_SIZE_BYTES_MAX) return this.#abort(job, job.reason)
+    else return true
+    return false
+  }
+
+  /**
+   * Updates the job from the record's current state on disk. A record that an applied write has replaced needs no
+   * repair.
+   */
+  #refreshDamage(job: Job, remains: Remains | undefined): void {
+    const replica = holderOf(this.#node, job.bucket)
+    if (
+      remains === undefined ||
+      replica?.isRepairable !== true ||
+      this.#node.writeBuffer.isWritten(job.bucket, job.key)
+    ) {
+      job.damage = undefined
+      return
+    }
+    // The record may become a hole of size 0. Every replica must then subtract that size when it is overwritten.
+    this.#node.writeBuffer.forgetSize(job.text)
+    const { sliceVersion } = replica.machine
+    const before = job.damage
+    const isSame =
+      before?.replica === replica && before.sliceVersion === sliceVersion && before.remains.id === remains.id
+    const sinceIndex = replica.serves
+      ? ((isSame ? before.sinceIndex : undefined) ?? replica.group.appliedIndex)
+      : undefined
+    // The damage has changed, so the responses so far no longer apply.
+    if (!isSame || sinceIndex !== before.sinceIndex) job.attempt = undefined
+    job.damage = { remains, replica, sliceVersion, sinceIndex }
+  }
+
+  /** Checks the disk again, without reading a large value. @returns the damage if it is still the same */
+  #confirmDamage(job: Job): PresentDamage | undefined {
+    const before = job.damage
+    if (before === undefined) return undefined
+    const copy = readCopy(this.#node, job, true)
+    const remains = copy.kind === 'damaged' && copy.remains.id === before.remains.id ? before.remains : undefined
+    this.#refreshDamage(job, remains)
+    if (remains === undefined) job.attempt = undefined
+    if (job.attempt === undefined) this.#expedite(job)
+    return job.damage
+  }
+
+  #expedite(job: Job): void {
+    job.dueMs = 0
+    this.#wake()
+  }
+
+  /** @returns the peers to query */
+  #attempt(job: Job, id: number, nowMs: number): PeerId[] {
+    const { cluster, health, options } = this.#node
+    const { voters = [], learners = [] } = holderOf(this.#node, job.bucket)?.group.configuration ?? {}
+    const placed = cluster.map === undefined ? [] : partitionAt(cluster.map, job.bucket).replicas
+    // A dead member is waited for until the map no longer counts on it. One that is leaving, or whose replica moves
+    // away, may be restarting. If this process has never heard of it, its absence counts from the start of the process.
+    const isAwaited = (member: MemberId): boolean =>
+      health.isPresent(member) ||
+      (cluster.map !== undefined &&
+        memberById(cluster.map, member) !== undefined &&
+        nowMs - Math.max(health.goneSinceMs(member) ?? nowMs, this.#startedMs) < options.tuning.replaceAfterMs)
+    const members = [...new Set([...placed, ...[...voters, ...learners].filter(isAwaited)])].filter(
+      (member) => member !== cluster.selfMember && cluster.peerOf(member) !== undefined
+    )
+    const present = members.filter((member) => health.isPresent(member))
+    // One member is nearly always enough. A replica that has stopped cannot wait for a second attempt.
+    const isFirst = job.attemptCount === 0 && present.length > 1 && job.damage?.sinceIndex !== undefined
+    const queried = isFirst ? [present[id % present.length] as MemberId] : present
+    const silent = new Set(isFirst ? queried : members)
+    job.attempt = {
+      id,
+      atMs: nowMs,
+      isComplete: !isFirst,
+      silent,
+      undecided: new Set(),
+      hole: undefined,
+      unmatched: []
+    }
+    job.dueMs = nowMs + Math.min(RETRY_MS.max, RETRY_MS.min * 2 ** job.attemptCount++)
+    this.#conclude(job)
+    return queried.map((member) => cluster.peerOf(member) as PeerId)
+  }
+
+  /** Handles a message of a peer. Only members get responses, and only theirs are believed. */
+  step(from: PeerId, message: RepairMessage, nowMs: number): void {
+    const member = this.#node.cluster.memberOf(from)
+    if (member === undefined) return
+    if (message.kind === 'records-request') return this.#respond(from, message, nowMs)
+    for (const response of message.records) {
+      this.counts.fetchedBytes += bytesOf(response)
+      const job = this.#jobs.get(recordText(response.bucket, response.key))
+      if (job?.bucket === response.bucket)
+        this.#evaluate(job, member, response, job.attempt?.id === message.id ? job.attempt : undefined)
+    }
+  }
+
+  /** Records that are left out of the reply are requested again. */
+  #respond(to: PeerId, { id, records }: RepairMessage & { readonly kind: 'records-request' }, nowMs: number): void {
+    if (nowMs >= this.#responseBudget.untilMs) this.#responseBudget = { untilMs: nowMs + STEP_EVERY_MS, bytes: 0 }
+    const bytesMax = Math.min(this.#responseBudget.bytes + REPLY_BYTES, 4 * REPLY_BYTES)
+    const copies: ReplicaRecord[] = []
+    for (const name of records) {
+      if (this.#responseBudget.bytes >= bytesMax) break
+      // While a good copy is being written, the disk still has the outdated record.
+      const text = recordText(name.bucket, name.key)
+      const response =
+        this.#jobs.get(text)?.stage === 'writing'
+          ? undefined
+          : buildRecordResponse(this.#node, name, this.#lost.holeOf(text))
+      this.#responseBudget.bytes += LARGE_VALUE_BYTES + (response === undefined ? 0 : bytesOf(response))
+      if (response !== undefined) copies.push(response)
+    }
+    if (copies.length > 0) this.#node.outbox.kv(to, { kind: 'records-reply', id, records: copies }, 'values')
+  }
+
+  /** @param attempt undefined for a late response, which may bring a good copy, but does not show that there is none */
+  #evaluate(job: Job, member: MemberId, response: ReplicaRecord, attempt: Attempt | undefined): void {
+    if (job.stage !== 'requesting' || this.#jobs.get(job.text) !== job) return
+    const damage = this.#confirmDamage(job)
+    const { record, older, isAbsent } = response
+    if (this.#take(job, [record, older])) return
+    const storageKey = this.#storageKey(job)
+    const meaning: ResponseClass =
+      damage === undefined ? 'none' : classifyResponse(storageKey, member, response, damage)
+    if (meaning === 'same' && isAbsent) {
+      this.#abort(job, `${job.reason}; another replica has no such key, so the key itself is damaged`)
+      return
+    }
+    if (meaning === 'same' && record !== undefined && isIntactRecord(storageKey, record))
+      return this.#write(job, Buffer.from(record))
+    // The bytes are copied, so that they do not keep the frame in memory.
+    if (meaning === 'ahead' && !job.ahead.has(member)) {
+      job.ahead.set(member, { ...response, key: job.key, record: record && Buffer.from(record), older: undefined })
+      this.#wake()
+    }
+    if (attempt === undefined || attempt !== job.attempt) return
+    attempt.silent.delete(member)
+    if (meaning === 'same' && record !== undefined && headOf(storageKey, record) !== undefined)
+      attempt.hole = Buffer.from(record)
+    if (damage !== undefined && damage.remains.head === undefined)
+      for (const copy of [record, older])
+        if (copy && isIntactRecord(storageKey, copy)) attempt.unmatched.push(Buffer.from(copy))
+    const isUnclear = meaning === 'unclear' && this.#node.turn.nowMs < job.beganMs + UNCLEAR_MS
+    if (meaning === 'ahead' || meaning === 'later' || isUnclear) attempt.undecided.add(member)
+    else attempt.undecided.delete(member)
+    this.#conclude(job)
+  }
+
+  /** Restores the record from a matching copy, if any. @returns whether no further request is needed */
+  #take(job: Job, copies: ReadonlyArray<Uint8Array | undefined>): boolean {
+    const storageKey = this.#storageKey(job)
+    const present = job.damage && restoreRecord(storageKey, job.damage.remains, copies)
+    this.#notifyWaiters(job, ({ remains }) => {
+      if (remains === undefined) return job.damage === undefined ? OVERWRITTEN : undefined
+      const record = remains.id === job.damage?.remains.id ? undefined : restoreRecord(storageKey, remains, copies)
+      return record && { kind: 'record', record }
+    })
+    if (present !== undefined) this.#write(job, present)
+    else if (job.damage === undefined && job.waiters.length === 0) this.#jobs.delete(job.text)
+    else return false
+    return true
+  }
+
+  /** Concludes an attempt once all queried members have responded without a good copy. */
+  #conclude(job: Job): void {
+    const { attempt, damage } = job
+    if (attempt === undefined || attempt.silent.size > 0) return
+    if (!attempt.isComplete) return this.#expedite(job)
+    if (damage === undefined) return this.#close(job, () => OVERWRITTEN)
+    // No master can resync the only voter. With a hole it can apply a set or delete, like a node without members.
+    const isHeadless = damage.remains.head === undefined && damage.remains.hole === undefined
+    const needsHole =
+      job.blocksReplay && isHeadless && damage.sinceIndex === undefined && !canResync(damage.replica.group)
+    if (attempt.undecided.size > 0 && !needsHole) {
+      job.dueMs = Math.min(job.dueMs, attempt.atMs + UNDECIDED_RETRY_MS * 2 ** job.attemptCount)
+      this.#wake()
+      // A replica that has stopped cannot catch up, so it should not wait for that.
+      const unknown = { kind: 'unknown', reason: job.reason } as const
+      if (damage.sinceIndex === undefined)
+        this.#notifyWaiters(job, ({ remains }) => (remains === undefined ? unknown : undefined))
+      return
+    }
+    const { remains } = damage
+    const hole = holeFor(this.#storageKey(job), remains)
+    if (remains.head === undefined && attempt.hole !== undefined) {
+      const key = this.#storageKey(job)
+      const withHead = extractRemains({ key, bytes: attempt.hole, reason: '' })
+      this.#write(job, restoreRecord(key, withHead, attempt.unmatched) ?? attempt.hole)
+    }
+    // A record with a head stays as it is, so that a missing file can be put back.
+    else if (hole !== undefined) {
+      const ids = this.#lost.get(job.text)?.ids ?? [remains.id]
+      this.#noteLost(job, ids, hole)
+      this.#notifyLost(job, ids, hole)
+    } else {
+      job.stage = 'needs-stand-in'
+      this.#wake()
+    }
+  }
+
+  /** Creates placeholders for lost records that have no head, one bucket at a time. */
+  #createPlaceholders(): void {
+    if (this.#isCreatingPlaceholders) return
+    const waiting = [...this.#jobs.values()].filter(({ stage }) => stage === 'needs-stand-in')
+    const bucket = waiting[0]?.bucket
+    if (bucket === undefined) return
+    const jobs = waiting.filter((job) => job.bucket === bucket)
+    this.#isCreatingPlaceholders = true
+    const keys = jobs.map(({ key }) => key)
+    createPlaceholders(this.#node, bucket, keys, (records) => {
+      this.#isCreatingPlaceholders = false
+      for (const [at, job] of jobs.entries()) {
+        job.stage = 'requesting'
+        const record = records?.[at]
+        if (record !== undefined && this.#confirmDamage(job) !== undefined && job.attempt !== undefined)
+          this.#write(job, record)
+      }
+      this.#wake()
+      this.#createPlaceholders()
+    })
+  }
+
+  /** The caller has looked at the disk in this turn. Any later write of the key comes after this one in the batches. */
+  #write(job: Job, record: Uint8Array): void {
+    const { commit } = this.#node
+    const storageKey = this.#storageKey(job)
+    const { id } = (job.damage as PresentDamage).remains
+    // If a member has a newer version, a hole only serves the replay.
+    const isLost = (job.attempt?.undecided.size ?? 0) === 0
+    job.stage = 'writing'
+    job.ahead.clear()
+    commit.putParts(storageKey, isHole(record) ? [record] : splitValueRecord(storageKey, record, LARGE_VALUE_BYTES))
+    commit.afterUrgentFlush(() => {
+      const copy = readCopy(this.#node, job)
+      if (copy.kind === 'damaged' && copy.remains.id === id && copy.remains.hole === undefined)
+        return void this.#abort(job, `${job.reason}; it is still damaged after it was written again`)
+      if (isHole(record)) {
+        if (isLost) this.#noteLost(job, [extractRemains({ key: storageKey, bytes: record, reason: '' }).id, id], record)
+      } else {
+        this.counts.repaired++
+        this.#lost.delete(job.text)
+        this.#log('info', 'a damaged record was repaired', job)
+      }
+      const fetched: FetchResult = isHole(record) ? { kind: 'lost', hole: record } : { kind: 'record', record }
+      // A write can replace a hole, so waiting writes retry.
+      this.#close(job, ({ remains }) => (remains?.id === id ? fetched : OVERWRITTEN))
+    })
+  }
+
+  #noteLost(job: Job, ids: readonly string[], hole: Uint8Array): void {
+    if (this.#lost.get(job.text) === undefined) {
+      this.counts.lost++
+      this.#log('error', 'a value is damaged on every replica; "gokeydb scrub" lists such keys', job)
+    }
+    this.#lost.set(job.text, { bucket: job.bucket, key: job.key, ids, hole, atMs: this.#node.turn.nowMs })
+  }
+
+  #notifyLost(job: Job, ids: readonly string[], hole: Uint8Array): void {
+    this.#close(job, ({ remains }) =>
+      remains === undefined || ids.includes(remains.id) ? { kind: 'lost', hole } : OVERWRITTEN
+    )
+  }
+
+  /** Aborts the repair: the damage is not limited to one record, so the replica needs a resync. */
+  #abort(job: Job, reason: string): false {
+    holderOf(this.#node, job.bucket)?.readFailed(reason)
+    this.#close(job, () => ({ kind: 'unknown', reason }))
+    return false
+  }
+
+  #close(job: Job, resultFor: (waiter: Waiter) => FetchResult): void {
+    this.#jobs.delete(job.text)
+    this.#notifyWaiters(job, resultFor)
+  }
+
+  /** Calls back the waiters for which there is a result. They may call this class again. */
+  #notifyWaiters(job: Job, resultFor: (waiter: Waiter) => FetchResult | undefined): void {
+    const results = job.waiters.map((waiter) => ({ waiter, result: resultFor(waiter) }))
+    job.waiters = results.flatMap(({ waiter, result }) => (result === undefined ? [waiter] : []))
+    for (const { waiter, result } of results) if (result !== undefined) waiter.done(result)
+  }
+
+  #storageKey({ bucket, key }: RecordName): Uint8Array {
+    return this.#node.sides.dataKey(bucket, key)
+  }
+
+  #log(level: 'info' | 'warn' | 'error', message: string, job: Job): void {
+    const { log, turn } = this.#node
+    if (turn.nowMs < (this.#loggedMs.get(message) ?? -Infinity) + LOG_EVERY_MS) return
+    this.#loggedMs.set(message, turn.nowMs)
+    log[level](message, {
+      record: describeKey(this.#storageKey(job)),
+      foundBy: job.finder,
+      reason: job.reason,
+      ...this.counts
+    })
+  }
+}
+
+/** The bytes that an attempt is expected to fetch. */
+const sizeOf = ({ damage, waiters }: Job): number =>
+  (damage?.remains ?? waiters[0]?.remains)?.head?.sizeBytes ?? LARGE_VALUE_BYTES
+
+const bytesOf = ({ record, older }: ReplicaRecord): number => (record?.length ?? 0) + (older?.length ?? 0)

@@ -1,0 +1,109 @@
+/** Builds and classifies the responses to record repair requests (`DESIGN.md`, "Which copy"). */
+import type { Bucket, LogIndex, MemberId } from '../../base/index.js'
+import { isHole } from '../../core/disk-format/index.js'
+import type { ReplicaRecord } from '../../../protocols/kv/index.js'
+import type { RecordName } from '../context/record-repairs.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { Replica } from '../replicas/replica/replica.js'
+import { copyInMemory, headOf, holeFor, isIntactRecord, readCopy } from './record-copies.js'
+import type { Remains } from './record-copies.js'
+
+/** The replica whose state has this bucket, even if it is sealed or waits for a resync. */
+export function holderOf({ replicas }: ClusterContext, bucket: Bucket): Replica | undefined {
+  const queue = replicas.queueAt(bucket)
+  return queue?.machine.counts.holds(bucket) === true ? queue.replica : undefined
+}
+
+/**
+ * This node's copy of a record, whatever state its replica is in. Reports damage that it finds.
+ * @param hole the placeholder of the record when this node found it lost, if it did
+ * @returns undefined if the disk cannot tell at the moment
+ */
+export function buildRecordResponse(
+  node: ClusterContext,
+  { bucket, key }: RecordName,
+  hole: Uint8Array | undefined
+): ReplicaRecord | undefined {
+  const onDisk = readCopy(node, { bucket, key })
+  const newest = copyInMemory(node, { bucket, key }) ?? onDisk
+  if (onDisk.kind === 'damaged') node.repairs.reportDamage(bucket, key, onDisk.reason, 'read')
+  if (newest.kind === 'failed' && newest.isTransient) return undefined
+  const record =
+    newest.kind === 'record'
+      ? newest.record
+      : newest.kind === 'damaged'
+        ? holeFor(node.sides.dataKey(bucket, key), newest.remains)
+        : undefined
+  const hasOlder = onDisk.kind === 'record' && (record === undefined || Buffer.compare(record, onDisk.record) !== 0)
+  const replica = holderOf(node, bucket)
+  const term = replica?.serves === true ? replica.group.termAt(replica.group.appliedIndex) : undefined
+  return {
+    bucket,
+    key,
+    record,
+    isAbsent: newest.kind === 'absent',
+    older: hasOlder ? onDisk.record : onDisk.kind === 'damaged' ? (onDisk.remains.hole ?? hole) : hole,
+    position:
+      replica === undefined || term === undefined
+        ? undefined
+        : { partition: replica.partition, index: replica.group.appliedIndex, term }
+  }
+}
+
+/** A damaged record that belongs to a replica's current state. */
+export interface PresentDamage {
+  readonly remains: Remains
+  readonly replica: Replica
+  readonly sliceVersion: number
+  /** From this applied index on, the record was in place. Undefined while the replica applies nothing. */
+  readonly sinceIndex: LogIndex | undefined
+}
+
+/**
+ * - `same`: the member's state is one in which this replica had the damaged record, so its copy is that record.
+ * - `ahead`: that may be so once this replica has caught up.
+ * - `later`: the member may get the record from the log, or has a newer one.
+ * - `unclear`: it has a record, or has deleted it, in another partition: a split or merge is in progress.
+ * - `none`: it has no good copy.
+ */
+export type ResponseClass = 'same' | 'ahead' | 'later' | 'unclear' | 'none'
+
+/** Classifies a response whose bytes do not match the remains of the damaged record. */
+export function classifyResponse(
+  storageKey: Uint8Array,
+  member: MemberId,
+  response: ReplicaRecord,
+  damage: PresentDamage
+): ResponseClass {
+  const { position, record, older, isAbsent } = response
+  const { replica, sinceIndex, remains } = damage
+  const { group } = replica
+  const hasRecord = record !== undefined && isIntactRecord(storageKey, record)
+  // A member that has found the record lost has overwritten a hole. A replica that has stopped does the same.
+  const wasLost = older !== undefined && isHole(older)
+  if (position?.partition === replica.partition) {
+    const isInLog = group.termAt(position.index) === position.term
+    if (sinceIndex === undefined) return (hasRecord || isAbsent) && !wasLost ? 'later' : 'none'
+    if (position.index > group.appliedIndex) return 'ahead'
+    if (isInLog) return position.index >= sinceIndex ? 'same' : 'later'
+    const follower = group.followers.find((each) => each.member === member)
+    // A slave learns of a commit after its master, whose log may be compacted by then. Its own log has those entries.
+    if (
+      position.index < sinceIndex &&
+      follower !== undefined &&
+      follower.matchIndex >= sinceIndex &&
+      !follower.isReceivingSnapshot
+    )
+      return 'later'
+    // The log no longer reaches back to a member that has kept up. The next response will be from a later index. That
+    // is not so if it waits for this master's snapshot, which waits for this repair.
+    const isStuck = !hasRecord && follower?.isReceivingSnapshot === true
+    if (position.index >= sinceIndex && group.termAt(position.index) === undefined && !isStuck) return 'later'
+  } else if (position !== undefined && isAbsent && !wasLost) return 'unclear'
+  if (!hasRecord) return 'none'
+  if (remains.head !== undefined)
+    return (headOf(storageKey, record)?.revision ?? 0) > remains.head.revision && position !== undefined
+      ? 'unclear'
+      : 'none'
+  return position === undefined || position.partition === replica.partition ? 'none' : 'unclear'
+}

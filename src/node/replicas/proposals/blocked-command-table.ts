@@ -1,0 +1,383 @@
+import { keyText } from '../../../base/index.js'
+import type { Bucket, PeerId } from '../../../base/index.js'
+import type { Keyspace } from '../../../core/programs/index.js'
+import { typeOfTag } from '../../../../protocols/kv/index.js'
+import type { ByteString, WaitQuery } from '../../../../protocols/kv/index.js'
+import { failed, IDS_PER_GENERATION } from './pending-request.js'
+import type { PendingRead, PendingWrite, RequestResult } from './pending-request.js'
+
+/** A bucket's programs wait at most this many ms for a blocked command to claim its offer. */
+const OFFER_MS_MAX = 250
+/**
+ * Like `OFFER_MS_MAX`, for an offer that follows a late claim. Its origin has just proved to be alive, but slow or far
+ * away.
+ */
+const RENEWED_OFFER_MS_MAX = 1000
+/** A command whose wait has ended keeps its queue position for this many ms. Its node may have gone long ago. */
+const RENEWAL_MS_MAX = 1000
+/** Wait timeouts are rounded to multiples of this many ms, so that many expire together. */
+const END_STEP_MS = 10
+
+/**
+ * Wakes a blocked command. A spurious wake-up is safe: the command is then tried, and waits again if it finds nothing.
+ */
+export const READY: RequestResult = { kind: 'query', result: { kind: 'wait', isReady: true }, ageMsMax: 0 }
+
+/** Makes the origin resend the query. The command regains its queue position. */
+const RESEND_QUERY = failed('misrouted', 'this node has not followed an offer in time')
+
+/** The blocked commands of one key, in the order of their arrival. */
+interface WaitQueue {
+  readonly name: string
+  readonly bucket: Bucket
+  readonly database: number
+  readonly key: ByteString
+  readonly waiters: Waiter[]
+}
+
+interface Waiter {
+  /**
+   * The waiting query. Undefined while the command is away: it has found nothing, and will resend the query or
+   * withdraw.
+   */
+  readonly work: PendingRead | undefined
+  readonly bucket: Bucket
+  readonly query: WaitQuery
+  readonly arrivedMs: number
+  readonly endMs: number
+  readonly queues: WaitQueue[]
+}
+
+/** A notification to a blocked command that its key has an element for it. */
+interface Offer {
+  readonly bucket: Bucket
+  /** A renewed offer has no queue, and may have no waiter. */
+  readonly waiter: Waiter | undefined
+  readonly queue: WaitQueue | undefined
+  /** False if the command was away. A claim that arrives then was sent before this offer. */
+  readonly isSent: boolean
+  /** A renewed offer travels in a log entry, and does not expire before that is committed. */
+  readonly isUncommitted?: () => boolean
+  untilMs: number
+  /** The program with which the command takes the element, once that program has arrived. */
+  claim: PendingWrite | undefined
+}
+
+/** The elements available at a wait queue's key. */
+interface KeySupply {
+  readonly queue: WaitQueue
+  readonly entry: NonNullable<ReturnType<Keyspace['peek']>>
+  /** The number of elements that are not offered yet. */
+  left: number
+}
+
+const nameOf = (database: number, key: ByteString): string => `${database} ${key}`
+const ticketOf = (peer: PeerId, ticket: number): string => `${peer} ${ticket}`
+const processOf = ({ peer, ticket }: WaitQuery): string => `${peer} ${Math.floor(ticket / IDS_PER_GENERATION)}`
+
+function writtenNames({ operation }: PendingWrite): string[] {
+  if (operation.op === 'set' || operation.op === 'delete') return [nameOf(0, keyText(operation.key))]
+  if (operation.op !== 'transaction') return []
+  const { database, operations } = operation.transaction
+  return operations.map(({ key }) => nameOf(database, keyText(key)))
+}
+
+/**
+ * Orders waiters by arrival. The clocks of different nodes need not agree, but the arrival times here are only exact to
+ * a message's delay.
+ */
+const isBefore = (left: Waiter, right: Waiter): boolean =>
+  left.query.peer === right.query.peer ? left.query.ticket < right.query.ticket : left.arrivedMs <= right.arrivedMs
+
+const suits = ({ query }: Waiter, { entry }: KeySupply): boolean =>
+  typeOfTag(query.typeTag) === entry.type && entry.revision > (query.after ?? 0)
+
+/** The commands that these keys may be able to serve, ordered so that none overtakes an earlier one. */
+function orderCandidates(supplies: readonly KeySupply[]): Waiter[] {
+  const total = supplies.reduce((sum, { left }) => sum + left, 0)
+  const found = new Set<Waiter>()
+  for (const supply of supplies) {
+    let takerCount = 0
+    for (const waiter of supply.queue.waiters) {
+      if (!suits(waiter, supply)) continue
+      found.add(waiter)
+      if (waiter.query.after === undefined && ++takerCount >= total) break
+    }
+  }
+  const waiters = [...found]
+  if (waiters.every(({ queues }) => queues.length === 1)) return waiters
+  return waiters.sort((left, right) => Number(isBefore(right, left)) - Number(isBefore(left, right)))
+}
+
+/**
+ * The blocked commands that wait at one partition's master (`src/node/replicas/DESIGN.md`, "Blocking commands"). None of this is
+ * replicated, and none of it decides a result: it only says when a command is tried.
+ */
+export class BlockedCommandTable {
+  /** A lower bound on the time at which the next wait or offer expires. */
+  nextDeadlineMs = Infinity
+  /** The programs that have yielded to blocked commands. */
+  readonly deferred = new WeakSet<PendingWrite>()
+  /** The other writes that have yielded to blocked commands, each with the offer that it waits for. */
+  readonly #delayed = new WeakMap<PendingWrite, Offer>()
+  readonly #waiters = new Map<string, Waiter>()
+  readonly #queues = new Map<string, WaitQueue>()
+  /** The open offers, oldest first. */
+  readonly #offers = new Map<string, Offer>()
+  /** The wait queues whose keys may have elements to offer. */
+  readonly #due = new Set<WaitQueue>()
+  /** The offer that each of these programs has claimed. */
+  readonly #claimed = new WeakMap<PendingWrite, Offer>()
+
+  get count(): number {
+    return this.#waiters.size + this.#offers.size
+  }
+
+  /** Ends the earlier wait of the same command, and the offer that it has got. */
+  withdraw({ peer, ticket }: WaitQuery): void {
+    const name = ticketOf(peer, ticket)
+    const waiter = this.#waiters.get(name)
+    if (waiter !== undefined) this.#end(waiter, READY)
+    if (this.#offers.get(name)?.claim === undefined) this.#endOffer(name)
+  }
+
+  add(work: PendingRead, query: WaitQuery): void {
+    const { bucket, deadlineMs } = work
+    const endMs = Math.ceil((deadlineMs - query.endsBeforeMs) / END_STEP_MS) * END_STEP_MS
+    this.#enter({ work, bucket, query, arrivedMs: deadlineMs - query.arrivedBeforeMs, endMs, queues: [] })
+  }
+
+  /** A claim has found nothing: an earlier one took several elements, or the key was deleted. */
+  foundNothing(claim: PendingWrite): void {
+    const waiter = this.#claimed.get(claim)?.waiter
+    if (waiter !== undefined) this.#keepPlace(waiter, claim.deadlineMs)
+  }
+
+  #keepPlace(waiter: Waiter, untilMs: number): void {
+    const { peer, ticket, after } = waiter.query
+    if (after !== undefined || this.#waiters.has(ticketOf(peer, ticket))) return
+    this.#enter({ ...waiter, work: undefined, endMs: untilMs, queues: [] })
+  }
+
+  #enter(waiter: Waiter): void {
+    const { bucket, query, endMs } = waiter
+    const { database } = query
+    this.#waiters.set(ticketOf(query.peer, query.ticket), waiter)
+    this.nextDeadlineMs = Math.min(this.nextDeadlineMs, endMs)
+    for (const key of new Set(query.keys.map((each) => keyText(each.key)))) {
+      const name = nameOf(database, key)
+      const queue = this.#queues.get(name) ?? { name, bucket, database, key, waiters: [] }
+      this.#queues.set(name, queue)
+      queue.waiters.splice(queue.waiters.findLastIndex((other) => isBefore(other, waiter)) + 1, 0, waiter)
+      waiter.queues.push(queue)
+      this.#due.add(queue)
+    }
+  }
+
+  /** @returns whether the program claims an open offer. It is then kept here until `takeClaims` */
+  claim(work: PendingWrite, ticket: number): boolean {
+    const name = ticketOf(work.peer, ticket)
+    const offer = this.#offers.get(name)
+    const waiter = this.#waiters.get(name)
+    if (waiter !== undefined && waiter.work === undefined) this.#end(waiter, undefined)
+    this.#claimed.delete(work) // a local request is the same object in each attempt
+    if (offer === undefined || offer.claim !== undefined) return false
+    offer.claim = work
+    this.#claimed.set(work, offer)
+    return true
+  }
+
+  /** Whether a claim has arrived while its offer was open, so that no push has come between the two. */
+  isTimely(claim: PendingWrite): boolean {
+    return this.#claimed.get(claim)?.isSent === true
+  }
+
+  /** Opens the offer that the output of a late claim carries. */
+  renewOffer(claim: PendingWrite, ticket: number, isUncommitted: () => boolean, nowMs: number): void {
+    this.#openOffer(ticketOf(claim.peer, ticket), {
+      bucket: claim.bucket,
+      waiter: this.#claimed.get(claim)?.waiter,
+      queue: undefined,
+      isSent: true,
+      isUncommitted,
+      untilMs: nowMs + RENEWED_OFFER_MS_MAX,
+      claim: undefined
+    })
+  }
+
+  #openOffer(name: string, offer: Offer): void {
+    this.#offers.set(name, offer)
+    this.nextDeadlineMs = Math.min(this.nextDeadlineMs, offer.untilMs)
+  }
+
+  /** The buckets whose programs have to wait for a claim. */
+  get heldBuckets(): ReadonlySet<Bucket> {
+    const held = new Set<Bucket>()
+    for (const { bucket, claim } of this.#offers.values()) if (claim === undefined) held.add(bucket)
+    return held
+  }
+
+  /** Whether `takeClaims` or `offer` has something to do outside these buckets. */
+  isDue(held: ReadonlySet<Bucket>, mayOffer: boolean): boolean {
+    for (const { bucket } of this.#offers.values()) if (!held.has(bucket)) return true
+    if (mayOffer) for (const { bucket } of this.#due) if (!held.has(bucket)) return true
+    return false
+  }
+
+  /** Ends the offers outside these buckets. @returns their claims, in the order of the offers */
+  takeClaims(held: ReadonlySet<Bucket>): PendingWrite[] {
+    const claims: PendingWrite[] = []
+    for (const [name, { bucket, claim }] of this.#offers) {
+      if (held.has(bucket)) continue
+      if (claim !== undefined) claims.push(claim)
+      this.#endOffer(name)
+    }
+    return claims
+  }
+
+  /** Whether a command waits to pop from this key. */
+  isAwaited(database: number, key: ByteString): boolean {
+    return this.#queues.get(nameOf(database, key))?.waiters.some(({ query }) => query.after === undefined) === true
+  }
+
+  /** Whether a plain write or a transaction has to wait, because it would remove an offered element. It waits once. */
+  delays(work: PendingWrite): boolean {
+    if (this.#offers.size === 0) return false
+    const offers = [...this.#offers.values()].filter(({ bucket }) => bucket === work.bucket)
+    if (offers.length === 0) return false
+    const names = writtenNames(work)
+    const awaited =
+      this.#delayed.get(work) ?? offers.findLast(({ queue }) => queue !== undefined && names.includes(queue.name))
+    if (awaited === undefined) return false
+    this.#delayed.set(work, awaited)
+    return offers.includes(awaited)
+  }
+
+  /** A program has changed a key. @returns whether commands wait for it that had no reason to be woken yet */
+  changed(database: number, key: Uint8Array): boolean {
+    const queue = this.#queues.size === 0 ? undefined : this.#queues.get(nameOf(database, keyText(key)))
+    if (queue === undefined || this.#due.has(queue)) return false
+    this.#due.add(queue)
+    return true
+  }
+
+  /**
+   * Wakes the commands whose keys have something for them, except those in buckets that `isSkipped`.
+   * @param keyspaceOf the state after all programs so far. If it cannot be read, the commands get the error when they
+   * run
+   */
+  offer(
+    keyspaceOf: (bucket: Bucket, database: number) => Keyspace,
+    isSkipped: (bucket: Bucket) => boolean,
+    isUnreadable: (error: unknown) => boolean,
+    nowMs: number
+  ): void {
+    const supplies = new Map<WaitQueue, KeySupply>()
+    for (const queue of this.#due) {
+      if (isSkipped(queue.bucket)) continue
+      this.#due.delete(queue)
+      try {
+        const keys = keyspaceOf(queue.bucket, queue.database)
+        const entry = keys.peek(queue.key)
+        if (entry !== undefined && entry.type !== 'string')
+          supplies.set(queue, { queue, entry, left: keys.sizeOf(entry) })
+      } catch (error) {
+        if (!isUnreadable(error)) throw error
+        for (const waiter of queue.waiters.slice()) this.#end(waiter, READY)
+      }
+    }
+    if (supplies.size > 0) this.#serve(supplies, nowMs)
+  }
+
+  /** Serves all queues together, because a command takes from the first of its keys that has something. */
+  #serve(supplies: ReadonlyMap<WaitQueue, KeySupply>, nowMs: number): void {
+    // The buckets in which the next command in the queue is away. Later commands must wait, or they would claim first.
+    const paused = new Set<Bucket>()
+    for (const waiter of orderCandidates([...supplies.values()])) {
+      const supply = waiter.queues
+        .map((queue) => supplies.get(queue))
+        .find((each) => each !== undefined && each.left > 0 && suits(waiter, each))
+      if (supply === undefined) continue
+      const { query, bucket, work } = waiter
+      if (paused.has(bucket)) {
+        for (const queue of waiter.queues) this.#due.add(queue)
+        continue
+      }
+      if (work === undefined) paused.add(bucket)
+      this.#end(waiter, READY)
+      if (query.after !== undefined) continue
+      supply.left--
+      this.#openOffer(ticketOf(query.peer, query.ticket), {
+        bucket,
+        waiter,
+        queue: supply.queue,
+        isSent: work !== undefined,
+        untilMs: nowMs + OFFER_MS_MAX,
+        claim: undefined
+      })
+    }
+  }
+
+  /**
+   * Expires waits and offers. A process that misses an offer may be frozen or gone, so all its commands must resend
+   * their queries: otherwise it would stall the bucket once per command. Commands of that node's next process stay, or
+   * later ones would overtake them.
+   * @param timedOut has to settle the request
+   */
+  expire(nowMs: number, timedOut: (work: PendingRead) => void): void {
+    if (nowMs < this.nextDeadlineMs) return
+    let nextMs = Infinity
+    const silent = new Set<string>()
+    for (const [name, offer] of this.#offers) {
+      if (offer.claim !== undefined) continue
+      if (offer.isUncommitted?.() === true) offer.untilMs = nowMs + RENEWED_OFFER_MS_MAX
+      if (offer.untilMs > nowMs) nextMs = Math.min(nextMs, offer.untilMs)
+      else {
+        if (offer.waiter !== undefined) silent.add(processOf(offer.waiter.query))
+        this.#endOffer(name)
+      }
+    }
+    for (const waiter of this.#waiters.values()) {
+      if (silent.size > 0 && silent.has(processOf(waiter.query))) this.#end(waiter, RESEND_QUERY)
+      else if (waiter.endMs > nowMs) nextMs = Math.min(nextMs, waiter.endMs)
+      else {
+        const { work, query } = waiter
+        this.#end(waiter, undefined)
+        if (work === undefined) continue
+        if (query.isRenewed) this.#keepPlace(waiter, nowMs + RENEWAL_MS_MAX)
+        timedOut(work)
+      }
+    }
+    this.nextDeadlineMs = nextMs
+  }
+
+  /** Rejects all waiters in the selected buckets, and their claims, with this result. */
+  reject(isRejected: (bucket: Bucket) => boolean, response: RequestResult): void {
+    for (const waiter of this.#waiters.values()) if (isRejected(waiter.bucket)) this.#end(waiter, response)
+    for (const [name, { bucket, claim }] of this.#offers) {
+      if (!isRejected(bucket)) continue
+      this.#endOffer(name)
+      claim?.settle(response)
+    }
+    if (this.count === 0) this.nextDeadlineMs = Infinity
+  }
+
+  #end(waiter: Waiter, response: RequestResult | undefined): void {
+    this.#waiters.delete(ticketOf(waiter.query.peer, waiter.query.ticket))
+    for (const queue of waiter.queues) {
+      queue.waiters.splice(queue.waiters.indexOf(waiter), 1)
+      if (queue.waiters.length > 0) continue
+      this.#queues.delete(queue.name)
+      this.#due.delete(queue)
+    }
+    if (response !== undefined) waiter.work?.settle(response)
+  }
+
+  /** Closes an offer. Its element may still be there for the next command. */
+  #endOffer(name: string): void {
+    const offer = this.#offers.get(name)
+    const queue = offer?.queue && this.#queues.get(offer.queue.name)
+    this.#offers.delete(name)
+    if (queue !== undefined) this.#due.add(queue)
+  }
+}

@@ -1,0 +1,76 @@
+/** The master's side of a block of collections (`src/core/kv/BLOCKS.md`, "Collections"). */
+import { keyText, textHash, toRevision } from '../../../base/index.js'
+import { crc32 } from '../../../core/disk-format/index.js'
+import { checkBlockPreconditions, encodeFirstResult, IDEMPOTENCY_BYTES_MAX } from '../../../core/kv/index.js'
+import { bucketOf } from '../../../core/placement/index.js'
+import { bytesOf, writeParts } from '../../../core/programs/index.js'
+import type { Keyspace } from '../../../core/programs/index.js'
+import { encodeProgramOutput, encodeStoreResult } from '../../../../protocols/kv/index.js'
+import type {
+  Block,
+  BlockRejection,
+  ByteString,
+  Effects,
+  Program,
+  ProgramOutput,
+  StoreResult
+} from '../../../../protocols/kv/index.js'
+import type { FreeSpace } from '../../../ports/index.js'
+import type { KvMachine } from '../state-machine/kv-machine.js'
+
+const UNFINISHED_PREFIX = 'gokeydb:unfinished:'
+
+/**
+ * The temporary key, in this bucket, of a partly imported collection. It depends on the idempotency slot, so that the
+ * parts of two imports never mix.
+ */
+function unfinishedName({ bucket, database }: Program, { slot }: Block, key: Uint8Array): ByteString {
+  const both = Buffer.concat([slot, key])
+  const stem = `${UNFINISHED_PREFIX}${crc32(both).toString(36)}-${textHash(keyText(both)).toString(36)}-`
+  for (let count = 0; ; count++) if (bucketOf(bytesOf(stem + count), database) === bucket) return stem + count
+}
+
+const outputOf = (reply: ByteString): ProgramOutput => ({ replies: [reply], messages: [], stop: undefined })
+const resultOutput = (result: StoreResult): ProgramOutput => outputOf(`+${keyText(encodeStoreResult(result))}`)
+const rejectionResult = ({ keyIndex, isTooLarge, reason }: BlockRejection, revision: number): StoreResult => ({
+  kind: 'program',
+  revision: toRevision(revision),
+  output: encodeProgramOutput(outputOf(`-${keyIndex} ${isTooLarge ? 'large' : 'invalid'} ${reason}`)),
+  hasOffers: false
+})
+
+/**
+ * Writes a program's block, unless its idempotency slot or its deadline forbids that.
+ * @param revision the partition's newest
+ * @throws as `runProgram` does
+ */
+export function runBlock(
+  program: Program,
+  block: Block,
+  state: {
+    readonly machine: KvMachine
+    readonly keys: Keyspace
+    readonly revision: number
+    readonly freeSpace: FreeSpace
+  }
+): { readonly output: ProgramOutput | 'disk-full'; readonly slot?: Effects['slot'] } {
+  const { machine, keys, revision } = state
+  const now = { timeMs: keys.clock.timeMs(), idempotencyBytes: machine.counts.idempotencyBytes }
+  const blocker = checkBlockPreconditions(
+    block,
+    machine.idempotencyRecord(program.bucket, block),
+    now,
+    IDEMPOTENCY_BYTES_MAX
+  )
+  if (blocker !== undefined) return { output: resultOutput(blocker) }
+  if (state.freeSpace !== 'ample') return { output: 'disk-full' }
+  const done = writeParts(block, keys, (key) => unfinishedName(program, block, key))
+  const { hasAdded, hasRemoved } = keys.stepCost
+  // The idempotency slot records a rejection too. Otherwise a late duplicate could succeed while the client resends the
+  // elements.
+  const result: StoreResult =
+    'reason' in done
+      ? rejectionResult(done, revision)
+      : { kind: 'block', revision: toRevision(revision + Number(hasAdded || hasRemoved)), ...done }
+  return { output: resultOutput(result), slot: { name: block.slot, value: encodeFirstResult(block, result, Infinity) } }
+}

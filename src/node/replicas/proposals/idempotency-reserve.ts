@@ -1,0 +1,74 @@
+import { crc32 } from '../../../core/disk-format/index.js'
+import { IDEMPOTENCY_BYTES_MAX, IDEMPOTENCY_MS, KEPT_VALUE_BYTES_MAX } from '../../../core/kv/index.js'
+import { returnsValue, transactionBytes } from '../../../../protocols/kv/index.js'
+import type { Transaction } from '../../../../protocols/kv/index.js'
+import { fitsReserve, limitWithin } from '../../../ports/index.js'
+import type { Holder } from '../../../ports/index.js'
+
+const LIMIT_BYTES = limitWithin(IDEMPOTENCY_BYTES_MAX)
+/** Upper bounds, in bytes, for an idempotency record without results, and for each result without its value. */
+const RECORD_BYTES = 400
+const RESULT_BYTES = 24
+
+/**
+ * The number that identifies a client at a master, whichever node the client uses. The lowest bit says whether it is an
+ * administrator.
+ */
+export const clientNumberOf = ({ name, isAdmin }: Holder): number => 2 * crc32(Buffer.from(name)) + (isAdmin ? 1 : 0)
+
+/**
+ * Keeps the last part of a partition's budget for idempotency keys for clients that hold little of it, like a `ResourceBudget`.
+ * Records do not say which client they belong to, so the master counts what it has let each client put into that part.
+ * A new master begins at 0.
+ */
+export class IdempotencyReserve {
+  /**
+   * Reserve bytes used by each client, in the current period of `IDEMPOTENCY_MS` and in the one before. No older record
+   * is left.
+   */
+  #taken = new Map<number, number>()
+  #takenBefore = new Map<number, number>()
+  #periodEndsMs = -Infinity
+  /** The records of the entries that are not applied yet, oldest first. */
+  readonly #proposed: Array<{ readonly index: number; readonly bytes: number }> = []
+  #proposedBytes = 0
+
+  /**
+   * Counts the record of a transaction, if its client may have it.
+   * @param storedValueBytes the stored values that the transaction returns
+   * @param log `storedBytes`: those of all records as of `appliedIndex`
+   */
+  admits(
+    client: number,
+    transaction: Transaction,
+    storedValueBytes: number,
+    log: { storedBytes: number; appliedIndex: number; lastIndex: number },
+    nowMs: number
+  ): boolean {
+    while ((this.#proposed[0]?.index ?? Infinity) <= log.appliedIndex)
+      this.#proposedBytes -= this.#proposed.shift()?.bytes ?? 0
+    const { operations } = transaction
+    const valueBytes = operations.some(returnsValue)
+      ? Math.min(KEPT_VALUE_BYTES_MAX, storedValueBytes + transactionBytes(transaction))
+      : 0
+    const bytes = RECORD_BYTES + RESULT_BYTES * operations.length + valueBytes
+    const allBytes = log.storedBytes + this.#proposedBytes + bytes
+    if (allBytes > LIMIT_BYTES && !this.#takes(client, bytes, allBytes, nowMs)) return false
+    this.#proposed.push({ index: log.lastIndex + 1, bytes })
+    this.#proposedBytes += bytes
+    return true
+  }
+
+  #takes(client: number, bytes: number, allBytes: number, nowMs: number): boolean {
+    if (nowMs >= this.#periodEndsMs) {
+      this.#takenBefore = nowMs < this.#periodEndsMs + IDEMPOTENCY_MS ? this.#taken : new Map<number, number>()
+      this.#taken = new Map()
+      this.#periodEndsMs = nowMs + IDEMPOTENCY_MS
+    }
+    const taken = (this.#taken.get(client) ?? 0) + bytes
+    if (!fitsReserve(LIMIT_BYTES, taken + (this.#takenBefore.get(client) ?? 0), allBytes, client % 2 === 1))
+      return false
+    this.#taken.set(client, taken)
+    return true
+  }
+}

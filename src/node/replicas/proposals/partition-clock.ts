@@ -1,0 +1,75 @@
+import { TIME_MS_MAX } from '../../../../protocols/kv/index.js'
+import type { CommandEntry } from '../../../../protocols/kv/index.js'
+import type { TimeEstimate } from '../../../ports/index.js'
+
+/** A logged time, and the monotonic time at which it was seen here. */
+interface Anchor {
+  readonly loggedMs: number
+  readonly atMs: number
+}
+
+/** The fields with which a log entry carries the time. */
+export type Stamp = Pick<CommandEntry, 'timeMs' | 'aheadMs'>
+
+const slowMs = ({ loggedMs, atMs }: Anchor, nowMs: number): number => loggedMs + Math.floor((nowMs - atMs) / 2)
+
+/**
+ * The time that a partition's master logs. Normally that is the node's estimate. If the log is ahead of the estimate,
+ * because clocks were set back, the time continues at half speed until the estimate has caught up. If it stood still
+ * instead, no lock would expire for as long as the clocks were wrong.
+ */
+export class PartitionClock {
+  readonly #estimate: TimeEstimate
+  /** Undefined unless the log is ahead. */
+  #anchor: Anchor | undefined
+
+  constructor(estimate: TimeEstimate) {
+    this.#estimate = estimate
+  }
+
+  /** Whether the time went at half speed when it was last read. */
+  get isSlow(): boolean {
+    return this.#anchor !== undefined
+  }
+
+  /**
+   * Only the master may go at half speed. A clock that had begun before the next master's would be ahead of it, and
+   * expire its keys early.
+   */
+  mastershipLost(): void {
+    this.#anchor = undefined
+  }
+
+  /**
+   * The time at a slave, as Unix time in ms: the estimate, or the logged time if that is ahead or there is no estimate.
+   */
+  slaveTimeMs(loggedMs: number, nowMs: number): number {
+    return this.#estimate.isKnown ? Math.max(loggedMs, this.#estimate.timeMs(nowMs)) : loggedMs
+  }
+
+  /**
+   * The time at the master, as Unix time in ms, or undefined while the node has no estimate that can be relied on.
+   * @param loggedMs the partition's logged time
+   * @param nowMs the monotonic time
+   */
+  timeMs(loggedMs: number, nowMs: number): number | undefined {
+    if (!this.#estimate.isKnown) return undefined
+    const estimateMs = this.#estimate.timeMs(nowMs)
+    if (estimateMs >= loggedMs) {
+      this.#anchor = undefined
+      return estimateMs
+    }
+    // The anchor moves only if the log has overtaken this clock. Otherwise each commit would lose the time that it
+    // took.
+    if (this.#anchor === undefined || loggedMs > slowMs(this.#anchor, nowMs)) this.#anchor = { loggedMs, atMs: nowMs }
+    return Math.min(TIME_MS_MAX, slowMs(this.#anchor, nowMs))
+  }
+
+  /** `timeMs`, for a log entry. */
+  stamp(loggedMs: number, nowMs: number): Stamp | undefined {
+    const timeMs = this.timeMs(loggedMs, nowMs)
+    if (timeMs === undefined) return undefined
+    const aheadMs = timeMs - this.#estimate.timeMs(nowMs)
+    return aheadMs > 0 ? { timeMs, aheadMs } : { timeMs }
+  }
+}

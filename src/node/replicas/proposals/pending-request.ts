@@ -1,0 +1,167 @@
+import type { Bucket, Generation, MemberId, PartitionId, PeerId, Revision } from '../../../base/index.js'
+import { DecodeError } from '../../../base/index.js'
+import type { CommandResult, KvFailureCode, LoggedWrite, Query, QueryResult } from '../../../../protocols/kv/index.js'
+import { parseRecordKey } from '../../../core/kv/index.js'
+import type { Host } from '../../../core/programs/index.js'
+import { DiskError, readableKey } from '../../../ports/index.js'
+import type { TimeEstimate } from '../../../ports/index.js'
+import type { KvMachine } from '../state-machine/kv-machine.js'
+import type { Replica } from '../replica/replica.js'
+import { UnreadableRecord } from '../state-machine/stored-values.js'
+
+/** Each process of a node has its own range of so many ids, for its requests and its blocked commands. */
+export const IDS_PER_GENERATION = 2 ** 32
+
+/** A replica's result for a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
+export type RequestResult =
+  | { readonly kind: 'result'; readonly result: CommandResult }
+  | {
+      readonly kind: 'value'
+      readonly value: Uint8Array
+      readonly revision: Revision
+      readonly ageMsMax: number
+      readonly expiresAtMs?: number
+    }
+  | { readonly kind: 'query'; readonly result: QueryResult; readonly ageMsMax: number }
+  | { readonly kind: 'missing'; readonly revision: Revision; readonly ageMsMax: number }
+  | {
+      readonly kind: 'failed'
+      readonly code: KvFailureCode
+      readonly master: MemberId | undefined
+      readonly reason: string
+      /** See `KvResponseMessage`. */
+      readonly forgottenMs?: number
+    }
+
+/**
+ * A client's write, to be run by the partition's master. The client can be on any node. `settle` is called exactly
+ * once, with the result.
+ */
+export interface PendingWrite {
+  /** The hash bucket of the key. */
+  readonly bucket: Bucket
+  /**
+   * The node to which the client sent the write. `peer`, `generation` and `sequence` together identify the write, even
+   * if it is sent again.
+   */
+  readonly peer: PeerId
+  readonly generation: Generation
+  readonly sequence: number
+  /** The lowest sequence number among the writes of `peer` that were unfinished when `peer` sent this one. */
+  readonly floor: number
+  readonly operation: LoggedWrite
+  /** See `Command.beganMs`. */
+  readonly beganMs?: number | undefined
+  /** The epoch of the map by which `peer` has checked the client's permissions. */
+  readonly epoch: number
+  /** The client's number (`clientNumberOf`). Only for a write with an idempotency key. */
+  readonly client?: number | undefined
+  /** Whether `peer` has routed the write in a batch (`RoutingBatcher`). */
+  readonly isBatched?: boolean | undefined
+  readonly deadlineMs: number
+  settle(result: RequestResult): void
+}
+
+/** A replica whose state is new enough for a linearizable read. `RequestQueue` implements this interface. */
+export interface ReadableReplica {
+  readonly machine: Pick<KvMachine, 'owns' | 'read'>
+  mayHaveExpired(expiresAtMs: number | undefined): boolean
+  countRead(bytes: number): void
+}
+
+/** One read at a replica. `settle` is called exactly once, with the result. */
+export interface PendingRead {
+  readonly bucket: Bucket
+  /** The key of a plain get. Not used if there is a `query`. */
+  readonly key: Uint8Array
+  readonly query?: Query | undefined
+  /**
+   * If there is this method, it is called instead of `settle` once the read index is reached, and reads what it needs
+   * itself.
+   */
+  readKeys?(replica: ReadableReplica): void
+  /** Whether the master has logged its time for this read (`ExpiryReadBarrier`). */
+  isTimeLogged?: boolean
+  readonly deadlineMs: number
+  settle(result: RequestResult): void
+}
+
+/** The `key` of a request that is not about one key. */
+export const NO_KEY = new Uint8Array(0)
+
+export function failed(code: KvFailureCode, reason: string, master?: MemberId): RequestResult {
+  return { kind: 'failed', code, master, reason }
+}
+
+/** The reason is what a client reads if its deadline passes before there is a master. */
+export function notMaster(master: MemberId | undefined): RequestResult {
+  return failed(
+    'not_master',
+    master === undefined
+      ? 'the partition has no master at the moment'
+      : 'the replica that received the request is not the master',
+    master
+  )
+}
+
+/** The reason that is given for a request whose key does not belong to the partition that got the request. */
+export const MOVED = 'the key has moved to another partition, or is about to move'
+
+/**
+ * Handles a request whose key cannot be read from the disk. The request waits for the repair of a single record. After
+ * any other failure the replica needs a resync.
+ * @param again retries the request, in a later turn
+ * @throws `error` itself, unless it comes from the disk or from a damaged record
+ */
+export function awaitRepair(
+  work: PendingWrite | PendingRead,
+  error: unknown,
+  replica: Replica,
+  again: () => void
+): void {
+  if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
+  if (!(error instanceof UnreadableRecord)) {
+    work.settle(failed('storage_failed', error.message))
+    replica.readFailed(error.message)
+    return
+  }
+  replica.repairs.repair(error, error.message, 'operation' in work ? 'write' : 'read', (outcome) => {
+    if (outcome.kind === 'unknown') work.settle(failed('storage_failed', outcome.reason))
+    else if (outcome.kind === 'lost') work.settle(failed('value_lost', readableRecordKey(error.key)))
+    else if (replica.failure === undefined) again()
+    else work.settle(failed('misrouted', replica.failure))
+  })
+}
+
+/** The client's key of a record that a request has named. */
+function readableRecordKey(record: Uint8Array): string {
+  const parsed = parseRecordKey(record)
+  if (parsed.kind === 'tree') return 'a part of a collection that this request names'
+  return parsed.kind === 'value' ? readableKey(parsed.key) : "this request's idempotency key"
+}
+
+/** The consistency with which a read is served. A local read may be stale by `ageMsMax`, in ms. */
+export interface ReadMoment {
+  readonly isLocal: boolean
+  readonly ageMsMax: number
+}
+
+/**
+ * What request queues need from parts of the node that are created after them. `EventRouter` implements it.
+ */
+export interface QueueServices {
+  readonly time: TimeEstimate
+  readonly programHost: Host
+  /** The cluster version in this node's map. */
+  readonly clusterVersion: number
+  /** The monotonic time of this turn. */
+  readonly nowMs: number
+  /** The epoch of the last revocation in this node's map, or 0. */
+  readonly revokedEpoch: number
+  /**
+   * Makes a master log its time. `done` gets undefined once the entry is committed, or else the reason why it was not.
+   */
+  logTime(bucket: Bucket, deadlineMs: number, done: (error: string | undefined) => void): void
+  /** See `QueryExecutor.respond`. */
+  serveQuery(partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void
+}

@@ -1,0 +1,236 @@
+import { BUCKET_COUNT, DecodeError, keyText, toRevision } from '../../../base/index.js'
+import type { Bucket, Generation, PeerId } from '../../../base/index.js'
+import { Keyspace, runBatch, runProgram, WorkMeter } from '../../../core/programs/index.js'
+import type { Changes, Conditions, Host, ProgramClock } from '../../../core/programs/index.js'
+import {
+  changesBytes,
+  CLUSTER_VERSION_OVERWRITES,
+  createCommand,
+  encodeProgramOutput
+} from '../../../../protocols/kv/index.js'
+import type { Command, Effects, OriginCommands, Program, ProgramOutput } from '../../../../protocols/kv/index.js'
+import { DiskError } from '../../../ports/index.js'
+import type { FreeSpace } from '../../../ports/index.js'
+import { runBlock } from './collection-blocks.js'
+import type { KvMachine } from '../state-machine/kv-machine.js'
+import type { Stamp } from './partition-clock.js'
+import type { PendingWrite, QueueServices } from './pending-request.js'
+import { ProgramSource } from './program-source.js'
+import type { BlockedCommandTable } from './blocked-command-table.js'
+
+/** No further program runs once a program batch has this many programs, or logs this many bytes. */
+const BATCH_MAX = { count: 1024, bytes: 512 * 1024 } as const
+/**
+ * The most bytes that a program adds to its entry besides its changes and its output if it begins a run of its origin.
+ */
+const PROGRAM_OVERHEAD_BYTES = 256
+
+/** A program needs the time, which its master does not know yet. */
+export class UnknownTimeError extends Error {
+  override readonly name = 'UnknownTimeError'
+}
+
+/** Whether a program has thrown because it lacks a record or the time, and not because of a bug. */
+export const isMissingInput = (error: unknown): boolean =>
+  error instanceof DiskError || error instanceof DecodeError || error instanceof UnknownTimeError
+
+interface ExecutedProgram {
+  readonly work: PendingWrite
+  readonly program: Program
+  readonly changes: Changes
+  readonly output: Uint8Array
+  readonly slot: Effects['slot']
+}
+
+/** Whether a program is one of the node's internal ones, which collect garbage or drop outputs. */
+const isCleanup = ({ collectCount, received }: Program): boolean => collectCount !== undefined || received !== undefined
+
+const slotText = (bucket: Bucket, slot: Uint8Array): string => `${bucket} ${keyText(slot)}`
+
+/**
+ * Programs that run one after the other on a state that has applied its whole log, and become the next entry of that
+ * log. Raft's log matching then ensures that each replica applies their effects to the state that they saw.
+ */
+export class ProgramBatch {
+  readonly work = new WorkMeter()
+  /** The blocking commands that have found nothing. */
+  readonly unserved = new Set<PendingWrite>()
+  /** The blocking commands that have found an element, but had no open offer. */
+  readonly lateClaims = new Set<PendingWrite>()
+  readonly #waiters: BlockedCommandTable
+  readonly #machine: KvMachine
+  readonly #host: Host
+  readonly #mayOverwrite: boolean
+  readonly #freeSpace: FreeSpace
+  readonly #moment: ProgramClock
+  readonly #keyspaces = new Map<number, Keyspace>()
+  readonly #executed: ExecutedProgram[] = []
+  /** The sequence numbers of the programs that have run, by origin. */
+  readonly #origins = new Map<PeerId, { readonly generation: Generation; readonly sequences: Set<number> }>()
+  /** The idempotency slots of the blocks that were written. The state does not have their records yet. */
+  readonly #slots = new Set<string>()
+  #revision: number
+  #bytes = 0
+
+  /** @param stamp the time that the entry will carry */
+  constructor(
+    machine: KvMachine,
+    services: Pick<QueueServices, 'programHost' | 'clusterVersion'>,
+    stamp: Stamp | undefined,
+    freeSpace: FreeSpace,
+    waiters: BlockedCommandTable
+  ) {
+    this.#waiters = waiters
+    this.#machine = machine
+    this.#host = services.programHost
+    this.#mayOverwrite = services.clusterVersion >= CLUSTER_VERSION_OVERWRITES
+    this.#freeSpace = freeSpace
+    this.#revision = machine.revision
+    const loggedMs = machine.counts.timeMs
+    const timeMs = (): number => {
+      if (stamp?.timeMs === undefined) throw new UnknownTimeError()
+      return Math.max(loggedMs, stamp.timeMs)
+    }
+    this.#moment = { timeMs, hasPassed: (ms) => ms <= loggedMs || ms <= timeMs(), aheadMs: stamp?.aheadMs ?? 0 }
+  }
+
+  get isFull(): boolean {
+    return this.#executed.length >= BATCH_MAX.count || this.#bytes >= BATCH_MAX.bytes
+  }
+
+  /** The requests whose programs have run. */
+  get requests(): PendingWrite[] {
+    return this.#executed.map(({ work }) => work)
+  }
+
+  /** Whether the request has to wait until this program batch is applied: it is a retry, or from another process. */
+  collidesWith({ peer, generation, sequence, bucket, operation }: PendingWrite): boolean {
+    const block = operation.op === 'program' ? operation.program.block : undefined
+    if (block !== undefined && this.#slots.has(slotText(bucket, block.slot))) return true
+    const origin = this.#origins.get(peer)
+    return origin !== undefined && (origin.generation !== generation || origin.sequences.has(sequence))
+  }
+
+  /** The state after the programs so far. */
+  readonly keyspaceOf = (bucket: Bucket, database: number): Keyspace => {
+    const id = database * BUCKET_COUNT + bucket
+    let keys = this.#keyspaces.get(id)
+    if (keys === undefined) {
+      const source = new ProgramSource(this.#machine, bucket, database)
+      keys = new Keyspace(source, this.#moment, this.work, this.#mayOverwrite)
+      this.#keyspaces.set(id, keys)
+    }
+    return keys
+  }
+
+  /**
+   * @param mustShrink whether the log takes only programs that remove something, and add nothing
+   * @returns what the program has changed, or undefined if it needs free space, or does not shrink the state;
+   * `deferred` if it has to run in a later program batch, after the blocked commands that this one wakes
+   * @throws {UnknownTimeError | DiskError | DecodeError} and has then changed nothing
+   */
+  run(work: PendingWrite, program: Program, mustShrink: boolean): Changes | 'deferred' | undefined {
+    const keys = this.keyspaceOf(program.bucket, program.database)
+    if (program.callLengths !== undefined) {
+      const result = runBatch(program, keys, this.#host, {
+        forCall: this.#conditionsOf(work, program),
+        revision: this.#revision,
+        bytesMax: BATCH_MAX.bytes - this.#bytes,
+        mustShrink,
+        isCallError: isMissingInput
+      })
+      return result === 'disk-full' ? undefined : this.#add(work, program, result.changes, result.output)
+    }
+    keys.beginProgram(this.#revision)
+    let outcome: ReturnType<typeof runProgram>
+    let slot: Effects['slot']
+    try {
+      const [machine, revision, freeSpace] = [this.#machine, this.#revision, this.#freeSpace]
+      if (program.block === undefined)
+        outcome = runProgram(program, keys, this.#host, this.#conditionsOf(work, program))
+      else ({ output: outcome, slot } = runBlock(program, program.block, { machine, keys, revision, freeSpace }))
+    } catch (error) {
+      keys.undoProgram()
+      throw error
+    }
+    if (
+      outcome !== 'disk-full' &&
+      outcome.stop?.kind === 'full' &&
+      outcome.replies.length === 0 &&
+      this.#mayDefer(work, program)
+    ) {
+      this.#waiters.deferred.add(work)
+      return 'deferred'
+    }
+    // A block that writes nothing may be a retry, which must get its first result.
+    const isExempt = program.block === undefined ? keys.hasOnlyRemoved || isCleanup(program) : slot === undefined
+    if (outcome === 'disk-full' || (mustShrink && !isExempt)) {
+      keys.undoProgram()
+      return undefined
+    }
+    return this.#add(work, program, keys.takeChanges(), outcome, slot)
+  }
+
+  #add(
+    work: PendingWrite,
+    program: Program,
+    changes: Changes,
+    outcome: ProgramOutput,
+    slot?: Effects['slot']
+  ): Changes {
+    const output = encodeProgramOutput(outcome)
+    this.#revision = changes.revision
+    this.#bytes += PROGRAM_OVERHEAD_BYTES + changesBytes(changes) + output.length + 9 * (program.received?.length ?? 0)
+    this.#executed.push({ work, program, changes, output, slot })
+    if (outcome.stop?.kind === 'blocked') this.unserved.add(work)
+    if (outcome.stop?.kind === 'offer') this.lateClaims.add(work)
+    if (slot !== undefined) this.#slots.add(slotText(program.bucket, slot.name))
+    const origin = this.#origins.get(work.peer) ?? { generation: work.generation, sequences: new Set() }
+    this.#origins.set(work.peer, origin)
+    origin.sequences.add(work.sequence)
+    return changes
+  }
+
+  /** A program yields to blocked commands only once, so that constant pushes cannot starve it. */
+  #mayDefer(work: PendingWrite, { ticket }: Program): boolean {
+    return this.#waiters.count > 0 && ticket === undefined && !this.#waiters.deferred.has(work)
+  }
+
+  #conditionsOf(work: PendingWrite, program: Program): Conditions {
+    const { database, ticket } = program
+    const waiters = this.#waiters
+    return {
+      isLogged: true,
+      freeSpace: this.#freeSpace,
+      needsOffer: ticket !== undefined && !waiters.isTimely(work),
+      isAwaited:
+        waiters.count === 0
+          ? undefined
+          : (key, isOwn) => (isOwn || this.#mayDefer(work, program)) && waiters.isAwaited(database, key)
+    }
+  }
+
+  /**
+   * The commands of the entry, in the order in which the programs ran. So an origin may occur several times.
+   * @param offered the buckets in which blocked commands are about to run
+   */
+  origins(offered: ReadonlySet<Bucket>): OriginCommands[] {
+    const origins: Array<{ peer: PeerId; generation: Generation; floor: number; commands: Command[] }> = []
+    for (const { work, program, changes, output, slot } of this.#executed) {
+      const { peer, generation, floor } = work
+      const { bucket, database, received = [] } = program
+      const { keys, trees, treeBytes, garbageCount } = changes
+      const revision = toRevision(changes.revision)
+      const result = { kind: 'program', revision, output, hasOffers: offered.has(bucket) } as const
+      const effects = { bucket, database, keys, trees, treeBytes, garbageCount, received, result, slot }
+      const command = createCommand(work.sequence, { op: 'effects', effects }, work.beganMs)
+      const last = origins.at(-1)
+      if (last?.peer !== peer) origins.push({ peer, generation, floor, commands: [command] })
+      else {
+        last.commands.push(command)
+        last.floor = Math.max(last.floor, floor)
+      }
+    }
+    return origins
+  }
+}

@@ -1,0 +1,28 @@
+import { Prng } from '../../../base/index.js'
+import type { Logger } from '../../../base/index.js'
+import { ProgramCounters } from '../../../core/programs/index.js'
+import type { Host } from '../../../core/programs/index.js'
+import { isMissingInput } from './program-batch.js'
+
+/** Creates the host services for the programs that this node runs. */
+export function newProgramHost(
+  seed: string,
+  parts: Pick<Required<Host>, 'scripts' | 'journal' | 'countReceivers'>,
+  log: Logger
+): Required<Host> {
+  let count = 0
+  return {
+    random: new Prng(seed),
+    ...parts,
+    counts: new ProgramCounters(),
+    onDefect(error) {
+      if (isMissingInput(error)) throw error
+      // Log only at powers of two, because a client can repeat its command.
+      if (Number.isInteger(Math.log2(++count)))
+        log.error('a Redis command has met a bug, and was undone; please report this', {
+          error: (error instanceof Error ? error.stack : undefined) ?? String(error),
+          count
+        })
+    }
+  }
+}

@@ -1,0 +1,282 @@
+import { DecodeError, toLongLivedBytes } from '../../../base/index.js'
+import type { Bucket } from '../../../base/index.js'
+import { encodeCommandEntry, programBytes, typeOfTag } from '../../../../protocols/kv/index.js'
+import type { Program, WaitQuery } from '../../../../protocols/kv/index.js'
+import { DiskError } from '../../../ports/index.js'
+import type { FreeSpace } from '../../../ports/index.js'
+import type { ProposalTracker } from './proposal-tracker.js'
+import { failed, MOVED, notMaster } from './pending-request.js'
+import type { PendingRead, PendingWrite, QueueServices, RequestResult } from './pending-request.js'
+import type { ProgramThrottle } from './program-throttle.js'
+import { READY, BlockedCommandTable } from './blocked-command-table.js'
+import { isMissingInput, UnknownTimeError, ProgramBatch } from './program-batch.js'
+import { ADMIT, LOG_FULL, NO_FREE_SPACE, NO_TIME, reject, SHORT_OF_MEMORY } from './write-admission.js'
+import type { Admission, ProposingQueue, WriteAdmission, WriteLimits } from './write-admission.js'
+
+/** A master runs no program of an origin whose session keeps more bytes of outputs than this. */
+const KEPT_OUTPUT_BYTES_MAX = 512 * 1024
+/**
+ * For this many ms after a replica has become master or got other buckets, it wakes no blocked command. Blocked
+ * commands arrive from the previous master at different times, and would lose their order.
+ */
+const GATHER_MS = 300
+/**
+ * A program yields to a chain of at most this many blocked commands that wake each other, because the chain may be
+ * endless.
+ */
+const CHAIN_LENGTH_MAX = 8
+/**
+ * Once the disks' reserve is used up, job queue workers may continue while the partition is less than this many bytes
+ * above its minimum size since then. A job frees its space only after its lock has been written.
+ */
+const LAST_GROWTH_BYTES_MAX = 1024 * 1024
+
+const NO_BUCKETS: ReadonlySet<Bucket> = new Set()
+const isUnreadable = (error: unknown): error is Error => error instanceof DiskError || error instanceof DecodeError
+const programOf = ({ operation }: PendingWrite): Program => (operation as { readonly program: Program }).program
+
+/** The proposal path that programs share with the other writes of their partition. `WriteProposer` implements it. */
+export interface ProgramProposer {
+  readonly admission: WriteAdmission
+  readonly proposed: ProposalTracker
+  keepOut(work: PendingWrite, admission: Exclude<Admission, { kind: 'admit' | 'wait' }>): void
+  /** Records that the newest log entry carries a timestamp. */
+  timeLogged(): void
+}
+
+export interface ProgramLimits extends WriteLimits {
+  readonly programThrottle: ProgramThrottle
+  readonly services: QueueServices
+}
+
+/** The programs and blocked commands that wait at one partition's master (`src/node/replicas/DESIGN.md`, "Programs"). */
+export class ProgramQueue {
+  readonly #queue: ProposingQueue
+  readonly #limits: ProgramLimits
+  readonly #proposer: ProgramProposer
+  readonly #waiters = new BlockedCommandTable()
+  #programs: PendingWrite[] = []
+  /** How often each program has waited for a chain of blocked commands (`CHAIN_LENGTH_MAX`). */
+  readonly #chainLengths = new WeakMap<PendingWrite, number>()
+  /** The term and slice version under which the waiters were accepted, and the time until which more are expected. */
+  #mastership = { term: -1, sliceVersion: -1, gathersUntilMs: 0 }
+  /** The partition's least size since the disks' reserve was used up. */
+  #leastSizeBytes = Infinity
+
+  constructor(queue: ProposingQueue, limits: ProgramLimits, proposer: ProgramProposer) {
+    this.#queue = queue
+    this.#limits = limits
+    this.#proposer = proposer
+  }
+
+  /** The programs and blocked commands that wait here. */
+  get count(): number {
+    return this.#programs.length + this.#waiters.count
+  }
+
+  /** Whether the state has applied the whole log, so that a program batch may run. */
+  get isDrained(): boolean {
+    const { group, serves } = this.#queue.replica
+    return serves && group.appliedIndex === group.lastIndex
+  }
+
+  /** The earliest deadline of a program or blocked command here, or Infinity. */
+  get nextDeadlineMs(): number {
+    if (this.count === 0) return Infinity
+    const { nowMs } = this.#limits.services
+    const later = [this.#mastership.gathersUntilMs, this.#limits.programThrottle.pausedUntilMs].filter(
+      (ms) => ms > nowMs
+    )
+    return Math.min(this.#waiters.nextDeadlineMs, ...later)
+  }
+
+  /** About how many programs the next program batch would run; at least 1 if it has anything to do. */
+  get dueCount(): number {
+    if (this.count === 0) return 0
+    const { nowMs } = this.#limits.services
+    if (nowMs < this.#limits.programThrottle.pausedUntilMs) return 0
+    if (this.#waiters.count === 0) return this.#programs.length
+    const held = this.#waiters.heldBuckets
+    const count =
+      held.size === 0 ? this.#programs.length : this.#programs.filter(({ bucket }) => !held.has(bucket)).length
+    return count + Number(this.#waiters.isDue(held, nowMs >= this.#mastership.gathersUntilMs))
+  }
+
+  add(work: PendingWrite): void {
+    const { ticket } = programOf(work)
+    if (ticket === undefined || !this.#waiters.claim(work, ticket)) this.#programs.push(work)
+  }
+
+  /** See `BlockedCommandTable.delays`. */
+  delays(work: PendingWrite): boolean {
+    return this.#waiters.delays(work)
+  }
+
+  /** Lets a blocking command wait until it should be tried. */
+  wait(work: PendingRead, query: WaitQuery, nowMs: number): void {
+    const { replica, machine } = this.#queue
+    if (!replica.isMaster) return work.settle(notMaster(replica.master))
+    if (!machine.owns(work.bucket)) return work.settle(failed('misrouted', MOVED))
+    this.checkMastership(nowMs)
+    this.#waiters.withdraw(query)
+    if (query.keys.length === 0 || this.#needsNoWait(work.bucket, query)) work.settle(READY)
+    else this.#waiters.add(work, query)
+  }
+
+  /**
+   * Whether a blocking command can run at once: a key has the wrong type (an error), or has data for a read-only
+   * command. A command that pops always needs an offer: if it lost a race, later commands would be served while it is
+   * out of the queue.
+   */
+  #needsNoWait(bucket: Bucket, { database, keys, typeTag, after }: WaitQuery): boolean {
+    try {
+      for (const { key } of keys) {
+        const stored = this.#queue.machine.head(bucket, key, database)
+        if (stored === undefined || stored.revision <= (after ?? -1)) continue
+        if (after !== undefined || typeOfTag(stored.typeTag) !== typeOfTag(typeTag)) return true
+      }
+      return false
+    } catch (error) {
+      if (isUnreadable(error)) return true
+      throw error
+    }
+  }
+
+  /** Detects a change of term or buckets. To be called about once a second, and before blocked commands are handled. */
+  checkMastership(nowMs: number): void {
+    const { replica, machine } = this.#queue
+    const { term } = replica.group
+    // Plain writes may fill the disks again without a program batch in between.
+    if (this.#leastSizeBytes < Infinity && replica.group.hasReserve) this.#leastSizeBytes = Infinity
+    if (!replica.isMaster || (term === this.#mastership.term && machine.sliceVersion === this.#mastership.sliceVersion))
+      return
+    this.#mastership = { term, sliceVersion: machine.sliceVersion, gathersUntilMs: nowMs + GATHER_MS }
+    this.#leastSizeBytes = Infinity
+    this.#waiters.reject((bucket) => !machine.owns(bucket), failed('misrouted', MOVED))
+  }
+
+  /** To be called in every turn in which something waits here. @param timedOut has to settle the request */
+  tick(nowMs: number, timedOut: (work: PendingRead) => void): void {
+    const { replica } = this.#queue
+    if (!replica.isMaster) return this.settleAll(notMaster(replica.master))
+    this.checkMastership(nowMs)
+    this.#waiters.expire(nowMs, timedOut)
+  }
+
+  /** Fails the programs whose deadline has passed. */
+  expire(nowMs: number, callback: () => RequestResult): void {
+    if (this.#programs.length === 0) return
+    this.#programs = this.#programs.filter((work) => {
+      if (work.deadlineMs <= nowMs) work.settle(callback())
+      return work.deadlineMs > nowMs
+    })
+  }
+
+  settleAll(response: RequestResult): void {
+    for (const work of this.#programs.splice(0)) work.settle(response)
+    this.#waiters.reject(() => true, response)
+  }
+
+  /** Runs a program batch, proposes its effects, and wakes blocked commands. Only at a master that `isDrained`. */
+  run(nowMs: number): void {
+    const { replica, machine, clock } = this.#queue
+    const { programThrottle, services } = this.#limits
+    const stamp = clock.stamp(machine.counts.timeMs, nowMs)
+    const waiters = this.#waiters
+    const batch = new ProgramBatch(machine, services, stamp, this.#freeSpace(), waiters)
+    const held = waiters.count === 0 ? NO_BUCKETS : waiters.heldBuckets
+    const waiting = [...waiters.takeClaims(held), ...this.#programs]
+    const claimed = new Set<Bucket>()
+    // The buckets in which a claim has moved its element to a key for which others wait.
+    const chained = new Set<Bucket>()
+    this.#programs = []
+    for (const work of waiting) {
+      const hasTicket = programOf(work).ticket !== undefined
+      const mustWait =
+        (!hasTicket && chained.has(work.bucket) && this.#waitsForChain(work)) ||
+        batch.isFull ||
+        batch.work.spent >= programThrottle.left ||
+        held.has(work.bucket) ||
+        batch.collidesWith(work)
+      if (mustWait) this.#programs.push(work)
+      else if (this.#runOne(batch, work, nowMs) && hasTicket) chained.add(work.bucket)
+      if (mustWait && hasTicket) claimed.add(work.bucket)
+    }
+    for (const work of batch.unserved) waiters.foundNothing(work)
+    for (const work of batch.lateClaims) {
+      waiters.renewOffer(work, programOf(work).ticket as number, () => this.#proposer.proposed.has(work), nowMs)
+      claimed.add(work.bucket)
+    }
+    if (nowMs >= this.#mastership.gathersUntilMs)
+      waiters.offer(batch.keyspaceOf, (bucket) => held.has(bucket) || claimed.has(bucket), isMissingInput, nowMs)
+    programThrottle.spend(batch.work.spent, nowMs)
+    const { requests } = batch
+    if (requests.length === 0) return
+    const origins = batch.origins(waiters.count === 0 ? NO_BUCKETS : waiters.heldBuckets)
+    const payload = toLongLivedBytes(encodeCommandEntry({ origins, ...stamp }))
+    const proposal = replica.propose('commands', payload, !machine.isWatched)
+    if (proposal.kind === 'rejected') {
+      const reason = 'the master could not log the program'
+      for (const work of requests) work.settle(failed('not_master', reason, replica.master))
+      return
+    }
+    for (const work of requests) this.#proposer.proposed.add(work)
+    if (stamp !== undefined) this.#proposer.timeLogged()
+  }
+
+  /** The free space level that applies to the next program batch. */
+  #freeSpace(): FreeSpace {
+    const { replica, machine } = this.#queue
+    if (replica.group.hasReserve) {
+      this.#leastSizeBytes = Infinity
+      return replica.group.hasFreeSpace ? 'ample' : 'short'
+    }
+    const { sizeBytes } = machine.counts
+    this.#leastSizeBytes = Math.min(this.#leastSizeBytes, sizeBytes)
+    return sizeBytes < this.#leastSizeBytes + LAST_GROWTH_BYTES_MAX ? 'short' : 'none'
+  }
+
+  #waitsForChain(work: PendingWrite): boolean {
+    const length = this.#chainLengths.get(work) ?? 0
+    this.#chainLengths.set(work, length + 1)
+    return length < CHAIN_LENGTH_MAX
+  }
+
+  /** @returns whether the program may have woken a blocked command */
+  #runOne(batch: ProgramBatch, work: PendingWrite, nowMs: number): boolean {
+    const program = programOf(work)
+    let wakes = false
+    let admission = this.#proposer.admission.precheck(work) ?? this.#checkAdmission(work, program, nowMs)
+    try {
+      if (admission.kind === 'admit') {
+        const { group } = this.#queue.replica
+        const changes = batch.run(work, program, group.needsFullLog)
+        if (changes === 'deferred') {
+          this.#programs.push(work)
+          return false
+        }
+        for (const { key } of changes?.keys ?? []) if (this.#waiters.changed(program.database, key)) wakes = true
+        if (changes === undefined) admission = group.needsFullLog && group.hasFreeSpace ? LOG_FULL : NO_FREE_SPACE
+      }
+    } catch (error) {
+      if (error instanceof UnknownTimeError) admission = NO_TIME
+      else if (isUnreadable(error)) admission = { kind: 'unreadable', error }
+      else throw error
+    }
+    if (admission.kind !== 'admit' && admission.kind !== 'wait') this.#proposer.keepOut(work, admission)
+    return wakes
+  }
+
+  #checkAdmission({ peer, generation, floor }: PendingWrite, program: Program, nowMs: number): Admission {
+    const { state } = this.#queue.machine
+    if (!state.acceptsCommandsFrom(peer)) return { kind: 'repeat', result: { kind: 'expired' } }
+    const session = state.session(peer)
+    if (
+      program.steps.length > 0 &&
+      session?.generation === generation &&
+      session.outcomes.keepsMoreOutputThan(KEPT_OUTPUT_BYTES_MAX, floor)
+    )
+      return reject('misrouted', 'the partition keeps too many replies that this node has not confirmed')
+    return this.#limits.largeWrites.admits(programBytes(program), nowMs) ? ADMIT : SHORT_OF_MEMORY
+  }
+}

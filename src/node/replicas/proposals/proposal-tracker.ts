@@ -1,0 +1,87 @@
+import { assert } from '../../../base/index.js'
+import type { PeerId } from '../../../base/index.js'
+import type { AppliedCommand } from '../../../core/kv/index.js'
+import { failed } from './pending-request.js'
+import type { RequestResult, PendingWrite } from './pending-request.js'
+
+const SUPERSEDED_BY_RETRY = failed(
+  'mastership_lost',
+  'the same write was sent again, and the response goes to the later request'
+)
+const LATE = failed('mastership_lost', 'the deadline passed before a quorum had the write')
+
+/**
+ * Write requests whose commands are in one partition's log, and which are waiting for their results. At most one
+ * request waits for each command. A write stays here until it is settled. This happens when its result arrives, the
+ * same command is sent again, its deadline passes, or this replica stops being the partition's master.
+ */
+export class ProposalTracker {
+  /**
+   * Replaced whenever it is empty: each table that an old Map has discarded keeps its writes alive until the next full
+   * garbage collection.
+   */
+  #byPeer = new Map<PeerId, Map<number, PendingWrite>>()
+
+  /** How many writes wait for their results. */
+  get count(): number {
+    let count = 0
+    for (const works of this.#byPeer.values()) count += works.size
+    return count
+  }
+
+  /** Whether a write with the same command is waiting here, which means that the command is already in the log. */
+  has({ peer, sequence, generation }: PendingWrite): boolean {
+    return this.#byPeer.get(peer)?.get(sequence)?.generation === generation
+  }
+
+  /**
+   * Adds a write, which will get the result of its command. If an earlier write still waits for the same command, the
+   * earlier write is settled without the result.
+   */
+  add(work: PendingWrite): void {
+    let works = this.#byPeer.get(work.peer)
+    if (works === undefined) {
+      works = new Map()
+      this.#byPeer.set(work.peer, works)
+    }
+    const earlier = works.get(work.sequence)
+    assert(earlier !== work, 'a write is proposed again only after it was settled')
+    works.set(work.sequence, work)
+    earlier?.settle(SUPERSEDED_BY_RETRY)
+  }
+
+  /**
+   * A command was applied: the write that waits for it gets the result.
+   * @param misrouted the reason to give if the key does not belong to this partition
+   */
+  applied({ peer, generation, sequence, result }: AppliedCommand, misrouted: string): void {
+    const work = this.#byPeer.get(peer)?.get(sequence)
+    if (work?.generation === generation)
+      this.#settle(work, result.kind === 'misrouted' ? failed('misrouted', misrouted) : { kind: 'result', result })
+  }
+
+  #settle(work: PendingWrite, result: RequestResult): void {
+    const works = this.#byPeer.get(work.peer)
+    const isPresent = works?.delete(work.sequence) === true
+    assert(isPresent, 'a write that is being settled must still be waiting')
+    if (works?.size === 0) this.#byPeer.delete(work.peer)
+    if (this.#byPeer.size === 0) this.#byPeer = new Map()
+    work.settle(result)
+  }
+
+  /**
+   * Settles writes whose deadline has passed. Without this, writes would take up more and more memory while there is no
+   * quorum.
+   */
+  expire(nowMs: number): void {
+    for (const works of this.#byPeer.values()) {
+      for (const work of works.values()) if (work.deadlineMs <= nowMs) this.#settle(work, LATE)
+    }
+  }
+
+  settleAll(result: RequestResult): void {
+    const all = [...this.#byPeer.values()]
+    this.#byPeer.clear()
+    for (const works of all) for (const work of works.values()) work.settle(result)
+  }
+}

@@ -1,0 +1,493 @@
+import type { LogIndex } from '../../../base/index.js'
+import type { AppliedCommand } from '../../../core/kv/index.js'
+import { typeOfTag, withExpiry } from '../../../../protocols/kv/index.js'
+import type { CommitDelay } from './commit-delay.js'
+import type { KvMachine } from '../state-machine/kv-machine.js'
+import type { LargeWriteThrottle } from './large-write-throttle.js'
+import { ExpiryReadBarrier } from './expiry-read-barrier.js'
+import { PartitionClock } from './partition-clock.js'
+import type { Replica } from '../replica/replica.js'
+import type { ReplicaListener } from '../replica/replica-listener.js'
+import { awaitRepair, failed, MOVED } from './pending-request.js'
+import type { PendingRead, PendingWrite, QueueServices, ReadMoment, RequestResult } from './pending-request.js'
+import type { ProgramThrottle } from './program-throttle.js'
+import type { BackgroundThrottle } from './background-throttle.js'
+import { WriteProposer } from './write-proposer.js'
+
+const NO_STATE = 'this replica is being installed or has stopped'
+
+/**
+ * A linearizable read waits at most this many ms for this replica to catch up. Then it is sent to the master, if that
+ * is another node.
+ */
+const READ_WAIT_MS_MAX = 1000
+/**
+ * Linearizable reads go to the master if this replica's state was last known to be up to date more than this many ms
+ * ago. The limit has to exceed two seconds, because a replica of a quiescent (idle) group may go that long without
+ * confirmation that it is up to date. Also, once a read has timed out after `READ_WAIT_MS_MAX`, all linearizable reads
+ * go to the master for this many ms.
+ */
+const READ_AGE_MS_MAX = 5000
+/**
+ * A scan may show a key for this many ms after its expiry. A master logs the time every second where keys are due, so
+ * normally no scan has to wait. The contract allows 2 s, the rest of which is for delivering the response.
+ */
+const SCAN_OVERDUE_MS_MAX = 1500
+
+/** Reads that share one read index, which was requested at `requestedMs`. */
+interface ReadBatch {
+  readonly id: number
+  readonly requestedMs: number
+  reads: readonly PendingRead[]
+}
+
+/** A read that is ready, but waits for a later turn because this turn's byte budget for reads is used up. */
+interface PostponedRead {
+  readonly work: PendingRead
+  /**
+   * For a linearizable read, the replica's applied index when the read was postponed: at least the read index.
+   * Undefined for a local read.
+   */
+  readonly appliedIndex: LogIndex | undefined
+}
+
+const LINEARIZABLE: ReadMoment = { isLocal: false, ageMsMax: 0 }
+
+/** The set of all queues of the node. `RequestQueues` implements this interface. */
+export interface RequestQueueOwner {
+  /** Whether this node cannot do a master's work at the moment, usually because its disk hangs. */
+  readonly isUnfit: boolean
+  /**
+   * What is left of this turn's byte budget for reads (`NodeTuning.turnReadBytesMax`). The queues subtract the size of
+   * each value they return.
+   */
+  readBudgetBytes: number
+  readonly largeWrites: Pick<LargeWriteThrottle, 'admits'>
+  readonly commitDelay: Pick<CommitDelay, 'addBatched'>
+  readonly backgroundThrottle: BackgroundThrottle
+  readonly programThrottle: ProgramThrottle
+  readonly services: QueueServices
+  /** Set by a queue that has taken a read after this turn's reads were submitted. */
+  wantsTurn: boolean
+  /**
+   * Reports that `queue` has waiting requests. The owner must then handle it in every turn of the main loop until
+   * `isBusy` is false.
+   */
+  busy(queue: RequestQueue): void
+}
+
+/**
+ * The requests that wait for one partition's replica on this node. Writes that arrive while the disk flushes a batch
+ * become one log entry, and reads that arrive in one turn share one read index. Each request is settled exactly once.
+ */
+export class RequestQueue implements ReplicaListener {
+  readonly machine: KvMachine
+  readonly clock: PartitionClock
+  readonly #expiryBarrier: ExpiryReadBarrier
+  #replica: Replica | undefined
+  readonly #owner: RequestQueueOwner
+  readonly #writes: WriteProposer
+  #reads: PendingRead[] = []
+  readonly #postponed: PostponedRead[] = []
+  /**
+   * Reads that wait for a read index, oldest first, which is also the order in which they complete. This is not a Map:
+   * when V8 rehashes a Map, it links the old hash table to the new one, and that chain keeps completed requests in
+   * memory until the next full garbage collection.
+   */
+  #pendingReads: ReadBatch[] = []
+  #nextReadId = 1
+  /** The time at which a read last timed out after it had waited for `READ_WAIT_MS_MAX`. */
+  #lateReadMs = -Infinity
+  /** The last result of `ageMsMax`, and the time and role for which it was computed. */
+  #age: { readonly atMs: number; readonly as: string | undefined; readonly ms: number } = {
+    atMs: -Infinity,
+    as: undefined,
+    ms: 0
+  }
+
+  constructor(owner: RequestQueueOwner, machine: KvMachine) {
+    this.#owner = owner
+    this.machine = machine
+    this.clock = new PartitionClock(owner.services.time)
+    this.#writes = new WriteProposer(this, owner)
+    this.#expiryBarrier = new ExpiryReadBarrier(owner.services, (work) => {
+      this.read(work)
+      owner.wantsTurn = true
+    })
+  }
+
+  attach(replica: Replica): void {
+    this.#replica = replica
+  }
+
+  get replica(): Replica {
+    if (this.#replica === undefined) throw new Error('the queue has no replica yet')
+    return this.#replica
+  }
+
+  /** Whether there are waiting requests, which `submitWrites`, `submitReads` or `expire` have to handle. */
+  get isBusy(): boolean {
+    return (
+      this.#writes.waitingCount > 0 ||
+      this.hasPrograms ||
+      this.hasBlocks ||
+      this.readsWaiting > 0 ||
+      this.#pendingReads.length > 0
+    )
+  }
+
+  /** All requests that wait here: gathered writes and reads, proposed writes, and requested read indexes. */
+  get workCount(): number {
+    return (
+      this.#writes.waitingCount +
+      this.#writes.heldCount +
+      this.#writes.programs.count +
+      this.readsWaiting +
+      this.#writes.proposedCount +
+      this.#pendingReads.length
+    )
+  }
+
+  /** Whether programs or blocked commands wait here. */
+  get hasPrograms(): boolean {
+    return this.#writes.programs.count > 0
+  }
+
+  /** See `WriteProposer.isDraining`. */
+  get isDraining(): boolean {
+    return this.#writes.isDraining
+  }
+
+  /**
+   * Ends the waits of blocked commands that have timed out. They become reads, because only a confirmed master can say
+   * that there was nothing for them.
+   */
+  tickPrograms(nowMs: number): void {
+    this.#writes.programs.tick(nowMs, (work) => this.#reads.push(work))
+  }
+
+  /** When `tickPrograms` has to be called at the latest, or Infinity. */
+  get programsDeadlineMs(): number {
+    return this.#writes.programs.nextDeadlineMs
+  }
+
+  /** Whether blocks wait for `releaseBlocks`. */
+  get hasBlocks(): boolean {
+    return this.#writes.heldCount > 0
+  }
+
+  /** See `WriteProposer.releaseBlocks`. */
+  releaseBlocks(nowMs: number): boolean {
+    return this.#writes.releaseBlocks(this.#owner.backgroundThrottle, nowMs)
+  }
+
+  /** The number of writes that `submitWrites` would propose. */
+  get writesWaiting(): number {
+    return this.#writes.waitingCount
+  }
+
+  /** Number of reads for which no read index has been requested yet, and of postponed reads. */
+  get readsWaiting(): number {
+    return this.#reads.length + this.#postponed.length
+  }
+
+  /** Queues a write. If this replica is not the master, the write is rejected at the end of the turn. */
+  write(work: PendingWrite): void {
+    this.#writes.add(work)
+    if (work.isBatched === true) this.#owner.commitDelay.addBatched(work.peer)
+    this.#owner.busy(this)
+  }
+
+  /**
+   * Whether linearizable reads should go to the master on another node instead of this replica. There are two reasons.
+   * While this node's disk hangs, the replica cannot respond to its master, and may get no new entries. And after a
+   * disconnection or with a full disk, the replica may be so far behind that a read would wait too long.
+   */
+  sendsReadsToMaster(nowMs: number): boolean {
+    return (
+      !this.replica.isMaster &&
+      this.replica.master !== undefined &&
+      (this.#owner.isUnfit || nowMs < this.#lateReadMs + READ_AGE_MS_MAX || this.ageMsMax(nowMs) > READ_AGE_MS_MAX)
+    )
+  }
+
+  /** Queues a linearizable read, or the wait of a blocking command. */
+  read(work: PendingRead): void {
+    if (work.query?.kind === 'wait') this.#writes.programs.wait(work, work.query, this.#owner.services.nowMs)
+    else this.#reads.push(work)
+    this.#owner.busy(this)
+  }
+
+  /**
+   * Whether this replica is new: it may be far behind and does not know yet how old its state is, so it serves no local
+   * reads. This applies to a learner that was just added, and to a replica that was removed from this node and added
+   * again. The group's initial Raft configuration may list the latter as a voter, but like a learner it must not vote
+   * until it has caught up. A restarted learner does not count as new while there is no master, because it may hold the
+   * last copy of the data.
+   */
+  isNew(nowMs: number): boolean {
+    const { isVoter, mayVote, lastIndex, lastLeaderContactMs } = this.replica.group
+    if ((isVoter && mayVote) || this.ageMsMax(nowMs) !== Number.MAX_SAFE_INTEGER) return false
+    return lastIndex === 0 || nowMs - lastLeaderContactMs < READ_AGE_MS_MAX
+  }
+
+  /**
+   * Serves a read from this replica's applied state: immediately, unless this turn's byte budget for reads is used up.
+   */
+  readLocal(work: PendingRead, nowMs: number): void {
+    if (!this.replica.serves || this.isNew(nowMs)) work.settle(failed('misrouted', NO_STATE))
+    else if (this.#owner.readBudgetBytes > 0) this.#serve(work, { isLocal: true, ageMsMax: this.ageMsMax(nowMs) })
+    else this.#postpone(work, undefined)
+  }
+
+  #postpone(work: PendingRead, appliedIndex: LogIndex | undefined): void {
+    this.#postponed.push({ work, appliedIndex })
+    this.#owner.busy(this)
+  }
+
+  /**
+   * Serves as many postponed reads as this turn has capacity for. A linearizable read needs a new read index if, while
+   * it was postponed, the replica's state was replaced by one with a lower applied index.
+   */
+  servePostponed(nowMs: number): void {
+    while (this.#owner.readBudgetBytes > 0) {
+      const read = this.#postponed.shift()
+      if (read === undefined) return
+      if (read.work.deadlineMs <= nowMs)
+        read.work.settle(failed('read_timeout', 'too many large values were being read'))
+      else if (read.appliedIndex === undefined) this.readLocal(read.work, nowMs)
+      else if (this.replica.group.appliedIndex >= read.appliedIndex) this.#serve(read.work, LINEARIZABLE)
+      else this.#reads.push(read.work)
+    }
+  }
+
+  /**
+   * An upper bound on the age of this replica's applied state, in ms, or `Number.MAX_SAFE_INTEGER` if that is unknown.
+   * The age is computed once per turn, and again if the role changes. The result remains an upper bound for the rest of
+   * the turn.
+   */
+  ageMsMax(nowMs: number): number {
+    const { role } = this.replica.group
+    if (nowMs !== this.#age.atMs || role !== this.#age.as) this.#age = { atMs: nowMs, as: role, ms: this.#ageMs(nowMs) }
+    return this.#age.ms
+  }
+
+  #ageMs(nowMs: number): number {
+    const { asOfMs } = this.replica.group
+    return Math.min(Number.MAX_SAFE_INTEGER, Math.max(0, Math.ceil(nowMs - asOfMs)))
+  }
+
+  /** Whether writes are held back here (`WriteProposer.holdsWrites`). */
+  holdsWrites(nowMs: number): boolean {
+    return this.#writes.waitingCount > 0 && this.#writes.holdsWrites(nowMs)
+  }
+
+  /** Proposes the gathered writes to the group, in as few log entries as possible. */
+  submitWrites(nowMs: number): void {
+    this.#writes.submit(nowMs)
+  }
+
+  /** Requests one read index for all gathered reads. */
+  submitReads(nowMs: number): void {
+    if (this.#reads.length === 0) return
+    const { replica } = this
+    const reads = this.#reads
+    this.#reads = []
+    if (!replica.serves || replica.master === undefined) {
+      const reason = replica.serves ? 'the partition has no master at the moment' : NO_STATE
+      for (const work of reads) work.settle(failed(replica.serves ? 'not_master' : 'misrouted', reason))
+      return
+    }
+    const id = this.#nextReadId++
+    this.#pendingReads.push({ id, requestedMs: nowMs, reads })
+    replica.read(id, nowMs)
+  }
+
+  /** A command was applied. If a write waits here for this command, the write gets the result. */
+  applied(result: AppliedCommand): void {
+    const { kind } = result.result
+    if (kind === 'set' || kind === 'committed' || kind === 'delete' || kind === 'conflict' || kind === 'program')
+      this.#owner.backgroundThrottle.requestCount++
+    else if (kind === 'block' && this.replica.isMaster) this.#owner.wantsTurn = true // waiting blocks may now be released
+    this.#writes.applied(result)
+  }
+
+  /** Settles writes in the log whose deadline has passed. */
+  expireProposed(nowMs: number): void {
+    this.#writes.expireProposed(nowMs)
+  }
+
+  /**
+   * Settles requests that have waited too long: reads that wait for a read index, and writes that are not in the log
+   * yet.
+   */
+  expire(nowMs: number): void {
+    for (const pending of this.#pendingReads.slice()) {
+      if (
+        nowMs >= pending.requestedMs + READ_WAIT_MS_MAX &&
+        !this.replica.isMaster &&
+        this.replica.master !== undefined
+      ) {
+        this.#lateReadMs = nowMs
+        this.readRejected(pending.id, 'this replica does not keep up')
+        continue
+      }
+      pending.reads = pending.reads.filter((work) => {
+        if (work.deadlineMs > nowMs) return true
+        work.settle(failed('read_timeout', 'the master confirmed no read index in time'))
+        return false
+      })
+      if (pending.reads.length === 0) this.#takeReads(pending.id)
+    }
+    this.#writes.expireWaiting(nowMs)
+  }
+
+  readReady(id: number): void {
+    for (const work of this.#takeReads(id)) {
+      if (this.#owner.readBudgetBytes > 0) this.#serve(work, LINEARIZABLE)
+      else this.#postpone(work, this.replica.group.appliedIndex)
+    }
+  }
+
+  readRejected(id: number, reason = 'the mastership changed before the read was confirmed'): void {
+    for (const work of this.#takeReads(id)) work.settle(failed('not_master', reason, this.replica.master))
+  }
+
+  /** Removes and returns the reads that wait for the read index `id`. There are none if they have timed out. */
+  #takeReads(id: number): readonly PendingRead[] {
+    const pending = this.#pendingReads
+    if (pending[0]?.id === id) return (pending.shift() as ReadBatch).reads
+    const at = pending.findIndex((each) => each.id === id)
+    return at < 0 ? [] : (pending.splice(at, 1)[0] as ReadBatch).reads
+  }
+
+  mastershipLost(): void {
+    this.clock.mastershipLost()
+    this.#writes.settleProposed(
+      failed('mastership_lost', 'the mastership ended before the write was committed', this.#replica?.master)
+    )
+  }
+
+  stopped(reason: string): void {
+    this.#settleAll(failed('storage_failed', reason))
+  }
+
+  retired(): void {
+    this.#settleAll(failed('misrouted', 'the replica has moved to another node'))
+  }
+
+  #settleAll(response: RequestResult): void {
+    const reads = [
+      ...this.#reads,
+      ...this.#postponed.splice(0).map(({ work }) => work),
+      ...this.#pendingReads.flatMap(({ reads }) => reads)
+    ]
+    const writes = this.#writes.takeWaiting()
+    this.#reads = []
+    this.#pendingReads = []
+    for (const work of reads) work.settle(response)
+    for (const work of writes) work.settle(response)
+    this.#writes.programs.settleAll(response)
+    this.mastershipLost()
+  }
+
+  /**
+   * The time that the master would log now, as far as this node can tell, as Unix time in ms. The logged time if it
+   * cannot tell.
+   */
+  get timeMs(): number {
+    const loggedMs = this.machine.counts.timeMs
+    const { nowMs } = this.#owner.services
+    return this.replica.isMaster
+      ? (this.clock.timeMs(loggedMs, nowMs) ?? loggedMs)
+      : this.clock.slaveTimeMs(loggedMs, nowMs)
+  }
+
+  /**
+   * Delays a linearizable read that found a key that has expired by the clock, but not by the log. If this node does
+   * not know the time, any key with an expiry may have expired long ago.
+   * @returns whether the read is delayed
+   */
+  waitsForTime(work: PendingRead, expiresAtMs: number | undefined): boolean {
+    if (work.isTimeLogged === true || !this.mayHaveExpired(expiresAtMs)) return false
+    this.#expiryBarrier.add(work)
+    return true
+  }
+
+  /** Whether a key that has not expired by the log may have expired by the clock. */
+  mayHaveExpired(expiresAtMs: number | undefined): boolean {
+    if (expiresAtMs === undefined || expiresAtMs <= this.machine.counts.timeMs) return false
+    return !this.#owner.services.time.isKnown || expiresAtMs <= this.timeMs
+  }
+
+  /**
+   * `waitsForTime` for a page of a linearizable scan. A page has keys that are long overdue if the partition had no
+   * master for a while.
+   * @param firstExpiryMs the earliest expiry in the page, or Infinity. The log may have passed it while the disk was read
+   */
+  pageWaitsForTime(work: PendingRead, firstExpiryMs: number): boolean {
+    if (firstExpiryMs === Infinity || work.isTimeLogged === true) return false
+    if (this.#owner.services.time.isKnown && firstExpiryMs + SCAN_OVERDUE_MS_MAX > this.timeMs) return false
+    this.#expiryBarrier.add(work)
+    return true
+  }
+
+  /** Whether something is left of this turn's byte budget for reads. */
+  get hasReadBudget(): boolean {
+    return this.#owner.readBudgetBytes > 0
+  }
+
+  /** Whether programs are paused, so that the event loop can handle heartbeats. */
+  get isPaused(): boolean {
+    return this.#owner.services.nowMs < this.#owner.programThrottle.pausedUntilMs
+  }
+
+  /** Charges the work of read-only scripts to the program throttle. */
+  countScripts(work: number): void {
+    this.#owner.programThrottle.spend(work, this.#owner.services.nowMs)
+  }
+
+  /** Charges the values of a response to this turn's byte budget for reads. */
+  countRead(bytes: number): void {
+    this.#owner.readBudgetBytes -= bytes
+  }
+
+  /** Serves a read. While it waited for its read index, its key may have moved to another partition. */
+  #serve(work: PendingRead, moment: ReadMoment): void {
+    if (work.query === undefined || work.query.kind === 'transaction' || work.query.kind === 'program')
+      this.#owner.backgroundThrottle.requestCount++
+    if (!this.replica.serves) {
+      // the previous read has found the state to be damaged
+      work.settle(failed('misrouted', NO_STATE))
+      return
+    }
+    if (!this.machine.owns(work.bucket)) {
+      work.settle(failed('misrouted', MOVED))
+      return
+    }
+    try {
+      if (work.readKeys !== undefined) work.readKeys(this)
+      else if (work.query === undefined) this.#get(work, moment)
+      else this.#owner.services.serveQuery(this.machine.partition, work, work.query, moment)
+    } catch (error) {
+      awaitRepair(work, error, this.replica, () => {
+        const { nowMs } = this.#owner.services
+        if (work.deadlineMs <= nowMs) work.settle(failed('read_timeout', 'a damaged record was being repaired'))
+        else if (moment.isLocal) this.readLocal(work, nowMs)
+        else this.read(work)
+      })
+    }
+  }
+
+  #get(work: PendingRead, { isLocal, ageMsMax }: ReadMoment): void {
+    const stored = this.machine.read(work.bucket, work.key)
+    const expiresAtMs = stored?.expiresAtMs
+    if (stored === undefined || (isLocal && expiresAtMs !== undefined && expiresAtMs <= this.timeMs))
+      work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax })
+    else if (isLocal || !this.waitsForTime(work, expiresAtMs)) {
+      if (stored.typeTag !== undefined) return work.settle(failed('wrong_type', typeOfTag(stored.typeTag)))
+      this.countRead(stored.value.length)
+      work.settle(withExpiry({ kind: 'value', value: stored.value, revision: stored.revision, ageMsMax }, expiresAtMs))
+    }
+  }
+}

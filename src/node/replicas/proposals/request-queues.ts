@@ -1,0 +1,191 @@
+import type { PartitionId } from '../../../base/index.js'
+import type { MemoryGauge, NodeTuning } from '../../../ports/index.js'
+import type { Fitness } from '../../../core/replication/index.js'
+import type { GroupCommit } from '../../persistence/group-commit.js'
+import type { KvMachine } from '../state-machine/kv-machine.js'
+import { CommitDelay } from './commit-delay.js'
+import { LargeWriteThrottle } from './large-write-throttle.js'
+import type { QueueServices } from './pending-request.js'
+import { ProgramThrottle } from './program-throttle.js'
+import { RequestQueue } from './request-queue.js'
+import type { RequestQueueOwner } from './request-queue.js'
+import { BackgroundThrottle } from './background-throttle.js'
+
+/** Milliseconds between two checks of writes that are held back while slaves catch up (`LogThrottle`), and of blocks. */
+const HELD_CHECK_MS = 20
+/**
+ * Milliseconds between two checks for proposed writes whose deadline has passed. The checks can be rare, because they
+ * only free memory.
+ */
+const EXPIRE_PROPOSED_EVERY_MS = 1000
+
+/**
+ * The request queues of all partitions on this node. Decides when waiting requests are passed to the partitions' Raft
+ * groups.
+ */
+export class RequestQueues implements RequestQueueOwner {
+  /** Whether this node's disk and event loop are fast enough for it to be a master. */
+  fitness: Fitness = 'fit'
+  readBudgetBytes: number
+  wantsTurn = false
+  readonly backgroundThrottle = new BackgroundThrottle()
+  readonly programThrottle = new ProgramThrottle()
+  readonly largeWrites: LargeWriteThrottle
+  readonly services: QueueServices
+  readonly #turnReadBytesMax: number
+  readonly #commit: GroupCommit
+  readonly commitDelay: CommitDelay
+  readonly #queues = new Map<PartitionId, RequestQueue>()
+  /** The queues with waiting requests. */
+  readonly #busy = new Set<RequestQueue>()
+  /** The queues whose programs waited for their log to be applied when this turn's writes were submitted. */
+  #draining: RequestQueue[] = []
+  /** When to check again on writes that are held back while slaves catch up. Infinity if no writes are held back. */
+  #holdEndsMs = Infinity
+  #expireProposedAtMs = 0
+  /** Whether the last turn used up its byte budget for reads, so that some reads may have been postponed. */
+  #wasFull = false
+
+  constructor(
+    services: QueueServices,
+    commit: GroupCommit,
+    memory: MemoryGauge | undefined,
+    { commitDelayMsMax, turnReadBytesMax }: Pick<NodeTuning, 'commitDelayMsMax' | 'turnReadBytesMax'>
+  ) {
+    this.readBudgetBytes = turnReadBytesMax
+    this.#turnReadBytesMax = turnReadBytesMax
+    this.services = services
+    this.#commit = commit
+    this.largeWrites = new LargeWriteThrottle(memory)
+    this.commitDelay = new CommitDelay(commitDelayMsMax)
+  }
+
+  get size(): number {
+    return this.#queues.size
+  }
+
+  get(partition: PartitionId): RequestQueue | undefined {
+    return this.#queues.get(partition)
+  }
+
+  all(): IterableIterator<RequestQueue> {
+    return this.#queues.values()
+  }
+
+  get isUnfit(): boolean {
+    return this.fitness === 'unfit'
+  }
+
+  busy(queue: RequestQueue): void {
+    this.#busy.add(queue)
+  }
+
+  open(machine: KvMachine): RequestQueue {
+    const queue = new RequestQueue(this, machine)
+    this.#queues.set(machine.partition, queue)
+    return queue
+  }
+
+  close(partition: PartitionId): void {
+    this.#queues.delete(partition)
+  }
+
+  /**
+   * Passes waiting requests to the groups. While the disk flushes a batch, writes wait here, because they could not
+   * become durable before the next flush. Batched together, they then need only one log entry, one network frame and
+   * one fsync instead of several.
+   */
+  submit(nowMs: number): void {
+    let writesWaiting = 0
+    this.#holdEndsMs = Infinity
+    this.#releaseBlocks(nowMs)
+    for (const queue of this.#busy) {
+      if (queue.hasPrograms) queue.tickPrograms(nowMs)
+      if (queue.holdsWrites(nowMs)) this.#holdEndsMs = nowMs + HELD_CHECK_MS
+      else writesWaiting += queue.writesWaiting
+    }
+    const submitsWrites =
+      !this.commitDelay.holds(writesWaiting, this.#commit.flushingSinceMs, nowMs) && writesWaiting > 0
+    if (submitsWrites) this.commitDelay.begin(writesWaiting)
+    for (const queue of this.#busy) {
+      const hasWrites = submitsWrites && queue.writesWaiting > 0
+      if (hasWrites || queue.readsWaiting > 0) queue.replica.tick(nowMs) // an idle replica's clock is out of date
+      if (hasWrites) {
+        queue.submitWrites(nowMs)
+        this.commitDelay.proposed(queue.replica)
+      }
+      if (queue.hasPrograms) this.#followPrograms(queue, nowMs)
+      queue.submitReads(nowMs)
+      if (!queue.isBusy) this.#busy.delete(queue)
+    }
+  }
+
+  #followPrograms(queue: RequestQueue, nowMs: number): void {
+    this.#holdEndsMs = Math.min(this.#holdEndsMs, queue.programsDeadlineMs)
+    if (queue.isDraining) this.#draining.push(queue)
+    else if (this.commitDelay.nextDeadlineMs === Infinity && queue.writesWaiting > 0)
+      this.#holdEndsMs = Math.min(this.#holdEndsMs, nowMs + HELD_CHECK_MS)
+  }
+
+  /** A queue that released blocks moves to the back, so that partitions are served round-robin. */
+  #releaseBlocks(nowMs: number): void {
+    let served: RequestQueue[] | undefined
+    for (const queue of this.#busy) {
+      if (queue.hasBlocks && queue.releaseBlocks(nowMs)) (served ??= []).push(queue)
+      if (queue.hasBlocks) this.#holdEndsMs = nowMs + HELD_CHECK_MS
+    }
+    for (const queue of served ?? []) if (this.#busy.delete(queue)) this.#busy.add(queue)
+  }
+
+  /**
+   * Called at the start of each turn: serves postponed reads before newer ones can use the turn's byte budget. A queue
+   * that exhausts the budget moves to the back, so that one partition cannot keep the others waiting.
+   */
+  beginTurn(nowMs: number): void {
+    if (!this.#wasFull) return
+    for (const queue of this.#busy) {
+      queue.servePostponed(nowMs)
+      if (this.readBudgetBytes > 0) continue
+      this.#busy.delete(queue)
+      this.#busy.add(queue)
+      return
+    }
+  }
+
+  /** Called at the end of each turn. @returns whether reads or programs may be waiting for another turn */
+  endTurn(): boolean {
+    this.#wasFull = this.readBudgetBytes <= 0
+    this.readBudgetBytes = this.#turnReadBytesMax
+    const hasDrained = this.#draining.some((queue) => !queue.isDraining)
+    if (this.#draining.length > 0) this.#draining = []
+    const wantsTurn = this.programThrottle.endTurn() || hasDrained || this.#wasFull || this.wantsTurn
+    this.wantsTurn = false
+    return wantsTurn
+  }
+
+  /**
+   * The latest time at which `submit` must be called to release waiting writes, or Infinity if no writes are waiting.
+   */
+  get submitDeadlineMs(): number {
+    return Math.min(this.#holdEndsMs, this.commitDelay.nextDeadlineMs)
+  }
+
+  /** Settles requests whose deadline has passed. */
+  expire(nowMs: number): void {
+    this.backgroundThrottle.tick(nowMs)
+    for (const queue of this.#busy) queue.expire(nowMs)
+    if (nowMs < this.#expireProposedAtMs) return
+    this.#expireProposedAtMs = nowMs + EXPIRE_PROPOSED_EVERY_MS
+    for (const queue of this.#queues.values()) queue.expireProposed(nowMs)
+  }
+
+  /**
+   * The number of requests that wait in this node's queues, and the number of queues that are busy and so are visited
+   * in every turn.
+   */
+  get inFlight(): Readonly<Record<string, number>> {
+    let work = 0
+    for (const queue of this.#queues.values()) work += queue.workCount
+    return { partitionWork: work, partitionsBusy: this.#busy.size }
+  }
+}

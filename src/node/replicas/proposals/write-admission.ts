@@ -1,0 +1,362 @@
+import type { Bucket } from '../../../base/index.js'
+import { DecodeError } from '../../../base/index.js'
+import { locateKey, valueBytesOf } from '../../../core/kv/index.js'
+import {
+  blockKeyCount,
+  commandSizeGuess,
+  decodeSavedKeys,
+  definitionOf,
+  hasSlot,
+  writeValueBytes
+} from '../../../../protocols/kv/index.js'
+import type { CommandResult, KvFailureCode, Transaction } from '../../../../protocols/kv/index.js'
+import { DiskError } from '../../../ports/index.js'
+import type { ProposalTracker } from './proposal-tracker.js'
+import { IdempotencyReserve } from './idempotency-reserve.js'
+import type { KvMachine } from '../state-machine/kv-machine.js'
+import type { LargeWriteThrottle } from './large-write-throttle.js'
+import type { PartitionClock, Stamp } from './partition-clock.js'
+import { MOVED } from './pending-request.js'
+import type { PendingWrite, QueueServices } from './pending-request.js'
+import type { Replica } from '../replica/replica.js'
+import { UnreadableRecord } from '../state-machine/stored-values.js'
+import { hasIdempotencyKey, needsFreeSpace, needsTime, repeatableOf } from '../state-machine/write-needs.js'
+
+/**
+ * Writes wait while the transactions that are in the log, and not applied yet, touch this many bytes of stored values.
+ * A short transaction can name 256 values of 1 MiB. Each replica reads them all without a pause, and the results hold
+ * those that are returned.
+ */
+const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
+/**
+ * On a full disk, a partition still takes new idempotency slots while its idempotency keys have fewer bytes than this.
+ * Every delete of the library has a slot, also one that finds no key.
+ */
+const FULL_DISK_SLOT_BYTES_MAX = 1024 * 1024
+/** A key of a block counts as at least this many bytes of its entry, so that the entry's size bounds its work. */
+const BLOCK_KEY_BYTES_MIN = 64
+
+/** Whether a write may enter the log. */
+export type Admission =
+  | { readonly kind: 'admit' }
+  /** The write is checked again for a later entry. */
+  | { readonly kind: 'wait'; readonly reason: string }
+  /** The replica cannot read something that the write needs. */
+  | { readonly kind: 'unreadable'; readonly error: Error }
+  /** The write is rejected, and has changed nothing. */
+  | { readonly kind: 'reject'; readonly code: KvFailureCode; readonly reason: string }
+  /** The write began so long ago that it may have been applied in a session that is forgotten. */
+  | { readonly kind: 'forgotten'; readonly forgottenMs: number }
+  /** The write has entered the log before. Without a `result`, that entry is not applied yet. */
+  | { readonly kind: 'repeat'; readonly result: CommandResult | undefined }
+
+export const reject = (code: KvFailureCode, reason: string): Admission => ({ kind: 'reject', code, reason })
+
+export const ADMIT: Admission = { kind: 'admit' }
+export const NO_FREE_SPACE = reject('disk_full', 'that of the master, or those of most replicas')
+export const LOG_FULL = reject(
+  'overloaded',
+  'a slave that the quorum needs is waiting for a snapshot, and its log is full'
+)
+export const NO_TIME = reject(
+  'misrouted',
+  "the master does not know the time yet: it has heard too few members' clocks"
+)
+export const SHORT_OF_MEMORY = reject('overloaded', 'the master is short of memory, and takes only a few large values')
+const WAIT_FOR_READS: Admission = { kind: 'wait', reason: 'unapplied transactions touch many large values' }
+const WAIT_FOR_SLAVES: Admission = { kind: 'wait', reason: 'the log keeps entries for a slave that catches up' }
+
+/** The log entry that is being put together. `WriteAdmission.decide` counts each write that it admits in it. */
+export interface EntryDraft {
+  /** Whether the group reported free disk space when the entry was begun. */
+  readonly hasFreeSpace: boolean
+  readonly needsFullLog: boolean
+  /** The bytes of stored values that earlier, unapplied entries touch. */
+  readonly readBytesBefore: number
+  /** `readBytesBefore` plus the bytes that this entry touches. */
+  readBytes: number
+  /** The approximate size of the entry's commands, with the stored values that they return or write again. */
+  bytes: number
+  /** The timestamp, if one of the entry's writes needs it. */
+  stamp: Stamp | undefined
+  /** Whether no write has been considered for this entry yet. */
+  isNew: boolean
+}
+
+/** The stored values that a transaction touches. */
+interface Touched {
+  readonly readBytes: number
+  /** The bytes of the touched values that the transaction returns or rewrites. */
+  readonly keptBytes: number
+  /**
+   * Whether the outcome may depend on the time, because a touched value may have expired since the time was last
+   * logged.
+   */
+  readonly mayHaveExpired: boolean
+}
+
+const NOTHING_TOUCHED: Touched = { readBytes: 0, keptBytes: 0, mayHaveExpired: false }
+
+/** The replica that proposes the writes, and its state machine. `RequestQueue` implements this interface. */
+export interface ProposingQueue {
+  readonly replica: Replica
+  readonly machine: KvMachine
+  readonly clock: PartitionClock
+}
+
+/** The write limits that all partitions of the node share. */
+export interface WriteLimits {
+  readonly largeWrites: Pick<LargeWriteThrottle, 'admits'>
+  readonly services: Pick<QueueServices, 'revokedEpoch'>
+}
+
+/** Decides which writes may enter the log of one partition. Only used at a master. */
+export class WriteAdmission {
+  readonly #queue: ProposingQueue
+  readonly #limits: WriteLimits
+  readonly #proposed: Pick<ProposalTracker, 'has'>
+  /** Undefined until this master gets an idempotency key. */
+  #reserve: IdempotencyReserve | undefined
+  /** Where the log ended when this master first proposed writes. Undefined until then. */
+  #inheritedIndex: number | undefined
+  /**
+   * The bytes of stored values that the transactions up to this index touch, counted since all earlier ones were last
+   * applied.
+   */
+  #reading = { index: 0, bytes: 0 }
+
+  /** @param proposed the writes that are in the log and have no result yet */
+  constructor(queue: ProposingQueue, limits: WriteLimits, proposed: Pick<ProposalTracker, 'has'>) {
+    this.#queue = queue
+    this.#limits = limits
+    this.#proposed = proposed
+  }
+
+  /** Whether `decide` would let any write wait for now. */
+  holdsWrites(nowMs: number): boolean {
+    return this.#unappliedReadBytes >= UNAPPLIED_READ_BYTES_MAX || this.#queue.replica.holdsWrites(nowMs)
+  }
+
+  get #unappliedReadBytes(): number {
+    return this.#queue.replica.group.appliedIndex < this.#reading.index ? this.#reading.bytes : 0
+  }
+
+  beginEntry(): EntryDraft {
+    const { group, isMaster } = this.#queue.replica
+    const { hasFreeSpace, needsFullLog } = group
+    const readBytes = this.#unappliedReadBytes
+    if (isMaster) this.#inheritedIndex ??= group.lastIndex
+    return {
+      hasFreeSpace,
+      needsFullLog,
+      readBytesBefore: readBytes,
+      readBytes,
+      bytes: 0,
+      stamp: undefined,
+      isNew: true
+    }
+  }
+
+  /**
+   * Whether a write may be the next of this entry. The first rule that applies decides. A write that is let through has
+   * used up its part of the rate for large values, and of the reserve for idempotency keys.
+   */
+  decide(work: PendingWrite, entry: EntryDraft, nowMs: number): Admission {
+    const { machine, replica, clock } = this.#queue
+    const write = work.operation
+    if (entry.readBytes >= UNAPPLIED_READ_BYTES_MAX) return WAIT_FOR_READS
+    // Throttling for lagging slaves applies per entry, so only its first write is checked.
+    if (entry.isNew && replica.holdsWrites(nowMs)) return WAIT_FOR_SLAVES
+    entry.isNew = false
+
+    const prior = this.precheck(work)
+    if (prior !== undefined) return prior
+    if (!entry.hasFreeSpace && (needsFreeSpace(write) || this.#needsSpaceForKey(work)))
+      return this.#findDuplicate(work) ?? NO_FREE_SPACE
+    if (entry.needsFullLog && !this.#shrinksState(work)) return this.#findDuplicate(work) ?? LOG_FULL
+    const isPrepared = write.op === 'transaction' || replica.voterCount === 1 || replica.repairs.isBusy
+    const error = isPrepared || write.op === 'block' ? this.#checkReadable(work, isPrepared) : undefined
+    if (error !== undefined) return this.#findDuplicate(work) ?? { kind: 'unreadable', error }
+
+    const stored = write.op === 'transaction' ? this.#touchedBy(write.transaction, work.bucket) : NOTHING_TOUCHED
+    if (!this.#limits.largeWrites.admits(writeValueBytes(write) + stored.keptBytes, nowMs)) return SHORT_OF_MEMORY
+    if (stored.mayHaveExpired || needsTime(write)) {
+      entry.stamp ??= clock.stamp(machine.counts.timeMs, nowMs)
+      if (entry.stamp === undefined) return NO_TIME
+    }
+    if (write.op === 'transaction' && !this.#fitsReserve(work, write.transaction, stored, nowMs))
+      return this.#rejectIfNew(
+        work,
+        'overloaded',
+        'the partition keeps as many idempotency keys of this client as it can'
+      )
+
+    entry.readBytes += stored.readBytes
+    entry.bytes +=
+      write.op === 'set'
+        ? write.key.length + write.value.length
+        : write.op === 'delete'
+          ? write.key.length
+          : write.op === 'block'
+            ? Math.max(write.block.keys.length, BLOCK_KEY_BYTES_MIN * blockKeyCount(write.block))
+            : commandSizeGuess({ sequence: work.sequence, write }) + stored.keptBytes
+    return ADMIT
+  }
+
+  /** The checks that do not depend on a write's content: whether it is a duplicate, is misrouted or is too late. */
+  precheck(work: PendingWrite): Admission | undefined {
+    const { machine } = this.#queue
+    const result = machine.lookup(work.peer, work.generation, work.sequence)
+    if (result !== undefined) return { kind: 'repeat', result }
+    if (!machine.owns(work.bucket)) return reject('misrouted', MOVED)
+    if (this.#proposed.has(work)) return { kind: 'repeat', result: undefined }
+    if (work.beganMs !== undefined && work.beganMs <= machine.counts.forgottenMs)
+      return { kind: 'forgotten', forgottenMs: machine.counts.forgottenMs }
+    if (work.epoch < this.#limits.services.revokedEpoch)
+      return reject('misrouted', 'the node that received the request has not heard of the last revocation yet')
+    return undefined
+  }
+
+  /** The entry is in the log, at this index. */
+  logged({ readBytes, readBytesBefore }: EntryDraft, index: number): void {
+    if (readBytes > readBytesBefore) this.#reading = { index, bytes: readBytes }
+  }
+
+  mastershipEnded(): void {
+    this.#reading = { index: 0, bytes: 0 } // the next master may remove those entries
+    this.#inheritedIndex = undefined
+  }
+
+  /**
+   * Reads the values that a transaction touches, up to the limit at which it is the last one to be proposed anyway.
+   * Small and missing values are then in the cache when the entry is applied. Values that unapplied entries write are
+   * not seen. So until a new master has applied its predecessors' entries, any key may have expired. Plain writes never
+   * need the time.
+   */
+  #touchedBy({ database, checks, operations }: Transaction, bucket: Bucket): Touched {
+    const { machine, replica } = this.#queue
+    const stored = {
+      readBytes: 0,
+      keptBytes: 0,
+      mayHaveExpired: replica.group.appliedIndex < (this.#inheritedIndex ?? 0)
+    }
+    const read = (key: Uint8Array, isKept: boolean): void => {
+      if (stored.readBytes >= UNAPPLIED_READ_BYTES_MAX) return
+      const { record, text } = locateKey(machine.counts, bucket, database, key)
+      const found = machine.peekRecord(bucket, record, text)
+      const bytes = valueBytesOf(found)
+      if ((found?.expiresAtMs ?? 0) > machine.counts.timeMs) stored.mayHaveExpired = true
+      stored.readBytes += bytes
+      if (isKept) stored.keptBytes += bytes
+    }
+    try {
+      for (const { op, key } of operations) {
+        const { foundBytes } = definitionOf(op)
+        read(key, foundBytes === 'returned' || foundBytes === 'rewritten')
+      }
+      for (const { key } of checks) read(key, false)
+    } catch (error) {
+      if (!isDamage(error)) throw error // damage is dealt with when the entry is applied
+    }
+    return stored
+  }
+
+  /** False if the write's idempotency key would take space that is kept for other clients. */
+  #fitsReserve(work: PendingWrite, transaction: Transaction, { keptBytes }: Touched, nowMs: number): boolean {
+    if (this.#reusesSlot(work.bucket, transaction)) return true
+    const { client } = work
+    if (client === undefined) return true
+    const { appliedIndex, lastIndex } = this.#queue.replica.group
+    const log = { storedBytes: this.#queue.machine.counts.idempotencyBytes, appliedIndex, lastIndex }
+    this.#reserve ??= new IdempotencyReserve()
+    return this.#reserve.admits(client, transaction, keptBytes, log, nowMs)
+  }
+
+  /** Whether the transaction has an idempotency slot whose record exists, so that it adds none. */
+  #reusesSlot(bucket: Bucket, transaction: Transaction): boolean {
+    try {
+      return (
+        transaction.idempotencySequence !== undefined &&
+        this.#queue.machine.idempotencyRecord(bucket, transaction) !== undefined
+      )
+    } catch (error) {
+      if (!isDamage(error)) throw error
+      return false
+    }
+  }
+
+  /** Whether a write has to be rejected on a full disk for the record of its idempotency key. */
+  #needsSpaceForKey(work: PendingWrite): boolean {
+    const { bucket, operation } = work
+    if (operation.op === 'block')
+      return hasSlot(operation.block) && this.#queue.machine.counts.idempotencyBytes >= FULL_DISK_SLOT_BYTES_MAX
+    if (operation.op !== 'transaction' || !hasIdempotencyKey(operation) || this.#shrinksState(work)) return false
+    const { transaction } = operation
+    if (transaction.idempotencySequence === undefined) return true
+    return (
+      this.#queue.machine.counts.idempotencyBytes >= FULL_DISK_SLOT_BYTES_MAX && !this.#reusesSlot(bucket, transaction)
+    )
+  }
+
+  /** A retry must get the result that its idempotency key has already, even if the log takes no new writes. */
+  #rejectIfNew(work: PendingWrite, code: KvFailureCode, reason: string): Admission {
+    return this.#findDuplicate(work) ?? reject(code, reason)
+  }
+
+  #findDuplicate({ bucket, operation }: PendingWrite): Admission | undefined {
+    try {
+      const write = repeatableOf(operation)
+      const result = write === undefined ? undefined : this.#queue.machine.firstResult(bucket, write)
+      if (result !== undefined) return { kind: 'repeat', result }
+    } catch (error) {
+      if (!isDamage(error)) throw error
+    }
+    return undefined
+  }
+
+  /**
+   * Whether a write deletes a stored key. Such writes are let through even if a slave's log is full. They may be the
+   * only way to make a snapshot fit on that slave's disk, and there can only be as many of them as there are keys.
+   */
+  #shrinksState({ bucket, operation }: PendingWrite): boolean {
+    try {
+      const { machine } = this.#queue
+      if (operation.op === 'clear') return machine.keyCount > machine.counts.clearedCount
+      if (operation.op === 'block')
+        return (
+          !hasSlot(operation.block) &&
+          decodeSavedKeys(operation.block.keys).some(
+            ({ key, database }) => machine.read(bucket, key, database) !== undefined
+          )
+        )
+      if (operation.op !== 'transaction')
+        return operation.op === 'delete' && machine.read(bucket, operation.key) !== undefined
+      const { database, operations } = operation.transaction
+      return (
+        !needsFreeSpace(operation) &&
+        operations.some(({ op, key }) => definitionOf(op).isWrite && machine.read(bucket, key, database) !== undefined)
+      )
+    } catch (error) {
+      if (!isDamage(error)) throw error
+      return error instanceof UnreadableRecord
+    }
+  }
+
+  /**
+   * Reads what a write needs before it is proposed: an entry that needs lost bytes would stop every replica. A plain
+   * write needs only a head, which even a lost record has. So it is read only if a repair may be in progress, or if the
+   * only voter's disk may fail. The same holds for the keys of a block, but its idempotency slot is always read.
+   */
+  #checkReadable({ bucket, operation }: PendingWrite, readsKeys: boolean): Error | undefined {
+    try {
+      if (operation.op === 'block' && !readsKeys) this.#queue.machine.firstResult(bucket, operation.block)
+      else this.#queue.machine.prepare(bucket, operation)
+      return undefined
+    } catch (error) {
+      if (!isDamage(error)) throw error
+      return error
+    }
+  }
+}
+
+const isDamage = (error: unknown): error is Error => error instanceof DiskError || error instanceof DecodeError

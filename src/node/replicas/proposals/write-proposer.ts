@@ -1,0 +1,296 @@
+import type { Generation, PeerId } from '../../../base/index.js'
+import { toLongLivedBytes } from '../../../base/index.js'
+import type { AppliedCommand } from '../../../core/kv/index.js'
+import { blockKeyCount, createCommand, encodeCommandEntry } from '../../../../protocols/kv/index.js'
+import type { Command, CommandEntry } from '../../../../protocols/kv/index.js'
+import { ProposalTracker } from './proposal-tracker.js'
+import { awaitRepair, failed, MOVED, notMaster } from './pending-request.js'
+import type { PendingWrite, RequestResult } from './pending-request.js'
+import type { Stamp } from './partition-clock.js'
+import { ProgramQueue } from './program-queue.js'
+import type { ProgramLimits, ProgramProposer } from './program-queue.js'
+import type { BackgroundThrottle } from './background-throttle.js'
+import { WriteAdmission } from './write-admission.js'
+import type { Admission, ProposingQueue } from './write-admission.js'
+
+/** The maximum number of commands in one log entry. */
+const ENTRY_COMMANDS_MAX = 1024
+/**
+ * No more commands are added to a log entry once its commands take this many bytes. Heartbeats have to wait while an
+ * entry is sent, so large values are sent one by one.
+ */
+const ENTRY_BYTES_MAX = 256 * 1024
+/**
+ * Further blocks wait while a partition has this many bytes of them in flight in its log. That is enough to keep the
+ * slaves busy, and leaves most of the log's limit for uncommitted bytes to clients.
+ */
+const OPEN_BLOCK_BYTES_MAX = 1024 * 1024
+/** For `BackgroundThrottle`, this many bytes of a block count as one more key. */
+const BYTES_PER_KEY = 64
+
+type WritingQueue = ProposingQueue & { write(work: PendingWrite): void }
+
+const FORGOTTEN = 'the partition has forgotten the writes of that time'
+
+/**
+ * Turns clients' writes to one partition into log entries. Writes wait here until `submit`
+ * proposes them, many in one entry. They then wait in `ProposalTracker` until the entry is applied.
+ */
+export class WriteProposer implements ProgramProposer {
+  readonly programs: ProgramQueue
+  readonly #queue: WritingQueue
+  readonly admission: WriteAdmission
+  readonly #throttle: ProgramLimits['programThrottle']
+  #writes: PendingWrite[] = []
+  /** Blocks wait here until the background throttle releases them into `#writes`. */
+  #blocks: PendingWrite[] = []
+  /** Groups of blocks that were released together. Each stays until its last block completes. */
+  #steps: Array<{ readonly bytes: number; readonly isOver: () => boolean }> = []
+  readonly proposed = new ProposalTracker()
+  /** The index of the newest entry with a write that needs the time. */
+  #timedIndex = 0
+
+  constructor(queue: WritingQueue, limits: ProgramLimits) {
+    this.#queue = queue
+    this.admission = new WriteAdmission(queue, limits, this.proposed)
+    this.programs = new ProgramQueue(queue, limits, this)
+    this.#throttle = limits.programThrottle
+  }
+
+  /** The number of writes that `submit` would propose. */
+  get waitingCount(): number {
+    return this.#writes.length + this.programs.dueCount
+  }
+
+  /** The number of blocks that wait for `releaseBlocks`. */
+  get heldCount(): number {
+    return this.#blocks.length
+  }
+
+  /** The number of writes that are in the log and have no result yet. */
+  get proposedCount(): number {
+    return this.proposed.count
+  }
+
+  /**
+   * Whether new writes have to wait: until slaves have caught up, until transactions that touch many large values are
+   * applied, or until programs can run.
+   */
+  holdsWrites(nowMs: number): boolean {
+    return this.admission.holdsWrites(nowMs) || this.isDraining
+  }
+
+  /** Whether programs wait until the log is applied. Other writes wait with them, or the log might never drain. */
+  get isDraining(): boolean {
+    const { programs } = this
+    return programs.dueCount > 0 && (!programs.isDrained || this.#queue.replica.group.isTransferringLeadership)
+  }
+
+  add(work: PendingWrite): void {
+    if (work.operation.op === 'block') this.#blocks.push(work)
+    else if (work.operation.op === 'program') this.programs.add(work)
+    else this.#writes.push(work)
+  }
+
+  /**
+   * Moves as many blocks to the waiting writes as the throttle allows. A slave releases all, so that they are rejected.
+   * @returns whether any block was released
+   */
+  releaseBlocks(backgroundThrottle: BackgroundThrottle, nowMs: number): boolean {
+    const { isMaster } = this.#queue.replica
+    this.#endSteps()
+    const freeCount = isMaster ? backgroundThrottle.freeKeyCount(nowMs) : Infinity
+    if (freeCount === 0) return false
+    const openBytes = this.#steps.reduce((sum, step) => sum + step.bytes, 0)
+    let bytes = 0
+    let keyCount = 0
+    let last: PendingWrite | undefined
+    while (this.#blocks.length > 0 && (openBytes + bytes < OPEN_BLOCK_BYTES_MAX || !isMaster)) {
+      const { block } = (this.#blocks[0] as PendingWrite).operation as PendingWrite['operation'] & { op: 'block' }
+      const count = blockKeyCount(block) + Math.floor(block.keys.length / BYTES_PER_KEY)
+      // Only a block that cannot fit into any step may exceed the limit.
+      if (keyCount + count > freeCount && (keyCount > 0 || freeCount < backgroundThrottle.keyCountMax)) break
+      last = this.#blocks.shift() as PendingWrite
+      bytes += block.keys.length
+      keyCount += count
+      this.#writes.push(last)
+    }
+    if (last === undefined) return false
+    if (!isMaster) return true
+    const work = last
+    const step = { bytes, isOver: () => !this.proposed.has(work) && !this.#writes.includes(work) }
+    this.#steps.push(step)
+    backgroundThrottle.begin(keyCount, nowMs, step.isOver)
+    return true
+  }
+
+  #endSteps(): void {
+    this.#steps = this.#steps.filter(({ isOver }) => !isOver())
+  }
+
+  /** Removes and returns the writes that are not in the log yet. The caller has to settle them. */
+  takeWaiting(): readonly PendingWrite[] {
+    const writes = this.#writes.concat(this.#blocks.splice(0))
+    this.#writes = []
+    return writes
+  }
+
+  /** Proposes the waiting writes, in as few log entries as possible. Rejects them if the replica is not the master. */
+  submit(nowMs: number): void {
+    const { replica } = this.#queue
+    if (this.programs.dueCount > 0 && replica.isMaster) {
+      if (this.holdsWrites(nowMs)) return
+      if (this.#throttle.left > 0) this.programs.run(nowMs)
+    }
+    if (this.#writes.length === 0) return
+    if (!replica.isMaster) {
+      for (const work of this.takeWaiting()) work.settle(notMaster(replica.master))
+      return
+    }
+    while (this.#writes.length > 0) {
+      const accepted = this.#proposeSome(nowMs)
+      if (!accepted) return
+    }
+  }
+
+  /**
+   * Proposes one log entry of waiting writes.
+   * @returns false if the writes have to wait
+   */
+  #proposeSome(nowMs: number): boolean {
+    const { replica } = this.#queue
+    const taken: PendingWrite[] = []
+    const origins = new Map<PeerId, { peer: PeerId; generation: Generation; floor: number; commands: Command[] }>()
+    const entry = this.admission.beginEntry()
+    let used = 0
+    for (const work of this.#writes) {
+      if (taken.length === ENTRY_COMMANDS_MAX || entry.bytes >= ENTRY_BYTES_MAX) break
+      const known = origins.get(work.peer)
+      if (known !== undefined && known.generation !== work.generation) break
+      if (this.programs.delays(work)) break
+      const admission = this.admission.decide(work, entry, nowMs)
+      if (admission.kind === 'wait') break
+      used++
+      if (admission.kind !== 'admit') {
+        this.keepOut(work, admission)
+        continue
+      }
+      const command = createCommand(work.sequence, work.operation, work.beganMs)
+      taken.push(work)
+      if (known === undefined)
+        origins.set(work.peer, { peer: work.peer, generation: work.generation, floor: work.floor, commands: [command] })
+      else {
+        known.commands.push(command)
+        if (work.floor > known.floor) known.floor = work.floor
+      }
+    }
+    if (taken.length > 0) {
+      const proposal = replica.propose(
+        'commands',
+        this.#encode([...origins.values()], entry.stamp, nowMs),
+        // A slave that lags would apply many blocks at once.
+        !this.#queue.machine.isWatched && !taken.some(({ operation }) => operation.op === 'block')
+      )
+      if (proposal.kind === 'rejected') {
+        if (proposal.reason === 'transferring') {
+          this.#writes = [...taken, ...this.#writes.slice(used)]
+          return false
+        }
+        this.#writes.splice(0, used)
+        const response =
+          proposal.reason === 'overloaded'
+            ? failed('overloaded', 'too many bytes wait for a quorum')
+            : notMaster(replica.master)
+        for (const work of taken) work.settle(response)
+        return true
+      }
+      for (const work of taken) this.proposed.add(work)
+      this.admission.logged(entry, proposal.index)
+    }
+    this.#writes.splice(0, used)
+    return used > 0
+  }
+
+  /**
+   * Settles a write that is not admitted to the entry. A duplicate may instead wait for the result of its earlier
+   * attempt.
+   */
+  keepOut(work: PendingWrite, admission: Exclude<Admission, { kind: 'admit' | 'wait' }>): void {
+    if (admission.kind === 'reject') work.settle(failed(admission.code, admission.reason))
+    else if (admission.kind === 'unreadable')
+      awaitRepair(work, admission.error, this.#queue.replica, () => {
+        this.#queue.write(work)
+      })
+    else if (admission.kind === 'forgotten') {
+      const { forgottenMs } = admission
+      work.settle({ kind: 'failed', code: 'misrouted', master: undefined, reason: FORGOTTEN, forgottenMs })
+    } else if (admission.result === undefined) this.proposed.add(work)
+    else work.settle({ kind: 'result', result: admission.result })
+  }
+
+  /**
+   * An entry carries the time only if one of its writes needs it, or if something in the partition is going to expire.
+   * @param needed the time with which such a write was accepted. It is not read again, because it may have become
+   * unknown since
+   */
+  #encode(origins: CommandEntry['origins'], needed: Stamp | undefined, nowMs: number): Uint8Array {
+    const {
+      replica: { group },
+      machine,
+      clock
+    } = this.#queue
+    if (needed !== undefined) this.#timedIndex = group.lastIndex + 1
+    const isStamped = machine.counts.expiryBytes > 0 || group.appliedIndex < this.#timedIndex
+    return toLongLivedBytes(
+      encodeCommandEntry(
+        isStamped ? { origins, ...(needed ?? clock.stamp(machine.counts.timeMs, nowMs)) } : { origins }
+      )
+    )
+  }
+
+  timeLogged(): void {
+    this.#timedIndex = this.#queue.replica.group.lastIndex
+  }
+
+  /** Passes the result of an applied command to the write that waits for it, if there is one. */
+  applied(result: AppliedCommand): void {
+    this.proposed.applied(result, MOVED)
+  }
+
+  /** Fails the writes whose deadline has passed before they got into the log. */
+  expireWaiting(nowMs: number): void {
+    this.#blocks = this.#blocks.filter((work) => {
+      if (work.deadlineMs > nowMs) return true
+      work.settle(failed('overloaded', 'blocks get only the time that other clients leave'))
+      return false
+    })
+    const late = (): RequestResult =>
+      failed(
+        'not_master',
+        'a leadership transfer was in progress, or writes waited for a slave that catches up or for earlier writes',
+        this.#queue.replica.master
+      )
+    this.programs.expire(nowMs, late)
+    if (this.#writes.length === 0) return
+    this.#writes = this.#writes.filter((work) => {
+      if (work.deadlineMs > nowMs) return true
+      work.settle(late())
+      return false
+    })
+  }
+
+  /** Fails the writes in the log whose deadline has passed. */
+  expireProposed(nowMs: number): void {
+    this.proposed.expire(nowMs)
+    this.programs.checkMastership(nowMs)
+    this.#endSteps()
+  }
+
+  /**
+   * Called when the mastership has ended. Gives this result to all writes that are in the log and have no result yet.
+   */
+  settleProposed(response: RequestResult): void {
+    this.admission.mastershipEnded()
+    this.proposed.settleAll(response)
+  }
+}

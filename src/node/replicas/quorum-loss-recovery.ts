@@ -1,0 +1,296 @@
+import type { BucketRange, MemberId, PartitionId } from '../../base/index.js'
+import { isMergedAway, partitionById, rolesOf } from '../../core/cluster-map/index.js'
+import { dataKey, describeKey, installingKey } from '../../core/disk-format/index.js'
+import type { KvState } from '../../core/kv/index.js'
+import { isRecoveryTerm } from '../../core/replication/index.js'
+import type { ClusterMap, GroupRecovery, MapPartition } from '../../../protocols/cluster/index.js'
+import { mergeStates, restartKvPartition } from './group-restart.js'
+import type { KvMachine } from './state-machine/kv-machine.js'
+import type { Replica } from './replica/replica.js'
+import type { SplitAndMergeParts } from './split-merge-handler.js'
+
+/**
+ * Revives Raft groups on this node after they have permanently lost their quorums (`GroupRecovery`). A partition is a
+ * range of hash buckets. A recovered partition gets its keys from its own replica on this node, or from replicas of
+ * other partitions. Those can still hold its buckets if they predate a split or merge. If no replica has the buckets,
+ * the partition starts without keys.
+ *
+ * Each recovery is executed only once: it raises the group's term to at least `GroupRecovery.term`, and that term marks
+ * it as done. If a partition cannot continue yet, it is tried again after a replica's data has been deleted, or after a
+ * split has created a replica (`ReplicaSet.start`).
+ */
+export class QuorumLossRecovery {
+  readonly #parts: SplitAndMergeParts
+  #self: MemberId | undefined
+  /**
+   * Replicas that missed a split and will never receive its log entry. This node has rejected snapshots that would
+   * replace them, because they may hold the last copy of the keys of the partition that was split off.
+   */
+  readonly #outdated = new Set<Replica>()
+  /** Outdated replicas that have just given up some of their hash buckets to a recovered partition. */
+  #donors: Replica[] = []
+  /** The machines whose `leavesOut` is set. */
+  readonly #leavingOut = new Map<Replica, KvMachine>()
+
+  constructor(parts: SplitAndMergeParts) {
+    this.#parts = parts
+  }
+
+  /** Executes the recoveries that the cluster map assigns to this member, as far as they are possible now. */
+  recover(map: ClusterMap, self: MemberId, nowMs: number): void {
+    this.#self = self
+    for (const replica of this.#outdated)
+      if (this.#parts.replicas.get(replica.partition) !== replica) this.#outdated.delete(replica)
+    const pending = map.partitions.filter((placed) => this.isPending(placed, self))
+    this.#endLeavingOut(() => true)
+    if (pending.some((placed) => this.#isForgetting(placed))) return // `replicasMayStart` will call this method again
+    // First, the remaining entries of all logs are applied, from left to right (lowest buckets first). This has to come
+    // first: a merge entry needs the right-hand partition to be still sealed (closed for the merge), and `#recover`
+    // removes seals.
+    for (const { id } of pending) this.#salvage(this.#parts.replicas.get(id))
+    for (const { id } of pending) {
+      const replica = this.#parts.replicas.get(id)
+      if (replica?.isReadable === true) this.#settle(replica)
+      else if (replica !== undefined) this.#leaveOutLost(replica)
+    }
+    // Then the partitions are recovered, from right to left. An old replica may hold the buckets of several partitions.
+    // When one partition takes its buckets, that replica also loses all higher buckets. So the partitions with the
+    // higher buckets must take theirs first.
+    for (const placed of pending.reverse())
+      if (placed.recovery !== undefined) this.#recover(map, placed, placed.recovery, nowMs)
+    // The replicas that gave up buckets match no state that their groups ever had. So they are deleted, and this node
+    // gets snapshots instead.
+    for (const donor of this.#donors)
+      if (this.#parts.replicas.get(donor.partition) === donor) this.#parts.replicas.retire(donor, donor.group.lastIndex)
+    this.#donors = []
+    this.#endLeavingOut(({ isReadable }) => isReadable)
+  }
+
+  /**
+   * Opens a replica whose log or vote is damaged, without the entries that cannot be read. @returns whether the replica
+   * was opened
+   */
+  #salvage(replica: Replica | undefined): boolean {
+    const salvage = replica?.damagedBoot?.salvage
+    if (replica === undefined || salvage === undefined) return false
+    const { replicas, commit, log } = this.#parts
+    log.error('a recovery continues from a replica with a damaged log, so some of the newest writes may be missing', {
+      partition: replica.partition,
+      intactUpTo: salvage.intact.index,
+      reason: replica.failure
+    })
+    for (const key of salvage.staleKeys) commit.delete(key)
+    replicas.reopen(replica, salvage.boot)
+    return true
+  }
+
+  /**
+   * Lets a replica get past the logged transactions that need a lost value. It stops at such a transaction until the
+   * value is known to be lost, and then applies its log again. So this has to last beyond the current turn.
+   */
+  #leaveOutLost(replica: Replica): void {
+    const machine = this.#parts.replicas.queue(replica.partition)?.machine
+    if (machine === undefined) return
+    this.#leavingOut.set(replica, machine)
+    machine.leavesOut = ({ bucket, key }, write) => {
+      const lost = replica.repairs.lostIn({ first: bucket, last: bucket })
+      if (!lost.some((each) => Buffer.compare(each.key, key) === 0)) return false
+      const fields = { partition: replica.partition, lost: describeKey(dataKey(bucket, key)) }
+      if ('trees' in write) this.#parts.log.error('a recovery leaves out a change of a lost value', fields)
+      else
+        this.#parts.log.error('a recovery leaves out a logged transaction, because it needs a lost value', {
+          ...fields,
+          alsoLeftOut: `later Redis commands and scripts in bucket ${bucket}`,
+          ...('keys' in write
+            ? { blockBytes: write.keys.length }
+            : {
+                database: write.database,
+                keys: write.operations.map((each) => JSON.stringify(Buffer.from(each.key).toString())).join()
+              })
+        })
+      return true
+    }
+  }
+
+  #endLeavingOut(isOver: (replica: Replica) => boolean): void {
+    for (const [replica, machine] of this.#leavingOut) {
+      if (!isOver(replica)) continue
+      machine.leavesOut = undefined
+      this.#leavingOut.delete(replica)
+    }
+  }
+
+  /**
+   * Whether an earlier replica of this partition no longer holds its buckets, but its log and client sessions are still
+   * being deleted. This happens briefly after each start of the process. If a new replica were created now, the
+   * deletion would take away the new replica's sessions and buckets. All other recoveries wait too: the replicas that
+   * they recover may still hold keys of this partition, and those keys would be deleted.
+   */
+  #isForgetting({ id, range }: MapPartition): boolean {
+    const { replicas, retired, buckets } = this.#parts
+    return replicas.get(id) === undefined && !retired.isClear(id) && buckets.at(range.first) !== id
+  }
+
+  /**
+   * Whether this node still has to execute the recovery of a partition. Normally, the term of the partition's replica
+   * shows this. But a merge into the left neighbour deletes that replica. So the result is false once such a merge is
+   * decided (`sealedAt`): the recovery was completed before the merge began.
+   */
+  isPending({ id, recovery, merge }: MapPartition, self: MemberId): boolean {
+    const { replicas, retired } = this.#parts
+    return (
+      recovery?.member === self &&
+      isRecoveryTerm(recovery.term) &&
+      merge?.sealedAt === undefined &&
+      (replicas.get(id)?.group.term ?? retired.get(id)?.group.hardState.term ?? 0) < recovery.term
+    )
+  }
+
+  /**
+   * Whether a replica may have the last copy of other partitions' keys. That is the case if the replica predates a
+   * split, and the split-off partitions are either unreachable or about to continue from this replica after a recovery.
+   */
+  mayHaveLastKeys({ partition, hasState, damagedBoot, machine: { slice } }: Replica): boolean {
+    const {
+      replicas: { map },
+      replicas,
+      events
+    } = this.#parts
+    if ((!hasState && damagedBoot?.salvage === undefined) || slice === undefined || map === undefined) return false
+    const others = map.partitions.filter(
+      ({ id, range }) => id !== partition && range.first <= slice.range.last && range.last >= slice.range.first
+    )
+    const isTaking = others.some((placed) => this.#self !== undefined && this.isPending(placed, this.#self))
+    // Retry the recovery: it may take these keys now, as this replica is due to be deleted or replaced.
+    if (isTaking) replicas.startAgain()
+    return isTaking || others.some(({ replicas: desired }) => !events.isMajorityPresent(rolesOf(desired).voters))
+  }
+
+  /**
+   * Returns the reason to reject a snapshot with these buckets, or undefined if there is none. A snapshot is rejected
+   * if the replica has buckets that the snapshot lacks, and might hold the last copy of their keys.
+   */
+  bucketConflict(replica: Replica, { last }: BucketRange): string | undefined {
+    this.#outdated.delete(replica)
+    if ((replica.machine.slice?.range.last ?? 0) <= last) return undefined
+    // The keys that the snapshot lacks are kept as they are applied, so a slave that has paused (`ApplyThrottle`) has to
+    // finish first.
+    if (replica.serves && replica.group.hasUnapplied)
+      return `the replica of partition ${replica.partition} here is still applying its log`
+    if (!this.mayHaveLastKeys(replica)) return undefined
+    this.#outdated.add(replica)
+    return `the replica of partition ${replica.partition} here may have the last keys of partitions that were split off`
+  }
+
+  /** Applies and stores the rest of a replica's log. @returns whether its state is still complete, and can be read */
+  #settle(replica: Replica): boolean {
+    const machine = this.#parts.replicas.queue(replica.partition)?.machine
+    if (machine !== undefined) machine.isLastReplica = true
+    this.#leaveOutLost(replica)
+    replica.settle()
+    if (machine !== undefined) machine.isLastReplica = false
+    return replica.isReadable
+  }
+
+  #recover(
+    map: ClusterMap,
+    placed: MapPartition,
+    { member, term, isEmpty, lastBucket }: GroupRecovery,
+    nowMs: number
+  ): void {
+    const { replicas, buckets, retired, commit, log } = this.#parts
+    const { id } = placed
+    const replica = replicas.get(id)
+    const before = retired.get(id)
+    const { first, last } = placed.range
+    const range = { first, last: lastBucket === undefined || lastBucket < first ? last : lastBucket }
+    if (replica?.isReadable === false) {
+      if (isEmpty && !replica.hasState) this.#delete(replica)
+      return
+    }
+    const sources = this.#sources(map, id, range)
+    // The partition's data is being deleted, or a split is just creating it.
+    if (sources === undefined || (replica === undefined && buckets.at(range.first) === id)) return
+    const states = sources.map((source) => this.#take(source, range))
+    if (replica !== undefined) {
+      replicas.queue(id)?.machine.continueWith(range.last, states)
+      replica.recover(term, nowMs)
+      // If a snapshot was going to replace the replica's old state, that state is now kept.
+      commit.delete(installingKey(id))
+      return
+    }
+    if (states.length === 0)
+      log.warn('no replica of a partition is left: it starts again, without keys', { partition: id })
+    else
+      log.warn('no replica of a partition is left: it continues from replicas that are older than a split or merge', {
+        partition: id,
+        from: sources.map(({ partition }) => partition).join()
+      })
+    const boot = restartKvPartition(commit, id, mergeStates(range, states), { self: member, term, before })
+    buckets.claim(id, range)
+    commit.afterUrgentFlush(() => {
+      replicas.openSplitOff(id, boot, undefined)
+    })
+  }
+
+  /**
+   * The replicas of other partitions here that have some of these buckets, from left to right. Returns undefined if a
+   * bucket is not available yet: either its data is being deleted, or it belongs to a replica that is still in use and
+   * has not applied the split.
+   */
+  #sources(map: ClusterMap, taker: PartitionId, range: BucketRange): readonly Replica[] | undefined {
+    const { replicas, buckets } = this.#parts
+    for (const partition of buckets.others(range, taker)) {
+      const source = replicas.get(partition)
+      if (source === undefined || !(this.#outdated.has(source) || isSuperseded(map, source))) return undefined
+      if (!source.isReadable) {
+        if (this.#salvage(source)) return undefined
+        if (!source.hasState) this.#delete(source)
+        else if (!this.#outdated.has(source)) this.#leaveOutLost(source)
+        return undefined
+      }
+      // The rest of an outdated replica's log is not applied, because its group continues elsewhere and may have
+      // replaced those entries. Any other source applies its whole log, because no newer copy of these buckets is left.
+      if (!this.#outdated.has(source) && !this.#settle(source)) return undefined
+    }
+    const found: Replica[] = [] // entries that were just applied may have changed the buckets
+    for (const partition of buckets.others(range, taker)) {
+      const source = replicas.get(partition)
+      if (source === undefined) return undefined
+      found.push(source)
+    }
+    return found
+  }
+
+  /** Takes the keys in these buckets from a replica. A replica whose first bucket is among them is deleted. */
+  #take(source: Replica, { first, last }: BucketRange): KvState {
+    const { replicas } = this.#parts
+    const machine = replicas.queue(source.partition)?.machine
+    if (machine === undefined) throw new Error('a replica with buckets has a state machine')
+    machine.endAt(last)
+    const isComplete = machine.slice.range.first >= first
+    const state = isComplete ? machine.state : machine.splitFrom(first)
+    source.storeAll()
+    if (isComplete) replicas.retireWithoutBuckets(source)
+    else if (this.#outdated.has(source)) this.#donors.push(source)
+    return state
+  }
+
+  /** Deletes a replica without a state. When that is done, the recovery is tried again. */
+  #delete(replica: Replica): void {
+    const { replicas } = this.#parts
+    if (replica.isReceiving) replicas.startAgain() // the snapshot comes from a lost member, so it will fail
+    else replicas.retire(replica, replica.group.lastIndex)
+  }
+}
+
+/**
+ * Whether a replica is of no use to its own group: the group has removed it, the partition was merged into another one,
+ * or the group continues after a recovery that has not reached this replica yet.
+ */
+function isSuperseded(map: ClusterMap, { partition, group, retiredIndex }: Replica): boolean {
+  const recovery = partitionById(map, partition)?.recovery
+  return (
+    retiredIndex !== undefined || isMergedAway(map, partition) || (recovery !== undefined && group.term < recovery.term)
+  )
+}

@@ -1,0 +1,83 @@
+import type { WriteBuffer } from '../../../core/kv/index.js'
+import type { LogEntry } from '../../../../protocols/replication/index.js'
+import type { GroupView } from '../../../core/replication/index.js'
+import type { GroupCommit } from '../../persistence/group-commit.js'
+import type { Machine } from '../state-machine/machine.js'
+import type { ScheduledReplica } from './replica-schedule.js'
+
+/**
+ * The slaves of a node wait for the disk whenever their entries have written this many bytes more than the entries
+ * themselves have.
+ */
+const REWRITTEN_BYTES_MAX = 8 * 1024 * 1024
+/**
+ * Even at the node's limit, a slave continues until it has written this much itself. So one partition's backlog does
+ * not hold up the others.
+ */
+const OWN_BYTES_MIN = 256 * 1024
+/** So many entries are applied between two checks, or one once the node has reached its limit. */
+const STEP_ENTRIES = 4
+/** Smaller states are not throttled, because they have little to rewrite. */
+const THROTTLED_STATE_BYTES_MIN = 256 * 1024
+/** Entries that wait take memory too. The replicas that wait have at most this many bytes of log in memory together. */
+const WAITING_LOG_BYTES_MAX = 64 * 1024 * 1024
+
+interface ThrottledReplica extends ScheduledReplica {
+  readonly group: GroupView
+  readonly machine: Machine
+}
+
+/**
+ * Keeps slaves from applying entries faster than the disk stores their results. An entry of a few bytes that changes an
+ * expiry writes the whole value again. A master limits that when it proposes (`WriteAdmission`), but a slave that was
+ * offline gets thousands of such entries in one message.
+ */
+export class ApplyThrottle {
+  readonly #commit: GroupCommit
+  readonly #writeBuffer: WriteBuffer
+  readonly #replicas: { schedule(replica: ScheduledReplica): void }
+  readonly #waiting = new Set<ThrottledReplica>()
+  /** Bytes rewritten since the last pause: by all slaves, and by each. */
+  #rewrittenBytes = 0
+  #ownBytes = new WeakMap<ThrottledReplica, number>()
+
+  constructor(commit: GroupCommit, writeBuffer: WriteBuffer, replicas: { schedule(replica: ScheduledReplica): void }) {
+    this.#commit = commit
+    this.#writeBuffer = writeBuffer
+    this.#replicas = replicas
+  }
+
+  /** How many entries the replica may apply now. If none, it is scheduled again once the disk has caught up. */
+  allowance(replica: ThrottledReplica): number {
+    const { group, machine } = replica
+    if (!group.hasUnapplied || group.role === 'leader' || machine.slice === undefined) return Infinity
+    if (machine.storedBytes < THROTTLED_STATE_BYTES_MIN) return Infinity
+    if (this.#rewrittenBytes < REWRITTEN_BYTES_MAX) return STEP_ENTRIES
+    if ((this.#ownBytes.get(replica) ?? 0) < OWN_BYTES_MIN) return 1
+    if (this.#waiting.size === 0)
+      this.#commit.afterUrgentFlush(() => {
+        this.#resume()
+      })
+    this.#waiting.add(replica)
+    return [...this.#waiting].reduce((sum, each) => sum + each.group.logBytes, 0) > WAITING_LOG_BYTES_MAX ? Infinity : 0
+  }
+
+  /** Calls `apply`, and counts what it writes beyond the bytes of its entries. */
+  measure(replica: ThrottledReplica, entries: readonly LogEntry[], apply: () => void): void {
+    let expectedBytes = this.#writeBuffer.writtenBytes
+    apply()
+    if (replica.group.role === 'leader') return
+    for (const { payload } of entries) expectedBytes += payload.length
+    const bytes = this.#writeBuffer.writtenBytes - expectedBytes
+    if (bytes <= 0) return
+    this.#rewrittenBytes += bytes
+    this.#ownBytes.set(replica, (this.#ownBytes.get(replica) ?? 0) + bytes)
+  }
+
+  #resume(): void {
+    this.#rewrittenBytes = 0
+    this.#ownBytes = new WeakMap()
+    for (const replica of this.#waiting) this.#replicas.schedule(replica)
+    this.#waiting.clear()
+  }
+}

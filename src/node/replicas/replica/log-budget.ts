@@ -1,0 +1,81 @@
+import type { MemberId } from '../../../base/index.js'
+import type { NodeTuning } from '../../../ports/index.js'
+
+type LogTuning = Pick<NodeTuning, 'logRetainBytes' | 'logMemoryBytes' | 'logBytesMin' | 'logBytesMax'>
+
+/**
+ * All logs together may exceed their space (`logRetainBytes`) by this fraction. The extra space only keeps entries for
+ * slaves that lag but still respond to the master. Clients' writes are slowed down in the meantime.
+ */
+export const OVERDRAFT_SHARE = 0.5
+
+/** Divides a node's disk space for logs among its replicas. */
+export class LogBudget {
+  readonly #tuning: LogTuning
+  readonly #replicas: { readonly all: readonly unknown[]; readonly logBytes: number }
+  /** For each lagging slave, the time at which it last made progress in any partition. `LogThrottle` maintains it. */
+  readonly slaveProgressMs = new Map<MemberId, number>()
+
+  constructor(tuning: LogTuning, replicas: { readonly all: readonly unknown[]; readonly logBytes: number }) {
+    this.#tuning = tuning
+    this.#replicas = replicas
+  }
+
+  /**
+   * The bytes that are divided into shares. A share may be in memory, so the rest of `logRetainBytes` is only for
+   * entries that slaves need.
+   */
+  get #sharedBytes(): number {
+    return Math.min(this.#tuning.logRetainBytes, this.#tuning.logMemoryBytes)
+  }
+
+  /** Whether all logs together are too long to be in memory. */
+  get exceedsMemory(): boolean {
+    return this.#replicas.logBytes >= this.#sharedBytes
+  }
+
+  /** One replica's share, in bytes. */
+  get shareBytes(): number {
+    const { logBytesMin, logBytesMax } = this.#tuning
+    return Math.min(logBytesMax, Math.max(logBytesMin, this.#sharedBytes / Math.max(1, this.#replicas.all.length)))
+  }
+
+  /**
+   * How many bytes of log a replica keeps even if no follower needs them. This is `shareBytes`, capped so that all
+   * replicas together keep at most half of the space. Without the cap, the old entries of idle partitions would
+   * eventually fill the whole space, and leave nothing for a busy partition.
+   */
+  get spareBytes(): number {
+    const { shareBytes } = this
+    return Math.min(shareBytes, Math.max(shareBytes, this.#sharedBytes / Math.max(1, this.#replicas.all.length)) / 2)
+  }
+
+  /**
+   * The most bytes of applied entries that one replica's stored state may lack. A busy partition may use what idle ones
+   * leave of `allUnstoredBytesMax`.
+   */
+  get unstoredBytesMax(): number {
+    return Math.min(this.#tuning.logBytesMax, this.allUnstoredBytesMax / 2)
+  }
+
+  /** `unstoredBytesMax` for all replicas together: the half of the space that `spareBytes` leaves. */
+  get allUnstoredBytesMax(): number {
+    return Math.max(this.#tuning.logBytesMin, this.#sharedBytes / 2)
+  }
+
+  /**
+   * How much all logs together can still grow, in bytes. A busy partition may use space that idle partitions do not
+   * need.
+   */
+  get remainingBytes(): number {
+    return this.#tuning.logRetainBytes - this.#replicas.logBytes
+  }
+
+  /**
+   * Whether logs may keep growing after `remainingBytes` is used up, to hold entries that lagging slaves need. See
+   * `OVERDRAFT_SHARE`.
+   */
+  get allowsOverdraft(): boolean {
+    return this.remainingBytes > -OVERDRAFT_SHARE * this.#tuning.logRetainBytes
+  }
+}

@@ -1,0 +1,132 @@
+import { toLogIndex } from '../../../base/index.js'
+import type { LogIndex, MemberId } from '../../../base/index.js'
+import type { ReplicationGroup } from '../../../core/replication/index.js'
+import type { RaftLogStore } from '../../persistence/raft-log-store.js'
+import type { LogBudget } from './log-budget.js'
+import { LogThrottle } from './log-throttle.js'
+import type { SnapshotProgress } from './log-throttle.js'
+
+/**
+ * Each log has a share of the node's log budget. While a slave receives a snapshot, the master's log may grow to this
+ * many times its share, even if the whole budget is used up.
+ */
+const SNAPSHOT_LOG_FACTOR = 8
+/** Sending snapshots to slaves becomes urgent once the log exceeds this many times its share. */
+const URGENT_LOG_FACTOR = 2
+
+/**
+ * Decides how much of its log a replica keeps for slaves that were disconnected or are receiving a snapshot. Also
+ * decides when clients' writes have to wait, so that the log does not outgrow its space.
+ */
+export class LogRetention {
+  readonly #budget: LogBudget
+  readonly #records: RaftLogStore
+  readonly #throttle: LogThrottle
+  /**
+   * The size limit of the entries that slaves still need. Undefined if responsive slaves need no more than the log
+   * keeps anyway.
+   */
+  #neededBytesMax: number | undefined
+
+  constructor(budget: LogBudget, records: RaftLogStore) {
+    this.#budget = budget
+    this.#records = records
+    this.#throttle = new LogThrottle(budget.slaveProgressMs)
+  }
+
+  /**
+   * Whether the log that is kept for slaves is getting large. If so, their snapshots should be sent quickly, before
+   * entries have to be dropped.
+   */
+  get isUrgent(): boolean {
+    return this.#records.bytes > URGENT_LOG_FACTOR * this.#budget.shareBytes
+  }
+
+  /** Whether a replica without a state, whose new entries all stay in memory, has to stop taking them. */
+  get isFull(): boolean {
+    return this.#records.bytes > SNAPSHOT_LOG_FACTOR * this.#budget.shareBytes && this.#budget.exceedsMemory
+  }
+
+  /** Writes were appended to the log. */
+  proposed(): void {
+    this.#throttle.proposed()
+  }
+
+  /** Whether clients' next writes have to wait for slaves that are catching up. */
+  holdsWrites(group: Pick<ReplicationGroup, 'neededIndex' | 'neededBy'>, nowMs: number): boolean {
+    const bytesMax = this.#neededBytesMax
+    if (bytesMax === undefined) {
+      this.#throttle.lagEnded()
+      return false
+    }
+    const { neededIndex, neededBy: slave } = group
+    return (
+      slave !== undefined &&
+      this.#throttle.holds({ bytes: this.#records.bytesAfter(neededIndex), bytesMax, neededIndex, slave }, nowMs)
+    )
+  }
+
+  /**
+   * Records that a snapshot of about `sizeBytes` bytes begins.
+   * @returns an object in which the caller counts the bytes sent, or undefined if a snapshot is already being sent to
+   * this slave
+   */
+  beginSnapshot(to: MemberId, sizeBytes: number): SnapshotProgress | undefined {
+    return this.#throttle.begin(to, sizeBytes)
+  }
+
+  endSnapshot(to: MemberId): void {
+    this.#throttle.end(to)
+  }
+
+  /**
+   * The index up to which the log can be compacted, or undefined if no entry has to be removed. Entries are only
+   * removed once the stored state includes them. A slave that still needs them then gets a snapshot of that state.
+   * @param applied the last entry that the state on the disk contains
+   */
+  compactable(
+    applied: LogIndex,
+    group: Pick<ReplicationGroup, 'firstIndex' | 'neededIndex' | 'isSendingSnapshot' | 'isNeededByResponsiveFollower'>
+  ): LogIndex | undefined {
+    const bytesMaxBefore = this.#neededBytesMax ?? 0
+    this.#neededBytesMax = undefined
+    const { shareBytes, spareBytes } = this.#budget
+    let upTo = this.#leaving(spareBytes, applied)
+    if (upTo < group.firstIndex) return undefined
+    // Entries after `neededIndex` are kept if possible: without them, a slave that is slow, briefly disconnected or
+    // receiving a snapshot would need the whole state again.
+    const { neededIndex, isSendingSnapshot } = group
+    if (neededIndex < upTo) {
+      const isResponsive = group.isNeededByResponsiveFollower(upTo)
+      const keptBytes = isSendingSnapshot ? SNAPSHOT_LOG_FACTOR * shareBytes : shareBytes
+      const bytesMax = Math.max(this.#records.bytes + this.#budget.remainingBytes, keptBytes)
+      // All logs count on the same free space, so the limit can fall suddenly. While clients are slowed down, a
+      // responsive slave gets one more share, or as much as the overdraft of all logs allows.
+      const fits =
+        this.#records.bytesAfter(neededIndex) <
+        (isResponsive ? Math.max(bytesMax, bytesMaxBefore) + shareBytes : bytesMax)
+      if (fits || (isResponsive && this.#budget.allowsOverdraft)) {
+        if (isResponsive || isSendingSnapshot) this.#neededBytesMax = bytesMax
+        upTo = neededIndex
+      } else upTo = this.#leaving(keptBytes, applied)
+    }
+    return upTo < group.firstIndex ? undefined : upTo
+  }
+
+  /**
+   * The index up to which entries can leave memory. Of those that slaves still need, the newest stay, so that a slave
+   * that is a moment behind causes no reads.
+   * @param applied the last entry that the state on the disk contains
+   */
+  releasable(applied: LogIndex, { neededIndex }: Pick<ReplicationGroup, 'neededIndex'>): LogIndex {
+    return neededIndex >= applied
+      ? applied
+      : toLogIndex(Math.max(neededIndex, this.#leaving(this.#budget.spareBytes, applied)))
+  }
+
+  /** The last entry that has to be removed to leave at most `bytesMax` bytes. The result is capped at `applied`. */
+  #leaving(bytesMax: number, applied: LogIndex): LogIndex {
+    const index = this.#records.compactable(bytesMax) ?? toLogIndex(0)
+    return index < applied ? index : applied
+  }
+}

@@ -1,0 +1,101 @@
+import type { MemberId, PartitionId, Prng } from '../../../base/index.js'
+import { NodeLiveness } from '../../../core/replication/index.js'
+import type { WakeUp } from '../../../core/replication/index.js'
+import type { NodeHeartbeat } from '../../../../protocols/replication/index.js'
+import type { NodeTuning } from '../../../ports/index.js'
+import type { NodeEvents } from '../../context/node-events.js'
+import { DeadlineHeap } from './deadline-heap.js'
+
+/** A replica, as the schedule uses it. */
+export interface ScheduledReplica {
+  readonly nextDeadlineMs: number
+  tick(nowMs: number): void
+  /**
+   * Called when another node's heartbeat wakes this replica's quiescent Raft group (one that is idle and sends no
+   * heartbeats of its own).
+   */
+  wake(wakeUp: WakeUp, nowMs: number): void
+  /** Stores records and sends messages. @returns whether committed entries have to be applied */
+  executeEffects(): boolean
+  apply(): void
+}
+
+/**
+ * Finds the replicas that have something to do in a turn: those that were given an input, those whose deadline has
+ * passed, and those that another node's heartbeats wake. All other replicas cost nothing, however many there are.
+ */
+export class ReplicaSchedule {
+  readonly liveness: NodeLiveness
+  readonly #replicas: { get(partition: PartitionId): ScheduledReplica | undefined }
+  readonly #events: NodeEvents
+  readonly #touched = new Set<ScheduledReplica>()
+  readonly #due = new DeadlineHeap<ScheduledReplica>()
+  /** Incremented whenever a replica is given something to do. */
+  activity = 0
+
+  constructor(
+    replicas: { get(partition: PartitionId): ScheduledReplica | undefined },
+    events: NodeEvents,
+    tuning: NodeTuning,
+    random: Prng
+  ) {
+    this.#replicas = replicas
+    this.#events = events
+    this.liveness = new NodeLiveness(tuning, random)
+  }
+
+  /** Notes that a replica has something to do. `executeEffects` and `apply` do that work at the end of this turn. */
+  touch(replica: ScheduledReplica): void {
+    this.#touched.add(replica)
+    this.activity++
+  }
+
+  /**
+   * Handles a heartbeat from another node. It stands in for the heartbeats of all quiescent groups that have replicas
+   * on both nodes.
+   */
+  heartbeat(from: MemberId, heartbeat: NodeHeartbeat, nowMs: number): void {
+    this.liveness.step(from, heartbeat, nowMs)
+    this.#applyLiveness(nowMs)
+  }
+
+  /** The connection to a member closed. */
+  memberDisconnected(member: MemberId, nowMs: number): void {
+    this.liveness.onDisconnected(member)
+    this.#applyLiveness(nowMs)
+  }
+
+  tick(nowMs: number): void {
+    this.liveness.tick(nowMs)
+    this.#applyLiveness(nowMs)
+    for (const replica of this.#due.take(nowMs)) replica.tick(nowMs)
+  }
+
+  #applyLiveness(nowMs: number): void {
+    const { heartbeats, wakeUps } = this.liveness.takeEffects()
+    for (const { to, heartbeat } of heartbeats) this.#events.sendToMember(to, heartbeat)
+    for (const wakeUp of wakeUps) this.#replicas.get(wakeUp.partition)?.wake(wakeUp, nowMs)
+  }
+
+  /** Stores the records and sends the messages of all groups that had something to do. */
+  executeEffects(): void {
+    for (const replica of this.#touched) {
+      if (replica.executeEffects()) continue
+      this.#touched.delete(replica)
+      this.#due.plan(replica)
+    }
+  }
+
+  /** Applies committed entries. If this gives other replicas something to do, they are handled too. */
+  apply(): void {
+    for (const replica of this.#touched) {
+      this.#touched.delete(replica)
+      replica.apply()
+      this.#due.plan(replica)
+    }
+  }
+
+  get nextDeadlineMs(): number {
+    return Math.min(this.liveness.nextDeadlineMs, this.#due.nextDeadlineMs)
+  }
+}

@@ -1,0 +1,77 @@
+import { Backoff } from '../../../base/index.js'
+import { recordText } from '../../../core/kv/index.js'
+import type { ReplicationGroup } from '../../../core/replication/index.js'
+import type { RecordName } from '../../context/record-repairs.js'
+
+/**
+ * If a replica cannot read its state (its applied data), it gets a snapshot from its master: a resync. These are the
+ * delays before the first, second, third and every later resync, in ms. A single failed read is thus repaired
+ * immediately, but a disk that keeps failing is not resynced constantly.
+ */
+const DELAYS_MS = [0, 5000, 30_000, 300_000]
+/** How often a replica retries reading its damaged state while no other node sends an intact one, in ms. */
+export const REREAD_EVERY_MS = 1000
+/**
+ * If a replica hears from no master, it retries reading its own state at most this many ms after the failure, even if
+ * its resync is due later. The reason is that the partition may have no other replica that can be elected.
+ */
+const REREAD_DELAY_MS_MAX = 5000
+/** After this many ms without a failure, the next resync counts as the first one again. */
+const FORGET_MS = 60 * 60_000
+
+/** Decides when a replica that cannot read its state may get a new one. The delay grows with each failure. */
+export class ResyncBackoff {
+  readonly #backoff = new Backoff((count) => DELAYS_MS[Math.min(count, DELAYS_MS.length) - 1] as number)
+  #failedMs = -Infinity
+  #repaired = { text: '', atMs: -Infinity }
+
+  /** False if the replica has just resumed after a repair of the same record, which shows that repairs do not help. */
+  mayResumeAfter({ bucket, key }: RecordName, nowMs: number): boolean {
+    const before = this.#repaired
+    this.#repaired = { text: recordText(bucket, key), atMs: nowMs }
+    return this.#repaired.text !== before.text || nowMs >= before.atMs + REREAD_EVERY_MS
+  }
+
+  /** Called when the state could not be read: sets the time of the resync. */
+  begin(nowMs: number): void {
+    if (nowMs - this.#failedMs >= FORGET_MS) this.#backoff.reset()
+    this.#failedMs = nowMs
+    this.#backoff.recordFailure(nowMs)
+  }
+
+  isDue(nowMs: number): boolean {
+    return nowMs >= this.#backoff.untilMs
+  }
+
+  /** Whether a replica that hears from no master may retry reading its old state. */
+  mayReread(nowMs: number): boolean {
+    return nowMs >= Math.min(this.#backoff.untilMs, this.#failedMs + REREAD_DELAY_MS_MAX)
+  }
+
+  /**
+   * Whether to accept a new state that another node is offering now.
+   * @param isLogFull whether the replica's log has outgrown its space. If so, the resync is due at once, because the
+   * log cannot be compacted until the replica has a new state.
+   */
+  accepts(nowMs: number, isLogFull: boolean): boolean {
+    if (isLogFull && !this.isDue(nowMs)) {
+      this.#backoff.endBy(nowMs)
+      this.#backoff.repeat() // the delay was cut short, so do not back off further
+    }
+    return this.isDue(nowMs)
+  }
+}
+
+/** Whether another replica of a group can be the master, and can send this one a new state. */
+export function canResync({
+  role,
+  isVoter,
+  configuration: { voters },
+  followers
+}: Pick<ReplicationGroup, 'role' | 'isVoter' | 'configuration' | 'followers'>): boolean {
+  if (role !== 'leader') return !isVoter || voters.length > 1
+  const successorCount = followers.filter(({ isLearner, isCaughtUp }) => !isLearner && isCaughtUp).length
+  // A successor needs a majority of the votes. If this replica is a voter, it counts towards that majority: it can
+  // still vote without its state.
+  return successorCount > 0 && 2 * (successorCount + Number(isVoter)) > voters.length
+}

@@ -1,0 +1,116 @@
+import type { MemberId, PartitionId } from '../../../base/index.js'
+import type { AppliedPosition } from '../state-machine/machine.js'
+
+/**
+ * A slave may have no free space for a snapshot. The master offers one again once its state shrinks below
+ * this fraction of its peak size.
+ */
+const SHRUNK_SHARE = 3 / 4
+/** The fractional parts of the first n multiples of this number are spread evenly between 0 and 1, for any n. */
+const GOLDEN_RATIO = 0.618034
+/** Successive members store a partition this share of the period apart. */
+const MEMBER_SHARE = 1 / 20
+/** A replica is busy if it has applied this many entries in a period. */
+const BUSY_ENTRY_COUNT = 64
+/** The changes of a busy replica wait for up to this many periods, because later ones often overwrite them. */
+const BUSY_PERIODS_MAX = 5
+
+/**
+ * Keeps track of the changes that a replica has applied but not stored yet, and of the time at which they have to be
+ * stored. Until they are stored, the log still contains them.
+ */
+export class WriteBackTimer {
+  readonly #delayMs: number
+  /** The moment within each period of `delayMs` at which changes are stored. */
+  readonly #momentMs: number
+  /** The log position of the last unstored change, or undefined if there is none. */
+  #upTo: AppliedPosition | undefined
+  #dueMs = Infinity
+  /** The entries that were applied in this period. */
+  #entryCount = 0
+  #periodsLeft = BUSY_PERIODS_MAX
+  /** The largest size of the state on the disk since it last shrank. */
+  #largestBytes = 0
+
+  /** @param delayMs how long a change may wait, in ms, so that it is stored in one batch with later ones */
+  constructor(partition: PartitionId, member: MemberId, delayMs: number) {
+    this.#delayMs = delayMs
+    this.#momentMs = ((partition * GOLDEN_RATIO + member * MEMBER_SHARE) % 1) * delayMs
+  }
+
+  /**
+   * The time at which the changes have to be stored. Infinity if there are no changes, or if the time is not set yet.
+   */
+  get dueMs(): number {
+    return this.#dueMs
+  }
+
+  get isEmpty(): boolean {
+    return this.#upTo === undefined
+  }
+
+  applied({ index, term }: AppliedPosition): void {
+    this.#upTo = { index, term }
+    this.#entryCount++
+  }
+
+  /**
+   * Sets the time at which the changes have to be stored, if it is not set yet. Any further changes that are applied
+   * before then go into the same batch.
+   */
+  defer(nowMs: number): void {
+    if (this.#dueMs === Infinity) this.#dueMs = this.#nextMs(nowMs)
+  }
+
+  /** Moves `dueMs` to the next period if the replica is busy. @returns false if the changes have to be stored now */
+  postpone(nowMs: number): boolean {
+    if (this.#entryCount < BUSY_ENTRY_COUNT || --this.#periodsLeft <= 0) return false
+    this.#entryCount = 0
+    this.#dueMs = Math.max(nowMs, this.#dueMs + this.#delayMs)
+    return true
+  }
+
+  /** Rules out `postpone` for the current changes, because something waits for the stored state. */
+  expedite(): void {
+    this.#periodsLeft = 0
+  }
+
+  /**
+   * Called when the changes are being stored.
+   * @returns the log position of the last change, or undefined if there is none
+   */
+  take(): AppliedPosition | undefined {
+    const upTo = this.#upTo
+    this.forget()
+    return upTo
+  }
+
+  forget(): void {
+    this.#upTo = undefined
+    this.#dueMs = Infinity
+    this.#entryCount = 0
+    this.#periodsLeft = BUSY_PERIODS_MAX
+  }
+
+  /**
+   * Whether the state has shrunk by more than a quarter. If so, slaves that had no free space for it may have enough
+   * free space now.
+   */
+  hasShrunk(storedBytes: number): boolean {
+    if (storedBytes > this.#largestBytes) this.#largestBytes = storedBytes
+    if (storedBytes >= SHRUNK_SHARE * this.#largestBytes) return false
+    this.#largestBytes = storedBytes
+    return true
+  }
+
+  /**
+   * Staggers the writes: each partition has its own offset within every period of `delayMs`. If all partitions stored
+   * their changes at once, the node would be blocked for tens of ms. Members differ too, because nodes that were
+   * started together have the same clock, and may share cores.
+   */
+  #nextMs(nowMs: number): number {
+    const delayMs = this.#delayMs
+    if (delayMs === 0) return nowMs
+    return nowMs + delayMs - ((nowMs + delayMs - this.#momentMs) % delayMs)
+  }
+}

@@ -1,0 +1,144 @@
+import type { BucketRange, LogIndex, PartitionId } from '../../base/index.js'
+import { encodeRetired, hardStateKey, logRange, retiredKey } from '../../core/disk-format/index.js'
+import type { HardState } from '../../../protocols/replication/index.js'
+import type { KeyRange } from '../../ports/index.js'
+import type { NodeContext } from '../context/node-context.js'
+import type { PartitionBoot } from '../persistence/boot.js'
+import { emptyPartition } from '../persistence/boot.js'
+import type { BucketOwnerTable } from './bucket-owner-table.js'
+import { stateRanges } from '../persistence/state-ranges.js'
+
+/**
+ * Replicas that were removed from this node. Their data is deleted in the background, and no other replica gets their
+ * hash buckets until that is done. Three things are kept, because a new replica of the same partition needs them to
+ * vote correctly: the term, the vote, and the log index up to which the removed replica may have acknowledged entries.
+ */
+export class RetiredReplicaCleaner {
+  readonly #node: NodeContext
+  readonly #buckets: BucketOwnerTable
+  /**
+   * Whether the cluster map places a replica of the partition on this node. If so, a new replica is waiting for the
+   * retired one's data to be deleted, so the deletion runs without pauses.
+   */
+  readonly #isPlacedHere: (partition: PartitionId) => boolean
+  readonly #kept = new Map<PartitionId, PartitionBoot>()
+  /**
+   * For each partition, how many deletions of data are running. No replica is created before the last one has ended.
+   */
+  readonly #clearing = new Map<PartitionId, number>()
+
+  constructor(node: NodeContext, buckets: BucketOwnerTable, isPlacedHere: (partition: PartitionId) => boolean) {
+    this.#node = node
+    this.#buckets = buckets
+    this.#isPlacedHere = isPlacedHere
+  }
+
+  /**
+   * What is kept of the partition's retired replica. Undefined if none was retired here, or if the partition has a
+   * replica here again.
+   */
+  get(partition: PartitionId): PartitionBoot | undefined {
+    return this.#kept.get(partition)
+  }
+
+  /**
+   * Whether a replica of the partition may be created here: no data of a retired replica of the partition is being
+   * deleted.
+   */
+  isClear(partition: PartitionId): boolean {
+    return !this.#clearing.has(partition)
+  }
+
+  /** Called at startup for a replica that an earlier process retired: its data may still be on the disk. */
+  resumeDeletion(partition: PartitionId, boot: PartitionBoot): void {
+    this.#kept.set(partition, boot)
+    this.#beginClearing(partition)
+    this.#clear(partition, boot.slice?.range)
+  }
+
+  /**
+   * The replica has ended. Adds a retirement record to the next disk batch, and starts to delete the replica's data
+   * once that batch is durable.
+   */
+  retire(partition: PartitionId, index: LogIndex, hardState: HardState, buckets: BucketRange | undefined): void {
+    const { commit } = this.#node
+    commit.put(retiredKey(partition), encodeRetired(partition, { index, range: buckets }))
+    this.#kept.set(partition, {
+      ...emptyPartition,
+      group: { ...emptyPartition.group, hardState, voteFloor: index },
+      isRetired: true
+    })
+    this.#beginClearing(partition)
+    commit.afterUrgentFlush(() => {
+      this.#clear(partition, buckets)
+    })
+  }
+
+  /** This node has a new replica of the partition. */
+  onRecreated(partition: PartitionId): void {
+    this.#kept.delete(partition)
+  }
+
+  /** Called when the partition itself no longer exists, so that it will never have a replica again. */
+  forget(partition: PartitionId): void {
+    if (!this.#kept.delete(partition)) return
+    this.#node.commit.delete(retiredKey(partition))
+    this.#node.commit.delete(hardStateKey(partition))
+  }
+
+  /** The partitions of retired replicas whose data is completely deleted. */
+  get settled(): readonly PartitionId[] {
+    return [...this.#kept.keys()].filter((partition) => !this.#clearing.has(partition))
+  }
+
+  #beginClearing(partition: PartitionId): void {
+    this.#clearing.set(partition, (this.#clearing.get(partition) ?? 0) + 1)
+  }
+
+  #clear(partition: PartitionId, buckets: BucketRange | undefined): void {
+    if (buckets !== undefined) this.#buckets.claim(partition, buckets)
+    // The log's key range is cleared too: the log was already deleted record by record, but that misses any damaged
+    // records.
+    this.clearRanges(partition, [logRange(partition), ...stateRanges(partition, buckets, this.#node.sides.now)])
+  }
+
+  /**
+   * Called when a deletion of the partition's data has ended. Once no deletion is running, its buckets can be given to
+   * another partition. They are therefore removed from the retirement record; otherwise a restart would clear them
+   * again and delete the new owner's data.
+   */
+  #onCleared(partition: PartitionId): void {
+    const runningCount = (this.#clearing.get(partition) as number) - 1
+    if (runningCount > 0) {
+      this.#clearing.set(partition, runningCount)
+      return
+    }
+    this.#clearing.delete(partition)
+    const kept = this.#kept.get(partition)
+    if (kept !== undefined)
+      this.#node.commit.put(
+        retiredKey(partition),
+        encodeRetired(partition, { index: kept.group.voteFloor, range: undefined })
+      )
+    this.#buckets.release(partition)
+    this.#node.events.replicasMayStart()
+  }
+
+  /**
+   * Deletes the first of these ranges. When that is done, the node calls this method again with the rest. After a
+   * crash, all ranges can safely be deleted again, because no new replica uses them before the last one is deleted.
+   */
+  clearRanges(partition: PartitionId, [range, ...rest]: readonly KeyRange[]): void {
+    if (range === undefined) {
+      this.#onCleared(partition)
+      return
+    }
+    const { effects } = this.#node
+    effects.emit({
+      kind: 'clear-range',
+      range,
+      completion: { kind: 'retired-range-cleared', partition, rest },
+      isAwaited: () => this.#isPlacedHere(partition)
+    })
+  }
+}

@@ -1,0 +1,313 @@
+import { assert, emptySlice, toLogIndex, toTerm } from '../../base/index.js'
+import type { Bucket, BucketRange, LogIndex, Logger, MemberId, PartitionId } from '../../base/index.js'
+import { isMergedAway, partitionAt, partitionById } from '../../core/cluster-map/index.js'
+import type { KvState } from '../../core/kv/index.js'
+import {
+  ALL_BUCKETS,
+  encodeInstalling,
+  encodeLogStart,
+  hardStateKey,
+  installingKey,
+  logStartKey,
+  replicaStateKey,
+  retiredKey,
+  sessionKey,
+  withChecksum
+} from '../../core/disk-format/index.js'
+import type { ClusterMap, MapPartition } from '../../../protocols/cluster/index.js'
+import { encodeHardState } from '../../../protocols/replication/index.js'
+import type { NodeEvents } from '../context/node-events.js'
+import { emptyPartition } from '../persistence/boot.js'
+import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
+import type { BucketOwnerTable } from './bucket-owner-table.js'
+import { mergeStates, storeInheritedState } from './group-restart.js'
+import type { RetiredReplicaCleaner } from './retired-replica-cleaner.js'
+import type { GroupCommit } from '../persistence/group-commit.js'
+import type { AbsorbCommand, KvMachine, Neighbours, SplitCommand } from './state-machine/kv-machine.js'
+import type { AppliedPosition } from './state-machine/machine.js'
+import type { Replica, StoredKeys } from './replica/replica.js'
+import type { RequestQueue } from './proposals/request-queue.js'
+
+/**
+ * A group that was created by a split begins as if it had applied a log entry with index 1 and term 1. Its first master
+ * leads term 2.
+ */
+const FIRST_POSITION: AppliedPosition = { index: toLogIndex(1), term: toTerm(1) }
+const FIRST_TERM = toTerm(2)
+
+/** The set of the node's replicas, which splits and merges change. `ReplicaSet` implements this interface. */
+export interface ReplicaRegistry {
+  /** The cluster map as of the last `ReplicaSet.start`. */
+  readonly map: ClusterMap | undefined
+  /** This node's member, as of the same call. */
+  readonly self: MemberId | undefined
+  get(partition: PartitionId): Replica | undefined
+  queue(partition: PartitionId): RequestQueue | undefined
+  /**
+   * Starts a replica of a partition that was created here, by a split or a recovery.
+   * @param initialLeader the group's first master, which leads without an election. If it is undefined, an election
+   * decides
+   */
+  openSplitOff(partition: PartitionId, boot: KeysBoot, initialLeader: MemberId | undefined): void
+  /** Replaces a replica that `isDamaged` by one with the same stored state and this log. */
+  reopen(replica: Replica, boot: PartitionBoot): void
+  /** See `ReplicaSet.retire`. */
+  retire(replica: Replica, retiredIndex: LogIndex): void
+  /** See `ReplicaOwner.startAgain`. */
+  startAgain(): void
+  /** Removes a replica from the set once it has ended. */
+  remove(replica: Replica): void
+  /** Retires a replica, but does not delete the data in its hash buckets, because another replica takes them over. */
+  retireWithoutBuckets(replica: Replica): void
+  /**
+   * A local replica's buckets have changed, or its partition was sealed (closed to requests before a merge) or
+   * unsealed.
+   */
+  onSliceChanged(): void
+}
+
+/** The parts of the node that splits and merges need. */
+export interface SplitAndMergeParts {
+  readonly replicas: ReplicaRegistry
+  readonly buckets: BucketOwnerTable
+  readonly retired: RetiredReplicaCleaner
+  readonly events: NodeEvents
+  readonly commit: GroupCommit
+  readonly log: Logger
+}
+
+/**
+ * Changes the node's other replicas when one partition is split, merged or replaced by a snapshot. Hash buckets (the
+ * fixed parts of the key space) move to another partition in the same disk batch that records the split, merge or
+ * snapshot.
+ */
+export class SplitMergeHandler implements Neighbours {
+  readonly #parts: SplitAndMergeParts
+  /**
+   * Replicas whose state another replica has absorbed. Their records are deleted in the disk batch in which the
+   * absorbing replica stores its new state.
+   */
+  readonly #absorbed = new Map<PartitionId, Replica>()
+
+  constructor(parts: SplitAndMergeParts) {
+    this.#parts = parts
+  }
+
+  onSliceChanged({ partition, slice }: KvMachine): void {
+    this.#parts.buckets.claim(partition, slice.range)
+    this.#parts.replicas.onSliceChanged()
+  }
+
+  maySplitOff(right: PartitionId): boolean {
+    const { replicas, retired } = this.#parts
+    // If the split has been merged back, no replica could keep the right half, which may have the last good copy of a
+    // value.
+    const isMergedBack = replicas.map !== undefined && isMergedAway(replicas.map, right)
+    return !isMergedBack && retired.isClear(right) && this.#isUnused(right)
+  }
+
+  #isUnused(right: PartitionId): boolean {
+    const { replicas, retired, buckets } = this.#parts
+    return (
+      replicas.get(right) === undefined && (retired.get(right) !== undefined || !buckets.others(ALL_BUCKETS).has(right))
+    )
+  }
+
+  /**
+   * Creates the replica of a partition that is split off. The replica starts only once its first records are durable.
+   * Otherwise, after a crash, the group's first master could lead the same term again with other entries.
+   *
+   * If this node had an earlier replica of the partition, that replica may have cast votes and acknowledged entries
+   * that the state from the split does not reflect. In that case the keys become an old replica (`keepSplitOff`).
+   */
+  splitOff(left: PartitionId, { index }: AppliedPosition, { right, master }: SplitCommand, state: KvState): void {
+    const { commit, log, buckets, replicas, retired } = this.#parts
+    const { range } = state.slice
+    const isPast = retired.get(right) !== undefined
+    assert(this.#isUnused(right), 'the split was checked before')
+    log.info('a partition splits', { partition: left, right, at: range.first, isPast })
+    if (isPast) {
+      this.#keep(right, state, 'state')
+      return
+    }
+    buckets.claim(right, range)
+    const parent = replicas.get(left)
+    assert(parent !== undefined, 'a partition that splits has a replica on this node')
+    const configuration = { ...parent.group.configurationAt(index), index: toLogIndex(0) }
+    const hardState = { term: FIRST_TERM, vote: master, commitIndex: FIRST_POSITION.index }
+    commit.put(hardStateKey(right), withChecksum(hardStateKey(right), encodeHardState(hardState)))
+    commit.put(logStartKey(right), encodeLogStart(right, { ...FIRST_POSITION, configuration }))
+    const keys = storeInheritedState(commit, right, state, FIRST_POSITION)
+    const group = {
+      ...emptyPartition.group,
+      hardState,
+      logStart: FIRST_POSITION,
+      appliedIndex: FIRST_POSITION.index,
+      configuration
+    }
+    commit.afterUrgentFlush(() => {
+      replicas.openSplitOff(right, { ...emptyPartition, ...keys, group }, master)
+    })
+  }
+
+  dropBuckets({ first, last }: BucketRange): void {
+    const { replicas, retired } = this.#parts
+    const { map } = replicas
+    assert(map !== undefined, 'buckets are dropped because the map says so')
+    for (const { id, range } of map.partitions) {
+      if (range.first < first || range.last > last) continue
+      this.#parts.log.warn(
+        'a replica on this node missed a split: its keys of the split-off partition are deleted here, and that partition continues with its other replicas',
+        { right: id }
+      )
+      this.#parts.buckets.claim(id, range)
+      // The term and vote of an earlier replica are kept.
+      const { hardState, voteFloor } = retired.get(id)?.group ?? emptyPartition.group
+      retired.retire(id, voteFloor, hardState, range)
+    }
+  }
+
+  takeOver(command: AbsorbCommand, last: Bucket): KvMachine | undefined {
+    const { replicas, log } = this.#parts
+    const replica = replicas.get(command.right)
+    const machine = replicas.queue(command.right)?.machine
+    if (machine?.slice.range.first !== last + 1) return undefined
+    if (
+      replica === undefined ||
+      machine === undefined ||
+      !replica.catchUpWith(command) ||
+      machine.sealed !== command.seal
+    )
+      return undefined
+    log.info('a partition absorbs its right neighbour', { right: command.right, keyCount: machine.keyCount })
+    replica.endAbsorbed()
+    replicas.remove(replica)
+    this.#absorbed.set(replica.partition, replica)
+    return machine
+  }
+
+  forget(machine: KvMachine): void {
+    const { commit } = this.#parts
+    const { partition } = machine
+    this.#absorbed.get(partition)?.deleteRecords()
+    this.#absorbed.delete(partition)
+    forgetState(commit, partition)
+    commit.delete(retiredKey(partition)) // an earlier replica of the partition may have left this record
+    for (const peer of machine.origins) commit.delete(sessionKey(partition, peer))
+  }
+
+  /**
+   * Returns why a snapshot with these buckets cannot be installed for the replica `old`, or undefined if it can.
+   * It cannot be installed if, on this node, some of the buckets belong to another partition, and the cluster may still
+   * be using that partition. Nor can it while the receiver has keys beyond them that cannot be kept yet.
+   */
+  bucketConflict(old: Replica, range: BucketRange): string | undefined {
+    const { map } = this.#parts.replicas
+    const { partition: receiver } = old
+    const own = old.machine.slice?.range ?? range
+    if (own.last > range.last && old.storedKeys !== 'none') {
+      const heirs = this.#splitOffAfter(range.last, own)
+      if (heirs[0]?.range.first !== range.last + 1 || !heirs.every(this.#isVacant))
+        return `the replica of partition ${receiver} here has missed a split, and cannot transfer its other keys yet`
+    }
+    for (const partition of this.#parts.buckets.others(range, receiver)) {
+      const hasEnded =
+        map !== undefined &&
+        (isMergedAway(map, partition) || partitionById(map, partition)?.merge?.sealedAt !== undefined)
+      const replica = this.#parts.replicas.get(partition)
+      // An empty replica gives up its buckets, to avoid a deadlock. Its partition is about to be split off from
+      // `receiver`, but the group of `receiver` may be unable to commit that split until this snapshot is installed
+      // (simulator, `--losses 910023`).
+      const isBlank = replica?.group.isInstalling === true && replica.group.lastIndex === 0
+      if (replica === undefined || replica.group.isContradicted || !(hasEnded || isBlank))
+        return `buckets that a snapshot of partition ${receiver} brings belong to partition ${partition} here`
+    }
+    return undefined
+  }
+
+  /**
+   * Retires the replicas of other partitions that have some of these buckets, because a snapshot for the partition
+   * `receiver` contains the buckets' keys. The data of the retired replicas is deleted together with the old state of
+   * `receiver`.
+   */
+  freeBuckets(receiver: PartitionId, range: BucketRange): void {
+    for (const partition of this.#parts.buckets.others(range, receiver)) {
+      const other = this.#parts.replicas.get(partition)
+      assert(other !== undefined, '`bucketConflict` was called before')
+      this.#parts.replicas.retireWithoutBuckets(other)
+    }
+  }
+
+  /**
+   * Hands a replica's buckets after `last` to the partitions that begin there, as if it had applied the splits that it
+   * has missed. Each part becomes an old replica, which stays until a snapshot replaces it, or until its group says
+   * that this node is no member. It may have the last good copy of a value, and a recovery can fall back on it.
+   * @param keys `Replica.storedKeys` before its state was abandoned
+   * @returns the buckets of these replicas
+   */
+  keepSplitOff(left: PartitionId, last: Bucket, keys: StoredKeys): readonly BucketRange[] {
+    const machine = this.#parts.replicas.queue(left)?.machine
+    if (machine === undefined || keys === 'none') return []
+    return this.#splitOffAfter(last, machine.slice.range)
+      .toReversed()
+      .map(({ id, range }) => this.#keep(id, machine.splitFrom(range.first), keys))
+  }
+
+  #splitOffAfter(last: Bucket, within: BucketRange): readonly MapPartition[] {
+    const partitions = this.#parts.replicas.map?.partitions ?? []
+    return partitions.filter(({ range: { first } }) => first > last && first <= within.last)
+  }
+
+  /** Whether a replica of this partition can be started now. */
+  readonly #isVacant = ({ id }: MapPartition): boolean =>
+    this.#parts.replicas.get(id) === undefined && this.#parts.retired.isClear(id)
+
+  /**
+   * Called before a replica is retired, because its group has removed it or its partition was merged away. If it has
+   * missed splits or merges, its keys belong to other groups now, and become old replicas of theirs (`keepSplitOff`).
+   * Such a replica may have too few buckets, like any that is older than a merge.
+   * @returns 'rest' if the caller has to retire the replica with the buckets that it still has, 'done' if it is
+   * retired, and 'wait' if it has to stay until another replica is deleted
+   */
+  keepForOthers(replica: Replica): 'rest' | 'done' | 'wait' {
+    const { replicas, buckets, retired } = this.#parts
+    const { map, self } = replicas
+    const { partition, storedKeys: keys } = replica
+    const machine = replicas.queue(partition)?.machine
+    if (machine === undefined || map === undefined || self === undefined || keys === 'none') return 'rest'
+    const { range } = machine.slice
+    if (buckets.others(range, partition).size > 0) return 'rest' // a damaged replica's buckets were guessed wrongly
+    const absorbing = partitionAt(map, range.first)
+    const { first } = absorbing.range
+    const wasRemoved = retired.get(absorbing.id) !== undefined && !absorbing.replicas.includes(self)
+    const isKept = absorbing.id !== partition && !wasRemoved
+    if (!this.#splitOffAfter(range.first, range).every(this.#isVacant)) return 'wait'
+    if (isKept && (!this.#isVacant(absorbing) || buckets.others({ ...range, first }, partition).size > 0)) return 'wait'
+    if (keys === 'state') replica.store()
+    this.keepSplitOff(partition, range.first, keys)
+    if (!isKept) return 'rest'
+    const { state } = machine
+    replicas.retireWithoutBuckets(replica)
+    this.#keep(absorbing.id, mergeStates({ first, last: state.slice.range.last }, [state]), keys)
+    return 'done'
+  }
+
+  /** Starts a replica that has these keys and no log, and waits for a snapshot. @returns its buckets */
+  #keep(id: PartitionId, state: KvState, keys: StoredKeys): BucketRange {
+    const { range } = state.slice
+    const { replicas, retired, commit } = this.#parts
+    const before = retired.get(id) ?? emptyPartition
+    const { logStart } = before.group
+    const remains = keys === 'remains' && { hasRemains: true as const }
+    commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range, ...remains }))
+    const stored = remains ? { ...remains, slice: emptySlice(range) } : storeInheritedState(commit, id, state, logStart)
+    const group = { ...before.group, installing: true }
+    replicas.openSplitOff(id, { ...before, ...stored, group, isRetired: false }, undefined)
+    return range
+  }
+}
+
+/** Deletes, in the next disk batch, the records that say how far a partition's state was applied or installed. */
+export function forgetState(commit: GroupCommit, partition: PartitionId): void {
+  for (const key of [replicaStateKey(partition), installingKey(partition)]) commit.delete(key)
+}

@@ -1,0 +1,79 @@
+/** Determines which parts of logged writes a recovery can apply when they need lost values (`KvMachine.leavesOut`). */
+import { toRevision } from '../../../base/index.js'
+import type { Bucket, Revision } from '../../../base/index.js'
+import { locateKey, treeRecordKey, writeBucket } from '../../../core/kv/index.js'
+import type { PartitionCounters, RetryableWrite, StoredValue } from '../../../core/kv/index.js'
+import { bucketOf } from '../../../core/placement/index.js'
+import { countRevisions } from '../../../../protocols/kv/index.js'
+import type { Effects, LoggedWrite, Patch } from '../../../../protocols/kv/index.js'
+import { UnreadableRecord } from './stored-values.js'
+import { repeatableOf } from './write-needs.js'
+
+/** A state machine, as a recovery uses it. `KvMachine` implements it. */
+export interface RecoveringMachine {
+  readonly counts: PartitionCounters
+  readonly revision: Revision
+  readonly leavesOut: ((needed: UnreadableRecord, write: RetryableWrite | Effects) => boolean) | undefined
+  owns(bucket: Bucket): boolean
+  prepare(bucket: Bucket, write: LoggedWrite): void
+  peekRecord(bucket: Bucket, record: Uint8Array): StoredValue | undefined
+}
+
+/**
+ * Returns the part of a write that can be applied.
+ * @param leftOut the buckets in which an entire write was skipped. This function adds to the set
+ * @returns undefined if the write is skipped
+ */
+export function recoverablePart(
+  write: LoggedWrite,
+  machine: RecoveringMachine,
+  leftOut: Set<Bucket>
+): LoggedWrite | undefined {
+  // These effects were made for a state that this bucket will never have, so applying them would fabricate data.
+  if (write.op === 'effects')
+    return leftOut.has(write.effects.bucket) ? undefined : { ...write, effects: applicable(write.effects, machine) }
+  const bucket = writeBucket(write, bucketOf)
+  const repeatable = repeatableOf(write)
+  if (repeatable === undefined || bucket === undefined || !machine.owns(bucket)) return write
+  try {
+    machine.prepare(bucket, write)
+    return write
+  } catch (error) {
+    if (!(error instanceof UnreadableRecord) || machine.leavesOut?.(error, repeatable) !== true) throw error
+    leftOut.add(bucket)
+    return undefined
+  }
+}
+
+/**
+ * Removes only the patches of lost records from a program's effects, because later programs depend on the rest. These
+ * records stay lost, as if they had been damaged after the program.
+ */
+function applicable(effects: Effects, machine: RecoveringMachine): Effects {
+  const { bucket, database } = effects
+  const fits = (record: Uint8Array, patch: Patch | undefined): boolean => {
+    try {
+      if (patch !== undefined && patch.keptStart + patch.keptEnd > 0) void machine.peekRecord(bucket, record)?.value
+      return true
+    } catch (error) {
+      if (error instanceof UnreadableRecord && machine.leavesOut?.(error, effects) === true) return false
+      throw error
+    }
+  }
+  if (!machine.owns(bucket)) return effects
+  // A batch may replace a lost key, and then patch it.
+  const written = new Set<string>()
+  const keys = effects.keys.filter(({ key, patch }) => {
+    const { record, text } = locateKey(machine.counts, bucket, database, key)
+    if (!written.has(text) && fits(record, patch)) written.add(text)
+    return written.has(text)
+  })
+  // After a skipped write, other writes that originally failed may have succeeded and used up revisions.
+  const revision = toRevision(Math.max(effects.result.revision, machine.revision + countRevisions(keys)))
+  return {
+    ...effects,
+    result: { ...effects.result, revision },
+    keys,
+    trees: effects.trees.filter(({ id, patch }) => fits(treeRecordKey(database, id), patch))
+  }
+}

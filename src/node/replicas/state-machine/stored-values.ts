@@ -1,0 +1,73 @@
+/** Reads single records of a state from the disk, without looking at the write buffer. */
+import { DecodeError } from '../../../base/index.js'
+import type { Bucket } from '../../../base/index.js'
+import { decodeRecordHeader, decodeValueRecord, isHole } from '../../../core/disk-format/index.js'
+import { UnloadedValue } from '../../../core/kv/index.js'
+import type { StoredValue } from '../../../core/kv/index.js'
+import { DamageError } from '../../../ports/index.js'
+import type { DiskReader } from '../../../ports/index.js'
+import type { BucketDoubleBuffer } from '../../persistence/bucket-double-buffer.js'
+
+interface Source {
+  readonly disk: DiskReader
+  readonly sides: BucketDoubleBuffer
+}
+
+/** One record of a state is damaged, or is a hole. Its bytes may come from another replica (`RecordRepairs`). */
+export class UnreadableRecord extends DecodeError {
+  readonly bucket: Bucket
+  readonly key: Uint8Array
+
+  constructor(bucket: Bucket, key: Uint8Array, reason: string) {
+    super(reason)
+    this.bucket = bucket
+    this.key = key
+  }
+}
+
+const named = (error: unknown, bucket: Bucket, key: Uint8Array): unknown =>
+  error instanceof DamageError || error instanceof DecodeError
+    ? new UnreadableRecord(bucket, key, error.message)
+    : error
+
+/** Undefined if there is no such record. @throws {DiskError | UnreadableRecord} */
+export function readStored({ disk, sides }: Source, bucket: Bucket, key: Uint8Array): StoredValue | undefined {
+  const storageKey = sides.dataKey(bucket, key)
+  try {
+    const record = disk.get(storageKey)
+    return record === undefined ? undefined : decodeValueRecord(storageKey, record)
+  } catch (error) {
+    throw named(error, bucket, key)
+  }
+}
+
+/**
+ * Like `readStored`, but a large value or a hole is an `UnloadedValue`, which must not be kept. Most writes need only
+ * the size and revision of what they replace.
+ */
+export function peekStored(source: Source, bucket: Bucket, key: Uint8Array): StoredValue | undefined {
+  const { disk, sides } = source
+  const storageKey = sides.dataKey(bucket, key)
+  try {
+    const found = disk.peek === undefined ? disk.get(storageKey) : disk.peek(storageKey)
+    if (found === undefined) return undefined
+    if (found instanceof Uint8Array && !isHole(found)) return decodeValueRecord(storageKey, found)
+    const head =
+      found instanceof Uint8Array
+        ? decodeRecordHeader(storageKey, found)
+        : decodeRecordHeader(storageKey, found.head, found.restBytes)
+    return new UnloadedValue(head, head.sizeBytes, () => readStored(source, bucket, key))
+  } catch (error) {
+    throw named(error, bucket, key)
+  }
+}
+
+/** Like `readStored`, but a damaged record with a head fails only if its bytes are used. */
+export function readOrPeekStored(source: Source, bucket: Bucket, key: Uint8Array): StoredValue | undefined {
+  try {
+    return readStored(source, bucket, key)
+  } catch (error) {
+    if (!(error instanceof UnreadableRecord)) throw error
+    return peekStored(source, bucket, key)
+  }
+}

@@ -1,0 +1,82 @@
+import type { Bucket } from '../../../base/index.js'
+import { encodeValueRecord, LARGE_VALUE_BYTES, valueRecordParts } from '../../../core/disk-format/index.js'
+import type { StoredValue, UnflushedWrite, WriteBuffer } from '../../../core/kv/index.js'
+import { MultipartPut } from '../../../ports/index.js'
+import type { DiskOperation } from '../../../ports/index.js'
+import type { BucketDoubleBuffer } from '../../persistence/bucket-double-buffer.js'
+import type { GroupCommit } from '../../persistence/group-commit.js'
+
+/** The memory of a dirty record besides its key and value. It also stands for the fixed cost of encoding one. */
+export const DIRTY_OVERHEAD_BYTES = 256
+
+interface WriteBackParts {
+  readonly commit: GroupCommit
+  readonly sides: BucketDoubleBuffer
+  readonly writeBuffer: WriteBuffer
+}
+
+/** The disk operation that stores a record, or deletes it if `value` is undefined. */
+export function encodeWrite(
+  sides: BucketDoubleBuffer,
+  bucket: Bucket,
+  record: Uint8Array,
+  value: StoredValue | undefined
+): DiskOperation {
+  const key = sides.dataKey(bucket, record)
+  if (value === undefined) return { kind: 'delete', key }
+  if (value.value.length >= LARGE_VALUE_BYTES) return new MultipartPut(key, valueRecordParts(key, value))
+  return { kind: 'put', key, value: encodeValueRecord(key, value) }
+}
+
+/**
+ * A partition's dirty records, frozen at one applied index. They can be encoded over several turns while later entries
+ * are applied. Nothing reaches the disk before `commit`, which puts everything into one batch.
+ */
+export class WriteBack {
+  readonly #parts: WriteBackParts
+  #writes: readonly UnflushedWrite[]
+  #encoded: DiskOperation[] = []
+  readonly #metadata: readonly DiskOperation[]
+
+  /** @param metadata the sessions, counts and applied index that belong to these writes */
+  constructor(parts: WriteBackParts, writes: readonly UnflushedWrite[], metadata: readonly DiskOperation[] = []) {
+    this.#parts = parts
+    this.#writes = writes
+    this.#metadata = metadata
+    parts.writeBuffer.freeze(writes)
+  }
+
+  /** The writes that are in no batch yet: all before `commit`, and none after it. */
+  get uncommitted(): readonly UnflushedWrite[] {
+    return this.#writes
+  }
+
+  get isEncoded(): boolean {
+    return this.#encoded.length === this.#writes.length
+  }
+
+  /**
+   * Encodes further records until they reach `bytesMax`, with `DIRTY_OVERHEAD_BYTES` for each.
+   * @returns their bytes
+   */
+  encode(bytesMax: number): number {
+    let bytes = 0
+    while (bytes < bytesMax && !this.isEncoded) {
+      const { bucket, key, value, sizeBytes } = this.#writes[this.#encoded.length] as UnflushedWrite
+      this.#encoded.push(encodeWrite(this.#parts.sides, bucket, key, value))
+      bytes += DIRTY_OVERHEAD_BYTES + sizeBytes
+    }
+    return bytes
+  }
+
+  /** Encodes the rest, and puts all records into the next disk batch. To be called at most once. */
+  commit(): void {
+    const { commit, writeBuffer } = this.#parts
+    this.encode(Infinity)
+    for (const operation of this.#encoded) commit.add(operation)
+    for (const operation of this.#metadata) commit.add(operation)
+    if (this.#writes.length > 0) writeBuffer.store(this.#writes, commit.gathering)
+    this.#writes = []
+    this.#encoded = []
+  }
+}

@@ -1,0 +1,105 @@
+import type { Bucket } from '../../base/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import type { NearbyRequest, NearbyValue } from '../../ports/index.js'
+import { NO_KEY } from '../replicas/proposals/pending-request.js'
+import type { PendingRead, ReadableReplica } from '../replicas/proposals/pending-request.js'
+import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { RequestQueue } from '../replicas/proposals/request-queue.js'
+import type { Gateway } from './gateway.js'
+
+/**
+ * One call of `NodeApi.getNearby`. The keys of one partition wait at its replica as a single read. Nothing is forwarded
+ * or tried again.
+ */
+export class LocalReadBatch {
+  readonly request: NearbyRequest
+  readonly buckets: Bucket[] = []
+  readonly values: NearbyValue[] = []
+  /** The bytes of the values that were read. */
+  readBytes = 0
+  readonly #callback: (values: readonly NearbyValue[]) => void
+  readonly #gateway: Gateway
+  #openCount = 0
+
+  constructor(request: NearbyRequest, gateway: Gateway, callback: (values: readonly NearbyValue[]) => void) {
+    this.request = request
+    this.#gateway = gateway
+    this.#callback = callback
+  }
+
+  begin(replicas: ReplicaSet, nowMs: number): void {
+    const { database, keys, timeoutMs } = this.request
+    const groups = new Map<RequestQueue, PartitionRead>()
+    for (const key of keys) {
+      const bucket = bucketOf(key, database)
+      const queue = replicas.queueAt(bucket)
+      const at = this.buckets.push(bucket) - 1
+      this.values.push(undefined)
+      if (queue === undefined) continue
+      const group = groups.get(queue)
+      if (group !== undefined) group.places.push(at)
+      else if (isReadable(queue, nowMs)) groups.set(queue, new PartitionRead(this, at, nowMs + timeoutMs))
+    }
+    this.#openCount = groups.size
+    if (groups.size === 0) this.#callback(this.values)
+    for (const [queue, group] of groups) queue.read(group)
+  }
+
+  ended(readCount: number): void {
+    this.#gateway.countNearbyReads(readCount)
+    if (--this.#openCount > 0) return
+    // If the client's permissions have been revoked meanwhile, all keys are left out, and the regular path rejects
+    // them.
+    this.#callback(this.request.requester?.invalidation?.() === undefined ? this.values : this.values.fill(undefined))
+  }
+}
+
+/** Whether `Gateway` would give a linearizable read to this replica. */
+function isReadable(queue: RequestQueue, nowMs: number): boolean {
+  const { replica } = queue
+  return replica.serves && replica.group.isMember && replica.master !== undefined && !queue.sendsReadsToMaster(nowMs)
+}
+
+class PartitionRead implements PendingRead {
+  readonly key = NO_KEY
+  readonly bucket: Bucket
+  readonly deadlineMs: number
+  /** The indexes of this partition's keys in the request. */
+  readonly places: number[]
+  readonly #reads: LocalReadBatch
+
+  constructor(reads: LocalReadBatch, first: number, deadlineMs: number) {
+    this.#reads = reads
+    this.places = [first]
+    this.bucket = reads.buckets[first] as Bucket
+    this.deadlineMs = deadlineMs
+  }
+
+  readKeys(queue: ReadableReplica): void {
+    const reads = this.#reads
+    const {
+      request: { database, keys, bytesMax },
+      buckets,
+      values
+    } = reads
+    const { machine } = queue
+    const bytesBefore = reads.readBytes
+    let readCount = 0
+    for (const at of this.places) {
+      const bucket = buckets[at] as Bucket
+      if (reads.readBytes >= bytesMax || !machine.owns(bucket)) break
+      const stored = machine.read(bucket, keys[at] as Uint8Array, database)
+      reads.readBytes += stored?.value.length ?? 0
+      if (stored?.typeTag !== undefined || queue.mayHaveExpired(stored?.expiresAtMs)) break
+      values[at] = stored ?? null
+      readCount++
+    }
+    queue.countRead(reads.readBytes - bytesBefore)
+    reads.ended(readCount)
+  }
+
+  /** Only called if the keys cannot be read here. */
+  settle(): void {
+    this.#reads.ended(0)
+  }
+}

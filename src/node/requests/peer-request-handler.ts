@@ -1,0 +1,205 @@
+import { assert, toEpoch } from '../../base/index.js'
+import type { Bucket, PeerId } from '../../base/index.js'
+import { transactionBucket, writeBucket } from '../../core/kv/index.js'
+import { bucketOf } from '../../core/placement/index.js'
+import { isReadOnly } from '../../../protocols/kv/index.js'
+import type { HeldQuery, KvRequestMessage, KvResponseMessage, PlaceQuery } from '../../../protocols/kv/index.js'
+import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
+import { PeerRequestTable } from '../calls/peer-request-table.js'
+import { PeerRateLimiter } from '../connections/peer-rate-limiter.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { Gateway } from './gateway.js'
+import { buildTrace } from './request-tracer.js'
+import { PendingRequestIds } from './pending-request-ids.js'
+import { failed, NO_KEY } from '../replicas/proposals/pending-request.js'
+import type { PendingRead, RequestResult, PendingWrite } from '../replicas/proposals/pending-request.js'
+
+/**
+ * The limit on waiting requests from other nodes, as a multiple of the limit for this node's own clients. Further
+ * requests are rejected.
+ */
+const REMOTE_REQUESTS_FACTOR = 4
+
+/** The keys of the numeric cursors that this node has made. `ScanCursorTable` implements it. */
+interface CursorLookup {
+  keyOf(query: PlaceQuery): Uint8Array | undefined
+}
+
+/** The exports that this node holds for backups. `ExportRegistry` implements it. */
+interface ExportSource {
+  respond(query: HeldQuery, settle: (result: RequestResult) => void): void
+}
+
+/** Serves the requests that other nodes forward to the replicas on this node. */
+export class PeerRequestHandler {
+  readonly #node: ClusterContext
+  readonly #scanCursors: CursorLookup
+  readonly #held: ExportSource
+  /** How many forwarded requests may wait at once; further ones are rejected. */
+  readonly requestsMax: number
+  /**
+   * Writes that this node relays to the master, for nodes that cannot reach the master. Each write keeps its origin
+   * (the process that received it from a client) and its sequence number. So the write is applied only once, even if it
+   * reaches the master several times and through several nodes.
+   */
+  readonly #relayed: PeerRequestTable
+  /**
+   * Limits how often misrouted requests make this node send its cluster map. This rate limiter is separate, so that
+   * misrouted requests do not use up a peer's allowance for other requests.
+   */
+  readonly #mapComparisons: PeerRateLimiter
+  readonly #waiting = new PendingRequestIds()
+
+  constructor(node: ClusterContext, calls: RpcDispatcher, gateway: Gateway, places: CursorLookup, held: ExportSource) {
+    this.#node = node
+    this.#scanCursors = places
+    this.#held = held
+    this.requestsMax = REMOTE_REQUESTS_FACTOR * node.options.tuning.requestsMax
+    this.#relayed = new PeerRequestTable(calls, gateway, Infinity)
+    this.#mapComparisons = new PeerRateLimiter(node.cluster)
+  }
+
+  /**
+   * Aborts relayed writes that the master has not responded to in time. If `master` is given, that peer can no longer
+   * be reached, and all writes that were relayed to it are aborted too. Any of them might still be applied later.
+   */
+  abortRelayed(nowMs: number, master?: PeerId): void {
+    this.#relayed.tick(nowMs, ({ peer }) => peer === master)
+  }
+
+  /** Number of forwarded requests that have no response yet. */
+  get waiting(): number {
+    return this.#waiting.count
+  }
+
+  /**
+   * Tells a peer which of these requests are not pending here. Their responses may be on either stream, so such a reply
+   * follows them on both.
+   */
+  inquiry(from: PeerId, ids: readonly number[]): void {
+    const reply = { kind: 'inquiry-reply', ids: this.#waiting.absent(from, ids) } as const
+    this.#node.outbox.kv(from, reply, 'kv')
+    if (reply.ids.length > 0) this.#node.outbox.kv(from, reply, 'values')
+  }
+
+  request(from: PeerId, request: KvRequestMessage, nowMs: number): void {
+    const { id } = request
+    const slot = this.#waiting.add(from, id)
+    let isSettled = false
+    const settle = (result: RequestResult): void => {
+      assert(!isSettled, 'a forwarded request gets exactly one response')
+      isSettled = true
+      this.#waiting.remove(slot)
+      this.#node.outbox.kv(from, {
+        kind: 'response',
+        response: request.isTraced === true ? this.#withTrace(request, result, nowMs) : toResponse(id, result)
+      })
+    }
+    if (this.waiting > this.requestsMax) {
+      settle(failed('overloaded', `${this.waiting} forwarded requests are waiting`))
+      return
+    }
+    if (request.op === 'query' && request.query.kind === 'place') {
+      settle({ kind: 'query', result: { kind: 'place', after: this.#scanCursors.keyOf(request.query) }, ageMsMax: 0 })
+      return
+    }
+    if (request.op === 'query' && request.query.kind === 'held') return this.#held.respond(request.query, settle)
+    const bucket = requestBucket(request)
+    if (bucket === undefined) {
+      settle(failed('misrouted', 'no partition takes this transaction'))
+      return
+    }
+    const queue = this.#node.replicas.queueAt(bucket)
+    if (queue === undefined) {
+      // One of the two nodes has an old map.
+      if (this.#mapComparisons.allows(from, nowMs)) this.#node.cluster.compare(from, request.epoch)
+      settle(failed('misrouted', 'this node holds no replica of the partition'))
+      return
+    }
+    const deadlineMs = nowMs + request.timeoutMs
+    if (request.op === 'write') {
+      if (this.#node.turn.isStopping && !queue.replica.isMaster) {
+        settle(failed('stopping', 'this node is stopping', queue.replica.master))
+        return
+      }
+      const { generation, floor, command, epoch, client, origin = from } = request
+      // A non-member could forge a write in another node's name and give it a high generation (the count of that node's
+      // process starts). The partition would then reject that node's real writes, because their generation is lower.
+      if (origin !== from && !this.#node.cluster.isMember(from)) {
+        settle(failed('misrouted', 'only members may pass on the writes of other nodes'))
+        return
+      }
+      // A sender that cannot reach the master requests a relay by putting its own id in `request.origin`, instead of
+      // leaving that field unset.
+      if (request.origin === from && !queue.replica.isMaster && queue.replica.master !== undefined) {
+        const master = this.#node.cluster.peerOf(queue.replica.master)
+        if (master !== undefined) {
+          this.#relay(request, master, deadlineMs, settle)
+          return
+        }
+      }
+      const work: PendingWrite = {
+        bucket,
+        peer: origin,
+        generation,
+        sequence: command.sequence,
+        floor,
+        operation: command.write,
+        beganMs: command.beganMs,
+        epoch,
+        client,
+        isBatched: request.isBatched,
+        deadlineMs,
+        settle
+      }
+      queue.write(work)
+      return
+    }
+    const work: PendingRead =
+      request.op === 'get'
+        ? { bucket, key: request.key, query: undefined, deadlineMs, settle }
+        : { bucket, key: NO_KEY, query: request.query, deadlineMs, settle }
+    if (request.consistency === 'local') queue.readLocal(work, nowMs)
+    else if (queue.sendsReadsToMaster(nowMs))
+      settle(failed('not_master', 'this replica does not keep up', queue.replica.master))
+    else queue.read(work)
+  }
+
+  #relay(request: KvRequestMessage, master: PeerId, deadlineMs: number, settle: (result: RequestResult) => void): void {
+    // The sender's write permission was checked against this node's map, which may lack its revocation.
+    const epoch = toEpoch(Math.min(request.epoch, this.#node.cluster.epoch))
+    const attempt = (id: number): void => {
+      this.#node.outbox.kv(master, { kind: 'request', request: { ...request, id, epoch } })
+    }
+    const abort = (): void =>
+      settle(failed('mastership_lost', 'the master did not respond to the node that forwarded the write'))
+    this.#relayed.open({ peer: master, deadlineMs, attempt, abort, settle }, this.#node.turn.nowMs)
+  }
+
+  /** The response with its trace. The result of a relayed write already has that of the master. */
+  #withTrace(request: KvRequestMessage, result: RequestResult, arrivedMs: number): KvResponseMessage {
+    const response = toResponse(request.id, result)
+    const bucket = requestBucket(request)
+    const replica = bucket === undefined ? undefined : this.#node.replicas.queueAt(bucket)?.replica
+    if (replica === undefined || response.trace !== undefined) return response
+    return { ...response, trace: buildTrace(replica, request.op === 'write', this.#node.turn.nowMs - arrivedMs) }
+  }
+}
+
+/**
+ * The bucket that a request is about. Undefined for a transaction that no correct node sends: its keys are in different
+ * buckets, or it is a query but writes.
+ */
+function requestBucket(request: KvRequestMessage): Bucket | undefined {
+  if (request.op === 'get') return bucketOf(request.key)
+  if (request.op === 'write') return writeBucket(request.command.write, bucketOf)
+  const { query } = request
+  if (query.kind === 'scan' || query.kind === 'count') return query.buckets.first
+  if (query.kind === 'program') return query.program.bucket
+  if (query.kind !== 'transaction') return request.bucket
+  return isReadOnly(query.transaction) ? transactionBucket(query.transaction, bucketOf) : undefined
+}
+
+function toResponse(id: number, result: RequestResult): KvResponseMessage {
+  return { id, ...result }
+}

@@ -1,0 +1,244 @@
+import { toBucket } from '../../base/index.js'
+import type { Bucket, BucketRange, Hasher } from '../../base/index.js'
+import { isValueRecord } from '../../core/kv/index.js'
+import type { KeyRange } from '../../ports/index.js'
+import type { NodeContext } from '../context/node-context.js'
+import type { FetchResult } from '../context/record-repairs.js'
+import type { BucketRead, BucketRecord, BucketResult, FrozenState } from '../persistence/range-reader.js'
+import type { KvMachine } from '../replicas/state-machine/kv-machine.js'
+import type { RequestQueue } from '../replicas/proposals/request-queue.js'
+import { finishHash, hashRecords } from './bucket-hash.js'
+import { COST, SMALL_BUCKET_COST, STEP_COST } from './throttle.js'
+import type { SteppedScan } from './throttle.js'
+import { MISCOUNTED, NO_VOTE } from './verdict.js'
+
+/** All record keys (`src/core/kv/record-keys.ts`). */
+const WHOLE_BUCKET: KeyRange = { from: new Uint8Array(0), to: Uint8Array.of(0xff, 0xff) }
+const STEP_RECORDS_MAX = STEP_COST / COST.record
+const STEP_BUCKETS_MAX = STEP_COST / COST.read
+
+/** What was wrong in a bucket, from the mildest to the worst. */
+const FAULTS = ['none', 'repaired', 'lost', 'open', 'unreadable'] as const
+type Fault = (typeof FAULTS)[number]
+
+const FAULT_BY_FETCHED = {
+  record: 'repaired',
+  overwritten: 'repaired',
+  lost: 'lost',
+  unknown: 'open'
+} as const satisfies Record<FetchResult['kind'], Fault>
+
+/** The scan result for one bucket. */
+export interface BucketScanResult {
+  readonly bucket: Bucket
+  /** The number of keys that the replica had counted. */
+  readonly keyCount: number
+  /** The replica's other metadata for the bucket, as text for the hash. */
+  facts: string
+  fault: Fault
+  /** Why the bucket is `unreadable` or `MISCOUNTED`. */
+  reason: string
+  /** A hash, `MISCOUNTED`, or `NO_VOTE` if there is any fault. */
+  vote: string
+}
+
+/** The callbacks of a `BucketScan`. `Scrubber` implements this interface. */
+export interface BucketScanOwner {
+  /** Some bytes of keys and values were read. */
+  read(sizeBytes: number): void
+  /** Called when `RecordRepairer` has a result for a damaged record. */
+  onDamage(bucket: Bucket, record: Uint8Array, reason: string, fault: Fault): void
+  /** Called when the scan has read all its buckets. */
+  onScanned(scan: BucketScan): void
+}
+
+/** Scans a point-in-time view of some buckets of a replica: verifies, counts and hashes their records. */
+export class BucketScan implements SteppedScan {
+  readonly queue: RequestQueue
+  readonly range: BucketRange
+  readonly isExpedited: boolean
+  readonly beganMs: number
+  readonly readings: readonly BucketScanResult[]
+  /** Whether the scan covers all buckets of the partition. */
+  readonly coversPartition: boolean
+  state: 'reading' | 'walked' | 'interrupted' = 'reading'
+  readBytes = 0
+  readonly #node: NodeContext
+  readonly #owner: BucketScanOwner
+  readonly #frozen: FrozenState
+  readonly #sliceVersion: number
+  /** The bucket that is being read: its place in `readings`, what is left of it, and what was found so far. */
+  #at = 0
+  #rest = WHOLE_BUCKET
+  #hasher: Hasher
+  #keyCount = 0
+  /** A read of several buckets has failed. Up to this place they are read one by one, to learn which is at fault. */
+  #singlyUntil = 0
+  #owedCost: number = COST.entry
+
+  /** @throws {DiskError} */
+  constructor(
+    node: NodeContext,
+    owner: BucketScanOwner,
+    queue: RequestQueue,
+    range: BucketRange,
+    isExpedited: boolean
+  ) {
+    const { machine } = queue
+    this.#node = node
+    this.#owner = owner
+    this.queue = queue
+    this.range = range
+    this.isExpedited = isExpedited
+    this.beganMs = node.turn.nowMs
+    this.readings = createBucketResults(machine, range)
+    this.coversPartition = range.first === machine.counts.first && range.last === machine.counts.last
+    this.#sliceVersion = machine.sliceVersion
+    this.#hasher = node.newHasher()
+    this.#frozen = node.ranges.freeze(range)
+  }
+
+  get isOpen(): boolean {
+    return this.state === 'reading'
+  }
+
+  /** False once the replica has ended or lost its state, or was split, merged or replaced by a snapshot. */
+  get isCurrent(): boolean {
+    return this.queue.replica.serves && this.queue.machine.sliceVersion === this.#sliceVersion
+  }
+
+  /** Aborts the scan, unless it has ended. */
+  interrupt(): void {
+    if (this.isOpen) this.#end('interrupted')
+  }
+
+  #end(state: 'walked' | 'interrupted'): void {
+    this.state = state
+    this.#frozen.readView.close()
+  }
+
+  step(done: (cost: number) => void): void {
+    const reads = this.#nextReads()
+    let cost = this.#owedCost + reads.length * COST.read + (reads.length - 1) * SMALL_BUCKET_COST
+    this.#owedCost = 0
+    let awaitedCount = 1
+    const finishOne = (): void => {
+      if (--awaitedCount > 0) return
+      if (!this.isCurrent) this.interrupt()
+      if (this.isOpen && this.#at === this.readings.length) {
+        this.#end('walked')
+        this.#owner.onScanned(this)
+      }
+      done(cost)
+    }
+    this.#node.ranges.read(
+      () => (this.isOpen ? reads : []),
+      (outcome) => {
+        if (!this.isCurrent || (outcome.kind === 'failed' && !outcome.isDamage)) this.interrupt()
+        if (!this.isOpen) return finishOne()
+        if (outcome.kind === 'failed') this.#onReadFailed(reads.length, outcome.reason)
+        const results = outcome.kind === 'read' ? outcome.results : []
+        for (const { records } of results) cost += sizeOf(records) + records.length * COST.record
+        for (const result of results) {
+          const reading = this.readings[this.#at] as BucketScanResult
+          for (const record of result.records) if (this.#repairIfDamaged(reading, record, finishOne)) awaitedCount++
+          this.#take(reading, result)
+          if (result.rest !== undefined) break
+        }
+        finishOne()
+      },
+      this.#frozen
+    )
+  }
+
+  /** The rest of one bucket, or as many small buckets as fit into a step. */
+  #nextReads(): BucketRead[] {
+    const { storedBytes, keyCount: allCount } = this.queue.machine
+    const keyCost = COST.record + storedBytes / Math.max(1, allCount)
+    const countMax = this.#at < this.#singlyUntil || this.#rest !== WHOLE_BUCKET ? 1 : STEP_BUCKETS_MAX
+    const limits = { reverse: false, countMax: STEP_RECORDS_MAX, bytesMax: STEP_COST, givesDamage: true }
+    const reads: BucketRead[] = []
+    let cost = 0
+    for (const { bucket, keyCount } of this.readings.slice(this.#at, this.#at + countMax)) {
+      cost += keyCount * keyCost
+      if (reads.length > 0 && cost > STEP_COST) break
+      reads.push({ bucket, ...this.#rest, ...limits })
+    }
+    return reads
+  }
+
+  /** Starts a repair if the record is damaged. @returns whether it is damaged, in which case `done` is called later */
+  #repairIfDamaged(reading: BucketScanResult, { key, damage }: BucketRecord, done: () => void): boolean {
+    if (damage === undefined) return false
+    worsen(reading, 'repaired')
+    this.#node.repairs.fetch(damage, 'scrub', ({ kind }) => {
+      worsen(reading, FAULT_BY_FETCHED[kind])
+      this.#owner.onDamage(reading.bucket, key, damage.reason, FAULT_BY_FETCHED[kind])
+      done()
+    })
+    return true
+  }
+
+  #take(reading: BucketScanResult, { records, rest }: BucketResult): void {
+    const sizeBytes = sizeOf(records)
+    this.readBytes += sizeBytes
+    this.#owner.read(sizeBytes)
+    hashRecords(this.#hasher, records)
+    for (const { key } of records) if (isValueRecord(key)) this.#keyCount++
+    if (rest !== undefined) {
+      this.#rest = rest
+      return
+    }
+    if (reading.fault === 'none' && this.#keyCount === reading.keyCount)
+      reading.vote = finishHash(this.#hasher, reading.facts)
+    else if (reading.fault === 'none') {
+      reading.vote = MISCOUNTED
+      reading.reason = `it has ${this.#keyCount} keys, and should have ${reading.keyCount}`
+    }
+    this.#nextBucket()
+  }
+
+  #onReadFailed(readCount: number, reason: string): void {
+    if (readCount > 1) {
+      this.#singlyUntil = this.#at + readCount
+      return
+    }
+    Object.assign(this.readings[this.#at] as BucketScanResult, { fault: 'unreadable', reason })
+    this.#nextBucket()
+  }
+
+  #nextBucket(): void {
+    this.#at++
+    this.#rest = WHOLE_BUCKET
+    this.#hasher = this.#node.newHasher()
+    this.#keyCount = 0
+  }
+}
+
+function worsen(reading: BucketScanResult, fault: Fault): void {
+  if (FAULTS.indexOf(fault) > FAULTS.indexOf(reading.fault)) reading.fault = fault
+}
+
+const sizeOf = (records: readonly BucketRecord[]): number =>
+  records.reduce((sum, { key, stored }) => sum + key.length + stored.value.length, 0)
+
+/**
+ * The hashed metadata determines later results, so replicas that differ in it would diverge. Partition-wide metadata
+ * goes with the first bucket. Sizes are left out, because a split only estimates them.
+ */
+function createBucketResults({ counts, revision }: KvMachine, { first, last }: BucketRange): BucketScanResult[] {
+  const readings = Array.from({ length: last - first + 1 }, (_, at): BucketScanResult => {
+    const bucket = toBucket(first + at)
+    const facts = at === 0 ? `${revision} ${counts.timeMs} ${counts.forgottenMs}` : ''
+    return { bucket, keyCount: counts.keyCountIn(bucket), facts, fault: 'none', reason: '', vote: NO_VOTE }
+  })
+  const add = (bucket: Bucket, facts: string): void => {
+    const reading = readings[bucket - first]
+    if (reading !== undefined) reading.facts += facts
+  }
+  for (const { bucket, database, generation, keyCount, clearedCount } of counts.entries.databases)
+    add(bucket, `,${database} ${generation} ${keyCount} ${clearedCount}`)
+  for (const { bucket, expiryBytes, idempotencyBytes } of counts.entries.buckets)
+    add(bucket, `;${expiryBytes} ${idempotencyBytes}`)
+  return readings
+}

@@ -1,0 +1,141 @@
+import type { BucketRange, LogIndex, MemberId, PartitionId, Term } from '../../base/index.js'
+import { SCRUB_SOURCE_COUNT_MAX } from '../../../protocols/cluster/index.js'
+import type { CompareVerdict, CompareVote, CompareWanted } from '../../../protocols/cluster/index.js'
+import { encodeCommandEntry } from '../../../protocols/kv/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { RequestQueue } from '../replicas/proposals/request-queue.js'
+import { decodeHashes, NO_VOTE, OUTCOME, computeOutcomes, findResyncSources } from './verdict.js'
+
+/**
+ * A replica sends a keep-alive every second while it reads. After this many ms of silence, the comparison stops waiting
+ * for it.
+ */
+const SILENCE_MS = 3000
+/** A comparison waits for a slow replica for at most this many ms, plus three times what the fastest replica took. */
+const SLOW_REPLICA_TIMEOUT_MS = 30_000
+/** A comparison is kept for this many ms after its last message, so that a late vote is still evaluated. */
+const KEPT_MS = 30_000
+/** The maximum number of tracked comparisons. Beyond it, the least recently active one is evicted. */
+const COMPARISONS_MAX = 256
+
+/** Identifies a comparison by the position of its log entry. */
+export interface ComparisonId {
+  readonly partition: PartitionId
+  readonly term: Term
+  readonly index: LogIndex
+}
+
+export const textOf = ({ partition, term, index }: ComparisonId): string => `${partition} ${term} ${index}`
+
+interface Comparison {
+  readonly bucketCount: number
+  readonly coversPartition: boolean
+  readonly voters: readonly MemberId[]
+  readonly beganMs: number
+  readonly votes: Map<MemberId, readonly string[]>
+  readonly heardMs: Map<MemberId, number>
+  waitsUntilMs: number
+  keptUntilMs: number
+}
+
+/**
+ * The master's side of a consistency check: logs comparisons, collects the replicas' hashes, and sends each replica its
+ * result.
+ */
+export class ConsistencyChecker {
+  readonly #node: ClusterContext
+  /** The comparisons, least recently active first. */
+  readonly #comparisons = new Map<string, Comparison>()
+  readonly #lastLogged = new WeakMap<RequestQueue, Omit<ComparisonId, 'partition'>>()
+
+  constructor(node: ClusterContext) {
+    this.#node = node
+  }
+
+  /** Logs a comparison, unless the replica that wants it has yet to see the last one, which may be the same. */
+  onCompareWanted({ partition, range, appliedIndex, isExpedited }: Omit<CompareWanted, 'kind'>, nowMs: number): void {
+    const queue = this.#node.replicas.queue(partition)
+    if (queue === undefined) return
+    const { replica } = queue
+    const last = this.#lastLogged.get(queue)
+    if (last?.term === replica.group.term && appliedIndex < last.index) return
+    replica.tick(nowMs) // an idle replica's clock is out of date
+    if (!replica.isMaster || !isComparable(queue, range)) return
+    const proposal = replica.propose('commands', encodeCommandEntry({ origins: [], compare: { range, isExpedited } }))
+    if (proposal.kind === 'accepted') this.#lastLogged.set(queue, { term: replica.group.term, index: proposal.index })
+  }
+
+  /** This node has applied a comparison that it logged. */
+  begin(id: ComparisonId, { replica, machine: { counts } }: RequestQueue, range: BucketRange, nowMs: number): void {
+    this.#comparisons.set(textOf(id), {
+      bucketCount: range.last - range.first + 1,
+      coversPartition: range.first === counts.first && range.last === counts.last,
+      voters: replica.group.configuration.voters,
+      beganMs: nowMs,
+      votes: new Map(),
+      heardMs: new Map(),
+      waitsUntilMs: Infinity,
+      keptUntilMs: nowMs + KEPT_MS
+    })
+    this.forgetOld(nowMs)
+  }
+
+  forgetOld(nowMs: number): void {
+    for (const [text, { keptUntilMs }] of this.#comparisons) {
+      if (nowMs < keptUntilMs && this.#comparisons.size <= COMPARISONS_MAX) return
+      this.#comparisons.delete(text)
+    }
+  }
+
+  /**
+   * Records a replica's hashes (its vote). A verdict stays valid after a leadership change, so a former master still
+   * sends it.
+   * @returns the response for the member, and for those whose verdicts may have waited for this vote
+   */
+  vote(member: MemberId, vote: Omit<CompareVote, 'kind'>, nowMs: number): Array<[MemberId, CompareVerdict]> {
+    const { partition, term, index } = vote
+    const empty = { kind: 'compare-verdict', partition, term, index, outcomes: new Uint8Array(0), sources: [] } as const
+    const comparison = this.#comparisons.get(textOf(vote))
+    if (comparison === undefined) {
+      const isAhead = index > (this.#node.replicas.get(partition)?.group.appliedIndex ?? Infinity)
+      return isAhead ? [] : [[member, { ...empty, state: 'forgotten' }]]
+    }
+    this.#comparisons.delete(textOf(vote))
+    this.#comparisons.set(textOf(vote), comparison)
+    comparison.keptUntilMs = nowMs + KEPT_MS
+    comparison.heardMs.set(member, nowMs)
+    const hashes = vote.hashes === undefined ? [] : decodeHashes(vote.hashes)
+    const isNews = hashes.length === comparison.bucketCount && !comparison.votes.has(member)
+    if (isNews) comparison.votes.set(member, hashes)
+    if (isNews && comparison.waitsUntilMs === Infinity && hashes.some((hash) => hash !== NO_VOTE))
+      comparison.waitsUntilMs = nowMs + SLOW_REPLICA_TIMEOUT_MS + 3 * (nowMs - comparison.beganMs)
+    return (isNews ? [...comparison.votes.keys()] : [member]).map((each) => [
+      each,
+      { ...empty, ...this.#verdictFor(each, comparison, nowMs) }
+    ])
+  }
+
+  #verdictFor(
+    member: MemberId,
+    { votes, voters, coversPartition, heardMs, beganMs, waitsUntilMs }: Comparison,
+    nowMs: number
+  ): Pick<CompareVerdict, 'state'> & Partial<CompareVerdict> {
+    const own = votes.get(member)
+    if (own === undefined) return { state: 'pending' }
+    const outcomes = computeOutcomes(member, votes, voters)
+    const isAwaited = (voter: MemberId): boolean =>
+      !votes.has(voter) && this.#node.health.isPresent(voter) && nowMs < (heardMs.get(voter) ?? beganMs) + SILENCE_MS
+    // No further vote can change a majority, so a slow replica does not hold up those that agree.
+    const isSettled = outcomes.every((outcome, at) => outcome === OUTCOME.agreed || own[at] === NO_VOTE)
+    if (!isSettled && nowMs < waitsUntilMs && voters.some(isAwaited)) return { state: 'pending' }
+    const sources =
+      coversPartition && outcomes.includes(OUTCOME.outvoted) ? findResyncSources(member, votes, voters) : []
+    return { state: 'given', outcomes: Uint8Array.from(outcomes), sources: sources.slice(0, SCRUB_SOURCE_COUNT_MAX) }
+  }
+}
+
+/**
+ * Whether a replica has these buckets. Those of a sealed partition may belong to its neighbour on some nodes already.
+ */
+export const isComparable = ({ replica, machine }: RequestQueue, { first, last }: BucketRange): boolean =>
+  replica.serves && machine.sealed === undefined && machine.counts.holds(first) && machine.counts.holds(last)

@@ -1,0 +1,95 @@
+import { DecodeError, Prng } from '../../base/index.js'
+import type { MemberId } from '../../base/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import { parseRecordKey } from '../../core/kv/index.js'
+import type { ClusterMap, ScrubFinding, ScrubProgress } from '../../../protocols/cluster/index.js'
+import type { ScrubResponse, ScrubbedMember, ScrubFindingReport } from '../../ports/index.js'
+import type { RpcDispatcher } from '../calls/rpc-dispatcher.js'
+import { BroadcastRpc } from '../calls/broadcast-rpc.js'
+import { createIdGenerator } from '../calls/pending-call-table.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { Scrubber } from './scrubber.js'
+
+/** How long one call waits for the members' replies, and how often it retries, in ms. */
+const POLL_MS_MAX = 1000
+const RETRY_EVERY_MS = 400
+
+/**
+ * Serves `gokeydb scrub`. A run is named by the cluster's time at its start. The serving node keeps no state for the
+ * run, so the client can continue at any other node.
+ */
+export class ScrubRunService {
+  readonly #node: ClusterContext
+  readonly #scrubber: Scrubber
+  readonly #rpc: BroadcastRpc<'scrub'>
+  #lastRun = 0
+
+  constructor(node: ClusterContext, calls: RpcDispatcher, scrubber: Scrubber) {
+    this.#node = node
+    this.#scrubber = scrubber
+    this.#rpc = new BroadcastRpc(node, calls, 'scrub', {
+      from: 'members',
+      cost: 'own',
+      nextId: createIdGenerator(new Prng(`${node.options.seed}/scrub`).uint32() + 1),
+      everyMs: RETRY_EVERY_MS,
+      startMode: 'at-once',
+      callback: ({ run, ageMs }, _from, reply, nowMs) => reply({ progress: scrubber.expedite(run, ageMs, nowMs) })
+    })
+  }
+
+  /** Begins a run, or continues `given`. Responds within a second with the progress of each member. */
+  request(given: number | undefined, nowMs: number, callback: (response: ScrubResponse) => void): void {
+    const { cluster, time, health } = this.#node
+    const { map, selfMember } = cluster
+    if (map === undefined)
+      return callback({ kind: 'failed', detail: { code: 'not_ready', reason: 'it has not found its cluster yet' } })
+    if (selfMember === undefined) {
+      const reason = 'this node holds no replicas; send the request to one that does'
+      return callback({ kind: 'failed', detail: { code: 'bad_request', field: 'address', reason } })
+    }
+    const timeMs = time.timeMs(nowMs)
+    const run = given ?? (this.#lastRun = Math.max(timeMs, this.#lastRun + 1))
+    const request = { run, ageMs: Math.max(0, timeMs - run) }
+    const replies = new Map<MemberId, ScrubProgress>([[selfMember, this.#scrubber.expedite(run, request.ageMs, nowMs)]])
+    const members = map.members.filter(({ peer }) => peer !== undefined)
+    const awaited = new Set(members.map(({ id }) => id).filter((id) => id !== selfMember && health.isPresent(id)))
+    const reportOf = ({ id, name }: (typeof members)[number]): ScrubbedMember => {
+      const progress = replies.get(id)
+      if (progress === undefined) return { name, response: health.isPresent(id) ? 'silent' : 'absent' }
+      return {
+        name,
+        response: 'given',
+        progress: { ...progress, findings: progress.findings.map((finding) => findingReport(map, finding)) }
+      }
+    }
+    this.#rpc.request(
+      {
+        deadlineMs: nowMs + POLL_MS_MAX,
+        awaited,
+        attempt: (send) => {
+          for (const member of awaited) send(member, request)
+        },
+        take: (member, { progress }) => replies.set(member, progress),
+        end: () => callback({ kind: 'scrub', run, members: members.map(reportOf) })
+      },
+      nowMs
+    )
+  }
+}
+
+function findingReport(map: ClusterMap, { record, bucket, ...finding }: ScrubFinding): ScrubFindingReport {
+  if (bucket === undefined) return finding
+  return { ...finding, bucket, partition: partitionAt(map, bucket).position, ...keyOf(record) }
+}
+
+/** The client's key that a record belongs to, if any. A record of a tree knows only its database. */
+function keyOf(record: Uint8Array | undefined): Pick<ScrubFindingReport, 'database' | 'key'> {
+  try {
+    const parsed = record === undefined ? undefined : parseRecordKey(record)
+    if (parsed?.kind === 'tree') return { database: parsed.database }
+    return parsed?.kind === 'value' ? { database: parsed.database, key: parsed.key } : {}
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error
+    return {} // the key itself is damaged
+  }
+}

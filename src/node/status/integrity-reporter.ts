@@ -1,0 +1,117 @@
+import { BUCKET_COUNT, toBucket } from '../../base/index.js'
+import type { BucketRange, PartitionId } from '../../base/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import type { ReplicaFaults } from '../../../protocols/cluster/index.js'
+import type { IntegrityReport, ScrubHealth } from '../../ports/index.js'
+import type { RecordName } from '../context/record-repairs.js'
+import type { PlacementReporter } from '../coordinator/placement-reporter.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { Scrubber } from '../scrub/scrubber.js'
+
+/** While a replica here is not intact, the other members are told this often, in ms. */
+const REPORT_EVERY_MS = 1000
+const ALL_BUCKETS: BucketRange = { first: toBucket(0), last: toBucket(BUCKET_COUNT - 1) }
+const NO_MARKS = { damagedBuckets: [], differingBuckets: [] }
+
+export const hasFaults = ({ damaged, lost, differing }: ReplicaFaults): boolean =>
+  damaged.length + lost.length + differing.length > 0
+
+/** Sums up what the scrubber and the repairs know about this node's replicas, and tells the others of their faults. */
+export class IntegrityReporter {
+  /** No timer is needed: a node runs a turn at least once a second. */
+  readonly nextDeadlineMs = Infinity
+  readonly #node: ClusterContext
+  readonly #scrubber: Scrubber
+  readonly #reports: PlacementReporter
+  #reportAtMs = -Infinity
+  #hadFaults = false
+
+  constructor(node: ClusterContext, scrubber: Scrubber, reports: PlacementReporter) {
+    this.#node = node
+    this.#scrubber = scrubber
+    this.#reports = reports
+  }
+
+  /** Brings the next report forward, so that a newly connected member does not count on a faulty replica here. */
+  reportSoon(): void {
+    this.#reportAtMs = -Infinity
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.#reportAtMs) return
+    this.#reportAtMs = nowMs + REPORT_EVERY_MS
+    const { cluster, health } = this.#node
+    health.faults.expire(nowMs)
+    const faults = this.faults()
+    if (cluster.selfMember === undefined || !(hasFaults(faults) || this.#hadFaults)) return
+    this.#hadFaults = hasFaults(faults)
+    health.faults.recordReport(cluster.selfMember, faults, nowMs)
+    this.#reports.sendFaults(faults)
+  }
+
+  /** The faults in the buckets of this node. */
+  faults(): ReplicaFaults {
+    const { map } = this.#node.cluster
+    const partitionsOf = (buckets: Iterable<number>): PartitionId[] =>
+      map === undefined ? [] : [...new Set([...buckets].map((bucket) => partitionAt(map, toBucket(bucket)).id))]
+    // This is called every second and for each /readyz, and the scrubber's full report looks at every replica.
+    const scrub = this.#scrubber.hasFaultIn(ALL_BUCKETS) ? this.#scrubber.health() : NO_MARKS
+    const { damaged, lost } = this.#gather(scrub)
+    return {
+      damaged: partitionsOf(damaged),
+      lost: partitionsOf(lost.map(({ bucket }) => bucket)),
+      differing: partitionsOf(scrub.differingBuckets)
+    }
+  }
+
+  /**
+   * Like `faults`, plus the voters that wait for a resync. Those need no report, because their masters report them. But
+   * a master learns of them a moment later.
+   */
+  faultsWithResyncs(): ReplicaFaults {
+    const { cluster, replicas } = this.#node
+    const faults = this.faults()
+    // A new node has lost nothing. It is still getting its replicas.
+    const resyncing = (cluster.isJoining ? [] : (cluster.map?.partitions ?? [])).flatMap(({ id }) => {
+      const replica = replicas.get(id)
+      if (replica?.serves !== false) return []
+      // A replica that moves back here is a voter by the group's first configuration, but has lost nothing either.
+      const { isVoter, isInstalling, mayVote } = replica.group
+      return isVoter && (mayVote || !isInstalling) ? id : []
+    })
+    return { ...faults, damaged: [...new Set([...faults.damaged, ...resyncing])] }
+  }
+
+  report(): IntegrityReport {
+    const { found, repaired, fetchedBytes } = this.#node.repairs.counts
+    const scrub = this.#scrubber.health()
+    const { damaged, lost } = this.#gather(scrub)
+    return {
+      intervalMs: scrub.intervalMs,
+      ageMs: Math.max(0, Math.round(scrub.ageMs)),
+      dueBuckets: scrub.dueCount,
+      ...scrub.counts,
+      found,
+      repaired,
+      fetchedBytes,
+      damagedBuckets: damaged.size,
+      lostValues: lost.length,
+      hasOwnDamage: scrub.ownDamage !== undefined,
+      differingBuckets: scrub.differingBuckets.length
+    }
+  }
+
+  #gather(scrub: Pick<ScrubHealth, 'damagedBuckets'>): { damaged: ReadonlySet<number>; lost: readonly RecordName[] } {
+    const { disk, repairs, replicas } = this.#node
+    const lost = repairs.lostIn(ALL_BUCKETS)
+    // The scrubber also marks the buckets of lost values, for which no repair will come.
+    const damaged = new Set(scrub.damagedBuckets)
+    for (const { bucket } of lost) damaged.delete(bucket)
+    for (const bucket of repairs.openIn(ALL_BUCKETS)) damaged.add(bucket)
+    // A file of the disk is missing, and it may have had values of any bucket. Or the node may not start again.
+    if (disk.hasUnreportedDamage === true || this.#scrubber.hasOwnDamage)
+      for (let bucket = 0; bucket < BUCKET_COUNT; bucket++)
+        if (replicas.queueAt(toBucket(bucket)) !== undefined) damaged.add(bucket)
+    return { damaged, lost }
+  }
+}

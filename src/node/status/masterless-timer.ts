@@ -1,0 +1,51 @@
+import { SYSTEM_PARTITION } from '../../base/index.js'
+import type { Replica } from '../replicas/replica/replica.js'
+import { masterless } from './reports.js'
+import type { NodeView } from './reports.js'
+
+/**
+ * Milliseconds between two checks. The check needs no timer of its own, because a node's main loop runs at least once a
+ * second anyway.
+ */
+const CHECK_EVERY_MS = 1000
+
+/**
+ * Measures for how long this node has had no partition whose master it can reach. The check runs periodically, because
+ * the result must not depend on how often clients request it.
+ */
+export class MasterlessTimer {
+  /** Undefined while this node can reach a master, and -Infinity if it never could. */
+  #sinceMs: number | undefined = -Infinity
+  #checkAtMs = 0
+
+  /**
+   * @param view supplies the state for the full check, which visits all partitions. It is only called if no local
+   * replica of a data partition knows a master
+   */
+  tick(replicas: readonly Replica[], view: () => NodeView, nowMs: number): void {
+    if (nowMs < this.#checkAtMs) return
+    this.#checkAtMs = nowMs + CHECK_EVERY_MS
+    if (
+      replicas.some(
+        ({ partition, master, failure }) =>
+          master !== undefined && failure === undefined && partition !== SYSTEM_PARTITION
+      )
+    )
+      this.#sinceMs = undefined
+    else this.measure(view())
+  }
+
+  /**
+   * @returns how long all partitions have been without a master, in ms: Infinity if that has been so since the start, 0
+   * if any has a master now
+   */
+  measure(view: NodeView): number {
+    const {
+      cluster: { map },
+      nowMs
+    } = view
+    if (map === undefined) return 0
+    this.#sinceMs = masterless(view) === map.partitions.length ? (this.#sinceMs ?? nowMs) : undefined
+    return nowMs - (this.#sinceMs ?? nowMs)
+  }
+}

@@ -1,0 +1,267 @@
+import { toRevision } from '../../base/index.js'
+import type { Bucket } from '../../base/index.js'
+import type { ChangeSpan } from '../../../protocols/kv/index.js'
+import { deliver } from './delivery.js'
+import type { HeadRevisionReader } from './head-revision-reader.js'
+import type { LiveFeed } from './live-feed.js'
+import { encodePosition, Position } from './position.js'
+import type { Timeline } from './position.js'
+import type { CurrentStateReader } from './current-state-reader.js'
+import type { HistoryPull, HistoryClient } from './history-client.js'
+import { rangeOf } from './ranges.js'
+import { TargetIndex } from './targets.js'
+import type { Watch, WatchOwner } from './watch.js'
+
+/** One pull or page read may be in flight per this many bytes of the readers' queue budget. The other watches wait. */
+const READ_BYTES = 4 * 1024 * 1024
+/**
+ * This many extra pulls may be in flight if they have already tried all nodes without success. They wait up to five
+ * seconds for an unresponsive node, and seldom get changes.
+ */
+const DOUBTFUL_PULLS_MAX = 240
+/**
+ * A watch with `latestOnly` reads ahead of its reader until this many bytes wait, to find changes to coalesce. Others
+ * do not read ahead.
+ */
+const READ_AHEAD_BYTES = 1024 * 1024
+
+/** A watch with a position of its own. */
+interface CatchUp {
+  readonly watch: Watch
+  readonly position: Position
+  readonly index: TargetIndex<Watch>
+  /** Reads the current state after a reset. Undefined at other times. */
+  state: CurrentStateReader | undefined
+  /**
+   * After a reset, once the state is read: the position from which on all keys that it left out have been delivered.
+   */
+  currentAt: Position | undefined
+  pull: HistoryPull | undefined
+  /** A bucket whose earlier changes have to come before the span that was last pulled. */
+  laggingBucket: Bucket | undefined
+}
+
+export interface CatchUpSchedulerParts {
+  readonly feed: LiveFeed
+  readonly pulls: HistoryClient
+  readonly heads: HeadRevisionReader
+  readonly owner: WatchOwner & { readonly timeline: Timeline }
+  /** Calls back within a turn. */
+  soon(work: () => void): void
+}
+
+/**
+ * Advances the watches that are not at the position of the live feed. Each pulls what it lacks, as fast as its reader
+ * consumes. It also takes the feed's changes for the partitions in which it has caught up, so that it catches up in one
+ * after the other. At equal positions, it joins the feed.
+ */
+export class CatchUpScheduler {
+  readonly #parts: CatchUpSchedulerParts
+  readonly #readsMax: number
+  /**
+   * While more bytes than this wait for the node's readers, the rest of a span is not queued, but pulled again. At
+   * twice as many, slow readers' watches are ended.
+   */
+  readonly #crowdedBytes: number
+  readonly #all = new Map<Watch, CatchUp>()
+  /** The watches that may be able to advance, and those that only wait for a permit to read. */
+  readonly #due = new Set<CatchUp>()
+  readonly #queued = new Set<CatchUp>()
+  /** The watches with a pull or page read in flight, including those removed since they requested the page. */
+  readonly #reading = new Set<CatchUp>()
+
+  /** @param queuesBytesMax `NodeTuning.watchQueuesBytesMax` */
+  constructor(parts: CatchUpSchedulerParts, queuesBytesMax: number) {
+    this.#parts = parts
+    this.#readsMax = Math.max(1, Math.floor(queuesBytesMax / READ_BYTES))
+    this.#crowdedBytes = queuesBytesMax / 2
+  }
+
+  /**
+   * The watch continues from `position`, of which it makes a copy.
+   * @param state the state to deliver first, after a reset
+   */
+  add(watch: Watch, position: Position, state?: CurrentStateReader): void {
+    watch.stage = state === undefined ? 'catching-up' : 'resetting'
+    if (this.#joins(watch, position)) return
+    const own = new Position(watch.scope, (bucket) => position.at(bucket))
+    const catchUp: CatchUp = {
+      watch,
+      position: own,
+      index: new TargetIndex(),
+      state,
+      currentAt: undefined,
+      pull: undefined,
+      laggingBucket: undefined
+    }
+    catchUp.index.add(watch)
+    this.#all.set(watch, catchUp)
+    this.#due.add(catchUp)
+  }
+
+  delete(watch: Watch): void {
+    const catchUp = this.#all.get(watch)
+    if (catchUp === undefined) return
+    this.#all.delete(watch)
+    this.#due.delete(catchUp)
+    this.#queued.delete(catchUp)
+    if (catchUp.pull === undefined) return
+    this.#parts.pulls.cancel(catchUp.pull)
+    this.#reading.delete(catchUp)
+  }
+
+  positionOf(watch: Watch): Position | undefined {
+    return this.#all.get(watch)?.position
+  }
+
+  /** The watch's reader has taken events. */
+  onResumed(watch: Watch): void {
+    const catchUp = this.#all.get(watch)
+    if (catchUp !== undefined) this.#due.add(catchUp)
+  }
+
+  /** The live feed has advanced by this span. */
+  onFeedSpan(span: ChangeSpan): void {
+    for (const catchUp of this.#all.values()) {
+      if (catchUp.state !== undefined || !hasCapacity(catchUp.watch) || !catchUp.watch.scope.overlaps(span.range))
+        continue
+      this.#take(catchUp, span)
+      this.#due.add(catchUp)
+    }
+  }
+
+  /** Delivers a span, unless the watch is behind its start in some bucket. @returns that bucket */
+  #take(catchUp: CatchUp, span: ChangeSpan): Bucket | undefined {
+    const { position, watch } = catchUp
+    const lowest = position.lowest(span.range)
+    if (lowest !== undefined && position.at(lowest) < span.after) return lowest
+    deliver(span, catchUp, this.#parts.owner.timeline, () => this.#isCrowdedOut(watch))
+    if (watch.latestOnly) watch.queue.keepLatest()
+    return undefined
+  }
+
+  /** To be called in every turn. */
+  step(): void {
+    for (const catchUp of this.#due) {
+      this.#due.delete(catchUp)
+      if (!this.#settles(catchUp) && !this.#reading.has(catchUp)) this.#queued.add(catchUp)
+    }
+    if (this.#queued.size === 0) return
+    const readsMax =
+      this.#readsMax +
+      Math.min(DOUBTFUL_PULLS_MAX, [...this.#reading].filter(({ pull }) => pull?.wasForgotten === true).length)
+    for (const catchUp of this.#queued) {
+      if (this.#reading.size >= readsMax) return
+      this.#queued.delete(catchUp)
+      if (!this.#wantsMore(catchUp)) continue
+      if (catchUp.state === undefined) this.#pull(catchUp)
+      else this.#readPage(catchUp, catchUp.state)
+    }
+  }
+
+  /**
+   * Whether to read more for a watch. Data for a paused reader is queued against the node's limit, which only pays if
+   * changes can be coalesced.
+   */
+  #wantsMore({ watch, state }: CatchUp): boolean {
+    return watch.latestOnly && state === undefined
+      ? hasCapacity(watch) && !this.#isCrowdedOut(watch)
+      : !watch.queue.isBlocked
+  }
+
+  #isCrowdedOut({ queue }: Watch): boolean {
+    return queue.isBlocked && queue.totalBytes > this.#crowdedBytes
+  }
+
+  /** Sends `current` if that is due. @returns whether the watch has joined the live feed */
+  #settles(catchUp: CatchUp): boolean {
+    const { watch, position, currentAt } = catchUp
+    if (currentAt !== undefined && !position.isBehind(currentAt)) {
+      catchUp.currentAt = undefined
+      watch.stage = 'catching-up'
+      watch.send({ kind: 'current', position: encodePosition(position, watch.scope, this.#parts.owner.timeline) })
+    }
+    return this.#joins(watch, position)
+  }
+
+  #joins(watch: Watch, position: Position): boolean {
+    const { feed } = this.#parts
+    if (
+      watch.stage !== 'catching-up' ||
+      !hasCapacity(watch) ||
+      watch.scope.buckets.some((bucket) => position.at(bucket) !== feed.position.at(bucket))
+    )
+      return false
+    this.delete(watch)
+    watch.stage = 'live'
+    feed.index.add(watch)
+    return true
+  }
+
+  /**
+   * Pulls for the bucket with the lowest revision among those that are behind the feed. If there is none, the feed will
+   * bring what is missing.
+   */
+  #pull(catchUp: CatchUp): void {
+    const { feed, pulls, owner } = this.#parts
+    const { watch, position } = catchUp
+    let bucket = catchUp.laggingBucket
+    for (const each of bucket === undefined ? watch.scope.buckets : []) {
+      if (
+        position.at(each) < feed.position.at(each) &&
+        (bucket === undefined || position.at(each) < position.at(bucket))
+      )
+        bucket = each
+    }
+    if (bucket === undefined) return
+    this.#reading.add(catchUp)
+    catchUp.pull = pulls.start(
+      { bucket, after: toRevision(position.at(bucket)), range: rangeOf(bucket, bucket) },
+      (result) => {
+        catchUp.pull = undefined
+        this.#endRead(catchUp)
+        if (result.kind === 'span')
+          catchUp.laggingBucket = result.span.upTo > result.span.after ? this.#take(catchUp, result.span) : undefined
+        else if (result.kind === 'gone') owner.reset(watch)
+        else owner.end(watch, result.detail)
+      }
+    )
+  }
+
+  #readPage(catchUp: CatchUp, state: CurrentStateReader): void {
+    const { watch } = catchUp
+    this.#reading.add(catchUp)
+    state.next((page) => {
+      this.#parts.soon(() => {
+        if (!this.#endRead(catchUp)) return
+        if (page.kind === 'failed') this.#parts.owner.end(watch, page.detail)
+        else if (page.changes.length > 0) watch.send({ kind: 'changes', changes: page.changes, position: undefined })
+        if (page.kind === 'page' && state.isComplete) this.#stateRead(catchUp)
+      })
+    })
+  }
+
+  #stateRead(catchUp: CatchUp): void {
+    const { watch } = catchUp
+    catchUp.state = undefined
+    this.#parts.heads.request(watch.scope, (head) => {
+      if (this.#all.get(watch) !== catchUp) return
+      if (!(head instanceof Position)) {
+        this.#parts.owner.end(watch, head)
+        return
+      }
+      catchUp.currentAt = head
+      this.#due.add(catchUp)
+    })
+  }
+
+  /** @returns whether the watch still wants what was read */
+  #endRead(catchUp: CatchUp): boolean {
+    this.#reading.delete(catchUp)
+    if (this.#all.get(catchUp.watch) !== catchUp) return false
+    this.#due.add(catchUp)
+    return true
+  }
+}
+
+const hasCapacity = ({ latestOnly, queue }: Watch): boolean => queue.bytes <= (latestOnly ? READ_AHEAD_BYTES : 0)

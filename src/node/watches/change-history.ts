@@ -1,0 +1,276 @@
+import { DecodeError, KIB } from '../../base/index.js'
+import type { Bucket, BucketRange, PartitionId, Revision } from '../../base/index.js'
+import {
+  decodeHistoryChanges,
+  encodeHistoryChanges,
+  encodeHistoryLabel,
+  historyChangesKey,
+  historyChangesRange,
+  historyLabelKey
+} from '../../core/disk-format/index.js'
+import type { HistoryLabel } from '../../core/disk-format/index.js'
+import { changeBytes, spanBytes } from '../../../protocols/kv/index.js'
+import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
+import { DiskError } from '../../ports/index.js'
+import type { DiskUse } from '../../ports/index.js'
+import type { NodeContext } from '../context/node-context.js'
+import type { WatchHistoryLoader } from '../persistence/watch-history-loader.js'
+import { hasBucket, isSameRange } from './ranges.js'
+
+/**
+ * A chunk is closed once its changes have this many bytes, and a response to a pull takes no further chunk. Decoding
+ * that much takes about 1 ms.
+ */
+const CHUNK_BYTES = 256 * KIB
+/**
+ * A chunk counts as at least this many bytes. That bounds the number of labels, which are all in memory: 65,536 with
+ * the default `historyBytes`.
+ */
+const CHUNK_BYTES_MIN = 4 * KIB
+/**
+ * Limits the previous values of one revision. With this limit, the changes of one revision fit in a frame: a
+ * transaction has up to 4 MiB itself, but could replace 128 MiB.
+ */
+const PREVIOUS_BYTES_MAX = 3 * KIB * KIB
+/** At most this many chunks are deleted in one turn, which takes a few ms. */
+const DELETIONS_MAX = 1024
+
+/** The newest changes of one partition, which are not on the disk yet. */
+interface OpenChunk {
+  readonly range: BucketRange
+  readonly after: Revision
+  upTo: Revision
+  readonly changes: Change[]
+  bytes: number
+}
+
+interface Chunk extends HistoryLabel {
+  /** The parts of the record with the changes, as long as it is not on the disk. */
+  record?: readonly Uint8Array[] | undefined
+}
+
+/**
+ * The changes that this node's replicas have applied, as a list of chunks. Each chunk is a `ChangeSpan`, and stays true
+ * whatever happens to the replica afterwards. So chunks may overlap, there may be gaps, and splits, snapshots, moves
+ * and restarts need no care. Only a recovery voids them.
+ */
+export class ChangeHistory {
+  readonly #node: NodeContext
+  readonly #bytesMax: number
+  /**
+   * The most bytes in open chunks. Also the size of the whole history while the disk is short of free space, since
+   * nothing is written then.
+   */
+  readonly #memoryBytesMax: number
+  readonly #open = new Map<PartitionId, OpenChunk>()
+  #openBytes = 0
+  /** The chunks, oldest first. */
+  #chunks: Chunk[]
+  #bytes: number
+  #nextSequence: number
+  #recoveryCount: number
+  /** Numbers of chunks that are still to be deleted from the disk. */
+  readonly #obsolete: number[]
+
+  constructor(node: NodeContext, boot: WatchHistoryLoader) {
+    const { tuning } = node.options
+    const [labels, damaged] = [boot.labels.splice(0), boot.damaged.splice(0)]
+    this.#node = node
+    this.#bytesMax = tuning.historyBytes
+    this.#memoryBytesMax = tuning.historyMemoryBytesMax
+    this.#chunks = labels
+    this.#obsolete = damaged
+    this.#bytes = labels.reduce((bytes, label) => bytes + chargedBytes(label), 0)
+    this.#nextSequence = Math.max(labels.at(-1)?.sequence ?? 0, damaged.at(-1) ?? 0) + 1
+    this.#recoveryCount = labels.at(-1)?.recoveryCount ?? 0
+    this.keepOnly(({ recoveryCount }) => recoveryCount === this.#recoveryCount)
+  }
+
+  get diskUse(): DiskUse {
+    return {
+      ...historyChangesRange(),
+      neededBytes: this.#chunks.reduce((bytes, { sizeBytes }) => bytes + sizeBytes, 0)
+    }
+  }
+
+  /**
+   * Forgets everything if the cluster has had another recovery, which may have lost changes, and will then use their
+   * revisions again.
+   */
+  follow(recoveryCount: number): void {
+    if (recoveryCount === this.#recoveryCount) return
+    this.#recoveryCount = recoveryCount
+    this.#open.clear()
+    this.#openBytes = 0
+    this.keepOnly(() => false)
+  }
+
+  /** Adds what a partition's replica has just applied. */
+  add(partition: PartitionId, { range, after, upTo, changes }: ChangeSpan): void {
+    let open = this.#open.get(partition)
+    if (open === undefined || open.upTo !== after || !isSameRange(open.range, range))
+      open = this.#begin(partition, range, after)
+    let previousBytes = 0
+    for (let change of changes) {
+      if (change.revision !== open.upTo) {
+        if (open.bytes >= CHUNK_BYTES) open = this.#begin(partition, range, open.upTo)
+        open.upTo = change.revision
+        previousBytes = 0
+      }
+      if (typeof change.previous === 'object') {
+        if (previousBytes + change.previous.length <= PREVIOUS_BYTES_MAX) previousBytes += change.previous.length
+        else change = { ...change, previous: 'omitted' }
+      }
+      const bytes = changeBytes(change)
+      open.changes.push(change)
+      open.bytes += bytes
+      this.#openBytes += bytes
+    }
+    open.upTo = upTo
+    if (this.#openBytes > this.#memoryBytesMax) this.closeAll()
+  }
+
+  #begin(partition: PartitionId, range: BucketRange, after: Revision): OpenChunk {
+    this.close(partition)
+    const open = { range, after, upTo: after, changes: [], bytes: 0 }
+    this.#open.set(partition, open)
+    return open
+  }
+
+  /**
+   * Puts a partition's newest changes into the next disk batch. Has to be called when its state is stored, since they
+   * are not applied again then.
+   */
+  close(partition: PartitionId): void {
+    const open = this.#open.get(partition)
+    if (open === undefined) return
+    this.#open.delete(partition)
+    this.#openBytes -= open.bytes
+    if (open.upTo === open.after) return
+    const { commit } = this.#node
+    const sequence = this.#nextSequence++
+    const record = encodeHistoryChanges(sequence, open)
+    const sizeBytes = record.reduce((sum, { length }) => sum + length, 0)
+    const chunk: Chunk = {
+      sequence,
+      recoveryCount: this.#recoveryCount,
+      range: open.range,
+      after: open.after,
+      upTo: open.upTo,
+      sizeBytes,
+      record
+    }
+    this.#chunks.push(chunk)
+    this.#bytes += chargedBytes(chunk)
+    if (commit.freeSpace !== 'ample') {
+      chunk.record = [Buffer.concat(record)] // copy: the parts would keep entire log entries in memory
+      return
+    }
+    commit.putParts(historyChangesKey(sequence), record)
+    commit.put(historyLabelKey(sequence), encodeHistoryLabel(chunk))
+    commit.afterNextFlush(() => {
+      chunk.record = undefined
+    })
+  }
+
+  closeAll(): void {
+    for (const partition of this.#open.keys()) this.close(partition)
+  }
+
+  keepOnly(isKept: (label: HistoryLabel) => boolean): void {
+    this.#chunks = this.#chunks.filter((chunk) => isKept(chunk) || this.#drop(chunk))
+  }
+
+  #drop(chunk: Chunk): false {
+    this.#bytes -= chargedBytes(chunk)
+    this.#obsolete.push(chunk.sequence)
+    return false
+  }
+
+  /** Whether `trim` has more to delete. */
+  get isTrimming(): boolean {
+    return this.#obsolete.length > 0
+  }
+
+  /**
+   * Deletes the oldest chunks while the history is too large. The newest one stays in any case, for the watches that
+   * are about to request it.
+   */
+  trim(): void {
+    const { commit } = this.#node
+    if (this.#chunks.length > 1) {
+      const bytesMax =
+        this.#bytes > this.#memoryBytesMax && commit.freeSpace !== 'ample'
+          ? Math.min(this.#memoryBytesMax, this.#bytesMax)
+          : this.#bytesMax
+      while (this.#bytes > bytesMax && this.#chunks.length > 1) this.#drop(this.#chunks.shift() as Chunk)
+    }
+    if (this.#obsolete.length === 0) return
+    for (const sequence of this.#obsolete.splice(-DELETIONS_MAX)) {
+      commit.delete(historyLabelKey(sequence))
+      commit.delete(historyChangesKey(sequence))
+    }
+  }
+
+  /**
+   * The next changes of a bucket's partition after a revision, about `CHUNK_BYTES` at most. Undefined if the history
+   * does not have them.
+   */
+  read(bucket: Bucket, after: Revision): ChangeSpan | undefined {
+    const follows = (chunk: Pick<ChangeSpan, 'range' | 'after' | 'upTo'>): boolean =>
+      chunk.after <= after && after < chunk.upTo && hasBucket(chunk.range, bucket)
+    for (const open of this.#open.values()) if (follows(open)) return rest(open, after)
+    for (;;) {
+      const at = this.#chunks.findLastIndex(follows)
+      if (at < 0) return undefined
+      const span = this.#load(this.#chunks[at] as Chunk)
+      if (span !== undefined) return this.#extend(rest(span, after), at + 1)
+    }
+  }
+
+  /** Appends the chunks that continue a span, so that a watch does not need a round trip for each small one. */
+  #extend(span: ChangeSpan, from: number): ChangeSpan {
+    const changes = [...span.changes]
+    let { upTo } = span
+    let bytes = spanBytes(span)
+    for (let at = from; at < this.#chunks.length; at++) {
+      const chunk = this.#chunks[at] as Chunk
+      if (chunk.after !== upTo || !isSameRange(chunk.range, span.range)) continue
+      bytes += chargedBytes(chunk)
+      const next = bytes > CHUNK_BYTES ? undefined : this.#load(chunk)
+      if (next === undefined) break
+      for (const change of next.changes) changes.push(change)
+      upTo = next.upTo
+    }
+    return { ...span, upTo, changes }
+  }
+
+  /** Deletes a chunk that cannot be read. Watches get its changes from another node. */
+  dropChunk(sequence: number, reason: string): void {
+    this.#node.log.warn('a part of the history for watches cannot be read, and is dropped', { sequence, reason })
+    this.keepOnly((chunk) => chunk.sequence !== sequence)
+  }
+
+  /** Reads a chunk, and drops it if that fails. */
+  #load(chunk: Chunk): ChangeSpan | undefined {
+    try {
+      const record =
+        chunk.record === undefined
+          ? this.#node.disk.get(historyChangesKey(chunk.sequence))
+          : Buffer.concat(chunk.record)
+      if (record === undefined) throw new DecodeError('its changes are missing')
+      return decodeHistoryChanges(chunk.sequence, record)
+    } catch (error) {
+      if (!(error instanceof DecodeError) && !(error instanceof DiskError)) throw error
+      this.dropChunk(chunk.sequence, error.message)
+      return undefined
+    }
+  }
+}
+
+const chargedBytes = ({ sizeBytes }: HistoryLabel): number => Math.max(CHUNK_BYTES_MIN, sizeBytes)
+
+/** The part of a span that follows a revision. */
+function rest({ range, upTo, changes }: ChangeSpan, after: Revision): ChangeSpan {
+  return { range, after, upTo, changes: changes.slice(changes.findLastIndex(({ revision }) => revision <= after) + 1) }
+}

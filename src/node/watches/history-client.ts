@@ -1,0 +1,253 @@
+import type { Bucket, BucketRange, KvErrorDetail, PeerId, Revision } from '../../base/index.js'
+import { partitionAt } from '../../core/cluster-map/index.js'
+import type { ChangeSpan, PullResponse, PullRejection, PullRequest } from '../../../protocols/kv/index.js'
+import type { ClusterContext } from '../peers/cluster-context.js'
+import type { ReplicaLocations } from '../requests/forwarded-request-tracker.js'
+import type { Gateway } from '../requests/gateway.js'
+import { MASTERLESS_MS, PULL_WAIT_MS } from './history-server.js'
+import { hasBucket } from './ranges.js'
+
+/** A pull fails if no replica with a live master was found for this many ms. */
+export const PULL_TIMEOUT_MS = 5000
+/**
+ * A node is skipped if its response is this many ms later than the pull's maximum wait, unless a large response is
+ * arriving.
+ */
+const RESPONSE_MS_MAX = 1500
+/**
+ * While large values arrive from a node, its response is awaited for up to this many ms. They may also be those of
+ * other requests.
+ */
+const LARGE_RESPONSE_MS_MAX = 30_000
+/**
+ * Milliseconds between two rounds in which all nodes are queried. Pulls are checked for timeouts as often while one of
+ * them finds no replica with a master.
+ */
+const RETRY_MS = 100
+/**
+ * Milliseconds between rounds once two have not found the changes, and only an unresponsive node may have them.
+ * Hundreds of pulls may wait like that.
+ */
+const DOUBTFUL_RETRY_MS = 500
+/** Pulls are checked for timeouts this often while all are healthy, in ms. */
+const CHECK_EVERY_MS = 500
+/**
+ * Beside a partition's replicas, at most this many other nodes are queried. One of them may have had a replica that was
+ * moved away.
+ */
+const FORMER_REPLICAS_MAX = 32
+
+export type PullResult =
+  | { readonly kind: 'span'; readonly span: ChangeSpan }
+  /** No node has the changes any more. */
+  | { readonly kind: 'gone' }
+  | { readonly kind: 'failed'; readonly detail: KvErrorDetail }
+
+/** The changes to pull: see `PullRequest`. */
+export interface PullTarget {
+  readonly bucket: Bucket
+  readonly after: Revision
+  readonly range: BucketRange
+}
+
+/** One search for the next changes of a bucket. It queries one node after the other. */
+export class HistoryPull {
+  readonly wanted: PullTarget
+  readonly done: (result: PullResult) => void
+  /** The id of the request in flight, or 0 between two rounds. */
+  id = 0
+  peer: PeerId | undefined
+  sentMs = 0
+  dueMs = 0
+  arrivedBytes = 0
+  /** The nodes that were queried in this round. */
+  queried: PeerId[] = []
+  /** Whether a replica has said that it is past the revision, and whether it had said so before this round began. */
+  isForgotten = false
+  wasForgotten = false
+  /** Whether a node has not responded in this round. It may have the changes. */
+  isAnySilent = false
+  /** Since when no replica with a master has responded, or Infinity if the last response came from one. */
+  unavailableSinceMs = Infinity
+
+  constructor(wanted: PullTarget, done: (result: PullResult) => void) {
+    this.wanted = wanted
+    this.done = done
+  }
+}
+
+/**
+ * Finds a node that has the changes after a revision: the one that had the last ones, this one, the replicas, and then
+ * any other.
+ */
+export class HistoryClient {
+  readonly #node: ClusterContext
+  readonly #locations: ReplicaLocations
+  readonly #gateway: Gateway
+  /** Sends a request to a node, which may be this one. */
+  readonly #send: (to: PeerId, request: PullRequest) => void
+  readonly #self: PeerId
+  readonly #all = new Set<HistoryPull>()
+  readonly #byId = new Map<number, HistoryPull>()
+  /** By bucket: the other node that last responded for it. */
+  readonly #sources = new Map<Bucket, PeerId>()
+  #checkAtMs = Infinity
+  #nowMs = 0
+  /** `recoveryCountOf` of the map to which the revisions of all pulls belong. */
+  recoveryCount = 0
+
+  constructor(
+    node: ClusterContext,
+    locations: ReplicaLocations,
+    gateway: Gateway,
+    send: (to: PeerId, request: PullRequest) => void
+  ) {
+    this.#node = node
+    this.#locations = locations
+    this.#gateway = gateway
+    this.#send = send
+    this.#self = node.options.peer
+  }
+
+  get count(): number {
+    return this.#all.size
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#checkAtMs
+  }
+
+  /** Calls `done` once, in a later call of `onResponse` or `tick`, unless the pull is cancelled. */
+  start(wanted: PullTarget, done: (result: PullResult) => void): HistoryPull {
+    const pull = new HistoryPull(wanted, done)
+    this.#all.add(pull)
+    this.#checkAtMs = Math.min(this.#checkAtMs, this.#nowMs + CHECK_EVERY_MS)
+    this.#sendRequest(pull, this.#sources.get(wanted.bucket) ?? this.#self)
+    return pull
+  }
+
+  cancel(pull: HistoryPull): void {
+    this.#all.delete(pull)
+    this.#byId.delete(pull.id)
+  }
+
+  #sendRequest(pull: HistoryPull, peer: PeerId): void {
+    const { transport } = this.#node
+    const { bucket, after, range } = pull.wanted
+    const mayWait = pull.unavailableSinceMs === Infinity
+    pull.id = this.#gateway.nextId()
+    pull.peer = peer
+    pull.queried.push(peer)
+    pull.sentMs = this.#nowMs
+    pull.dueMs = peer === this.#self ? Infinity : this.#nowMs + RESPONSE_MS_MAX + (mayWait ? PULL_WAIT_MS : 0)
+    pull.arrivedBytes = peer === this.#self ? 0 : transport.arrivedValueBytes(peer)
+    this.#byId.set(pull.id, pull)
+    this.#send(peer, { kind: 'pull', id: pull.id, recoveryCount: this.recoveryCount, bucket, after, mayWait, range })
+  }
+
+  onResponse(from: PeerId, response: PullResponse): void {
+    const pull = this.#byId.get(response.id)
+    if (pull?.peer !== from) return
+    if (response.kind === 'pull-rejected') {
+      this.#skipPeer(pull, response.reason)
+      return
+    }
+    const { span } = response
+    const { bucket, after } = pull.wanted
+    if (span.after !== after || !hasBucket(span.range, bucket)) {
+      this.#skipPeer(pull, 'elsewhere')
+      return
+    }
+    // After an idle period, this node is queried first again: it may have got a replica, or its replica may have caught
+    // up.
+    if (from === this.#self || (span.upTo === after && pull.unavailableSinceMs === Infinity))
+      this.#sources.delete(bucket)
+    else this.#sources.set(bucket, from)
+    this.#finish(pull, { kind: 'span', span })
+  }
+
+  /** The connection to a peer was lost, or could not be opened. */
+  onPeerLost(peer: PeerId): void {
+    for (const pull of [...this.#byId.values()])
+      if (pull.peer === peer && this.#all.has(pull)) this.#skipPeer(pull, 'silent')
+  }
+
+  #skipPeer(pull: HistoryPull, reason: PullRejection | 'silent'): void {
+    const nowMs = this.#nowMs
+    this.#byId.delete(pull.id)
+    pull.id = 0
+    this.#sources.delete(pull.wanted.bucket)
+    const isExpected = reason === 'elsewhere' && pull.peer === this.#self
+    if (reason === 'silent') pull.isAnySilent = true
+    if (reason === 'forgotten') pull.isForgotten = true
+    else if (!isExpected)
+      pull.unavailableSinceMs = Math.min(
+        pull.unavailableSinceMs,
+        reason === 'masterless' ? nowMs - MASTERLESS_MS : nowMs
+      )
+    const next = this.#next(pull)
+    if (next !== undefined) this.#sendRequest(pull, next)
+    else if (pull.wasForgotten && !pull.isAnySilent) this.#finish(pull, { kind: 'gone' })
+    else {
+      // One round does not show that the changes are gone: a node may have applied them after it was queried.
+      pull.dueMs = nowMs + (pull.wasForgotten ? DOUBTFUL_RETRY_MS : RETRY_MS)
+      pull.wasForgotten = pull.isForgotten
+      pull.isAnySilent = false
+      pull.unavailableSinceMs = Math.min(pull.unavailableSinceMs, nowMs)
+      pull.queried = []
+      this.#checkAtMs = Math.min(this.#checkAtMs, pull.dueMs)
+    }
+  }
+
+  /** The next node to query in this round, or undefined if the round is over. */
+  #next({ wanted, queried, isForgotten }: HistoryPull): PeerId | undefined {
+    const { cluster, transport } = this.#node
+    if (!queried.includes(this.#self)) return this.#self
+    const replicas =
+      cluster.map === undefined ? [] : this.#locations.peersOf(partitionAt(cluster.map, wanted.bucket).id)
+    const left = replicas.filter((peer) => !queried.includes(peer))
+    const replica = left.find((peer) => transport.isConnected(peer)) ?? left[0]
+    if (replica !== undefined || !isForgotten || queried.length > replicas.length + FORMER_REPLICAS_MAX) return replica
+    return cluster.acceptedPeers.find((peer) => !queried.includes(peer))
+  }
+
+  #finish(pull: HistoryPull, result: PullResult): void {
+    this.cancel(pull)
+    pull.done(result)
+  }
+
+  /** To be called in every turn, before the other methods. */
+  tick(nowMs: number): void {
+    this.#nowMs = nowMs
+    if (nowMs < this.#checkAtMs) return
+    this.#checkAtMs = this.#all.size === 0 ? Infinity : nowMs + CHECK_EVERY_MS
+    for (const pull of [...this.#all]) if (this.#all.has(pull)) this.#check(pull, nowMs)
+  }
+
+  #check(pull: HistoryPull, nowMs: number): void {
+    const { transport } = this.#node
+    if (pull.unavailableSinceMs !== Infinity) this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + RETRY_MS)
+    if (nowMs < pull.dueMs) return
+    if (pull.id === 0 || pull.peer === undefined) {
+      if (nowMs < pull.unavailableSinceMs + PULL_TIMEOUT_MS) this.#sendRequest(pull, this.#self)
+      else if (pull.isForgotten) this.#finish(pull, { kind: 'gone' })
+      else this.#fail(pull)
+      return
+    }
+    const arrivedBytes = transport.arrivedValueBytes(pull.peer)
+    if (arrivedBytes > pull.arrivedBytes && nowMs < pull.sentMs + LARGE_RESPONSE_MS_MAX) {
+      pull.arrivedBytes = arrivedBytes
+      pull.dueMs = nowMs + RESPONSE_MS_MAX
+    } else this.#skipPeer(pull, 'silent')
+  }
+
+  #fail(pull: HistoryPull): void {
+    const {
+      cluster: { map }
+    } = this.#node
+    const partition = map && partitionAt(map, pull.wanted.bucket)
+    const absent = partition === undefined ? [] : this.#locations.absentNamesOf(partition.id)
+    const reason = `no replica with a master was found for ${PULL_TIMEOUT_MS / 1000} s${absent.length === 0 ? '' : `, and ${absent.join(', ')} cannot be reached`}`
+    this.#finish(pull, { kind: 'failed', detail: { code: 'no_quorum', partition: partition?.position ?? 0, reason } })
+  }
+}

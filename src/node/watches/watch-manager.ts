@@ -1,0 +1,300 @@
+import { assert, MIB } from '../../base/index.js'
+import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import type { ChangeSpan } from '../../../protocols/kv/index.js'
+import type { NodeTuning, StoreApi, WatchReader, WatchRequest } from '../../ports/index.js'
+import { CatchUpScheduler } from './catch-up-scheduler.js'
+import { deliver } from './delivery.js'
+import { HeadRevisionReader } from './head-revision-reader.js'
+import type { HeadResponse } from './head-revision-reader.js'
+import { LiveFeed } from './live-feed.js'
+import type { LiveFeedOwner } from './live-feed.js'
+import { decodePosition, encodePosition, Position } from './position.js'
+import type { BucketScope, Timeline } from './position.js'
+import { CurrentStateReader } from './current-state-reader.js'
+import type { HistoryClient } from './history-client.js'
+import { SharedEvent } from './reader-queue.js'
+import type { Target } from './targets.js'
+import { Watch } from './watch.js'
+import type { WatchOwner } from './watch.js'
+import { WatchList } from './watch-list.js'
+import type { WatchGroup } from './watch-list.js'
+
+/**
+ * Marks are sent after this many ms, at the next check. Together that is less than the ten seconds that clients are
+ * guaranteed.
+ */
+const MARK_EVERY_MS = 8000
+const CHECK_EVERY_MS = 1000
+/**
+ * A live watch is ended as too slow if more than this many bytes wait behind its reader's next event when further
+ * changes arrive.
+ */
+const QUEUE_BYTES_MAX = 4 * MIB
+
+export interface WatchManagerParts {
+  readonly pulls: HistoryClient
+  readonly store: Pick<StoreApi, 'scan' | 'transact'>
+  /** Reads the head of a bucket's partition, and calls back within a later turn. */
+  readHead(bucket: Bucket, done: (response: HeadResponse) => void): void
+  /** These buckets are being watched, so their history has to be kept. */
+  markWatched(range: BucketRange): void
+  /** Calls back within a turn. */
+  soon(work: () => void): void
+}
+
+/** The watches of this node's clients, from their start to their end. `DESIGN.md` has their stages. */
+export class WatchManager implements LiveFeedOwner, WatchOwner {
+  readonly #parts: WatchManagerParts
+  readonly #queuesBytesMax: number
+  readonly #list: WatchList
+  readonly #heads: HeadRevisionReader
+  readonly #feed: LiveFeed
+  readonly #catchUps: CatchUpScheduler
+  #timeline: Timeline | undefined
+  #checkAtMs = Infinity
+
+  constructor(
+    parts: WatchManagerParts,
+    { watchQueuesBytesMax, watchesBytesMax }: Pick<NodeTuning, 'watchQueuesBytesMax' | 'watchesBytesMax'>
+  ) {
+    this.#parts = parts
+    this.#queuesBytesMax = watchQueuesBytesMax
+    this.#list = new WatchList(watchesBytesMax)
+    this.#heads = new HeadRevisionReader((bucket, done) => {
+      parts.readHead(bucket, done)
+    })
+    this.#feed = new LiveFeed(parts.pulls, this)
+    this.#catchUps = new CatchUpScheduler(
+      {
+        feed: this.#feed,
+        pulls: parts.pulls,
+        heads: this.#heads,
+        owner: this,
+        soon: (work) => {
+          parts.soon(work)
+        }
+      },
+      watchQueuesBytesMax
+    )
+  }
+
+  get count(): number {
+    return this.#list.size
+  }
+
+  /** The keys and prefixes of the live watches. */
+  targets(): Iterable<Omit<Target, 'bucket'>> {
+    return this.#feed.index.targets()
+  }
+
+  get nextDeadlineMs(): number {
+    return this.#checkAtMs
+  }
+
+  get timeline(): Timeline {
+    assert(this.#timeline !== undefined, 'watches are rejected until the node has a map')
+    return this.#timeline
+  }
+
+  /**
+   * To be called before the first watch, and after each recovery. That may have lost changes which were delivered, so
+   * all watches are reset.
+   */
+  follow(timeline: Timeline): void {
+    this.#timeline = timeline
+    this.#feed.restart()
+    for (const watch of this.#list.all()) this.reset(watch)
+  }
+
+  /** @param skipsState see `Watch.skipsState` */
+  start(request: WatchRequest, reader: WatchReader, nowMs: number, skipsState = false): void {
+    const watch = this.#list.add(request, reader, nowMs + MARK_EVERY_MS)
+    if (!(watch instanceof Watch)) {
+      reader.event({ kind: 'ended', detail: watch, position: undefined })
+      return
+    }
+    watch.skipsState = skipsState
+    this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + CHECK_EVERY_MS)
+    const { since } = request
+    const from =
+      since === undefined || since === 'start' ? undefined : decodePosition(since, watch.scope, this.timeline)
+    if (typeof from === 'object' && 'code' in from) {
+      this.end(watch, from)
+      return
+    }
+    watch.queue.position = since
+    if (since === 'start' || from === 'void') this.reset(watch)
+    else
+      this.#withHead(watch, (head) => {
+        this.#begin(watch, head, since)
+      })
+  }
+
+  /** Calls back once the current revisions of the watch's buckets are known, and the live feed follows them. */
+  #withHead(watch: Watch, next: (head: Position) => void): void {
+    const startCount = ++watch.startCount
+    this.#heads.request(watch.scope, (head) => {
+      if (watch.startCount !== startCount) return
+      if (head instanceof Position) {
+        this.#feed.follow(watch.scope, head)
+        next(head)
+      } else this.end(watch, head)
+    })
+  }
+
+  /**
+   * `since` is decoded again here, since a position takes far more memory than its text, and thousands of watches may
+   * wait for a head.
+   */
+  #begin(watch: Watch, head: Position, since: string | undefined): void {
+    const { scope } = watch
+    const from = since === undefined ? this.#beginning(scope, head) : decodePosition(since, scope, this.timeline)
+    if (!(from instanceof Position) || (since !== undefined && head.isBehind(from))) {
+      this.#beginWithState(watch, head) // the position was never reached: the cluster was restored from a backup
+      return
+    }
+    watch.send({ kind: 'mark', position: encodePosition(from, scope, this.timeline) })
+    this.#catchUps.add(watch, from)
+  }
+
+  /**
+   * Where a watch without `since` begins. If the feed has passed the head, beginning there saves catching up. But the
+   * feed may have passed it in only some buckets of a partition, and the watch would then get a change, and miss a
+   * later one of the same log. That cannot be if there is only one bucket, or if a watch of the same buckets is at the
+   * feed's position. Partitions cannot be told from revisions: two may have merged since the read.
+   */
+  #beginning(scope: BucketScope, head: Position): Position {
+    const isEven = scope.buckets.length === 1 || this.#list.oldestWith(scope)?.stage === 'live'
+    return isEven ? new Position(scope, (bucket) => Math.max(head.at(bucket), this.#feed.position.at(bucket))) : head
+  }
+
+  #beginWithState(watch: Watch, head: Position): void {
+    watch.queue.clear()
+    watch.send({ kind: 'reset' })
+    if (watch.skipsState) this.#begin(watch, head, undefined)
+    else this.#catchUps.add(watch, head, new CurrentStateReader(this.#parts.store, watch, head))
+  }
+
+  reset(watch: Watch): void {
+    // The watch's reader may have got later events without a position, and would get these again.
+    if (watch.skipsState) watch.queue.position = 'start'
+    this.#leave(watch, 'starting')
+    this.#withHead(watch, (head) => {
+      this.#beginWithState(watch, head)
+    })
+  }
+
+  end(watch: Watch, detail: KvErrorDetail): void {
+    const { queue } = watch
+    const exact = queue.bytes === 0 ? this.#positionOf(watch) : undefined
+    const position = exact === undefined ? queue.position : encodePosition(exact, watch.scope, this.timeline)
+    this.#remove(watch)
+    queue.reader.event({ kind: 'ended', detail, position })
+  }
+
+  endAll(detail: KvErrorDetail): void {
+    for (const watch of this.#list.all()) this.end(watch, detail)
+  }
+
+  cancel(reader: WatchReader): void {
+    const watch = this.#list.get(reader)
+    if (watch !== undefined) this.#remove(watch)
+  }
+
+  resume(reader: WatchReader): void {
+    const watch = this.#list.get(reader)
+    if (watch === undefined) return
+    if (watch.latestOnly) watch.queue.keepLatest()
+    watch.queue.resume()
+    this.#catchUps.onResumed(watch)
+  }
+
+  #remove(watch: Watch): void {
+    this.#leave(watch, 'ended')
+    this.#list.delete(watch)
+  }
+
+  #leave(watch: Watch, stage: 'starting' | 'ended'): void {
+    if (watch.stage === 'live') this.#feed.index.delete(watch)
+    if (watch.stage !== 'starting') this.#feed.unfollow(watch.scope)
+    this.#catchUps.delete(watch)
+    watch.stage = stage
+    watch.startCount++
+  }
+
+  /** Undefined unless the watch can be continued from a position. */
+  #positionOf(watch: Watch): Position | undefined {
+    if (watch.stage === 'live') return this.#feed.position
+    return watch.stage === 'catching-up' ? this.#catchUps.positionOf(watch) : undefined
+  }
+
+  markWatched(range: BucketRange): void {
+    this.#parts.markWatched(range)
+  }
+
+  onSpan(span: ChangeSpan): void {
+    if (this.#list.queued.total > QUEUE_BYTES_MAX) this.#enforceQueueLimits()
+    const { position } = this.#feed
+    const lowest = position.lowest(span.range)
+    if (lowest !== undefined && position.at(lowest) < span.upTo) deliver(span, this.#feed, this.timeline)
+    this.#catchUps.onFeedSpan(span)
+  }
+
+  /**
+   * Keeps the queues of slow readers within their limits. A watch with `latestOnly` leaves the live feed instead, and
+   * catches up later.
+   */
+  #enforceQueueLimits(): void {
+    const { queued } = this.#list
+    const isOver = queued.total > this.#queuesBytesMax
+    const slow = this.#list
+      .withQueues()
+      .filter(({ queue, stage }) => isOver || (stage === 'live' && queue.backlogBytes > QUEUE_BYTES_MAX))
+    for (const watch of slow.toSorted((one, other) => other.queue.bytes - one.queue.bytes)) {
+      if (watch.latestOnly) watch.queue.keepLatest()
+      const isTooLong = watch.stage === 'live' && watch.queue.backlogBytes > QUEUE_BYTES_MAX
+      if (queued.total > this.#queuesBytesMax || (isTooLong && !watch.latestOnly))
+        this.end(watch, { code: 'reader_too_slow' })
+      else if (isTooLong) {
+        this.#feed.index.delete(watch)
+        this.#catchUps.add(watch, this.#feed.position)
+      }
+    }
+  }
+
+  onInterrupted(range: BucketRange, detail: KvErrorDetail | undefined): void {
+    for (const watch of this.#list.all()) {
+      if (watch.stage === 'starting' || !watch.scope.overlaps(range)) continue
+      if (detail === undefined) this.reset(watch)
+      else this.end(watch, detail)
+    }
+  }
+
+  /** To be called in every turn, after the other methods. */
+  step(map: ClusterMap, nowMs: number): void {
+    if (this.#list.queued.total > this.#queuesBytesMax) this.#enforceQueueLimits()
+    this.#catchUps.step()
+    this.#feed.plan(map)
+    this.#heads.send(map)
+    if (nowMs < this.#checkAtMs) return
+    this.#checkAtMs = this.#list.size === 0 ? Infinity : nowMs + CHECK_EVERY_MS
+    const { unavailable } = this.#feed
+    for (const group of this.#list.groups()) {
+      if (nowMs < group.markAtMs || unavailable.some((range) => group.scope.overlaps(range))) continue
+      group.markAtMs = nowMs + MARK_EVERY_MS
+      this.#mark(group)
+    }
+  }
+
+  #mark({ scope, watches }: WatchGroup): void {
+    const markAt = (position: Position): SharedEvent =>
+      new SharedEvent({ kind: 'mark', position: encodePosition(position, scope, this.timeline) })
+    let shared: SharedEvent | undefined
+    for (const watch of watches) {
+      const position = this.#positionOf(watch)
+      if (position !== undefined)
+        watch.queue.push(watch.stage === 'live' ? (shared ??= markAt(position)) : markAt(position))
+    }
+  }
+}

@@ -1,0 +1,211 @@
+import { relayedOf } from '../ports/index.js'
+import type { ClusterState } from '../ports/index.js'
+import { damageFindings } from './damage-findings.js'
+import { withoutFreshDoubts } from './election-tracker.js'
+import type { Facts } from './facts.js'
+import { agreementFindings, conditionFindings, otherClusterFindings, presenceFindings } from './member-findings.js'
+import { ReplicaMoveSummary } from './replica-move-summary.js'
+import type { Finding, Health, Overview, OverviewMember, OverviewPartition } from './overview.js'
+import { availabilityFindings, safetyFindings } from './partition-findings.js'
+import { relayFindings, spareRelays, withoutSeparatedMasters } from './separations.js'
+import { QuorumCalculator, healthOf } from './quorum-calculator.js'
+import { formatQuantity, toSentence } from './words.js'
+import { ZoneToleranceEvaluator } from './zone-tolerance-evaluator.js'
+
+/** The summary repeats at most this many findings. */
+const SUMMARY_FINDINGS_MAX = 2
+
+/** Builds the overview of the cluster, and evaluates its health. */
+export function buildOverview(gathered: Facts): Overview {
+  const facts = withoutSeparatedMasters(gathered)
+  const { status } = facts
+  const state = facts.state && withoutFreshDoubts(facts.state, facts.overdue)
+  const own = { node: status.name, version: status.version, clusterName: status.clusterName }
+  if (state === undefined) {
+    return {
+      ...own,
+      epoch: 0,
+      failureTolerance: undefined,
+      health: evaluateHealth([...ownFindings(facts)], ''),
+      members: [],
+      partitions: [],
+      plan: undefined
+    }
+  }
+  const votes = new QuorumCalculator(state, facts.surveyed)
+  const partitions = state.partitions.map((group, partition): OverviewPartition => {
+    const master = votes.masterOf(group)
+    const isSlave = (name: string): boolean => name !== master
+    return {
+      partition,
+      id: group.id,
+      buckets: group.buckets,
+      master,
+      slaves: group.holders.filter(isSlave),
+      arriving: group.arriving.filter(isSlave),
+      term: group.term
+    }
+  })
+  const failureTolerance = toleranceOf(facts, state, votes)
+  const zones = new ZoneToleranceEvaluator(facts, state, votes)
+  const moves = new ReplicaMoveSummary(facts, state)
+  const findings = [
+    ...otherClusterFindings(facts, state),
+    ...availabilityFindings(facts, state, votes),
+    ...ownFindings(facts),
+    ...damageFindings(facts, state),
+    ...presenceFindings(state, votes),
+    ...conditionFindings(facts, state),
+    ...safetyFindings(state, votes, moves),
+    ...moves.findings(),
+    ...relayFindings(state),
+    ...zones.findings(),
+    ...planFindings(facts, state),
+    ...agreementFindings(facts, state)
+  ]
+  const health = evaluateHealth(findings, healthySummary(state, failureTolerance, zones))
+  return {
+    ...own,
+    epoch: state.epoch,
+    failureTolerance,
+    ...(zones.reports.length === 0 ? {} : { zones: zones.reports }),
+    ...(state.preferredZone === undefined ? {} : { preferredZone: state.preferredZone }),
+    health: { ...health, summary: health.summary + moves.summary },
+    members: membersOf(facts, state, partitions, moves),
+    ...(state.withoutReplicas && { withoutReplicas: state.withoutReplicas }),
+    partitions,
+    plan: state.plan
+  }
+}
+
+/** `/status` says 0 until a new partition's master has reported, which would make the number flicker during splits. */
+function toleranceOf({ status }: Facts, state: ClusterState, votes: QuorumCalculator): number | undefined {
+  const lowest = Math.max(
+    0,
+    Math.min(
+      spareRelays(state),
+      votes.spare(state.system),
+      ...state.partitions.map((partition) => votes.tolerance(partition))
+    )
+  )
+  return state.hearsMasters || lowest === 0
+    ? lowest
+    : status.failureTolerance && Math.min(lowest, status.failureTolerance)
+}
+
+function membersOf(
+  { surveyed }: Facts,
+  { members, relayed }: ClusterState,
+  partitions: readonly OverviewPartition[],
+  moves: ReplicaMoveSummary
+): OverviewMember[] {
+  const masters = new Map<string | undefined, number>()
+  const slaves = new Map<string | undefined, number>()
+  for (const partition of partitions) {
+    masters.set(partition.master, (masters.get(partition.master) ?? 0) + 1)
+    for (const name of partition.slaves) slaves.set(name, (slaves.get(name) ?? 0) + 1)
+  }
+  const scrubs = new Map(surveyed.map(({ name, scrub }) => [name, scrub]))
+  return members.map((member) => {
+    const { name, http, self, leaving, revoked, zone } = member
+    const scrub = scrubs.get(name)
+    const replicaTransfer = moves.replicaTransfer.get(name)
+    return {
+      name,
+      health: healthOf(member),
+      http,
+      self,
+      leaving,
+      revoked,
+      relayed: relayedOf(relayed, name),
+      ...(zone === undefined ? {} : { zone }),
+      ...(replicaTransfer === undefined ? {} : { replicaTransfer }),
+      ...(scrub === undefined ? {} : { scrub }),
+      replicas: (masters.get(name) ?? 0) + (slaves.get(name) ?? 0),
+      masters: masters.get(name) ?? 0
+    }
+  })
+}
+
+/** Findings about the node that serves the request. */
+function* ownFindings({ status, state, certificate }: Facts): Iterable<Finding> {
+  // A new node serves requests while it waits for its replicas, but tells load balancers and rolling restarts to wait.
+  const isNew = state !== undefined && status.reasons.every((reason) => reason.startsWith('redundancy:'))
+  const isCopying = isNew && status.reasons.every((reason) => reason.startsWith('redundancy: this node is new'))
+  if (state === undefined || !(status.ready || isCopying)) {
+    yield {
+      code: 'not_ready',
+      severity: isNew ? 'warning' : 'critical',
+      what: `${status.name} is not ready: ${status.reasons.map((reason) => reason.replace(/^\w+: /, '')).join('; ') || 'it belongs to no cluster yet'}.`,
+      next: 'Until that is resolved, its /readyz tells load balancers to use other nodes.'
+    }
+  }
+  if (certificate?.warning !== undefined) {
+    yield {
+      code: 'certificate',
+      severity: 'warning',
+      what: `The TLS certificate of ${status.name} needs attention.`,
+      next: toSentence(certificate.warning)
+    }
+  }
+  if (certificate?.reloadError !== undefined) {
+    yield {
+      code: 'certificate_reload',
+      severity: 'warning',
+      what: `${status.name} cannot use its changed TLS files, and keeps the old ones.`,
+      next: toSentence(certificate.reloadError)
+    }
+  }
+}
+
+function* planFindings({ planWaitsFor }: Facts, { plan }: ClusterState): Iterable<Finding> {
+  if (plan === undefined || planWaitsFor === '' || !isPlanActive(plan)) return
+  yield {
+    code: 'plan_stalled',
+    severity: 'warning',
+    what: `The change from ${plan.from} to ${formatQuantity(plan.to, 'partition')} is held up: ${planWaitsFor}.`,
+    next:
+      plan.state === 'running'
+        ? 'It continues when that is resolved, and is reverted if that takes too long (by default ten minutes).'
+        : 'It is being reverted, which continues when that is resolved.'
+  }
+}
+
+export const isPlanActive = (plan: ClusterState['plan']): boolean =>
+  plan?.state === 'running' || plan?.state === 'cancelling'
+
+function healthySummary(
+  { members, partitions, plan }: ClusterState,
+  tolerance: number | undefined,
+  zones: ZoneToleranceEvaluator
+): string {
+  const safety =
+    tolerance === undefined || members.length === 1
+      ? ''
+      : tolerance === 0
+        ? '; too few replicas for a node to fail'
+        : `; any ${formatQuantity(tolerance, 'node')} may fail`
+  const change =
+    plan !== undefined && isPlanActive(plan)
+      ? ` Changing to ${formatQuantity(plan.state === 'running' ? plan.to : plan.from, 'partition')}.`
+      : ''
+  return `Healthy: ${formatQuantity(members.length, 'node')}, ${formatQuantity(partitions.length, 'partition')}${safety}${zones.summary}.${change}`
+}
+
+function evaluateHealth(found: readonly Finding[], summaryIfHealthy: string): Health {
+  const findings = [
+    ...found.filter(({ severity }) => severity === 'critical'),
+    ...found.filter(({ severity }) => severity === 'warning')
+  ]
+  const more = findings.length - SUMMARY_FINDINGS_MAX
+  const summary =
+    findings
+      .slice(0, SUMMARY_FINDINGS_MAX)
+      .map(({ what }) => what)
+      .join(' ') + (more > 0 ? ` (${formatQuantity(more, 'more finding')})` : '')
+  return {
+    status: findings[0]?.severity ?? 'ok',
+    summary: findings.length === 0 ? summaryIfHealthy : summary,
+    findings
+  }
+}

@@ -1,0 +1,59 @@
+import type { ClusterState, MasterNews, PartitionState } from '../ports/index.js'
+import { QuorumCalculator } from './quorum-calculator.js'
+
+/** Caches the reports of other members about the masters of partitions that have no replica on this node. */
+export class RemoteMasterCache {
+  #news = new Map<number, MasterNews>()
+
+  /** Keeps the newest claim for each partition of `state`, and forgets all other partitions. */
+  record(news: readonly MasterNews[], state: ClusterState): void {
+    for (const each of news) {
+      const known = this.#news.get(each.id)
+      this.#news.set(each.id, {
+        ...(known !== undefined && known.term > each.term ? known : each),
+        arriving: each.arriving ?? known?.arriving
+      })
+    }
+    this.#news = new Map(
+      state.partitions.flatMap(({ id }) => (this.#news.has(id) ? [[id, this.#news.get(id) as MasterNews]] : []))
+    )
+  }
+
+  /** Returns the state, updated with the cached reports that are newer. */
+  complete(state: ClusterState): ClusterState {
+    if (this.#news.size === 0) return state
+    const running = new Set(state.members.filter((member) => member.running).map(({ name }) => name))
+    const partitions = state.partitions.map((partition): PartitionState => {
+      const news = this.#news.get(partition.id)
+      if (news === undefined || partition.isLocal || news.term <= (partition.term ?? -1)) return partition
+      const arriving = state.hearsMasters
+        ? partition.arriving
+        : (news.arriving ?? []).filter((name) => partition.holders.includes(name))
+      const holders = partition.holders.filter((name) => !arriving.includes(name))
+      return {
+        ...partition,
+        master: running.has(news.master) ? news.master : undefined,
+        term: news.term,
+        holders,
+        arriving
+      }
+    })
+    return { ...state, partitions }
+  }
+}
+
+/**
+ * The running members that may know of masters which this node does not know.
+ * @param state as `RemoteMasterCache.complete` returns it
+ */
+export function selectMembersToQuery(state: ClusterState): string[] {
+  const votes = new QuorumCalculator(state)
+  const unknown = state.partitions.filter(
+    (partition) => !partition.isLocal && partition.master === undefined && votes.spare(partition) >= 0
+  )
+  const wanted = new Set([
+    ...(state.hearsMasters ? [] : state.system.voters),
+    ...unknown.flatMap(({ voters }) => voters)
+  ])
+  return state.members.filter(({ name, running, self }) => running && !self && wanted.has(name)).map(({ name }) => name)
+}

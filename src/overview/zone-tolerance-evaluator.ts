@@ -1,0 +1,134 @@
+import { zonesOfRelays } from '../ports/index.js'
+import type { ClusterState, GroupState, MemberState, ZoneReport } from '../ports/index.js'
+import type { Facts } from './facts.js'
+import type { Finding } from './overview.js'
+import { isWorking, type QuorumCalculator } from './quorum-calculator.js'
+import { pluralize, formatList, partitionsText } from './words.js'
+
+/** With fewer zones, one of them has at least half of the votes of each group. */
+const SAFE_ZONE_COUNT = 3
+const GUIDE = '(docs/how-to/zones.md)'
+
+/** Evaluates which zones may fail, from the voters that each group has now. */
+export class ZoneToleranceEvaluator {
+  /** The zones, sorted by name. Empty if no member has a zone. */
+  readonly reports: readonly ZoneReport[]
+  readonly #state: ClusterState
+  /** For each zone, the positions of the working partitions that would stop without it. */
+  readonly #stopped = new Map<string, number[]>()
+  /** The zones without which the cluster map would lose its quorum. */
+  readonly #neededByMap: readonly string[]
+  readonly #neededAsRelays: readonly string[]
+  /** Whether some group does not work even now, which other findings report. */
+  readonly #isBroken: boolean
+
+  constructor({ status }: Facts, state: ClusterState, votes: QuorumCalculator) {
+    const zoneOf = new Map(
+      state.members.flatMap(({ name, zone }) => (zone === undefined ? [] : [[name, zone] as const]))
+    )
+    let isBroken = false
+    const neededBy = (group: GroupState, full: readonly string[]): string[] => {
+      const counted = { ...group, unavailable: [...group.unavailable, ...full] }
+      const [spare, missing] = [votes.spare(counted), votes.missing(counted)]
+      const zones = group.voters.flatMap((name) => (missing.includes(name) ? [] : (zoneOf.get(name) ?? [])))
+      isBroken ||= spare < 0
+      return spare < 0
+        ? []
+        : [...new Set(zones)].filter((zone) => zones.filter((other) => other === zone).length > spare)
+    }
+    for (const zone of [...zoneOf.values()].sort()) this.#stopped.set(zone, [])
+    if (zoneOf.size > 0)
+      state.partitions.forEach((partition, position) => {
+        for (const zone of neededBy(partition, votes.weak(partition))) this.#stopped.get(zone)?.push(position)
+      })
+    this.#state = state
+    this.#neededByMap = neededBy(state.system, [])
+    this.#neededAsRelays = zonesOfRelays(state.relayed, (name) => zoneOf.get(name))
+    this.#isBroken = isBroken
+    const needed = [...this.#neededByMap, ...this.#neededAsRelays]
+    // A node to which masters do not report knows only the desired voters, so the coordinator takes precedence.
+    const reported = new Map(status.zones?.map(({ name, mayFail }) => [name, mayFail]))
+    this.reports = [...this.#stopped].map(([name, stopped]) => ({
+      name,
+      mayFail:
+        isBroken || stopped.length > 0 || needed.includes(name) ? false : state.hearsMasters || reported.get(name)
+    }))
+  }
+
+  /** For the summary of a cluster without findings, such as `; any one of 3 zones may fail`. */
+  get summary(): string {
+    const { reports } = this
+    const { preferredZone, isPlacedByFile } = this.#state
+    if (reports.length === 1) return `; all in zone ${reports[0]?.name}`
+    const safety =
+      reports.length > 0 && reports.every(({ mayFail }) => mayFail === true)
+        ? `; any one of ${reports.length} zones may fail`
+        : ''
+    return `${safety}${preferredZone === undefined || isPlacedByFile ? '' : `; masters prefer zone ${preferredZone}`}`
+  }
+
+  *findings(): Iterable<Finding> {
+    const staying = this.#state.members.filter(({ hasJoined, leaving }) => hasJoined && !leaving)
+    const needed = this.reports.filter(({ mayFail }) => mayFail === false).map(({ name }) => name)
+    if (needed.length > 0 && this.reports.length > 1 && !this.#isBroken)
+      yield { code: 'zone_needed', severity: 'warning', what: this.#lossText(needed), next: this.#remedy() }
+    const without = staying.filter(({ zone }) => zone === undefined).map(({ name }) => name)
+    if (without.length > 0 && without.length < staying.length) {
+      yield {
+        code: 'zone_missing',
+        severity: 'warning',
+        what: `${formatList(without)} ${pluralize(without, 'has', 'have')} no zone, unlike the other members.`,
+        next: `A member without a zone counts as the only one in its zone, which may be wrong. Restart it with --zone ${GUIDE}.`
+      }
+    }
+    yield* preferenceFindings(staying, this.#state.preferredZone)
+  }
+
+  #lossText(needed: readonly string[]): string {
+    const positions = [...new Set(needed.flatMap((zone) => this.#stopped.get(zone) ?? []))].sort((a, b) => a - b)
+    const stopped = [
+      ...(positions.length === 0 ? [] : [partitionsText(positions, this.#state.partitions.length)]),
+      ...(this.#neededByMap.length === 0 ? [] : ['changes of the cluster map']),
+      ...(this.#neededAsRelays.length === 0 ? [] : ['relayed connections'])
+    ]
+    const subject = needed.length === 1 ? 'zone' : 'one of the zones'
+    return `The loss of ${subject} ${formatList(needed)} can stop ${stopped.join(', and ') || 'some partitions'}.`
+  }
+
+  #remedy(): string {
+    const { members, partitions, isPlacedByFile } = this.#state
+    if (!members.every((member) => isWorking(member) || !isVoter(this.#state, member)))
+      return 'That lasts until the missing members are back, or their replicas are replaced.'
+    if (new Set(members.filter(isWorking).flatMap(({ zone }) => zone ?? [])).size < SAFE_ZONE_COUNT)
+      return `Only with nodes in ${SAFE_ZONE_COUNT} zones may any zone fail ${GUIDE}.`
+    if (this.#neededAsRelays.length > 0) return 'Members that cannot connect directly need relays in two zones.'
+    if (isPlacedByFile) return `Change cluster.master_slaves, so that no zone has half of a group ${GUIDE}.`
+    return partitions.some(({ arriving }) => arriving.length > 0)
+      ? 'Replicas are being moved.'
+      : `If this lasts, there are fewer than 3 replicas, or the other zones have too few nodes that can take replicas ${GUIDE}.`
+  }
+}
+
+const isVoter = ({ system, partitions }: ClusterState, { name }: MemberState): boolean =>
+  system.voters.includes(name) || partitions.some(({ voters }) => voters.includes(name))
+
+function* preferenceFindings(members: readonly MemberState[], preferred: string | undefined): Iterable<Finding> {
+  if (preferred === undefined) return
+  const others = members.filter(({ preferredZone = preferred }) => preferredZone !== preferred)
+  if (others.length > 0) {
+    yield {
+      code: 'zone_preferences_differ',
+      severity: 'warning',
+      what: `The cluster prefers zone ${preferred}, but ${formatList(others.map(({ name, preferredZone }) => `${name} prefers ${preferredZone}`))}.`,
+      next: 'The zone that most members name counts, and in a tie the first by name. Restart the others with the same --prefer-zone, or without one.'
+    }
+  }
+  if (!members.some(({ zone }) => zone === preferred)) {
+    yield {
+      code: 'preferred_zone_empty',
+      severity: 'warning',
+      what: `No member is in the preferred zone ${preferred}.`,
+      next: 'Masters are spread over all members. Compare --prefer-zone with the zones in "gokeydb members".'
+    }
+  }
+}

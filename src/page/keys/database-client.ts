@@ -1,0 +1,174 @@
+/**
+ * The requests of the keys view. Keys go in a query or in JSON, never in a path, from which browsers remove `.` and
+ * `..`.
+ */
+import { readEvents, requestJson } from '../api/index.js'
+import { type Bytes, fromJson, fromText, percentEncode } from './bytes.js'
+import type { CollectionType, Command, Reply } from './collections.js'
+import type { Change, Scan } from './key-tree.js'
+import type { Watch } from './live-changes.js'
+import type { Scope } from './permissions.js'
+
+export interface Stored {
+  /** Empty for a collection. */
+  readonly value: Bytes
+  /** Only for a collection. */
+  readonly type: CollectionType | undefined
+  readonly revision: number
+  /** Unix time in ms, by the cluster's clock. */
+  readonly expiresAt: number | undefined
+}
+
+interface KeyJson {
+  readonly key: string
+  readonly keyEncoding?: string
+  readonly type?: CollectionType
+  readonly revision: number
+  readonly expiresAt?: number
+}
+
+interface Page {
+  readonly keys: readonly KeyJson[]
+  readonly cursor?: string
+}
+
+type Result =
+  | { readonly missing: true }
+  | (Omit<KeyJson, 'key'> & { readonly value?: string; readonly encoding?: string })
+
+type ReplyJson = null | number | string | ReplyJson[] | { readonly base64: string } | { readonly error: string }
+
+const PAGE_KEY_COUNT_MAX = 10_000
+/** The longest deadline that a node accepts. */
+const TIMEOUT_MS_MAX = 60_000
+
+const listed = ({ key, keyEncoding, type, revision, expiresAt }: KeyJson): Omit<Change, 'kind'> => ({
+  key: fromJson(key, keyEncoding),
+  type,
+  revision,
+  expiresAt
+})
+const named = (key: Bytes): object => ({ key: btoa(key), keyEncoding: 'base64' })
+const checkOf = (key: Bytes, revision: number | 'any'): object => ({
+  ...named(key),
+  ...(revision === 'any' ? { present: true } : { revision })
+})
+
+/** @throws the first error in the reply */
+function decodeReply(json: ReplyJson): Reply {
+  if (json === null || typeof json === 'number') return json
+  if (typeof json === 'string') return fromText(json)
+  if (Array.isArray(json)) return json.map(decodeReply)
+  if ('error' in json) throw new Error(json.error.replace(/^(?:ERR|LIMIT) /, ''))
+  return fromJson(json.base64, 'base64')
+}
+
+/**
+ * The HTTP client for one database. Every method throws an `ApiError`. A change that is given a revision throws
+ * `condition_failed` if the key has another; 0 stands for a missing key.
+ */
+export class DatabaseClient {
+  readonly number: number
+
+  constructor(number: number) {
+    this.number = number
+  }
+
+  readonly scan: Scan = async ({ prefix, from, limit }, signal) => {
+    const path = `/v1/kv?db=${this.number}&values=false&limit=${limit}&prefix=${percentEncode(prefix)}&from=${percentEncode(from)}`
+    let page = await requestJson<Page>(path, { signal })
+    // A page that runs out of time, as among very many expired keys, can be empty.
+    while (page.keys.length === 0 && page.cursor !== undefined)
+      page = await requestJson<Page>(path, { query: { cursor: page.cursor }, signal })
+    return { keys: page.keys.map(listed), hasMore: page.cursor !== undefined }
+  }
+
+  /** Undefined if the key is missing. A batch says so with 200, whereas browsers log a 404 as an error. */
+  async read(key: Bytes): Promise<Stored | undefined> {
+    const {
+      results: [result]
+    } = await requestJson<{ results: [Result] }>('/v1/batch', {
+      method: 'POST',
+      isRead: true,
+      json: { db: this.number, operations: [{ op: 'get', ...named(key) }] }
+    })
+    if ('missing' in result) return undefined
+    const { value = '', encoding, type, revision, expiresAt } = result
+    return { value: fromJson(value, encoding), type, revision, expiresAt }
+  }
+
+  /** Executes Redis commands atomically. For writes, `changed` names the key and its expected revision. */
+  async run(commands: readonly Command[], changed?: { key: Bytes; revision: number | 'any' }): Promise<Reply[]> {
+    const { replies } = await requestJson<{ replies: ReplyJson[] }>('/v1/commands', {
+      method: 'POST',
+      isRead: changed === undefined,
+      json: {
+        db: this.number,
+        checks: changed && [checkOf(changed.key, changed.revision)],
+        commands: commands.map(([name, ...args]) => [name, ...args.map((arg) => ({ base64: btoa(String(arg)) }))])
+      }
+    })
+    return replies.map(decodeReply)
+  }
+
+  /** Without `ttlSeconds`, the key keeps its expiry. */
+  set(key: Bytes, revision: number, value: Bytes, ttlSeconds: number | undefined): Promise<void> {
+    return this.#change(key, revision, { op: 'set', value: btoa(value), encoding: 'base64', ttl: ttlSeconds ?? 'keep' })
+  }
+
+  /** Without `ttlSeconds`, the key no longer expires. */
+  setExpiry(key: Bytes, revision: number | 'any', ttlSeconds: number | undefined): Promise<void> {
+    return this.#change(key, revision, ttlSeconds === undefined ? { op: 'persist' } : { op: 'expire', ttl: ttlSeconds })
+  }
+
+  delete(key: Bytes, revision: number | 'any'): Promise<void> {
+    return this.#change(key, revision, { op: 'delete' })
+  }
+
+  /** Counts by listing, and reports after each page. */
+  async count(
+    prefix: Bytes,
+    onCount: (count: number, isComplete: boolean) => void,
+    signal: AbortSignal
+  ): Promise<void> {
+    const path = `/v1/kv?db=${this.number}&values=false&order=any&limit=${PAGE_KEY_COUNT_MAX}&prefix=${percentEncode(prefix)}`
+    let count = 0
+    let cursor: string | undefined
+    do {
+      const page = await requestJson<Page>(path, { query: { cursor }, signal })
+      cursor = page.cursor
+      onCount((count += page.keys.length), cursor === undefined)
+    } while (cursor !== undefined)
+  }
+
+  /** Returns how many keys were deleted. */
+  async deletePrefix(prefix: Bytes): Promise<number> {
+    const path = `/v1/kv?db=${this.number}&timeout=${TIMEOUT_MS_MAX}&prefix=${percentEncode(prefix)}`
+    return (await requestJson<{ deleted: number }>(path, { method: 'DELETE', waitMs: TIMEOUT_MS_MAX })).deleted
+  }
+
+  watch(scopes: readonly Scope[]): Watch {
+    const path = `/v1/watch?db=${this.number}&latest=1${scopes.map(({ kind, bytes }) => `&${kind}=${percentEncode(bytes)}`).join('')}`
+    return (onChanges, signal) =>
+      readEvents(path, { signal }, (events) => {
+        for (const { event = 'message', data } of events) {
+          if (event === 'mark') onChanges([], 0)
+          // After a reset the node would send all keys with their values. A new watch does without them.
+          if (event === 'reset') throw new Error('the watch has lost its position')
+          if (event !== 'message') continue
+          const { changes } = JSON.parse(data) as { changes: Array<KeyJson & Pick<Change, 'kind'>> }
+          onChanges(
+            changes.map((change) => ({ ...listed(change), kind: change.kind })),
+            data.length
+          )
+        }
+      })
+  }
+
+  async #change(key: Bytes, revision: number | 'any', operation: object): Promise<void> {
+    await requestJson('/v1/batch', {
+      method: 'POST',
+      json: { db: this.number, checks: [checkOf(key, revision)], operations: [{ ...named(key), ...operation }] }
+    })
+  }
+}

@@ -1,0 +1,241 @@
+import { outcomeByCode } from '../../base/index.js'
+import type { KvErrorCode, KvErrorDetail, Logger, Signatures } from '../../base/index.js'
+import type { NodeApi } from '../../ports/index.js'
+import { certificateError, certifiedName } from '../../net/sockets/index.js'
+import type { MapToken } from '../../../protocols/cluster/index.js'
+import type { Caller } from './caller.js'
+import { ClientLimiter } from './limits.js'
+import { ADMIN_PERMISSIONS, Principal } from './principal.js'
+import { RateLimitedLogger } from './rate-limited-logger.js'
+import { hashSecret, isOwnSecret, parseProof, redactSecrets } from './secrets.js'
+import type { Proof } from './secrets.js'
+
+/**
+ * A signed proof of a member's key is valid for this many ms before and after the time at which it was signed. The
+ * signer's clock may differ from the cluster's.
+ */
+const PROOF_MS = 60_000
+/** How often long-lived requests are checked for a revoked or expired token, in ms. */
+const RECHECK_MS = 250
+
+const HOW =
+  'make one on a member\'s machine with "gokeydb token create NAME --write \'*\'" (to monitor: --read none; to back up or administer: --admin), and send it as "Authorization: Bearer TOKEN", with AUTH, or in GOKEYDB_TOKEN'
+const unauthorized = (reason: string): KvErrorDetail => ({ code: 'unauthorized', reason })
+const REMOTE_NEEDS_TOKEN = unauthorized(`clients on other machines or behind a proxy need a token; ${HOW}`)
+const ALL_NEED_TOKEN = unauthorized(
+  `this node requires a token from every client; ${HOW}; in place of a token, the command line takes a member's data directory with --data DIR`
+)
+const UNKNOWN = unauthorized('the token is wrong, or was revoked; "gokeydb token list" shows the valid ones')
+const OTHER_USER = unauthorized('the user name must be the name of the token, or "default"')
+const UNKNOWN_CERTIFICATE = unauthorized(
+  'no token has the name (CN) in the client\'s certificate; "gokeydb token create NAME" gives that name its permissions'
+)
+const ENDED_CERTIFICATE = unauthorized("the client's certificate has expired; connect again with a new one")
+const FALSE_PROOF = unauthorized('the key in that data directory is not that of a member of this cluster')
+const OLD_PROOF = unauthorized(
+  `the proof of a member's key is too old, or the clocks of this machine and the cluster differ by more than ${PROOF_MS / 1000} s`
+)
+const NO_MAP: KvErrorDetail = { code: 'not_ready', reason: 'it belongs to no cluster yet, so it knows no tokens' }
+
+const LOCAL = new Principal('(local)', ADMIN_PERMISSIONS)
+const INSECURE = new Principal('(insecure)', ADMIN_PERMISSIONS)
+const NO_TOKENS: readonly MapToken[] = []
+
+export interface AuthenticatorOptions {
+  /**
+   * Which clients are administrators without a token: `local` ones (the default), `none` (`network.require_token`), or
+   * `all` (`--insecure`).
+   */
+  readonly trusts?: 'local' | 'none' | 'all'
+  /** The cluster's time, as Unix time in ms. Without it, tokens that expire count as expired. */
+  readonly timeMs?: () => number
+  /** Verifies signatures. If unset, no proof of a member's key is accepted. */
+  readonly verify?: Signatures['verify']
+  /** If unset, clients have no quota. */
+  readonly limits?: ClientLimiter
+}
+
+/** The credentials that a request presents. */
+export interface PresentedCredentials {
+  readonly secret?: string | undefined
+  /** The user name. Only the Redis protocol has one. */
+  readonly user?: string | undefined
+  /** Whether a proxy has passed the request on. */
+  readonly isForwarded?: boolean
+}
+
+/** Authenticates clients against the tokens in this node's copy of the cluster map, without contacting other nodes. */
+export class Authenticator {
+  readonly limits: ClientLimiter
+  /** The rate-limited logger for all lines that clients can trigger. */
+  readonly log: RateLimitedLogger
+  readonly #node: Pick<NodeApi, 'accessList'>
+  readonly #options: Required<Omit<AuthenticatorOptions, 'limits'>>
+  #tokens = NO_TOKENS
+  #byHash = new Map<string, Principal>()
+  /** The secrets that were found valid, so that a request costs no hash. At most one for each token. */
+  readonly #bySecret = new Map<string, Principal>()
+  /** The principals of connections with a certificate. Each becomes invalid when its token or certificate does. */
+  readonly #certified = new WeakMap<Caller, Principal>()
+  readonly #longLived = new Set<() => void>()
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(
+    node: Pick<NodeApi, 'accessList'>,
+    log: Logger,
+    {
+      trusts = 'local',
+      timeMs = () => Infinity,
+      verify = () => false,
+      limits = new ClientLimiter()
+    }: AuthenticatorOptions = {}
+  ) {
+    this.limits = limits
+    this.#node = node
+    this.log = new RateLimitedLogger(log)
+    this.#options = { trusts, timeMs, verify }
+  }
+
+  /**
+   * Returns the client's principal, or the reason for rejecting it. A token takes precedence over a certificate. Both
+   * apply even where none is required, so that their restrictions can be tested locally.
+   */
+  identify(caller: Caller, { secret, user, isForwarded = false }: PresentedCredentials): Principal | KvErrorDetail {
+    if (secret !== undefined && isOwnSecret(secret)) return this.#authenticateSecret(secret, user)
+    const name = certifiedName(caller.socket)
+    if (name !== undefined) return this.#authenticateCertificate(caller, name)
+    const { trusts } = this.#options
+    if (trusts === 'local' && caller.isLocal && !isForwarded) return LOCAL
+    if (trusts === 'all') return INSECURE
+    const error = certificateError(caller.socket)
+    if (error !== undefined)
+      return unauthorized(
+        `the client's certificate is not accepted (${error}); present a valid one of an authority in network.tls.ca, or a token`
+      )
+    return secret !== undefined ? UNKNOWN : trusts === 'none' ? ALL_NEED_TOKEN : REMOTE_NEEDS_TOKEN
+  }
+
+  /** Calls `end` once, soon after the principal has become invalid. @returns a function that cancels this */
+  whenInvalidated({ invalidation }: Principal, end: (detail: KvErrorDetail) => void): () => void {
+    if (invalidation === undefined) return () => {}
+    const cancel = (): void => {
+      this.#longLived.delete(check)
+      if (this.#longLived.size > 0) return
+      clearInterval(this.#timer)
+      this.#timer = undefined
+    }
+    const check = (): void => {
+      const detail = invalidation()
+      if (detail === undefined) return
+      cancel()
+      end(detail)
+    }
+    this.#longLived.add(check)
+    this.#timer ??= setInterval(() => {
+      for (const each of this.#longLived) each()
+    }, RECHECK_MS).unref()
+    return cancel
+  }
+
+  /**
+   * Writes an audit line. Actions that an administrator has executed are never suppressed by rate limiting.
+   * @param outcome `done`, or the code of the error
+   */
+  audit(principal: Principal, address: string | undefined, act: string, outcome: string): void {
+    const who = principal.name
+    const mayHaveChanged = principal.isAdmin && outcomeByCode[outcome as KvErrorCode] !== 'unchanged'
+    this.log.write(
+      'info',
+      'audit',
+      { who, clientAddress: address, act: redactSecrets(act), outcome },
+      `${who} ${outcome} ${mayHaveChanged ? act : ''}`
+    )
+  }
+
+  /**
+   * Records that a client was rejected. A client without an address has already disconnected, and may have been local.
+   */
+  recordRejection(address: string | undefined): void {
+    if (address !== undefined)
+      this.log.warn('a client without a valid token was rejected (docs/reference/security.md)', {
+        clientAddress: address
+      })
+  }
+
+  #authenticateSecret(secret: string, user: string | undefined): Principal | KvErrorDetail {
+    if (!this.#refresh()) return NO_MAP
+    const found = this.#bySecret.get(secret) ?? this.#find(secret)
+    if (!(found instanceof Principal)) return found
+    return user !== undefined && user !== 'default' && user !== found.name
+      ? OTHER_USER
+      : (found.invalidation?.() ?? found)
+  }
+
+  #find(secret: string): Principal | KvErrorDetail {
+    const proof = parseProof(secret)
+    if (proof !== undefined) return this.#authenticateProof(proof)
+    const found = this.#byHash.get(hashSecret(secret))
+    if (found !== undefined) this.#bySecret.set(secret, found)
+    return found ?? UNKNOWN
+  }
+
+  #authenticateCertificate(caller: Caller, name: string): Principal | KvErrorDetail {
+    const known = this.#certified.get(caller)
+    if (known !== undefined && known.invalidation?.() === undefined) return known
+    if (!this.#refresh()) return NO_MAP
+    const token = this.#tokens.find((each) => each.name === name)
+    if (token === undefined) return UNKNOWN_CERTIFICATE
+    const found = new Principal(
+      name,
+      token,
+      () =>
+        this.#checkTokenValidity(token) ?? (certifiedName(caller.socket) === undefined ? ENDED_CERTIFICATE : undefined)
+    )
+    this.#certified.set(caller, found)
+    return found.invalidation?.() ?? found
+  }
+
+  #authenticateProof({ peer, signedAtMs, statement, signature }: Proof): Principal | KvErrorDetail {
+    const member = (): { readonly name: string } | undefined => {
+      const list = this.#node.accessList()
+      return list?.admission?.revoked.includes(peer) === true
+        ? undefined
+        : list?.members.find((each) => each.peer === peer)
+    }
+    const isRecent = (): boolean => Math.abs(this.#options.timeMs() - signedAtMs) <= PROOF_MS
+    const name = member()?.name
+    if (!isRecent()) return OLD_PROOF
+    if (name === undefined || !this.#options.verify(peer, statement, signature)) return FALSE_PROOF
+    return new Principal(`(key of ${name})`, ADMIN_PERMISSIONS, () =>
+      member() === undefined ? FALSE_PROOF : isRecent() ? undefined : OLD_PROOF
+    )
+  }
+
+  /**
+   * Reloads the tokens from the cluster map. A token that is still there keeps its principal. @returns false if there
+   * is no map
+   */
+  #refresh(): boolean {
+    const list = this.#node.accessList()
+    const tokens = list?.tokens ?? NO_TOKENS
+    if (tokens !== this.#tokens) {
+      this.#tokens = tokens
+      this.#byHash = new Map(
+        tokens.map((token) => [
+          token.hash,
+          this.#byHash.get(token.hash) ?? new Principal(token.name, token, () => this.#checkTokenValidity(token))
+        ])
+      )
+      this.#bySecret.clear()
+    }
+    return list !== undefined
+  }
+
+  #checkTokenValidity({ name, hash, expiresAtMs }: MapToken): KvErrorDetail | undefined {
+    this.#refresh()
+    if (!this.#byHash.has(hash)) return UNKNOWN
+    return expiresAtMs === undefined || this.#options.timeMs() < expiresAtMs
+      ? undefined
+      : unauthorized(`the token ${name} has expired; revoke it, and make a new one`)
+  }
+}

@@ -1,0 +1,196 @@
+import type { ClientUsage } from '../../access/index.js'
+import type { KvErrorDetail } from '../../../base/index.js'
+import type { ResourceBudget } from '../../../ports/index.js'
+import type { Exchange } from '../exchange.js'
+import { LARGE_RESPONSE_BYTES_MIN } from './large-response.js'
+import type { CommonHeaders } from './reply.js'
+
+/** A stream is full while it holds this many bytes that the kernel has not taken. */
+const FULL_BYTES = 32 * 1024
+
+/**
+ * A part of a response, which many streams can send without copying it. A large one counts once against the server's
+ * limit for responses.
+ */
+export class SharedChunk {
+  /** The bytes of a small chunk as Latin-1, so that many chunks can be concatenated cheaply. */
+  readonly content: string | Buffer
+  #holderCount = 0
+  /** The client that is charged for the chunk while it is held: that of the first holder. */
+  #client: ClientUsage | undefined
+
+  constructor(bytes: Buffer) {
+    this.content = bytes.length < LARGE_RESPONSE_BYTES_MIN ? bytes.toString('latin1') : bytes
+  }
+
+  /** Counts the chunk until each `hold` has had its `release`. @returns false if there is no capacity for it */
+  hold(responses: ResourceBudget, client: ClientUsage): boolean {
+    if (this.#holderCount === 0) {
+      if (!responses.takeOrAll(client, this.content.length)) return false
+      this.#client = client
+    }
+    this.#holderCount++
+    return true
+  }
+
+  release(responses: ResourceBudget): void {
+    if (--this.#holderCount === 0) responses.release(this.#client as ClientUsage, this.content.length)
+  }
+}
+
+export interface StreamOwner {
+  /** The stream was full, and has capacity again. */
+  onDrain(): void
+  /**
+   * The request has failed after its response had begun, for example because the server stops. The owner has to end the
+   * stream.
+   */
+  onFail(detail: KvErrorDetail): void
+}
+
+/**
+ * At most this many streams are flushed in one turn of the event loop. Each takes a system call, so an event for a
+ * thousand watchers would otherwise stall every other client of the node. The streams that wait collect further events
+ * meanwhile, and send them in the same call.
+ */
+const TURN_STREAMS_MAX = 16
+
+/** The streams that have text to send, the one that has waited longest first. */
+const unflushed = new Set<ResponseStream>()
+let isFlushDue = false
+
+function flushSoon(): void {
+  if (!isFlushDue) setImmediate(flushSome)
+  isFlushDue = true
+}
+
+function flushSome(): void {
+  isFlushDue = false
+  let count = 0
+  for (const stream of unflushed) {
+    if (count++ === TURN_STREAMS_MAX) return flushSoon()
+    stream.flush()
+  }
+}
+
+/**
+ * A response whose body is sent chunk by chunk. What is written in one turn of the event loop goes out in one system
+ * call. A client that reads nothing is disconnected by `ConnectionRegistry.closeStalled`.
+ */
+export class ResponseStream {
+  readonly #exchange: Exchange
+  readonly #owner: StreamOwner
+  #text = ''
+  #wasFull = false
+
+  constructor(exchange: Exchange, headers: CommonHeaders, owner: StreamOwner) {
+    this.#exchange = exchange
+    this.#owner = owner
+    exchange.beginStream(headers, (detail) => {
+      owner.onFail(detail)
+    })
+  }
+
+  /** Whether the owner may write more. If not, `onDrain` will be called. */
+  hasCapacity(): boolean {
+    if (this.#text.length >= FULL_BYTES) this.flush()
+    this.#wasFull = this.#exchange.response.writableLength >= FULL_BYTES
+    return !this.#wasFull
+  }
+
+  /** @param latin1 bytes, one in each character */
+  writeText(latin1: string): void {
+    flushSoon()
+    unflushed.add(this)
+    this.#text += latin1
+  }
+
+  /**
+   * Writes keep-alive text. Skipped while earlier bytes wait: they would pile up, and hide that the client reads
+   * nothing.
+   */
+  writeIfIdle(latin1: string): void {
+    if (this.#text === '' && this.#exchange.response.writableLength === 0) this.writeText(latin1)
+  }
+
+  /**
+   * @param before Latin-1 text that precedes the chunk
+   * @returns false, and writes nothing, if the server holds too many bytes of responses
+   */
+  write(chunk: SharedChunk, before = ''): boolean {
+    const { content } = chunk
+    if (typeof content === 'string') {
+      this.writeText(before + content)
+      return true
+    }
+    const {
+      client,
+      shared: { responses },
+      connection: { socket }
+    } = this.#exchange
+    const onClose = this.#exchange.shared.connections.of(socket)?.onClose
+    if (onClose === undefined) return true
+    if (!chunk.hold(responses, client)) return false
+    const release = (): void => {
+      if (onClose.delete(release)) chunk.release(responses)
+    }
+    onClose.add(release)
+    this.#text += before
+    this.flush()
+    this.#send(content, () => {
+      release()
+      this.#onSent()
+    })
+    return true
+  }
+
+  flush(): void {
+    unflushed.delete(this)
+    if (this.#text === '') return
+    const text = this.#text
+    this.#text = ''
+    this.#send(text, this.#onSent)
+  }
+
+  /**
+   * Ends the response. If it is not `complete`, the connection is closed in mid-response, so that even a client that
+   * reads no error notices.
+   */
+  end(how: 'complete' | 'broken'): void {
+    this.flush()
+    const {
+      response,
+      request: { socket },
+      shared
+    } = this.#exchange
+    this.#exchange.abandon(200)
+    // node:http treats a connection as idle once its response has ended, and might close it before the kernel has
+    // everything.
+    response.write('', () => {
+      if (how === 'complete')
+        response.end(() => {
+          if (shared.stopping && this.#exchange.isNewest) socket.destroySoon()
+        })
+      else socket.destroySoon()
+    })
+  }
+
+  #send(content: string | Buffer, onSent: () => void): void {
+    const { response } = this.#exchange
+    if (this.#exchange.settled) return
+    this.#exchange.responseBytes += content.length
+    this.#exchange.client.countBytes(content.length)
+    // Without this, node:http would write at the next tick, and `writableLength` would not yet tell whether the client
+    // keeps up.
+    response.socket?.cork()
+    response.write(content, 'latin1', onSent)
+    response.socket?.uncork()
+  }
+
+  readonly #onSent = (): void => {
+    if (this.#wasFull && !this.#exchange.settled && this.hasCapacity())
+      this.#exchange.run(() => {
+        this.#owner.onDrain()
+      })
+  }
+}

@@ -1,0 +1,96 @@
+import { Semaphore } from '../../../base/index.js'
+import type { OtherProtocol } from '../../../net/sockets/index.js'
+import { keepOpen } from '../connection/connections.js'
+import type { Connection } from '../connection/connections.js'
+import { ThrottledSocketStream } from '../connection/throttled-socket-stream.js'
+import type { HttpShared } from '../shared.js'
+import { FastPathConnection } from './connection.js'
+import type { FastPathContext } from './connection.js'
+import { HeadWriter } from './response-text.js'
+import { HeadReader } from './head.js'
+
+/**
+ * How long a client has to read its pending small responses, as a multiple of the timeout for one large response. Up to
+ * 128 small responses can be pending, with 2 MiB in total, whereas a large response has at most 1 MiB.
+ */
+const SMALL_RESPONSES_TIMEOUT_FACTOR = 2
+/**
+ * `LargeRequestBuffer`s may use this share of the body budget, on top of that budget. They are disabled on a node that queues
+ * bodies.
+ */
+const LARGE_REQUESTS_SHARE = 1 / 8
+
+/**
+ * Serves simple requests for one key, and batches, directly, to save the 20 µs that node:http needs per request. Every
+ * connection starts here. At the first request of another kind, the connection is handed over to node:http, and stays
+ * there.
+ */
+export class FastPathServer implements FastPathContext {
+  readonly shared: HttpShared
+  readonly headReader: HeadReader
+  readonly headWriter: HeadWriter
+  readonly largeRequestBudget: Semaphore
+  readonly other: OtherProtocol | undefined
+  readonly #connections = new Set<FastPathConnection>()
+  readonly #toNodeHttp: (stream: ThrottledSocketStream) => void
+  #checkTimer: NodeJS.Timeout | undefined
+
+  /** @param toNodeHttp gives node:http a new connection */
+  constructor(
+    shared: HttpShared,
+    other: OtherProtocol | undefined,
+    toNodeHttp: (stream: ThrottledSocketStream) => void
+  ) {
+    this.shared = shared
+    this.other = other
+    const largeBytesMax = shared.bodyQueue === undefined ? LARGE_REQUESTS_SHARE * shared.bodies.max : 0
+    this.largeRequestBudget = new Semaphore((held, sizeBytes) => held + sizeBytes <= largeBytesMax)
+    this.#toNodeHttp = toNodeHttp
+    this.headReader = new HeadReader(shared.options.headersBytesMax)
+    this.headWriter = new HeadWriter(shared.options.keepAliveTimeoutMs)
+  }
+
+  /** Starts to read a connection that was just accepted. `unread` is the input that was read from it already. */
+  open(record: Connection, unread: Buffer): void {
+    if (this.#checkTimer === undefined) {
+      this.#checkTimer = setInterval(() => {
+        this.#tick()
+      }, this.shared.options.checkIntervalMs).unref()
+    }
+    const connection = new FastPathConnection(record, this)
+    this.#connections.add(connection)
+    if (unread.length > 0) connection.begin(unread)
+  }
+
+  forget(connection: FastPathConnection): void {
+    this.#connections.delete(connection)
+  }
+
+  handOver(connection: FastPathConnection, unread: Buffer): void {
+    this.forget(connection)
+    const { record } = connection
+    const { socket } = record
+    keepOpen(record)
+    record.isIdle = () =>
+      record.pendingCount === 0 && socket.bytesRead === record.bytesReadAtLastResponse && socket.readableLength === 0
+    const stream = new ThrottledSocketStream(record, unread, this.shared.gate.limits)
+    record.stream = stream
+    this.#toNodeHttp(stream)
+  }
+
+  #tick(): void {
+    const { connections, options } = this.shared
+    // This check must come before `connection.tick`, which schedules idle connections for closing and removes them from
+    // the count at once. Such a connection stays open if a request has just arrived on it. Checking afterwards could
+    // stop the timer while that connection still needs it.
+    if (connections.count === 0) {
+      clearInterval(this.#checkTimer)
+      this.#checkTimer = undefined
+      return
+    }
+    for (const connection of this.#connections) connection.tick()
+    const nowMs = performance.now()
+    connections.closeStalled(nowMs, options.responseTimeoutMs * SMALL_RESPONSES_TIMEOUT_FACTOR)
+    connections.forgetStrayBytes(nowMs, options.headersTimeoutMs + 2 * options.checkIntervalMs)
+  }
+}

@@ -1,0 +1,160 @@
+import { isIP } from 'node:net'
+import { TLSSocket } from 'node:tls'
+import type { KvErrorDetail } from '../../../base/index.js'
+import { wantsHtml } from '../request/media.js'
+import { quote } from '../request/request-error.js'
+import type { ArrivingRequest, Middleware } from './hooks.js'
+
+/** Names of the response headers that an allowed page's script may read. */
+const READABLE_HEADERS = 'ETag, Retry-After, X-Max-Age-Ms, X-Expires-At, Server-Timing'
+/** How long a browser may cache the response to a preflight request (`OPTIONS`), in seconds. */
+const PREFLIGHT_SECONDS = 7200
+
+/**
+ * Decides which web pages may use a node from a browser. Without this check, a page of any site could write to a node
+ * on its visitor's machine, even if the node listens only on localhost. If the site also pointed its own host name at
+ * that machine (DNS rebinding), its page could read all data too.
+ */
+export class CorsGuard implements Middleware {
+  readonly #origins: ReadonlySet<string>
+  /** Host names in lower case that browsers may use for this node, besides `localhost` and IP addresses. */
+  readonly #hosts: ReadonlySet<string>
+
+  /**
+   * @param origins origins of allowed pages, such as `https://shop.example`; `*` allows every page
+   * @param hosts host names of this node; the host names in `origins` are accepted too, because a proxy may serve a
+   * page and the node under one name
+   */
+  constructor(origins: readonly string[], hosts: readonly string[]) {
+    this.#origins = new Set(origins)
+    this.#hosts = new Set(
+      [...hosts, ...origins.filter((origin) => /^https?:/.test(origin)).map((origin) => new URL(origin).hostname)].map(
+        (host) => host.toLowerCase()
+      )
+    )
+  }
+
+  onRequest(request: ArrivingRequest): KvErrorDetail | undefined {
+    if (!isFromBrowser(request)) return undefined
+    const origin = request.header('origin')
+    // `#checkUnlistedOrigin` checks `Host`. A request whose `Origin` is allowed may skip that check, because the browser sets
+    // `Origin` and no page can forge it.
+    if (!this.#isAllowed(origin)) return this.#checkUnlistedOrigin(request, origin)
+    if (origin !== undefined) this.#addCorsHeaders(request, origin)
+    return undefined
+  }
+
+  /**
+   * Adds the headers that let an allowed page's script read the response. For a preflight request, they also list what
+   * the script may send.
+   */
+  #addCorsHeaders(request: ArrivingRequest, origin: string): void {
+    request.addHeaders(
+      'Access-Control-Allow-Origin',
+      origin,
+      'Access-Control-Expose-Headers',
+      READABLE_HEADERS,
+      'Vary',
+      'Origin'
+    )
+    // Scripts need this header for requests with cookies, and `sendBeacon` always sends cookies. Only pages that are
+    // listed by name get the header, not those allowed by `*`. GoKeyDB itself ignores cookies, but a proxy in front of
+    // it may use them to authenticate visitors.
+    if (this.#origins.has(origin)) request.addHeaders('Access-Control-Allow-Credentials', 'true')
+    const method = request.header('access-control-request-method')
+    if (request.method !== 'OPTIONS' || method === undefined) return
+    request.addHeaders(
+      'Access-Control-Allow-Methods',
+      method,
+      'Access-Control-Allow-Headers',
+      request.header('access-control-request-headers') ?? 'Content-Type',
+      'Access-Control-Max-Age',
+      PREFLIGHT_SECONDS
+    )
+    // Browsers request this permission before a page from the public internet may use a server in a private network.
+    if (request.header('access-control-request-private-network') !== undefined)
+      request.addHeaders('Access-Control-Allow-Private-Network', 'true')
+  }
+
+  /**
+   * Checks a request whose `Origin` is missing or not allowed. Returns undefined if other headers show that it is safe
+   * to accept.
+   */
+  #checkUnlistedOrigin(request: ArrivingRequest, origin: string | undefined): KvErrorDetail | undefined {
+    const host = request.header('host') ?? ''
+    if (!this.#isOwnHost(host)) return { code: 'host_unknown', host: quote(host) }
+    if (isLinkToUi(request, origin)) return undefined
+    // Browsers send no `Origin` for links and pictures, so only `Referer` names the page. `Host` is checked above even
+    // if `Referer` is allowed, because an allowed page could link to an attacker's host name that resolves to this
+    // node. The browser would treat the response as part of the attacker's site, and let that site's pages read it.
+    const referer = originOf(request.header('referer'))
+    if (isFromOwnPage(request, host, origin) || (origin === undefined && this.#isAllowed(referer))) return undefined
+    const from = origin ?? referer ?? 'null' // browsers send the text `null` for a page that hides its origin
+    return { code: 'origin_rejected', origin: from === 'null' ? undefined : quote(from) }
+  }
+
+  #isAllowed(origin: string | undefined): boolean {
+    return this.#origins.has('*') || (origin !== undefined && this.#origins.has(origin))
+  }
+
+  /** Whether a `Host` header names this node. */
+  #isOwnHost(host: string): boolean {
+    const name = host
+      .replace(/:\d*$/, '')
+      .replace(/^\[(.*)\]$/, '$1')
+      .replace(/\.$/, '')
+      .toLowerCase()
+    return isIP(name) !== 0 || name === 'localhost' || name.endsWith('.localhost') || this.#hosts.has(name)
+  }
+}
+
+/**
+ * Whether a browser sent the request. `Origin` and `Sec-Fetch-Site` prove it, but browsers do not always send them.
+ * `Sec-Fetch-Site` is sent only to HTTPS addresses and localhost, and some `GET` requests have no `Origin`. However,
+ * browsers always send `Accept-Language`, and no script can remove that header.
+ *
+ * Two clients that are not browsers also send `Accept-Language`, and are recognised by other headers:
+ * - The fetch of Node.js sends `Sec-Fetch-Mode` without `Sec-Fetch-Site`. Browsers send both or neither.
+ * - The fetch of Deno accepts `br` but not `deflate`. Browsers that accept `br` also accept `deflate`.
+ */
+function isFromBrowser(request: ArrivingRequest): boolean {
+  if (request.header('origin') !== undefined || request.header('sec-fetch-site') !== undefined) return true
+  if (request.header('accept-language') === undefined || request.header('sec-fetch-mode') !== undefined) return false
+  const encodings = request.header('accept-encoding') ?? ''
+  return !(/\bbr\b/.test(encodings) && !encodings.includes('deflate'))
+}
+
+/**
+ * Whether a link has led to the node's web UI. That is the same file for everyone, and the linking site can neither
+ * read nor frame it.
+ */
+const isLinkToUi = (request: ArrivingRequest, origin: string | undefined): boolean =>
+  origin === undefined &&
+  request.method === 'GET' &&
+  request.path === '/' &&
+  request.header('sec-fetch-mode') === 'navigate' &&
+  wantsHtml(request)
+
+/** The origin of a URL, or undefined if the URL is missing or invalid. */
+function originOf(url: string | undefined): string | undefined {
+  // `URL.canParse` of Node.js 20 misjudges text that is not ASCII once its caller is optimized.
+  try {
+    return url === undefined ? undefined : new URL(url).origin
+  } catch {
+    return undefined
+  }
+}
+
+/**
+ * Whether the request comes from a page with the same origin as this node, or directly from the user, for example from
+ * the address bar. A request with neither `Sec-Fetch-Site` nor `Origin` also counts as such, because pages of other
+ * sites cannot read its response.
+ */
+function isFromOwnPage(request: ArrivingRequest, host: string, origin: string | undefined): boolean {
+  const site = request.header('sec-fetch-site')
+  if (site !== undefined) return site === 'same-origin' || site === 'none'
+  return (
+    origin === undefined ||
+    origin.toLowerCase() === `${request.caller.socket instanceof TLSSocket ? 'https' : 'http'}://${host.toLowerCase()}`
+  )
+}

@@ -1,0 +1,146 @@
+import { BUCKET_COUNT } from '../../../base/index.js'
+import { bucketOf } from '../../../core/placement/index.js'
+import { fetches, findCrossTagKey } from './action.js'
+import type { Action } from './action.js'
+import { isWrite } from './batch.js'
+import type { Attempt } from './batch.js'
+import { CommandLane } from './lane.js'
+import type { JobHost, LaneHost } from './lane.js'
+import { ReadWindow } from './read-window.js'
+import type { ReplyBudget } from './reply-budget.js'
+import { independentBuckets, SetBurst } from './set-burst.js'
+import { fanOutJobs, WINDOW_KEY_COUNT } from './fan-out.js'
+import type { CompositeJob } from './fan-out.js'
+import { WriteWindow } from './write-window.js'
+import type { WriteBudget } from './write-window.js'
+
+const NO_KEY = new Uint8Array()
+
+const laneId = (database: number, key: Uint8Array = NO_KEY): number =>
+  database === 0 ? bucketOf(key) : BUCKET_COUNT + database
+
+/**
+ * The jobs of one connection, in one lane for each database above 0, and one for each bucket of database 0. Lanes do
+ * not wait for each other.
+ */
+export class LaneScheduler implements LaneHost {
+  readonly jobHost: JobHost
+  readonly #budget: ReplyBudget
+  readonly #lanes = new Map<CommandLane['id'], CommandLane>()
+  readonly #window = new ReadWindow()
+  readonly #writes: WriteWindow
+  /** The lanes whose last batch has woken blocked commands, and whether the connection's last batch has. */
+  readonly #offered = new Set<CommandLane['id']>()
+  #hasJustOffered = false
+  #unstarted: CommandLane[] = []
+  #burst: SetBurst | undefined
+
+  constructor(jobHost: JobHost, budget: ReplyBudget, writes: WriteBudget) {
+    this.#writes = new WriteWindow(writes)
+    this.jobHost = jobHost
+    this.#budget = budget
+  }
+
+  /**
+   * Queues a job, or fails it with an error. New lanes wait for `start`, so that commands that arrive together form one
+   * batch.
+   */
+  add(database: number, job: CompositeJob): void {
+    const action = job.watched === undefined ? (job.actions[0] as Action) : undefined
+    const keys = action?.keys ?? keysOf(job)
+    const first = keys[0] as Uint8Array
+    const stray = database === 0 ? findCrossTagKey(keys) : undefined
+    const fanOut = action?.fanOut
+    const isTooMany = keys.length > WINDOW_KEY_COUNT && (database === 0 || fanOut?.isOnlyForDatabase0 !== true)
+    if (action !== undefined && fanOut !== undefined && (stray !== undefined || isTooMany)) {
+      fanOutJobs(job, action, fanOut, (parts, isFirst) => {
+        for (const part of parts) this.add(database, part)
+        if (!isFirst) this.start()
+      })
+    } else if (stray !== undefined) job.done(this.jobHost.crossSlot(first, stray))
+    else this.#enter(database, laneId(database, first), job)
+  }
+
+  #enter(database: number, id: number, job: CompositeJob): void {
+    const known = this.#lanes.get(id)
+    if (known !== undefined) return known.add(job)
+    const lane = new CommandLane(this, database, id, job)
+    this.#lanes.set(id, lane)
+    this.#unstarted.push(lane)
+  }
+
+  /** Records that a command on this key, run outside the lanes, has woken blocked commands. */
+  recordWakeUp(database: number, key: Uint8Array | undefined): void {
+    this.#offer(laneId(database, key))
+  }
+
+  #offer(id: CommandLane['id']): void {
+    this.#offered.add(id)
+    this.#hasJustOffered = true
+  }
+
+  takesOrder(lane: CommandLane): boolean {
+    this.#hasJustOffered = false
+    return this.#offered.size > 0 && this.#offered.delete(lane.id)
+  }
+
+  /** Whether a burst may begin. */
+  get isIdle(): boolean {
+    return this.#lanes.size === 0 && this.#burst === undefined && !this.#hasJustOffered
+  }
+
+  /**
+   * Begins plain `SET`s in database 0 as a `SetBurst`. Only while `isIdle`.
+   * @returns false if they have to go through lanes instead
+   */
+  beginSets(keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly CompositeJob[]): boolean {
+    const buckets = this.#writes.admitsAll(keys.length) ? independentBuckets(keys) : undefined
+    if (buckets === undefined) return false
+    const write = this.#writes.open(keys.length)
+    this.#burst = new SetBurst(buckets, (failure) => {
+      this.#burst = undefined
+      this.#writes.close(write, failure === undefined, failure)
+    })
+    this.#burst.begin(keys, values, jobs)
+    return true
+  }
+
+  start(): void {
+    const lanes = this.#unstarted
+    if (lanes.length === 0) return
+    this.#unstarted = []
+    for (const lane of lanes) if (this.#burst?.holdsBack(lane) !== true) lane.resume()
+  }
+
+  holdsBack(lane: CommandLane, jobs: readonly CompositeJob[]): boolean {
+    if (!this.#budget.isReserved(lane) && !this.keeps(lane, (jobs[0] as CompositeJob).order, 0)) return true
+    const writes = jobs.some(isWrite)
+    if (writes && !this.#writes.admits(lane)) return true
+    if (jobs.some(({ actions }) => actions.some(fetches)) && !this.#window.tryEnter(lane)) return true
+    if (writes) this.#writes.begin(lane, jobs)
+    return false
+  }
+
+  keeps(lane: CommandLane, order: number, replyBytes: number): boolean {
+    if (this.#budget.admits(order, replyBytes)) return true
+    this.#budget.wait(order, replyBytes, lane)
+    return false
+  }
+
+  onAttemptEnded(lane: CommandLane, attempt: Attempt): void {
+    if (attempt.outcome.kind === 'replies' && attempt.outcome.hasOffers === true) this.#offer(lane.id)
+    this.#budget.onAttemptEnded(lane)
+    this.#writes.ended(lane, attempt.outcome)
+    this.#window.ended(lane, attempt)
+  }
+
+  onLaneEmpty(lane: CommandLane): void {
+    this.#lanes.delete(lane.id)
+    if (this.#lanes.size === 0) this.#window.forget()
+  }
+}
+
+const keysOf = ({ actions, watched = [] }: CompositeJob): Uint8Array[] => [
+  ...watched.map(({ key }) => key),
+  ...actions.flatMap(({ keys }) => keys)
+]

@@ -1,0 +1,195 @@
+import { toRevision } from '../../../base/index.js'
+import { hasWrites } from '../../../core/programs/index.js'
+import { isTextKey } from '../../../ports/index.js'
+import type {
+  BlockingRequest,
+  ClearResponse,
+  ClearRequest,
+  CountResponse,
+  Failed,
+  KvResponse,
+  ProgramResponse,
+  ProgramRequest,
+  Requester,
+  ScanResponse,
+  ScanRequest,
+  TransactionResponse
+} from '../../../ports/index.js'
+import { isReadOnly } from '../../../../protocols/kv/index.js'
+import type { OperationResult, Transaction, WriteOperation } from '../../../../protocols/kv/index.js'
+import { CLIENT_LEFT } from '../errors.js'
+import type { RedisNode } from '../options.js'
+import type { ClientDisconnectTracker } from './client-disconnect-tracker.js'
+
+/** A rejected call is retried after this many ms, and then after twice as many each time, up to the maximum. */
+const RETRY_MS = { first: 10, max: 200 }
+const NO_REVISION = toRevision(0)
+const SET_RESULTS: readonly OperationResult[] = [{ kind: 'set', created: false }]
+
+interface Options {
+  readonly timeoutMs: number
+  readonly consistency: 'linearizable'
+  readonly requester: Requester
+}
+
+type Send<Request, Reply> = (request: Request, options: Options, callback: (reply: Reply) => void) => void
+
+/**
+ * The node's store, as the Redis port calls it for one client. Redis clients hand every error to the application, and
+ * have no notion of "retry after". So a call that the node rejects because it is starting or overloaded is retried
+ * here, until the timeout has passed.
+ */
+export class RetryingStore {
+  readonly timeoutMs: number
+  readonly presence: ClientDisconnectTracker
+  readonly #node: RedisNode
+  readonly #options: Options
+
+  constructor(node: RedisNode, timeoutMs: number, requester: Requester, presence: ClientDisconnectTracker) {
+    this.presence = presence
+    this.timeoutMs = timeoutMs
+    this.#node = node
+    this.#options = {
+      timeoutMs,
+      consistency: 'linearizable',
+      requester: { ...requester, hasLeft: () => presence.hasLeft }
+    }
+  }
+
+  get requester(): Requester {
+    return this.#options.requester
+  }
+
+  /** The cluster's time, as Unix time in ms. */
+  timeMs(): number {
+    return this.#node.timeMs()
+  }
+
+  transact(transaction: Transaction, callback: (reply: TransactionResponse) => void): void {
+    this.#call(this.#transact, transaction, callback)
+  }
+
+  run(request: ProgramRequest, callback: (reply: ProgramResponse) => void): void {
+    this.#call(this.#run, request, callback)
+  }
+
+  /** @returns cancels the command, as `StoreApi.runBlocking` says */
+  runBlocking(request: BlockingRequest, callback: (reply: ProgramResponse) => void): () => void {
+    let isCancelled = false
+    let cancel: (() => void) | undefined
+    const send: Send<BlockingRequest, ProgramResponse> = (requested, options, onResult) => {
+      if (isCancelled) drop(onResult)
+      else cancel = this.#node.store.runBlocking({ ...requested }, options, onResult)
+    }
+    this.#call(send, request, callback)
+    return () => {
+      isCancelled = true
+      cancel?.()
+    }
+  }
+
+  /** The key must be text. */
+  write(operation: WriteOperation, callback: (reply: KvResponse) => void): void {
+    this.#call(this.#write, operation, callback)
+  }
+
+  scan(request: ScanRequest, callback: (reply: ScanResponse) => void): void {
+    this.#call((requested, options, onResult) => this.#node.store.scan(requested, options, onResult), request, callback)
+  }
+
+  clear(request: ClearRequest, callback: (reply: ClearResponse) => void): void {
+    this.#call(this.#clear, request, callback)
+  }
+
+  count(database: number, callback: (reply: CountResponse) => void): void {
+    this.#call(
+      (requested, options, onResult) => this.#node.store.count(requested, options, onResult),
+      database,
+      callback
+    )
+  }
+
+  readonly #write: Send<WriteOperation, KvResponse> = (operation, options, callback) => {
+    if (this.presence.isAbandoned) drop(callback)
+    else this.#node.write(operation, options, callback)
+  }
+
+  readonly #run: Send<ProgramRequest, ProgramResponse> = (request, options, callback) => {
+    if (this.presence.isAbandoned && hasWrites(request.steps)) drop(callback)
+    else this.#node.store.run(request, options, callback)
+  }
+
+  readonly #clear: Send<ClearRequest, ClearResponse> = (request, options, callback) => {
+    if (this.presence.isAbandoned) drop(callback)
+    else this.#node.store.clear(request, options, callback)
+  }
+
+  /**
+   * A plain get, set or delete takes the node's fast path, since its reply needs neither the revision nor whether the
+   * key is new. The fast path fails for a collection, so `WATCH` avoids it with `continue`.
+   */
+  readonly #transact: Send<Transaction, TransactionResponse> = (transaction, options, callback) => {
+    if (this.presence.isAbandoned && !isReadOnly(transaction)) return drop(callback)
+    const { database, checks, operations } = transaction
+    const operation = operations[0]
+    if (
+      operation !== undefined &&
+      operations.length === 1 &&
+      database === 0 &&
+      checks.length === 0 &&
+      transaction.onFailure === 'abort' &&
+      isTextKey(operation.key)
+    ) {
+      const onResult = (plain: KvResponse): void => {
+        callback(asTransaction(plain))
+      }
+      if (operation.op === 'get') return this.#node.get(operation.key, options, onResult)
+      if (operation.op === 'delete') return this.#node.write({ op: 'delete', key: operation.key }, options, onResult)
+      if (operation.op === 'set' && operation.expiry === undefined)
+        return this.#node.write(operation, options, onResult)
+    }
+    this.#node.store.transact(transaction, options, callback)
+  }
+
+  #call<Request, Reply extends { readonly kind: string }>(
+    send: Send<Request, Reply>,
+    request: Request,
+    callback: (reply: Reply) => void,
+    options = this.#options,
+    rejectedAtMs?: number
+  ): void {
+    send(request, options, (given) => {
+      if (!isFailed(given)) return callback(given)
+      const { code } = given.detail
+      if (code === 'no_quorum' || code === 'write_unknown') this.presence.recordDelay()
+      if (code !== 'overloaded' && code !== 'not_ready') return callback(given)
+      const nowMs = performance.now()
+      const waitedMs = nowMs - (rejectedAtMs ?? nowMs)
+      if (waitedMs >= this.timeoutMs || this.presence.isAbandoned) return callback(given)
+      // Reduced in steps of one second, because the gateway keeps one list for each timeout in use.
+      const timeoutMs = this.timeoutMs - 1000 * Math.floor(waitedMs / 1000)
+      setTimeout(
+        () => {
+          this.#call(send, request, callback, { ...options, timeoutMs }, rejectedAtMs ?? nowMs)
+        },
+        Math.min(RETRY_MS.max, waitedMs + RETRY_MS.first)
+      )
+    })
+  }
+}
+
+const isFailed = (reply: { readonly kind: string }): reply is Failed => reply.kind === 'failed'
+
+/**
+ * Fails a write whose client has left. Calls back asynchronously, or a lane with many such writes would recurse for
+ * each.
+ */
+function drop(callback: (reply: Failed) => void): void {
+  setImmediate(callback, { kind: 'failed', detail: CLIENT_LEFT })
+}
+
+function asTransaction(plain: KvResponse): TransactionResponse {
+  return plain.kind === 'failed'
+    ? plain
+    : { kind: 'committed', revision: NO_REVISION, results: plain.kind === 'set' ? SET_RESULTS : [plain], ageMsMax: 0 }
+}

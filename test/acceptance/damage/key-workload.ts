@@ -1,0 +1,162 @@
+import { randomBytes, randomUUID } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Prng } from '../../../src/base/index.js'
+import { LARGE_VALUE_BYTES } from '../../../src/core/disk-format/index.js'
+import { sendHttp, each, eventually, StopWaitingError } from '../../process/processes.js'
+import type { HttpResponse } from '../../process/processes.js'
+import type { RestartableNode } from './cluster.js'
+
+const KEY_COUNT = 160
+const COUNTER_COUNT = 8
+/** A quarter of the values are large, 3 MB in total. The writes of a few rounds fill a segment. */
+const LARGE_BYTES_MAX = 160_000
+/** Values that are never overwritten. They fill a segment, so each node has an old one that stays in use. */
+const COLD = { count: 9, bytes: 1_000_000 }
+/** In seconds. Longer than any run. */
+const TTL = 86_400
+const WRITE_EVERY_MS = 100
+
+/** The text is random throughout, so that any substring locates this value in the files. */
+export const randomText = (bytes: number): string => randomBytes(bytes).toString('base64url').slice(0, bytes)
+
+/** Sends a request to the nodes in turn until one responds with success or a non-retryable error. */
+export async function requestWithRetry(
+  through: readonly RestartableNode[],
+  method: string,
+  path: string,
+  body?: string,
+  headers: Readonly<Record<string, string>> = {}
+): Promise<HttpResponse> {
+  let response: HttpResponse | undefined
+  let turn = 0
+  await eventually(`${method} ${path} gets a response`, async () => {
+    response = await sendHttp((through[turn++ % through.length] as RestartableNode).url, method, path, body, headers)
+    if ([429, 503, 504].includes(response.status)) throw new Error(response.body)
+    if (method !== 'GET' && response.status >= 300) throw new StopWaitingError(`${method} ${path}: ${response.body}`)
+    return true
+  })
+  return response as HttpResponse
+}
+
+/**
+ * Writes keys and tracks their expected values. Each write is retried until it is acknowledged, so no outcome stays
+ * unknown.
+ */
+export class KeyWorkload {
+  readonly #members: readonly RestartableNode[]
+  readonly #random: Prng
+  /** An undefined value: the key was deleted. */
+  readonly #expected = new Map<string, { readonly value: string | undefined; readonly expires: boolean }>()
+
+  constructor(members: readonly RestartableNode[], random: Prng) {
+    this.#members = members
+    this.#random = random
+  }
+
+  async fill(): Promise<void> {
+    for (let at = 0; at < COLD.count; at++) {
+      const value = randomText(COLD.bytes)
+      await requestWithRetry(this.#members, 'PUT', `/v1/kv/cold-${at}`, value)
+      this.#expected.set(`cold-${at}`, { value, expires: false })
+    }
+    await each([...Array(KEY_COUNT).keys()], 8, (at) => this.set(`key-${at}`))
+  }
+
+  /** The keys with large values, and those values. */
+  get large(): Array<readonly [key: string, value: string]> {
+    return [...this.#expected].flatMap(([key, { value = '' }]) =>
+      value.length >= LARGE_VALUE_BYTES ? [[key, value] as const] : []
+    )
+  }
+
+  async set(key: string): Promise<void> {
+    const random = this.#random
+    const value = randomText(
+      random.chance(1, 4) ? random.between(LARGE_VALUE_BYTES, LARGE_BYTES_MAX) : random.between(1, 2000)
+    )
+    const expires = random.chance(1, 4)
+    await requestWithRetry(this.#shuffled(), 'PUT', `/v1/kv/${key}${expires ? `?ttl=${TTL}` : ''}`, value)
+    this.#expected.set(key, { value, expires })
+  }
+
+  async delete(key: string): Promise<void> {
+    await requestWithRetry(this.#shuffled(), 'DELETE', `/v1/kv/${key}`)
+    this.#expected.set(key, { value: undefined, expires: false })
+  }
+
+  /** Performs one random write. Increments and expiry changes read the old record on every replica. */
+  async write(spared: readonly string[] = []): Promise<void> {
+    const key = `key-${this.#random.below(KEY_COUNT)}`
+    const value = this.#expected.get(key)?.value
+    const kind = this.#random.below(10)
+    if (spared.includes(key)) return
+    if (kind === 0) return this.delete(key)
+    if (kind === 1) return this.#operate({ op: 'set', key: `brief-${key}`, value: 'v', ttl: 1 }) // exercises the expiry reaper
+    if (kind === 2) {
+      await this.#operate({ op: 'expire', key, ttl: TTL })
+      this.#expected.set(key, { value, expires: value !== undefined })
+    } else if (kind === 3) {
+      const counter = `counter-${this.#random.below(COUNTER_COUNT)}`
+      await this.#operate({ op: 'add', key: counter })
+      this.#expected.set(counter, { value: `${Number(this.#expected.get(counter)?.value ?? 0) + 1}`, expires: false })
+    } else await this.set(key)
+  }
+
+  /** Writes for as long as `work` takes, except to the `spared` keys. */
+  async during<Result>(work: () => Promise<Result>, spared: readonly string[] = []): Promise<Result> {
+    let isOver = false
+    const write = async (): Promise<void> => {
+      while (!isOver) await Promise.all([this.write(spared), sleep(WRITE_EVERY_MS)])
+    }
+    const [result, writes] = await Promise.allSettled([work().finally(() => (isOver = true)), write()])
+    if (result.status === 'rejected') throw result.reason
+    if (writes.status === 'rejected') throw writes.reason
+    return result.value
+  }
+
+  /** @throws if a key read through this node differs from its last acknowledged write */
+  async verify(through: RestartableNode, except: readonly string[] = []): Promise<void> {
+    const keys = [...this.#expected.keys()].filter((key) => !except.includes(key))
+    await each(keys, 8, async (key) => {
+      const error = this.validateResponse(key, await requestWithRetry([through], 'GET', `/v1/kv/${key}`))
+      if (error !== undefined) throw new Error(`through ${through.name}, ${error}`)
+    })
+  }
+
+  /**
+   * Like `verify`, but reads the node's local replica, which may lag briefly. The reads must not hit any corruption.
+   */
+  async verifyReplica(member: RestartableNode): Promise<void> {
+    const before = await member.counts()
+    await each([...this.#expected.keys()], 8, (key) =>
+      eventually(
+        `the replica of ${member.name} is right`,
+        async () => {
+          const error = this.validateResponse(key, await sendHttp(member.url, 'GET', `/v1/kv/${key}?consistency=local`))
+          if (error !== undefined) throw new Error(error)
+          return true
+        },
+        10_000
+      )
+    )
+    const after = await member.counts()
+    if (after.found > before.found || after.snapshotsReceived > before.snapshotsReceived)
+      throw new Error(`"Healthy" was not true: reads have found damage on ${member.name}`)
+  }
+
+  validateResponse(key: string, { status, body, headers }: HttpResponse): string | undefined {
+    const { value, expires = false } = this.#expected.get(key) ?? {}
+    if (value === undefined ? status !== 404 : status !== 200 || body !== value)
+      return `${key} is ${status} ${body.slice(0, 200)}, but should be ${value?.slice(0, 20) ?? 'missing'}`
+    return 'x-expires-at' in headers === expires ? undefined : `${key} should ${expires ? '' : 'not '}expire`
+  }
+
+  async #operate(operation: object): Promise<void> {
+    const body = JSON.stringify({ operations: [operation] })
+    await requestWithRetry(this.#shuffled(), 'POST', '/v1/batch', body, { 'idempotency-key': randomUUID() })
+  }
+
+  #shuffled(): RestartableNode[] {
+    return this.#random.shuffle([...this.#members])
+  }
+}

@@ -1,0 +1,81 @@
+import { unchangedError } from '../../src/client/database/index.js'
+import { WorkerCallQueue } from '../../src/embedded/worker-call-queue.js'
+import type { Call, Command } from '../../src/embedded/index.js'
+import { HostRequestHandler } from '../../src/program/host-request-handler.js'
+import type { RunningNode } from '../../src/program/start-node.js'
+import { rejects } from '../client/database/check.js'
+import { expect, suite } from '../harness.js'
+
+const setOf = (value: string): Call => ({
+  method: 'transact',
+  transaction: { database: 0, checks: [], operations: [{ op: 'set', key: 'k', value }] }
+})
+
+/** A call queue whose worker is at its limit, with four large writes in flight. */
+function busy(): { calls: WorkerCallQueue; sent: Command[]; first: Array<Promise<unknown>> } {
+  const sent: Command[] = []
+  const calls = new WorkerCallQueue(
+    (command) => sent.push(command),
+    () => {}
+  )
+  return { calls, sent, first: Array.from({ length: 4 }, () => calls.make(setOf('x'.repeat(1 << 20)), {})) }
+}
+
+suite('the calls of a host', ({ test }) => {
+  test('wait in order until the worker has room', async () => {
+    const { calls, sent } = busy()
+    const later = calls.make(setOf('a'), {})
+    expect.is(sent.length, 4)
+    calls.resolveCall(0, undefined)
+    expect.is(sent.length, 5)
+    calls.resolveCall(4, 'done')
+    expect.is(await later, 'done')
+  })
+
+  test('are never sent once they have expired or been aborted in the queue', async () => {
+    const { calls, sent } = busy()
+    const controller = new AbortController()
+    const aborted = calls.make(setOf('a'), { signal: controller.signal })
+    controller.abort()
+    await rejects(aborted, 'aborted')
+    await rejects(calls.make(setOf('b'), { timeoutMs: 1 }), 'overloaded')
+    calls.resolveCall(0, undefined)
+    expect.is(sent.length, 4)
+  })
+
+  test('are cancelled in the worker if they are aborted after they were sent', async () => {
+    const { calls, sent } = busy()
+    const controller = new AbortController()
+    const aborted = calls.make(setOf('a'), { signal: controller.signal })
+    calls.resolveCall(0, undefined)
+    controller.abort()
+    await rejects(aborted, 'aborted', /./, 'unknown')
+    expect.equal(sent.at(-1), { kind: 'cancel', id: 4 })
+  })
+
+  test('are retried by the worker only while they have certainly changed nothing', async () => {
+    const codes = ['no_quorum', 'write_unknown', 'forbidden']
+    const clear = (_request: unknown, _options: unknown, callback: (found: object) => void): void => {
+      callback({ kind: 'failed', detail: { code: codes.shift() } })
+    }
+    const node = { api: { store: { clear } } } as unknown as RunningNode
+    const call: Call = { method: 'clear', database: 0, prefix: '' }
+    await new Promise((resolve) => {
+      new HostRequestHandler(node, resolve).call({
+        kind: 'call',
+        id: 0,
+        call,
+        timeoutMs: 600_000,
+        consistency: undefined
+      })
+    })
+    expect.equal(codes, ['forbidden'])
+  })
+
+  test('have an unknown outcome after a crash only if they were sent', async () => {
+    const { calls, first } = busy()
+    const queued = calls.make(setOf('a'), {})
+    calls.failAll(unchangedError('crashed', 'gone'))
+    await Promise.all([...first.map((each) => rejects(each, 'crashed', /gone/, 'unknown')), rejects(queued, 'crashed')])
+  })
+})

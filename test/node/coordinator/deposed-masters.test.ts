@@ -1,0 +1,75 @@
+import { toGeneration, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../../src/base/index.js'
+import type { NodeName, PeerId } from '../../../src/base/index.js'
+import { createInitialMap } from '../../../src/core/cluster-map/index.js'
+import { Coordinator } from '../../../src/node/coordinator/coordinator.js'
+import { clusterIdOf, nodeName, peerOf } from '../../core/cluster-map/harness.js'
+import { expect, suite } from '../../harness.js'
+import { fakeContext } from '../fake-context.js'
+
+suite('the report of a deposed master', ({ test }) => {
+  test('that arrives after the first one of its successor does not bar a member from leaving', () => {
+    const numbers = [1, 2, 3, 4]
+    const map = createInitialMap({
+      clusterId: clusterIdOf(1),
+      clusterName: 'test',
+      names: numbers.map(nodeName),
+      bound: new Map(numbers.map((number): [NodeName, PeerId] => [nodeName(number), peerOf(number)])),
+      partitionCount: 1,
+      replicaSets: undefined,
+      replicaCount: 3
+    })
+    const coordinator = new Coordinator(
+      fakeContext({
+        replicas: {
+          coordinatorMap: map,
+          isMapChanging: false,
+          isMapOutdated: false,
+          proposeMap: () => true,
+          recoverMap: () => {}
+        },
+        cluster: { map },
+        health: {
+          goneSinceMs: () => undefined,
+          generationOf: () => toGeneration(1),
+          hasEnded: () => false,
+          isSuspect: () => false,
+          isRunning: () => true,
+          isConnected: () => true,
+          reachesMost: true,
+          isOwnDiskHanging: false
+        },
+        options: { tuning: { replaceAfterMs: 10_000, planStallMsMax: 60_000 } }
+      })
+    )
+    /**
+     * Has `master` (the Raft leader of the only partition) report to the coordinator that the replicas on the
+     * `unusable` members cannot be used.
+     */
+    const report = (master: number, term: number, unusable: readonly number[]): void => {
+      coordinator.report(
+        [
+          {
+            partition: toPartitionId(0),
+            term: toTerm(term),
+            index: toLogIndex(1),
+            voters: [1, 2, 3].map(toMemberId),
+            learners: [],
+            slice: undefined,
+            mapEpoch: map.epoch,
+            unusable: unusable.map(toMemberId)
+          }
+        ],
+        toMemberId(master)
+      )
+    }
+    const objection = (): string | undefined => coordinator.validator.validateLeave(map, toMemberId(1))
+    coordinator.tick(0)
+    report(2, 2, [])
+    report(1, 1, [3])
+    coordinator.tick(3000)
+    expect.is(objection(), undefined)
+    report(2, 2, [3])
+    coordinator.tick(6000)
+    expect.match(objection() ?? '', /too few other members can use one/)
+  })
+})

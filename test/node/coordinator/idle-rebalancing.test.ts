@@ -1,0 +1,19 @@
+import { expect, suite } from '../../harness.js'
+import { startGrownCluster } from '../scaling-world.js'
+
+suite('masters of idle partitions', ({ test }) => {
+  test('move to a slave that was overloaded when it became the preferred master', async () => {
+    const world = await startGrownCluster('idle rebalancing', 'ab', 8)
+    await world.run(6000) // late turns do not count during the start
+    world.pause('b', 2_000_000)
+    await world.run(2000)
+    world.add('c', { kind: 'joiner' }, [world.node('a').address])
+    world.start('c')
+    await world.run(50_000)
+    const counts = world.running().map(({ driver }) => driver?.status().partitions.masters ?? 0)
+    expect.equal(
+      counts.sort((a, b) => a - b),
+      [2, 3, 3]
+    )
+  })
+})

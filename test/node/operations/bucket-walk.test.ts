@@ -1,0 +1,23 @@
+import { toBucket, toRevision } from '../../../src/base/index.js'
+import { BucketWalk } from '../../../src/node/operations/scans/bucket-walk.js'
+import { spanOf } from '../../../src/node/operations/scans/key-spans.js'
+import { foundKey } from '../../../protocols/kv/index.js'
+import { expect, suite } from '../../harness.js'
+
+suite('a walk over buckets', ({ test }) => {
+  test('reads an integer number of keys, and no more buckets than the share of matching keys suggests', () => {
+    const buckets = Array.from({ length: 256 }, (_, at) => toBucket(at))
+    const limits = { span: spanOf({}), reverse: false, after: undefined, countMax: 2000, bytesMax: Infinity }
+    const walk = new BucketWalk(limits, buckets, () => 230)
+    const keys = Array.from({ length: 97 }, (_, at) => foundKey(Uint8Array.of(at), toRevision(1), undefined, undefined))
+    let readCount = 0
+    for (let reads = walk.nextReads(); reads.length > 0; reads = walk.nextReads())
+      for (const { run, countMax } of reads) {
+        expect.ok(Number.isInteger(countMax))
+        readCount++
+        walk.add(run, { keys: keys.slice(0, countMax), after: keys[countMax] && keys[countMax - 1]?.key })
+      }
+    expect.is(walk.page().keys.length, 2000)
+    expect.is(readCount, Math.ceil(2000 / 97))
+  })
+})

@@ -1,0 +1,136 @@
+import type { ProgramStep } from '../../../protocols/kv/index.js'
+import type { World } from '../../../sim/world/world.js'
+import { toRevision } from '../../../src/base/index.js'
+import { NO_ARRAY, type Reply } from '../../../src/core/programs/index.js'
+import { ownHolder } from '../../../src/ports/index.js'
+import type { Requester } from '../../../src/ports/index.js'
+import { expect, suite } from '../../harness.js'
+import { masterOf, OPTIONS, queuesOf, replyOf, run, stepOf } from '../program-world.js'
+import { startGrownCluster } from '../scaling-world.js'
+
+type Call = string | { readonly step: ProgramStep; readonly requester?: Requester }
+
+/**
+ * Sends calls so that they are batched: seven others go first, because the first seven concurrent calls are sent alone.
+ * The returned array fills as replies arrive.
+ */
+function sendBatched(world: World, at: string, calls: readonly Call[]): Array<Reply | undefined> {
+  const { store } = world.node(at).driver!
+  const replies = calls.map((): Reply | undefined => undefined)
+  for (let left = 7; left > 0; left--)
+    store.run({ database: 1, protocol: 2, steps: [stepOf(['lpop', 'none'])] }, OPTIONS, () => {})
+  for (const [index, call] of calls.entries()) {
+    const { step, requester } =
+      typeof call === 'string' ? { step: stepOf(call.split(' ')), requester: undefined } : call
+    store.run({ database: 1, protocol: 2, steps: [step] }, { ...OPTIONS, requester }, (result) => {
+      replies[index] = replyOf(result)
+    })
+  }
+  return replies
+}
+
+async function runBatched(world: World, at: string, calls: readonly Call[]): Promise<Array<Reply | undefined>> {
+  const replies = sendBatched(world, at, calls)
+  await world.until(() => !replies.includes(undefined), 30_000)
+  await world.run(100)
+  return replies
+}
+
+const queueOf = (world: World) => [...queuesOf(world, masterOf(world)).all()][0]!
+
+suite('batched commands', ({ test }) => {
+  test('concurrent clients need one program for each round, and a lone client does not wait', async () => {
+    const world = await startGrownCluster('rounds', 'a', 1)
+    const queue = queueOf(world)
+    const write = queue.write.bind(queue)
+    const arrivalsUs: number[] = []
+    queue.write = (work) => {
+      arrivalsUs.push(world.events.nowUs)
+      write(work)
+    }
+    const lengths = new Set<Reply>()
+    const push = (left: number): void =>
+      world
+        .node('a')
+        .driver!.store.run({ database: 1, protocol: 2, steps: [stepOf(['lpush', 'q', 'x'])] }, OPTIONS, (result) => {
+          lengths.add(replyOf(result))
+          if (left > 1) world.events.after(100, () => push(left - 1))
+        })
+    for (let client = 0; client < 50; client++) push(10)
+    expect.ok(await world.until(() => lengths.size === 500, 10_000))
+    expect.ok(arrivalsUs.length <= 20, `${arrivalsUs.length} programs`)
+    await world.run(100)
+    const sentUs = world.events.nowUs
+    expect.is(await run(world, 'a', 'lpush', 'q', 'x'), 501)
+    expect.ok(arrivalsUs.at(-1)! - sentUs < 1000)
+  })
+
+  test('a full disk or log rejects only the commands that add something', async () => {
+    const world = await startGrownCluster('full', 'a', 1)
+    await run(world, 'a', 'rpush', 'q', ...'abcde')
+    const { group } = queueOf(world).replica
+    const calls = ['lpop q', 'rpush q x', 'lpop q']
+    Object.defineProperty(group, 'needsFullLog', { value: true, configurable: true })
+    expect.equal(await runBatched(world, 'a', calls), ['a', 'overloaded', 'b'])
+    Reflect.deleteProperty(group, 'needsFullLog')
+    world.node('a').disk.availableBytes = -1
+    await world.run(500)
+    expect.equal(await runBatched(world, 'a', calls), ['c', 'disk_full', 'd'])
+    expect.equal(await runBatched(world, 'a', ['rpush q x', 'rpush q y']), ['disk_full', 'disk_full'])
+  })
+
+  test('replies that are too large for one batch all arrive', async () => {
+    const world = await startGrownCluster('large replies', 'a', 1)
+    const values = [...'abcd'].map((letter) => letter.repeat(200_000))
+    await run(world, 'a', 'rpush', 'q', ...values)
+    expect.equal(await runBatched(world, 'a', [...values.map(() => 'lpop q'), 'incr n']), [...values, 1])
+  })
+
+  test('WATCH conflicts with an earlier command of the same batch', async () => {
+    const world = await startGrownCluster('conflicts', 'a', 1)
+    const unlessWritten = (key: string): Call => ({
+      step: {
+        ...stepOf(['incr', 'n']),
+        isTransaction: true,
+        checks: [{ kind: 'absent', key: Buffer.from(key), since: toRevision(0) }]
+      }
+    })
+    const calls = ['rpush q x', 'lpop q', unlessWritten('q'), unlessWritten('n'), unlessWritten('n')]
+    expect.equal(await runBatched(world, 'a', calls), [1, 'x', NO_ARRAY, [1], NO_ARRAY])
+  })
+
+  test('after a failover, a batch is sent again without the clients that have left or were revoked', async () => {
+    const world = await startGrownCluster('failover', 'abc', 1)
+    const master = masterOf(world)
+    const origin = master === 'a' ? 'b' : 'a'
+    let isOver = false
+    const invalidation = () => (isOver ? ({ code: 'unauthorized', reason: 'it was revoked' } as const) : undefined)
+    world.pause(master, 1_000_000)
+    const replies = sendBatched(world, origin, [
+      {
+        step: stepOf(['rpush', 'q', 'left']),
+        requester: { client: ownHolder(), invalidation: undefined, hasLeft: () => isOver }
+      },
+      'rpush q a',
+      { step: stepOf(['rpush', 'q', 'revoked']), requester: { client: ownHolder(), invalidation } },
+      'rpush q b'
+    ])
+    await world.run(50)
+    isOver = true
+    world.crash(master)
+    await world.until(() => !replies.includes(undefined), 30_000)
+    expect.equal(replies, ['write_unknown', 1, 'write_unknown', 2])
+  })
+
+  test('outputs that the floor has passed need no program that confirms them', async () => {
+    const world = await startGrownCluster('confirmations', 'a', 1)
+    await run(world, 'a', 'set', 'k', '.'.repeat(50_000))
+    const { group } = queueOf(world).replica
+    const before = group.lastIndex
+    for (let left = 8; left > 0; left--) {
+      await run(world, 'a', 'getex', 'k')
+      await world.run(20)
+    }
+    expect.is(group.lastIndex - before, 8)
+  })
+})

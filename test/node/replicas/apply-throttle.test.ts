@@ -1,0 +1,104 @@
+import { ApplyThrottle } from '../../../src/node/replicas/replica/apply-throttle.js'
+import { QuorumLossRecovery } from '../../../src/node/replicas/quorum-loss-recovery.js'
+import { expect, suite } from '../../harness.js'
+import { startGrownCluster } from '../scaling-world.js'
+import { transact } from '../store-world.js'
+
+const RENEWAL_COUNT = 96
+const VALUE_BYTES = 512 * 1024
+
+suite('a slave that has missed new expiries of large values', ({ test }) => {
+  for (const keyCount of [RENEWAL_COUNT, 4]) {
+    test(`applies them all, but only about 8 MiB in a turn, if they are for ${keyCount} keys`, async () => {
+      const world = await startGrownCluster('renewals', 'abc', 1)
+      const [master, slave] = ['master', 'slave'].map(
+        (role) => world.running().find(({ driver }) => driver?.partitions()[0]?.role === role)!.name
+      ) as [string, string]
+      const appliedAt = (name: string): number => world.node(name).driver?.partitions()[0]?.appliedIndex ?? 0
+      const keys = Array.from({ length: RENEWAL_COUNT }, (_, at) => Buffer.from(`key ${at % keyCount}`))
+      for (const key of keys.slice(0, keyCount))
+        await transact(world, master, [{ op: 'set', key, value: Buffer.alloc(VALUE_BYTES) }])
+      await world.run(5000)
+      let [applied, longestStep] = [appliedAt(slave), 0]
+      world.crash(slave)
+      for (const [at, key] of keys.entries())
+        await transact(world, master, [{ op: 'expire', key, expiry: { kind: 'after', ms: 999_000 + at } }])
+      world.start(slave)
+      expect.ok(
+        await world.until(() => {
+          longestStep = Math.max(longestStep, appliedAt(slave) - applied)
+          applied = Math.max(applied, appliedAt(slave))
+          return applied === appliedAt(master)
+        }, 10_000)
+      )
+      expect.ok(longestStep >= 12 && longestStep <= 24, `${longestStep} entries at once`)
+    })
+  }
+
+  test('gets its mastership back only after it has applied them', async () => {
+    // On this slow disk, the entries take longer than mastership waits before it returns.
+    const world = await startGrownCluster('renewals at a former master', 'abc', 1, {
+      flushUsMin: 80_000,
+      flushUsMax: 80_000
+    })
+    const partitionAt = (name: string): { role: string; appliedIndex?: number | undefined } | undefined =>
+      world.node(name).driver?.partitions()[0]
+    const masterNow = (): string | undefined =>
+      world.running().find(({ name }) => partitionAt(name)?.role === 'master')?.name
+    const key = Buffer.from('key')
+    await world.run(5000)
+    const preferred = masterNow()!
+    await transact(world, preferred, [{ op: 'set', key, value: Buffer.alloc(VALUE_BYTES) }])
+    await world.run(5000)
+    let [applied, longestStep] = [partitionAt(preferred)?.appliedIndex ?? 0, 0]
+    world.crash(preferred)
+    expect.ok(await world.until(() => masterNow() !== undefined, 10_000))
+    const successor = masterNow()!
+    for (let at = 0; at < 400; at++)
+      await transact(world, successor, [{ op: 'expire', key, expiry: { kind: 'after', ms: 999_000 + at } }])
+    world.start(preferred)
+    expect.ok(
+      await world.until(() => {
+        const now = partitionAt(preferred)?.appliedIndex ?? 0
+        longestStep = Math.max(longestStep, now - applied)
+        applied = Math.max(applied, now)
+        return masterNow() === preferred
+      }, 60_000)
+    )
+    expect.ok(longestStep <= 24, `${longestStep} entries at once`)
+  })
+})
+
+suite('a slave that has paused', ({ test }) => {
+  const MIB = 1024 * 1024
+  const slaveWith = (logBytes: number): never =>
+    ({
+      serves: true,
+      group: { hasUnapplied: true, role: 'follower', logBytes },
+      machine: { slice: { range: { first: 0, last: 1023 } }, storedBytes: MIB }
+    }) as never
+
+  test('does not hold up other partitions, and shares the limit on waiting entries with them', () => {
+    const writeBuffer = { writtenBytes: 0 }
+    const throttle = new ApplyThrottle({ afterUrgentFlush: () => {} } as never, writeBuffer as never, {
+      schedule: () => {}
+    })
+    const one: Parameters<ApplyThrottle['allowance']>[0] = slaveWith(40 * MIB)
+    const other = { ...one }
+    throttle.measure(one, [], () => {
+      writeBuffer.writtenBytes += 8 * MIB
+    })
+    expect.equal([throttle.allowance(one), throttle.allowance(other)], [0, 1])
+    throttle.measure(other, [], () => {
+      writeBuffer.writtenBytes += MIB
+    })
+    expect.is(throttle.allowance(other), Infinity)
+  })
+
+  test('rejects only a snapshot that lacks some of its buckets', () => {
+    const conflictUpTo = (last: number): string =>
+      new QuorumLossRecovery({ replicas: {} } as never).bucketConflict(slaveWith(0), { first: 0, last } as never) ?? ''
+    expect.match(conflictUpTo(511), 'is still applying its log')
+    expect.is(conflictUpTo(1023), '')
+  })
+})

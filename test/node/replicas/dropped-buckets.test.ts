@@ -1,0 +1,52 @@
+import { silentLogger, toBucket, toLogIndex, toPartitionId, toTerm } from '../../../src/base/index.js'
+import { createInitialMap } from '../../../src/core/cluster-map/index.js'
+import type { GroupCommit } from '../../../src/node/persistence/group-commit.js'
+import { BucketOwnerTable } from '../../../src/node/replicas/bucket-owner-table.js'
+import { RetiredReplicaCleaner } from '../../../src/node/replicas/retired-replica-cleaner.js'
+import { SplitMergeHandler } from '../../../src/node/replicas/split-merge-handler.js'
+import type { ReplicaRegistry } from '../../../src/node/replicas/split-merge-handler.js'
+import { clusterIdOf, nodeName, peerOf } from '../../core/cluster-map/harness.js'
+import { expect, suite } from '../../harness.js'
+import { fake, fakeContext } from '../fake-context.js'
+
+const MAP = createInitialMap({
+  clusterId: clusterIdOf(1),
+  clusterName: 'test',
+  names: [nodeName(1)],
+  bound: new Map([[nodeName(1), peerOf(1)]]),
+  partitionCount: 4,
+  replicaSets: undefined,
+  replicaCount: 1
+})
+
+suite('buckets that a recovered replica does not keep', ({ test }) => {
+  test('belong to their partitions at once, and the earlier votes and terms of these partitions on this node are not forgotten', () => {
+    const commit = { put() {}, afterUrgentFlush() {} } as unknown as GroupCommit
+    const buckets = new BucketOwnerTable()
+    const retired = new RetiredReplicaCleaner(fakeContext({ commit }), buckets, () => false)
+    const [third, fourth] = [toPartitionId(2), toPartitionId(3)]
+    retired.retire(third, toLogIndex(17), { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }, undefined)
+    new SplitMergeHandler({
+      replicas: { map: MAP } as ReplicaRegistry,
+      buckets,
+      retired,
+      events: fake({}),
+      commit,
+      log: silentLogger
+    }).dropBuckets({ first: toBucket(512), last: toBucket(1023) })
+    expect.equal(
+      [511, 512, 768, 1023].map((bucket) => buckets.at(toBucket(bucket))),
+      [undefined, third, fourth, fourth]
+    )
+    expect.equal(
+      [third, fourth]
+        .map((partition) => retired.get(partition)?.group)
+        .map((group) => [group?.voteFloor, group?.hardState.term]),
+      [
+        [17, 4],
+        [0, 0]
+      ]
+    )
+    expect.is(retired.get(toPartitionId(1)), undefined)
+  })
+})

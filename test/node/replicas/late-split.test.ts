@@ -1,0 +1,79 @@
+import { emptySlice, silentLogger, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../../src/base/index.js'
+import type { MemberId } from '../../../src/base/index.js'
+import { createInitialMap } from '../../../src/core/cluster-map/index.js'
+import type { KvState } from '../../../src/core/kv/index.js'
+import type { MapPartition } from '../../../protocols/cluster/index.js'
+import type { KeysBoot } from '../../../src/node/persistence/boot.js'
+import type { GroupCommit } from '../../../src/node/persistence/group-commit.js'
+import { BucketOwnerTable } from '../../../src/node/replicas/bucket-owner-table.js'
+import type { SplitCommand } from '../../../src/node/replicas/state-machine/kv-machine.js'
+import { RetiredReplicaCleaner } from '../../../src/node/replicas/retired-replica-cleaner.js'
+import { SplitMergeHandler } from '../../../src/node/replicas/split-merge-handler.js'
+import type { ReplicaRegistry } from '../../../src/node/replicas/split-merge-handler.js'
+import { clusterIdOf, nodeName, peerOf } from '../../core/cluster-map/harness.js'
+import { expect, suite } from '../../harness.js'
+import { fake, fakeContext } from '../fake-context.js'
+
+const MAP = createInitialMap({
+  clusterId: clusterIdOf(1),
+  clusterName: 'test',
+  names: [nodeName(1)],
+  bound: new Map([[nodeName(1), peerOf(1)]]),
+  partitionCount: 2,
+  replicaSets: undefined,
+  replicaCount: 1
+})
+const RIGHT = MAP.partitions[1] as MapPartition
+
+/**
+ * Applies a split on a member that has had a replica of the right half.
+ * @returns the replicas that it starts, or undefined if it rejects the split
+ */
+function splitOn(self: MemberId, isDeleted = true): KeysBoot[] | undefined {
+  const commit = { put() {}, afterUrgentFlush() {} } as unknown as GroupCommit
+  const buckets = new BucketOwnerTable()
+  const retired = new RetiredReplicaCleaner(
+    fakeContext({ commit, events: fake({ replicasMayStart() {} }) }),
+    buckets,
+    () => false
+  )
+  retired.retire(RIGHT.id, toLogIndex(17), { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }, undefined)
+  if (isDeleted) retired.clearRanges(RIGHT.id, [])
+  const started: KeysBoot[] = []
+  const replicas = fake<ReplicaRegistry>({
+    map: MAP,
+    self,
+    get: () => undefined,
+    openSplitOff: (_, boot) => void started.push(boot)
+  })
+  const slice = emptySlice(RIGHT.range)
+  const keyCounts = slice.keyCounts.map((_, at) => (at === 0 ? 1 : 0))
+  const state = { revision: 1, keyCount: 1, slice: { ...slice, keyCounts }, sessions: () => [] } as unknown as KvState
+  const neighbours = new SplitMergeHandler({ replicas, buckets, retired, events: fake({}), commit, log: silentLogger })
+  if (!neighbours.maySplitOff(RIGHT.id)) return undefined
+  neighbours.splitOff(
+    toPartitionId(0),
+    { index: toLogIndex(5), term: toTerm(2) },
+    { right: RIGHT.id } as SplitCommand,
+    state
+  )
+  return started
+}
+
+suite('a split whose right half has had a replica on this node', ({ test }) => {
+  test('keeps the keys as a stale replica, with the earlier term and vote floor', () => {
+    const started = splitOn(RIGHT.replicas[0] as MemberId)
+    expect.equal(
+      started?.map(({ revision, group }) => [revision, group.installing, group.hardState.term, group.voteFloor]),
+      [[1, true, 4, 17]]
+    )
+  })
+
+  test('is not applied while that replica is being deleted', () => {
+    expect.is(splitOn(RIGHT.replicas[0] as MemberId, false), undefined)
+  })
+
+  test('keeps them also if the map places them elsewhere, because the group may not have removed this node yet', () => {
+    expect.is(splitOn(toMemberId(9))?.length, 1)
+  })
+})

@@ -1,0 +1,59 @@
+import type { ProgramStep } from '../../../protocols/kv/index.js'
+import { silentLogger, toBucket } from '../../../src/base/index.js'
+import { runProgram } from '../../../src/core/programs/index.js'
+import type { ScriptEngine } from '../../../src/core/programs/index.js'
+import { KeyJournal } from '../../../src/node/replicas/state-machine/key-journal.js'
+import { newProgramHost } from '../../../src/node/replicas/proposals/program-host.js'
+import { UnknownTimeError } from '../../../src/node/replicas/proposals/program-batch.js'
+import { MemoryRecordStore } from '../../core/programs/memory-record-store.js'
+import { expect, suite } from '../../harness.js'
+
+const step = (text: string): ProgramStep => ({
+  commands: [text.split(' ')],
+  isTransaction: false,
+  checks: [],
+  tag: undefined,
+  originReplies: []
+})
+
+/** Runs a script that pushes and then throws, between two other pushes. */
+function around(thrown: Error): { readonly replies: readonly string[]; readonly log: readonly string[] } {
+  const scripts: ScriptEngine = {
+    check() {},
+    add() {},
+    has: () => true,
+    run(script) {
+      script.call(['rpush', 'l', 'undone'], 2, false)
+      throw thrown
+    }
+  }
+  const log: string[] = []
+  const host = newProgramHost(
+    'seed',
+    { scripts, journal: new KeyJournal('test'), countReceivers: () => 0 },
+    { ...silentLogger, error: (message) => void log.push(message) }
+  )
+  const steps = ['rpush l a', 'evalsha sum 0', 'rpush l b'].map(step)
+  const program = { bucket: toBucket(0), database: 1, protocol: 2, steps, scripts: [] } as const
+  let replies: readonly string[] = []
+  new MemoryRecordStore().run((keys) => {
+    const output = runProgram(program, keys, host, { isLogged: true, freeSpace: 'ample' })
+    if (output !== 'disk-full') replies = output.replies
+  })
+  return { replies, log }
+}
+
+suite('an exception in a step of a program', ({ test }) => {
+  test('fails only that step, and is logged', () => {
+    const { replies, log } = around(new TypeError('a bug'))
+    expect.match(replies.join(''), /^:1\r\n-INTERNAL .* bug .*; nothing was changed; .*\r\n:2\r\n$/)
+    expect.is(log.length, 1)
+  })
+
+  test('is left to the master if it comes from the state', () => {
+    expect.throws(
+      () => around(new UnknownTimeError()),
+      (error: unknown) => error instanceof UnknownTimeError
+    )
+  })
+})

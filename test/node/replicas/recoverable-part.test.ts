@@ -1,0 +1,48 @@
+import type { Effects, KeyEffect } from '../../../protocols/kv/index.js'
+import { toBucket, toRevision } from '../../../src/base/index.js'
+import type { PartitionCounters } from '../../../src/core/kv/index.js'
+import { recoverablePart } from '../../../src/node/replicas/state-machine/recoverable-part.js'
+import type { RecoveringMachine } from '../../../src/node/replicas/state-machine/recoverable-part.js'
+import { UnreadableRecord } from '../../../src/node/replicas/state-machine/stored-values.js'
+import { expect, suite } from '../../harness.js'
+
+const allLost: RecoveringMachine = {
+  counts: { generation: () => 0 } as unknown as PartitionCounters,
+  revision: toRevision(10),
+  leavesOut: () => true,
+  owns: () => true,
+  prepare() {},
+  peekRecord(bucket, record) {
+    throw new UnreadableRecord(bucket, record, 'no replica has it')
+  }
+}
+
+const effectOf = (keptStart: number, offset: number): KeyEffect => ({
+  key: Buffer.from('k'),
+  patch: { keptStart, keptEnd: 0, bytes: Buffer.from('x'), overwrites: undefined },
+  typeTag: 0,
+  expiresAtMs: undefined,
+  keepsRevision: false,
+  revisionOffsets: Uint8Array.of(offset)
+})
+
+suite('the recoverable part of a batch', ({ test }) => {
+  test('has the patches of a lost key from its replacement on, with a new revision for each', () => {
+    const keys = [effectOf(1, 2), effectOf(0, 1), effectOf(1, 0)]
+    const result = { kind: 'program', revision: toRevision(3), output: undefined, hasOffers: false } as const
+    const effects: Effects = {
+      bucket: toBucket(0),
+      database: 1,
+      keys,
+      trees: [],
+      treeBytes: 0,
+      garbageCount: 0,
+      received: [],
+      result
+    }
+    expect.equal(recoverablePart({ op: 'effects', effects }, allLost, new Set()), {
+      op: 'effects',
+      effects: { ...effects, keys: keys.slice(1), result: { ...result, revision: 12 } }
+    })
+  })
+})

@@ -1,0 +1,76 @@
+import type { Operation } from '../../../protocols/kv/index.js'
+import type { World } from '../../../sim/world/world.js'
+import type { NearbyRequest, NearbyValue } from '../../../src/ports/index.js'
+import { expect, suite } from '../../harness.js'
+import { startGrownCluster } from '../scaling-world.js'
+import { callStore, transact } from '../store-world.js'
+
+const LEFT_OUT = 'left out'
+const set = (key: string, value: string): Operation & { op: 'set' } => ({
+  op: 'set',
+  key: Buffer.from(key),
+  value: Buffer.from(value)
+})
+
+async function nearby(
+  world: World,
+  at: string,
+  keys: readonly string[],
+  given: Partial<NearbyRequest> = {}
+): Promise<Array<string | null>> {
+  const request = {
+    database: 0,
+    keys: keys.map((key) => Buffer.from(key)),
+    bytesMax: Infinity,
+    timeoutMs: 100,
+    ...given
+  }
+  const values = await callStore<readonly NearbyValue[]>(world, at, (_store, callback) => {
+    world.node(at).driver?.getNearby(request, callback)
+  })
+  return values.map((found) => (found === undefined ? LEFT_OUT : found && Buffer.from(found.value).toString()))
+}
+
+suite('reads of many keys from the replicas of one node', ({ test }) => {
+  test('see what was just written, at a master and at slaves, and a node without a replica leaves the keys out', async () => {
+    const world = await startGrownCluster('nearby', 'abcd', 1)
+    const seen: string[] = []
+    for (const at of 'abcd') {
+      await transact(world, 'a', [set('x', at)], { database: 3 })
+      seen.push(JSON.stringify(await nearby(world, at, ['x', 'y'], { database: 3 })).replace(`"${at}"`, 'new'))
+    }
+    expect.equal(seen.sort(), [`["${LEFT_OUT}","${LEFT_OUT}"]`, '[new,null]', '[new,null]', '[new,null]'])
+  })
+
+  test('come in the order of the keys, from all partitions, until they have enough bytes', async () => {
+    const world = await startGrownCluster('nearby order', 'a', 4)
+    const keys = Array.from({ length: 20 }, (_, i) => `key ${i + 10}`)
+    for (const key of keys) await transact(world, 'a', [set(key, key)])
+    expect.equal(await nearby(world, 'a', keys), keys)
+    expect.is((await nearby(world, 'a', keys, { bytesMax: 13 })).filter((value) => value !== LEFT_OUT).length, 3)
+  })
+
+  test('leave out a key that has expired by the clock but not by the log, and the keys of its partition that follow it', async () => {
+    const world = await startGrownCluster('nearby expiry', 'a', 1)
+    await transact(
+      world,
+      'a',
+      [set('first', '1'), { ...set('ends', '2'), expiry: { kind: 'after', ms: 50 } }, set('last', '3')],
+      { database: 1 }
+    )
+    expect.equal(await nearby(world, 'a', ['first', 'ends', 'last'], { database: 1 }), ['1', '2', '3'])
+    await world.run(60)
+    expect.equal(await nearby(world, 'a', ['first', 'ends', 'last'], { database: 1 }), ['1', LEFT_OUT, LEFT_OUT])
+  })
+
+  test('leave out all keys, soon, if there is no quorum', async () => {
+    const world = await startGrownCluster('nearby alone', 'abc', 4)
+    for (const name of 'bc') world.crash(name)
+    const fromMs = world.nowMs
+    expect.equal(
+      await nearby(world, 'a', [...'abcdefgh']),
+      Array.from({ length: 8 }, () => LEFT_OUT)
+    )
+    expect.ok(world.nowMs - fromMs <= 250, `after ${world.nowMs - fromMs} ms`)
+  })
+})

@@ -1,0 +1,62 @@
+import { expect, suite } from '../../harness.js'
+import type { World } from '../../../sim/world/world.js'
+import { startGrownCluster } from '../scaling-world.js'
+
+suite('a node that is isolated from all others', ({ test }) => {
+  test('is not ready, even at the first check; it is ready again once it is back', async () => {
+    const world = await startGrownCluster('cut off', 'abcd', 1)
+    for (const name of 'ad') {
+      const isReady = (): boolean | undefined => world.node(name).driver?.readiness().ready
+      world.partition(
+        [name],
+        [...'abcd'].filter((other) => other !== name)
+      )
+      await world.run(40_000)
+      expect.is(isReady(), false, name)
+      world.network.heal()
+      await world.run(20_000)
+      expect.is(isReady(), true, name)
+    }
+  })
+})
+
+function isCaughtUp(world: World, name: string): boolean {
+  const report = world.node(name).driver?.readiness()
+  return report?.ready === true && report.behindCount === 0
+}
+
+suite('a node that has restarted', ({ test }) => {
+  // 60 values are still in the masters' logs, and 200 need snapshots.
+  for (const count of [60, 200]) {
+    test(`is ready at once, but behind until it has the ${count} values that it missed`, async () => {
+      const world = await startGrownCluster('behind', 'abc', 4, {
+        tuning: { logRetainBytes: 8_000_000, logBytesMin: 1000 }
+      })
+      world.crash('c')
+      for (let key = 0; key < count; key++)
+        expect.is((await world.set('a', `key${key}`, 'v'.repeat(100_000), 10_000)).kind, 'set')
+      for (const name of 'ab')
+        world.network.setLink(world.node(name).address, world.node('c').address, { bandwidth: 1_000_000 })
+      world.start('c')
+      const keyCount = (): number =>
+        world
+          .node('c')
+          .driver?.partitions()
+          .reduce((sum, each) => sum + (each.keyCount ?? 0), 0) ?? 0
+      expect.ok(await world.until(() => world.node('c').driver?.readiness().ready === true, 20_000))
+      expect.ok(keyCount() < count)
+      expect.ok(await world.until(() => isCaughtUp(world, 'c'), 60_000))
+      expect.is(keyCount(), count)
+    })
+  }
+
+  test('catches up within seconds in an idle cluster too, whose partitions are quiescent', async () => {
+    const world = await startGrownCluster('idle', 'abcd', 16)
+    for (const name of 'abcd') {
+      await world.run(20_000)
+      world.crash(name)
+      world.start(name)
+      expect.ok(await world.until(() => isCaughtUp(world, name), 5000), name)
+    }
+  })
+})
