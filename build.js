@@ -49,7 +49,7 @@ function compile(folders) {
   if (changed.length + deleted.length === 0) return
   for (const path of [...changed, ...deleted]) {
     if (/^(src|protocols)\//.test(path)) remove('dist/bundle')
-    if (path.startsWith('src/page/')) remove('dist/page')
+    if (path.startsWith('src/ui/')) remove('dist/page')
     if (path.startsWith('sim/report/')) remove('dist/sim/report/script')
   }
   for (const path of deleted) {
@@ -105,7 +105,7 @@ async function bundle(name, what, optionsList) {
  */
 const programOptions = () =>
   ['program', 'worker', 'start-node'].map((entry) => ({
-    entryPoints: [`dist/src/program/${entry}.js`],
+    entryPoints: [`dist/src/app/${entry}.js`],
     chunkNames: `${entry}-[hash]`,
     platform: 'node',
     target: 'node20.19',
@@ -131,8 +131,8 @@ const reportOptions = () => [{ entryPoints: ['sim/report/page/main.ts'], format:
 function pageOptions() {
   const common = { minify: true, target: ['chrome116', 'firefox124', 'safari17.4'] }
   // The shared styles come first, so that those of a view override them.
-  const isShared = (path) => Number(path.startsWith('src/page/parts'))
-  const styles = filesIn('src/page')
+  const isShared = (path) => Number(path.startsWith('src/ui/parts'))
+  const styles = filesIn('src/ui')
     .filter((path) => path.endsWith('.css'))
     .sort()
     .sort((a, b) => isShared(b) - isShared(a))
@@ -142,7 +142,7 @@ function pageOptions() {
   return [
     {
       ...common,
-      entryPoints: { page: 'src/page/main.tsx', index: 'src/page/index.html' },
+      entryPoints: { page: 'src/ui/main.tsx', index: 'src/ui/index.html' },
       banner,
       loader: { '.html': 'copy' }
     },

@@ -1,4 +1,4 @@
-import { decodeReply } from '../../src/core/programs/index.js'
+import { decodeReply } from '../../src/core/redis/index.js'
 import type { StoreApi } from '../../src/ports/index.js'
 import type { Action } from '../scenario/index.js'
 

@@ -1,6 +1,6 @@
 /** Checks of zone-aware placement. They share no code with `src/core/placement`. */
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
-import { buildOverview } from '../../src/overview/index.js'
+import { buildOverview } from '../../src/health/index.js'
 import type { MapReport } from '../../src/ports/index.js'
 import type { Scenario } from '../scenario/scenario.js'
 import type { VirtualNode } from '../world/world.js'

@@ -1,4 +1,4 @@
-export { readClientCertificate } from './asking/client-certificate.js'
+export { readClientCertificate } from './requests/client-certificate.js'
 export { onSupervisorGone, runLocal } from './commands/local.js'
 export { writeSelfSigned } from './commands/tls.js'
 export type { Machine } from './doctor/machine.js'

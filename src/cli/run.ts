@@ -1,6 +1,6 @@
 import { messageOf } from '../base/index.js'
 import { formatConfigError } from '../config/index.js'
-import { loadCredentials } from './asking/access.js'
+import { loadCredentials } from './requests/access.js'
 import { COMMANDS } from './commands/index.js'
 import { EXIT } from './data/exit-codes.js'
 import { parseCommandLine } from './parsing/command-line.js'

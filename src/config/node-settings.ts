@@ -19,7 +19,7 @@ import { clusterSignature } from './signature.js'
 export interface NodeSettings extends CommonSettings {
   /**
    * If undefined, the node keeps its stored name, or is named after the last characters of its peer id
-   * (`src/program/data-directory.ts`).
+   * (`src/app/data-directory.ts`).
    */
   readonly name: NodeName | undefined
   /** An absolute path. */

@@ -90,13 +90,13 @@ export const SETTINGS = {
     comment: `Replicas of each partition if master_slaves is not given: 1 to ${REPLICAS_MAX}, default {default}. With 2n + 1 replicas any n may fail. If the number is even, one replica does not vote. More replicas survive more failures, but each write waits for more disks.`
   },
   'cluster.expect': {
-    usedIn: 'src/program/node-options.ts',
+    usedIn: 'src/app/node-options.ts',
     usedAs: 'expectedCount',
     ...number(integerSchema(1, EXPECTED_NODE_COUNT_MAX)),
     comment: `Only for nodes without this file, as --expect or GOKEYDB_CLUSTER_EXPECT: they join the cluster that they find, or else bootstrap one once this many of them have met, 1 to ${EXPECTED_NODE_COUNT_MAX}. A file names its nodes, and the first of them bootstraps the cluster. Default: none.`
   },
   'cluster.name': {
-    usedIn: 'src/program/node-options.ts',
+    usedIn: 'src/app/node-options.ts',
     usedAs: 'clusterName',
     option: 'clusterName',
     ...text(nameSchema),
@@ -147,27 +147,27 @@ export const SETTINGS = {
       'If true, this node also connects to nodes that have no secret, so the cluster is not private. Set it only while you introduce or remove the secret, instead of a fallback secret. Default {default}.'
   },
   'cluster.prefer_zone': {
-    usedIn: 'src/program/node-options.ts',
+    usedIn: 'src/app/node-options.ts',
     usedAs: 'preferredZone',
     ...text(nameSchema),
     comment:
       'Keeps the masters and the coordinator in this zone, as far as it has replicas. If nodes name different zones, the one that most of them name counts. Default: none, so masters are spread over all nodes.'
   },
   'storage.path': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/app/start-node.ts',
     usedAs: 'dataDirectory',
     ...text(textSchema),
     default: './data',
     comment: 'The directory for data, relative to the working directory; node1 uses path/node1. Default {default}.'
   },
   'storage.memory': {
-    usedIn: 'src/program/program.ts',
+    usedIn: 'src/app/program.ts',
     usedAs: 'memoryBytes',
     ...text(memorySchema),
     comment: `The memory that each node may use: at least ${MEMORY_MIN_TEXT}, with a unit (256MiB, 2GiB), or "unlimited". Caches, buffers and queues are sized by it; with less memory, clients wait or get 429 sooner. Default: the limit of the node's container (cgroup), or else unlimited.`
   },
   'storage.hold_replicas': {
-    usedIn: 'src/program/start-node.ts',
+    usedIn: 'src/app/start-node.ts',
     usedAs: 'hasNoReplicas',
     ...boolean,
     default: true,
@@ -175,14 +175,14 @@ export const SETTINGS = {
       'With false, the node is a member without replicas: it forwards requests to the cluster that it joins, stores nothing, has no peer port, and may vanish at any time. Default {default}.'
   },
   'network.hosts': {
-    usedIn: 'src/program/node-options.ts',
+    usedIn: 'src/app/node-options.ts',
     usedAs: 'nodes',
     ...structure,
     comment:
       'Places nodes on different machines: an IP address, a host name or a multiaddr for each node, for all nodes or none. On each machine, ports are counted up from `port` and `p2p_port`; a multiaddr with a port sets the libp2p port exactly. Default: all nodes run on one machine.'
   },
   'network.port': {
-    usedIn: 'src/program/client-ports.ts',
+    usedIn: 'src/app/client-ports.ts',
     usedAs: 'httpPort',
     ...number(portSchema),
     default: 8080,
@@ -198,28 +198,28 @@ export const SETTINGS = {
       'The libp2p port of the first node, counted up like `port`. Default {default}, or the first port of `listen`.'
   },
   'network.redis_port': {
-    usedIn: 'src/program/client-ports.ts',
+    usedIn: 'src/app/client-ports.ts',
     usedAs: 'redisPort',
     ...number(portSchema),
     comment:
       'A port that speaks only the Redis protocol, such as 6379, for the first node; counted up like `port`. 0 lets the system choose. Default: none; the HTTP port serves Redis clients in any case.'
   },
   'network.redis_database': {
-    usedIn: 'src/program/client-ports.ts',
+    usedIn: 'src/app/client-ports.ts',
     usedAs: 'redisDatabase',
     ...number(integerSchema(0, DATABASE_MAX)),
     default: 0,
     comment: `The database in which a Redis connection begins: 0 to ${DATABASE_MAX}, default {default}. Database 0 is spread over all partitions, so the keys of a transaction need a common hash tag. Each other database lies in one partition and needs no tags. Give all nodes the same number.`
   },
   'network.redis_timeout': {
-    usedIn: 'src/program/client-ports.ts',
+    usedIn: 'src/app/client-ports.ts',
     usedAs: 'redisTimeoutMs',
     ...text(durationMs(TIMEOUT_MS_MAX / 60_000, false)),
     default: REDIS_TIMEOUT_MS_DEFAULT,
     comment: `How long a Redis command waits for its partition to have a master, or for memory: up to ${TIMEOUT_MS_MAX / 1000}s, with a unit (5s, 500ms). Default ${REDIS_TIMEOUT_MS_DEFAULT / 1000}s. Raising it hides longer outages from clients; lowering it gives them TRYAGAIN or UNKNOWN sooner.`
   },
   'network.require_token': {
-    usedIn: 'src/program/client-ports.ts',
+    usedIn: 'src/app/client-ports.ts',
     usedAs: 'requiresToken',
     ...boolean,
     comment:
@@ -233,26 +233,26 @@ export const SETTINGS = {
       'With true, each HTTP request and Redis command is logged, with its client and outcome, but without keys and values. That costs speed. Default false. Administrative acts are logged in any case.'
   },
   'network.client_requests_per_second': {
-    usedIn: 'src/program/client-ports.ts',
+    usedIn: 'src/app/client-ports.ts',
     usedAs: 'quota',
     ...number(integerSchema(1, QUOTA_MAX)),
     comment: '' // described together with the next keys
   },
   'network.client_bytes_per_second': {
-    usedIn: 'src/program/client-ports.ts',
+    usedIn: 'src/app/client-ports.ts',
     usedAs: 'quota',
     ...number(integerSchema(1, QUOTA_MAX)),
     comment: '' // described together with the next key
   },
   'network.client_connections_max': {
-    usedIn: 'src/program/client-ports.ts',
+    usedIn: 'src/app/client-ports.ts',
     usedAs: 'quota',
     ...number(integerSchema(1, QUOTA_MAX)),
     comment:
       'What each client may use of each node, with HTTP and Redis together; beyond that it gets 429 or -BUSY. A client is a token, or else an address. Bytes count in both directions. Default: none, so a client may use all that the node has, except a reserve for the others (docs/reference/security.md).'
   },
   'network.bind_ip': {
-    usedIn: 'src/program/client-ports.ts',
+    usedIn: 'src/app/client-ports.ts',
     usedAs: 'httpHost',
     option: 'bind',
     ...text(bindIpSchema),
@@ -274,14 +274,14 @@ export const SETTINGS = {
       'Addresses that libp2p listens at, instead of bind_ip and p2p_port; the ports are those of the first node. Default: /ip4/<bind_ip>/tcp/<p2p_port>.'
   },
   'network.join': {
-    usedIn: 'src/program/node-options.ts',
+    usedIn: 'src/app/node-options.ts',
     usedAs: 'join',
     ...list(multiaddrSchema('join')),
     comment:
       'Nodes of an existing cluster to join: HOST:PORT of their peer ports, or multiaddrs, with or without /p2p/ID. A node with this setting never bootstraps a cluster, unless it has cluster.expect. Default: none.'
   },
   'network.mdns': {
-    usedIn: 'src/program/node-options.ts',
+    usedIn: 'src/app/node-options.ts',
     usedAs: 'hasMdns',
     ...boolean,
     comment:
@@ -295,14 +295,14 @@ export const SETTINGS = {
       'Addresses that the first node advertises instead of its listen addresses (for use behind NAT). For the other nodes, the ports are counted up. Default: the address in `hosts`, or else the listen addresses.'
   },
   'network.client_address': {
-    usedIn: 'src/program/node-options.ts',
+    usedIn: 'src/app/node-options.ts',
     usedAs: 'clientAddress',
     ...text(clientAddressSchema),
     comment:
       'The HOST:PORT at which clients reach the HTTP port of this node, if that is not where it listens, as behind a port mapping. The list of members shows it, and Redis clients in Sentinel mode are sent there. Give each node its own with --client-address or GOKEYDB_NETWORK_CLIENT_ADDRESS. Default: none. See docs/how-to/redis-failover.md.'
   },
   'network.zone': {
-    usedIn: 'src/program/node-options.ts',
+    usedIn: 'src/app/node-options.ts',
     usedAs: 'zone',
     ...text(nameSchema),
     comment:
@@ -316,20 +316,20 @@ export const SETTINGS = {
     comment: `How long a stopping node keeps serving while /readyz returns 503, so that load balancers notice in time: 0 to ${DRAIN_MINUTES_MAX}m, with a unit (3s, 500ms). Default ${DRAIN_SECONDS}s, or 0 if it runs at a terminal. For the load balancer's settings see docs/how-to/reverse-proxy.md.`
   },
   'network.tls.cert': {
-    usedIn: 'src/program/client-ports.ts',
+    usedIn: 'src/app/client-ports.ts',
     usedAs: 'tls',
     ...text(textSchema),
     comment: '' // described together with the next key
   },
   'network.tls.key': {
-    usedIn: 'src/program/client-ports.ts',
+    usedIn: 'src/app/client-ports.ts',
     usedAs: 'tls',
     ...text(textSchema),
     comment:
       'PEM files with the certificate (followed by those of its issuers) and its private key, relative to the working directory. With them, the ports for HTTP and Redis clients speak TLS, and only clients on the same machine may do without. Changed files are used within seconds. "gokeydb tls self-signed" makes a pair; see docs/how-to/tls.md. Default: none, so nothing is encrypted between clients and nodes.'
   },
   'network.tls.ca': {
-    usedIn: 'src/program/client-ports.ts',
+    usedIn: 'src/app/client-ports.ts',
     usedAs: 'tls',
     ...text(textSchema),
     comment:

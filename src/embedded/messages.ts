@@ -1,5 +1,5 @@
 /**
- * The protocol between the host and the worker (`src/program/worker.ts`). Each posted message is a list of commands or
+ * The protocol between the host and the worker (`src/app/worker.ts`). Each posted message is a list of commands or
  * notices.
  */
 import { afterTick } from '../client/database/index.js'

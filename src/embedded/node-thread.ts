@@ -66,7 +66,7 @@ export async function startThread(options?: OpenOptions, faults?: { readonly can
 
 /** Prefers the bundle, as in `src/main.ts`. In an application's CommonJS bundle, `import.meta` has no `url`. */
 function workerFile(): URL {
-  for (const path of ['../../bundle/worker.js', '../program/worker.js']) {
+  for (const path of ['../../bundle/worker.js', '../app/worker.js']) {
     const file = URL.canParse(path, import.meta.url) ? new URL(path, import.meta.url) : undefined
     if (file?.protocol === 'file:' && existsSync(file)) return file
   }

@@ -1,5 +1,5 @@
-import { LimitError, STEP_WORK_MAX } from '../core/programs/index.js'
-import type { WorkMeter } from '../core/programs/index.js'
+import { LimitError, STEP_WORK_MAX } from '../core/redis/index.js'
+import type { WorkMeter } from '../core/redis/index.js'
 
 /**
  * Estimated costs in µs: a value passed between Lua and JavaScript, a byte of such a value, a copied byte, and an

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { errorReply, LimitError, WorkMeter } from '../core/programs/index.js'
-import type { Reply, ScriptCall, ScriptEngine } from '../core/programs/index.js'
+import { errorReply, LimitError, WorkMeter } from '../core/redis/index.js'
+import type { Reply, ScriptCall, ScriptEngine } from '../core/redis/index.js'
 import type { ByteString } from '../../protocols/kv/index.js'
 import { ScriptTimeBudget } from './budget.js'
 import { Interpreter } from './interpreter.js'

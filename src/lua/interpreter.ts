@@ -1,5 +1,5 @@
-import { errorReply } from '../core/programs/index.js'
-import type { Reply } from '../core/programs/index.js'
+import { errorReply } from '../core/redis/index.js'
+import type { Reply } from '../core/redis/index.js'
 import type { ByteString } from '../../protocols/kv/index.js'
 import type { ScriptTimeBudget } from './budget.js'
 import { GC, REGISTRY, TYPE } from './c-api.js'

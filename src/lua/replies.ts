@@ -1,6 +1,6 @@
 /** Replies as Lua values, and back (https://redis.io/docs/latest/develop/programmability/lua-api/). */
-import { double, errorReply, inPairs, isList, NO_ARRAY, status } from '../core/programs/index.js'
-import type { Protocol, Reply } from '../core/programs/index.js'
+import { double, errorReply, inPairs, isList, NO_ARRAY, status } from '../core/redis/index.js'
+import type { Protocol, Reply } from '../core/redis/index.js'
 import { INTEGER_MIN } from '../../protocols/kv/index.js'
 import type { ByteString } from '../../protocols/kv/index.js'
 import { TYPE } from './c-api.js'

@@ -1,4 +1,4 @@
-import type { Protocol, ScriptCall } from '../core/programs/index.js'
+import type { Protocol, ScriptCall } from '../core/redis/index.js'
 import type { ByteString } from '../../protocols/kv/index.js'
 
 /** The state that a script can change outside Lua's memory. It lasts for one run, so scripts never share it. */

@@ -1,7 +1,7 @@
 /** One instance of the WebAssembly module with Lua. It can reach nothing but the functions that it is given here. */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { LimitError } from '../core/programs/index.js'
+import { LimitError } from '../core/redis/index.js'
 import type { ByteString } from '../../protocols/kv/index.js'
 import { writeLatin1 } from '../../protocols/types/index.js'
 import { COST, SLICE } from './budget.js'

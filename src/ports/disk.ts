@@ -175,7 +175,7 @@ export interface ReadView {
 
 /**
  * An ordered store of keys and values with atomic, durable batches. This interface contains only what a node needs. The
- * main program opens the store in `src/program/data-directory.ts`, and additionally uses these members of `NodeDisk`
+ * main program opens the store in `src/app/data-directory.ts`, and additionally uses these members of `NodeDisk`
  * (src/disk/level): `scan`, `scanChunks`, `close`, `reclaim`, `reopenWhenFull`, `isBehind` and `stopWaitingForSpace`.
  * A node without files has a `MemoryDisk` (src/disk/memory) instead.
  */

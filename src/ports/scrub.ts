@@ -68,7 +68,7 @@ export interface ScrubbedMember {
   readonly name: string
   /** An `absent` member is known to be dead, or its disk hangs. A `silent` one did not respond in time. */
   readonly response: 'given' | 'silent' | 'absent'
-  /** Present if `answer` is `given`. */
+  /** Present if `response` is `given`. */
   readonly progress?: Omit<ScrubProgress, 'findings'> & { readonly findings: readonly ScrubFindingReport[] }
 }
 

@@ -104,7 +104,7 @@ export type ProgramResponse =
   | Failed
 
 /**
- * One blocking command. `keys`, `type` and `waitMs` are what its row says (`Command.blocking` of src/core/programs).
+ * One blocking command. `keys`, `type` and `waitMs` are what its row says (`Command.blocking` of src/core/redis).
  */
 export interface BlockingRequest extends Pick<Program, 'database' | 'protocol'> {
   readonly step: ProgramStep

@@ -18,21 +18,21 @@ function node(...args: string[]): string {
 
 suite('the build, of a small imitation of the project', ({ test, before }) => {
   before(() => {
-    for (const folder of ['src/page', 'src/program', 'protocols', 'sim/report/page', 'test'])
+    for (const folder of ['src/ui', 'src/app', 'protocols', 'sim/report/page', 'test'])
       mkdirSync(join(root, folder), { recursive: true })
     for (const file of ['build.js', 'tsconfig.json', 'package.json', 'package-lock.json', 'src/main.ts'])
       copyFileSync(file, join(root, file))
     symlinkSync(resolve('node_modules'), join(root, 'node_modules'))
     for (const file of [
-      'src/page/main.tsx',
-      'src/page/index.html',
-      'src/program/start-node.ts',
-      'src/program/worker.ts',
+      'src/ui/main.tsx',
+      'src/ui/index.html',
+      'src/app/start-node.ts',
+      'src/app/worker.ts',
       'sim/report/page/main.ts',
       'test/a.ts'
     ])
       write(file, '')
-    write('src/program/program.ts', program('first'))
+    write('src/app/program.ts', program('first'))
   })
 
   test('says what it does, and does nothing the second time', () => {
@@ -51,10 +51,10 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
   })
 
   test('compiles only what has changed, and leaves no outdated bundle', () => {
-    write('src/program/program.ts', program('second'))
+    write('src/app/program.ts', program('second'))
     expect.equal(
       [node('build.js', '--no-bundle'), node('dist/src/main.js')],
-      ['compiling src/program/program.ts', 'second program']
+      ['compiling src/app/program.ts', 'second program']
     )
   })
 
@@ -65,8 +65,8 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
   })
 
   test('fails for as long as a source has a syntax error', () => {
-    write('src/program/program.ts', 'export const = 1')
+    write('src/app/program.ts', 'export const = 1')
     for (const attempt of ['first', 'second'])
-      expect.match(node('build.js'), /^failed: src\/program\/program.ts\(1,/, attempt)
+      expect.match(node('build.js'), /^failed: src\/app\/program.ts\(1,/, attempt)
   })
 })

@@ -42,8 +42,8 @@ const CLEAN: Readonly<Record<string, string>> = {
   'src/config/index.ts': "import { parse } from 'yaml'",
   'src/cli/index.ts': "import { parse } from '../config/index.js'",
   'src/main.ts':
-    "import './runtime/polyfill.js'\nimport { open } from './disk/level/index.js'\nimport { run } from './program/start-node.js'",
-  'src/program/start-node.ts': "import { listen } from '../server/http/index.js'",
+    "import './runtime/polyfill.js'\nimport { open } from './disk/level/index.js'\nimport { run } from './app/start-node.js'",
+  'src/app/start-node.ts': "import { listen } from '../server/http/index.js'",
   'sim/world.ts': "import { place } from '../src/node/index.js'",
   'test/harness.ts': "import { suite } from 'uvu'",
   'test/core/kv/state.test.ts': "import { z } from '../../../src/core/kv/state.js'\nimport fc from 'fast-check'"
@@ -187,7 +187,7 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   {
     name: 'a module importing the program',
     path: 'src/server/http/index.ts',
-    source: "import { run } from '../../program/start-node.js'",
+    source: "import { run } from '../../app/start-node.js'",
     rule: 'layer'
   },
   {
@@ -199,7 +199,7 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   {
     name: 'the simulator importing the program',
     path: 'sim/world.ts',
-    source: "import { run } from '../src/program/start-node.js'",
+    source: "import { run } from '../src/app/start-node.js'",
     rule: 'layer'
   },
   {
@@ -258,7 +258,7 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   },
   {
     name: 'the inside of a node in the page, after JSX',
-    path: 'src/page/view.tsx',
+    path: 'src/ui/view.tsx',
     source: "export const v = <p></p>; import '../core/kv/index.js'",
     rule: 'layer'
   },

@@ -69,7 +69,7 @@ function checkFile(path: string, source: string, files: ReadonlyMap<string, stri
   const { specifiers, uses } = scanSource(path, source, RESTRICTED_NAMES)
   for (const specifier of specifiers) checkSpecifier(path, specifier, rules, files, report)
   if (rules?.pure === true) checkPurity(uses, IMPURE_EXCEPTIONS[path] ?? [], report)
-  else if (path.startsWith('src/') && module !== 'page' && !WALL_CLOCK_FILES.has(path)) checkClock(uses, report)
+  else if (path.startsWith('src/') && module !== 'ui' && !WALL_CLOCK_FILES.has(path)) checkClock(uses, report)
   return violations
 }
 

@@ -18,7 +18,7 @@ const CORES = [
   'core/replication',
   'core/cluster-map',
   'core/kv',
-  'core/programs',
+  'core/redis',
   'core/disk-format'
 ]
 /** Modules of Node.js that only compute, without I/O. */
@@ -69,7 +69,7 @@ const MODULES = [
   'net/sockets',
   'server/access',
   'server/metrics',
-  'overview',
+  'health',
   'server/http',
   'server/redis',
   'config',
@@ -95,7 +95,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
   node: { modules: ['base', 'protocols', 'ports', ...CORES], packages: PURE_MODULES, pure: true },
   'disk/log': { modules: ['base', 'ports', 'core/disk-format'], packages: PURE_MODULES, pure: true },
   runtime: adapter,
-  lua: { modules: ['protocols', 'core/programs'], packages: ['node:'], pure: false },
+  lua: { modules: ['protocols', 'core/redis'], packages: ['node:'], pure: false },
   'disk/level': {
     ...adapter,
     modules: [...adapter.modules, 'disk/log'],
@@ -114,13 +114,13 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
     pure: false
   },
   'net/sockets': { ...adapter, modules: [...adapter.modules, 'net/certificates'] },
-  'server/access': { ...adapter, modules: [...adapter.modules, 'net/sockets', 'core/programs'] },
+  'server/access': { ...adapter, modules: [...adapter.modules, 'net/sockets', 'core/redis'] },
   'server/metrics': {
     modules: ['base', 'ports', 'net/certificates'],
     packages: ['node:fs', 'node:perf_hooks', 'prom-client'],
     pure: false
   },
-  overview: { modules: ['base', 'ports'], packages: [], pure: true },
+  health: { modules: ['base', 'ports'], packages: [], pure: true },
   'server/http': {
     ...adapter,
     modules: [
@@ -128,16 +128,16 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
       'net/sockets',
       'server/access',
       'server/metrics',
-      'overview',
+      'health',
       'client/lab',
       'core/placement',
-      'core/programs'
+      'core/redis'
     ],
     packages: ['node:', '@remix-run/multipart-parser', 'valibot', '@valibot/to-json-schema']
   },
   'server/redis': {
     ...adapter,
-    modules: [...adapter.modules, 'net/sockets', 'server/access', 'server/metrics', 'core/placement', 'core/programs']
+    modules: [...adapter.modules, 'net/sockets', 'server/access', 'server/metrics', 'core/placement', 'core/redis']
   },
   config: {
     modules: ['base', 'protocols', 'ports', 'net/certificates'],
@@ -188,24 +188,24 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
       'config',
       'client/database',
       'client/http',
-      'overview',
+      'health',
       'client/lab'
     ],
     packages: ['node:', 'commander'],
     pure: false
   },
   // the web UI runs in a browser, where it may read the wall clock. Like any client, it knows only the HTTP API
-  page: {
-    modules: ['overview', 'ports', 'client/lab'],
-    files: ['src/overview/words.ts'],
+  ui: {
+    modules: ['health', 'ports', 'client/lab'],
+    files: ['src/health/words.ts'],
     packages: ['preact', 'eventsource-parser'],
     pure: false
   },
-  // src/program, and the two entries directly in src. Only they create adapters.
-  program: { modules: MODULES, packages: ['node:'], pure: false },
+  // src/app, and the two entries directly in src. Only they create adapters.
+  app: { modules: MODULES, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line
   sim: {
-    modules: ['base', 'protocols', 'ports', ...CORES, 'node', 'lua', 'disk/log', 'overview'],
+    modules: ['base', 'protocols', 'ports', ...CORES, 'node', 'lua', 'disk/log', 'health'],
     files: ['src/config/document.ts'],
     packages: ['node:', 'cli-progress', 'commander', 'yaml'],
     pure: false
@@ -303,7 +303,7 @@ export function layerOf(path: string): number | undefined {
 /** The module of a file; undefined if it is in none. */
 export function moduleOf(path: string): string | undefined {
   const [top = '', second = '', third] = path.split('/')
-  if (top === 'src') return third === undefined ? 'program' : GROUPS.includes(second) ? `${second}/${third}` : second
+  if (top === 'src') return third === undefined ? 'app' : GROUPS.includes(second) ? `${second}/${third}` : second
   return ['protocols', 'sim', 'test'].includes(top) ? top : undefined
 }
 

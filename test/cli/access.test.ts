@@ -1,4 +1,4 @@
-import { plainIfLocal } from '../../src/cli/asking/node-client.js'
+import { plainIfLocal } from '../../src/cli/requests/node-client.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import { expect, suite } from '../harness.js'
 

@@ -1,4 +1,4 @@
-import { otherUrls } from '../../src/cli/asking/cluster-client.js'
+import { otherUrls } from '../../src/cli/requests/cluster-client.js'
 import { expect, suite } from '../harness.js'
 
 const member = (number: number, fields: object = {}): { http: string; health: string } => ({

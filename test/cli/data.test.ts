@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { escapeBytes, sanitizeText, jsonLine, unescapeBytes } from '../../src/cli/output/escapes.js'
-import { localUrls } from '../../src/cli/asking/addresses.js'
+import { localUrls } from '../../src/cli/requests/addresses.js'
 import type { DataLine } from '../../src/cli/data/data-command.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import type { Environment } from '../../src/cli/index.js'

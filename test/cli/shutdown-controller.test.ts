@@ -1,7 +1,7 @@
 import { toPeerId } from '../../src/base/index.js'
 import type { KvErrorDetail, LogFields, Logger } from '../../src/base/index.js'
 import { drainMsOf, ShutdownController } from '../../src/cli/index.js'
-import { createLeaveCheck } from '../../src/program/leaving-check.js'
+import { createLeaveCheck } from '../../src/app/leaving-check.js'
 import type { MapReport } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { FakeNode } from '../server/http/fake-node.js'

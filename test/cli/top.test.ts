@@ -1,8 +1,8 @@
 import { type DashboardState, renderFrame } from '../../src/cli/top/frame.js'
-import { type Json, type Overview, buildOverview } from '../../src/overview/index.js'
-import { toJson } from '../../src/server/http/answer/to-json.js'
+import { type Json, type Overview, buildOverview } from '../../src/health/index.js'
+import { toJson } from '../../src/server/http/response/to-json.js'
 import { expect, suite } from '../harness.js'
-import { factsOf, healthyState, withMembers } from '../overview/states.js'
+import { factsOf, healthyState, withMembers } from '../health/states.js'
 
 const rates = {
   readsPerSecond: 1200.4,

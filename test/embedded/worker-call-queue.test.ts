@@ -1,8 +1,8 @@
 import { unchangedError } from '../../src/client/database/index.js'
 import { WorkerCallQueue } from '../../src/embedded/worker-call-queue.js'
 import type { Call, Command } from '../../src/embedded/index.js'
-import { HostRequestHandler } from '../../src/program/host-request-handler.js'
-import type { RunningNode } from '../../src/program/start-node.js'
+import { HostRequestHandler } from '../../src/app/host-request-handler.js'
+import type { RunningNode } from '../../src/app/start-node.js'
 import { rejects } from '../client/database/check.js'
 import { expect, suite } from '../harness.js'
 

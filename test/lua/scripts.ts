@@ -1,5 +1,5 @@
-import { LimitError, WorkMeter } from '../../src/core/programs/index.js'
-import type { Reply, ScriptCall } from '../../src/core/programs/index.js'
+import { LimitError, WorkMeter } from '../../src/core/redis/index.js'
+import type { Reply, ScriptCall } from '../../src/core/redis/index.js'
 import { LuaEngine } from '../../src/lua/index.js'
 import { expect } from '../harness.js'
 

@@ -1,6 +1,6 @@
 import type { ProgramStep } from '../../protocols/kv/index.js'
 import type { World } from '../../sim/world/world.js'
-import { decodeReply, type Reply } from '../../src/core/programs/index.js'
+import { decodeReply, type Reply } from '../../src/core/redis/index.js'
 import type { NodeParts } from '../../src/node/assembly.js'
 import type { ProgramResponse } from '../../src/ports/index.js'
 import { callStore } from './store-world.js'

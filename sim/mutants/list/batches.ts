@@ -8,7 +8,7 @@ const EVENTS = {
   file: 'src/core/kv/entry-applier.ts'
 }
 const BATCHER = 'src/node/operations/command-batcher.ts'
-const BATCH = 'src/core/programs/batch.ts'
+const BATCH = 'src/core/redis/batch.ts'
 /** The origin would otherwise hide the master's bug, by retrying each call of a rejected batch alone. */
 const WITHOUT_RETRY = {
   file: BATCHER,
@@ -88,7 +88,7 @@ export const batchMutants: readonly Mutant[] = [
     ...EVENTS,
     id: 'batch-merges-strings',
     about: 'A batch logs only the last value of a string.',
-    file: 'src/core/programs/storage/changes.ts',
+    file: 'src/core/redis/storage/changes.ts',
     find: "after.type !== 'string' &&",
     replace: ''
   },

@@ -59,7 +59,7 @@ export const patchMutants: readonly Mutant[] = [
     ...EQUAL,
     id: 'patch-has-only-last-edit',
     about: 'The patch of a leaf that was edited twice begins at the last edit.',
-    file: 'src/core/programs/storage/tree-node.ts',
+    file: 'src/core/redis/storage/tree-node.ts',
     find: 'keptStart = Math.min(keptStart, edit.keptStart)',
     replace: ''
   },
@@ -67,7 +67,7 @@ export const patchMutants: readonly Mutant[] = [
     ...EQUAL,
     id: 'overwrite-in-the-wrong-tree',
     about: "The changed counts of a root's second tree are written into its first.",
-    file: 'src/core/programs/storage/root.ts',
+    file: 'src/core/redis/storage/root.ts',
     find: 'start += node.sizeBytes',
     replace: ''
   },

@@ -9,12 +9,12 @@ const WOKEN = {
   breaks: 'a blocking command waits without polling, and only while there is nothing',
   liveness: true
 } as const
-const FULL = { ...KIND, breaks: 'a full disk lets workers drain a queue', file: 'src/core/programs/run.ts' }
+const FULL = { ...KIND, breaks: 'a full disk lets workers drain a queue', file: 'src/core/redis/run.ts' }
 const WATCHED = { ...KIND, breaks: 'WATCH notices a key that was created and deleted again' }
-const LISTED = { ...ATOMIC, file: 'src/core/programs/commands/origin-commands.ts' }
+const LISTED = { ...ATOMIC, file: 'src/core/redis/commands/origin-commands.ts' }
 const QUEUE = 'src/node/replicas/proposals/program-queue.ts'
 const WAITERS = 'src/node/replicas/proposals/blocked-command-table.ts'
-const KEYSPACE = 'src/core/programs/storage/keyspace.ts'
+const KEYSPACE = 'src/core/redis/storage/keyspace.ts'
 
 /** Bugs in programs, in the trees of collections, and in blocking commands. */
 export const programMutants: readonly Mutant[] = [
@@ -81,7 +81,7 @@ export const programMutants: readonly Mutant[] = [
     ...TREES,
     id: 'joined-node-stays',
     about: 'The record of a node that was emptied or joined with its neighbour is not removed.',
-    file: 'src/core/programs/storage/counted-btree.ts',
+    file: 'src/core/redis/storage/counted-btree.ts',
     find: 'for (const id of ids) this.#records.remove(id)',
     replace: 'for (const id of ids.slice(1)) this.#records.remove(id)'
   },

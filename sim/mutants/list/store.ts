@@ -279,7 +279,7 @@ export const storeMutants: readonly Mutant[] = [
     ...RESTORE,
     id: 'restore-drops-stream-history',
     about: 'A restored stream forgets how many entries it has ever had.',
-    file: 'src/core/programs/parts.ts',
+    file: 'src/core/redis/parts.ts',
     find: 'stream.history = history',
     replace: 'stream.history = { ...history, addedCount: stream.entries.size }'
   },
@@ -287,7 +287,7 @@ export const storeMutants: readonly Mutant[] = [
     ...RESTORE,
     id: 'backup-skips-an-element',
     about: 'The next part of a collection begins one element too late.',
-    file: 'src/core/programs/parts.ts',
+    file: 'src/core/redis/parts.ts',
     find: 'nextRank: end }',
     replace: 'nextRank: end + 1 }'
   }

@@ -67,7 +67,7 @@ export const zoneMutants: readonly Mutant[] = [
     area: 'zones',
     about: 'The overview says that a zone may fail although it has one voter too many.',
     breaks: 'a zone that is said to be dispensable is so',
-    file: 'src/overview/zone-tolerance-evaluator.ts',
+    file: 'src/health/zone-tolerance-evaluator.ts',
     find: 'other === zone).length > spare)',
     replace: 'other === zone).length > spare + 1)',
     scenarioKind: 'zones',

@@ -1,4 +1,4 @@
-/** Walks the trees on a replica's disk, by the formats in `src/core/programs/storage`, but with no code from there. */
+/** Walks the trees on a replica's disk, by the formats in `src/core/redis/storage`, but with no code from there. */
 import type { Catalog } from '../../../src/base/index.js'
 import { decodeValueRecord, parseDataKey } from '../../../src/core/disk-format/index.js'
 import { parseRecordKey } from '../../../src/core/kv/index.js'

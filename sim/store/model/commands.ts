@@ -1,6 +1,6 @@
 /**
  * The Redis commands that the workload `collections` sends, on plain arrays. It is written from the documentation of
- * Redis, and shares no code with `src/core/programs`.
+ * Redis, and shares no code with `src/core/redis`.
  */
 import type { ValueType, Words } from '../../../protocols/kv/index.js'
 import { LISTED_KEYS, RAISE, unpackScript } from './scripts.js'

@@ -2,7 +2,7 @@
  * The workload `collections`: programs, scripts and blocking commands on a few keys of all types, and plain writes over them.
  */
 import type { CollectionType, Operation, ProgramStep, Words } from '../../../protocols/kv/index.js'
-import { encodeReply, hasWrites } from '../../../src/core/programs/index.js'
+import { encodeReply, hasWrites } from '../../../src/core/redis/index.js'
 import type { ClearRequest } from '../../../src/ports/index.js'
 import type { VirtualNode } from '../../world/world.js'
 import type { Report } from '../checks/check-context.js'

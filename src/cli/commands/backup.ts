@@ -1,5 +1,5 @@
 import { backUp, BackupError } from '../../client/backup/index.js'
-import { looksLikeAddress } from '../asking/addresses.js'
+import { looksLikeAddress } from '../requests/addresses.js'
 import {
   BackupCommandRunner,
   CLUSTER_FLAGS,

@@ -1,6 +1,6 @@
 import { DATABASE_MAX } from '../../../protocols/kv/index.js'
 import { exportKeys } from '../../client/transfer/index.js'
-import { looksLikeAddress } from '../asking/addresses.js'
+import { looksLikeAddress } from '../requests/addresses.js'
 import { BackupCommandRunner, CLUSTER_FLAGS, readCluster } from '../data/backup-command-runner.js'
 import { ESCAPED_FLAG } from '../data/data-command.js'
 import { lostFacts, lostLines } from '../data/lost-keys.js'

@@ -1,7 +1,7 @@
 /** `gokeydb invite` (`docs/reference/security.md`, "Nodes"). */
-import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
-import { NodeClient } from '../asking/node-client.js'
-import type { ClientCredentials } from '../asking/node-client.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
+import { NodeClient } from '../requests/node-client.js'
+import type { ClientCredentials } from '../requests/node-client.js'
 import { timeText } from './token.js'
 import { Terminal } from '../output/terminal.js'
 import { jsonText, formatTable } from '../output/text.js'

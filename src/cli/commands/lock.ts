@@ -13,7 +13,7 @@ import {
   TIMER_MS_MAX
 } from '../../client/database/index.js'
 import type { Lock } from '../../client/database/index.js'
-import { URL_VARIABLE } from '../asking/addresses.js'
+import { URL_VARIABLE } from '../requests/addresses.js'
 import { defineDataCommand, readKey, LOCK_VARIABLES } from '../data/data-command.js'
 import { LOCK_EXIT, LOCK_EXIT_TEXT } from '../data/exit-codes.js'
 import { isGroupRunning } from '../data/process-group.js'

@@ -1,6 +1,6 @@
 import { isObject } from '../../client/http/index.js'
-import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
-import { NodeClient, parseRejection } from '../asking/node-client.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
+import { NodeClient, parseRejection } from '../requests/node-client.js'
 import type { LeaveIo } from './leave.js'
 import { EXIT } from '../data/exit-codes.js'
 import { Terminal } from '../output/terminal.js'

@@ -1,6 +1,6 @@
-import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
-import { NodeClient } from '../asking/node-client.js'
-import type { ClientCredentials } from '../asking/node-client.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
+import { NodeClient } from '../requests/node-client.js'
+import type { ClientCredentials } from '../requests/node-client.js'
 import { defineCommand } from '../parsing/command.js'
 
 export const revokeCommand = defineCommand({

@@ -1,8 +1,8 @@
 import { closest, validatePartitionCount } from '../../base/index.js'
-import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
-import { ClusterClient, WAIT_TIMEOUT_MS } from '../asking/cluster-client.js'
-import type { CommandIo } from '../asking/cluster-client.js'
-import { parseRejection } from '../asking/node-client.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
+import { ClusterClient, WAIT_TIMEOUT_MS } from '../requests/cluster-client.js'
+import type { CommandIo } from '../requests/cluster-client.js'
+import { parseRejection } from '../requests/node-client.js'
 import { EXIT } from '../data/exit-codes.js'
 import {
   formatHeadline,

@@ -1,9 +1,9 @@
 /** `gokeydb token create | list | revoke` (`docs/reference/security.md`). */
 import { didYouMean } from '../../base/index.js'
 import { show } from '../../config/index.js'
-import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
-import { NodeClient } from '../asking/node-client.js'
-import type { ClientCredentials } from '../asking/node-client.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
+import { NodeClient } from '../requests/node-client.js'
+import type { ClientCredentials } from '../requests/node-client.js'
 import { jsonText, formatTable } from '../output/text.js'
 import type { ArgumentReader } from '../parsing/argument-reader.js'
 import { defineCommand } from '../parsing/command.js'

@@ -1,4 +1,4 @@
-import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../asking/addresses.js'
+import { findResponsiveNode, ONE_NODE_FLAGS, readNodes } from '../requests/addresses.js'
 import { finish } from '../output/closed-output.js'
 import { jsonText } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'

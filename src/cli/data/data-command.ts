@@ -1,7 +1,7 @@
 import { messageOf } from '../../base/index.js'
 import { createDatabase, GoKeyDbError, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX } from '../../client/database/index.js'
 import { HttpBackend } from '../../client/http/index.js'
-import { ADDRESS_ADVICE, ANY_NODE_FLAGS, localUrls, looksLikeAddress, readUrls } from '../asking/addresses.js'
+import { ADDRESS_ADVICE, ANY_NODE_FLAGS, localUrls, looksLikeAddress, readUrls } from '../requests/addresses.js'
 import { EXIT, EXIT_TEXT } from './exit-codes.js'
 import { reportFailure } from './session.js'
 import type { Session } from './session.js'

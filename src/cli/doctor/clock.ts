@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { get } from 'node:http'
-import type { Endpoint } from '../asking/addresses.js'
+import type { Endpoint } from '../requests/addresses.js'
 import { createDiagnosisFactories } from './diagnosis.js'
 import type { Diagnosis } from './diagnosis.js'
 import type { Machine } from './machine.js'

@@ -1,4 +1,4 @@
-import type { Severity } from '../../overview/index.js'
+import type { Severity } from '../../health/index.js'
 import { PLUGIN_EXIT } from '../commands/check.js'
 import type { Outcome } from '../output/closed-output.js'
 import { oneLine } from '../output/escapes.js'

@@ -1,6 +1,6 @@
 import { isLoopbackMultiaddr } from '../../base/index.js'
 import { isWildcard } from '../../config/index.js'
-import { parseEndpoint } from '../asking/addresses.js'
+import { parseEndpoint } from '../requests/addresses.js'
 import { listText } from '../output/text.js'
 import type { StartSettings } from '../start/resolve-start.js'
 import { createDiagnosisFactories } from './diagnosis.js'

@@ -1,4 +1,4 @@
-import type { ClientCredentials } from '../asking/node-client.js'
+import type { ClientCredentials } from '../requests/node-client.js'
 import type { ReadFile, StartSettings } from '../start/resolve-start.js'
 
 /** The result of `examineLog` in `src/disk/level`, which documents the fields. */

@@ -1,4 +1,4 @@
-import { plainIfLocal } from '../asking/node-client.js'
+import { plainIfLocal } from '../requests/node-client.js'
 import { relative } from 'node:path'
 import { assert } from '../../base/index.js'
 import type { Clock, Processes, ProcessState, Timer, ToNode } from '../../client/lab/index.js'

@@ -1,4 +1,4 @@
-import type { ClientCredentials } from '../asking/node-client.js'
+import type { ClientCredentials } from '../requests/node-client.js'
 import type { Machine } from '../doctor/machine.js'
 import type { LocalHost } from '../local/local-lab.js'
 import type { Stdio } from '../output/command-streams.js'
@@ -69,7 +69,7 @@ export const allFlags = (commands: CommandTable): ReadonlyMap<string, Flag> =>
 /** The command that is meant if the command line has none. */
 export const COMMAND_DEFAULT = 'start'
 
-/** The adapters that commands need, which only `src/program` may create. */
+/** The adapters that commands need, which only `src/app` may create. */
 export interface Host extends LocalHost {
   readonly version: string
   /** The file that Node.js runs, `dist/src/main.js`. */

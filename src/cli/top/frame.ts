@@ -1,4 +1,4 @@
-import type { ActiveKey, Activity, Json, Overview, Rates } from '../../overview/index.js'
+import type { ActiveKey, Activity, Json, Overview, Rates } from '../../health/index.js'
 import { escapeBytes, oneLine } from '../output/escapes.js'
 import { formatProgress, formatWait } from '../output/plan.js'
 import type { Plan } from '../output/plan.js'

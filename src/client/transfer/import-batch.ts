@@ -138,7 +138,7 @@ export class ImportBatch {
 
 const sizedBytes = ({ length }: string): number => lengthPrefix(length).length + length
 
-/** The bytes of an element in its tree (`src/core/programs/types`). A score takes 8, and an id is not counted. */
+/** The bytes of an element in its tree (`src/core/redis/types`). A score takes 8, and an id is not counted. */
 const STORED_BYTES: Readonly<Record<CollectionType, (element: Element) => number>> = {
   list: ([value = '']) => value.length,
   set: ([member = '']) => sizedBytes(member),

@@ -1,7 +1,7 @@
 /** The table `redis`. */
 import { createHash } from 'node:crypto'
-import { errorReply, formatDouble, isError } from '../../core/programs/index.js'
-import type { Reply } from '../../core/programs/index.js'
+import { errorReply, formatDouble, isError } from '../../core/redis/index.js'
+import type { Reply } from '../../core/redis/index.js'
 import type { ByteString } from '../../../protocols/kv/index.js'
 import { TYPE } from '../c-api.js'
 import { pushReply } from '../replies.js'

@@ -1,7 +1,7 @@
 import type { Hasher, Logger, Signatures } from '../../base/index.js'
 import type { NodeRecord } from '../../core/disk-format/index.js'
 import type { WriteBuffer } from '../../core/kv/index.js'
-import type { ScriptEngine } from '../../core/programs/index.js'
+import type { ScriptEngine } from '../../core/redis/index.js'
 import type {
   DiskReader,
   Effects,

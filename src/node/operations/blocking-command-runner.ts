@@ -1,5 +1,5 @@
 import type { Bucket, KvErrorDetail, Revision } from '../../base/index.js'
-import { bytesOf, encodeReply, NO_ARRAY } from '../../core/programs/index.js'
+import { bytesOf, encodeReply, NO_ARRAY } from '../../core/redis/index.js'
 import { VALUE_TYPES, WAIT_KEY_COUNT_MAX } from '../../../protocols/kv/index.js'
 import type { ProgramStep, WaitQuery } from '../../../protocols/kv/index.js'
 import { validateKey } from '../../ports/index.js'

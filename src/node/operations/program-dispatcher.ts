@@ -1,7 +1,7 @@
 import type { Bucket, KvErrorDetail, PartitionId } from '../../base/index.js'
 import { partitionAt } from '../../core/cluster-map/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { bytesOf, hasWrites, LOGGED_READ_BYTES_MAX } from '../../core/programs/index.js'
+import { bytesOf, hasWrites, LOGGED_READ_BYTES_MAX } from '../../core/redis/index.js'
 import {
   CLUSTER_VERSION_BATCHES,
   decodeProgramOutput,

@@ -1,7 +1,7 @@
 /** Serves read-only programs and timed-out waits at a replica. */
 import { toRevision } from '../../base/index.js'
-import { Keyspace, runProgram, WorkMeter } from '../../core/programs/index.js'
-import type { Host } from '../../core/programs/index.js'
+import { Keyspace, runProgram, WorkMeter } from '../../core/redis/index.js'
+import type { Host } from '../../core/redis/index.js'
 import { encodeProgramOutput } from '../../../protocols/kv/index.js'
 import type { Program, ProgramOutput, WaitQuery } from '../../../protocols/kv/index.js'
 import { failed } from '../replicas/proposals/pending-request.js'

@@ -1,6 +1,6 @@
 import { toBucket } from '../../base/index.js'
 import { valueBytesOf } from '../../core/kv/index.js'
-import type { Host } from '../../core/programs/index.js'
+import type { Host } from '../../core/redis/index.js'
 import type { CountQuery, Query, Transaction } from '../../../protocols/kv/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 import { failed } from '../replicas/proposals/pending-request.js'

@@ -1,7 +1,7 @@
 import { DecodeError } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { bucketOf } from '../../core/placement/index.js'
-import { bytesOf } from '../../core/programs/index.js'
+import { bytesOf } from '../../core/redis/index.js'
 import {
   BLOCK_DEADLINE_MS_MAX,
   blockBucket,

@@ -170,7 +170,7 @@ export class PubSub implements PubSubApi {
     return this.#topics.get(topic)?.subscriberCount ?? 0
   }
 
-  /** See `Host.countReceivers` of src/core/programs. */
+  /** See `Host.countReceivers` of src/core/redis. */
   countReceivers({ isShard, channel }: ProgramMessage, index: number): number {
     const [kind, name] = [isShard ? 'shard' : 'channel', Buffer.from(channel, 'latin1')] as const
     if (index * this.topicCount('pattern') > SCRIPT_MATCHES_MAX) return this.subscriberCount({ kind, name })

@@ -1,6 +1,6 @@
 import { Histogram } from '../../base/index.js'
 import type { KvErrorCode, Prng } from '../../base/index.js'
-import { bytesOf, hasWrites, keysOfCommand } from '../../core/programs/index.js'
+import { bytesOf, hasWrites, keysOfCommand } from '../../core/redis/index.js'
 import { LATENCY_BOUNDS_MS } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, NodeActivity } from '../../../protocols/cluster/index.js'
 import { definitionOf } from '../../../protocols/kv/index.js'

@@ -1,4 +1,4 @@
-import type { ProgramCounters } from '../../core/programs/index.js'
+import type { ProgramCounters } from '../../core/redis/index.js'
 import type { GossipMeasurement, Measurements, QueueUse, ReplicaMeasurement } from '../../ports/index.js'
 import { computeRates } from './activity-report.js'
 import type { QueryExecutor } from '../operations/query-executor.js'

@@ -1,6 +1,6 @@
 import { DecodeError } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
-import { bytesOf, COMMAND_GROUPS, keysOfCommand, PROGRAM_COMMANDS } from '../../core/programs/index.js'
+import { bytesOf, COMMAND_GROUPS, keysOfCommand, PROGRAM_COMMANDS } from '../../core/redis/index.js'
 import { callMethods, invokeCall, rejectApiCall, reportMethods, REPORTS, rowOf } from '../../ports/index.js'
 import type {
   ApiCall,

@@ -2,8 +2,8 @@ import { type Caller, ANONYMOUS, type ClientUsage } from '../access/index.js'
 import { AssertionError, type KvErrorDetail } from '../../base/index.js'
 import type { NodeApi, RequestTrace } from '../../ports/index.js'
 import type { Connection } from './connection/connections.js'
-import { errorText, statusByCode } from './answer/error-status.js'
-import { LARGE_RESPONSE_BYTES_MIN, type LargeResponse, awaitLargeResponse } from './answer/large-response.js'
+import { errorText, statusByCode } from './response/error-status.js'
+import { LARGE_RESPONSE_BYTES_MIN, type LargeResponse, awaitLargeResponse } from './response/large-response.js'
 import { SUBSCRIBE_PATH, WATCH_PATH } from './paths.js'
 import {
   type CommonHeaders,
@@ -19,11 +19,11 @@ import {
   readJsonHeaders,
   requestsOverloaded,
   unexpected
-} from './answer/reply.js'
+} from './response/reply.js'
 import type { CompletedRequest, ArrivingRequest } from './middleware/hooks.js'
 import type { OrderedRequest } from './connection/pipeline-sequencer.js'
 import type { HeaderName } from './fast/head.js'
-import { serverTiming } from './answer/server-timing.js'
+import { serverTiming } from './response/server-timing.js'
 import type { HttpShared } from './shared.js'
 
 /** The status of a request whose client has disconnected. It is never sent, only counted and logged, as in nginx. */

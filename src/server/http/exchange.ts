@@ -5,7 +5,7 @@ import { type HttpResponse, BaseExchange } from './base-exchange.js'
 import { readBody } from './request/body.js'
 import type { Connection } from './connection/connections.js'
 import { type HeaderName, PROXY_HEADERS, TERM_HEADERS } from './fast/head.js'
-import { LARGE_RESPONSE_BYTES_MIN, type LargeResponse } from './answer/large-response.js'
+import { LARGE_RESPONSE_BYTES_MIN, type LargeResponse } from './response/large-response.js'
 import { splitPath } from './paths.js'
 import {
   type CommonHeaders,
@@ -15,7 +15,7 @@ import {
   bodiesOverloaded,
   readJsonHeaders,
   reportsOverloaded
-} from './answer/reply.js'
+} from './response/reply.js'
 import type { HttpShared } from './shared.js'
 
 /** Unread bodies up to this announced length are read and discarded, so that the connection can be kept. */

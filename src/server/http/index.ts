@@ -1,4 +1,4 @@
-export { statusByCode } from './answer/error-status.js'
+export { statusByCode } from './response/error-status.js'
 export { type HttpOptions, httpOptionsDefault } from './options.js'
 export { createMiddleware } from './middleware/middleware.js'
 export { CorsGuard } from './middleware/cors-guard.js'

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import { ANONYMOUS, callerOf, ConnectionPermit } from '../access/index.js'
 import { SocketReader, restOfWriteBytes } from '../../net/sockets/index.js'
-import { errorReply } from '../../core/programs/index.js'
+import { errorReply } from '../../core/redis/index.js'
 import { CommandDispatcher } from './dispatcher.js'
 import { TOO_MANY_CLIENTS } from './errors.js'
 import { BURST_COUNT_MAX } from './execution/get-burst.js'

@@ -1,5 +1,5 @@
 /** Commands that this node runs for a script or a transaction, because they concern more than one bucket. */
-import { bytesOf, errorReply, fitsArity } from '../../core/programs/index.js'
+import { bytesOf, errorReply, fitsArity } from '../../core/redis/index.js'
 import type { Words } from '../../../protocols/kv/index.js'
 import { word } from './commands/arguments.js'
 import type { ExclusiveContext } from './commands/command.js'

@@ -2,8 +2,8 @@
 import { NO_CONNECTIONS_LEFT } from '../access/index.js'
 import { describeKvError } from '../../base/index.js'
 import type { KvErrorCode, KvErrorDetail, outcomeByCode } from '../../base/index.js'
-import { CommandError, errorReply, WRONG_TYPE } from '../../core/programs/index.js'
-import type { ErrorReply } from '../../core/programs/index.js'
+import { CommandError, errorReply, WRONG_TYPE } from '../../core/redis/index.js'
+import type { ErrorReply } from '../../core/redis/index.js'
 import { readableKey } from '../../ports/index.js'
 import { utf8 } from './resp/outgoing.js'
 
@@ -21,7 +21,7 @@ export function attempt<Result>(work: () => Result): Result | ErrorReply {
   }
 }
 
-export { CommandError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../../core/programs/index.js'
+export { CommandError, NOT_AN_INTEGER, SYNTAX, wrongArity } from '../../core/redis/index.js'
 
 export const WRONG_TYPE_REPLY = errorReply(WRONG_TYPE)
 export const REPLY_LOST = errorReply(

@@ -1,4 +1,4 @@
-import type { ScriptEngine } from '../../core/programs/index.js'
+import type { ScriptEngine } from '../../core/redis/index.js'
 import type { AdapterStats } from '../metrics/index.js'
 import { REDIS_TIMEOUT_MS_DEFAULT } from '../../ports/index.js'
 import type { NodeApi } from '../../ports/index.js'

@@ -1,7 +1,7 @@
 import { ANONYMOUS, Principal } from '../access/index.js'
 import type { Caller, Authenticator, ConnectionPermit } from '../access/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
-import type { Protocol } from '../../core/programs/index.js'
+import type { Protocol } from '../../core/redis/index.js'
 import type { Publication } from '../../ports/index.js'
 import type { StepCheck } from '../../../protocols/kv/index.js'
 import type { Action } from './execution/action.js'

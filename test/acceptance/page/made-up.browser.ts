@@ -1,4 +1,4 @@
-import type { Activity, Json } from '../../../src/overview/index.js'
+import type { Activity, Json } from '../../../src/health/index.js'
 import type { PlanReport } from '../../../src/ports/index.js'
 import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
@@ -6,7 +6,7 @@ import { slowness } from '../../slowness.js'
 import { browserSuite } from './browser.js'
 import { type LocalCluster, startLocal } from './local-cluster.js'
 import { StubbingProxy } from './stubbing-proxy.js'
-import { after as afterFailover, duringFailover, healthy, withMember, withPartitions } from '../../page/overviews.js'
+import { after as afterFailover, duringFailover, healthy, withMember, withPartitions } from '../../ui/overviews.js'
 
 const RATES = {
   readsPerSecond: 12_345,

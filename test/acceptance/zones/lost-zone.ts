@@ -1,7 +1,7 @@
 import { strict as assert } from 'node:assert'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { bucketOf, partitionOf } from '../../../src/core/placement/index.js'
-import type { Json, Overview } from '../../../src/overview/index.js'
+import type { Json, Overview } from '../../../src/health/index.js'
 import {
   each,
   eventually,

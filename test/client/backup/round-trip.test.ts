@@ -1,6 +1,6 @@
 /**
  * Tests that everything that can be stored survives backup and restore, and export and import. The counts and sizes
- * here lie around the thresholds in `src/core/programs/DESIGN.md`, "Thresholds". `ROUND_TRIP_RUNS=200` draws more
+ * here lie around the thresholds in `src/core/redis/DESIGN.md`, "Thresholds". `ROUND_TRIP_RUNS=200` draws more
  * cases.
  */
 import { createHash } from 'node:crypto'
@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { KEY_SIZE_BYTES_MAX, TREE_RECORD_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { CollectionType } from '../../../protocols/kv/index.js'
-import { collidingTexts } from '../../core/programs/colliding-texts.js'
+import { collidingTexts } from '../../core/redis/colliding-texts.js'
 import { expect, suite } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import type { Words } from '../../server/redis/resp-client.js'

@@ -1,5 +1,5 @@
 /** A real node in this process, as the source or the target of a backup. */
-import type { RunningNode } from '../../../src/program/start-node.js'
+import type { RunningNode } from '../../../src/app/start-node.js'
 import { runInProcess } from '../../cli/in-process.js'
 import { expect } from '../../harness.js'
 import { startRealNode } from '../../server/http/real-node.js'

@@ -1,11 +1,11 @@
 import type { ProgramStep } from '../../../protocols/kv/index.js'
 import { silentLogger, toBucket } from '../../../src/base/index.js'
-import { runProgram } from '../../../src/core/programs/index.js'
-import type { ScriptEngine } from '../../../src/core/programs/index.js'
+import { runProgram } from '../../../src/core/redis/index.js'
+import type { ScriptEngine } from '../../../src/core/redis/index.js'
 import { KeyJournal } from '../../../src/node/replicas/state-machine/key-journal.js'
 import { newProgramHost } from '../../../src/node/replicas/proposals/program-host.js'
 import { UnknownTimeError } from '../../../src/node/replicas/proposals/program-batch.js'
-import { MemoryRecordStore } from '../../core/programs/memory-record-store.js'
+import { MemoryRecordStore } from '../../core/redis/memory-record-store.js'
 import { expect, suite } from '../../harness.js'
 
 const step = (text: string): ProgramStep => ({

@@ -1,7 +1,7 @@
 import type { World } from '../../../sim/world/world.js'
 import { toRevision } from '../../../src/base/index.js'
 import { ALL_BUCKETS, dataRange } from '../../../src/core/disk-format/index.js'
-import { NO_ARRAY, type Reply } from '../../../src/core/programs/index.js'
+import { NO_ARRAY, type Reply } from '../../../src/core/redis/index.js'
 import { ownHolder } from '../../../src/ports/index.js'
 import type { ProgramResponse, StoreOptions } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'

@@ -1,4 +1,4 @@
-import { createDeferredApi } from '../../../src/program/deferred-api.js'
+import { createDeferredApi } from '../../../src/app/deferred-api.js'
 import { CALLS, REPORTS, STARTING } from '../../../src/ports/index.js'
 import type { CallName, CallOptions, NodeApi } from '../../../src/ports/index.js'
 import { ClientUsage, guardedApi, Principal } from '../../../src/server/access/index.js'

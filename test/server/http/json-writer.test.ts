@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import fc from 'fast-check'
-import { JsonWriter } from '../../../src/server/http/answer/json-writer.js'
+import { JsonWriter } from '../../../src/server/http/response/json-writer.js'
 import { expect, suite } from '../../harness.js'
 
 const SEED = 20261226

@@ -8,7 +8,7 @@ import {
   openApiDocument
 } from '../../../src/server/http/declaration/openapi.js'
 import { routes } from '../../../src/server/http/routes/index.js'
-import type { RunningNode } from '../../../src/program/start-node.js'
+import type { RunningNode } from '../../../src/app/start-node.js'
 import { expect, suite } from '../../harness.js'
 import { startRealNode } from './real-node.js'
 import { EventReader } from './server-events.js'

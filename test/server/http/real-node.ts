@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { silentLogger } from '../../../src/base/index.js'
 import { parseCommandLine, resolveStart } from '../../../src/cli/index.js'
-import { startNode } from '../../../src/program/start-node.js'
-import type { RunningNode } from '../../../src/program/start-node.js'
+import { startNode } from '../../../src/app/start-node.js'
+import type { RunningNode } from '../../../src/app/start-node.js'
 import { eventually, temporaryDirectory } from '../../process/processes.js'
 
 /**

@@ -1,4 +1,4 @@
-import type { RunningNode } from '../../../src/program/start-node.js'
+import type { RunningNode } from '../../../src/app/start-node.js'
 import { expect, suite } from '../../harness.js'
 import { errorOf } from './fixture.js'
 import { startRealNode } from './real-node.js'

@@ -1,4 +1,4 @@
-import type { Activity } from '../../../src/overview/index.js'
+import type { Activity } from '../../../src/health/index.js'
 import { expect, suite } from '../../harness.js'
 import { startRealNode } from '../http/real-node.js'
 import { RespClient } from '../redis/resp-client.js'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { metricsText } from '../../../src/server/metrics/index.js'
-import type { RunningNode } from '../../../src/program/start-node.js'
+import type { RunningNode } from '../../../src/app/start-node.js'
 import type { ReplicaMeasurement } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import { startRealNode } from '../http/real-node.js'

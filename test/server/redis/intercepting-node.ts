@@ -1,5 +1,5 @@
 import type { KvErrorDetail } from '../../../src/base/index.js'
-import { hasWrites } from '../../../src/core/programs/index.js'
+import { hasWrites } from '../../../src/core/redis/index.js'
 import type {
   ProgramRequest,
   NearbyRequest,

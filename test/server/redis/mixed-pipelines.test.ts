@@ -1,4 +1,4 @@
-import { hasWrites } from '../../../src/core/programs/index.js'
+import { hasWrites } from '../../../src/core/redis/index.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { withRedis } from './fixture.js'

@@ -1,6 +1,6 @@
 import { keyText } from '../../../base/index.js'
 import type { Bucket, PeerId } from '../../../base/index.js'
-import type { Keyspace } from '../../../core/programs/index.js'
+import type { Keyspace } from '../../../core/redis/index.js'
 import { typeOfTag } from '../../../../protocols/kv/index.js'
 import type { ByteString, WaitQuery } from '../../../../protocols/kv/index.js'
 import { failed, IDS_PER_GENERATION } from './pending-request.js'

@@ -3,8 +3,8 @@ import { keyText, textHash, toRevision } from '../../../base/index.js'
 import { crc32 } from '../../../core/disk-format/index.js'
 import { checkBlockPreconditions, encodeFirstResult, IDEMPOTENCY_BYTES_MAX } from '../../../core/kv/index.js'
 import { bucketOf } from '../../../core/placement/index.js'
-import { bytesOf, writeParts } from '../../../core/programs/index.js'
-import type { Keyspace } from '../../../core/programs/index.js'
+import { bytesOf, writeParts } from '../../../core/redis/index.js'
+import type { Keyspace } from '../../../core/redis/index.js'
 import { encodeProgramOutput, encodeStoreResult } from '../../../../protocols/kv/index.js'
 import type {
   Block,

@@ -2,7 +2,7 @@ import type { Bucket, Generation, MemberId, PartitionId, PeerId, Revision } from
 import { DecodeError } from '../../../base/index.js'
 import type { CommandResult, KvFailureCode, LoggedWrite, Query, QueryResult } from '../../../../protocols/kv/index.js'
 import { parseRecordKey } from '../../../core/kv/index.js'
-import type { Host } from '../../../core/programs/index.js'
+import type { Host } from '../../../core/redis/index.js'
 import { DiskError, readableKey } from '../../../ports/index.js'
 import type { TimeEstimate } from '../../../ports/index.js'
 import type { KvMachine } from '../state-machine/kv-machine.js'

@@ -1,7 +1,7 @@
 import { BUCKET_COUNT, DecodeError, keyText, toRevision } from '../../../base/index.js'
 import type { Bucket, Generation, PeerId } from '../../../base/index.js'
-import { Keyspace, runBatch, runProgram, WorkMeter } from '../../../core/programs/index.js'
-import type { Changes, Conditions, Host, ProgramClock } from '../../../core/programs/index.js'
+import { Keyspace, runBatch, runProgram, WorkMeter } from '../../../core/redis/index.js'
+import type { Changes, Conditions, Host, ProgramClock } from '../../../core/redis/index.js'
 import {
   changesBytes,
   CLUSTER_VERSION_OVERWRITES,

@@ -1,7 +1,7 @@
 import { keyText } from '../../../base/index.js'
 import { isValueRecord, parseRecordKey } from '../../../core/kv/index.js'
 import type { AppliedBlock, KvWrite, WriteBufferObserver } from '../../../core/kv/index.js'
-import type { Journal } from '../../../core/programs/index.js'
+import type { Journal } from '../../../core/redis/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 
 /** Beyond this size, the journal's older half is dropped. That leaves some 40,000 writes, or seconds of full load. */
@@ -10,7 +10,7 @@ const ENTRY_OVERHEAD_BYTES = 72
 
 /**
  * The keys that this node's replicas have recently written, in the databases whose keys programs have listed
- * (`src/core/programs/DESIGN.md`, "Listings"). Other databases cost nothing.
+ * (`src/core/redis/DESIGN.md`, "Listings"). Other databases cost nothing.
  */
 export class KeyJournal implements Journal, WriteBufferObserver {
   readonly #id: string

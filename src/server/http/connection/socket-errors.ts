@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { ANONYMOUS, NO_CONNECTIONS_LEFT } from '../../access/index.js'
 import type { OtherProtocol } from '../../../net/sockets/index.js'
 import { type Connection, hasEarlierPending } from './connections.js'
-import { errorText } from '../answer/error-status.js'
+import { errorText } from '../response/error-status.js'
 import type { HttpShared } from '../shared.js'
 
 /** What middleware is told about a request that could not be parsed. */

@@ -5,7 +5,7 @@
 import * as v from 'valibot'
 import { DATABASE_MAX } from '../../../../protocols/kv/index.js'
 import { TIMEOUT_MS_MAX } from '../../../ports/index.js'
-import { statusByCode } from '../answer/error-status.js'
+import { statusByCode } from '../response/error-status.js'
 import { EXPECTED_TIMEOUT, expectedSeconds, mustBe, secondsToMs } from '../request/fields.js'
 
 export { nullable, optional } from 'valibot'

@@ -1,5 +1,5 @@
 import { STATUS_CODES } from 'node:http'
-import { headerLines, flatten } from '../answer/reply.js'
+import { headerLines, flatten } from '../response/reply.js'
 import type { HttpResponse } from '../base-exchange.js'
 
 /** Writes the status lines and headers of responses, byte for byte as node:http does. */

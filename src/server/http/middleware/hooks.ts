@@ -2,7 +2,7 @@ import type { Caller, ClientUsage, Principal } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
 import type { NodeApi } from '../../../ports/index.js'
 import type { HeaderName } from '../fast/head.js'
-import type { Header } from '../answer/reply.js'
+import type { Header } from '../response/reply.js'
 
 /** The facts that are known about every request, whether node:http or the faster parser in `fast/` has read it. */
 export interface RequestInfo {

@@ -1,8 +1,8 @@
 import { isUtf8 } from 'node:buffer'
-import type { ActiveKey, Activity } from '../../../overview/index.js'
+import type { ActiveKey, Activity } from '../../../health/index.js'
 import type { ActivityReport, PlacedKey } from '../../../ports/index.js'
 import { route, s } from '../declaration/index.js'
-import { toJson } from '../answer/to-json.js'
+import { toJson } from '../response/to-json.js'
 
 const KEY_COUNT_MAX = 20
 

@@ -11,8 +11,8 @@ import {
   timeout
 } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
-import { readJsonHeaders, withoutCluster } from '../answer/reply.js'
-import { toJson } from '../answer/to-json.js'
+import { readJsonHeaders, withoutCluster } from '../response/reply.js'
+import { toJson } from '../response/to-json.js'
 import { timeMsOf } from './tokens.js'
 
 /** 30 days. */

@@ -3,7 +3,7 @@ import * as v from 'valibot'
 import { FAULT_KINDS, type LabResponse, type LabCall, type LabStatus } from '../../../client/lab/index.js'
 import { type Endpoint, type Route, changeRoute, errorResponse, jsonResponse, route, s } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
-import { CommonHeaders, readJsonHeaders } from '../answer/reply.js'
+import { CommonHeaders, readJsonHeaders } from '../response/reply.js'
 
 /** An hour. */
 const FAULT_MS_MAX = 3_600_000

@@ -3,9 +3,9 @@ import { memoize } from '../../../base/index.js'
 import type { MapResponse } from '../../../ports/index.js'
 import { route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
-import { readJsonHeaders, withoutCluster } from '../answer/reply.js'
+import { readJsonHeaders, withoutCluster } from '../response/reply.js'
 import { planState } from './plans.js'
-import { jsonBytes } from '../answer/to-json.js'
+import { jsonBytes } from '../response/to-json.js'
 
 /**
  * The longest that a request with `?after=` keeps waiting for changes once the client has half-closed the connection,

@@ -2,7 +2,7 @@ import * as v from 'valibot'
 import { memoize } from '../../../base/index.js'
 import { type Route, respondToChange, changeResponses, changeRoute, s, timeout } from '../declaration/index.js'
 import { hasQueryFlag } from '../request/form.js'
-import { jsonBytes } from '../answer/to-json.js'
+import { jsonBytes } from '../response/to-json.js'
 import { replicaTransfer, freeSpace, scrubFields } from './status.js'
 
 export const relayedSchema = s.array(

@@ -1,6 +1,6 @@
 import * as v from 'valibot'
 import { type Route, openApiDocument, route, s } from '../declaration/index.js'
-import { readJsonHeaders } from '../answer/reply.js'
+import { readJsonHeaders } from '../response/reply.js'
 
 let document: Buffer | undefined
 

@@ -8,9 +8,9 @@ import {
   isPlanActive,
   buildOverview,
   surveyedFacts
-} from '../../../overview/index.js'
+} from '../../../health/index.js'
 import type { ClusterState, NodeApi } from '../../../ports/index.js'
-import { toJson } from '../answer/to-json.js'
+import { toJson } from '../response/to-json.js'
 
 /**
  * The node's state is read this often, in ms. All three intervals grow with the size of the cluster, so that their cost
@@ -53,7 +53,7 @@ export interface OverviewSnapshot {
  */
 export type OverviewReader = (snapshot: OverviewSnapshot | undefined, isSettled: boolean) => void
 
-/** Computes the overview once for all readers, and does nothing while there is none (`src/overview/DESIGN.md`). */
+/** Computes the overview once for all readers, and does nothing while there is none (`src/health/DESIGN.md`). */
 export class OverviewFeed {
   readonly #api: NodeApi
   readonly #certificate: () => Facts['certificate']

@@ -1,15 +1,15 @@
 import type { KvErrorDetail } from '../../../base/index.js'
-import { ELECTION_MS_MAX } from '../../../overview/index.js'
+import { ELECTION_MS_MAX } from '../../../health/index.js'
 import { jsonResponse, route, s } from '../declaration/index.js'
-import { KEEP_ALIVE, admitEventStream, endEventStream, eventHeaders } from '../answer/event-stream.js'
+import { KEEP_ALIVE, admitEventStream, endEventStream, eventHeaders } from '../response/event-stream.js'
 import type { Exchange } from '../exchange.js'
 import type { OverviewSnapshot } from './overview-feed.js'
-import { responsesOverloaded } from '../answer/reply.js'
+import { responsesOverloaded } from '../response/reply.js'
 import { relayedSchema } from './members.js'
 import { planState } from './plans.js'
 import { scrubFields, zones } from './status.js'
-import { ResponseStream, SharedChunk, type StreamOwner } from '../answer/response-stream.js'
-import { toJson } from '../answer/to-json.js'
+import { ResponseStream, SharedChunk, type StreamOwner } from '../response/response-stream.js'
+import { toJson } from '../response/to-json.js'
 
 const STARTING: KvErrorDetail = { code: 'not_ready', reason: 'it is still starting' }
 /**
@@ -38,7 +38,7 @@ const healthSchema = s.namedObject('Health', {
   )
 })
 
-/** `src/overview/overview.ts` explains each field. */
+/** `src/health/overview.ts` explains each field. */
 const overviewSchema = s.namedObject('Overview', {
   node: s.string('The node that responds.'),
   version: s.string(),

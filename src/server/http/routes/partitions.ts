@@ -1,6 +1,6 @@
 import { memoize } from '../../../base/index.js'
 import { route, s } from '../declaration/index.js'
-import { jsonBytes } from '../answer/to-json.js'
+import { jsonBytes } from '../response/to-json.js'
 
 /** `src/ports/node-api.ts` explains each field. */
 const partitionSchema = s.namedObject('Partition', {

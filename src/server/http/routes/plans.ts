@@ -3,8 +3,8 @@ import { BUCKET_COUNT, validatePartitionCount } from '../../../base/index.js'
 import { respondToChange, changeResponses, changeRoute, route, s, timeout } from '../declaration/index.js'
 import type { Exchange, ReportBody } from '../exchange.js'
 import { quote } from '../request/request-error.js'
-import { reportsOverloaded } from '../answer/reply.js'
-import { jsonBytes } from '../answer/to-json.js'
+import { reportsOverloaded } from '../response/reply.js'
+import { jsonBytes } from '../response/to-json.js'
 
 export const planState = s.picklist('none', 'proposed', 'running', 'cancelling', 'done', 'cancelled')
 const stepKind = s.picklist('split', 'move', 'merge')

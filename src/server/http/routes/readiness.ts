@@ -2,10 +2,10 @@ import type { KvErrorDetail } from '../../../base/index.js'
 import type { ReadinessReport } from '../../../ports/index.js'
 import { ANONYMOUS } from '../../access/index.js'
 import { type Route, jsonResponse, route, s } from '../declaration/index.js'
-import { errorObject } from '../answer/error-status.js'
+import { errorObject } from '../response/error-status.js'
 import type { Exchange } from '../exchange.js'
 import { hasQueryFlag } from '../request/form.js'
-import { toJson } from '../answer/to-json.js'
+import { toJson } from '../response/to-json.js'
 
 const readinessChecksSchema = s.named(
   'ReadinessChecks',

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import type { ScrubbedMember, ScrubFindingReport } from '../../../ports/index.js'
-import { toJson } from '../answer/to-json.js'
+import { toJson } from '../response/to-json.js'
 import { changeRoute, s } from '../declaration/index.js'
 
 const finding = s.object({

@@ -1,6 +1,6 @@
 import { route, s, timeout } from '../declaration/index.js'
-import { withoutCluster } from '../answer/reply.js'
-import { jsonBytes } from '../answer/to-json.js'
+import { withoutCluster } from '../response/reply.js'
+import { jsonBytes } from '../response/to-json.js'
 import { queryCoordinator } from './plans.js'
 
 const setting = s.picklist('partitions', 'placement')

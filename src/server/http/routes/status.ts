@@ -3,8 +3,8 @@ import * as v from 'valibot'
 import { METRICS_CONTENT_TYPE, metricsText } from '../../metrics/index.js'
 import { route, s } from '../declaration/index.js'
 import type { Exchange, ReportBody } from '../exchange.js'
-import { CommonHeaders } from '../answer/reply.js'
-import { jsonBytes } from '../answer/to-json.js'
+import { CommonHeaders } from '../response/reply.js'
+import { jsonBytes } from '../response/to-json.js'
 
 /**
  * `/status` waits until `failureTolerance` (how many nodes may fail now) is known. It checks again up to `RECHECKS_MAX`

@@ -6,8 +6,8 @@ import { type Permissions, isOwnSecret, newSecret } from '../../access/index.js'
 import { type Input, respondToChange, errorResponse, jsonResponse, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { quote } from '../request/request-error.js'
-import { readJsonHeaders, withoutCluster } from '../answer/reply.js'
-import { toJson } from '../answer/to-json.js'
+import { readJsonHeaders, withoutCluster } from '../response/reply.js'
+import { toJson } from '../response/to-json.js'
 
 /** A hundred years. */
 const TTL_MS_MAX = 36_500 * 86_400_000

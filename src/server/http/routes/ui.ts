@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib'
 import { type Route, route, s } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
 import { wantsHtml } from '../request/media.js'
-import { CommonHeaders } from '../answer/reply.js'
+import { CommonHeaders } from '../response/reply.js'
 import { respondWithReadiness } from './readiness.js'
 
 const TYPES = { 'index.html': 'text/html', 'page.js': 'text/javascript', 'page.css': 'text/css' } as const

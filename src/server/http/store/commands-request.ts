@@ -1,7 +1,7 @@
 /** Parses the body of `POST /v1/commands`. */
 import { keyText } from '../../../base/index.js'
 import { tagOf } from '../../../core/placement/index.js'
-import { bytesOf, fitsArity, keysOfCommand, PROGRAM_COMMANDS } from '../../../core/programs/index.js'
+import { bytesOf, fitsArity, keysOfCommand, PROGRAM_COMMANDS } from '../../../core/redis/index.js'
 import { readableKey } from '../../../ports/index.js'
 import type { ByteString, ProgramStep, Words } from '../../../../protocols/kv/index.js'
 import { checkDatabase } from '../request/fields.js'

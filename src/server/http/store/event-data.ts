@@ -1,6 +1,6 @@
 import type { KeyChange } from '../../../ports/index.js'
-import { JsonWriter } from '../answer/json-writer.js'
-import { SharedChunk } from '../answer/response-stream.js'
+import { JsonWriter } from '../response/json-writer.js'
+import { SharedChunk } from '../response/response-stream.js'
 
 /**
  * The events that were encoded in this turn of the event loop, by their first change. The node gives all readers of a

@@ -3,7 +3,7 @@ import { BUCKET_COUNT, toBucket } from '../../../base/index.js'
 import type { ExportResponse, ExportRequest } from '../../../ports/index.js'
 import { errorResponse, jsonResponse, route, s, timeout } from '../declaration/index.js'
 import type { Exchange } from '../exchange.js'
-import { CommonHeaders } from '../answer/reply.js'
+import { CommonHeaders } from '../response/reply.js'
 import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
 
 const pageHeaders = new CommonHeaders('Content-Type', 'application/octet-stream', 'Cache-Control', 'no-store')

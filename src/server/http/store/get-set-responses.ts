@@ -1,9 +1,9 @@
 import { isUtf8 } from 'node:buffer'
 import { assert, keyText } from '../../../base/index.js'
 import type { KvResponse } from '../../../ports/index.js'
-import { JsonWriter } from '../answer/json-writer.js'
-import { CommonHeaders, readJsonHeaders } from '../answer/reply.js'
-import type { Header, Responder } from '../answer/reply.js'
+import { JsonWriter } from '../response/json-writer.js'
+import { CommonHeaders, readJsonHeaders } from '../response/reply.js'
+import type { Header, Responder } from '../response/reply.js'
 
 const [QUOTE, BACKSLASH, ASCII_MAX] = [0x22, 0x5c, 0x7f]
 

@@ -4,7 +4,7 @@
  */
 import { SCANNED_KEY_OVERHEAD_BYTES } from '../../../ports/index.js'
 import type { ScannedKey } from '../../../ports/index.js'
-import { JsonWriter, JsonLiteral } from '../answer/json-writer.js'
+import { JsonWriter, JsonLiteral } from '../response/json-writer.js'
 
 const KEY = new JsonLiteral('{"key":')
 const REVISION = new JsonLiteral(',"revision":')

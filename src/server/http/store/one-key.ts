@@ -10,9 +10,9 @@ import {
 } from '../../../ports/index.js'
 import type { Check, Expiry, Operation, Transaction } from '../../../../protocols/kv/index.js'
 import type { BaseExchange } from '../base-exchange.js'
-import { JsonWriter } from '../answer/json-writer.js'
+import { JsonWriter } from '../response/json-writer.js'
 import { RequestError } from '../request/request-error.js'
-import { type Header, jsonHeaders } from '../answer/reply.js'
+import { type Header, jsonHeaders } from '../response/reply.js'
 import { parseConditions, parseIdempotencyKey } from './conditions.js'
 import { RESPONSE_LOST, errorOf } from './outcomes.js'
 

@@ -10,14 +10,14 @@ import {
   type WatchTarget
 } from '../../../ports/index.js'
 import { type Input, type Route, formRoute, route, s } from '../declaration/index.js'
-import { admitEventStream, endEventStream, eventHeaders } from '../answer/event-stream.js'
+import { admitEventStream, endEventStream, eventHeaders } from '../response/event-stream.js'
 import type { Exchange } from '../exchange.js'
 import { badValue, checkKey } from '../request/fields.js'
 import { WATCH_PATH } from '../paths.js'
 import { RequestError, badRequest } from '../request/request-error.js'
-import { responsesOverloaded } from '../answer/reply.js'
+import { responsesOverloaded } from '../response/reply.js'
 import { MANY_KEYS } from '../connection/pipeline-sequencer.js'
-import { ResponseStream, type StreamOwner } from '../answer/response-stream.js'
+import { ResponseStream, type StreamOwner } from '../response/response-stream.js'
 import { encodeChanges } from './event-data.js'
 import { base64, collectionType, expiresAt, keyInJson, optionalValue, revision } from './schemas.js'
 

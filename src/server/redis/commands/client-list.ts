@@ -1,6 +1,6 @@
 /** `CLIENT LIST`, `CLIENT INFO` and `CLIENT UNBLOCK`. */
 import type { Principal } from '../../access/index.js'
-import { errorReply, NO_ARRAY } from '../../../core/programs/index.js'
+import { errorReply, NO_ARRAY } from '../../../core/redis/index.js'
 import type { NamedClient } from '../../../../protocols/cluster/index.js'
 import { CommandError, failureReply, wrongArity } from '../errors.js'
 import { TextReply } from '../resp/outgoing.js'

@@ -1,5 +1,5 @@
 /** How a command is declared. `table.ts` has them all. */
-import type { Command as Row, ErrorReply } from '../../../core/programs/index.js'
+import type { Command as Row, ErrorReply } from '../../../core/redis/index.js'
 import type { Publication } from '../../../ports/index.js'
 import type { ListingScope } from '../../../../protocols/kv/index.js'
 import type { Action } from '../execution/action.js'

@@ -1,6 +1,6 @@
 /** The commands about the connection itself. */
 import { ANONYMOUS, isOwnSecret, Principal } from '../../access/index.js'
-import { OK, status } from '../../../core/programs/index.js'
+import { OK, status } from '../../../core/redis/index.js'
 import { CommandError, failureReply, SYNTAX, wrongArity } from '../errors.js'
 import { copyBuffers } from '../resp/copy-buffers.js'
 import { mapReply, TextReply, utf8 } from '../resp/outgoing.js'

@@ -1,7 +1,7 @@
 /** The commands on whole databases: they list, count and clear keys. */
 import type { Glob } from '../../../base/index.js'
 import { randomInt } from 'node:crypto'
-import { errorReply, OK } from '../../../core/programs/index.js'
+import { errorReply, OK } from '../../../core/redis/index.js'
 import type { ScanResponse, ScannedKey, ScanRequest } from '../../../ports/index.js'
 import { CommandError, failureReply, SYNTAX } from '../errors.js'
 import { EncodedList, latin1 } from '../resp/reply-writer.js'

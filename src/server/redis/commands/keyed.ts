@@ -1,6 +1,6 @@
-/** Converts commands on keys to actions. Their semantics are in `src/core/programs/commands`. */
-import { bytesOf, OK } from '../../../core/programs/index.js'
-import type { Command as Row } from '../../../core/programs/index.js'
+/** Converts commands on keys to actions. Their semantics are in `src/core/redis/commands`. */
+import { bytesOf, OK } from '../../../core/redis/index.js'
+import type { Command as Row } from '../../../core/redis/index.js'
 import type { Words } from '../../../../protocols/kv/index.js'
 import { CommandError, wrongArity } from '../errors.js'
 import { plainAction } from '../execution/action.js'

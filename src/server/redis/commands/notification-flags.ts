@@ -1,5 +1,5 @@
 /** `CONFIG SET notify-keyspace-events`, the one setting that a client can change. */
-import { OK } from '../../../core/programs/index.js'
+import { OK } from '../../../core/redis/index.js'
 import { CommandError, failureReply, SYNTAX } from '../errors.js'
 import type { Reply } from '../resp/outgoing.js'
 import { truncateArg, word } from './arguments.js'

@@ -1,7 +1,7 @@
 /** Publish/subscribe. The node spreads messages and counts over the cluster; `../pubsub` has a connection's side. */
 import type { Permission } from '../../access/index.js'
 import type { KvErrorDetail } from '../../../base/index.js'
-import { status } from '../../../core/programs/index.js'
+import { status } from '../../../core/redis/index.js'
 import type { Publication, TopicKind } from '../../../ports/index.js'
 import { CommandError } from '../errors.js'
 import { LETTERS } from '../pubsub/encoding.js'

@@ -1,6 +1,6 @@
 /** This node's part in scripts: it keeps their texts. The master of their keys runs them. */
-import { bytesOf, errorReply, OK } from '../../../core/programs/index.js'
-import type { Command as Row } from '../../../core/programs/index.js'
+import { bytesOf, errorReply, OK } from '../../../core/redis/index.js'
+import type { Command as Row } from '../../../core/redis/index.js'
 import { CommandError, failureReply, SYNTAX } from '../errors.js'
 import type { Action } from '../execution/action.js'
 import { latin1 } from '../resp/reply-writer.js'

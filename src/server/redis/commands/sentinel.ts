@@ -1,5 +1,5 @@
 /** The commands with which clients in Sentinel mode find a node (`../DESIGN.md`, "Sentinel"). */
-import { NO_ARRAY } from '../../../core/programs/index.js'
+import { NO_ARRAY } from '../../../core/redis/index.js'
 import type { MemberReport } from '../../../ports/index.js'
 import { attempt, CommandError } from '../errors.js'
 import { mapReply, utf8 } from '../resp/outgoing.js'

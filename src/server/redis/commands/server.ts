@@ -2,7 +2,7 @@
  * The commands with which clients and tools inspect the server. Each reply describes only the node that received the
  * command.
  */
-import { OK } from '../../../core/programs/index.js'
+import { OK } from '../../../core/redis/index.js'
 import { VALUE_BYTES_MAX } from '../../../ports/index.js'
 import { DATABASE_MAX } from '../../../../protocols/kv/index.js'
 import { CommandError } from '../errors.js'

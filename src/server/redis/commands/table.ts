@@ -1,5 +1,5 @@
 /** All commands by name, and `COMMAND`, which describes them. */
-import { COMMAND_GROUPS, status } from '../../../core/programs/index.js'
+import { COMMAND_GROUPS, status } from '../../../core/redis/index.js'
 import { mapReply } from '../resp/outgoing.js'
 import type { Reply } from '../resp/outgoing.js'
 import { subcommands, word } from './arguments.js'

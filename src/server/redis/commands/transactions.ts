@@ -1,6 +1,6 @@
 import type { Revision } from '../../../base/index.js'
-import { OK } from '../../../core/programs/index.js'
-import type { ErrorReply } from '../../../core/programs/index.js'
+import { OK } from '../../../core/redis/index.js'
+import type { ErrorReply } from '../../../core/redis/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
 import type { OperationResult, StepCheck } from '../../../../protocols/kv/index.js'
 import { validateKey } from '../../../ports/index.js'

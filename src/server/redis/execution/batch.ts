@@ -1,7 +1,7 @@
 /** Executes jobs on keys of one bucket with one call of the store (`../DESIGN.md`, "From commands to programs"). */
 import { keyText } from '../../../base/index.js'
-import { OK } from '../../../core/programs/index.js'
-import type { ErrorReply, Protocol } from '../../../core/programs/index.js'
+import { OK } from '../../../core/redis/index.js'
+import type { ErrorReply, Protocol } from '../../../core/redis/index.js'
 import type { Failed, ProgramResponse, TransactionResponse } from '../../../ports/index.js'
 import type {
   OperationResult,

@@ -1,5 +1,5 @@
-import { errorReply, isError } from '../../../core/programs/index.js'
-import type { ErrorReply } from '../../../core/programs/index.js'
+import { errorReply, isError } from '../../../core/redis/index.js'
+import type { ErrorReply } from '../../../core/redis/index.js'
 import { mayHaveChanged, WRONG_TYPE_REPLY } from '../errors.js'
 import type { Reply } from '../resp/outgoing.js'
 import type { Action, FanOut } from './action.js'

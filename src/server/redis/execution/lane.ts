@@ -1,5 +1,5 @@
-import { bytesOf, errorReply, isError, isListing, isSameCommand } from '../../../core/programs/index.js'
-import type { ErrorReply } from '../../../core/programs/index.js'
+import { bytesOf, errorReply, isError, isListing, isSameCommand } from '../../../core/redis/index.js'
+import type { ErrorReply } from '../../../core/redis/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../../protocols/kv/index.js'
 import type { OriginReply, ProgramStop } from '../../../../protocols/kv/index.js'
 import { isTransient, tryAgain } from '../errors.js'

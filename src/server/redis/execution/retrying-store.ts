@@ -1,5 +1,5 @@
 import { toRevision } from '../../../base/index.js'
-import { hasWrites } from '../../../core/programs/index.js'
+import { hasWrites } from '../../../core/redis/index.js'
 import { isTextKey } from '../../../ports/index.js'
 import type {
   BlockingRequest,

@@ -5,7 +5,7 @@
  */
 import { Semaphore } from '../../../base/index.js'
 import type { Waiter } from '../../../base/index.js'
-import type { ErrorReply } from '../../../core/programs/index.js'
+import type { ErrorReply } from '../../../core/redis/index.js'
 import { isTransient } from '../errors.js'
 import { actionBytes } from './action.js'
 import type { Job, Outcome } from './batch.js'

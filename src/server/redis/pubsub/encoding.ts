@@ -1,5 +1,5 @@
 /** Encodes the messages for subscribers. Strings are Latin-1: one character is one byte. */
-import type { Protocol } from '../../../core/programs/index.js'
+import type { Protocol } from '../../../core/redis/index.js'
 import type { Publication, Topic, TopicKind } from '../../../ports/index.js'
 import { COPIED_BYTES_MAX, latin1 } from '../resp/reply-writer.js'
 

@@ -1,4 +1,4 @@
-import { bytesOf } from '../../../core/programs/index.js'
+import { bytesOf } from '../../../core/redis/index.js'
 import type { CallOptions, Publication, PublishResponse } from '../../../ports/index.js'
 import type { ProgramMessage } from '../../../../protocols/kv/index.js'
 import { CLIENT_LEFT, failureReply } from '../errors.js'

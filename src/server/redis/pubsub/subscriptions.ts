@@ -1,5 +1,5 @@
 import type { Authenticator, Principal, ConnectionPermit } from '../../access/index.js'
-import type { ErrorReply, Protocol } from '../../../core/programs/index.js'
+import type { ErrorReply, Protocol } from '../../../core/redis/index.js'
 import type { GapCause, Publication, PubSubApi, Requester, Subscriber, Topic, TopicKind } from '../../../ports/index.js'
 import { failureReply } from '../errors.js'
 import { EncodedReply } from '../resp/outgoing.js'

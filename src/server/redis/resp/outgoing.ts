@@ -1,6 +1,6 @@
 /** The core's replies, with the forms in which the port holds bytes until `reply-writer.ts` sends them. */
-import { errorReply, isList } from '../../../core/programs/index.js'
-import type { Reply as ReplyWith } from '../../../core/programs/index.js'
+import { errorReply, isList } from '../../../core/redis/index.js'
+import type { Reply as ReplyWith } from '../../../core/redis/index.js'
 import type { ByteString } from '../../../../protocols/kv/index.js'
 
 /** Text for people: a verbatim string in RESP3, and a bulk string in RESP2. */

@@ -1,6 +1,6 @@
 import { keyText } from '../../../base/index.js'
-import { encodeReply, isList, OK } from '../../../core/programs/index.js'
-import type { Protocol } from '../../../core/programs/index.js'
+import { encodeReply, isList, OK } from '../../../core/redis/index.js'
+import type { Protocol } from '../../../core/redis/index.js'
 import { EncodedReply, TextReply } from './outgoing.js'
 import type { Reply } from './outgoing.js'
 

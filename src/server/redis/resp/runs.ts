@@ -3,7 +3,7 @@
  * `GET`s, without an object for each command.
  */
 import { viewOf } from '../../../base/index.js'
-import type { Protocol } from '../../../core/programs/index.js'
+import type { Protocol } from '../../../core/redis/index.js'
 import { KEY_BYTES_MAX } from '../../../ports/index.js'
 import type { NearbyValue } from '../../../ports/index.js'
 

@@ -2,8 +2,8 @@
  * Compares replies, ignoring what Redis leaves unspecified: some orderings, random choices, times and internal
  * encodings.
  */
-import { decodeReply, encodeReply, isList } from '../../../../src/core/programs/index.js'
-import type { Reply } from '../../../../src/core/programs/index.js'
+import { decodeReply, encodeReply, isList } from '../../../../src/core/redis/index.js'
+import type { Reply } from '../../../../src/core/redis/index.js'
 import type { Words } from '../../../../protocols/kv/index.js'
 
 /** A command that has run, and its replies in RESP. */

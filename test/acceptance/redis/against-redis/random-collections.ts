@@ -1,6 +1,6 @@
 /** Random commands on keys of all types (`templates.ts`). The seed determines them. */
 import { Prng } from '../../../../src/base/index.js'
-import { keysOfCommand } from '../../../../src/core/programs/index.js'
+import { keysOfCommand } from '../../../../src/core/redis/index.js'
 import type { Words } from '../../../../protocols/kv/index.js'
 import { ADDING, BLOCKING, EXACT, USUAL } from './templates.js'
 

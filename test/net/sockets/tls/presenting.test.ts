@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readClientCertificate } from '../../../../src/cli/index.js'
-import type { RunningNode } from '../../../../src/program/start-node.js'
+import type { RunningNode } from '../../../../src/app/start-node.js'
 import { GoKeyDbLevel } from '../../../../src/client/level/index.js'
 import { expect, suite } from '../../../harness.js'
 import { startRealNode } from '../../../server/http/real-node.js'

@@ -1,0 +1,91 @@
+import type { JSX } from 'preact'
+import type { Json, Rates } from '../../health/index.js'
+import { live, useStore } from '../api/index.js'
+import { formatCount, formatMs } from '../parts/index.js'
+import { type ActivityWithHistory, POLL_MS, type Sample } from './use-activity.js'
+
+interface Figure {
+  readonly title: string
+  /** Undefined if there was no request to measure. */
+  readonly valueOf: (rates: Json<Rates>) => number | undefined
+  readonly format: (value: number) => string
+  readonly remarkOf?: (rates: Json<Rates>) => string | undefined
+}
+
+const latency = (title: string, field: 'readMs' | 'writeMs'): Figure => ({
+  title,
+  valueOf: (rates) => rates[field]?.p50,
+  format: formatMs,
+  remarkOf: ({ [field]: quantiles }) => (quantiles === null ? undefined : `p99 ${formatMs(quantiles.p99)}`)
+})
+
+const FIGURES: readonly Figure[] = [
+  { title: 'Reads per second', valueOf: (rates) => rates.readsPerSecond, format: formatCount },
+  { title: 'Writes per second', valueOf: (rates) => rates.writesPerSecond, format: formatCount },
+  latency('Median read', 'readMs'),
+  latency('Median write', 'writeMs'),
+  { title: 'Failures per second', valueOf: (rates) => rates.failuresPerSecond, format: formatCount }
+]
+
+/** The cluster's request rates and latencies, each with a chart. */
+export function Traffic({
+  activity: { data, error, samples }
+}: {
+  readonly activity: ActivityWithHistory
+}): JSX.Element {
+  const hasContact = useStore(live).error === undefined
+  const rates = hasContact && error === undefined ? data?.total : undefined
+  return (
+    <section aria-label="Requests of clients">
+      <dl class="activity-figures">
+        {FIGURES.map((figure) => {
+          const value = rates === undefined ? undefined : figure.valueOf(rates)
+          return (
+            <div class="card">
+              <dt>{figure.title}</dt>
+              <dd>
+                <span class="value">{value === undefined ? '–' : figure.format(value)}</span>{' '}
+                {rates !== undefined && <small class="muted">{figure.remarkOf?.(rates)}</small>}
+                <Curve samples={samples} figure={figure} />
+              </dd>
+            </div>
+          )
+        })}
+      </dl>
+    </section>
+  )
+}
+
+const WIDTH = 200
+const HEIGHT = 40
+/** The chart has a gap where two samples are more than this many ms apart. */
+const GAP_MS = 4 * POLL_MS
+
+/** A line chart scaled from zero to the highest value, with the present at the right edge. */
+function Curve({ samples, figure }: { readonly samples: readonly Sample[]; readonly figure: Figure }): JSX.Element {
+  const endMs = samples.at(-1)?.atMs ?? 0
+  const spanMs = Math.max(POLL_MS, endMs - (samples[0]?.atMs ?? 0))
+  const highest = Math.max(0, ...samples.map(({ rates }) => figure.valueOf(rates) ?? 0))
+  const runs: Array<Array<readonly [string, string]>> = []
+  let lastMs = -Infinity
+  for (const { atMs, rates } of samples) {
+    const value = figure.valueOf(rates)
+    if (value === undefined) continue
+    if (atMs - lastMs > GAP_MS) runs.push([])
+    runs
+      .at(-1)
+      ?.push([
+        (WIDTH * (1 - (endMs - atMs) / spanMs)).toFixed(1),
+        (HEIGHT - 2 - ((HEIGHT - 8) * value) / (highest || 1)).toFixed(1)
+      ])
+    lastMs = atMs
+  }
+  const label = `In the last ${formatMs(spanMs)} at most ${figure.format(highest)}`
+  return (
+    <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" role="img" aria-label={label}>
+      <title>{label}</title>
+      <path class="area" d={runs.map((run) => `M${run[0]?.[0]},${HEIGHT}L${run.join(' ')}V${HEIGHT}Z`).join('')} />
+      <path class="line" d={runs.map((run) => `M${run.join(' ')}`).join('')} />
+    </svg>
+  )
+}

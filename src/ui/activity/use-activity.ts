@@ -1,0 +1,32 @@
+import { useMemo } from 'preact/hooks'
+import type { Activity, Json, Rates } from '../../health/index.js'
+import { type Loaded, useJson } from '../api/index.js'
+
+/** Each request makes the node query all others, and the rates are means over several seconds anyway. */
+export const POLL_MS = 2000
+const HISTORY_MS = 300_000
+
+export interface Sample {
+  /** By `performance.now()`. */
+  readonly atMs: number
+  readonly rates: Json<Rates>
+}
+
+export interface ActivityWithHistory extends Loaded<Json<Activity>> {
+  /** The oldest first. */
+  readonly samples: readonly Sample[]
+}
+
+/** Kept outside the components, so that the charts continue after a change of view. */
+let samples: readonly Sample[] = []
+
+/** Polls `/v1/activity`, and remembers the totals of the last minutes. */
+export function useActivity(): ActivityWithHistory {
+  const loaded = useJson<Json<Activity>>('/v1/activity', POLL_MS)
+  useMemo(() => {
+    const nowMs = performance.now()
+    if (loaded.data !== undefined)
+      samples = [...samples.filter(({ atMs }) => nowMs - atMs < HISTORY_MS), { atMs: nowMs, rates: loaded.data.total }]
+  }, [loaded.data])
+  return { ...loaded, samples }
+}

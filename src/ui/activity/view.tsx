@@ -1,0 +1,227 @@
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import type { ActiveKey, Activity, Json, Latency } from '../../health/index.js'
+import { hashFor, live, useStore } from '../api/index.js'
+import { fromJson, keyText } from '../keys/bytes.js'
+import { Badge, Button, Card, pluralize, formatCount, formatMs, ErrorNotice, Table } from '../parts/index.js'
+import { Traffic } from './traffic.js'
+import { useActivity } from './use-activity.js'
+
+type Report = Json<Activity>
+
+const SHORT_LIST_COUNT = 8
+
+export function ActivityView(): JSX.Element {
+  const activity = useActivity()
+  const hasContact = useStore(live).error === undefined
+  /** The user can pause the lists, to have them read out or to click a key. */
+  const [paused, setPaused] = useState<Report>()
+  const [isLong, setIsLong] = useState(false)
+  const fullReport = paused ?? activity.data
+  const report = fullReport === undefined || isLong ? fullReport : shortenReport(fullReport)
+  return (
+    <>
+      {hasContact && <ErrorNotice error={activity.error} />}
+      <Traffic activity={activity} />
+      {report !== undefined && (
+        <>
+          <div class="row end">
+            <Button
+              onClick={() => {
+                setIsLong(!isLong)
+              }}
+            >
+              {isLong ? 'Shorter lists' : 'Longer lists'}
+            </Button>
+            <Button
+              onClick={() => {
+                setPaused(paused === undefined ? fullReport : undefined)
+              }}
+            >
+              {paused === undefined ? 'Pause the lists' : 'Resume the lists'}
+            </Button>
+          </div>
+          <div class="columns activity-lists">
+            <HotKeys report={report} />
+            <SlowKeys report={report} />
+            <HotPartitions report={report} />
+            <SlowPartitions report={report} />
+          </div>
+          <ByNode report={report} />
+        </>
+      )}
+    </>
+  )
+}
+
+function shortenReport(report: Report): Report {
+  const top = <Row,>(rows: readonly Row[]): Row[] => rows.slice(0, SHORT_LIST_COUNT)
+  return {
+    ...report,
+    hotKeys: top(report.hotKeys),
+    slowKeys: top(report.slowKeys),
+    hotPartitions: top(report.hotPartitions),
+    slowPartitions: top(report.slowPartitions)
+  }
+}
+
+const IDLE = 'No requests in this time.'
+const spanOf = ({ windowSeconds }: Report): string =>
+  `last ${windowSeconds < 120 ? pluralize(Math.round(windowSeconds), 'second') : pluralize(Math.round(windowSeconds / 60), 'minute')}`
+const remark = (text: string): JSX.Element => <small class="muted">{text}</small>
+const idOf = ({ db, key, keyEncoding }: Json<ActiveKey>): string => `${db} ${keyEncoding} ${key}`
+
+function keyLink({ db, key, keyEncoding }: Json<ActiveKey>): JSX.Element {
+  const text = keyText(fromJson(key, keyEncoding ?? undefined))
+  return (
+    <span class="activity-key">
+      <a class="mono" title={text} href={hashFor('keys', { db: String(db), key: text })}>
+        {text}
+      </a>
+      {db !== 0 && <Badge>db {db}</Badge>}
+    </span>
+  )
+}
+
+/** A figure beside a bar that shows its share of the highest one. */
+function bar(text: string, value: number, highest = value): JSX.Element {
+  return (
+    <span class="activity-bar">
+      {text}
+      <i>
+        <i style={{ width: `${(100 * value) / (highest || 1)}%` }} />
+      </i>
+    </span>
+  )
+}
+
+function MasterOf({ partition }: { readonly partition: number }): JSX.Element {
+  return <>{useStore(live).overview?.partitions[partition]?.master ?? '–'}</>
+}
+
+function HotKeys({ report }: { readonly report: Report }): JSX.Element {
+  const rows = report.hotKeys
+  return (
+    <Card title="Hottest keys" actions={remark(`${spanOf(report)}, estimated from a sample`)}>
+      <Table
+        label="Keys by requests"
+        rows={rows}
+        keyOf={idOf}
+        empty={IDLE}
+        columns={[
+          { title: 'Key', cell: keyLink },
+          { title: 'Partition', cell: ({ partition }) => partition, isNumber: true },
+          {
+            title: 'Per second',
+            cell: ({ perSecond }) => bar(formatCount(perSecond), perSecond, rows[0]?.perSecond),
+            isNumber: true
+          }
+        ]}
+      />
+    </Card>
+  )
+}
+
+function SlowKeys({ report }: { readonly report: Report }): JSX.Element {
+  const rows = report.slowKeys
+  return (
+    <Card title="Slowest keys" actions={remark(spanOf(report))}>
+      <Table
+        label="Keys by their slowest request"
+        rows={rows}
+        keyOf={(row) => `${idOf(row)} ${row.kind} ${row.node}`}
+        empty={IDLE}
+        columns={[
+          { title: 'Key', cell: keyLink },
+          {
+            title: 'Request',
+            cell: ({ kind, node, agoSeconds }) => (
+              <small class="muted">
+                {kind} on {node}, {Math.round(agoSeconds)} s ago
+              </small>
+            )
+          },
+          { title: 'Took', cell: ({ ms }) => formatMs(ms), isNumber: true }
+        ]}
+      />
+    </Card>
+  )
+}
+
+function HotPartitions({ report }: { readonly report: Report }): JSX.Element {
+  const rows = report.hotPartitions
+  return (
+    <Card title="Hottest partitions" actions={remark(spanOf(report))}>
+      <Table
+        label="Partitions by requests"
+        rows={rows}
+        keyOf={({ partition }) => partition}
+        empty={IDLE}
+        columns={[
+          { title: 'Partition', cell: ({ partition }) => partition },
+          { title: 'Master', cell: ({ partition }) => <MasterOf partition={partition} /> },
+          {
+            title: 'Per second',
+            cell: ({ perSecond }) => bar(formatCount(perSecond), perSecond, rows[0]?.perSecond),
+            isNumber: true
+          }
+        ]}
+      />
+    </Card>
+  )
+}
+
+function SlowPartitions({ report }: { readonly report: Report }): JSX.Element {
+  const rows = report.slowPartitions
+  return (
+    <Card title="Slowest partitions" actions={remark(spanOf(report))}>
+      <Table
+        label="Partitions by latency"
+        rows={rows}
+        keyOf={({ partition }) => partition}
+        empty={IDLE}
+        columns={[
+          { title: 'Partition', cell: ({ partition }) => partition },
+          { title: 'Master', cell: ({ partition }) => <MasterOf partition={partition} /> },
+          { title: 'Slowest', cell: ({ maxMs }) => formatMs(maxMs), isNumber: true },
+          {
+            title: 'Mean',
+            cell: ({ meanMs }) => bar(formatMs(meanMs), meanMs, Math.max(...rows.map((row) => row.meanMs))),
+            isNumber: true
+          }
+        ]}
+      />
+    </Card>
+  )
+}
+
+const quantiles = (latency: Json<Latency> | null | undefined): string =>
+  latency === null || latency === undefined ? '–' : `${formatMs(latency.p50)} / ${formatMs(latency.p99)}`
+const rate = (perSecond: number | undefined): string => (perSecond === undefined ? '–' : formatCount(perSecond))
+
+function ByNode({ report }: { readonly report: Report }): JSX.Element {
+  return (
+    <Card title="By node" actions={remark('the node that the client contacted')}>
+      <Table
+        label="Requests by node"
+        rows={report.nodes}
+        keyOf={({ name }) => name}
+        columns={[
+          {
+            title: 'Node',
+            cell: ({ name, rates }) => (
+              <>
+                {name} {rates === null && <Badge tone="warning">no response</Badge>}
+              </>
+            )
+          },
+          { title: 'Reads/s', cell: ({ rates }) => rate(rates?.readsPerSecond), isNumber: true },
+          { title: 'Writes/s', cell: ({ rates }) => rate(rates?.writesPerSecond), isNumber: true },
+          { title: 'Failures/s', cell: ({ rates }) => rate(rates?.failuresPerSecond), isNumber: true },
+          { title: 'Read, median / p99', cell: ({ rates }) => quantiles(rates?.readMs), isNumber: true },
+          { title: 'Write, median / p99', cell: ({ rates }) => quantiles(rates?.writeMs), isNumber: true }
+        ]}
+      />
+    </Card>
+  )
+}

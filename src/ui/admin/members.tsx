@@ -1,0 +1,117 @@
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import type { Json, OverviewMember } from '../../health/index.js'
+import { live, requestJson, useStore } from '../api/index.js'
+import { Badge, Button, Card, type Column, Confirm, Notice, Table, announce, pluralize } from '../parts/index.js'
+
+type Member = Json<OverviewMember>
+
+function State({ member: { health, leaving, revoked } }: { readonly member: Member }): JSX.Element {
+  if (revoked) return <Badge tone="critical">revoked</Badge>
+  if (leaving && health !== 'left')
+    return <Badge tone="warning">{health === 'alive' ? 'leaving' : `${health}, leaving`}</Badge>
+  return (
+    <Badge
+      tone={health === 'alive' ? 'ok' : health === 'dead' ? 'critical' : health === 'suspect' ? 'warning' : 'info'}
+    >
+      {health}
+    </Badge>
+  )
+}
+
+/** The member list, with buttons to start or cancel a leave. */
+export function Members(): JSX.Element {
+  const { overview } = useStore(live)
+  const [chosen, setChosen] = useState<Member>()
+  // What Leave does depends on the member's health when it is confirmed. Only the action, leave or stay, is fixed when
+  // the dialog opens.
+  const target = chosen && {
+    ...chosen,
+    ...overview?.members.find(({ name }) => name === chosen.name),
+    leaving: chosen.leaving
+  }
+  const end = (): void => {
+    setChosen(undefined)
+  }
+  const change = async ({ name: member, health }: Member, to: 'leave' | 'stay'): Promise<void> => {
+    await requestJson(`/v1/cluster/${to}`, { method: 'POST', query: { member } })
+    announce(to === 'leave' && health !== 'alive' ? `${member} is declared lost.` : `${member} ${to}s.`)
+  }
+  const columns: Array<Column<Member>> = [
+    {
+      title: 'Node',
+      cell: ({ name, self }) => (
+        <>
+          <b>{name}</b> {self && <Badge>this one</Badge>}
+        </>
+      )
+    },
+    { title: 'State', cell: (member) => <State member={member} /> },
+    { title: 'Replicas', isNumber: true, cell: ({ replicas }) => replicas },
+    {
+      title: 'Action',
+      isNumber: true,
+      cell: (member) =>
+        !member.revoked && (
+          <Button
+            aria-label={`Let ${member.name} ${member.leaving ? 'stay' : 'leave'}`}
+            onClick={() => {
+              setChosen(member)
+            }}
+          >
+            {member.leaving ? 'Stay' : 'Leave'}
+          </Button>
+        )
+    }
+  ]
+  return (
+    <Card title="Members" class="admin-members">
+      <Table
+        label="Members"
+        columns={columns}
+        rows={overview?.members ?? []}
+        keyOf={({ name }) => name}
+        empty="Reading…"
+      />
+      {target?.leaving === false && (
+        <Confirm
+          title={`Let ${target.name} leave the cluster?`}
+          action="Leave"
+          onClose={end}
+          onConfirm={() => change(target, 'leave')}
+        >
+          {target.health === 'alive' ? (
+            <p>
+              {target.replicas > 0 &&
+                `It hands its ${pluralize(target.replicas, 'replica')} over to other nodes first. Until then you can let it stay. `}
+              A node that has left stops permanently.
+            </p>
+          ) : (
+            <Notice tone="warning">
+              <p>
+                {target.name} does not respond, so it counts as permanently lost. Its replicas are rebuilt from the
+                other members; if the configuration file places them, on a new node of the same name.
+              </p>
+            </Notice>
+          )}
+          {target.self && (
+            <Notice tone="warning">
+              <p>This page comes from {target.name}. Afterwards, open it at another node.</p>
+            </Notice>
+          )}
+        </Confirm>
+      )}
+      {target?.leaving === true && (
+        <Confirm
+          title={`Let ${target.name} stay?`}
+          action="Stay"
+          kind="primary"
+          onClose={end}
+          onConfirm={() => change(target, 'stay')}
+        >
+          <p>It remains a member, and can get replicas again.</p>
+        </Confirm>
+      )}
+    </Card>
+  )
+}

@@ -1,0 +1,166 @@
+import type { JSX } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import type { Json } from '../../health/index.js'
+import type { PlanReport, PlanStep } from '../../ports/index.js'
+import { live, requestJson, useAction, useJson, useStore } from '../api/index.js'
+import { RunningPlan } from '../cluster/plan.js'
+import {
+  Button,
+  Card,
+  type Column,
+  Field,
+  Notice,
+  ErrorNotice,
+  Table,
+  announce,
+  pluralize,
+  formatBytes,
+  formatCount
+} from '../parts/index.js'
+
+const PARTITION_COUNTS = Array.from({ length: 11 }, (_, power) => 2 ** power)
+const SHOWN_STEP_COUNT_MAX = 100
+const KINDS = ['split', 'move', 'merge'] as const
+
+const COLUMNS: ReadonlyArray<Column<PlanStep>> = [
+  { title: 'Step', cell: ({ kind, partition }) => `${kind} partition ${partition}` },
+  { title: 'Held by', cell: ({ from }) => from.join(', ') },
+  { title: 'Then by', cell: ({ from, to }) => (from.join() === to.join() ? 'the same' : to.join(', ')) },
+  { title: 'To transfer', cell: ({ bytes }) => (bytes === 0 ? '–' : formatBytes(bytes)), isNumber: true }
+]
+
+/** Changes the number of partitions: a dry run, then the plan's execution. */
+export function Scale(): JSX.Element {
+  const { overview } = useStore(live)
+  const plan = overview?.plan ?? undefined
+  const isRunning = plan?.state === 'running' || plan?.state === 'cancelling'
+  const [wasRunning, setWasRunning] = useState(false)
+  useEffect(() => {
+    if (isRunning) setWasRunning(true)
+  }, [isRunning])
+  if (isRunning) return <RunningPlan plan={plan} />
+  return (
+    <Card title="Scale">
+      {wasRunning && <LastPlan key={overview?.epoch} />}
+      {overview === undefined ? (
+        <p class="empty">Reading…</p>
+      ) : (
+        <ScaleForm
+          key={overview.partitions.length}
+          now={overview.partitions.length}
+          onStarted={() => {
+            setWasRunning(true)
+          }}
+        />
+      )}
+    </Card>
+  )
+}
+
+function LastPlan(): JSX.Element | null {
+  const { data: plan } = useJson<Json<PlanReport>>('/v1/cluster/plan', 2000)
+  const text =
+    plan?.state === 'done'
+      ? 'The plan is done.'
+      : plan?.state === 'cancelled'
+        ? `The plan was cancelled: ${plan.reason}.`
+        : undefined
+  if (plan === undefined || text === undefined) return null
+  return (
+    <div role="status">
+      <Notice tone={plan.state === 'done' ? 'ok' : 'warning'}>
+        <p>{text}</p>
+      </Notice>
+    </div>
+  )
+}
+
+function ScaleForm({ now, onStarted }: { readonly now: number; readonly onStarted: () => void }): JSX.Element {
+  const [partitions, setPartitions] = useState(PARTITION_COUNTS.find((count) => count > now) ?? now / 2)
+  const [tried, setTried] = useState<Json<PlanReport>>()
+  const { isBusy, error, run } = useAction()
+  const dryRun = (event: Event): void => {
+    event.preventDefault()
+    run(async () => {
+      setTried(await requestJson<Json<PlanReport>>('/v1/cluster/plan', { query: { partitions } }))
+    })
+  }
+  const start = async (): Promise<void> => {
+    await requestJson('/v1/cluster/scale', { method: 'POST', query: { partitions } })
+    announce(`Scaling to ${pluralize(partitions, 'partition')}.`)
+    setTried(undefined)
+    onStarted()
+  }
+  const proposed = tried?.partitions.to === partitions ? tried : undefined
+  return (
+    <>
+      <p class="muted">The cluster has {pluralize(now, 'partition')}, and stays in service while that changes.</p>
+      <form class="row admin-scale-form" onSubmit={dryRun}>
+        <Field label="Partitions">
+          {(control) => (
+            <select
+              {...control}
+              value={partitions}
+              onChange={(event) => {
+                setPartitions(Number(event.currentTarget.value))
+              }}
+            >
+              {PARTITION_COUNTS.map((count) => (
+                <option value={count} disabled={count === now}>
+                  {formatCount(count)}
+                  {count === now && ' (now)'}
+                </option>
+              ))}
+            </select>
+          )}
+        </Field>
+        <Button type="submit" isBusy={isBusy}>
+          Dry run
+        </Button>
+      </form>
+      <div role="status">{proposed !== undefined && <Summary plan={proposed} />}</div>
+      {proposed !== undefined && <Steps steps={proposed.left} />}
+      <ErrorNotice error={error} />
+      {proposed !== undefined && (
+        <div class="row end">
+          <Button
+            kind="primary"
+            isBusy={isBusy}
+            onClick={() => {
+              run(start)
+            }}
+          >
+            Scale to {pluralize(partitions, 'partition')}
+          </Button>
+        </div>
+      )}
+    </>
+  )
+}
+
+function Summary({ plan: { steps, bytes, left, waitingFor } }: { readonly plan: Json<PlanReport> }): JSX.Element {
+  const kinds = KINDS.map((kind) => [left.filter((step) => step.kind === kind).length, kind] as const).flatMap(
+    ([count, kind]) => (count === 0 ? [] : pluralize(count, kind))
+  )
+  return (
+    <Notice tone={waitingFor === '' ? 'info' : 'warning'}>
+      <p>
+        It would take <b>{pluralize(steps.total, 'step')}</b> ({kinds.join(', ')}), and transfer{' '}
+        <b>{bytes.total === 0 ? 'no data' : `about ${formatBytes(bytes.total)}`}</b>.
+      </p>
+      {waitingFor !== '' && <p>The plan would have to wait: {waitingFor}.</p>}
+    </Notice>
+  )
+}
+
+function Steps({ steps }: { readonly steps: readonly PlanStep[] }): JSX.Element {
+  const shown = steps.slice(0, SHOWN_STEP_COUNT_MAX)
+  return (
+    <div class="admin-steps">
+      <Table label="Steps of the dry run" columns={COLUMNS} rows={shown} keyOf={(step) => shown.indexOf(step)} />
+      {steps.length > shown.length && (
+        <small class="muted">and {pluralize(steps.length - shown.length, 'more step')}</small>
+      )}
+    </div>
+  )
+}

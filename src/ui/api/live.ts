@@ -1,0 +1,120 @@
+import type { EventSourceMessage } from 'eventsource-parser'
+import { useEffect } from 'preact/hooks'
+import type { Json, Overview } from '../../health/index.js'
+import { readEvents } from './events.js'
+import { isVisible, useWhileVisible } from './hooks.js'
+import { pause } from './pause.js'
+import { ApiError, asApiError, requestJson, unreachable } from './requests.js'
+import { ObservableValue, useStore } from './observable-value.js'
+
+/** The web UI's cluster state. Views read it with `useStore(live)`; the shell keeps the one stream that feeds it. */
+export interface Live {
+  /** The last overview, which is stale while there is an `error`. */
+  readonly overview: Json<Overview> | undefined
+  readonly error: ApiError | undefined
+  /** With an `error`: when the node last sent anything, as Unix time in ms. */
+  readonly heardAtMs?: number
+  /**
+   * Whether the overview follows a time without a stream, so that what has changed in it may have changed much earlier.
+   */
+  readonly isAfterGap?: boolean
+}
+
+export const live = new ObservableValue<Live>({ overview: undefined, error: undefined })
+
+const RETRY_MS = 1000
+/**
+ * The node sends something every second or two. A frozen or isolated node leaves the connection open, so only a timeout
+ * detects it.
+ */
+const SILENCE_MS_MAX = 4000
+
+/** A hidden tab has no stream, so it polls at this interval to keep its title and icon current. */
+const HIDDEN_POLL_MS = 10_000
+
+let heardAtMs = 0
+
+export function useLiveOverview(secret: string | undefined): void {
+  useWhileVisible(
+    async (signal) => {
+      while (!signal.aborted) {
+        const error = await follow(signal)
+        if (signal.aborted) return
+        onFailure(error)
+        if (error.status === 401) return
+        await pause(RETRY_MS, signal)
+      }
+    },
+    [secret]
+  )
+  const isShown = useStore(isVisible)
+  useEffect(() => {
+    const abort = new AbortController()
+    if (!isShown) void pollOverview(abort.signal)
+    return () => {
+      abort.abort()
+    }
+  }, [isShown, secret])
+}
+
+function onFailure(error: ApiError): void {
+  live.set({ overview: error.status === 401 ? undefined : live.value.overview, error, heardAtMs })
+}
+
+async function pollOverview(signal: AbortSignal): Promise<void> {
+  for (
+    await pause(HIDDEN_POLL_MS, signal);
+    !signal.aborted && live.value.error?.status !== 401;
+    await pause(HIDDEN_POLL_MS, signal)
+  ) {
+    try {
+      live.set({
+        overview: await requestJson<Json<Overview>>('/v1/overview', { signal }),
+        error: undefined,
+        isAfterGap: true
+      })
+      heardAtMs = Date.now()
+    } catch (thrown) {
+      if (!signal.aborted) onFailure(asApiError(thrown))
+    }
+  }
+}
+
+/** Feeds `live` from one stream. @returns why the stream has ended */
+async function follow(signal: AbortSignal): Promise<ApiError> {
+  const stream = new AbortController()
+  const end = (): void => {
+    stream.abort()
+  }
+  let silence = setTimeout(end, SILENCE_MS_MAX)
+  let isAfterGap = true
+  const take = (events: readonly EventSourceMessage[]): void => {
+    clearTimeout(silence)
+    silence = setTimeout(end, SILENCE_MS_MAX)
+    heardAtMs = Date.now()
+    for (const { event = 'message', data } of events) {
+      if (event === 'ended') throw endedBy(data)
+      if (event !== 'message') continue
+      live.set({ overview: JSON.parse(data) as Json<Overview>, error: undefined, isAfterGap })
+      isAfterGap = false
+    }
+  }
+  signal.addEventListener('abort', end)
+  try {
+    await readEvents('/v1/overview', { signal: stream.signal }, take)
+    return unreachable('GET')
+  } catch (thrown) {
+    return stream.signal.aborted
+      ? new ApiError(0, 'silent', 'This node is silent: it is frozen, overloaded, or unreachable from this browser.')
+      : asApiError(thrown)
+  } finally {
+    clearTimeout(silence)
+    signal.removeEventListener('abort', end)
+    end()
+  }
+}
+
+function endedBy(data: string): ApiError {
+  const { error } = JSON.parse(data) as { error: { code: string; message: string } }
+  return new ApiError(0, error.code, error.message, error)
+}

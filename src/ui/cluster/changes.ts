@@ -1,0 +1,209 @@
+import type { Json, Overview, OverviewMember, OverviewPartition } from '../../health/index.js'
+import { pluralize, formatQuantity, formatList, partitionsText } from '../../health/words.js'
+
+type Seen = Json<Overview>
+type Partition = Json<OverviewPartition>
+type Member = Json<OverviewMember>
+
+/** Something that has happened between two overviews. */
+export interface Change {
+  readonly tone: 'info' | 'ok' | 'warning' | 'critical'
+  readonly text: string
+  /** The affected bucket ranges on the ring. */
+  readonly places: ReadonlyArray<Partition['buckets']>
+}
+
+/** Changes of one kind between more pairs of nodes than this are summarised in one line. */
+const LINES_PER_KIND_MAX = 3
+
+/** What has happened from one overview to the next, causes before their effects. */
+export function changesBetween(before: Seen, after: Seen): Change[] {
+  if (before.partitions.length === 0 || after.partitions.length === 0) return [] // a node that knows no cluster yet
+  const plan = planChanges(before.plan, after.plan)
+  const isBeginning = isInProgress(after.plan)
+  return [
+    ...(isBeginning ? plan : []),
+    ...memberChanges(before.members, after.members),
+    ...partitionChanges(before, after),
+    ...(isBeginning ? [] : plan)
+  ]
+}
+
+export const isInProgress = (plan: Seen['plan'] | undefined): boolean =>
+  plan?.state === 'running' || plan?.state === 'cancelling'
+
+function planChanges(before: Seen['plan'], after: Seen['plan']): Change[] {
+  if (after === null || JSON.stringify(before) === JSON.stringify(after)) return []
+  const name =
+    after.from === after.to
+      ? 'The plan to move replicas'
+      : `Scaling from ${after.from} to ${formatQuantity(after.to, 'partition')}`
+  switch (after.state) {
+    case 'running':
+      return [{ tone: 'info', text: `${name} has begun`, places: [] }]
+    case 'done':
+      return [{ tone: 'ok', text: `${name} is done`, places: [] }]
+    case 'cancelling':
+      return [{ tone: 'warning', text: `${name} is being reverted`, places: [] }]
+    case 'cancelled':
+      return [{ tone: 'info', text: `${name} was cancelled`, places: [] }]
+    default:
+      return []
+  }
+}
+
+/** The text of each member event, in singular and plural. */
+const MEMBER_EVENTS = {
+  joined: ['ok', 'has joined', 'have joined'],
+  alive: ['ok', 'is back', 'are back'],
+  suspect: ['warning', 'does not respond', 'do not respond'],
+  dead: ['critical', 'is declared dead', 'are declared dead'],
+  left: ['warning', 'has shut down', 'have shut down'],
+  revoked: ['warning', 'is revoked', 'are revoked'],
+  leaving: ['info', 'is leaving', 'are leaving'],
+  staying: ['info', 'stays', 'stay'],
+  removed: ['info', 'is no longer a member', 'are no longer members']
+} as const
+type MemberEvent = keyof typeof MEMBER_EVENTS
+
+function detectMemberEvent(before: Member | undefined, after: Member | undefined): MemberEvent | undefined {
+  if (after === undefined) return 'removed'
+  if (after.revoked) return before?.revoked === true ? undefined : 'revoked'
+  if (after.health === 'unknown') return undefined
+  // Gossip about a member's restart can arrive before its connection is up.
+  if (after.health === 'suspect' && (before?.health === 'dead' || before?.health === 'left')) return undefined
+  if (after.health === 'alive' && (before === undefined || before.health === 'unknown')) return 'joined'
+  if (after.health !== before?.health) return after.health
+  return after.leaving === before.leaving ? undefined : after.leaving ? 'leaving' : 'staying'
+}
+
+function memberChanges(before: readonly Member[], after: readonly Member[]): Change[] {
+  // A new node may wait under the name of a lost one. The holder of the name comes first.
+  const byName = (members: readonly Member[]): Map<string, Member> =>
+    new Map(members.toReversed().map((member) => [member.name, member]))
+  const [was, is] = [byName(before), byName(after)]
+  const names = [...new Set([...after, ...before].map(({ name }) => name))]
+  return [...groupBy(names, (name) => detectMemberEvent(was.get(name), is.get(name)))].map(([news, group]) => {
+    const [tone, one, many] = MEMBER_EVENTS[news]
+    return { tone, text: `${formatList(group)} ${pluralize(group, one, many)}`, places: [] }
+  })
+}
+
+/** A partition, and the earlier one that had its first bucket. */
+interface Pair {
+  readonly was: Partition
+  readonly is: Partition
+}
+
+const sizeOf = ({ buckets }: Partition): number => buckets.last - buckets.first + 1
+const holdersOf = ({ master, slaves }: Partition): readonly string[] => (master === null ? slaves : [master, ...slaves])
+/**
+ * Until a new partition's master has reported, a node without a replica of it knows only where its replicas should be.
+ */
+const isReported = (...partitions: Partition[]): boolean => partitions.every(({ term }) => term !== null)
+const without = (names: readonly string[], others: readonly string[]): string | undefined =>
+  formatList(names.filter((name) => !others.includes(name))) || undefined
+
+/**
+ * A leadership transfer also leaves a partition without a master for a moment. That is a fault only if one of these
+ * members has failed, or if keys cannot be used.
+ */
+const isFault = ({ health, members }: Seen, names: readonly string[]): boolean =>
+  health.status === 'critical' || members.some((member) => member.health !== 'alive' && names.includes(member.name))
+
+function partitionChanges(before: Seen, after: Seen): Change[] {
+  // Both lists are in the order of their buckets. Positions and ids are no help, because a split renumbers the one and
+  // adds to the other.
+  let at = 0
+  const pairs = after.partitions.map((is): Pair => {
+    while ((before.partitions[at]?.buckets.last ?? Infinity) < is.buckets.first) at++
+    return { was: before.partitions[at] ?? is, is }
+  })
+  const total = after.partitions.length
+  const kept = pairs.filter(({ was, is }) => sizeOf(was) === sizeOf(is))
+  /** One line for each node that `nodeOf` finds. */
+  const tell = (
+    tone: Change['tone'],
+    nodeOf: (pair: Pair) => string | undefined,
+    words: (node: string, partitions: string) => string
+  ): Change[] => {
+    const groups = groupBy(kept, nodeOf)
+    const lines: Array<[string, Pair[]]> =
+      groups.size > LINES_PER_KIND_MAX ? [[`${groups.size} nodes`, [...groups.values()].flat()]] : [...groups]
+    return lines.map(([node, group]) => ({
+      tone,
+      text: words(
+        node,
+        partitionsText(
+          group.map(({ is }) => is.partition).sort((a, b) => a - b),
+          total
+        )
+      ),
+      places: group.map(({ is }) => is.buckets)
+    }))
+  }
+  return [
+    ...reshaped(
+      pairs.filter(({ was, is }) => sizeOf(is) < sizeOf(was)),
+      (group) => {
+        const parents = [...new Set(group.map(({ was }) => was.partition))]
+        return `Split ${partitionsText(parents, before.partitions.length)}: there are now ${total}`
+      }
+    ),
+    ...reshaped(
+      pairs.filter(({ was, is }) => sizeOf(is) > sizeOf(was)),
+      (group) =>
+        `Merged into ${partitionsText(
+          group.map(({ is }) => is.partition),
+          total
+        )}: there ${total === 1 ? 'is' : 'are'} now ${total}`
+    ),
+    ...tell(
+      'warning',
+      ({ was, is }) =>
+        is.master === null && was.master !== null && isFault(after, [was.master]) ? was.master : undefined,
+      (node, partitions) => `No master for ${partitions} (before: ${node})`
+    ),
+    ...tell(
+      'warning',
+      ({ was, is }) =>
+        is.master === null && was.master === null && !isFault(before, was.slaves) && isFault(after, is.slaves)
+          ? ''
+          : undefined,
+      (_node, partitions) => `No master for ${partitions}`
+    ),
+    ...tell(
+      'info',
+      ({ was, is }) => without(is.arriving, was.arriving),
+      (node, partitions) => `Transferring ${partitions} to ${node}`
+    ),
+    ...tell(
+      'info',
+      ({ was, is }) => (isReported(was, is) ? without(holdersOf(is), holdersOf(was)) : undefined),
+      (node, partitions) => `Copied ${partitions} to ${node}`
+    ),
+    ...tell(
+      'ok',
+      ({ was, is }) => (is.master === was.master ? undefined : (is.master ?? undefined)),
+      (node, partitions) => `${node} became master of ${partitions}`
+    ),
+    ...tell(
+      'info',
+      ({ was, is }) => (isReported(was, is) ? without(holdersOf(was), [...holdersOf(is), ...is.arriving]) : undefined),
+      (node, partitions) => `${node} dropped ${partitions}`
+    )
+  ]
+}
+
+const reshaped = (group: readonly Pair[], words: (group: readonly Pair[]) => string): Change[] =>
+  group.length === 0 ? [] : [{ tone: 'info', text: words(group), places: group.map(({ is }) => is.buckets) }]
+
+/** Leaves out the items without a key. */
+function groupBy<Item, Key>(items: readonly Item[], keyOf: (item: Item) => Key | undefined): Map<Key, Item[]> {
+  const groups = new Map<Key, Item[]>()
+  for (const item of items) {
+    const key = keyOf(item)
+    if (key !== undefined && groups.get(key)?.push(item) === undefined) groups.set(key, [item])
+  }
+  return groups
+}

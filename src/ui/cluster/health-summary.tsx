@@ -1,0 +1,63 @@
+import type { JSX } from 'preact'
+import type { Health, Json, Overview } from '../../health/index.js'
+import { pluralize, StatusIcon } from '../parts/index.js'
+
+const HEADLINES = {
+  ok: 'Healthy',
+  warning: 'Serving, but something needs attention',
+  critical: 'Some requests may fail'
+} as const
+
+const BAR_COUNT_MAX = 5
+
+/** Marks up the commands in a message, which the node puts between quotes. */
+const withCommands = (text: string): Array<string | JSX.Element> =>
+  text.split(/"(gokeydb [^"]*)"/).map((part, index) => (index % 2 === 0 ? part : <code>{part}</code>))
+
+/** Shows the cluster's health, any findings, and what happens next. A stale status is marked as such. */
+export function HealthSummary({
+  health: { status, summary, findings },
+  members = [],
+  isStale
+}: {
+  readonly health: Health
+  /** Members that are receiving snapshots get a progress bar. */
+  readonly members?: Json<Overview>['members']
+  readonly isStale: boolean
+}): JSX.Element {
+  const tone = isStale ? 'info' : status
+  return (
+    <section class={`cluster-verdict ${tone}`} aria-label="Health">
+      <StatusIcon tone={tone} />
+      <div>
+        <h2>{isStale ? 'The state of the cluster is not known' : HEADLINES[status]}</h2>
+        {isStale && <p class="muted">Last seen: {summary}</p>}
+        {!isStale && findings.length === 0 && <p class="muted sentence">{summary.replace(/^Healthy: /, '')}</p>}
+        {!isStale && findings.length > 0 && (
+          <ul>
+            {findings.map(({ what, next }) => (
+              <li>
+                <strong>{what}</strong> <span class="muted">{withCommands(next)}</span>
+              </li>
+            ))}
+          </ul>
+        )}
+        {!isStale &&
+          members
+            .flatMap(({ name, replicaTransfer }) =>
+              !replicaTransfer ? (
+                []
+              ) : (
+                <label key={name} class="cluster-transfer">
+                  <progress value={replicaTransfer.done} max={replicaTransfer.total} />
+                  <small class="muted">
+                    {name}: {replicaTransfer.done} of {pluralize(replicaTransfer.total, 'partition')}
+                  </small>
+                </label>
+              )
+            )
+            .slice(0, BAR_COUNT_MAX)}
+      </div>
+    </section>
+  )
+}

@@ -1,0 +1,127 @@
+import type { JSX } from 'preact'
+import type { Json, Overview, OverviewMember } from '../../health/index.js'
+import { Badge, Card, type Column, formatCount, Table, type Tone } from '../parts/index.js'
+import { byName, colourOf } from './colours.js'
+
+type Member = Json<OverviewMember>
+
+const STATES: Readonly<Record<Member['health'], readonly [Tone, string]>> = {
+  alive: ['ok', 'alive'],
+  suspect: ['warning', 'suspect'],
+  dead: ['critical', 'dead'],
+  left: ['warning', 'shut down'],
+  unknown: ['info', 'not seen']
+}
+/** A longer table scrolls, so it begins with the unhealthy nodes. */
+const UNSCROLLED_COUNT_MAX = 8
+/** At most this many members without replicas are listed by name. */
+const NAMED_COUNT_MAX = 20
+
+interface NodesProps {
+  readonly overview: Pick<Json<Overview>, 'members' | 'withoutReplicas' | 'zones' | 'preferredZone'>
+  readonly chosenNode: string | undefined
+  readonly onChoose: (name: string | undefined) => void
+}
+
+export function Nodes({ overview, chosenNode, onChoose }: NodesProps): JSX.Element {
+  const { members, preferredZone } = overview
+  const withoutReplicas = overview.withoutReplicas ?? []
+  const zones = overview.zones ?? []
+  const rankOf = ({ health }: Member): number => Number(members.length > UNSCROLLED_COUNT_MAX && health === 'alive')
+  const rows = members.toSorted(
+    (a, b) => rankOf(a) - rankOf(b) || byName(a.zone ?? '', b.zone ?? '') || byName(a.name, b.name)
+  )
+  const columns: Array<Column<Member>> = [
+    {
+      title: 'Node',
+      cell: ({ name }) => (
+        <button
+          type="button"
+          class="cluster-node"
+          aria-pressed={name === chosenNode}
+          title="Show its replicas on the ring"
+          onClick={() => {
+            onChoose(name === chosenNode ? undefined : name)
+          }}
+        >
+          <i style={{ color: colourOf(name) }} />
+          {name}
+        </button>
+      )
+    },
+    ...(zones.length === 0 ? [] : [{ title: 'Zone', cell: ({ zone }: Member) => zone ?? '–' }]),
+    { title: 'State', cell: stateOf },
+    { title: 'Masters', cell: ({ masters }) => formatCount(masters), isNumber: true },
+    { title: 'Replicas', cell: ({ replicas }) => formatCount(replicas), isNumber: true },
+    { title: 'Address', cell: addressOf }
+  ]
+  const aliveCount = members.filter(({ health }) => health === 'alive').length
+  return (
+    <Card
+      title="Nodes"
+      class="cluster-nodes"
+      actions={
+        <small class="muted">
+          {aliveCount} of {members.length} alive
+        </small>
+      }
+    >
+      {zones.length > 0 && (
+        <ul class="cluster-zones" aria-label="Zones">
+          {zones.map(({ name, mayFail }) => (
+            <li key={name}>
+              {name}{' '}
+              {mayFail !== null && (
+                <Badge tone={mayFail ? 'ok' : 'warning'}>{mayFail ? 'may fail' : 'must not fail'}</Badge>
+              )}{' '}
+              {name === preferredZone && <Badge>preferred</Badge>}
+            </li>
+          ))}
+        </ul>
+      )}
+      <Table
+        label="Nodes with their state"
+        columns={columns}
+        rows={rows}
+        keyOf={({ name, http }) => `${name} ${http}`}
+      />
+      {withoutReplicas.length > 0 && (
+        <p class="muted">
+          <small>
+            Without replicas: {withoutReplicas.slice(0, NAMED_COUNT_MAX).join(', ')}
+            {withoutReplicas.length > NAMED_COUNT_MAX &&
+              ` and ${formatCount(withoutReplicas.length - NAMED_COUNT_MAX)} more`}
+          </small>
+        </p>
+      )}
+    </Card>
+  )
+}
+
+function stateOf({ health, revoked, leaving, replicaTransfer, relayed }: Member): JSX.Element {
+  const relays = [...new Set(relayed.flatMap(({ through }) => through ?? []))]
+  const [tone, word] = revoked ? (['critical', 'revoked'] as const) : STATES[health]
+  return (
+    <>
+      <Badge tone={tone}>{word}</Badge> {leaving && <Badge>leaving</Badge>}{' '}
+      {replicaTransfer && <Badge>transferring</Badge>}{' '}
+      {relays.length > 0 && (
+        <span title={`No direct way to ${relayed.map(({ to }) => to).join(', ')}`}>
+          <Badge>relayed by {relays.join(', ')}</Badge>
+        </span>
+      )}
+    </>
+  )
+}
+
+/** A member announces its own address, so only a web address becomes a link. */
+function addressOf({ http, self }: Member): JSX.Element {
+  const [, host] = /^https?:\/\/(.+)$/.exec(http) ?? []
+  return self || host === undefined ? (
+    <small class="muted">{self ? 'this node' : '–'}</small>
+  ) : (
+    <small>
+      <a href={`${http}/`}>{host}</a>
+    </small>
+  )
+}

@@ -1,0 +1,101 @@
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import type { Json, Overview, OverviewPartition } from '../../health/index.js'
+import { Badge, Button, Card, type Column, Table } from '../parts/index.js'
+import { COLOURED_COUNT_MAX, Ring } from './ring.js'
+
+const ROWS_PER_PAGE = 32
+const LEGEND = [
+  ['master', 'master'],
+  ['slave', 'slave'],
+  ['arriving', 'transferring'],
+  ['down', 'unreachable'],
+  ['masterless', 'no master'],
+  ['changed', 'changed']
+] as const
+
+const COLUMNS: ReadonlyArray<Column<Json<OverviewPartition>>> = [
+  { title: 'Partition', cell: ({ partition }) => partition },
+  { title: 'Master', cell: ({ master }) => master ?? <Badge tone="critical">none</Badge> },
+  {
+    title: 'Slaves',
+    cell: ({ slaves, arriving }) => [...slaves, ...arriving.map((name) => `${name} (being copied)`)].join(', ') || '–'
+  },
+  { title: 'Term', cell: ({ term }) => term ?? '–', isNumber: true }
+]
+
+/** Shows the partitions as a ring or as a table. */
+export function Partitions({
+  overview,
+  chosenNode
+}: {
+  readonly overview: Json<Overview>
+  readonly chosenNode: string | undefined
+}): JSX.Element {
+  const [isTable, setIsTable] = useState(false)
+  return (
+    <Card
+      title="Partitions"
+      actions={
+        <Button
+          kind="quiet"
+          onClick={() => {
+            setIsTable(!isTable)
+          }}
+        >
+          {isTable ? 'Show as ring' : 'Show as table'}
+        </Button>
+      }
+    >
+      {isTable ? (
+        <PartitionTable partitions={overview.partitions} />
+      ) : (
+        <>
+          <Ring overview={overview} chosenNode={chosenNode} />
+          <ul class="cluster-legend" aria-hidden="true">
+            {LEGEND.map(([role, words]) => (
+              <li>
+                <i class={role} />
+                {words}
+              </li>
+            ))}
+          </ul>
+          {overview.partitions.length > COLOURED_COUNT_MAX && (
+            <p class="cluster-legend">Choose a node to see where its replicas are.</p>
+          )}
+        </>
+      )}
+    </Card>
+  )
+}
+
+function PartitionTable({ partitions }: { readonly partitions: Json<Overview>['partitions'] }): JSX.Element {
+  const [wanted, setWanted] = useState(0)
+  const pageCount = Math.ceil(partitions.length / ROWS_PER_PAGE)
+  const page = Math.min(wanted, pageCount - 1)
+  const rangeOf = (page: number): string =>
+    `${page * ROWS_PER_PAGE} to ${Math.min(partitions.length, (page + 1) * ROWS_PER_PAGE) - 1}`
+  return (
+    <>
+      {pageCount > 1 && (
+        <select
+          aria-label="Partitions to show"
+          value={page}
+          onChange={(event) => {
+            setWanted(Number(event.currentTarget.value))
+          }}
+        >
+          {Array.from({ length: pageCount }, (_, each) => (
+            <option value={each}>Partitions {rangeOf(each)}</option>
+          ))}
+        </select>
+      )}
+      <Table
+        label="Partitions with their replicas"
+        columns={COLUMNS}
+        rows={partitions.slice(page * ROWS_PER_PAGE, (page + 1) * ROWS_PER_PAGE)}
+        keyOf={({ id }) => id}
+      />
+    </>
+  )
+}

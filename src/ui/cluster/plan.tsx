@@ -1,0 +1,146 @@
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import type { Json, Overview } from '../../health/index.js'
+import type { PlanReport, PlanStep } from '../../ports/index.js'
+import { request, useJson } from '../api/index.js'
+import {
+  announce,
+  Badge,
+  Button,
+  Card,
+  type Column,
+  Confirm,
+  pluralize,
+  formatBytes,
+  formatDuration,
+  Notice,
+  ErrorNotice,
+  Table
+} from '../parts/index.js'
+
+const POLL_MS = 500
+const STEP_COUNT_MAX = 3
+const STAGES = { split: 'Split', move: 'Move', merge: 'Merge' } as const
+const STAGE_TONES = { waiting: 'info', running: 'warning', done: 'ok' } as const
+
+const COLUMNS: ReadonlyArray<Column<PlanStep>> = [
+  { title: 'Next steps', cell: ({ kind, partition }) => `${STAGES[kind]} partition ${partition}` },
+  { title: 'Then held by', cell: ({ to }) => to.join(', ') },
+  { title: 'To transfer', cell: ({ bytes }) => (bytes === 0 ? '–' : formatBytes(bytes)), isNumber: true }
+]
+
+/** Shows a scaling plan in progress. The overview tells at once that there is one; only its progress is polled. */
+export function RunningPlan({
+  plan: { state, from, to }
+}: {
+  readonly plan: NonNullable<Json<Overview>['plan']>
+}): JSX.Element {
+  const { data, error } = useJson<Json<PlanReport>>('/v1/cluster/plan', POLL_MS)
+  const [isConfirming, setIsConfirming] = useState(false)
+  const title =
+    state === 'cancelling'
+      ? `Going back to ${pluralize(from, 'partition')}`
+      : from === to
+        ? 'Moving replicas'
+        : `Scaling from ${from} to ${pluralize(to, 'partition')}`
+  const cancel = async (): Promise<void> => {
+    await request('/v1/cluster/cancel', { method: 'POST' })
+    announce('The plan is being reverted.')
+  }
+  return (
+    <Card
+      title={title}
+      class="cluster-plan"
+      actions={
+        state === 'running' && (
+          <Button
+            onClick={() => {
+              setIsConfirming(true)
+            }}
+          >
+            Cancel the plan
+          </Button>
+        )
+      }
+    >
+      {data === undefined ? <progress aria-label="Progress of the plan" /> : <Progress plan={data} />}
+      <ErrorNotice error={error} />
+      {isConfirming && (
+        <Confirm
+          title="Cancel the plan?"
+          action="Cancel and revert"
+          onConfirm={cancel}
+          onClose={() => {
+            setIsConfirming(false)
+          }}
+        >
+          <p>
+            The steps that are done are reverted, until the cluster has {pluralize(from, 'partition')} as before. Keys
+            can be read and written all the while.
+          </p>
+        </Confirm>
+      )}
+    </Card>
+  )
+}
+
+function Progress({
+  plan: { steps, bytes, stages, left, waitingFor, reason }
+}: {
+  readonly plan: Json<PlanReport>
+}): JSX.Element {
+  // The mean of the progress in steps and in bytes, as in `gokeydb scale`: splits copy nothing, and one move may copy
+  // most of the bytes.
+  const shares = [steps, bytes].filter(({ total }) => total > 0).map(({ done, total }) => Math.min(1, done / total))
+  const share = shares.reduce((sum, each) => sum + each / shares.length, 0)
+  const deadlineMs = stages.find(({ state }) => state === 'running')?.deadlineMs ?? undefined
+  const [isExpanded, setIsExpanded] = useState(false)
+  const next = (isExpanded ? left : left.slice(0, STEP_COUNT_MAX)).map((step, at) => ({ ...step, at }))
+  return (
+    <>
+      <progress aria-label="Progress of the plan" value={share} />
+      <div class="card-head">
+        <p>
+          <strong>{Math.floor(share * 100)} %</strong>{' '}
+          <span class="muted">
+            {steps.done} of {pluralize(steps.total, 'step')}
+            {bytes.total > 0 && `, ${formatBytes(bytes.done)} of ${formatBytes(bytes.total)}`}
+          </span>
+        </p>
+        <p class="row">
+          {stages.map(({ kind, state }) => (
+            <Badge tone={STAGE_TONES[state]}>
+              {STAGES[kind]}: {state}
+            </Badge>
+          ))}
+        </p>
+      </div>
+      {reason !== '' && <p class="muted">Cancelled: {reason}.</p>}
+      {waitingFor !== '' && (
+        <Notice tone="warning">
+          Waiting: {waitingFor}.
+          {deadlineMs !== undefined &&
+            ` The plan is cancelled in ${formatDuration(deadlineMs)} unless it can continue.`}
+        </Notice>
+      )}
+      {next.length > 0 && (
+        <Table<PlanStep & { at: number }>
+          label="Next steps of the plan"
+          columns={COLUMNS}
+          rows={next}
+          keyOf={({ at }) => at}
+        />
+      )}
+      {left.length > STEP_COUNT_MAX && (
+        <Button
+          kind="quiet"
+          onClick={() => {
+            setIsExpanded(!isExpanded)
+          }}
+        >
+          {isExpanded ? 'Show only the next steps' : `Show all ${pluralize(left.length, 'remaining step')}`}
+        </Button>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,268 @@
+import type { JSX } from 'preact'
+import { useMemo, useState } from 'preact/hooks'
+import type { Json, Overview, OverviewPartition } from '../../health/index.js'
+import { formatList } from '../../health/words.js'
+import { useStore } from '../api/index.js'
+import { formatCount } from '../parts/index.js'
+import { colourOf } from './colours.js'
+import {
+  angleOf,
+  bucketAt,
+  type Buckets,
+  CENTRE_RADIUS,
+  MARK_BAND,
+  MASTER_BAND,
+  middleOf,
+  NUMBER_RADIUS,
+  pointAt,
+  sector,
+  slaveBand
+} from './geometry.js'
+import { recent } from './recent.js'
+
+type Partition = Json<OverviewPartition>
+type Role = 'master' | 'slave' | 'arriving' | 'down' | 'masterless'
+
+/** With more partitions there is no space for their numbers, or for the names of their masters. */
+const NUMBERED_COUNT_MAX = 32
+const NAMED_COUNT_MAX = 16
+/**
+ * With more partitions, the colours of the nodes would blur to grey. Only faults and the chosen node then stand out.
+ */
+export const COLOURED_COUNT_MAX = 128
+const LETTER_WIDTH = 7.5
+/** The duration of the CSS animation `cluster-mark`. */
+const MARK_MS = 6000
+const MARK_COUNT_MAX = 4
+const KEY_STEPS: Readonly<Record<string, number>> = {
+  ArrowRight: 1,
+  ArrowUp: 1,
+  ArrowLeft: -1,
+  ArrowDown: -1,
+  PageUp: 16,
+  PageDown: -16,
+  Home: -Infinity,
+  End: Infinity
+}
+
+interface RingProps {
+  readonly overview: Json<Overview>
+  /** The node whose replicas stand out. */
+  readonly chosenNode: string | undefined
+}
+
+/**
+ * The key space as a ring: masters outside, slaves inside. For keyboards and screen readers it is a slider that goes
+ * from partition to partition.
+ */
+export function Ring({ overview, chosenNode }: RingProps): JSX.Element {
+  const { partitions } = overview
+  const [position, setPosition] = useState<number>()
+  const chosen = position === undefined ? undefined : partitions[Math.min(position, partitions.length - 1)]
+  const bands = useMemo(() => renderBands(overview, chosenNode), [overview, chosenNode])
+  const point = ({ currentTarget, clientX, clientY }: PointerEvent): void => {
+    const { left, top, width } = (currentTarget as Element).getBoundingClientRect()
+    const [x, y] = [clientX - left - width / 2, clientY - top - width / 2]
+    const bucket = bucketAt(x, y)
+    setPosition(
+      Math.hypot(x, y) < (width * CENTRE_RADIUS) / 416
+        ? undefined
+        : partitions.find(({ buckets }) => bucket <= buckets.last)?.partition
+    )
+  }
+  const step = (event: KeyboardEvent): void => {
+    const by = KEY_STEPS[event.key]
+    if (by === undefined) return
+    event.preventDefault()
+    setPosition(Math.max(0, Math.min(partitions.length - 1, (chosen?.partition ?? 0) + by)))
+  }
+  const described = chosen ?? partitions[0]
+  return (
+    <div
+      class="cluster-ring"
+      role="slider"
+      tabIndex={0}
+      aria-label="Ring of partitions"
+      aria-valuemin={0}
+      aria-valuemax={partitions.length - 1}
+      aria-valuenow={described?.partition}
+      aria-valuetext={described === undefined ? undefined : linesOf(described).join(', ')}
+      onPointerMove={point}
+      onPointerDown={point}
+      onPointerLeave={({ pointerType }) => {
+        if (pointerType === 'mouse') setPosition(undefined)
+      }}
+      onKeyDown={step}
+      onFocus={() => {
+        setPosition(position ?? 0)
+      }}
+      onBlur={() => {
+        setPosition(undefined)
+      }}
+    >
+      <svg viewBox="-208 -208 416 416" aria-hidden="true">
+        <pattern id="cluster-hatching" width="7" height="7" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
+          <rect width="7" height="7" />
+          <path d="M1 0v7" />
+        </pattern>
+        {bands}
+        {partitions.length <= NUMBERED_COUNT_MAX &&
+          partitions.map((partition) => (
+            <Labels key={partition.id} partition={partition} isNamed={partitions.length <= NAMED_COUNT_MAX} />
+          ))}
+        {chosen !== undefined && (
+          <path class="chosen" d={sector(chosen.buckets, { inner: CENTRE_RADIUS, outer: MASTER_BAND.outer + 1 })} />
+        )}
+      </svg>
+      <Marks />
+      <Centre partitions={partitions} chosen={chosen} />
+    </div>
+  )
+}
+
+/** Replicas that look alike. `name` is empty if they are of several nodes. */
+interface Layer {
+  readonly role: Role
+  readonly name: string
+  /** By band: 0 for masters, and from 1 for slaves. */
+  readonly segments: Buckets[][]
+}
+
+/** One path for each layer, so that 1,024 partitions need no more elements than 16. */
+function renderBands({ partitions, members }: Json<Overview>, chosenNode: string | undefined): JSX.Element {
+  const alive = new Set(members.filter(({ health }) => health === 'alive').map(({ name }) => name))
+  const isDense = partitions.length > COLOURED_COUNT_MAX
+  const layers = new Map<string, Layer>()
+  const add = (role: Role, node: string, band: number, buckets: Buckets): void => {
+    const name = isDense && node !== chosenNode ? '' : node
+    const layer = layers.get(`${role} ${name}`) ?? { role, name, segments: [] }
+    layers.set(`${role} ${name}`, layer)
+    const segments = (layer.segments[band] ??= [])
+    const before = segments.at(-1)
+    if (isDense && before?.last === buckets.first - 1)
+      segments[segments.length - 1] = { first: before.first, last: buckets.last }
+    else segments.push(buckets)
+  }
+  for (const { buckets, master, slaves, arriving } of partitions) {
+    add(master === null ? 'masterless' : 'master', master ?? '', 0, buckets)
+    for (const [index, name] of slaves.entries()) add(alive.has(name) ? 'slave' : 'down', name, 1 + index, buckets)
+    for (const [index, name] of arriving.entries()) add('arriving', name, 1 + slaves.length + index, buckets)
+  }
+  const slaveCount = Math.max(...[...layers.values()].map(({ segments }) => segments.length)) - 1
+  const shapeOf = ({ segments }: Layer): string =>
+    segments
+      .flatMap((each, band) =>
+        each.map((segment) => sector(segment, band === 0 ? MASTER_BAND : slaveBand(band - 1, slaveCount), !isDense))
+      )
+      .join('')
+  return (
+    <g class={isDense ? 'dense' : undefined}>
+      {[...layers].map(([key, layer]) => {
+        const { role, name } = layer
+        const isFaded = chosenNode !== undefined && chosenNode !== name
+        return (
+          <path
+            key={key}
+            class={isFaded ? `${role} faded` : role}
+            data-node={name}
+            d={shapeOf(layer)}
+            style={{ color: name && colourOf(name) }}
+          />
+        )
+      })}
+    </g>
+  )
+}
+
+function Labels({
+  partition: { partition, buckets, master },
+  isNamed
+}: {
+  readonly partition: Partition
+  readonly isNamed: boolean
+}): JSX.Element {
+  const angle = middleOf(buckets)
+  const radius = (MASTER_BAND.inner + MASTER_BAND.outer) / 2
+  const letterCountMax = Math.floor(
+    Math.min(100, angleOf(buckets.last - buckets.first + 1) * radius - 8) / LETTER_WIDTH
+  )
+  const degrees = (angle * 180) / Math.PI + (Math.cos(angle) < 0 ? 180 : 0) // never upside down
+  // Keeps the end of a long name, where node names tend to differ.
+  const name =
+    master === null
+      ? 'no master'
+      : master.length > letterCountMax
+        ? `…${master.slice(master.length + 1 - letterCountMax)}`
+        : master
+  return (
+    <>
+      <text class="position" transform={`translate(${pointAt(NUMBER_RADIUS, angle)})`}>
+        {partition}
+      </text>
+      {isNamed && letterCountMax >= 4 && (
+        <text
+          class={master === null ? 'name none' : 'name'}
+          transform={`translate(${pointAt(radius, angle)}) rotate(${degrees})`}
+        >
+          {name}
+        </text>
+      )}
+    </>
+  )
+}
+
+/**
+ * Arcs outside the partitions that have just changed, until they fade. They are a picture of their own, so that the
+ * ring is not drawn again.
+ */
+function Marks(): JSX.Element {
+  const marked = useStore(recent)
+    .filter(({ places, atMs }) => places.length > 0 && Date.now() - atMs < MARK_MS)
+    .slice(0, MARK_COUNT_MAX)
+    .reverse()
+  return (
+    <svg viewBox="-208 -208 416 416" aria-hidden="true">
+      {marked.map(({ id, places }) => (
+        <path key={id} class="cluster-mark" d={places.map((place) => sector(place, MARK_BAND)).join('')} />
+      ))}
+    </svg>
+  )
+}
+
+function linesOf({ partition, master, slaves, arriving, term }: Partition): string[] {
+  return [
+    `Partition ${partition}`,
+    master === null ? 'no master' : `master ${master}`,
+    ...(slaves.length === 0 ? [] : [`${slaves.length === 1 ? 'slave' : 'slaves'} ${formatList(slaves)}`]),
+    ...(arriving.length === 0 ? [] : [`transferring to ${formatList(arriving)}`]),
+    ...(term === null ? [] : [`term ${term}`])
+  ]
+}
+
+function Centre({
+  partitions,
+  chosen
+}: {
+  readonly partitions: readonly Partition[]
+  readonly chosen: Partition | undefined
+}): JSX.Element {
+  if (chosen !== undefined) {
+    const [title, ...lines] = linesOf(chosen)
+    return (
+      <div class="cluster-centre">
+        <strong>{title}</strong>
+        {lines.map((line) => (
+          <small>{line}</small>
+        ))}
+      </div>
+    )
+  }
+  const masterless = partitions.filter(({ master }) => master === null).length
+  return (
+    <div class="cluster-centre">
+      <span class="count">{formatCount(partitions.length)}</span>
+      <span class="muted">{partitions.length === 1 ? 'partition' : 'partitions'}</span>
+      {masterless > 0 && <span class="badge critical">{formatCount(masterless)} without a master</span>}
+    </div>
+  )
+}

@@ -1,0 +1,98 @@
+import { treeRecordBytes } from '../../../protocols/kv/index.js'
+import type { KeyEffect, Patch, ProgramOutput, Words } from '../../../protocols/kv/index.js'
+import { keyText, Prng, toBucket, toRevision } from '../../../src/base/index.js'
+import { applyPatch } from '../../../src/core/kv/patches.js'
+import { bytesOf, hasWrites, Keyspace, runProgram, WorkMeter } from '../../../src/core/redis/index.js'
+import type { Protocol, Source, SourceRecord } from '../../../src/core/redis/index.js'
+import { expect } from '../../harness.js'
+
+/** Applies the effects of programs to records in memory, as a replica does. */
+export class MemoryRecordStore implements Source {
+  readonly database = 1
+  readonly generation = 0
+  treeBytes = 0
+  garbageCount = 0
+  readonly keys = new Map<string, SourceRecord>()
+  readonly trees = new Map<string, SourceRecord>()
+  #revision = 0
+  /** How many records the last program has read, and changed. */
+  readCount = 0
+  changedCount = 0
+  /** The patches of the last program. */
+  patches: Patch[] = []
+  mayOverwrite = true
+  readonly #host = { random: new Prng('records'), scripts: undefined }
+  key = (key: string): SourceRecord | undefined => this.#read(this.keys, key)
+  treeRecord = (id: string): SourceRecord | undefined => this.#read(this.trees, id)
+  tombstone = (): number => 0
+  hasTag = (): boolean => true
+
+  get keyCount(): number {
+    return this.keys.size
+  }
+
+  #read(all: ReadonlyMap<string, SourceRecord>, name: string): SourceRecord | undefined {
+    this.readCount++
+    return all.get(name)
+  }
+
+  /** Runs a command as a program of its own. @returns its reply in RESP */
+  runCommand([name = '', ...args]: Words, protocol: Protocol = 2): string {
+    const commands = [[name.toLowerCase(), ...args]]
+    const steps = [{ commands, isTransaction: false, checks: [], tag: undefined, originReplies: [] }]
+    const program = { bucket: toBucket(0), database: this.database, protocol, steps, scripts: [] }
+    let reply = ''
+    this.run((keys) => {
+      const output = runProgram(program, keys, this.#host, { isLogged: hasWrites(steps), freeSpace: 'ample' })
+      reply = (output as ProgramOutput).replies.join('')
+    })
+    return reply
+  }
+
+  /** Runs a program and applies its effects. @returns the units of work that the program used */
+  run(program: (keys: Keyspace) => void): number {
+    const keys = new Keyspace(
+      this,
+      { hasPassed: () => false, timeMs: () => 1e12, aheadMs: 0 },
+      new WorkMeter(),
+      this.mayOverwrite
+    )
+    this.readCount = 0
+    keys.beginProgram(this.#revision)
+    keys.beginStep(undefined)
+    program(keys)
+    keys.endCommand()
+    keys.keepStep()
+    const changes = keys.takeChanges()
+    ;({ revision: this.#revision, treeBytes: this.treeBytes, garbageCount: this.garbageCount } = changes)
+    this.changedCount = changes.keys.length + changes.trees.length
+    this.patches = [...changes.keys, ...changes.trees].flatMap(({ patch }) => patch ?? [])
+    for (const { key, ...effect } of changes.keys) this.#patch(this.keys, keyText(key), effect)
+    for (const { id, patch } of changes.trees) this.#patch(this.trees, keyText(id), { patch })
+    return keys.work.spent
+  }
+
+  #patch(all: Map<string, SourceRecord>, name: string, { patch, typeTag, expiresAtMs }: Partial<KeyEffect>): void {
+    if (patch === undefined) return void all.delete(name)
+    const [before, revision] = [all.get(name), toRevision(this.#revision)]
+    const value = applyPatch(before?.isLost === false ? { value: bytesOf(before.read()), revision } : undefined, patch)
+    all.set(name, {
+      revision,
+      typeTag,
+      expiresAtMs,
+      sizeBytes: value.length,
+      isLost: false,
+      read: () => keyText(value)
+    })
+  }
+
+  expectNoLeak(): void {
+    expect.is(
+      this.treeBytes,
+      [...this.trees.values()].reduce((sum, each) => sum + treeRecordBytes(each.sizeBytes), 0)
+    )
+    this.run((keys) => keys.delete('k'))
+    while (this.garbageCount > 0) this.run((keys) => keys.collectGarbage(16))
+    expect.equal([this.keys.size, this.trees.size, this.treeBytes], [0, 0, 0])
+  }
+}

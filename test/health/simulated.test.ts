@@ -1,0 +1,207 @@
+import { SYSTEM_PARTITION } from '../../src/base/index.js'
+import { PlacementReporter } from '../../src/node/coordinator/placement-reporter.js'
+import {
+  ElectionTracker,
+  RemoteMasterCache,
+  type Overview,
+  selectMembersToQuery,
+  buildOverview
+} from '../../src/health/index.js'
+import { bucketOf } from '../../src/core/placement/index.js'
+import type { MasterNews } from '../../src/ports/index.js'
+import type { World } from '../../sim/world/world.js'
+import { expect, suite } from '../harness.js'
+import { requestScaling, waitForPlanEnd, writeKeys, startGrownCluster } from '../node/scaling-world.js'
+import { factsOf } from './states.js'
+
+const SURVEY_MS = 100
+/**
+ * A new node is not yet connected to all members. The request that opens a connection arrives before the handshake. It
+ * is ignored, and repeated after 250 ms.
+ */
+const SURVEY_WITH_DIAL_MS = SURVEY_MS + 250
+
+/** A node's overview, after one round of requests for masters, which must not wait for any failed member. */
+async function overviewAt(
+  world: World,
+  name: string,
+  heard = new RemoteMasterCache(),
+  limitMs = SURVEY_MS
+): Promise<Overview> {
+  const { driver } = world.node(name)
+  const state = driver?.clusterState()
+  expect.ok(driver && state)
+  let news: readonly MasterNews[] | undefined
+  driver.surveyMasters(selectMembersToQuery(heard.complete(state)), (given) => {
+    news = given
+  })
+  expect.ok(await world.until(() => news !== undefined, limitMs), 'the survey ends at once')
+  heard.record(news ?? [], state)
+  return buildOverview(factsOf(heard.complete(driver.clusterState() ?? state), { status: driver.status() }))
+}
+
+const codesOf = ({ health }: Overview): string => [health.status, ...health.findings.map(({ code }) => code)].join(' ')
+const trueMasters = (world: World): Array<string | undefined> => {
+  const reports = world.running().map(({ name, driver }) => ({ name, partitions: driver?.partitions() ?? [] }))
+  return (
+    reports[0]?.partitions.map((_, at) => reports.find(({ partitions }) => partitions[at]?.role === 'master')?.name) ??
+    []
+  )
+}
+
+/**
+ * Splits the one partition of four nodes, which gives d its first replica.
+ * @returns the nodes that have listed that replica before d had it
+ */
+async function tooEarlyInSplit(): Promise<string[]> {
+  const world = await startGrownCluster('split', 'abcd', 1)
+  const early = new Set<string>()
+  const lists = (name: string): boolean =>
+    world
+      .node(name)
+      .driver?.clusterState()
+      ?.partitions.some(({ holders }) => holders.includes('d')) === true
+  world.node('a').driver?.scale(2, { timeoutMs: 10_000 }, () => {})
+  expect.ok(
+    await world.until(() => {
+      if (
+        world
+          .node('d')
+          .driver?.partitions()
+          .some(({ role }) => role === 'slave') === true
+      )
+        return true
+      for (const name of [...'abcd'].filter(lists)) early.add(name)
+      return false
+    }, 20_000)
+  )
+  expect.ok(await world.until(() => [...'abcd'].every(lists), 5000))
+  return [...early]
+}
+
+suite('the overview of simulated nodes', ({ test }) => {
+  test('lists no replica before it has arrived', async () => {
+    expect.equal(await tooEarlyInSplit(), [])
+  })
+
+  test('lists no replica before it has arrived, also without a report on the new partition', async () => {
+    const { of } = PlacementReporter.prototype
+    PlacementReporter.prototype.of = function (partition) {
+      return partition === 0 || partition === SYSTEM_PARTITION ? of.call(this, partition) : undefined
+    }
+    try {
+      expect.equal(await tooEarlyInSplit(), [])
+    } finally {
+      PlacementReporter.prototype.of = of
+    }
+  })
+
+  test('is never critical in a rolling restart that waits for each node to catch up', async () => {
+    const world = await startGrownCluster('rolling', 'abcd', 4)
+    const elections = new ElectionTracker()
+    const seen = new Set<string>()
+    const watchUntil = async (isOver: () => boolean): Promise<void> => {
+      for (let round = 0; round < 1000 && !isOver(); round++) {
+        const state = world.node('d').driver?.clusterState()
+        for (const { code } of buildOverview(factsOf(state, { overdue: elections.update(state, world.nowMs).overdue }))
+          .health.findings)
+          seen.add(code)
+        await world.run(20)
+      }
+      expect.ok(isOver())
+    }
+    for (const name of 'abc') {
+      const startMs = world.nowMs + 9000
+      world.stop(name)
+      await watchUntil(() => world.nowMs >= startMs)
+      world.start(name)
+      await watchUntil(
+        () =>
+          world.node(name).driver?.readiness().ready === true && world.node(name).driver?.readiness().behindCount === 0
+      )
+    }
+    expect.equal(
+      ['replicas_unavailable', 'no_quorum', 'no_master'].filter((code) => seen.has(code)),
+      ['replicas_unavailable']
+    )
+  })
+
+  test('is critical on the small side of a network cut, a warning on the large side, and ok after it', async () => {
+    const world = await startGrownCluster('cut', 'abc', 4)
+    await world.run(5000)
+    expect.is(codesOf(await overviewAt(world, 'a')), 'ok')
+    world.partition(['a'], ['b', 'c'])
+    await world.run(20_000)
+    expect.match(codesOf(await overviewAt(world, 'a')), /^critical isolated no_quorum/)
+    expect.is(codesOf(await overviewAt(world, 'b')), 'warning member_dead no_tolerance')
+    world.network.heal()
+    await world.run(30_000)
+    expect.is(codesOf(await overviewAt(world, 'a')), 'ok')
+  })
+
+  test('numbers the partitions as errors do, also after a split', async () => {
+    const world = await startGrownCluster('numbers', 'abc', 2)
+    expect.is(await requestScaling(world, 'a', 4), undefined)
+    await waitForPlanEnd(world)
+    world.partition(['a'], ['b', 'c'])
+    await world.run(4000)
+    const { partitions } = await overviewAt(world, 'a')
+    const renumbered = partitions.find(({ id, partition }) => id !== partition)
+    expect.ok(renumbered)
+    const isInside = (bucket: number): boolean =>
+      bucket >= renumbered.buckets.first && bucket <= renumbered.buckets.last
+    const key = Array.from({ length: 100 }, (_, at) => `key ${at}`).find((each) =>
+      isInside(bucketOf(Buffer.from(each)))
+    ) as string
+    const response = await world.get('a', key, { timeoutMs: 500 })
+    expect.is(
+      response.kind === 'failed' && response.detail.code === 'no_quorum' && response.detail.partition,
+      renumbered.partition
+    )
+  })
+
+  test('names a member whose clock is wrong, through another node', async () => {
+    const world = await startGrownCluster('clock', 'abc', 2)
+    world.node('c').clock.wallErrorMs = -60_500
+    await world.run(30_000)
+    expect.match((await overviewAt(world, 'a')).health.summary, /^The clock is off on c \(60 s behind\)/)
+  })
+
+  test('shows moves, splits and a failover on a node to which masters do not report, without a false alarm', async () => {
+    const names = 'abcdefghijklmnopqrstuvwyzABCDEFGJH' // without x and I: in the simulator they have the peer id of l
+    const world = await startGrownCluster('large', names, 2)
+    await writeKeys(world, 20)
+    await world.run(3000)
+    const [viewer, heard] = ['H', new RemoteMasterCache()]
+    expect.is(world.node(viewer).driver?.clusterState()?.hearsMasters, false)
+    expect.is(await requestScaling(world, 'a', 4), undefined)
+    const seen = new Set<string>()
+    for (let round = 0; round < 600 && !seen.has('done'); round++) {
+      const { partitions, plan, health } = await overviewAt(world, viewer, heard, SURVEY_WITH_DIAL_MS)
+      seen
+        .add(health.status === 'ok' ? 'ok' : health.summary)
+        .add(`${partitions.length} partitions`)
+        .add(plan?.state ?? 'running')
+      if (partitions.some(({ arriving, slaves }) => arriving.length > 0 && !slaves.includes(arriving[0] ?? '')))
+        seen.add('arriving')
+      await world.run(20)
+    }
+    expect.equal([...seen].filter((each) => each !== '2 partitions').sort(), [
+      '4 partitions',
+      'arriving',
+      'done',
+      'ok',
+      'running'
+    ])
+    await waitForPlanEnd(world)
+    const victim = trueMasters(world).find((name) => name !== viewer) as string
+    world.crash(victim)
+    expect.ok(await world.until(() => !trueMasters(world).includes(undefined), 10_000))
+    await world.run(20)
+    await overviewAt(world, viewer, heard)
+    expect.equal(
+      (await overviewAt(world, viewer, heard)).partitions.map(({ master }) => master),
+      trueMasters(world)
+    )
+  })
+})
