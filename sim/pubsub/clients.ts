@@ -147,14 +147,17 @@ export class PubSubWorkload {
     const { node, transport } = process
     const { events } = this.#world
     const call: Call = { calledUs: this.#nowUs(), respondedUs: Infinity }
+    // The node measures its timeout on its own clock, which may run slow.
+    const deadlineMs = node.clock.nowMs(events.nowUs) + RESPONSE_US_MAX / 1000
+    const limitUs = Math.max(RESPONSE_US_MAX, Math.round(node.clock.delayUs(deadlineMs, events.nowUs)))
     const check = (): void => {
       if (call.respondedUs < Infinity || !transport.isAlive) return
       // A pause may have begun before the call's first turn, in which the node starts its timeout.
-      const leftUs = pauseEndUs(process) + RESPONSE_US_MAX - events.nowUs
+      const leftUs = pauseEndUs(process) + limitUs - events.nowUs
       if (leftUs > 0) events.after(leftUs, check)
       else this.#violate('pubsub-reply', `${what} got no reply within 2 s`, node.name)
     }
-    events.after(RESPONSE_US_MAX, check)
+    events.after(limitUs, check)
     this.#totals.add(`pubsub: calls of ${what}`)
     const responded = (): void => {
       if (call.respondedUs < Infinity) this.#violate('pubsub-reply', `${what} got two replies`, node.name)
