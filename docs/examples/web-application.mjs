@@ -14,7 +14,7 @@ const SESSION_TTL_MS = 30 * 60_000
 const db = await open({ path: DATA, listen: `${HOST}:${PEER_PORT}`, join: JOIN?.split(','), expect: 3, secret: SECRET })
 const sessions = db.json()
 
-async function answer(request, response) {
+async function handle(request, response) {
   const [path, query] = request.url.split('?')
   const id = /\bsession=([\w-]{36})/.exec(request.headers.cookie ?? '')?.[1]
   switch (`${request.method} ${path}`) {
@@ -42,7 +42,7 @@ async function answer(request, response) {
 const server = createServer(async (request, response) => {
   response.setHeader('content-type', 'text/plain; charset=utf-8')
   try {
-    response.end(await answer(request, response))
+    response.end(await handle(request, response))
   } catch (error) {
     console.error(error)
     response.writeHead(error instanceof GoKeyDbError ? 503 : 500).end('Please try again.\n')

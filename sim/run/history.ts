@@ -185,7 +185,7 @@ export class OperationHistory {
     return undefined
   }
 
-  /** One operation as readable text, e.g. `#17 get key-3 through node2 at 3512.25 ms, answered ok "v12"`. */
+  /** One operation as readable text, e.g. `#17 get key-3 through node2 at 3512.25 ms, returned ok "v12"`. */
   text(number: number): string {
     const {
       request: { kind, key, through },

@@ -694,7 +694,7 @@ export type ResultOf<Name extends CallName> = Calls[Name] extends { isCancellabl
 
 export type CallMethods = {
   [Name in keyof Calls]: (
-    ...given: [...RequestOf<Name>, answer: (response: ResponseOf<Name>) => void]
+    ...given: [...RequestOf<Name>, callback: (response: ResponseOf<Name>) => void]
   ) => ResultOf<Name>
 }
 

@@ -26,7 +26,7 @@ const CLEAN: Readonly<Record<string, string>> = {
   'src/node/index.ts':
     "export { place } from '../core/placement/index.js'\nimport type { Disk } from '../ports/index.js'",
   'src/node/driver.ts': "import type { R } from './replicas/replica.js'",
-  'src/node/replicas/replica/replica.ts':
+  'src/node/replicas/replica.ts':
     "import type { B } from '../persistence/boot.js'\nimport { other } from './replica-set.js'",
   'src/node/replicas/replica-set.ts': 'export const other = 1',
   'src/node/persistence/boot.ts': 'export const boot = 1',
@@ -96,7 +96,7 @@ const PLANTED: ReadonlyArray<{ name: string; path: string; source: string; rule:
   },
   {
     name: 'a module of the node importing the driver',
-    path: 'src/node/replicas/replica/replica.ts',
+    path: 'src/node/replicas/replica.ts',
     source: "import { turn } from '../driver.js'",
     rule: 'layer'
   },

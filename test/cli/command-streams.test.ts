@@ -9,7 +9,7 @@ const STREAMS = new URL('../../src/cli/output/command-streams.js', import.meta.u
 /** Prints `sizeBytes` at once to a file that may have one block, as on a disk that is nearly full. */
 function printToSmallFile(sizeBytes: number): { readonly said: string; readonly fileBytes: number } {
   const path = join(temporaryDirectory(), 'out')
-  const program = `import { Streams } from '${STREAMS}'; console.error(await new Streams(process).print(Buffer.alloc(${sizeBytes})).catch(String))`
+  const program = `import { CommandStreams } from '${STREAMS}'; console.error(await new CommandStreams(process).print(Buffer.alloc(${sizeBytes})).catch(String))`
   const { stderr } = spawnSync(
     'sh',
     ['-c', 'ulimit -f 1; exec "$0" --input-type=module -e "$1" > "$2"', process.execPath, program, path],

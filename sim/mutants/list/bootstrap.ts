@@ -57,7 +57,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     breaks: 'no cluster is bootstrapped until every discovered address has been dialled',
     file: 'src/node/cluster/bootstrap-peers.ts',
     find: 'if (unsearched !== undefined) return unsearched',
-    replace: "if (unsearched?.includes('no answer yet') === true) return unsearched",
+    replace: "if (unsearched?.includes('no response yet') === true) return unsearched",
     scenario: 'alike-late-crowd'
   },
   {

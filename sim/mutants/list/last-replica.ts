@@ -22,7 +22,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
     'removal-without-an-intact-replica',
     'last-copy-is-removed',
     'A master removes a member although no new replica was written, and without reading its own.',
-    'coordinator/removals',
+    'coordinator/replica-removal-guard',
     '(hasNewReplica && repairs',
     '(hasNewReplica || repairs'
   ),
@@ -30,7 +30,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
     'removal-after-an-old-verification',
     'last-copy-is-removed-next',
     'A master removes a member because it verified its own replica before that removal became due.',
-    'snapshots/verified-copies',
+    'snapshots/replica-verifier',
     'last.isOutdated = true',
     'last.isOutdated = false'
   ),
@@ -38,7 +38,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
     'returning-member-counts-as-new',
     'last-copy-and-a-returning-member',
     'A master takes the old replica of a member that returns to the group for a new one.',
-    'coordinator/removals',
+    'coordinator/replica-removal-guard',
     'this.#verified.hasSent(replica, each.member)',
     'each.member !== member'
   ),
@@ -46,7 +46,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
     'removal-after-an-old-snapshot',
     'last-copy-and-an-old-snapshot',
     'A master removes a member because it sent a snapshot before that removal became due.',
-    'snapshots/verified-copies',
+    'snapshots/replica-verifier',
     'this.#sent.delete(replica)',
     'this.#sent.has(replica)'
   ),
@@ -55,7 +55,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
       'late-split-deletes-its-half',
       'last-copy-in-a-late-split',
       'A replica applies a split whose right half has been merged back, and deletes that half.',
-      'replicas/split-and-merge',
+      'replicas/split-merge-handler',
       'return !isMergedBack && ',
       'return (isMergedBack || !isMergedBack) && '
     ),
@@ -75,7 +75,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
     'damaged-log-removed-at-once',
     'last-copy-has-a-damaged-log',
     'A master removes a replica with a damaged log without reading its own replica.',
-    'coordinator/removals',
+    'coordinator/replica-removal-guard',
     'if (leaver.hasLostLog) return this.#verified.ensure(replica)',
     'if (leaver.hasLostLog) return true'
   ),
@@ -91,7 +91,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
     'half-placed-elsewhere-deleted',
     'last-copy-in-a-half-placed-elsewhere',
     'A replica that has missed a split keeps only the halves that the map places on its node.',
-    'replicas/split-and-merge',
+    'replicas/split-merge-handler',
     '      .toReversed()',
     '      .filter(({ replicas }) => replicas.some((member) => member === this.#parts.replicas.self))\n      .toReversed()'
   ),
@@ -107,7 +107,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
     'remains-count-as-nothing',
     'last-copy-of-a-half-has-a-damaged-log',
     'A replica with a damaged log is deleted with the keys of a split that it has missed.',
-    'replicas/replica',
+    'replicas/replica/replica',
     "return this.#isBlank && !this.isDamaged ? 'none'",
     "return this.#isBlank || this.isDamaged ? 'none'"
   ),

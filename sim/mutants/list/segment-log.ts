@@ -155,7 +155,7 @@ export const segmentLogMutants: readonly Mutant[] = [
     'segment-ends-without-successor',
     'A segment ends before the next file exists.',
     DURABLE,
-    'segments',
+    'segment-manager',
     'return this.#newest > this.end.segment ?',
     'return this.#newest >= this.end.segment ?'
   ),
@@ -163,7 +163,7 @@ export const segmentLogMutants: readonly Mutant[] = [
     'segment-freed-before-checkpoint',
     'A segment is recycled although a start would replay it.',
     DURABLE,
-    'segments',
+    'segment-manager',
     'return segment < checkpoint.segment &&',
     'return segment < this.end.segment &&'
   ),
@@ -171,7 +171,7 @@ export const segmentLogMutants: readonly Mutant[] = [
     'reference-into-emptied-segment',
     'A new value refers to the segment that is being emptied.',
     READS,
-    'segments',
+    'segment-manager',
     ' && segment !== this.emptying',
     ''
   ),
@@ -179,7 +179,7 @@ export const segmentLogMutants: readonly Mutant[] = [
     'reference-into-recycled-segment',
     'A new value refers to a segment that is gone.',
     READS,
-    'segments',
+    'segment-manager',
     'return this.#inUse.has(segment) && ',
     'return '
   ),
@@ -187,7 +187,7 @@ export const segmentLogMutants: readonly Mutant[] = [
     'read-view-loses-its-newest-segment',
     'The segment that was being written is not kept for a read view.',
     READS,
-    'segments',
+    'segment-manager',
     'segment <= newestSegment',
     'segment < newestSegment'
   ),
@@ -300,7 +300,7 @@ export const segmentLogMutants: readonly Mutant[] = [
       'readers-hold-nothing',
       'Segments are recycled while a backup still reads them.',
       READS,
-      'segments',
+      'segment-manager',
       'this.#readers.add(reader)',
       ''
     ),
