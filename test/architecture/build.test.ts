@@ -46,7 +46,7 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
   test('makes a command that runs from the bundle, unless source maps are wanted', () => {
     expect.equal(
       [node('dist/src/main.js'), node('--enable-source-maps', 'dist/src/main.js')],
-      ['first bundle', 'first program']
+      ['first bundle', 'first app']
     )
   })
 
@@ -54,7 +54,7 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
     write('src/app/program.ts', program('second'))
     expect.equal(
       [node('build.js', '--no-bundle'), node('dist/src/main.js')],
-      ['compiling src/app/program.ts', 'second program']
+      ['compiling src/app/program.ts', 'second app']
     )
   })
 

@@ -171,7 +171,7 @@ suite('the golden bytes', ({ test, after }) => {
     decodeClusterFrame
   )
   golden(
-    'cluster settings-reply with the founding',
+    'cluster settings-reply with the bootstrap',
     [
       {
         kind: 'settings-reply',

@@ -92,7 +92,7 @@ export const availabilityMutants: readonly Mutant[] = [
   {
     id: 'who-missed-a-merge-is-believed',
     area: 'scaling',
-    about: 'A replica that missed a merge executes it later with its own outdated replicas of the partitions.',
+    about: 'A replica that missed a merge executes it later with its own outdated states of the partitions.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/replicas/split-merge-handler.ts',
     find: lines('!replica.catchUpWith(command) ||', '      machine.sealed !== command.seal'),

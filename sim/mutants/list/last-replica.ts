@@ -82,7 +82,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
   mutant(
     'replaced-in-place-unverified',
     'last-copy-on-a-full-disk',
-    'A replica deletes its old replica to make space for a snapshot whose sender has not read its own.',
+    'A replica deletes its old state to make space for a snapshot whose sender has not read its own.',
     'snapshots/snapshot-receiver',
     'header.isVerified !== true &&',
     'header.isVerified === false &&'

@@ -47,7 +47,7 @@ export const snapshotMutants: readonly Mutant[] = [
   {
     id: 'old-replica-dropped-at-a-merge',
     area: 'snapshots',
-    about: 'A replica that cannot execute a merge discards its replica. If all replicas do so, no replica is left.',
+    about: 'A replica that cannot execute a merge discards its state. If all replicas do so, no state is left.',
     breaks: 'an old replica stays until the new one is complete',
     file: 'src/node/replicas/replica/replica.ts',
     find: 'this.#heldIndex = toLogIndex(index - 1)',

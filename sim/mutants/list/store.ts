@@ -9,7 +9,7 @@ const RESTORE = {
 } as const
 
 /**
- * Bugs in transactions, expiry, scans, watches and upgrades. `breaks` begins with the guarantee in `STORE_PROMISES`
+ * Bugs in transactions, expiry, scans, watches and upgrades. `breaks` begins with the guarantee in `STORE_GUARANTEES`
  * that must fire.
  */
 export const storeMutants: readonly Mutant[] = [

@@ -290,7 +290,8 @@ export class StoreModel {
       : first.request === canonical(transaction)
         ? first.result
         : { kind: 'rejected', reason: sequence < first.sequence ? 'superseded' : 'idempotency_key_reused' }
-    if (result.kind === 'rejected' && result.reason === 'superseded') this.#totals.add('slots: late replicas rejected')
+    if (result.kind === 'rejected' && result.reason === 'superseded')
+      this.#totals.add('slots: late duplicates rejected')
     // An idempotency slot may be kept up to a minute longer, but no run lasts until then.
     if (name !== undefined && !isRepetition)
       this.#firstResults.set(name, {

@@ -52,7 +52,7 @@ class Batch {
 
 /**
  * Group commit: all records that the partitions have to store in one turn become one atomic batch with one fsync. While
- * a batch is flushed, the next one gathers records. If the gathering batch reaches `FakeReadView.batchBytesMax`, it is closed,
+ * a batch is flushed, the next one gathers records. If the gathering batch reaches `Disk.batchBytesMax`, it is closed,
  * and another one begins to gather. Votes, acknowledgements and other actions that need durable records wait here, and
  * are released in order. After a failed flush, nothing is released any more. The failed batch is never retried, because
  * it is unknown how much of it is on the disk.

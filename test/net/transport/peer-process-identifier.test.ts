@@ -83,7 +83,7 @@ class ClosableConnection extends EventTarget {
 
 suite('connections of two processes with one identity', ({ test }) => {
   test('are never in use at the same time, whichever of them closes during the check', async () => {
-    const processes = {
+    const processIdentifier = {
       compare: async (one: ClosableConnection, other: ClosableConnection): Promise<string> => {
         await new Promise(setImmediate)
         return one.process === other.process ? 'same' : 'rival'
@@ -97,7 +97,7 @@ suite('connections of two processes with one identity', ({ test }) => {
       counters: createCounters(),
       log: silentLogger,
       dialer: undefined,
-      processes,
+      processIdentifier,
       deliver: ({ kind }: TransportInput) => {
         told.push(kind)
       },

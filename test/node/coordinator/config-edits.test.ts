@@ -121,7 +121,12 @@ suite('edits of files, and commands', ({ test }) => {
       requests
         .filter(({ setting }) => setting === 'partitions')
         .map(({ value, source, state }) => `${value} ${source} ${state}`),
-      ['nodes: 1 founding replaced', 'nodes: 4 command replaced', 'nodes: 2 file replaced', 'nodes: 8 command followed']
+      [
+        'nodes: 1 bootstrap replaced',
+        'nodes: 4 command replaced',
+        'nodes: 2 file replaced',
+        'nodes: 8 command followed'
+      ]
     )
   })
 

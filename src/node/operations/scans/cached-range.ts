@@ -50,8 +50,8 @@ export interface CacheScope {
 export interface CachedKeys {
   readonly keys: readonly FoundKey[]
   /**
-   * Why the keys end. `limit`: the read's limit is reached. `span`: the span has no more keys. `stretch`: the cached
-   * range ends, and the disk may have more.
+   * Why the keys end. `limit`: the read's limit is reached. `span`: the span has no more keys. `cached-range`: the
+   * cached range ends, and the disk may have more.
    */
   readonly end: 'limit' | 'span' | 'cached-range'
 }

@@ -49,7 +49,7 @@ export class WriteBackScheduler {
   #growthBytes = 0
   #steppedMs = 0
 
-  /** @param batchBytesMax `FakeReadView.batchBytesMax` */
+  /** @param batchBytesMax `Disk.batchBytesMax` */
   constructor(
     tuning: Pick<NodeTuning, 'logMemoryBytes' | 'writeBackBytesPerMs'>,
     budget: LogBudget,
