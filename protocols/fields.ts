@@ -95,8 +95,8 @@ export function readUints<const Count extends number>(
 }
 
 /**
- * These functions need no checks: `Reader.uint` returns only safe non-negative integers, and counters have no other
- * limits.
+ * These functions cast a decoded number to a counter type. They need no checks: `Reader.uint` returns only safe
+ * non-negative integers, and counters have no other limits.
  */
 export const termFrom = (uint: number): Term => uint as Term
 export const indexFrom = (uint: number): LogIndex => uint as LogIndex

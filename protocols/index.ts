@@ -10,5 +10,5 @@ export * from './membership/index.js'
 export * from './pubsub/index.js'
 export * from './replication/index.js'
 export * from './snapshot/index.js'
-// The cluster's protocol has the same three values, under other numbers.
+// Resolves a name clash: the cluster protocol also has a `FreeSpace`, with the same three values under other numbers.
 export type { FreeSpace } from './replication/index.js'

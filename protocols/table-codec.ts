@@ -17,7 +17,7 @@ export interface FieldCodec<Value> {
   validate?(value: Value): string | undefined
 }
 
-/** A message can also be written and read without a tag and a length around it. */
+/** The codec of a message. It can also write and read the message without a tag and a length around it. */
 export interface MessageCodec<Value> extends FieldCodec<Value> {
   /** The message's name in error texts. */
   readonly messageName: string
@@ -69,7 +69,10 @@ interface Table {
   readonly fields: readonly Field[]
 }
 
-/** One kind of a `oneof`. With `name`, its message is that property, instead of having its fields beside `kind`. */
+/**
+ * One kind of a `oneof`. If `name` is set, the decoded message is stored in the property of that name. Otherwise its
+ * fields are placed beside `kind`.
+ */
 interface Variant {
   readonly number: number
   readonly kind: string
@@ -199,7 +202,7 @@ function writeField(messageName: string, writer: Writer, field: Field, value: un
   }
 }
 
-/** The values of each field that is present. A list is rejected as soon as it is too long. */
+/** Reads the values of each field that is present in a message. A list is rejected as soon as it is too long. */
 function readItems(
   messageName: string,
   fieldByNumber: ReadonlyMap<number, Field>,
@@ -269,7 +272,10 @@ function buildProperty(field: Field, items: readonly unknown[], isPresent: boole
   return isNone(field, items[0]) ? undefined : items[0]
 }
 
-/** A message that has exactly one of several kinds, with what a `FrameCodec` needs to know about them. */
+/**
+ * Builds the codec of a message that has exactly one of several kinds. It includes what a `FrameCodec` needs to know
+ * about them.
+ */
 export function oneof<Value extends { readonly kind: string }>(
   messageName: string,
   variants: readonly Variant[]

@@ -7,7 +7,7 @@ import { run } from 'uvu/run'
 
 for (const file of process.argv.splice(2)) {
   await run([{ name: '', file }])
-  // uvu would run the suites of this file again with the next.
+  // Empty uvu's queue, or it would run this file's suites again with the next file.
   ;(Reflect.get(globalThis, 'UVU_QUEUE') as unknown[]).length = 0
   if (process.exitCode !== 0) process.exit(1)
   process.stdout.write('\n-- end of file --\n')

@@ -23,7 +23,7 @@ const FILES_MIN = 10
  */
 const FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 900_000)
 const CONCURRENCY = 2
-/** Larger batches would leave a core idle at the end. */
+/** The most test files that share one process. Larger batches would leave a core idle at the end. */
 const BATCH_FILES_MAX = 50
 /** The marker that `batch.ts` prints after each file. */
 const END_OF_FILE = '\n-- end of file --\n'

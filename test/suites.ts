@@ -25,7 +25,10 @@ const row = (tier: SuiteRow['tier'], minutesMax: number, command: string, about:
 const background = (suite: SuiteRow): SuiteRow => ({ ...suite, isBackground: true })
 const acceptance = (path: string): string => `node dist/test/acceptance/${path}.js`
 
-/** Runs clusters, whose seeds each draw a combination of profiles, and then single disks. */
+/**
+ * Builds a shell command that simulates clusters, each seed with its own combination of profiles, and then single
+ * disks.
+ */
 const simulate = (clusterSeeds: string, oneDiskCount: number): string =>
   [`${clusterSeeds} --time 5s --jobs 2 --no-progress`, `segment-log --from $(date +%Y%m%d)000 --seeds ${oneDiskCount}`]
     .map((flags) => `node --max-semi-space-size=32 dist/sim/main.js ${flags}`)

@@ -5,7 +5,7 @@
 import { spawnSync } from 'node:child_process'
 import { watch } from 'node:fs'
 
-/** An editor may save a file in several steps. */
+/** How long to wait after a change before building, because an editor may save a file in several steps. */
 const SETTLE_MS = 100
 const parts = process.argv.slice(2)
 

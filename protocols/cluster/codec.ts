@@ -18,7 +18,8 @@ import { validateEdits } from './rules.js'
 const codec: FrameCodec<ClusterMessage> = {
   frameSizeBytesMax: CLUSTER_FRAME_SIZE_BYTES_MAX,
   frameSizeBytesTarget: CLUSTER_FRAME_SIZE_BYTES_TARGET,
-  // Most messages are shorter. The others are so rare that the copies of a growing buffer do not matter.
+  // A fixed estimate in bytes that covers most messages. Longer ones are rare, so growing the buffer for them costs
+  // little.
   sizeGuess: () => 96,
   ...clusterMessageCodec.kinds
 }
@@ -55,7 +56,7 @@ export function decodeMapEntry(payload: Uint8Array): MapEntry {
 
 export const encodeInvite = (invite: Invite): Buffer => encode(inviteCodec, invite)
 
-/** Verifies no signature. @throws {DecodeError} */
+/** Decodes an invite, without verifying its signature. @throws {DecodeError} */
 export const decodeInvite = (bytes: Uint8Array): Invite => decode(inviteCodec, bytes)
 
 export function writeSettingEdits(writer: Writer, field: number, edits: readonly SettingEdit[]): void {

@@ -8,6 +8,9 @@ export const certificateStatement = (
   { key, expiresAtMs, epoch }: Omit<InviteCertificate, 'issuer' | 'signature'>
 ): Buffer => Buffer.from(`gokeydb invite 1\n${clusterId}\n${key}\n${expiresAtMs}\n${epoch}`)
 
-/** @param peer the invited node */
+/**
+ * The statement that is signed with an invite's key, to prove that a node has the invite.
+ * @param peer the invited node
+ */
 export const proofStatement = (clusterId: ClusterId, peer: PeerId): Buffer =>
   Buffer.from(`gokeydb invited 1\n${clusterId}\n${peer}`)

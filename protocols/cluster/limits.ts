@@ -17,7 +17,10 @@ export const CONFIGURATION_SIZE_BYTES_MAX = 64 * KIB
 export const MAP_MEMBER_COUNT_MAX = 512
 /** The most nodes that `--expect` can wait for, and the most members of the first map that they bootstrap. */
 export const EXPECTED_NODE_COUNT_MAX = 100
-/** The most bootstrap promises that a node holds at once. Each one after the first needs the loss of a proposer. */
+/**
+ * The most promises that a node can have made at once to proposers of a new cluster. It makes a further one only after
+ * losing a proposer.
+ */
 export const BOOTSTRAP_PROMISE_COUNT_MAX = 16
 /**
  * The most peers that a node advertises while it waits to bootstrap. It picks the lowest peer ids, so all nodes
@@ -90,7 +93,7 @@ export const SETTING_NAME_COUNT_MAX = 16
 /** Tokens of clients in the map. With the limits below, they take at most 336 KiB. */
 export const TOKEN_COUNT_MAX = 256
 export const TOKEN_NAME_LENGTH_MAX = 64
-/** Hexadecimal digits of a SHA-256. */
+/** The length of a token's hash: a SHA-256 in hexadecimal digits. */
 export const TOKEN_HASH_LENGTH = 64
 /**
  * Limits of one token's permissions: the number of keys and prefixes, their total bytes, and the number of databases.
@@ -144,14 +147,17 @@ export const CLUSTER_FRAME_SIZE_BYTES_MAX = 1024 * KIB
  * be larger.
  */
 export const CLUSTER_FRAME_SIZE_BYTES_TARGET = 256 * KIB
-/** The hash of a bucket is the first half of a SHA-256. */
+/** Bytes of the hash by which a scrub compares a bucket's replicas: the first half of a SHA-256. */
 export const BUCKET_HASH_SIZE_BYTES = 16
 export const BUCKET_HASHES_SIZE_BYTES_MAX = BUCKET_COUNT * BUCKET_HASH_SIZE_BYTES
 export const SCRUB_SOURCE_COUNT_MAX = 64
 /** Findings in one `ScrubReply`, and bytes of a record's key in one. The largest reply has some 800 KiB. */
 export const SCRUB_FINDING_COUNT_MAX = 500
 export const SCRUB_RECORD_SIZE_BYTES_MAX = KIB + 16
-/** Keys in each of the two lists of a `NodeActivity`, and partitions in its third. The largest reply has 70 KiB. */
+/**
+ * Limits of a `NodeActivity` report: keys in each of `hotKeys` and `slowKeys`, and partitions in `loads`. The largest
+ * reply has 70 KiB.
+ */
 export const ACTIVITY_KEY_COUNT_MAX = 32
 export const ACTIVITY_LOAD_COUNT_MAX = 128
 /**
@@ -175,6 +181,6 @@ export const LATENCY_BOUNDS_MS: readonly number[] = [1, 10, 100, 1e3, 1e4, 1e5, 
 export const SIGHTING_COUNT_MAX = 8
 export const SIGHTING_ADDRESS_COUNT_MAX = 4
 
-/** A member names at most this many of the keys and prefixes that its clients watch, with this many bytes in all. */
+/** Limits of a member's report of the keys and prefixes that its clients watch: their number, and their total bytes. */
 export const WATCHED_COUNT_MAX = 4096
 export const WATCHED_BYTES_MAX = 128 * 1024

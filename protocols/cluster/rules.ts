@@ -141,8 +141,8 @@ export const changeReplyConversion: Conversion<ChangeReply, EncodedChangeReply> 
 const unless = <Value>(usual: number, value: Value): Value | undefined => (value === usual ? undefined : value)
 
 /**
- * A map leaves out what follows from the number and the order of its partitions: an id that equals the position in the
- * list, an equal share of the buckets, and where each range of buckets begins.
+ * Converts a map to and from its encoded form, which omits what follows from the number and order of the partitions: an
+ * id that equals the position in the list, an equal share of the buckets, and where each range of buckets begins.
  */
 export const clusterMapConversion: Conversion<ClusterMap, EncodedClusterMap> = {
   toEncoded: ({ partitions, ...map }) => ({

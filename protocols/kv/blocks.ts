@@ -11,11 +11,16 @@ import { readTimeMs } from './keys-and-values.js'
 import { IDEMPOTENCY_KEY_SIZE_BYTES_MAX, TIME_MS_MAX } from './limits.js'
 import { SavedKeyCursor } from './saved-keys.js'
 
-/** A replica applies a block without yielding, so this bounds how long clients wait behind one. */
+/**
+ * Maximum keys in a block. A replica applies a block without yielding, so this bounds how long clients wait behind one.
+ */
 export const BLOCK_KEY_COUNT_MAX = 1024
 /** Maximum bytes of a block's encoded keys. A block with a single key may be larger. */
 export const BLOCK_SIZE_BYTES_MAX = 512 * 1024
-/** A deadline may be this far ahead of the logged time: half of the time for which a slot's record is kept. */
+/**
+ * How far a block's deadline may be ahead of the partition's logged time: half of the time for which the record of an
+ * idempotency slot is kept.
+ */
 export const BLOCK_DEADLINE_MS_MAX = 5 * 60_000
 /** Limits of one `POST /v1/blocks`. */
 export const BLOCKS_BODY_BYTES_MAX = 4 * 1024 * 1024
@@ -32,7 +37,10 @@ interface BlockContent {
   readonly deadlineMs: number
   /** What happens to a key that exists. Only `replace` allows deletions. */
   readonly mode: (typeof MODES)[number]
-  /** At least one, encoded by `encodeSavedKeys`: all of one bucket, in the order of `compareSavedKeys`, none twice. */
+  /**
+   * The block's keys (at least one), encoded by `encodeSavedKeys`: all of one bucket, in the order of
+   * `compareSavedKeys`, none twice.
+   */
   readonly keys: Uint8Array
 }
 
@@ -41,7 +49,7 @@ export interface SentBlock extends BlockContent {
   readonly slot: number
 }
 
-/** A block in a node. Its slot is an idempotency key of 1 to 128 bytes, unless it is a `plainBlock`. */
+/** A block as nodes forward and log it. `slot` is its idempotency key of 1 to 128 bytes, or empty in a `plainBlock`. */
 export interface Block extends BlockContent {
   readonly slot: Uint8Array
 }
@@ -67,9 +75,12 @@ export interface BlockRejection {
 }
 
 export type BlockResult =
-  /** `revision` is that of all changed keys. If there are none, it is the partition's newest. */
+  /**
+   * The block was applied. `revision` is the new revision of all changed keys or, if none changed, the partition's
+   * newest.
+   */
   | ({ readonly kind: 'block'; readonly revision: Revision } & BlockCounts)
-  /** Nothing changed: at this logged time the deadline had passed, or was too far ahead. */
+  /** The block was not applied: at the logged time `timeMs`, its deadline had passed or was too far ahead. */
   | { readonly kind: 'untimely'; readonly timeMs: number }
 
 /**
@@ -117,7 +128,7 @@ export function encodeSentBlocks(blocks: readonly SentBlock[]): Buffer<ArrayBuff
   return body
 }
 
-/** The keys are views of `body`, and are not checked. @throws {DecodeError} */
+/** Decodes the body of `POST /v1/blocks`. The keys are views of `body`, and are not validated. @throws {DecodeError} */
 export function decodeSentBlocks(body: Buffer): SentBlock[] {
   const blocks: SentBlock[] = []
   for (let at = 0; at < body.length;) {

@@ -9,8 +9,8 @@ import { STRING_TAG, VALUE_TYPES } from './stored-value.js'
 /** What an applied entry did to one key, or to one database. */
 export interface Change {
   /**
-   * The first bucket affected. For a key, the first and the last are its bucket. For a clear of database 0, they bound
-   * the cleared range.
+   * The first bucket affected. For a key, this and `lastBucket` are the key's bucket. For a clear of database 0, they
+   * bound the cleared range.
    */
   readonly bucket: Bucket
   readonly lastBucket: Bucket
@@ -19,7 +19,7 @@ export interface Change {
   readonly key: Uint8Array
   readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
   readonly revision: Revision
-  /** Only for `set`, which has either a value or the type of a collection. */
+  /** The new value. Only in a `set` of a string; a collection has its type instead. */
   readonly value?: Uint8Array | undefined
   readonly typeTag?: number | undefined
   readonly expiresAtMs?: number | undefined
@@ -31,8 +31,8 @@ export interface Change {
 }
 
 /**
- * Claims that `changes` are all changes of these buckets with revisions above `after`, up to and including `upTo`. They
- * are in the log's order.
+ * The complete list of changes to the buckets in `range` with revisions above `after`, up to and including `upTo`, in
+ * log order.
  */
 export interface ChangeSpan {
   readonly range: BucketRange
@@ -168,7 +168,8 @@ function readChange(reader: Reader): Change {
   }
   requireFields('Change', seen, CHANGE_REQUIRED)
   const kind = kindByNumber[kindNumber]
-  // A change is never skipped, not even one of a newer version: its span would claim to be complete without it.
+  // An unknown kind of change is an error, even from a newer version. Skipping it would leave a gap in a span that must
+  // be complete.
   if (kind === undefined || key === undefined || database > DATABASE_MAX)
     throw new DecodeError(`a change of kind ${kindNumber} in database ${database}`)
   if (

@@ -37,8 +37,8 @@ export type LoggedWrite =
   /** The effects of a program. Appears only in logs. */
   | { readonly op: 'effects'; readonly effects: Effects }
   /**
-   * Goes to the partition that has the first of these buckets, and clears the database in as many of them as that
-   * partition has. The result says where it ended, so that the rest can be cleared by another command.
+   * Clears a database in a range of buckets. It is sent to the partition that has the first of them, which clears those
+   * that it has. The result names the last cleared bucket, so that another command can clear the rest.
    */
   | { readonly op: 'clear'; readonly database: number | 'all'; readonly buckets: BucketRange }
   /** Does nothing but make the master of this bucket log its time. */
@@ -93,12 +93,15 @@ export interface CommandEntry {
    */
   readonly timeMs?: number
   /**
-   * How far `timeMs` is ahead of the master's estimate of the true time, if it is. Clients' points in time are shifted
-   * by as much.
+   * How far `timeMs` is ahead of the master's estimate of the true time, if it is. Clients' absolute expiry times are
+   * shifted by the same amount.
    */
   readonly aheadMs?: number
   readonly removals?: readonly Removal[]
-  /** Commands with a `beganMs` up to this are rejected from now on, and sessions without a later one are removed. */
+  /**
+   * Forgets old sessions: removes those whose commands all have a `beganMs` up to this time, and rejects such commands
+   * from now on.
+   */
   readonly forgetMs?: number
   readonly compare?: Comparing
 }
@@ -133,7 +136,7 @@ export function writeValueBytes(write: LoggedWrite): number {
   return write.op === 'transaction' ? transactionBytes(write.transaction) : 0
 }
 
-/** A tag, and a varint below 2^47. */
+/** Maximum encoded bytes of `Command.beganMs`: a tag, and a varint below 2^47. */
 const BEGAN_SIZE_BYTES_MAX = 8
 
 /** A tight upper bound on a command's encoded size, in bytes. */

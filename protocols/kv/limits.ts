@@ -77,9 +77,12 @@ export const SCAN_COUNT_MAX = 10_001
  * still fits into a frame.
  */
 export const SCAN_BYTES_MAX = 4 * MIB
-/** The cursor of a `HeldQuery` has a bucket, a count, a position in a collection, and a record's key. */
+/**
+ * Maximum bytes of the cursor of a `HeldQuery`, which holds a bucket, a count, a position in a collection, and a
+ * record's key.
+ */
 export const HELD_CURSOR_BYTES_MAX = KEY_SIZE_BYTES_MAX + 48
-/** The most request ids in an inquiry or its reply. */
+/** The most request ids in an inquiry (a check whether forwarded requests were lost) or in its reply. */
 export const INQUIRY_ID_COUNT_MAX = 4096
 /**
  * The highest Unix time in ms, and the longest time to live in ms: about 4,460 years. No key expires later than that.

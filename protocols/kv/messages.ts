@@ -39,7 +39,7 @@ export type KvRequestMessage = {
   readonly isTraced?: true
 } & (
   | { readonly op: 'get'; readonly key: Uint8Array; readonly consistency: Consistency }
-  /** For a replica of the partition that has `bucket`. */
+  /** A read other than a plain get, to be served by a replica of the partition that has `bucket`. */
   | { readonly op: 'query'; readonly bucket: Bucket; readonly query: Query; readonly consistency: Consistency }
   | {
       readonly op: 'write'
@@ -78,14 +78,17 @@ export type KvFailureCode =
   | 'overloaded'
   | 'disk_full'
   | 'storage_failed'
-  /** Nothing was changed. The reason is the key, in readable form. */
+  /** The key's value is lost. Nothing was changed. The response's `reason` holds the key, in readable form. */
   | 'value_lost'
-  /** A plain get has found a collection. The reason is its type. */
+  /** A plain get has found a collection. The response's `reason` holds the collection's type. */
   | 'wrong_type'
   | 'read_timeout'
   | 'stopping'
 
-/** `trace` is sent only with the result of a query, or of a command other than a plain set or delete. */
+/**
+ * The response to the forwarded request with this `id`. `trace` is sent only with the result of a query, or of a
+ * command other than a plain set or delete.
+ */
 export type KvResponseMessage = { readonly id: number; readonly trace?: ReplicaTrace } & (
   | { readonly kind: 'result'; readonly result: CommandResult }
   | {
@@ -102,7 +105,10 @@ export type KvResponseMessage = { readonly id: number; readonly trace?: ReplicaT
       readonly code: KvFailureCode
       readonly master: MemberId | undefined
       readonly reason: string
-      /** With `misrouted`: the write's `beganMs` is not above this, so the partition may have forgotten its session. */
+      /**
+       * Only with `misrouted`: the time up to which the partition has forgotten sessions. Set if the write's `beganMs`
+       * is not above it, so that its session may be gone.
+       */
       readonly forgottenMs?: number
     }
 )

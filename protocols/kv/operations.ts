@@ -46,16 +46,16 @@ export type OperationResult =
    * expiry before.
    */
   | { readonly kind: 'expiry'; readonly revision: Revision; readonly hadExpiry: boolean; readonly expiresAtMs?: number }
-  /** Only with `onFailure: 'continue'`. */
+  /** The operation was impossible. This result occurs only with `onFailure: 'continue'`. */
   | { readonly kind: 'invalid'; readonly reason: InvalidReason }
 
 /** The fields that an operation has besides its key. */
 export interface OperationFields {
-  /** 0 to 1 MiB of any bytes. */
+  /** Set if the operation takes a value: 0 to 1 MiB of any bytes. */
   readonly value?: 'required'
-  /** A signed 64-bit integer. */
+  /** Set if the operation takes an amount to add: a signed 64-bit integer. */
   readonly by?: 'required'
-  /** With `keep` in place of an `Expiry`, the key retains its current expiry. */
+  /** Set if the operation takes an expiry. With `keep` in place of an `Expiry`, the key retains its current expiry. */
   readonly expiry?: 'required' | 'optional' | 'optional-or-keep'
 }
 
@@ -86,11 +86,14 @@ export interface KeyEditor {
 export interface OperationDefinition<Fields extends OperationFields = OperationFields> {
   /** The operation's code on the wire and in logs. It must never change. */
   readonly number: number
-  /** For the OpenAPI document, in the names of the HTTP API. */
+  /** The operation's description for the OpenAPI document. It uses the names of the HTTP API. */
   readonly description: string
-  /** An operation that is given an `Expiry` needs the time (`hasExpiry`). */
+  /**
+   * The fields that the operation takes besides its key. If it is given an `Expiry`, its log entry must carry the time
+   * (`hasExpiry`).
+   */
   readonly fields: Fields
-  /** A write goes through the log, and needs write permission. */
+  /** Whether the operation may change its key. It then goes through the log, and needs write permission. */
   readonly isWrite: boolean
   /** Whether the operation may use more space than it frees. A full disk rejects only such operations. */
   readonly needsFreeSpace: boolean
@@ -100,7 +103,7 @@ export interface OperationDefinition<Fields extends OperationFields = OperationF
    */
   readonly foundBytes: 'ignored' | 'read' | 'returned' | 'rewritten'
   /**
-   * Must give the same outcome on every replica, and change nothing if the result is `invalid`.
+   * Executes the operation. Must give the same outcome on every replica, and change nothing if the result is `invalid`.
    * @param found undefined if the key is absent or has expired
    */
   evaluate(operation: Arguments<Fields>, found: StoredValue | undefined, key: KeyEditor): OperationResult

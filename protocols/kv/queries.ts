@@ -38,7 +38,7 @@ export type QueryResult =
   | ScanResult
   | InfrequentQueryResult
 
-/** The fields of the kinds whose codecs are written by hand. */
+/** The protobuf field numbers of the kinds of query whose codecs are written by hand. */
 const FIELD = { transaction: 1, scan: 2, program: 9 } as const
 /** An upper bound on the encoded bytes of a backup's queries and results, without their fields of bytes. */
 const HELD_OVERHEAD_BYTES_MAX = 128
@@ -127,7 +127,10 @@ const resultDecoders = [
   (reader: Reader): QueryResult => ({ kind: 'program', result: readStoreResult(reader) })
 ]
 
-/** Both return undefined for a kind that only a newer version knows. @throws {DecodeError} */
+/**
+ * Decodes a query. Like the decoder of results, it returns undefined for a kind that only a newer version knows.
+ * @throws {DecodeError}
+ */
 export const readQuery = (reader: Reader): Query | undefined => decodeOneof<Query>(queryDecoders, reader)
 export const readQueryResult = (reader: Reader): QueryResult | undefined =>
   decodeOneof<QueryResult>(resultDecoders, reader)

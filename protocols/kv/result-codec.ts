@@ -118,7 +118,7 @@ function writeOperationResult(writer: Writer, result: OperationResult): void {
   writer.end(begun)
 }
 
-/** Equal results give equal bytes. */
+/** Encodes a result. Equal results give equal bytes. */
 export function encodeStoreResult(result: StoreResult): Buffer {
   const writer = new Writer(resultSizeGuess(result))
   writeStoreResult(writer, result)

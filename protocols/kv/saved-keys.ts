@@ -19,7 +19,10 @@ const EXPIRY_BYTES = 6
 const NUMBER_BYTES = 4
 const HAS_MORE = 8
 const TYPE_SHIFT = 4
-/** The largest element, with its id or score, and a stream's history. */
+/**
+ * Maximum bytes of one part of a saved collection: enough for the largest element with its id or score, and a stream's
+ * history.
+ */
 const PART_SIZE_BYTES_MAX = TREE_RECORD_SIZE_BYTES_MAX + 1024
 
 /** Which part of a collection a saved key is. Each part has the key's expiry. */
@@ -109,7 +112,7 @@ export class SavedKeyCursor {
     this.bytes = viewOf(this.#memory, this.#offset, input.length)
   }
 
-  /** A view of the input, like `value`. */
+  /** The current key. Like `value`, it is a view of the input. */
   get key(): Uint8Array {
     return viewOf(this.#memory, this.#offset + this.keyAt, this.valueAt - this.keyAt)
   }
@@ -118,7 +121,7 @@ export class SavedKeyCursor {
     return viewOf(this.#memory, this.#offset + this.valueAt, this.end - this.valueAt)
   }
 
-  /** Goes to the key that had this `start`. `count` has no meaning afterwards. */
+  /** Moves the cursor to the key at the offset `start`. `count` has no meaning afterwards. */
   seek(start: number): void {
     this.end = start
     this.next()

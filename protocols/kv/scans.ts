@@ -33,7 +33,7 @@ export interface ScanQuery {
   /** The scan continues after this key: in all buckets, or with the order `any` in the first one. */
   readonly after: Uint8Array | undefined
   readonly withValues: boolean
-  /** 1 to `SCAN_COUNT_MAX`. */
+  /** The maximum number of keys to return: 1 to `SCAN_COUNT_MAX`. */
   readonly countMax: number
   /** The result ends after the key with which its keys and values exceed this many bytes. At most `SCAN_BYTES_MAX`. */
   readonly bytesMax: number
@@ -47,8 +47,8 @@ export interface FoundKey {
   /** Only for a collection. */
   readonly type?: CollectionType
   /**
-   * The size of a large value that was not loaded. Only in the order `bytes` over several buckets, where the key may
-   * not get into the page.
+   * The size of a large value that was not loaded, because the key may not end up in the client's page. Only in a scan
+   * of several buckets in the order `bytes`.
    */
   readonly valueBytes?: number
   readonly expiresAtMs?: number
@@ -56,13 +56,13 @@ export interface FoundKey {
 
 export interface ScanResult {
   readonly kind: 'scan'
-  /** May be fewer than the limits allow, if the replica spent too long skipping expired keys. */
+  /** The keys found. They may be fewer than the limits allow, if the replica spent too long skipping expired keys. */
   readonly keys: readonly FoundKey[]
   /** The last bucket that the result covers. */
   readonly last: Bucket
   /**
-   * The `after` with which to continue: in the same buckets, or with the order `any` in `last`. Undefined if these
-   * buckets have no more keys.
+   * The key after which the next query continues: in the same buckets or, with the order `any`, in bucket `last`.
+   * Undefined if these buckets have no more keys.
    */
   readonly after: Uint8Array | undefined
 }

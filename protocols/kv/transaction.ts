@@ -8,8 +8,8 @@ import type { InvalidReason, Operation, OperationResult } from './operations.js'
 export type Check =
   | { readonly kind: 'absent' | 'present'; readonly key: Uint8Array }
   /**
-   * Renewing a key keeps its revision. To notice that too, give `expiresAtMs`: the key must still expire at this time,
-   * or `never`.
+   * Requires that the key has this revision. Renewing a key's expiry keeps its revision. To detect that too, give
+   * `expiresAtMs`: the key must still expire at this time, or `never`.
    */
   | {
       readonly kind: 'revision'
@@ -33,8 +33,8 @@ export interface Transaction {
    */
   readonly onFailure: 'abort' | 'continue'
   /**
-   * 1 to 128 bytes. For ten minutes, the same transaction with the same key gets the first result, through any node,
-   * and changes nothing.
+   * Makes retries safe; 1 to 128 bytes. For ten minutes, the same transaction with the same key gets the first result,
+   * through any node, and changes nothing.
    */
   readonly idempotencyKey?: Uint8Array
   /**
@@ -47,9 +47,9 @@ export interface Transaction {
 
 export type TransactionResult =
   /**
-   * `revision` is that of all keys that the transaction changed. If it changed none, it is the partition's newest
-   * revision. `results` has one result for each operation. It is undefined if the transaction was retried, and its
-   * first result was too large or too old to be kept.
+   * The transaction was committed. `revision` is that of all keys that the transaction changed. If it changed none, it
+   * is the partition's newest revision. `results` has one result for each operation. It is undefined if the transaction
+   * was retried, and its first result was too large or too old to be kept.
    */
   | {
       readonly kind: 'committed'

@@ -42,7 +42,7 @@ export interface ProbeHeader {
   readonly durableBatch: BatchNumber
   /** Member records that are spread by gossip. */
   readonly updates: readonly MemberRecord[]
-  /** Only in a ping: requests the receiver's clock (`ClockReading`). */
+  /** Only in a ping: the sender's monotonic time. If present, it requests the receiver's clock (`ClockReading`). */
   readonly requestedMs?: number
   /** Only in an ack: the clock reading that the ping requested with `requestedMs`. */
   readonly clock?: ClockReading

@@ -121,7 +121,10 @@ export function readRecord(reader: Reader): MemberRecord | undefined {
   }
 }
 
-/** Returns a copy, because records are kept for a long time, and a view would keep the whole frame in memory. */
+/**
+ * Reads a record's signature. Returns a copy, because records are kept for a long time, and a view would keep the whole
+ * frame in memory.
+ */
 function readSignature(reader: Reader): Uint8Array {
   const signature = reader.bytes(SIGNATURE_SIZE_BYTES)
   if (signature.length !== SIGNATURE_SIZE_BYTES) throw new DecodeError(`a signature of ${signature.length} bytes`)

@@ -45,7 +45,7 @@ export function varintSizeBytes(value: number): number {
   return size
 }
 
-/** A value that belongs at the position `at` of a writer's buffer. */
+/** A value that the writer has not copied, and the position `at` in the writer's buffer where it belongs. */
 interface Reference {
   at: number
   readonly value: Uint8Array
@@ -224,7 +224,7 @@ export class Writer {
   /**
    * Like `finish`, but the values that were not copied are parts of the result. They must not be changed while it is in
    * use.
-   * @param length what `length` was between two outermost fields, if the later ones are to be left out
+   * @param length an earlier value of `length`, taken between two top-level fields, to leave out all later fields
    */
   finishParts(length = this.length): Bytes {
     if (this.#references === undefined) return this.#buffer.subarray(0, length)

@@ -34,16 +34,16 @@ export interface TreeCounts {
 }
 
 /**
- * A partition's logged time, and the counts of everything beyond plain keys. The lists are sorted by bucket, and leave
- * out what is all 0. Generation 0 of database 0 has no entry: its count is the partition's total minus all other
- * entries.
+ * A partition's logged time, and its counters of databases, buckets and trees. The lists are sorted by bucket, and omit
+ * entries that are all 0. Plain keys (generation 0 of database 0) have no entry: their count is the partition's total
+ * minus all other entries.
  */
 export interface Catalog {
   /** The partition's logged time, as Unix time in ms. */
   readonly timeMs: number
   readonly databases: readonly DatabaseCounts[]
   readonly buckets: readonly BucketCounts[]
-  /** Absent if it would be empty. */
+  /** The counters of the collections' tree records. Absent if there are none. */
   readonly trees?: readonly TreeCounts[]
   /** The highest `CommandEntry.forgetMs` so far. Absent if there was none. */
   readonly forgottenMs?: number

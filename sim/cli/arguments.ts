@@ -28,11 +28,11 @@ export interface SimArguments {
   readonly kept: boolean
   /** Run this many seeds derived from the commit, and as many derived from the date. */
   readonly fresh: number | undefined
-  /** The profiles that every seed has. */
+  /** The profiles (features of random scenarios) that are enabled for every seed. */
   readonly profiles: readonly ProfileName[]
-  /** Whether seeds draw no further profiles. */
+  /** Whether seeds run with only the given `profiles`, without further ones drawn at random. */
   readonly only: boolean
-  /** The KIND of `--store KIND`. */
+  /** The store workload selected by `--store KIND`. */
   readonly workload: Workload | undefined
   /** Write new failures to sim/seeds. */
   readonly keep: boolean

@@ -16,9 +16,9 @@ export interface Job {
   readonly seed: string
   /** A scenario file, or undefined if the scenario is drawn from the seed. */
   readonly file: string | undefined
-  /** Exactly the profiles of this run. With a file, only `segments` is possible. */
+  /** All profiles (scenario features) of this run. With a scenario file, only `segments` is possible. */
   readonly profiles: readonly ProfileName[]
-  /** The KIND of `--store KIND`. */
+  /** The store workload selected by `--store KIND`. */
   readonly workload: Workload | undefined
   readonly timeUs: number | undefined
   readonly operationsPerSecond: number | undefined
@@ -49,7 +49,10 @@ export function buildScenario({ seed, file, profiles, timeUs, ...options }: Job)
   return profiles.includes('segments') ? onSegments(seed, scenario) : scenario
 }
 
-/** A total of 1 for each profile of a random scenario. Some profiles use the production log without `segments`. */
+/**
+ * Returns a counter of 1 for each profile of a random scenario. `segments` is counted whenever the production log is
+ * used, because some other profiles enable that log too.
+ */
 function countProfiles({ file, profiles }: Job, { segments }: Scenario): JobResult['totals'] {
   if (file !== undefined) return {}
   const names = segments === undefined ? profiles : [...profiles, 'segments']

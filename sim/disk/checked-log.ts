@@ -23,7 +23,7 @@ import type { OpenDisk } from './virtual-disk.js'
 const NO_FAULTS = new ReadFaultInjector()
 
 export interface Batch {
-  /** The array that the node has passed. */
+  /** The batch's operations: the same array that the node submitted. */
   readonly operations: readonly DiskOperation[]
   /** A deep copy of `operations`, used to detect that the node mutates a batch after submitting it. */
   readonly copy: readonly DiskOperation[]
@@ -84,7 +84,7 @@ export class CheckedLog implements OpenDisk {
   }
 
   /**
-   * The process has ended.
+   * Rejects the pending reads. To be called when the process has ended.
    * @returns the one batch that may be in the files although it was not acknowledged, if there is any
    */
   end(): Batch | undefined {
@@ -159,7 +159,8 @@ export class CheckedLog implements OpenDisk {
         ),
       range: (range, chunkBytes, givesDamage) =>
         this.#chunks(real.range(range, chunkBytes, givesDamage), range, model.entries(range)),
-      // The network closes a stream after its process has ended. That must not remove files of the next process.
+      // Does nothing once the process has ended. The network may close a stream that late, which must not remove files
+      // of the next process.
       close: () => {
         if (this.#ended === undefined) real.close()
       }
@@ -220,7 +221,7 @@ export class CheckedLog implements OpenDisk {
         else {
           for (const [at, { entries, unlimited }] of expected.entries()) {
             const given = found[at]?.entries ?? []
-            // A read of only the values' heads may return more entries, because heads are small.
+            // Allow more entries than expected: if only the values' heads (metadata) are read, more of them fit.
             this.#compare(
               'a range read',
               reads[at] as RangeRead,
@@ -266,7 +267,10 @@ export class CheckedLog implements OpenDisk {
     return found
   }
 
-  /** A damaged entry has no value to compare. The host decides whether there may be damage. */
+  /**
+   * Reports a violation if a read's entries differ from the model's. A damaged entry has no value to compare, so it is
+   * passed to the host, which decides whether damage is expected.
+   */
   #compare(what: string, range: KeyRange, found: readonly RangeEntry[], expected: readonly DiskEntry[]): void {
     const known = found.map((entry, at) => {
       if (entry.damage === undefined) return entry

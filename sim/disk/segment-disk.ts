@@ -55,7 +55,7 @@ export class SegmentDisk extends VirtualDisk {
   #process: CheckedLog | undefined
   /** The log of `#process`. While no process runs, a log that only `badRecords` reads. */
   #log: SegmentLog | undefined
-  /** Once this is true, reads may fail as `corrupt`. */
+  /** Whether corruption has been injected. From then on, reads may fail as `corrupt`. */
   #isCorrupted = false
   /** The keys whose records were ever altered in the database, by `idOf`. */
   readonly #altered = new Set<string>()
@@ -185,13 +185,13 @@ export class SegmentDisk extends VirtualDisk {
     return asWritten === undefined ? entries : entries.map(({ key, value }) => ({ key, value: asWritten(key, value) }))
   }
 
-  /** Whether the database has a reference for this key. */
+  /** Whether the key's value is in a segment file, so that the database holds only a reference to it. */
   isInSegment(key: Uint8Array): boolean {
     const stored = this.get(key)
     return stored !== undefined && isReference(stored)
   }
 
-  /** Whether a value that is in a segment cannot be read, and neither can its head. */
+  /** Whether only the key of a record is left: neither its value in the segment nor its head (metadata) can be read. */
   hasOnlyKey(key: Uint8Array): boolean {
     const { length } = this.#model?.get(key) ?? []
     const found = attempt(() => (this.#log ??= this.#openLog()).peek(key))
@@ -211,7 +211,7 @@ export class SegmentDisk extends VirtualDisk {
     return undo
   }
 
-  /** The holes, and the records that cannot be read as they were written. */
+  /** The records that are holes (markers of lost values), or that cannot be read as they were written. */
   badRecords(range = ALL_KEYS): DiskEntry[] {
     const log = this.#isCorrupted ? (this.#log ??= this.#openLog()) : undefined
     return (this.#model?.entries(range) ?? []).filter(({ key, value }) => {
@@ -225,7 +225,10 @@ export class SegmentDisk extends VirtualDisk {
     return [...this.#altered].filter((id) => id >= idOf(from) && id < idOf(to))
   }
 
-  /** The database does not report the deletion of a record that it has silently lost, but the model still has it. */
+  /**
+   * Clears a range. First restores the records that the database has silently lost, or it would not report their
+   * deletion, and the model would keep them.
+   */
   override clear(range: KeyRange, done: DiskDone): void {
     for (const id of this.#alteredIn(range)) {
       const key = Buffer.from(id, 'latin1')
@@ -246,9 +249,9 @@ export class SegmentDisk extends VirtualDisk {
   }
 
   /**
-   * `nothing` kills the process, `everything` cuts the power, and the others do either. In each case, the append in
-   * progress may survive or tear. The power stays on while a batch that the hooks have reported is only cached, because
-   * they cannot take it back (`sim/segment-log` has that case).
+   * Simulates a crash. For `loses`, `nothing` kills the process, `everything` cuts the power, and the others do either.
+   * In each case, the append in progress may survive or tear. The power stays on while a batch that the hooks have
+   * reported is only cached, because they cannot take it back (`sim/segment-log` has that case).
    * @returns the outcome for the database
    */
   override crash(loses: CrashLoss = 'everything'): CrashOutcome {
@@ -326,7 +329,7 @@ export class SegmentDisk extends VirtualDisk {
       )
   }
 
-  /** An append has two steps, which together take as long as a flush. */
+  /** Schedules one step of a file operation. An append has two steps, which together take as long as a flush. */
   #deferFiles(step: () => void, isRead: boolean): void {
     const unlessStalled = (): void => {
       if (isRead || this.#stalled === undefined) step()

@@ -121,7 +121,8 @@ export class VirtualDisk implements Disk {
   }
 
   /**
-   * Takes as long as a flush, but does not wait for writes, and is not held up by `stall`. Needs the option `defer`.
+   * Reads ranges asynchronously. Takes as long as a flush, but does not wait for writes, and is not held up by `stall`.
+   * Needs the option `defer`.
    */
   readRanges(
     reads: readonly RangeRead[],

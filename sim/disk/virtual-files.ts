@@ -3,7 +3,7 @@ import type { Prng } from '../../src/base/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import type { DiskDone, SegmentFiles, SegmentRead } from '../../src/ports/index.js'
 
-/** Far smaller than a real sector, so that small records tear too. */
+/** The simulated sector size. Far smaller than a real one, so that a crash can tear small records too. */
 const SECTOR_BYTES = 64
 
 /** The kinds of silent file corruption. The first two affect the next write. */
@@ -235,7 +235,7 @@ export class VirtualFiles implements SegmentFiles {
   }
 
   /**
-   * Changes a file that no write has left unsynced, or deletes it if `change` returns undefined.
+   * Changes a fully synced file, or deletes it if `change` returns undefined.
    * @param change gets a copy of the content
    * @returns an undo function, or undefined if there is no such file
    */

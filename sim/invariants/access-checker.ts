@@ -73,8 +73,8 @@ export class AccessChecker {
   }
 
   /**
-   * The map does not say which of its invites a peer has used. So this looks for any way to give each peer its own
-   * (bipartite matching).
+   * Tries to assign the peer an invite of its own, reassigning other peers if necessary (bipartite matching). The map
+   * does not record which invite a peer has used.
    */
   #assign(peer: PeerId, tried: Set<PeerId>): boolean {
     for (const key of this.#held.get(peer) ?? []) {

@@ -62,7 +62,10 @@ export const INVARIANTS = {
   bootable: 'a restart can continue from every durable state',
   'frame-readable': 'every frame sent can be decoded',
   'invite-once': 'an invite admits at most one peer',
-  /** The first invite or revocation closes a cluster. A cancelled invite counts as none. */
+  /**
+   * A cluster is closed (invite-only) from its first invite or revocation on. A cancelled invite does not count as
+   * held.
+   */
   'invited-only': 'a closed cluster admits no peer without an invite',
   /** Applies to a node as soon as the revocation is in its durable map. */
   'revoked-shut-out': 'a revoked peer is sent nothing but handshakes and rejections',
@@ -116,8 +119,8 @@ export const RUN_GUARANTEES = {
    */
   status: 'the status that a node reports for a healed cluster is correct',
   /**
-   * Only with `homes`. Every node also reports who is relayed by whom. If the reported tolerance allows it, a relay is
-   * then killed: writes must continue, and the others must connect again.
+   * Checked only in scenarios with nodes behind NAT (`homes`). Every node must also report who is relayed by whom. If
+   * the reported tolerance allows it, a relay is then killed: writes must continue, and the others must connect again.
    */
   routes: 'in a healed cluster all members are connected, and through a relay only where no direct way is open',
   /**
@@ -133,8 +136,8 @@ export const RUN_GUARANTEES = {
    */
   'one-self': 'a copy of a node is never ready',
   /**
-   * This check and the next run only with `alike`. Such a scenario has fewer than 2N starts on an empty disk, or no
-   * faults.
+   * This check and the next run only if all nodes start with `--expect N` (`Scenario.alike`). Such a scenario has fewer
+   * than 2N starts on an empty disk, or no faults.
    */
   'one-cluster': 'nodes that start alike found one cluster',
   'bootstrap-agreed': 'a cluster has the durable promises of as many nodes as expected, and keeps them',
@@ -144,11 +147,14 @@ export const RUN_GUARANTEES = {
   'all-stored': 'applied values reach the disk, or are dropped',
   /** No request is still in progress, and a node keeps per-peer state only for the peers that it knows. */
   'counted-out': 'an idle node keeps no data of finished requests',
-  /** Only with `segments`. Checked at every read and every crash, by `sim/disk/segment-disk.ts`. */
+  /**
+   * Applies only to runs on the real log (`segments`). Checked at every read and every crash, by
+   * `sim/disk/segment-disk.ts`.
+   */
   'disk-contract': 'the real log gives back what it has acknowledged, and fails only after a fault',
   /** This check and the next two run only in scenarios with a `damage` step. */
   'nothing-lost': 'no client is told that a value is lost while a good copy was left',
-  /** Values without a good replica or without a majority are healed by a set or a delete. */
+  /** A value that has no good replica, or no majority of equal ones, must be healed by a client's set or delete. */
   'damage-healed': 'a healed cluster finds and repairs all damage, and then reports none',
   /** Checked only if no replica moves. A scrub verdict without a majority, or without damage, is also a violation. */
   'needless-resync': 'a replica is replaced only if it is outvoted or behind, or a repair by value cannot fix it',
@@ -180,8 +186,8 @@ export const STORE_GUARANTEES = {
   drains: 'a full disk rejects commands that only add data, and lets workers empty a queue',
   trees: 'each record of a tree is reached once and counted, and garbage is removed',
   /**
-   * Includes conflicts, revisions, reads and counts. A write with the outcome `unchanged` is in no log, and an
-   * `unknown` one at most once.
+   * The check covers conflicts, revisions, reads and counts. A write with the outcome `unchanged` must be in no log,
+   * and an `unknown` one at most once.
    */
   'store-results': "every response is the model's, at a point between the call and the response",
   /**
@@ -198,7 +204,7 @@ export const STORE_GUARANTEES = {
     'a block is applied at most once, before any response that says so, and the scrub finds no difference after it',
   counter: 'a counter incremented N times shows N, whatever was retried',
   fencing: 'no write with an old fencing token is applied',
-  /** Nodes that were told to stop do not count, even if they still run. */
+  /** Nodes that were told to stop do not count towards a majority, even if they still run. */
   deploy: 'when a new node of a rolling deploy is ready, any one node may be stopped permanently',
   'deploy-ends': 'a rolling deploy ends, and the replaced members are removed from the map',
   /** No log gets an entry that some member cannot read, no write is lost, and in the end everything new works. */

@@ -10,7 +10,7 @@ export type CasOperation = Interval &
         readonly kind: 'cas'
         readonly from: number
         readonly to: number
-        /** True also if the outcome is unknown. */ readonly swapped: boolean
+        /** Whether the swap succeeded; true if the outcome is unknown. */ readonly swapped: boolean
       }
   )
 

@@ -11,11 +11,11 @@ const END_MS = 120_000
 export interface IntervalCell {
   readonly seed: string
   readonly mode: Mode
-  /** C: the number of members that block, the same ones each time. */
+  /** The number of members that are blocked, the same ones each time (Lifeguard's C). */
   readonly anomalous: number
-  /** D: how long they block, ms. */
+  /** How long the anomalous members are blocked each time, in ms (Lifeguard's D). */
   readonly durationMs: number
-  /** I: how long they then work normally, ms. */
+  /** How long the anomalous members work normally between two blocked periods, in ms (Lifeguard's I). */
   readonly pauseMs: number
   readonly size?: number
   readonly measuresBytes?: boolean
@@ -25,7 +25,9 @@ export interface IntervalCell {
 export interface IntervalTotals {
   /** FP: how often any member considered a healthy member (one that never blocks) dead. */
   falsePositives: number
-  /** FP- ("FP minus"): like FP, but counted only if the member that made the mistake is healthy too. */
+  /**
+   * The false positives (healthy members considered dead) raised by a member that is itself healthy: Lifeguard's FP-.
+   */
   falsePositivesAtHealthy: number
   messages: number
   bytes: number

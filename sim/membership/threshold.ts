@@ -12,9 +12,12 @@ const CHECK_EVERY_MS = 500
 export interface ThresholdCell {
   readonly seed: string
   readonly mode: Mode
-  /** C: the number of members that block at the same time. A blocked member neither sends nor handles messages. */
+  /**
+   * The number of members that block at the same time (Lifeguard's C). A blocked member neither sends nor handles
+   * messages.
+   */
   readonly anomalous: number
-  /** D: how long they block, ms. */
+  /** How long the anomalous members are blocked, in ms (Lifeguard's D). */
   readonly durationMs: number
   readonly size?: number
 }

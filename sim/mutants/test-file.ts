@@ -6,7 +6,9 @@ import type { Checkout, MutantBuild } from './build-mutant.js'
 const TIMEOUT_MS = 300_000
 const REASON_SIZE = 600
 
-/** `unfinished` proves nothing: the file could not be loaded, crashed or timed out. */
+/**
+ * The result of running a test file. `unfinished` proves nothing: the file could not be loaded, crashed or timed out.
+ */
 export type TestResult =
   | { readonly kind: 'passed' }
   | { readonly kind: 'failed'; readonly testName: string }
@@ -22,7 +24,7 @@ export async function runTestFile(
   planted?: MutantBuild
 ): Promise<TestResult> {
   const dist = planted === undefined ? compiled : join(planted.root, 'dist')
-  // Node.js would resolve a link, and so import the unmodified program.
+  // Copy the tests into the mutant's build. Node.js would resolve a symlink, and so import the unmodified program.
   if (planted !== undefined) cpSync(join(compiled, 'test'), join(dist, 'test'), { recursive: true })
   const options = { cwd: root, timeout: TIMEOUT_MS, env: { ...process.env, FORCE_COLOR: '0' } }
   return await new Promise((resolve) => {

@@ -10,10 +10,10 @@ import { addFaults } from './steps.js'
 const US_PER_S = 1_000_000
 
 /**
- * Invites, revoked nodes and tokens, among the faults of `losingScenario`. The cluster gets one or two more joining
- * nodes. Most joining nodes are invited, often two with one invite. The others start without one, and get it when they
- * request it. Half of the machines that would be lost are revoked instead. Faults are aimed at the moments at which
- * these changes are made.
+ * Draws a scenario with invites, revoked nodes and tokens, on top of the faults of `losingScenario`. The cluster gets
+ * one or two more joining nodes. Most joining nodes are invited, often two with one invite. The others start without
+ * one, and get it when they request it. Half of the machines that would be lost are revoked instead. Faults are aimed
+ * at the moments at which these changes are made.
  */
 export function accessScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/access`)
@@ -74,9 +74,9 @@ export function accessScenario(seed: string, options: DrawOptions): Scenario {
 }
 
 /**
- * Tokens are added and revoked, among the faults of other kinds of scenarios. Just before most revocations a node is
- * stopped or isolated, so that it returns with the token in its map. Just after some, all nodes lose power, or a master
- * does.
+ * Draws a scenario in which tokens are added and revoked, during the faults of other kinds of scenarios. Just before
+ * most revocations a node is stopped or isolated, so that it returns with the token in its map. Just after some, all
+ * nodes lose power, or a master does.
  */
 export function revokingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/revocations`)

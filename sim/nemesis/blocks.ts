@@ -11,8 +11,8 @@ const WORKLOADS: readonly Workload[] = ['blocks', 'transactions', 'expiry', 'wat
 const OPERATIONS_PER_SECOND = 12
 
 /**
- * Clients write blocks beside transactions and watches, among the faults of `scalingScenario` and a frozen node. Some
- * seeds add scans, backups, clears, a frequent scrub, or the real log.
+ * Draws a scenario with blocks (bulk writes), transactions and watches, during the faults of `scalingScenario` and a
+ * frozen node. Some seeds add scans, backups, clears, a frequent scrub, or the real log.
  */
 export function blocksScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/blocks`)
@@ -44,6 +44,6 @@ export function blocksScenario(seed: string, options: DrawOptions): Scenario {
   return random.chance(1, 6) ? onSegments(seed, scenario) : withWideLinks(scenario)
 }
 
-/** Adds clients that write blocks beside transactions and watches. */
+/** Adds clients that write blocks (bulk writes), and clients that use transactions and watches. */
 export const addBlocks = (_seed: string, base: Scenario, options: DrawOptions): Scenario =>
   addWorkloads(withWideLinks(base), WORKLOADS, options.operationsPerSecond ?? OPERATIONS_PER_SECOND)

@@ -15,8 +15,8 @@ import { addWorkloads } from './store.js'
 const DURATION_US_MAX = 1_500_000
 
 /**
- * Clients run programs and blocking commands. Five seeds of eight have the faults of `scalingScenario`, two have
- * queues whose order is checked, and one has damaged records.
+ * Draws a scenario in which clients run Redis programs and blocking commands. Five seeds of eight have the faults of
+ * `scalingScenario`, two have queues whose order is checked, and one has damaged records.
  */
 export function collectionsScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/collections`)

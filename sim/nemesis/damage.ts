@@ -24,9 +24,10 @@ const COLD_KEY_COUNT = 12
 const SEGMENTS = { paddedOneIn: 1, checkpointBytes: 1024, tickUs: 500_000 }
 
 /**
- * Records are damaged on every node, among the other faults, while the nodes scrub every few seconds. In two seeds of
- * three, partitions split, merge and move. In the others, replicas stay in place, and half of those have forgeries: a
- * snapshot could spread one to a majority. One seed in five destroys all replicas of a few keys.
+ * Draws a scenario in which records are damaged on every node, on top of other faults, while the nodes scrub every few
+ * seconds. In two seeds of three, partitions split, merge and move. In the others, replicas stay in place, and half of
+ * those have forgeries (well-formed but wrong records). If replicas moved, a snapshot could spread one to a majority.
+ * One seed in five destroys all replicas of a few keys.
  */
 export function damagingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/damage`)
@@ -55,7 +56,8 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
     const unchanged = { like: undefined, partitions: undefined, groups: undefined }
     steps.push(later({ do: 'edit', node: 'any running', ...unchanged, replicas: replicas - 1 }))
   }
-  // A scan does not get past a lost key, and both kinds of readers would see a forgery.
+  // No scans if values are destroyed, because a scan cannot get past a lost key. Neither scans nor backups if values
+  // are forged, because both would see the forgery.
   const reader = destroys ? 'backups' : pick(random, ['backups', 'scans'] as const)
   const hasStore = flavour !== 'forging' && random.chance(2, 5)
   // Members are not replaced early, because a replaced member could hold the last good replica.
@@ -108,7 +110,8 @@ export function addDamage(seed: string, base: Scenario): Scenario {
       key: undefined
     })
   )
-  // The store's clients write enough records, and may clear the cold keys.
+  // Add cold (write-once) keys to damage only if there are no store clients. Those write enough records, and might
+  // clear the cold keys.
   if (base.store === undefined) steps.push(at(0, { do: 'cold-keys', count: COLD_KEY_COUNT }))
   const { replaceAfterMs: _, ...tuning } = base.tuning
   return onDamageableSegments(seed, {

@@ -5,9 +5,12 @@ import { drawFaults } from './draw-faults.js'
 import { CHEAP_TIMING, drawScenario, pick } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 
-/** Only faults that lose no disk, because the deploy already removes as many disks as the cluster tolerates. */
+/**
+ * The faults injected during a rolling deploy. None loses a disk, because the deploy already removes as many disks as
+ * the cluster tolerates.
+ */
 const FAULT_KINDS = ['pause', 'pause-master', 'split', 'isolate-master', 'crash', 'heal', 'start-all']
-/** Replacing three nodes takes about this long, in µs. Clients and faults should last through it. */
+/** Minimum duration of the clients and faults, in µs: about as long as a deploy takes to replace three nodes. */
 const DURATION_US_MIN = 15_000_000
 
 /** A rolling deploy onto empty disks. Half of the seeds have other faults too. */

@@ -287,7 +287,10 @@ function drawLeases(random: Prng, base: Scenario): Scenario {
 }
 
 const CHEAP_PARTITIONS_MAX = 4
-/** With frequent heartbeats and probes, the idle time of the final checks would cost more than the faults. */
+/**
+ * Slow timers that make a run cheap. With frequent heartbeats and probes, simulating the idle time of the final checks
+ * would cost more than the faults.
+ */
 export const CHEAP_TIMING = {
   heartbeatMs: 200,
   electionTimeoutMsMin: 400,

@@ -6,20 +6,20 @@ import type { DrawOptions } from './draw-scenario.js'
 import { pick } from './losses.js'
 
 const US_PER_MS = 1000
-/** Bootstrap is quick, so these runs are shorter than others. */
+/** Maximum duration of a seed's faults, in µs. Shorter than in other scenarios, because bootstrap is quick. */
 const DURATION_US_MAX = 3000 * US_PER_MS
 
 /**
- * All nodes start with `--expect N`, at once or one after another. In most seeds there are fewer than 2N starts on an
- * empty disk, and faults aim at the steps of the bootstrap. In the others there are 2N or more, and links are only
- * slow. Either way there must be exactly one cluster.
+ * Draws a scenario in which all nodes start with `--expect N`, at once or one after another. In most seeds there are
+ * fewer than 2N starts on an empty disk, and faults aim at the steps of the bootstrap. In the others there are 2N or
+ * more, and links are only slow. Either way there must be exactly one cluster.
  */
 export function expectingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/expect`)
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
   const isCrowd = random.chance(1, 4)
   const expected = isCrowd ? pick(random, [1, 2, 2, 3]) : pick(random, [2, 3, 3, 3, 3, 4])
-  // With fewer than three nodes, a lost disk can take the only voter with it.
+  // Lose a disk only if at least three nodes are expected. With fewer, it could be the only voter's disk.
   const losesDisk = !isCrowd && expected >= 3 && random.chance(1, 2)
   const nodes = isCrowd
     ? 2 * expected + random.below(expected < 3 ? 2 : 1)

@@ -6,7 +6,10 @@ import type { DrawOptions } from './draw-scenario.js'
 import { pick } from './losses.js'
 
 const US_PER_MS = 1000
-/** These runs are shorter than others, because peer rediscovery after the faults takes most of their time. */
+/**
+ * Maximum duration of a seed's faults, in µs. Shorter than in other scenarios, because peer rediscovery after the
+ * faults takes most of a run's time.
+ */
 const DURATION_US_MAX = 4000 * US_PER_MS
 
 /**

@@ -36,7 +36,7 @@ import { addMembersWithoutReplicas, withoutReplicasScenario } from './without-re
 import { addZones, zonedScenario } from './zones.js'
 
 export interface ProfileOptions extends DrawOptions {
-  /** The KIND of `--store KIND`. */
+  /** The store workload selected by `--store KIND`. */
   readonly workload?: Workload | undefined
 }
 
@@ -47,7 +47,10 @@ export interface ProfileOptions extends DrawOptions {
 export interface Profile<Name extends string = string> {
   /** The profile's name, which is also its command-line flag. */
   readonly name: Name
-  /** Seeds the draw of `percent`. Default: `name`. Changing it changes the scenarios of recorded seeds. */
+  /**
+   * The name of the random stream that decides whether this profile is added (`percent`). Default: `name`. Changing it
+   * changes the scenarios of recorded seeds.
+   */
   readonly streamName?: string
   readonly help: string
   /** The values that may follow the flag. */
@@ -60,7 +63,10 @@ export interface Profile<Name extends string = string> {
   readonly seeds?: number
   /** The options that `generate` cannot honour. They are rejected. */
   readonly rejects?: ReadonlyArray<'nodes' | 'ops'>
-  /** Adds this feature to a scenario of earlier rows. Without it, the row combines only with later ones. */
+  /**
+   * Adds this feature to a scenario built by earlier profiles in the table. If undefined, the profile combines only
+   * with later ones.
+   */
   readonly decorate?: (seed: string, base: Scenario, options: ProfileOptions) => Scenario
   /** The probability, in percent, that this profile is added to a compatible seed. */
   readonly percent?: number
@@ -77,7 +83,10 @@ export interface Profile<Name extends string = string> {
 const FIXED_MEMBERS = 'the checks of publish/subscribe take all connected nodes for members'
 const LAST_REPLICA = 'a member that is lost or replaced may hold the last good replica of a value'
 
-/** Clusters come first, then faults, then clients, and last the rows that adapt all of those. */
+/**
+ * The profiles, in the order in which they are applied: cluster setups, then faults, then clients, and last the
+ * profiles that adapt all of those.
+ */
 const ROWS = [
   {
     name: 'steady',

@@ -9,15 +9,21 @@ import { addSteps, at, removeActions } from './steps.js'
 
 /** Maximum duration of a seed's faults, in µs. Short, so that thousands of seeds can be run. */
 const DURATION_US_MAX = 3_000_000
-/** The clients run alone for this many µs first, so that the faults find subscriptions. */
+/** How long the clients run before the first fault, in µs, so that subscriptions exist by then. */
 const CALM_US = 400_000
-/** With more faults than this, few links would stay connected, and the delivery guarantee would seldom apply. */
+/**
+ * Maximum number of faults per scenario. With more, few links would stay connected, and the delivery guarantee would
+ * seldom apply.
+ */
 const FAULTS_MAX = 8
 /** The faults of processes and links. Those of clocks are left out, because the checks use the true time. */
 const KINDS = ['crash', 'crash-mid-turn', 'stop', 'pause', 'slow', 'split', 'cut-one-way', 'bridge', 'flap']
 const LINK_KINDS = ['slow-link', 'lossy-link', 'reset', 'half-open']
 
-/** Publishers and subscribers on all nodes, in a quarter of the seeds also on members without replicas. */
+/**
+ * Draws a scenario with publishers and subscribers on all nodes, in a quarter of the seeds also on members without
+ * replicas.
+ */
 export function pubSubScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/pubsub`)
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)

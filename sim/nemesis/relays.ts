@@ -18,8 +18,9 @@ const TIMERS = {
 }
 
 /**
- * One or two public nodes, and the others in private networks ("homes") behind NAT, among the usual faults. The public
- * nodes restart, and homes open and close. Some nodes join from their homes. The last homes stay after healing.
+ * Draws a scenario with the usual faults, one or two public nodes, and the others in private networks ("homes") behind
+ * NAT. The public nodes restart, and homes open and close. Some nodes join from their homes. The last homes stay after
+ * healing.
  */
 export function relayingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/relays`)
@@ -69,7 +70,8 @@ export function relayingScenario(seed: string, options: DrawOptions): Scenario {
     partitions,
     groups: undefined,
     replicas: 3,
-    // Only members relay. So a late public node could be needed for the quorum that has to admit it.
+    // Only a node behind NAT may start late. A public node cannot relay until it is a member, yet the quorum that has
+    // to admit it could need it as a relay.
     late: nodes > 3 ? base.late.filter((name) => hidden.includes(name)).slice(0, 1) : [],
     tuning: { ...base.tuning, ...TIMERS, replaceAfterMs: pick(random, [3000, 300_000]) },
     steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))

@@ -2,8 +2,8 @@ import { KIB, Prng } from '../../src/base/index.js'
 import type { Scenario, Step } from '../scenario/index.js'
 
 /**
- * Padded values make frames about this many times larger. On links as narrow as before, one frame could outlast the
- * time for healing.
+ * The factor by which link bandwidth is raised, because padded values make frames about this many times larger.
+ * Otherwise sending one frame could outlast the time allowed for healing.
  */
 const BANDWIDTH_FACTOR = 20
 

@@ -6,7 +6,7 @@ import { addFaults, hasAction } from './steps.js'
 
 type Drawn = Omit<Step, 'id'>
 
-/** The workloads of each kind of seed. Scans and watches need others that change keys. */
+/** The workloads that run for each `--store KIND`. Scans and watches need a further workload that changes keys. */
 const WORKLOADS_BY_KIND: Readonly<Record<Workload, readonly Workload[]>> = {
   transactions: ['transactions'],
   expiry: ['expiry'],
@@ -81,7 +81,8 @@ function drawStore(
         action: { do: 'upgrade', node }
       }))
     : []
-  // Wrong clocks must be a minority at all times, also before the late nodes have joined and after others have left.
+  // Find the smallest membership of the run, counting neither late nor leaving nodes, because the nodes with wrong
+  // clocks must be a minority at all times.
   const hasFixedMembers =
     base.joiners.length === 0 && base.alike === undefined && !hasAction(base, 'lose', 'revoke', 'deploy')
   const memberCountMin = !hasFixedMembers
@@ -104,7 +105,7 @@ function drawStore(
   return addFaults(scenario, [...upgrades, ...wrong.flatMap((node) => drawWallClock(random, node, durationUs))])
 }
 
-/** A third of the seeds keep so little history that watchers which were away are reset. */
+/** In a third of the seeds, shrinks the change history so far that watchers get a reset when they reconnect. */
 export const withShortHistory = (seed: string, tuning: Scenario['tuning']): Scenario['tuning'] =>
   new Prng(`${seed}/history`).chance(1, 3) ? { ...tuning, historyBytes: 500 } : tuning
 

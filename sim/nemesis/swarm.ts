@@ -8,7 +8,9 @@ import { retargetSteps } from './steps.js'
 
 type Overrides = Pick<ProfileOptions, 'nodes' | 'operationsPerSecond'>
 
-/** The rows in the order of the table. `faults` is added if none of them generates a scenario. */
+/**
+ * Returns the named profiles in the order of the profile table. `faults` is added if none of them generates a scenario.
+ */
 function selectRows(names: readonly ProfileName[]): Array<Profile<ProfileName>> {
   const rows = PROFILES.filter(({ name }) => names.includes(name))
   return rows.some(({ generate }) => generate !== undefined) ? rows : selectRows(['faults', ...names])

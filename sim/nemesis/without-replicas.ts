@@ -8,8 +8,8 @@ import { addSteps, at, hasAction } from './steps.js'
 const DURATION_US_MAX = 4_000_000
 
 /**
- * Members without replicas come and go, and take about half of the store's requests, among the faults of
- * `scalingScenario`. The cluster forgets them much sooner than their requests time out.
+ * Draws a scenario in which members without replicas come and go, and take about half of the store's requests, during
+ * the faults of `scalingScenario`. The cluster forgets them much sooner than their requests time out.
  */
 export function withoutReplicasScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/without-copies`)

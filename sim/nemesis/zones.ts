@@ -8,11 +8,11 @@ import { losingScenario, pick } from './losses.js'
 import { addFaults } from './steps.js'
 
 const US_PER_S = 1_000_000
-/** The zones of the nodes, a letter each. `-` is a node without one. */
+/** The zone layouts to draw from. Each letter is one node's zone, and `-` is a node without a zone. */
 const LAYOUTS = 'aabbcc aabbc aaabc aabc aabc aabc abc aabb aaab abcd aab- aa--'.split(' ')
-/** A run has only a few faults, so a longer one would only cost more. */
+/** Maximum duration of a seed's faults, in µs. A run has only a few faults, so a longer one would only cost more. */
 const DURATION_US_MAX = 5 * US_PER_S
-/** Slow timers keep a seed cheap. */
+/** Slow timers, so that a run has fewer events to simulate. */
 const TIMERS = {
   heartbeatMs: 250,
   electionTimeoutMsMin: 750,
@@ -47,7 +47,8 @@ export function zonedScenario(seed: string, { durationUs: wantedUs, operationsPe
   const lose = (node: string): Action => {
     const replacedUs = random.chance(1, 4) ? time() : undefined
     const declaredUs = random.chance(1, 2) ? time() : undefined
-    // A joiner may be lost before it is a member. Its name would then mean the machine that replaces it.
+    // Never declare a replaced joiner lost. It may be lost before it is a member, and its name would then mean the
+    // machine that replaces it.
     const isAmbiguous = joiners.includes(node) && replacedUs !== undefined
     return { do: 'lose', node, replacedUs, declaredUs: isAmbiguous ? undefined : declaredUs }
   }

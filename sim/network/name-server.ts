@@ -11,7 +11,10 @@ export type NameFault = (typeof NAME_FAULTS)[number]
 
 /** Simulates DNS and LAN discovery. All nodes get the same results, and network cuts have no effect. */
 export class NameServer {
-  /** The present addresses of each source. Any other source has none. */
+  /**
+   * For each discovery source, such as a DNS name, a function that returns its current addresses. Unlisted sources
+   * resolve to none.
+   */
   readonly records = new Map<AddressSource, () => readonly Multiaddr[]>()
   readonly #faults = new Set<{ readonly fault: NameFault; readonly cached: Map<AddressSource, readonly Multiaddr[]> }>()
 

@@ -46,7 +46,9 @@ export class RelayedLink extends VirtualLink {
     })
   }
 
-  /** The other side learns that the connection has closed only through the relay, or not at all. */
+  /**
+   * Returns TCP's timeout. Before that, the other side can learn only through the relay that the connection has closed.
+   */
   override endDelayUs(): number {
     return TCP_TIMEOUT_US
   }

@@ -85,8 +85,8 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   }
 
   /**
-   * Transports relay only once `setHomes` has been called. So other scenarios can test what happens to two nodes that
-   * no relay connects.
+   * Whether transports relay for each other. True only once `setHomes` has been called, so that other scenarios can
+   * test two nodes that no relay connects.
    */
   get hasRelays(): boolean {
     return this.#homes !== undefined

@@ -31,7 +31,7 @@ const DIRECT_EVERY_US = 10_000_000
 /** A dialler's end of its connection to a relay, and the relay's end of its connection to the dialled peer. */
 export type Legs = readonly [ConnectionEnd, ConnectionEnd]
 
-/** Called when a dial has failed. @param onRejected whether the dialled machine refused the connection */
+/** Called when a dial has failed. @param refused whether the dialled machine refused the connection */
 type DialFailed = (reason: string, refused: boolean) => void
 
 /** The network, as a process's transport uses it. `VirtualNetwork` implements this interface. */
@@ -319,12 +319,14 @@ export class VirtualTransport implements Transport, EndOwner {
       const via = this.#network.at(first.link.to)
       const second = via !== undefined && first.other.peer.isMember ? via.#legTo(peer.id) : undefined
       const other = second && this.#network.at(second.link.to)
-      // A reservation lives as long as the connection on which it was made, so it is lost when the relay restarts.
+      // The peer needs a reservation at the relay. It lasts only as long as the connection on which it was made, so it
+      // is lost when the relay restarts.
       const isReserved = other !== undefined && other.#relays.includes(relay) && second?.other.peer.isMember === true
       if (!isResponsive(first) || (isReserved && !isResponsive(second))) return this.events.after(DIAL_TIMEOUT_US, next)
       if (!isReserved) return next()
       this.#network.connect(this, other, false, [first, second])
-      // The connection may wait for an older one of the peer to time out, and lose its legs meanwhile.
+      // If the connection is not open yet, set a timeout. It may wait for an older connection of the peer to time out,
+      // and lose its links to the relay meanwhile.
       if (peer.ends.length === 0) this.events.after(DIAL_TIMEOUT_US, failed)
     })
   }
@@ -404,7 +406,10 @@ export class VirtualTransport implements Transport, EndOwner {
     })
   }
 
-  /** The memory for partly received frames of non-members is not capped, because here frames arrive complete. */
+  /**
+   * Marks a peer as trusted. Unlike the real transport, this one needs no memory cap for non-members' partly received
+   * frames, because frames arrive complete.
+   */
   trust(peer: PeerId, isMember = true): void {
     Object.assign(this.peer(peer), { isTrusted: true, isMember })
   }
@@ -418,8 +423,8 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   /**
-   * As in a real DHT, the query travels over existing connections, and only a process that is connected to the peer
-   * knows its current addresses.
+   * Looks up a peer's addresses. As in a real DHT, the query travels over existing connections, and only a process that
+   * is connected to the peer knows its current addresses.
    */
   findAddresses(peer: PeerId): void {
     const found = this.#network.lookUp(this, peer)

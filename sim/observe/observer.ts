@@ -48,8 +48,8 @@ type ReadDisk = (range: KeyRange) => DiskEntry[]
 export class ClusterObserver implements Watcher {
   readonly access: AccessChecker
   /**
-   * Maps a written value to the value that the checks see. `DamageInjector` uses this to treat a hole as the value that it
-   * replaces.
+   * Maps a written value to the value that the checks see. `DamageInjector` uses this to treat a hole (the marker of a
+   * lost value) as the value that it replaces.
    */
   asWritten = (_key: Uint8Array, value: Uint8Array): Uint8Array => value
   readonly #reporter: ViolationReporter

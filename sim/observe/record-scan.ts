@@ -260,7 +260,7 @@ function indexAt(key: Uint8Array): number {
 }
 
 /**
- * Whether a data record holds a client's key, and not the order by expiry or an idempotency key
+ * Whether a data record holds a client's key, rather than an entry of the expiry index or an idempotency key
  * (src/core/kv/record-keys.ts).
  */
 export const holdsKey = (key: Uint8Array): boolean => key[3] !== 0xff || (key[4] as number) <= 1

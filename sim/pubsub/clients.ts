@@ -48,7 +48,7 @@ export class PubSubWorkload {
     return (this.#lastUs = Math.max(this.#world.events.nowUs, this.#lastUs + 2 ** -12))
   }
 
-  /** Undefined while the process handles no calls. */
+  /** The process's pub/sub API, or undefined if the process has ended, is stopping or is paused. */
   #api(process: Process): PubSubApi | undefined {
     const { node, transport } = process
     return transport.isAlive && node.isOpen && pauseEndUs(process) <= this.#world.events.nowUs
@@ -152,7 +152,8 @@ export class PubSubWorkload {
     const limitUs = Math.max(RESPONSE_US_MAX, Math.round(node.clock.delayUs(deadlineMs, events.nowUs)))
     const check = (): void => {
       if (call.respondedUs < Infinity || !transport.isAlive) return
-      // A pause may have begun before the call's first turn, in which the node starts its timeout.
+      // Count the time limit from the end of the last pause, which may have begun before the node started the call's
+      // timeout.
       const leftUs = pauseEndUs(process) + limitUs - events.nowUs
       if (leftUs > 0) events.after(leftUs, check)
       else this.#violate('pubsub-reply', `${what} got no reply within 2 s`, node.name)

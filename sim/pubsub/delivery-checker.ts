@@ -8,7 +8,8 @@ import type { LinkStateTracker } from './link-state-tracker.js'
 export type Violate = (guarantee: keyof typeof RUN_GUARANTEES, text: string, node?: string) => void
 
 /**
- * A call that returns within this many µs cannot have timed out on a node whose link was steady when the call began.
+ * A subscription change whose call returns within this many µs counts as confirmed by every node whose link was steady
+ * when the call began: the call cannot have timed out.
  */
 const CONFIRMED_US_MAX = 1_500_000
 
@@ -32,7 +33,7 @@ export class DeliveryChecker {
   /** @param firstLossUs the time from which a script's messages may be lost, which causes gaps on steady links too */
   run(firstLossUs: number): void {
     const { messages, subscriptions, counts } = this.#history
-    /** For each publisher and receiver, the first arrival of the present message or a later one. */
+    /** For each publisher and receiver, the earliest arrival time of the message being checked or of a later one. */
     const arrivals = new Map<Process, Map<Process, number>>()
     for (const message of messages.toReversed()) {
       const { process, receiverCount } = message

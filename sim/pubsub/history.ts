@@ -19,7 +19,10 @@ export interface Process {
 export const pauseEndUs = (process: Process): number =>
   (process.pausedUntilUs = Math.max(process.pausedUntilUs, process.node.pausedUntilUs))
 
-/** A call of a client. No two events have the same time, and Infinity means that one has not happened. */
+/**
+ * The start and response times of a client's call. `respondedUs` is Infinity until the response. No two events have the
+ * same time.
+ */
 export interface Call {
   readonly calledUs: number
   respondedUs: number

@@ -6,7 +6,7 @@ import type { World } from '../world/world.js'
 import { pauseEndUs } from './history.js'
 import type { Process } from './history.js'
 
-/** A link stays steady through a pause or a delay of this many µs. */
+/** The longest pause or delay, in µs, with which a link still counts as steady (healthy). */
 const STALL_US_MAX = 100_000
 /** On a steady link, a message or a change of subscriptions arrives within this many µs. */
 export const ARRIVAL_US = 5 * STALL_US_MAX
@@ -63,7 +63,10 @@ export class LinkStateTracker {
     this.#world = world
   }
 
-  /** When the state began, if it lasted from `fromUs` to `untilUs`; otherwise Infinity. */
+  /**
+   * When the link between two processes entered `state`, if it stayed in it from `fromUs` to `untilUs`; otherwise
+   * Infinity.
+   */
   since(state: State, at: Process, of: Process, fromUs: number, untilUs = fromUs): number {
     const span = this.#directedLink(at, of).spans[state].findLast((each) => each.fromUs <= fromUs)
     return span !== undefined && untilUs <= span.untilUs ? span.fromUs : Infinity
@@ -155,7 +158,8 @@ export class LinkStateTracker {
       if (last?.untilUs === this.sampledUs && last.stamp === sample.stamp) last.untilUs = nowUs
       else {
         const noticeUs = isIndirect && state === 'apart' ? CATCH_UP_US : SAMPLE_EVERY_US
-        // Before the first sample there are no subscriptions to catch up with.
+        // A state seen in the first sample counts as having always held, because there are no earlier subscriptions to
+        // catch up with.
         spans.push({ stamp: sample.stamp, fromUs: this.sampledUs < 0 ? -Infinity : nowUs + noticeUs, untilUs: nowUs })
       }
     }

@@ -15,8 +15,8 @@ const SETTLE_MS = 90_000
 /** How long a call of a client may take in a healed cluster, in virtual ms. Its links have no long delays. */
 const CALM_RESPONSE_MS = 200
 /**
- * One in this many calls floods its links, at most once in a run. While a node is paused, a flood causes backpressure
- * on publishers.
+ * The odds (one in N) that a call floods its node's links with messages, at most once in a run. They are higher while a
+ * node is paused, because a flood then causes backpressure on publishers.
  */
 const [FLOOD_ONE_IN, FLOOD_IN_PAUSE_ONE_IN] = [1000, 20]
 /** The size of a flood, which exceeds a link's limit of unacknowledged bytes. */
@@ -69,7 +69,8 @@ export class PubSubRun {
   /** Starts the clients. @returns a function that stops them */
   start(operationsPerSecond: number): () => void {
     let isOver = operationsPerSecond === 0
-    // Only every second node, because a node without subscribers handles its links differently.
+    // Only every second node gets a permanent subscriber, so that nodes without subscribers are tested too: they handle
+    // their links differently.
     for (const process of this.#running().filter((_, at) => at % 2 === 0)) this.#clients.addPermanentSubscriber(process)
     const next = (): void => {
       if (isOver) return
@@ -130,14 +131,17 @@ export class PubSubRun {
     for (const process of present()) this.#checkNothingLeft(process)
   }
 
-  /** Finds two nodes that need not know each other's subscriptions yet, or may still count those of an ended one. */
+  /**
+   * Describes two nodes whose link has not settled: they need not know each other's subscriptions yet, or one may still
+   * count those of the other's ended process. Undefined if there are none.
+   */
   #findUnsteadyPair(present: readonly Process[], lost: ReadonlySet<string>): string | undefined {
     const links = this.#links
     const { sampledUs } = links
     for (const { name } of this.#world.nodes.values())
       if (!lost.has(name) && !present.some(({ node }) => node.name === name)) return `${name} does not run`
     for (const at of present) {
-      // A pause that has just begun still counts as steady.
+      // Check for pauses separately, because a link still counts as steady just after a pause has begun.
       if (pauseEndUs(at) > this.#world.events.nowUs) return `${at.node.name} is paused`
       for (const of of present)
         if (at !== of && links.caughtUpUs(at, of, sampledUs) > sampledUs)

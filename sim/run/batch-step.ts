@@ -2,7 +2,10 @@ import { decodeReply } from '../../src/core/redis/index.js'
 import type { StoreApi } from '../../src/ports/index.js'
 import type { Action } from '../scenario/index.js'
 
-/** A node sends its first few concurrent commands alone, so this many without any effect precede the step's own. */
+/**
+ * The number of no-op commands sent before the step's own, so that those get batched: a node sends its first few
+ * concurrent commands unbatched.
+ */
 const FILLER_COUNT = 16
 const OPTIONS = { timeoutMs: 5000 }
 

@@ -7,7 +7,7 @@ import type { World } from '../world/world.js'
 
 export interface BootstrapCheckerContext {
   readonly world: World
-  /** How many nodes must agree. */
+  /** How many nodes must agree to bootstrap a cluster (`--expect N`). */
   readonly expected: number
   violate(invariant: 'one-cluster' | 'bootstrap-agreed', text: string, node: string): void
   /** Reports a bootstrap event. `node` is the proposer. */

@@ -79,7 +79,7 @@ export class ClientWorkload {
 
   #operation(load: ClientLoad, number: number, attempt: number): void {
     const random = new Prng(`${this.#seed}/operation ${number}/${attempt}`)
-    // Clients do not know that a node was revoked.
+    // Include revoked nodes that still run, because clients do not know of a revocation.
     const running = [...this.#world.nodes.values(), ...this.#world.withoutReplicas].filter(
       ({ driver }) => driver !== undefined
     )
@@ -158,7 +158,10 @@ export class ClientWorkload {
     if (!isSent) this.#lose(number)
   }
 
-  /** A returned value must never change, because a front end may still be writing it to a socket. */
+  /**
+   * Checks that the bytes of the last returned value have not changed since. A front end may still be writing them to a
+   * socket.
+   */
   #checkLastValue(): void {
     const last = this.#lastValue
     if (last === undefined || last.copy.equals(last.view)) return

@@ -42,7 +42,7 @@ const TRIES_MAX = 6
 /** How long a healed cluster may take to find and repair all damage, in virtual ms. */
 const REPAIR_MS = 60_000
 const POLL_MS = 500
-/** A master's disk shows within this many µs that it has dropped a part of its log. */
+/** How long to wait, in µs, until a master's disk shows that it has dropped a part of its log. */
 const LOG_DROP_US = 3_000_000
 
 /** A node's disk at one moment. Records are indexed by `nameOf`. */
@@ -59,21 +59,25 @@ export const hasDamage = ({ steps }: Scenario): boolean => steps.some(({ action 
 const mayMove = ({ replicas, late, steps }: Scenario): boolean =>
   replicas > 0 || late.length > 0 || steps.some(({ action }) => action.do === 'scale')
 
-/** A shortened log leads to snapshots, which can spread a forgery to a majority before any comparison. */
+/**
+ * Whether Raft logs must be spared from damage, because the scenario forges values. A shortened log leads to snapshots,
+ * which can spread a forgery to a majority before replicas are compared.
+ */
 const needsCompleteLogs = ({ steps }: Scenario): boolean =>
   steps.some(({ action }) => action.do === 'damage' && (isForgery(action.kind) || action.kind === 'no-majority'))
 
 /**
- * A new replica can get a destroyed value from a log, or from a snapshot in progress, after others have replaced it by
- * a hole of size 0. Their byte counts then differ (`src/node/repair/DESIGN.md`, "Limitations").
+ * Whether the replicas of a partition may legitimately count different sizes. A new replica can get a destroyed value
+ * from a log, or from a snapshot in progress, after others have replaced it by a hole (a lost-value marker) of size 0.
+ * Their byte counts then differ (`src/node/repair/DESIGN.md`, "Limitations").
  */
 const maySizesDiffer = (scenario: Scenario): boolean =>
   hasOneVoter(scenario) ||
   (mayMove(scenario) && scenario.steps.some(({ action }) => action.do === 'damage' && action.kind === 'every-replica'))
 
 /**
- * Whether a group may have a single voter. Such a voter also creates a hole of size 0, to replay the overwrite of a
- * record that no member has any more.
+ * Whether a group may have a single voter. To replay the overwrite of a record that no member has any more, such a
+ * voter creates a hole (a lost-value marker) of size 0.
  */
 const hasOneVoter = ({ replicas, steps }: Scenario): boolean =>
   replicas === 2 || steps.some(({ action }) => action.do === 'edit' && action.replicas === 2)
@@ -99,11 +103,14 @@ const revisionOf = ({ key, value }: DiskEntry): number => decodeValueHeader(key,
 export class DamageInjector {
   readonly totals = new EventCounters()
   readonly #context: DamageContext
-  /** The cold keys that were written exactly once. */
+  /** The cold keys (which ordinary clients never use) that were written exactly once. */
   readonly #cold = new Set<string>()
   /** The records that were damaged on every replica, by `keyOf`. */
   readonly #destroyed = new Map<string, Uint8Array>()
-  /** With `hasOneVoter`: the damaged records that clients may overwrite, by `keyOf`. */
+  /**
+   * The damaged records that clients may overwrite, by `keyOf`. Tracked only if a group may have a single voter
+   * (`hasOneVoter`).
+   */
   readonly #replayed = new Map<string, Uint8Array>()
   /** Keys that have a different value on every node. */
   readonly #disputed = new Set<string>()
@@ -218,7 +225,8 @@ export class DamageInjector {
       replicas.filter((replica) => replica !== own && this.#keeps(replica, victim))
     const isAllowed = (victim: DiskEntry): boolean => {
       const key = keyOf(victim.key)
-      // Without a head or a checksum, the last good replica is of use only if its node is not behind the logs.
+      // How many good replicas must remain. One is too few if the damaged record has lost its head and checksum,
+      // because a replica can then repair it only if its node is not behind the logs.
       const keepersMin = !own.disk.hasOnlyKey(victim.key) ? 1 : mayMove(this.#context.scenario) ? Infinity : 2
       if (!isForged) return this.#corrupted.get(key) !== true && keepersOf(victim).length >= keepersMin
       const honest = keepersOf(victim).filter(({ node }) => !this.#outvoted.has(node.name))
@@ -300,15 +308,16 @@ export class DamageInjector {
   }
 
   /**
-   * A node begins to install a snapshot. If no replica ever moves, it must have been outvoted, be behind the logs, or
-   * have had damage that a repair by value may not fix.
+   * Checks that a node needs the snapshot that it begins to install. If no replica ever moves, the node must have been
+   * outvoted, be behind the logs, or have had damage that a repair by value may not fix.
    */
   installing(name: string, partition: number): void {
     const { scenario, observer, world } = this.#context
     if (!this.#isUsed || partition === SYSTEM_PARTITION) return
     this.totals.add('damage: snapshots installed')
     if (mayMove(scenario) || this.#outvoted.has(name) || this.#mayNeedResync.has(name)) return
-    // A master resends a snapshot whose response was lost in a crash (seed 10050).
+    // Ignore a quickly repeated installation: a master resends a snapshot whose response was lost in a crash (seed
+    // 10050).
     const replica = `${name} ${partition}`
     const isRepeated = world.events.nowUs < (this.#installedAtUs.get(replica) ?? -Infinity) + LOG_DROP_US
     this.#installedAtUs.set(replica, world.events.nowUs)
@@ -336,7 +345,7 @@ export class DamageInjector {
     const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
     const unhealable = [...this.#destroyed.keys(), ...this.#disputed]
     const isRepaired = await this.#settles(() => {
-      // Healing may have started a node just now. Its disk counts too.
+      // Wait for nodes that healing has only just started, because their disks must be checked too.
       const starting = [...world.nodes.values()].find((node) => node.isUp && node.driver === undefined)
       if (starting !== undefined) return `${starting.name} is still starting`
       const mistaken = present().find(
@@ -410,8 +419,8 @@ function readDiskState(node: VirtualNode): DiskState[] {
 }
 
 /**
- * Corrupts a record, and undoes that if it affects a record that is not allowed. Allowed are the values of complete
- * replicas for which `isAllowed` is true and, unless `sparesLogs`, log entries that the stored state contains.
+ * Corrupts a record, and undoes that if the damage hits a protected record. It may hit only values of complete replicas
+ * for which `isAllowed` is true and, unless `sparesLogs`, log entries that the stored state already contains.
  */
 function tryCorrupt(
   { disk, records, appliedIndexes }: DiskState,

@@ -26,7 +26,10 @@ const POLL_US = 10_000
 const COSTLY_EVERY_POLLS = 25
 /** Time limit for replacing one node once the faults have ended, in virtual ms. */
 const REPLACEMENT_MS_MAX = 120_000
-/** Without other failures, two old nodes are detected as absent within this many virtual ms of each other. */
+/**
+ * Upper bound on one step of a deploy without other failures, in virtual ms: the time between two old nodes being
+ * detected as absent.
+ */
 const STEP_MS_MAX = 60_000
 /** While a new node waits, a member that has been absent for this many virtual ms is marked as replaced. */
 const MARKED_WITHIN_MS = 2000
@@ -51,8 +54,8 @@ export class RollingDeployRunner {
   /** The nodes that were told to stop. */
   readonly #retired = new Set<string>()
   /**
-   * The old nodes that no new node has seen absent, if the other old ones may have been removed by then. The cluster
-   * cannot tell them from failed nodes.
+   * The old nodes that may stay in the map after the deploy, because the cluster cannot tell them from failed nodes: no
+   * new node has seen them absent, and the other old nodes may have been removed by then.
    */
   #mayStay: readonly string[] = []
   #startedCount = 0
@@ -116,7 +119,8 @@ export class RollingDeployRunner {
     for (let generation = 0; generation < action.generations; generation++) {
       for (const old of random.shuffle(this.#machines)) {
         if (action.order === 'start-first') yield* this.#startSuccessor(old, note)
-        // After another failure, readiness guarantees less, so an operator would check the cluster first.
+        // Wait until the old node can be stopped safely, as an operator would: after an unrelated failure, readiness
+        // alone does not guarantee that.
         while (!this.#mayStop(old)) {
           this.#hadOtherFailure ||= this.#hasOtherFailure()
           if (this.#machines.length < SAFE_COUNT) return
@@ -165,7 +169,10 @@ export class RollingDeployRunner {
     )
   }
 
-  /** Unlike `canSpare`, this ignores the logs of former voters, whose configurations name nodes that are long gone. */
+  /**
+   * Whether every Raft group keeps its quorum if `old` is stopped. Unlike `canSpare`, this ignores the logs of former
+   * voters, whose configurations name nodes that are long gone.
+   */
   #mayStop(old: VirtualNode): boolean {
     const { observer } = this.#context
     const machines = this.#machines

@@ -1,6 +1,6 @@
 import type { VirtualNode, World } from '../world/world.js'
 
-/** The members that two nodes can both be connected to directly. */
+/** The members that could relay between two nodes, because both can have a direct connection with them. */
 const possibleRelays = (
   { network }: World,
   nodes: readonly VirtualNode[],

@@ -283,7 +283,8 @@ class ScenarioRun {
   }
 
   /**
-   * The real log is compared with its model at every crash. A final crash also checks the records that were never read.
+   * Crashes the disks that run the real log, at the end of a run. Every crash compares the log with its model, so this
+   * also checks the records that were never read.
    */
   #cutPower(): void {
     for (const { disk } of this.#world.nodes.values()) if (disk instanceof SegmentDisk) disk.crash()
@@ -305,8 +306,8 @@ class ScenarioRun {
   }
 
   /**
-   * A broken disk always ends the run, because its nodes would repair their replicas again and again until every time
-   * limit has passed.
+   * Whether a violation ends the run early. A `disk-contract` violation always does, because the nodes would repair
+   * their replicas again and again until every time limit has passed.
    */
   get #isOver(): boolean {
     return this.#violations.some(({ invariant }) => this.#options.stopAtFirst === true || invariant === 'disk-contract')

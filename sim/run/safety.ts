@@ -94,8 +94,8 @@ export function canSpare({ world, observer }: SafetyContext, lost: VirtualNode):
 const SYSTEM_VOTERS_MAX = 5
 
 /**
- * The number of voters that the system partition needs at most. Three suffice if only three can survive the loss of any
- * zone, and no partition has more.
+ * The number of voters that the system partition needs at most: five, or three if three voters can survive the loss of
+ * any zone while five cannot, and no partition has five replicas or more.
  */
 function systemVotersMax({ partitions }: MapReport, able: readonly VirtualNode[]): number {
   const zones = able.map(({ name, zones: { zone } }) => zone ?? `of ${name}`)

@@ -113,7 +113,10 @@ export class SettingsChecker {
     }
   }
 
-  /** An operator cancels a plan. @returns as for `recordScale` */
+  /**
+   * Records an operator's request to cancel a plan.
+   * @returns a function to call once the request is known to be done or rejected
+   */
   recordCancellation(): (isDone: boolean) => void {
     const cancellation = { endUs: Infinity }
     this.#cancellations.add(cancellation)
@@ -123,7 +126,10 @@ export class SettingsChecker {
     }
   }
 
-  /** A plan was cancelled or has ended. The coordinator cancels one that makes no progress, as an operator would. */
+  /**
+   * Records the plans that the coordinator has cancelled for lack of progress, like an operator's cancellations. To be
+   * called when a plan was cancelled or has ended.
+   */
   onPlanChanged(): void {
     for (const { driver } of this.#world.running()) {
       const plan = driver?.map()?.plan
@@ -170,7 +176,8 @@ export class SettingsChecker {
 
   #checkSetting(setting: Setting, map: MapReport): string | undefined {
     const all = this.#requests.filter((request) => request.setting === setting)
-    // A command whose response is lost is retried. If another command has begun a plan since, the retry is rejected.
+    // Even a rejected command may have taken effect: if its response was lost, it is retried, and the retry is rejected
+    // if another command has begun a plan since.
     const mayBeDone = (request: Request): boolean =>
       !request.isRejected || all.some(({ beginUs }) => request.beginUs < beginUs && beginUs < request.endUs)
     const requests = all.filter(mayBeDone)
@@ -183,7 +190,7 @@ export class SettingsChecker {
     const mayBeReplaced = (request: Request): boolean =>
       request.wasPostponed === true &&
       requests.some((other) => other.wasPostponed === true && other.endUs > request.beginUs && mayBeAbandoned(other))
-    // A cancellation may have reverted any earlier request.
+    // Whether a request has certainly taken effect. A later cancellation of a plan may have reverted it.
     const isCertain = (request: Request): boolean =>
       standings.get(request) === 'new' &&
       !request.isRejected &&
@@ -220,9 +227,9 @@ export class SettingsChecker {
 }
 
 /**
- * An edit from A to B counts as repeated if an earlier edit already requested B, and no edit has requested A since
- * then.
- * @param known the standings of the requests that began earlier
+ * Decides whether a request is new or repeats an earlier edit. An edit from A to B counts as repeated if an earlier
+ * edit already requested B, and no edit has requested A since then.
+ * @param known the classifications of the requests that began earlier
  */
 function classifyRequest(
   request: Request,

@@ -79,7 +79,7 @@ export class StepExecutor {
   readonly damage: DamageInjector
   readonly deploys: RollingDeployRunner
   readonly withoutReplicas: NoReplicaMemberRunner
-  /** Undefined until a step `pubsub`. */
+  /** The pub/sub clients and their checks. Undefined until a `pubsub` step has run. */
   pubSub: PubSubRun | undefined
   readonly #context: ActionContext
   readonly #images = new Map<string, DiskImage>()
@@ -323,8 +323,7 @@ export class StepExecutor {
       case 'copy': {
         const image = action.from === undefined ? node.disk.image() : this.#images.get(action.from)
         if (image === undefined) return
-        // If a new node were copied before the members have learned of it, they could not tell the original from the
-        // copy.
+        // Do not copy a node that is not admitted yet: the members could not tell the original from the copy.
         if (action.from === undefined && node.driver?.status().admitted === false)
           return note(`${name} is not copied, because it is not a member yet`)
         note(`a copy of ${name} is started${action.from === undefined ? '' : ` from ${action.from}`}`)

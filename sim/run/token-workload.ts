@@ -9,7 +9,7 @@ import type { VirtualNode, World } from '../world/world.js'
 const GAP_US_MAX = { valid: 100_000, revoked: 10_000 }
 const REVOKED: KvErrorDetail = { code: 'unauthorized', reason: 'the token is revoked' }
 const KEY_COUNT = 8
-/** Only requests that begin after a revocation write these keys, so they must never exist. */
+/** A key that is written only with already revoked tokens, and so must never exist. */
 const lateKey = (number: number): Buffer => Buffer.from(`late-${number}`)
 
 export interface TokenWorkloadContext {

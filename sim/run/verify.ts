@@ -61,8 +61,8 @@ const CATCH_UP_MS = 60_000
 /** Time limit for a plan (a change of the number of partitions) to end if no node is missing, in virtual ms. */
 const PLAN_MS = 120_000
 /**
- * The coordinator avoids a link that a master has reported as broken for a minute, or twice as long after each further
- * report.
+ * Time limit for replicas to spread over the zones, in virtual ms. It is long because, once a master reports a link as
+ * broken, the coordinator avoids it for a minute, or twice as long after each further report.
  */
 const BROKEN_LINK_MS = 300_000
 /** The interval between requests about plans, and the timeout of each request, in virtual ms. */
@@ -212,9 +212,9 @@ async function checkZones(context: VerifyContext): Promise<void> {
 }
 
 /**
- * A clear whose outcome is unknown may take effect after its client has timed out, and delete the keys of
- * `checkWrites`. The history gets a delete for each such key. Whether the clear was allowed is checked with the store's
- * other responses.
+ * Adds a delete to the history for each key that was cleared since `sinceUs`. A clear with an unknown outcome may take
+ * effect after its client has timed out, and delete the keys of `checkWrites`. Whether the clear was allowed is checked
+ * with the store's other responses.
  */
 function addLateClears({ store, clients: { history } }: VerifyContext, sinceUs: number): void {
   for (const key of history.keys()) {
@@ -459,7 +459,8 @@ async function checkWrites({ world, scenario, clients, lost, violate }: VerifyCo
       action.do === 'scale' || action.do === 'edit' ? (action.partitions ?? 0) : 0
     )
   )
-  // The clients of blocks and collections have just written through all nodes, so one node is enough.
+  // With the workloads `blocks` and `collections`, check only one node: their clients have just written through all
+  // nodes.
   for (const node of world.running().slice(0, hasCheapLoad(scenario) ? 1 : undefined)) {
     for (let partition = 0; partition < partitions; partition++) {
       const key = keyIn(partition, partitions, node.name)

@@ -25,7 +25,7 @@ const text = (nodes: readonly VirtualNode[]): string =>
   nodes.map(({ name, zones }) => `${name} (${zones.zone ?? 'no zone'})`).join(', ')
 const groupName = (id: number): string => (id === SYSTEM_PARTITION ? 'the cluster map' : `partition ${id}`)
 
-/** One of `others` that would spread `nodes` more evenly in place of `node`. */
+/** Finds a node among `others` that, in place of `node`, would spread `nodes` more evenly over the zones. */
 function betterThan(
   node: VirtualNode,
   nodes: readonly VirtualNode[],
@@ -60,7 +60,7 @@ export class ZoneSpreadChecker {
   readonly #context: SafetyContext
   readonly #coordinator: () => string | undefined
   readonly #violate: (text: string) => void
-  /** The steady nodes, with the numbers of their processes. */
+  /** The steady nodes (running since the warm-up, and not asked to leave), with their process numbers. */
   readonly #steady: Map<VirtualNode, number>
   /** The zones of each node at the beginning. */
   readonly #zones: ReadonlyMap<VirtualNode, VirtualNode['zones']>
@@ -94,7 +94,8 @@ export class ZoneSpreadChecker {
     for (const [node, processNumber] of this.#steady)
       if (node.processNumber !== processNumber) this.#steady.delete(node)
     if (coordinator !== undefined && map !== undefined) {
-      // A coordinator that has just started may take steady nodes for absent.
+      // Do not check the placements of a coordinator that started after the warm-up: it may mistake running nodes for
+      // absent.
       if (map !== this.#map) this.#checkPlacements(map, this.#steady.has(coordinator) ? this.#map : undefined)
       this.#map = map
       this.#checkSteps(map)
@@ -112,7 +113,10 @@ export class ZoneSpreadChecker {
       : undefined
   }
 
-  /** A new replica or voter must not go to one zone while a steady node is in an emptier one. */
+  /**
+   * Checks that no new replica or voter was placed in one zone while a steady (never disturbed) node was free in an
+   * emptier one.
+   */
   #checkPlacements(map: MapReport, before: MapReport | undefined): void {
     for (const node of this.#steady.keys())
       if (!map.members.some(({ peer, leaving }) => peer === node.peer && !leaving)) this.#steady.delete(node)
@@ -120,8 +124,8 @@ export class ZoneSpreadChecker {
     const earlier = desiredIn(before)
     for (const [id, names] of desiredIn(map)) {
       const nodes = (id === SYSTEM_PARTITION || map.replicas !== undefined ? this.#nodesOf(names) : undefined) ?? []
-      // No replica is placed on a member whose link to the master was reported as broken, even if the master was at
-      // fault.
+      // Skip groups whose master may have had a fault. It may have reported its link to a healthy member as broken, and
+      // no replica is then placed on that member.
       const mayLead = (name: string): boolean => {
         const node = this.#context.world.nodes.get(name)
         return node?.isUp === true && !this.#steady.has(node)
@@ -130,7 +134,7 @@ export class ZoneSpreadChecker {
       for (const node of nodes) {
         const isNew = earlier.get(id)?.includes(node.name) === false
         const better = isNew ? betterThan(node, nodes, [...this.#steady.keys()]) : undefined
-        // A move that is reverted returns to the voters that it began with.
+        // No violation if the node is already a voter: a reverted move returns to the voters that it began with.
         if (better !== undefined && this.#context.observer.votersOf(id, [better.name])[0]?.includes(node.peer) !== true)
           this.#violate(
             `${groupName(id)} was given ${node.name}, and so is on ${text(nodes)}, although ${text([better])} was free`
@@ -206,7 +210,7 @@ export function findSpreadViolation(context: SafetyContext, nodes: readonly Virt
     if (choices.length === 0) continue
     if (master === undefined || !isPreferred(master))
       return `the master of ${groupName(id)} is ${master?.name}, although ${text(choices)} is in the preferred zone`
-    // In a cluster of two members, one is the only voter.
+    // Masterships need not be balanced in a cluster of two members, because only one of them votes.
     const idle =
       id === SYSTEM_PARTITION || nodes.length === 2
         ? undefined

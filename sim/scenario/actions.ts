@@ -82,7 +82,7 @@ export type Action =
 
 /** Through a node, an operator changes who may use the cluster. */
 export type AccessAction =
-  /** Makes one invite, which closes the cluster. All of `nodes` that are not members are started with it. */
+  /** Makes one invite, which makes the cluster invite-only. All of `nodes` that are not members are started with it. */
   | {
       readonly do: 'invite'
       readonly nodes: readonly NodeSelector[]

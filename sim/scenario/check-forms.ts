@@ -110,6 +110,6 @@ function readCheck(
 ): Read<Check> {
   const read: Read<unknown> = mapping.readAll(fields, context)
   mapping.finish(context)
-  // The constants and the fields of a form together have all properties of a `Check`.
+  // The cast is safe: a form's constants and fields together have all properties of a `Check`.
   return read === undefined ? undefined : { value: Object.assign({}, constants, read.value) as Check }
 }

@@ -234,5 +234,5 @@ export type DiskFault =
   | 'lies'
 
 export const DEPLOY_ORDERS = ['start-first', 'stop-first'] as const
-/** `power-off` differs from `kill` in that no connection is closed. */
+/** The ways in which a deploy stops an old node. Unlike `kill`, `power-off` closes no connection. */
 export const DEPLOY_STOPS = ['graceful', 'kill', 'power-off', 'leave'] as const

@@ -92,7 +92,7 @@ export class YamlMappingReader {
       if (read === undefined) complete = false
       else values[property] = read.value
     }
-    // `fields` has a field of the right type for every property of `Value`.
+    // The cast is safe: `fields` has a field of the right type for every property of `Value`.
     return complete ? { value: values as Value } : undefined
   }
 

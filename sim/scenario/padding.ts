@@ -3,8 +3,8 @@ import { LARGE_VALUE_BYTES } from '../../src/core/disk-format/index.js'
 
 const SEPARATOR = '~'
 /**
- * The sizes of padded values, in bytes: large enough for a Raft log record to stay in its segment; around the same
- * threshold for values, with or without the record's head; and above it.
+ * The size ranges of padded values, in bytes. The first is large enough for a Raft log record to stay in its segment
+ * file. The others lie around the size at which a value stays there (with or without the record's head), and above it.
  */
 const SIZES = [
   [200, 1000],

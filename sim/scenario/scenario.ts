@@ -212,9 +212,9 @@ export type When =
     }
 
 /**
- * The events that a step can wait for. `write-succeeded` means that a client's write was acknowledged. With `alike`, a node's
- * proposal is `promised` by another, and it has `bootstrapped` its cluster. The others are described in
- * `sim/observe/facts.ts`.
+ * The events that a step can wait for. `write-succeeded` means that a client's write was acknowledged. With `--expect`
+ * (`alike`), `promised` means that a node's bootstrap proposal got another node's promise, and `bootstrapped` that it
+ * has created its cluster. The others are described in `sim/observe/facts.ts`.
  */
 export type TriggerEvent =
   | 'started'

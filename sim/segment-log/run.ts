@@ -48,8 +48,8 @@ class SegmentLogSimulation {
   readonly #options: SegmentLogOptions
   #disk!: SegmentLog
   /**
-   * `starting` lasts until a process's first write is durable: a node shows nothing before that. `over`: damage has
-   * ended the run.
+   * The state of the simulated process. It is `starting` until its first write is durable, because a node exposes
+   * nothing before that. `over` means that damage has ended the run.
    */
   #state: 'starting' | 'running' | 'failed' | 'over' = 'starting'
   #readViews: Array<{ readonly readView: ReadView; readonly expected: ByteMap }> = []
@@ -243,8 +243,8 @@ class SegmentLogSimulation {
   }
 
   /**
-   * Without further faults every request ends, nothing is lost in one more power failure, and the space of dead values
-   * is freed.
+   * The final checks: without further faults, every request ends, nothing is lost in one more power failure, and the
+   * space of dead values is freed.
    */
   #end(): void {
     const model = this.#model
@@ -260,7 +260,7 @@ class SegmentLogSimulation {
     this.#drain()
     if (model.isDamaged) return
     this.#checkSpace()
-    // The segment that is being written is never emptied, so two more are filled.
+    // Fill two more segments, because the space of the segment that is being written is never freed.
     const filler: DiskOperation = {
       kind: 'put',
       key: this.#workload.key(),

@@ -7,7 +7,7 @@ import type { SegmentLogOptions } from '../../src/disk/log/index.js'
 const LARGE_BYTES = 64
 const LOG_KEY_COUNT = 8
 
-/** Sizes so small that a few hundred batches go through dozens of segments. */
+/** Draws log options with sizes so small that a few hundred batches go through dozens of segments. */
 export function drawOptions(random: Prng): SegmentLogOptions {
   const checkpointBytes = 256 << random.below(8)
   return {
@@ -51,7 +51,7 @@ export class DiskRequestGenerator {
     return this.keys[this.#random.below(this.keys.length)] as Buffer
   }
 
-  /** Low keys are written far more often, so old segments keep a few live values. */
+  /** Draws a data key. Low keys are drawn far more often, so that old segments keep a few live values. */
   #dataKey(): Buffer {
     return Buffer.of(KEY_PREFIX.data, this.#random.below(1 + this.#random.below(this.#dataKeyCount)))
   }

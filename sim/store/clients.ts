@@ -47,7 +47,10 @@ export interface Call<Request = unknown, Result extends StoreResponse = StoreRes
 
 export type TransactionCall = Call<Transaction, TransactionResponse>
 export type BlockCall = Call<Block, BlockResponse>
-/** A blocking command is a program of one step. `isRead` says that it is not logged. */
+/**
+ * A program (Redis commands) as a client sent it. A blocking command is a program of one step. If `isRead`, the program
+ * is not logged.
+ */
 export type SentProgram = ProgramRequest & { readonly bucket: number; readonly isRead: boolean }
 export type ProgramCall = Call<SentProgram, ProgramResponse>
 export type ScanCall = Call<ScanRequest, ScanResponse>

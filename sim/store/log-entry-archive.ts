@@ -28,7 +28,7 @@ export const needsVersion2 = ({ kind, payload }: LogEntry): boolean =>
  */
 export class LogEntryArchive {
   readonly #entries = new Map<string, LoggedEntry>()
-  /** The seals that committed merges have named, by partition. */
+  /** For each partition absorbed by a committed merge, the log position of its seal (the entry that closed it). */
   readonly #seals = new Map<number, { readonly index: number; readonly term: number }>()
   readonly #committedTerm: (partition: number, index: number) => number | undefined
 
@@ -68,8 +68,8 @@ export class LogEntryArchive {
   }
 
   /**
-   * A committed merge names the seal of its right half. So the entries of that term up to the seal are committed, even
-   * if every replica has merged before it reported or stored that.
+   * Records that a committed merge has absorbed this partition. Its entries of the seal's term, up to the seal, then
+   * count as committed, even if every replica has merged before it reported or stored that.
    */
   absorbed(partition: number, seal: { readonly index: number; readonly term: number }): void {
     this.#seals.set(partition, seal)

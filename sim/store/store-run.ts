@@ -163,7 +163,10 @@ export class StoreRun {
     this.#reportOldMember('the cluster has a cluster version')
   }
 
-  /** @param what something that needs all members to be upgraded */
+  /**
+   * Reports a violation if any member still runs the old version.
+   * @param what the event that required all members to be upgraded
+   */
   #reportOldMember(what: string): void {
     const { world } = this.#context
     const isMember = ({ peer }: VirtualNode): boolean =>
@@ -229,7 +232,8 @@ export class StoreRun {
     const leapUs = isHealed && this.#blockClients !== undefined ? this.#nowUs : Infinity
     if (isHealed && (await this.#blockClients?.deliverOldDuplicates(SETTLE_MS)) === false)
       this.#violate('liveness', this.#nowUs, `a calm cluster does not accept blocks: ${stage.clients.lastFailure}`)
-    // The observer learns of commits from batches and reports, which may follow the responses.
+    // Let the observer catch up: it learns of commits from disk batches and reports, which may come after the
+    // responses.
     await world.run(1000)
     this.#model.advance()
     time.check(this.#model, stage.clients, this.#report, leapUs)
@@ -277,7 +281,7 @@ export class StoreRun {
   async #wake(clients: { readonly blocked: readonly ProgramCall[] }, lost: ReadonlySet<string>): Promise<void> {
     await this.#context.world.run(20)
     this.#model.advance()
-    // A revoked node may keep running, and its clients must not be served.
+    // Ignore commands blocked on lost nodes: a revoked node may keep running, but its clients must not be served.
     const waiting = (): ProgramCall[] => clients.blocked.filter(({ through }) => !lost.has(through))
     await this.#settles('woken', () => findMissedWakeUp(this.#model, waiting()), WAKE_MS, 100)
   }
@@ -314,7 +318,10 @@ export class StoreRun {
       )
   }
 
-  /** The scrub compares what it reads from the disks, so it must not miss a block that is not stored yet. */
+  /**
+   * Checks that no scrub has found replicas that differ. A scrub reads the disks, so it would if it missed an applied
+   * block (bulk write) that is not stored yet.
+   */
   #checkScrubs(): void {
     for (const { name, driver } of this.#context.world.running()) {
       const { differences = 0, readBytes = 0 } = driver?.status().integrity ?? {}

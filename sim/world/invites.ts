@@ -10,7 +10,7 @@ export type SimulatedInvite = Pick<Invite, 'clusterId' | 'certificate'> & { read
 
 /**
  * Requests an invite from a running node, as `POST /v1/invites` does.
- * @param label gives the invite's key, so it must be unique
+ * @param label determines the invite's key, so it must be unique
  */
 export function requestInvite(
   world: World,
@@ -44,7 +44,7 @@ export const proofFor = (world: World, { clusterId, certificate }: SimulatedInvi
   signature: world.signaturesOfPeer(certificate.key).sign(proofStatement(clusterId, peer))
 })
 
-/** The node's next process starts as by `gokeydb join`. */
+/** Gives a node an invite, so that its next process starts as if by `gokeydb join`. */
 export function giveInvite(world: World, node: VirtualNode, invite: SimulatedInvite): void {
   const members = invite.members.map((name) => world.node(name))
   node.join = members.map(({ address }) => address)

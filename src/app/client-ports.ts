@@ -108,7 +108,7 @@ export async function openClientPorts(
       lab: settings.lab,
       tls,
       adapterStats,
-      // Nobody can join a node that does not listen.
+      // Invites are offered only if the node listens for peers, because otherwise nobody could join it.
       ...(settings.listen.length === 0
         ? {}
         : { newInvite: () => newInvite({ api, signatures, secret: settings.secret }) })
@@ -164,7 +164,10 @@ function buildHttpOptions(
   return { ...options, bodiesBytesMax, queuedBodiesBytesMax, responsesBytesMax }
 }
 
-/** Redis clients keep their connections, so an eighth of the node's connection limit is reserved for HTTP. */
+/**
+ * Builds the options of the Redis front end. Redis clients keep their connections, so an eighth of the node's
+ * connection limit is reserved for HTTP.
+ */
 function buildRedisOptions(
   { redisTimeoutMs, redisDatabase, clusterName, clientAddress, hasAccessLog }: StartSettings,
   connectionsMax: number,

@@ -85,8 +85,8 @@ export async function openDataDirectory(directory: string, claim: DirectoryClaim
 }
 
 /**
- * A member without replicas does not use its directory. But if the directory belongs to a member with replicas, the
- * cluster would keep waiting for that member.
+ * Checks that a node that starts without replicas was not given the data directory of a member with replicas. It would
+ * not use the directory, and the cluster would keep waiting for that member.
  * @throws {Error} with a message for the operator
  */
 export async function checkNoStoredReplicas(directory: string, log: Logger): Promise<void> {

@@ -69,7 +69,7 @@ export function createDeferredApi(driver: () => NodeDriver | undefined): NodeApi
       return found === undefined ? rejectApiCall(call, STARTING) : invokeCall(found, call)
     }),
     ...reportMethods(() => driver() ?? STARTING),
-    // Every request with a token reads the access list, so it is on the fast path too.
+    // Calls the driver directly, for speed: every request with a token reads the access list.
     accessList: () => driver()?.accessList()
   }
 }

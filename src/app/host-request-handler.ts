@@ -9,8 +9,8 @@ import { callNode, toStoreEvent, toFailure, toMessageEvent, topicsOf, toWatchReq
 import type { RunningNode } from './start-node.js'
 
 /**
- * How many bytes of watch events may wait for their reader on the host. Beyond that, the node's own queue and rules
- * apply.
+ * How many bytes of a watch's events may wait unread on the host thread. Beyond that, the watch is paused, and the
+ * node's own queue and limits apply.
  */
 const WATCH_CREDIT_BYTES = 256 * 1024
 /** The estimated memory overhead of an event or a change, besides keys and values. */
@@ -19,7 +19,7 @@ const OVERHEAD_BYTES = 200
 interface OpenRequest {
   readonly endMs: number
   failureCount: number
-  /** Only for a watch or a subscription. */
+  /** Controls the event stream, if the request is a watch or a subscription. */
   handle?: WatchHandle
   unreadBytes: number
 }
@@ -84,7 +84,7 @@ export class HostRequestHandler {
   subscribe(id: number, request: SubscribeRequest): void {
     const open = this.#begin(id, TIMEOUT_MS_DEFAULT)
     const { pubsub } = this.#node.api
-    /** The messages that come before the confirmation. Undefined from then on. */
+    /** Buffers the messages that arrive before the subscription is confirmed. Undefined from then on. */
     let early: Notice[] | undefined = []
     const cancel = (): void => pubsub.unsubscribe(subscriber, 'all')
     const send = (event: ChannelEvent, contentBytes: number): void => {

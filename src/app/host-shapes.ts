@@ -19,7 +19,10 @@ import type {
 } from '../ports/index.js'
 import type { RunningNode } from './start-node.js'
 
-/** Larger values are posted as bytes, which the limit of the worker's heap does not count. */
+/**
+ * The largest value that is posted to the host as a string. Larger ones are posted as bytes, which do not count towards
+ * the worker's heap limit.
+ */
 const TEXT_BYTES_MAX = 4096
 
 interface Options {
@@ -61,7 +64,8 @@ export function callNode(
         })
       }
       const onFastPathResult = (found: KvResponse): void => {
-        // Only a transaction tells the revision and the expiry of a collection.
+        // If the key holds a collection, falls back to a transaction, because only that returns its revision and
+        // expiry.
         if (found.kind !== 'failed') callback(toFastPathResponse(found))
         else if (found.detail.code === 'wrong_type') transact()
         else fail(found.detail)
@@ -169,8 +173,8 @@ function toFastPathResponse(found: Exclude<KvResponse, Failed>): Host.Transactio
 }
 
 /**
- * The node may retain these bytes without copying. They are views of Node.js' pool or of the message, and neither is
- * written again.
+ * Converts a key or value from the host to bytes, which the node may retain without copying. They are views of Node.js'
+ * pool or of the message, and neither is written again.
  */
 const bytesIn = (bytes: Host.Bytes): Uint8Array => (typeof bytes === 'string' ? Buffer.from(bytes) : bytes)
 
@@ -210,7 +214,10 @@ function checkOf(check: Host.Check): Check {
   return { kind: 'present' in check ? 'present' : 'absent', key }
 }
 
-/** @param revision that of the transaction */
+/**
+ * Converts an operation's result to the host's format.
+ * @param revision the transaction's revision
+ */
 function resultOf(result: OperationResult, revision: number): Host.OperationResult {
   switch (result.kind) {
     case 'value':

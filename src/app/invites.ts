@@ -19,8 +19,8 @@ import { MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX } from '../../protocols/i
 const MEMBERS_MAX = 3
 const ADDRESSES_MAX = 2
 /**
- * The member that makes the invite comes first, and with more addresses: any of its networks may be the one that the
- * new node is in.
+ * How many addresses of the issuing member an invite lists. It comes first and gets more than the others, because the
+ * new node may be in any of its networks.
  */
 const OWN_ADDRESSES_MAX = MULTIADDR_COUNT_MAX - (MEMBERS_MAX - 1) * ADDRESSES_MAX
 
@@ -51,7 +51,10 @@ export function newInvite({ api, signatures, secret }: Issuer): NewInvite {
   }
 }
 
-/** Loopback addresses are left out if there are others: on the new node's machine they lead elsewhere. */
+/**
+ * The members' addresses to list in an invite. Loopback addresses are left out if there are others: on the new node's
+ * machine they lead elsewhere.
+ */
 function addressesOf(members: readonly MemberReport[]): Multiaddr[] {
   const staying = members
     .filter(({ memberId, health, leaving }) => memberId !== undefined && health === 'alive' && !leaving)
@@ -70,7 +73,7 @@ function addressesOf(members: readonly MemberReport[]): Multiaddr[] {
     .flat()
 }
 
-/** The node that an invite is used for. `clusterId` is that of its disk. */
+/** The node that joins with an invite. `clusterId` is the cluster id stored on its disk, if any. */
 interface Invited {
   /** Undefined if the node stores nothing. */
   readonly directory: string | undefined

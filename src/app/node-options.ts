@@ -34,7 +34,10 @@ export const buildNodeOptions = (
  */
 const JOINED = 'join'
 
-/** A node that looks for others must not bootstrap a cluster alone: they may only be slow to respond. */
+/**
+ * Whether the node looks for peers (`--join` or `--mdns`). If so, it must not bootstrap a cluster alone: they may only
+ * be slow to respond.
+ */
 const discoversPeers = ({ join, hasMdns }: StartSettings): boolean => join.length > 0 || hasMdns
 
 /** What the data directory stores as the node's configuration. `before` is what it had, undefined if it is new. */
@@ -59,8 +62,9 @@ export const urlOf = ({ tls, advertisedHost }: StartSettings, port: number): str
   `${tls === undefined ? 'http' : 'https'}://${formatHost(advertisedHost)}:${port}`
 
 /**
- * A node that listens on all addresses has a loopback address in `url`, which is of no use to the other members. They
- * are told its first other one, unless `network.client_address` says what to tell them.
+ * The client URL that the node announces to other members. `network.client_address` takes precedence. A node that
+ * listens on all addresses has a loopback address in `url`, which is useless to others, so it announces its first
+ * non-loopback address.
  */
 export function announcedUrl(url: string, settings: StartSettings, multiaddrs: readonly Multiaddr[]): string {
   const { httpHost, advertisedHost, clientAddress } = settings

@@ -17,19 +17,22 @@ import { HOST_OPTIONS } from '../embedded/index.js'
 import type { NodeSettings } from './start-node.js'
 
 /**
- * An embedded node shares its process, so it uses less memory than a standalone one. With this, caches are about a
- * quarter of their full size.
+ * The default memory of an embedded node, which shares its process and so uses less than a standalone one. With this,
+ * caches are about a quarter of their full size.
  */
 const MEMORY_DEFAULT = '512MiB'
 
-/** The options that are flags of `gokeydb start`, but no keys of the configuration. */
+/** The options that are flags of `gokeydb start`, but not keys of the configuration. */
 const FLAG_OPTIONS = ['name', 'logLevel', 'insecure', 'leaveOnClose']
 /** All option names, with dotted paths for nested ones. */
 export const OPTION_NAMES = [...OPTION_KEYS.keys(), ...FLAG_OPTIONS, ...HOST_OPTIONS]
 
 type Given = Readonly<Record<string, unknown>>
 
-/** @throws {GoKeyDbError} `invalid_argument`, with all errors that the configuration's own checks find */
+/**
+ * Validates the options of `open`, and converts them to a node's settings.
+ * @throws {GoKeyDbError} `invalid_argument`, with all errors that the configuration's own checks find
+ */
 export function openSettings(options: Given): NodeSettings {
   const given = flattenOptions(options)
   const has = (name: string): boolean => [given.get(name) ?? []].flat().length > 0
@@ -126,13 +129,19 @@ function toOverrides(name: string, key: string, value: unknown): KeyOverride[] {
   return [{ key, source, texts: texts as string[], rank: 2 }]
 }
 
-/** A text that is neither `HOST:PORT` nor a multiaddr stays as it is, and is reported later. */
+/**
+ * Converts a peer address to a multiaddr. A text that is neither `HOST:PORT` nor a multiaddr stays as it is, and is
+ * reported later.
+ */
 function multiaddrOf(text: string): string {
   const parsed = parsePeerAddress(text)
   return parsed.ok ? formatTcpAddress(parsed.address) : text
 }
 
-/** A node that joins other machines must be reachable from them. Otherwise it listens at `bind`. */
+/**
+ * The default listen address: all interfaces if `join` names another machine, which must be able to reach this node.
+ * Otherwise undefined, and the node listens at `bind`.
+ */
 function listenFor(join: unknown): string | undefined {
   const remote = [join]
     .flat()

@@ -58,7 +58,7 @@ export interface RunningNode {
   readonly peer: PeerId
   /** Whether this is the first start of the node. */
   readonly isNew: boolean
-  /** The same requests as over HTTP. */
+  /** The node's in-process API, which serves the same requests as HTTP. */
   readonly api: NodeApi
   /** `http://HOST:PORT`, or with TLS `https://HOST:PORT`, at which clients reach this node. Empty without a port. */
   readonly http: string
@@ -119,8 +119,8 @@ async function open(
     tuning: buildNodeTuning(settings.tuning, budgets),
     budgets
   }
-  // A member without replicas is a new node at each start. No member would notice if its disk were rolled back or
-  // copied, and it would then reuse the sequence numbers of its writes.
+  // A member without replicas keeps its state in memory, and so is a new node at each start. If it used a disk, no
+  // member would notice a rollback or a copy of it, and the node would then reuse the sequence numbers of its writes.
   const { hasNoReplicas } = settings
   if (hasNoReplicas && settings.isInMemory !== true) await checkNoStoredReplicas(settings.dataDirectory, log)
   const { disk, identity, name, boot, configurationBefore } = await (settings.isInMemory === true || hasNoReplicas
@@ -266,7 +266,7 @@ const needsPeers = ({ map }: DataDirectory['boot'], origin: NodeOrigin): boolean
     ? origin.kind === 'joiner' || (origin.kind === 'expecting' && origin.count > 1)
     : map.members.length > 1
 
-/** No turn may run while the database is closed. */
+/** Returns a callback that pauses the main loop while the database is closed for reopening. */
 const holdingTurns =
   (scheduler: ReturnType<typeof createScheduler>, log: Logger) =>
   (isAway: boolean): void => {

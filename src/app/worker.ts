@@ -15,7 +15,10 @@ import type { NodeSettings, RunningNode } from './start-node.js'
 
 /** How many lines of the log may wait for the host. */
 const LINES_WAITING_MAX = 1000
-/** The longest pause between two readiness checks, in ms. The first ones are shorter, for a lone node. */
+/**
+ * The longest pause between two readiness checks, in ms. The first pauses are shorter, because a lone node is ready
+ * quickly.
+ */
 const READY_CHECK_MS_MAX = 25
 
 assert(parentPort !== null, 'this file runs in a worker thread')

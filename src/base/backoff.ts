@@ -5,7 +5,7 @@ export type DelaySchedule = (failureCount: number) => number
 export const exponentialDelays =
   (first: number, max: number): DelaySchedule =>
   (failureCount) =>
-    Math.min(max, first * 2 ** Math.min(failureCount - 1, 64)) // 0 times Infinity would be NaN
+    Math.min(max, first * 2 ** Math.min(failureCount - 1, 64)) // the exponent is capped, because 0 times Infinity is NaN
 
 /**
  * Scales a delay to 50–100 %, so that callers that failed together do not retry together.

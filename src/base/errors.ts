@@ -45,7 +45,7 @@ export type KvErrorDetail =
   | { readonly code: 'stopping' }
   | { readonly code: 'write_unknown'; readonly reason: string }
   | { readonly code: 'read_timeout'; readonly reason: string }
-  /** `memoryBytesMax` is the budget of a store in memory. */
+  /** There is no space for the write. For an in-memory store, `memoryBytesMax` is its memory limit. */
   | { readonly code: 'disk_full'; readonly reason: string; readonly memoryBytesMax?: number }
   | { readonly code: 'member_unknown'; readonly name: string }
   | { readonly code: 'change_rejected'; readonly reason: string }
@@ -59,7 +59,10 @@ export type KvErrorDetail =
   | { readonly code: 'host_unknown'; readonly host: string }
   /** The client has no valid token, and needs one. */
   | { readonly code: 'unauthorized'; readonly reason: string }
-  /** `who` is the token's name, and `what` is a verb with its object. */
+  /**
+   * The client lacks a permission. `who` is its token's name, and `what` is the forbidden action, as a verb with its
+   * object.
+   */
   | { readonly code: 'forbidden'; readonly who: string; readonly what: string }
   | { readonly code: 'token_unknown' }
   | { readonly code: 'export_gone'; readonly reason: string }

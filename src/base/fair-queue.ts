@@ -8,7 +8,7 @@ export class FairQueue<Owner, Item> {
     return this.#size
   }
 
-  /** An item that is waiting already keeps its place. */
+  /** Appends an item to its owner's queue. An item that is already queued keeps its place. */
   add(owner: Owner, item: Item): void {
     const queue = this.#queues.get(owner) ?? new Set()
     if (!queue.has(item)) this.#size++

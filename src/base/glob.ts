@@ -4,7 +4,7 @@ const [STAR, DASH, QUESTION_MARK, OPEN, BACKSLASH, CLOSE, CARET] = [0x2a, 0x2d, 
 const ANY_BYTES = -1
 const ANY_BYTE = new Uint8Array(256).fill(1)
 
-/** A byte, `ANY_BYTES`, or a table of the bytes that match. */
+/** One element of a compiled pattern: a literal byte, `ANY_BYTES` for `*`, or a table of the bytes that match. */
 type Token = number | Uint8Array
 
 export class Glob {
@@ -16,7 +16,7 @@ export class Glob {
   /** The position after the last star, or 0. */
   readonly #tailAt: number = 0
 
-  /** The caller limits the pattern's length. */
+  /** Compiles a pattern. The caller must limit its length. */
   constructor(pattern: Uint8Array, prefixBytesMax = Infinity) {
     const tokens = this.#tokens
     for (let at = 0; at < pattern.length; at++) {
@@ -49,7 +49,10 @@ export class Glob {
     return at
   }
 
-  /** Backtracks only to the most recent `*`. The part after the last `*` is compared only with the key's end. */
+  /**
+   * Whether the key matches the pattern. Backtracks only to the most recent `*`. The part after the last `*` is
+   * compared only with the key's end.
+   */
   matches(key: Uint8Array): boolean {
     const tokens = this.#tokens
     let [next, afterStar, starEnd] = [0, -1, 0]

@@ -2,6 +2,6 @@
 export interface Hasher {
   /** Keeps no reference to `bytes`. */
   update(bytes: Uint8Array): unknown
-  /** May be called once. */
+  /** Returns the hash. May be called only once. */
   digest(): Uint8Array
 }

@@ -1,6 +1,6 @@
 /**
- * A list of character codes for each length of a short key. Making the string from it takes half as long as the call
- * into C++ for a longer key.
+ * Reusable arrays of character codes, one for each length of a short key. Building the string from such an array takes
+ * half as long as the call into C++ that longer keys use.
  */
 const CODES = Array.from({ length: 33 }, (_, length) => Array.from({ length }, () => 0))
 
@@ -14,8 +14,9 @@ export function keyText(key: Uint8Array): string {
 }
 
 /**
- * 30 bits of FNV-1a, with its high bits mixed into the low ones. Large hashes and sets are stored in its order, so it
- * must not change. Texts that collide on purpose make those slower, and evict each other from a cache.
+ * Hashes a text to 30 bits: FNV-1a, with its high bits mixed into the low ones. Large Redis hashes and sets are stored
+ * in the order of this hash, so it must not change. Deliberate collisions make those collections slower, and evict each
+ * other from a cache.
  */
 export function textHash(text: string): number {
   let hash = 0x811c9dc5 | 0

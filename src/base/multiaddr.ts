@@ -1,6 +1,6 @@
 import type { Multiaddr, PeerId } from '../../protocols/types/index.js'
 
-/** Only the last part names the peer. An earlier `/p2p/…` names a relay. */
+/** Matches the final `/p2p/…` of an address, which names the peer. An earlier one names a relay. */
 const PEER_PART = /\/p2p\/[^/]*$/
 
 /** Removes `/p2p/ID` from a libp2p address, so that a dial accepts whichever peer listens there. */
@@ -12,7 +12,10 @@ export const withPeer = (multiaddr: Multiaddr, peer: PeerId): Multiaddr =>
 
 export const isLoopbackMultiaddr = (multiaddr: string): boolean => /^\/(?:ip4\/127\.|ip6\/::1\/)/.test(multiaddr)
 
-/** A link-local IPv6 address can only be dialled together with the name of an interface. */
+/**
+ * Whether other machines can dial the address. Excludes loopback, and link-local IPv6, which can only be dialled
+ * together with the name of an interface.
+ */
 const isDialableElsewhere = (multiaddr: string): boolean =>
   !isLoopbackMultiaddr(multiaddr) && !multiaddr.startsWith('/ip6/fe80:')
 

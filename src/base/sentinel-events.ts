@@ -1,6 +1,6 @@
 /**
- * What Redis clients in Sentinel mode subscribe to on a sentinel (ioredis the first, node-redis the others), and the
- * channels that those patterns match.
+ * The channels and patterns that Redis clients in Sentinel mode subscribe to (ioredis uses the first entry, node-redis
+ * the others), and the channels that those patterns match.
  */
 export const SENTINEL_EVENTS: ReadonlySet<string> = new Set([
   '+switch-master',

@@ -28,7 +28,10 @@ export interface Slice {
    * was bootstrapped.
    */
   readonly mapEpoch: Epoch | undefined
-  /** Absent while the partition has seen nothing but plain sets and deletes. */
+  /**
+   * The logged time, and the counters of databases, buckets and trees. Absent while the partition has seen only plain
+   * sets and deletes.
+   */
   readonly catalog?: Catalog
 }
 

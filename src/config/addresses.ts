@@ -90,7 +90,8 @@ function placeNode(
 
 /** The libp2p listen addresses of the first node in a configuration file, or of a node that has no such file. */
 export function baseListen(keys: ConfigKeys): readonly TcpAddress[] {
-  // mDNS needs a secret, which guards the peer port. The ports for clients stay where they are.
+  // With mDNS, the peer port is open on all addresses by default, guarded by the secret that mDNS requires. The client
+  // ports are not affected.
   const isOnLan = keys['network.mdns']?.value === true && keys['network.bind_ip'] === undefined
   return (
     keys['network.listen']?.value.map(({ value }) => value) ?? [

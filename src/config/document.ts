@@ -113,7 +113,8 @@ class YamlTreeWalker {
     const anchors = new Map<string, Node>()
     visit(document, {
       Node: (_key, node, path) => {
-        // The path holds the document, and at most a mapping and a pair for each level.
+        // Limits the nesting depth. `path` holds the document, and at most two entries (a mapping and a pair) for each
+        // level.
         if (path.length > 2 * DEPTH_MAX + 1) throw new TooLargeError(TOO_DEEP)
         if (isAlias(node)) this.#targets.set(node, anchors.get(node.source))
         else if (node.anchor !== undefined) anchors.set(node.anchor, node)

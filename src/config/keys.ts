@@ -102,7 +102,7 @@ function readSettings(sections: ReadonlyMap<string, MappingReader>): GivenSettin
     return [path, read(section, key)]
   })
   for (const section of sections.values()) section.finish()
-  // Each row's `read` returns the type that `GivenSettings` derives from it.
+  // The cast is safe: each row's `read` returns the type that `GivenSettings` derives from it.
   return Object.fromEntries(given) as GivenSettings
 }
 

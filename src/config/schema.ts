@@ -133,10 +133,10 @@ export const hostSchema: ValueSchema<TcpAddress> = v.pipe(
 
 const CLIENT_ADDRESS_MESSAGE =
   'must be the HOST:PORT that clients connect to, such as db1.example.org:8080 or [::1]:8080'
-/** Leaves room for the scheme in the URL that a member announces. */
+/** The maximum length of `network.client_address`. It leaves room for the scheme in the URL that a member announces. */
 const CLIENT_ADDRESS_SIZE_MAX = 240
 
-/** An IPv6 address has no brackets in `host`. */
+/** Parses `HOST:PORT`. An IPv6 address has no brackets in `host`. */
 export const clientAddressSchema: ValueSchema<{ readonly host: string; readonly port: number }> = v.pipe(
   v.string(CLIENT_ADDRESS_MESSAGE),
   v.rawTransform(({ dataset: { value }, addIssue, NEVER }) => {
@@ -164,7 +164,8 @@ export const originSchema: ValueSchema<string> = v.pipe(
 function parseWebOrigin(text: string): string | undefined {
   if (!URL.canParse(text) || text.includes('*')) return undefined
   const { protocol, host, origin } = new URL(text)
-  // Pages inside an app have their own scheme, such as capacitor://localhost or tauri://localhost.
+  // `URL.origin` is "null" for an app's own scheme, such as capacitor://localhost or tauri://localhost, so that origin
+  // is built by hand.
   return host === '' ? undefined : origin === 'null' ? `${protocol}//${host}` : origin
 }
 

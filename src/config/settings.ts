@@ -357,7 +357,10 @@ export const OVERRIDABLE_KEYS: Readonly<Record<string, 'one' | 'list'>> = Object
 
 const camelCase = (name: string): string => name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase())
 
-/** The same keys, by their names in `OpenOptions`: `redisPort`, `tls.cert`, `tuning.heartbeatMs`. */
+/**
+ * The configuration keys that `open` can set, by their names in `OpenOptions`: `redisPort`, `tls.cert`,
+ * `tuning.heartbeatMs`.
+ */
 export const OPTION_KEYS: ReadonlyMap<string, string> = new Map([
   ...Object.entries(SETTINGS).flatMap(([key, row]) =>
     row.asText === undefined

@@ -12,8 +12,8 @@ export interface TlsPaths {
 }
 
 /**
- * Undefined if TLS is not wanted, or if a path is missing, which is reported.
- * @param sectionAt where the file has the key `tls`, if it has. An empty section is a mistake, and must not leave the
+ * Returns the configured TLS paths. Undefined if TLS is not wanted, or if a path is missing, which is reported.
+ * @param sectionAt where the file has the key `tls`, if at all. An empty section is a mistake, and must not leave the
  * ports unencrypted
  */
 export function chooseTls(given: GivenSettings, sectionAt: Origin | undefined, report: Report): TlsPaths | undefined {

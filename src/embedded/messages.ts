@@ -38,7 +38,7 @@ export type Call =
   | { readonly method: 'setCut'; readonly isCut: boolean }
   | { readonly method: 'setTestTime'; readonly timeMs: number }
 
-/** A `GoKeyDbError`, whose fields a structured clone would lose. */
+/** A `GoKeyDbError` as plain data, because a structured clone of the error would lose its fields. */
 export interface Failure {
   readonly code: ErrorCode
   readonly outcome: Outcome

@@ -35,7 +35,10 @@ import { follow } from './test-clock.js'
 import type { TestClock } from './test-clock.js'
 import type { Logger, OpenOptions } from './options.js'
 
-/** The timeouts of the shutdown steps add up to 9 s. A thread that fails to open and takes longer is terminated. */
+/**
+ * How long a thread that failed to open may take to stop before it is terminated. The timeouts of the shutdown steps
+ * add up to 9 s.
+ */
 const ABORT_TIMEOUT_MS = 10_000
 
 /** The notices of one watch or subscription that have not been read. The worker's credit bounds them. */
@@ -64,7 +67,10 @@ export async function startThread(options?: OpenOptions, faults?: { readonly can
   return thread
 }
 
-/** Prefers the bundle, as in `src/main.ts`. In an application's CommonJS bundle, `import.meta` has no `url`. */
+/**
+ * Locates the worker's script. Prefers the bundle, as in `src/main.ts`. In an application's CommonJS bundle,
+ * `import.meta` has no `url`.
+ */
 function workerFile(): URL {
   for (const path of ['../../bundle/worker.js', '../app/worker.js']) {
     const file = URL.canParse(path, import.meta.url) ? new URL(path, import.meta.url) : undefined
@@ -82,8 +88,8 @@ function newWorker(workerData: ThreadData, resourceLimits: Readonly<Record<strin
   if (error !== undefined) throw unchangedError('open_failed', error)
   const file = workerFile()
   try {
-    // The host's flags and NODE_OPTIONS are meant for its own code: `--input-type` would stop the worker, and loaders
-    // would slow it down. Its output is not passed on.
+    // The worker does not inherit the host's flags and NODE_OPTIONS: `--input-type` would stop it, and loaders would
+    // slow it down. Its output is not passed on.
     return new Worker(file, {
       name: 'gokeydb',
       workerData,
@@ -206,7 +212,7 @@ export class NodeThread implements Backend {
     this.#send(commandOf(id))
     const stopListening = onAbort(signal, cancel)
     try {
-      // `shift` would take time in proportion to the backlog.
+      // Pops events from a reversed batch, because `shift` would take time in proportion to the backlog.
       for (let taken: Inbox['events'] = []; !signal.aborted;) {
         if (taken.length === 0) taken = inbox.events.splice(0).reverse()
         const next = taken.pop()
@@ -236,7 +242,8 @@ export class NodeThread implements Backend {
   async kill(): Promise<void> {
     this.#end ??= this.#crash('it was killed')
     this.#reference()
-    // `terminate` is the last resort (`docs/internals/measurements.md`, "A terminated thread can abort the process").
+    // Tells the worker to exit by itself. `terminate` is the last resort (`docs/internals/measurements.md`, "A
+    // terminated thread can abort the process").
     this.#send({ kind: 'kill' })
     const stopTimer = after(ABORT_TIMEOUT_MS, () => void this.#worker.terminate())
     await this.#exited
@@ -276,7 +283,7 @@ export class NodeThread implements Backend {
     this.#send({ kind: 'close' })
   }
 
-  /** The thread keeps the process alive as long as anybody waits for it, here or at a port. */
+  /** Lets the thread keep the process alive only while the host waits for it, or the node has an open port. */
   #reference(): void {
     const { addresses } = this
     const isNeeded =
@@ -341,7 +348,7 @@ export class NodeThread implements Backend {
   }
 
   #log(level: keyof Logger, message: string, fields: Record<string, unknown>): void {
-    // A logger that throws or rejects has nowhere to be reported.
+    // Ignores exceptions and rejections of the user's logger, because there is nowhere to report them.
     new Promise((resolve) => {
       resolve(this.#logger?.[level](message, fields))
     }).catch(() => {})

@@ -18,7 +18,10 @@ export type Logger = Readonly<
   Record<'debug' | 'info' | 'warn' | 'error', (message: string, fields: Record<string, unknown>) => unknown>
 >
 
-/** As for a `Worker` of Node.js, in MiB. A node that exceeds them crashes, and the process lives on. */
+/**
+ * The memory limits of the node's thread in MiB, as for a `Worker` of Node.js. A node that exceeds them crashes, and
+ * the process lives on.
+ */
 export interface ResourceLimits {
   /** The main heap, at least 16 MiB. The process's `--max-old-space-size` overrides this. */
   readonly maxOldGenerationSizeMb?: number | undefined
@@ -208,7 +211,10 @@ export interface OpenOptions {
 export const HOST_OPTIONS = ['logger', 'signal', 'timeout', 'resourceLimits', 'clock'] as const
 
 const LIMITS = ['maxOldGenerationSizeMb', 'maxYoungGenerationSizeMb', 'codeRangeSizeMb', 'stackSizeMb'] as const
-/** Time for the other members of a cluster to be started too, and for a new one to get its replicas. */
+/**
+ * The default timeout of `open`. It leaves time for the other members of a cluster to be started too, and for a new one
+ * to get its replicas.
+ */
 const OPEN_TIMEOUT_MS_DEFAULT = 60_000
 
 interface CheckedOptions {
@@ -217,7 +223,7 @@ interface CheckedOptions {
   readonly clock: TestClock | undefined
   readonly timeoutMs: number
   readonly resourceLimits: Readonly<Record<string, number>>
-  /** A copy of the other options, unchecked. */
+  /** A copy of the options that are not in `HOST_OPTIONS`, unchecked. */
   readonly settings: Readonly<Record<string, unknown>>
 }
 
@@ -267,7 +273,10 @@ function checkClock(
   )
 }
 
-/** V8 aborts the whole process if it cannot set a thread up within its limits. */
+/**
+ * Validates one of `resourceLimits`, because V8 aborts the whole process if it cannot set a thread up within its
+ * limits.
+ */
 function checkLimit(name: string, size: unknown): number {
   const [min, max] = name === 'stackSizeMb' ? [1, 256] : name === 'codeRangeSizeMb' ? [16, 2048] : [16, 1 << 20]
   if (typeof size === 'number' && size >= min && size <= max) return size

@@ -37,7 +37,7 @@ interface PendingCall {
 export class WorkerCallQueue {
   readonly #send: (command: Command) => void
   readonly #onIdle: () => void
-  /** Ids count up, so the queue is the calls from `#nextSentId` on. */
+  /** All pending calls by id. Ids count up, so the queue is the calls from `#nextSentId` on. */
   readonly #pending = new Map<number, PendingCall>()
   #nextId = 0
   #nextSentId = 0
@@ -121,7 +121,7 @@ export class WorkerCallQueue {
   #sendWhatFits(): void {
     for (; this.#nextSentId < this.#nextId && this.#inFlightBytes < IN_FLIGHT_BYTES_MAX; this.#nextSentId++) {
       const pending = this.#pending.get(this.#nextSentId)
-      // A call that has timed out is rejected by its timer.
+      // Skips a call that has timed out: its timer rejects it.
       if (pending === undefined || this.#leftMs(pending) <= 0) continue
       const { id, call, options } = pending
       const timeoutMs = Math.max(1, Math.ceil(this.#leftMs(pending)))
@@ -132,7 +132,10 @@ export class WorkerCallQueue {
     }
   }
 
-  /** The default timeout does not run while the queue moves, so a long queue fails only if the node does. */
+  /**
+   * The time until a call times out. The default timeout does not run while the queue moves, so a long queue fails only
+   * if the node does.
+   */
   #leftMs({ options: { timeoutMs }, waiting, id }: PendingCall): number {
     if (waiting === undefined) return timeoutMs ?? TIMEOUT_MS_DEFAULT
     if (id < this.#nextSentId) return 0

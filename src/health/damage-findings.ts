@@ -63,7 +63,8 @@ export function* damageFindings({ surveyed }: Facts, { members, partitions }: Cl
     }
   }
   const unrepaired = reported.flatMap(({ name, scrub }) => (scrub?.hasOwnDamage === true ? name : []))
-  // Members with unrepaired damage outside the buckets report all their replicas as damaged, and no repair will come.
+  // Leave out partitions that only members in `unrepaired` report. Such a member has damage outside the buckets and so
+  // reports all its replicas as damaged, but no repair will come.
   const damaged = where('damaged', (each) => having('damaged', each).some((name) => !unrepaired.includes(name)))
   if (damaged !== undefined) {
     yield {

@@ -2,8 +2,8 @@ import type { ClusterState, PartitionState } from '../ports/index.js'
 import { QuorumCalculator } from './quorum-calculator.js'
 
 /**
- * Elections, leadership transfers and the first moments of a new partition take less than this many ms. Requests wait
- * for them, and do not fail.
+ * How long a partition may lack a master before that counts as a fault, in ms. Elections, leadership transfers and the
+ * start of a new partition take less time. Requests wait for them, and do not fail.
  */
 export const ELECTION_MS_MAX = 3000
 
@@ -36,7 +36,8 @@ function undecided(state: ClusterState): PartitionState[] {
 }
 
 /**
- * The state without the reports that put a quorum in doubt, until they have stood for as long as an election may take.
+ * Clears `unavailable` in partitions that lack a quorum only by their master's report, which may be stale. The report
+ * counts once it has stood for as long as an election may take (`overdue`).
  */
 export function withoutFreshDoubts(state: ClusterState, overdue: ReadonlySet<number>): ClusterState {
   const votes = new QuorumCalculator(state)

@@ -78,7 +78,10 @@ export function buildOverview(gathered: Facts): Overview {
   }
 }
 
-/** `/status` says 0 until a new partition's master has reported, which would make the number flicker during splits. */
+/**
+ * How many more nodes can fail. Computed from `state` where possible: `/status` says 0 until a new partition's master
+ * has reported, so its number flickers during splits.
+ */
 function toleranceOf({ status }: Facts, state: ClusterState, votes: QuorumCalculator): number | undefined {
   const lowest = Math.max(
     0,

@@ -4,7 +4,10 @@ import type { Finding } from './overview.js'
 import { type QuorumCalculator, healthOf, isWorking } from './quorum-calculator.js'
 import { pluralize, formatQuantity, formatList, formatRoughDuration, toSentence } from './words.js'
 
-/** A clock is reported from this distance to the cluster's time, as in the node's own log. */
+/**
+ * A member's clock gets a finding if it is this many seconds off the cluster's time. The node's own log warns at the
+ * same threshold.
+ */
 const CLOCK_FAR_SECONDS = 2
 
 const namesOf = (members: ReadonlyArray<{ readonly name: string }>): string =>
@@ -65,7 +68,7 @@ function replacement(gone: readonly MemberState[], state: ClusterState, votes: Q
   const stuck = votes.spare(state.system) < 0 ? groups : groups.filter((group) => votes.spare(group) < 0)
   const leave = `"gokeydb leave HOST:PORT -node=${gone.length === 1 ? gone[0]?.name : 'NAME'}"`
   const again = `Start ${them(gone)} again`
-  // Without a quorum it takes `recover`, which the findings about quorums advise.
+  // Suggest `leave` only if no quorum is lost. Otherwise `recover` is needed, which the findings about quorums advise.
   const start =
     stuck.length > 0 || votes.spare(state.system) < 0 ? `${again}.` : `${again}, or if the disk is lost: ${leave}.`
   if (groups.length === 0) return `No replicas depend on ${them(gone)}. ${start}`

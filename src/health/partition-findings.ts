@@ -15,7 +15,7 @@ const RECOVER_DAMAGED =
 /** The partitions that have something in common. */
 interface Affected {
   readonly partitions: readonly PartitionState[]
-  /** `Partitions 1 and 3 have`, with the form of the verb that fits. */
+  /** Builds the start of a sentence, such as `Partitions 1 and 3 have`, from the singular and plural of a verb. */
   readonly subject: (one: string, many: string) => string
   readonly text: string
 }
@@ -81,7 +81,7 @@ export function* availabilityFindings(facts: Facts, state: ClusterState, votes: 
       next: `Elections continue. If this lasts, look for slow disks or blocked connections in the logs of ${formatList(namesIn(stuck.partitions, ({ voters }) => voters))}. ${RECOVER_DAMAGED}`
     }
   }
-  // While all members work, a short time without a master belongs to a split or a leadership transfer.
+  // While all members work, a short time without a master is no fault: a split or a leadership transfer causes it.
   const electing = state.members.every(isWorking)
     ? undefined
     : affected(

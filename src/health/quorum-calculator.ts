@@ -27,14 +27,17 @@ export class QuorumCalculator {
   }
 
   /**
-   * Whether a group lacks a quorum only by its master's report on members that work. That report may be a second old:
-   * in a rolling restart, it still names the last node when the next one stops.
+   * Whether a group lacks a quorum only because its master reports working members as unavailable. That report may be a
+   * second old: in a rolling restart, it still names the previous node when the next one stops.
    */
   isQuorumInDoubt(group: GroupState): boolean {
     return group.unavailable.length > 0 && this.spare(group) < 0 && this.spare({ ...group, unavailable: [] }) >= 0
   }
 
-  /** Like `spare`, but for new values, which a full disk does not take. */
+  /**
+   * How many more voters may fail while the group can still store new values. Unlike `spare`, it counts voters with
+   * full disks as failed.
+   */
   spareForWrites(group: GroupState): number {
     return this.spare(
       group.full.length === 0 ? group : { ...group, unavailable: [...group.unavailable, ...group.full] }
@@ -61,6 +64,9 @@ const quorumOf = ({ voters }: GroupState): number => Math.floor(voters.length / 
 
 export const isWorking = ({ running, diskHangs }: MemberState): boolean => running && !diskHangs
 
-/** The failure detector needs seconds to suspect a killed member, whereas its connection ends at once. */
+/**
+ * A member's health for display: `suspect` instead of `alive` if it does not seem to run. The failure detector needs
+ * seconds to suspect a killed member, whereas its connection ends at once.
+ */
 export const healthOf = ({ health, running }: MemberState): MemberState['health'] =>
   health === 'alive' && !running ? 'suspect' : health

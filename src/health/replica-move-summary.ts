@@ -41,7 +41,10 @@ export class ReplicaMoveSummary {
     return !this.#isStalled && this.replicaTransfer.has(name)
   }
 
-  /** Sentences for the summary, each after a space. Empty if nothing moves, or if a finding says it. */
+  /**
+   * Sentences about the moves for the health summary, each with a leading space. Empty if nothing moves, or if the
+   * moves have stalled, which a finding reports.
+   */
   get summary(): string {
     return this.#isStalled ? '' : this.#clauses.map((clause) => ` ${clause}.`).join('')
   }

@@ -12,8 +12,8 @@ const unreachedBy = ({ surveyed }: Facts, member: string | undefined): readonly 
   surveyed.find(({ name }) => name === member)?.cannotReach ?? []
 
 /**
- * A master that cannot reach a quorum steps down, and reports nothing. If no other is elected, nodes without a replica
- * would keep reporting it as the master.
+ * Removes from the facts the masters that cannot reach a quorum. Such a master steps down without reporting it, so
+ * until another is elected, nodes without a replica would keep showing it as the master.
  */
 export function withoutSeparatedMasters(facts: Facts): Facts {
   const { state } = facts

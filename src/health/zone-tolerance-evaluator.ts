@@ -5,7 +5,10 @@ import type { Finding } from './overview.js'
 import { isWorking, type QuorumCalculator } from './quorum-calculator.js'
 import { pluralize, formatList, partitionsText } from './words.js'
 
-/** With fewer zones, one of them has at least half of the votes of each group. */
+/**
+ * The fewest zones with which any one zone may fail. With fewer, one of them has at least half of the votes of each
+ * group.
+ */
 const SAFE_ZONE_COUNT = 3
 const GUIDE = '(docs/how-to/zones.md)'
 
@@ -46,7 +49,8 @@ export class ZoneToleranceEvaluator {
     this.#neededAsRelays = zonesOfRelays(state.relayed, (name) => zoneOf.get(name))
     this.#isBroken = isBroken
     const needed = [...this.#neededByMap, ...this.#neededAsRelays]
-    // A node to which masters do not report knows only the desired voters, so the coordinator takes precedence.
+    // If masters do not report to this node, it knows only the desired voters. A zone then counts as safe to lose only
+    // if the coordinator says so too.
     const reported = new Map(status.zones?.map(({ name, mayFail }) => [name, mayFail]))
     this.reports = [...this.#stopped].map(([name, stopped]) => ({
       name,
@@ -55,7 +59,7 @@ export class ZoneToleranceEvaluator {
     }))
   }
 
-  /** For the summary of a cluster without findings, such as `; any one of 3 zones may fail`. */
+  /** The clause about zones in a healthy cluster's summary, such as `; any one of 3 zones may fail`. */
   get summary(): string {
     const { reports } = this
     const { preferredZone, isPlacedByFile } = this.#state

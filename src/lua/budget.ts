@@ -8,7 +8,7 @@ import type { WorkMeter } from '../core/redis/index.js'
 export const COST = { value: 0.05, byte: 1 / 256, copiedByte: 1 / 4096, error: 2 } as const
 /** The interpreter reports after this many steps, which count as this many µs. */
 export const SLICE = { steps: 16_384, work: 20 } as const
-/** The stopwatch is read after this much counted work. */
+/** The stopwatch is read each time a script has done this many µs of estimated work. */
 const TIMED_WORK = 100
 /**
  * The time between two stopwatch readings is charged at no more than this multiple of its counted work, so that a
@@ -16,11 +16,12 @@ const TIMED_WORK = 100
  */
 const SLOWNESS_MAX = 40
 /**
- * After this much work, elapsed time is charged in full. On a busy machine, the script would otherwise run for seconds.
+ * After this many µs of work, a script's elapsed time is charged in full, without the cap of `SLOWNESS_MAX`. On a busy
+ * machine, it could otherwise run for seconds.
  */
 const SHORT_WORK_MAX = 50_000
 
-/** Charges a script's time to the work of its step. */
+/** Charges a script's running time to a `WorkMeter`, which enforces the limit. */
 export class ScriptTimeBudget {
   readonly #work: WorkMeter
   readonly #stopwatch: (() => number) | undefined

@@ -85,7 +85,10 @@ export class LuaEngine implements ScriptEngine {
     return reply
   }
 
-  /** Keeps the interpreter only if `act` returns: it may have been stopped in the middle of anything. */
+  /**
+   * Runs `act` with the interpreter, starting one if needed. If `act` throws, the interpreter is discarded, because its
+   * state may be inconsistent.
+   */
   #use<Result>(work: WorkMeter, act: (interpreter: Interpreter, budget: ScriptTimeBudget) => Result): Result {
     if (this.#interpreter === undefined) work.spend(START_WORK)
     const interpreter = this.#interpreter ?? start()
@@ -109,7 +112,10 @@ export class LuaEngine implements ScriptEngine {
   }
 }
 
-/** A node that cannot run scripts, such as one without WebAssembly or address space, still serves all else. */
+/**
+ * Starts an interpreter. A failure, such as a lack of WebAssembly or address space, becomes a `LimitError`, so that the
+ * node still serves everything but scripts.
+ */
 function start(): Interpreter {
   try {
     return new Interpreter()

@@ -44,7 +44,7 @@ export class Interpreter {
     if (this.#compiledBytes > RECYCLE_BYTES.compiled || machine.memoryBytes > RECYCLE_BYTES.memory) return false
     machine.budget = undefined
     if (this.#usedBytes <= LEFT_BYTES_MAX) return true
-    // `KEYS` and `ARGV` may hold anything.
+    // Resets `KEYS` and `ARGV` first, because a script may have left any amount of data in them.
     lua.pushCopy(PREPARE)
     c.lua_call(state, 0, 0)
     c.lua_gc(state, GC.collect, 0)

@@ -109,7 +109,7 @@ function instrumentCode(functions: WasmReader, step: Buffer): Buffer {
   const bodies: Buffer[] = [Buffer.from(leb(functions.number()))]
   while (!functions.isDone) {
     const body = new WasmReader(functions.sized())
-    for (let numbers = 2 * body.number(); numbers > 0; numbers--) body.number() // the local variables
+    for (let numbers = 2 * body.number(); numbers > 0; numbers--) body.number() // skips the local declarations
     const parts = [body.bytes.subarray(0, body.at), step]
     let copied = body.at
     while (!body.isDone)
@@ -129,7 +129,7 @@ function readInstruction(reader: WasmReader): number {
 
 function operandCount(op: number): number {
   if (op > OP.f64Const) return 0 // arithmetic
-  if (op === OP.callIndirect || (op >= 0x28 && op <= 0x3e)) return 2 // and loads and stores
-  // Variables, the memory's size and constants; blocks; branches and calls.
+  if (op === OP.callIndirect || (op >= 0x28 && op <= 0x3e)) return 2 // the range is loads and stores
+  // These have one operand: instructions for variables, the memory's size and constants; blocks; branches and calls.
   return Number(op >= 0x20 || (op >= 0x02 && op <= OP.if) || op === 0x0c || op === 0x0d || op === OP.call)
 }

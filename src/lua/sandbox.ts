@@ -13,8 +13,8 @@ import type { LuaFunction, LuaStack } from './stack.js'
 export const SANDBOX_SOURCE = '=sandbox'
 
 /**
- * Scripts get no shared table, only empty proxies of them, which reject every change. This returns the function that
- * sets `KEYS` and `ARGV`.
+ * Lua code that replaces all shared tables with empty, read-only proxies. It returns the function that sets `KEYS` and
+ * `ARGV`.
  */
 const SEAL = `
 local error, insert, rawset, setmetatable, tostring = error, table.insert, rawset, setmetatable, tostring

@@ -78,7 +78,7 @@ export class LuaStack {
     return this.string(index)
   }
 
-  /** @returns 1, the number of results of a function that ends with this */
+  /** Pushes a value. @returns 1, so that a `LuaFunction` with one result can end with `return lua.push(…)` */
   push(value: ByteString | number | boolean | undefined): 1 {
     const { c, state, machine } = this
     if (typeof value === 'string') {

@@ -22,7 +22,10 @@ const STRING_CACHE = { slotCount: 2048, bytesMax: 64 } as const
  * call.
  */
 const REFILL = '_emscripten_get_now_is_monotonic'
-/** `(module (func (export "f") (import "e" "f") (param i32) (result i32)))`: a table takes only such functions. */
+/**
+ * A module, in hex, that wraps a JavaScript function as a WebAssembly function, the only kind that a function table
+ * accepts: `(module (func (export "f") (import "e" "f") (param i32) (result i32)))`.
+ */
 const ADAPTER = '0061736d0100000001060160017f017f02070101650166000007050101660000'
 /** The exception that emulates C's `longjmp`, with which Lua raises errors. */
 const LONG_JUMP = new Error('longjmp')
@@ -31,7 +34,10 @@ type CFunction = (...args: number[]) => number
 
 let modules: { readonly lua: WebAssembly.Module; readonly adapter: WebAssembly.Module } | undefined
 
-/** The package's JavaScript is not used: it would give Lua files and processes. */
+/**
+ * Compiles the WebAssembly modules. The Lua package's own JavaScript loader is not used, because it would give Lua
+ * access to files and processes.
+ */
 function loadModules(): NonNullable<typeof modules> {
   const path = createRequire(import.meta.url).resolve('wasmoon-lua5.1/dist/liblua5.1.wasm')
   return {
@@ -96,7 +102,7 @@ export class LuaWasmInstance {
         this.spend(COST.error)
         throw LONG_JUMP
       },
-      // The call that follows a `setjmp`.
+      // Emscripten's hook for the call after a `setjmp`: runs a protected Lua call, and catches its `longjmp`.
       invoke_vii: (code: Pointer, first: number, second: number) => {
         const top = this.c.stackSave()
         this.protectedDepth++

@@ -125,7 +125,9 @@ export class NodeParts implements StoreContext {
   readonly integrity: IntegrityReporter
   readonly housekeeping: Housekeeping
   readonly early = new EarlyFrameBuffer()
-  /** Frames whose senders know of a revocation that this node's map lacks. */
+  /**
+   * Frames that are held back until this node's cluster map includes a revocation that their senders already know of.
+   */
   readonly heldFrames = new EarlyFrameBuffer()
 
   constructor(

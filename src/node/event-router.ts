@@ -102,7 +102,10 @@ export class EventRouter implements PartListener {
     this.#parts.scrubber.compare(partition, position, comparing)
   }
 
-  /** A slave sees the writes of other nodes' clients only as changes that it has yet to store. */
+  /**
+   * Whether there is client load: recent reads, or writes in the write buffer. The buffer is checked because a slave
+   * sees the writes of other nodes' clients only there.
+   */
   hasClients(nowMs: number): boolean {
     return this.#parts.writeBuffer.sizeBytes > 0 || this.#parts.meter.rates(nowMs).reads.length > 0
   }
@@ -235,7 +238,8 @@ export function dispatchCall(parts: NodeParts, call: StoreCall): void {
 function dispatchDamage(parts: NodeParts, { key, reason }: Damage): void {
   if (isDataKey(key)) {
     const record = parseDataKey(key)
-    // The bucket's other side is about to be deleted, or is checked again when it is read.
+    // Repair only records on the bucket's active side. The inactive side is about to be deleted, or is checked again
+    // when it is read.
     if (parts.sides.dataKey(record.bucket, record.key).equals(key))
       parts.repairs.reportDamage(record.bucket, record.key, reason, 'disk')
   } else repairMetadataRecord(parts, key, reason)

@@ -44,7 +44,7 @@ export class FrameDispatcher {
       // Frames on the other channels are only handled once the peer's handshake is accepted. A few that arrive earlier
       // are stored until then. Replication messages that arrive earlier are dropped, because Raft resends them.
       if (!this.#parts.cluster.isAccepted(peer)) {
-        // A peer that has disconnected since may never return.
+        // Buffer the frame only if the peer is still connected: a disconnected peer may never return.
         if (channel !== 'replication' && channel !== 'urgent' && this.#parts.transport.isConnected(peer))
           this.#parts.early.keep(peer, { channel, payload })
         return

@@ -1,7 +1,7 @@
 /**
  * The kinds of client request, for metrics. Each operation of a transaction counts by itself. `update` changes a
- * counter or an expiry. Of a program, each step counts: as `read_program` if all only read, or as `blocking` if it may
- * wait.
+ * counter or an expiry. Each step of a program counts too: as `read_program` if all steps only read, or as `blocking`
+ * if it may wait.
  */
 export const REQUEST_KINDS = [
   'get',
@@ -19,8 +19,8 @@ export const REQUEST_KINDS = [
 export type RequestKind = (typeof REQUEST_KINDS)[number]
 
 /**
- * `conflict`: a condition did not hold. `invalid`: the request is at fault. The other three are failures of the
- * cluster, and after `unknown` a write may have taken effect.
+ * How a client request ended, for metrics. `conflict`: a condition did not hold. `invalid`: the request is at fault.
+ * The other three are failures of the cluster, and after `unknown` a write may have taken effect.
  */
 export const REQUEST_OUTCOMES = ['ok', 'conflict', 'invalid', 'overloaded', 'unavailable', 'unknown'] as const
 export type RequestOutcome = (typeof REQUEST_OUTCOMES)[number]
@@ -42,7 +42,7 @@ export interface Rates {
   readonly writeMs: Latency | undefined
 }
 
-/** `partition` is the position of the key's partition. */
+/** A key with its database, and the position of its partition in the key space. */
 export interface PlacedKey {
   readonly database: number
   readonly key: Uint8Array
@@ -71,5 +71,5 @@ export interface ActivityReport<Key = PlacedKey> {
   }>
 }
 
-/** The report is undefined if the node does not belong to a cluster yet. */
+/** Receives the activity report, or undefined if the node does not belong to a cluster yet. */
 export type ActivityCallback = (report: ActivityReport | undefined) => void

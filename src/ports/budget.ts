@@ -36,8 +36,8 @@ export interface Holder {
 export const ownHolder = (): Holder => ({ name: '', isAdmin: true, held: nothingHeld() })
 
 /**
- * Beyond a budget's limit there is a reserve of this share, for clients that hold little. Each client may take a third
- * of the reserve, and the last third is for administrators only.
+ * The size of a budget's reserve, as a fraction of its limit. The reserve lies above the limit, and is for clients that
+ * hold little. Each client may take a third of the reserve, and the last third is for administrators only.
  */
 export const RESERVE_SHARE = 3 / 16
 

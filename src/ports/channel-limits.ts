@@ -126,7 +126,7 @@ export const channelLimits: ChannelLimits = {
   values: requestLimit,
   pubsub: {
     frameBytesMax: PUBSUB_FRAME_SIZE_BYTES_MAX,
-    queueBytesMax: 8 * MIB, // a link's window, and room for the frames that a member passes on
+    queueBytesMax: 8 * MIB, // a pub/sub link's send window, plus forwarded frames
     queueFramesMax: 32_768,
     waitingBytesMax: 64 * KIB,
     waitingFramesMax: 8,

@@ -41,7 +41,10 @@ export interface RelayedLink {
   readonly possibleRelays: readonly string[]
 }
 
-/** The zones that have all possible relays of two members outside them. */
+/**
+ * The zones whose failure would disconnect two members outside them, because all possible relays of the pair are in
+ * that zone.
+ */
 export const zonesOfRelays = <Member>(
   links: ReadonlyArray<{ readonly members: readonly Member[]; readonly possibleRelays: readonly Member[] }>,
   zoneOf: (member: Member) => string | undefined
@@ -103,7 +106,8 @@ export interface MasterNews {
   readonly master: string
   readonly term: number
   /**
-   * As in `GroupState`. Only the voters of the cluster map tell this, and only to nodes to which masters do not report.
+   * The members that are to get a replica, and do not have all of it yet. Only the voters of the cluster map tell this,
+   * and only to nodes to which masters do not report.
    */
   readonly arriving: readonly string[] | undefined
 }

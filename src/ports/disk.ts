@@ -74,7 +74,7 @@ export interface KeyRange {
   readonly to: Uint8Array
 }
 
-/** A read of the first entries of a range, or with `reverse` for the last ones, in descending order. */
+/** A read of the first entries of a range, or with `reverse` of the last ones, in descending order. */
 export interface RangeRead extends KeyRange {
   readonly reverse: boolean
   /** The maximum number of entries, at least 1. */
@@ -90,11 +90,11 @@ export interface RangeRead extends KeyRange {
 export interface RangeEntry extends DiskEntry {
   /** Present if `value` is only a `ValueHead.head`. */
   readonly isHead?: true
-  /** With `isHead`: `ValueHead.restBytes`. */
+  /** With `isHead`: how many bytes of the value follow the head. */
   readonly restBytes?: number
   /**
-   * Only with `givesDamage`; `value` is empty then. The disk checks only the values that it keeps apart from their
-   * keys. The reader still has to verify the checksums of records.
+   * Set if the value cannot be read and the read has `givesDamage`; `value` is empty then. The disk checks only the
+   * values that it keeps apart from their keys. The reader still has to verify the checksums of records.
    */
   readonly damage?: Damage
 }
@@ -188,8 +188,8 @@ export interface Disk {
   /** Present if the data are only in memory: how many bytes they may take. */
   readonly memoryBytesMax?: number
   /**
-   * True from the start until the listener has been told about every key of the files that were missing or too short
-   * then. False if no key needs such a file.
+   * Whether files were missing or too short at startup, and some of their keys have yet to be reported to the listener
+   * of `reportDamageTo`. False if no key needs such a file.
    */
   readonly hasUnreportedDamage?: boolean
   /**

@@ -43,13 +43,13 @@ export interface ReplicaMeasurement {
  * objects that keep changing.
  */
 export interface Measurements {
-  /** `outcomes` is in the order of `REQUEST_OUTCOMES`. */
+  /** Counts and latencies of client requests, by kind. `outcomes` is in the order of `REQUEST_OUTCOMES`. */
   readonly requests: ReadonlyArray<{
     readonly kind: RequestKind
     readonly outcomes: readonly number[]
     readonly latencyMs: Histogram
   }>
-  /** The keys of the blocks that this node's clients have sent, by outcome. */
+  /** How many keys this node's clients have sent in blocks (`StoreApi.writeBlock`), by outcome. */
   readonly blockKeys: Readonly<Record<'written' | 'kept' | 'expired' | 'deleted', number>>
   readonly queues: readonly QueueUse[]
   /**

@@ -30,12 +30,15 @@ export const MEMORY_BUDGETS = {
   inflightBytesMax: { least: MIB, most: 8 * MIB },
   unroutedBytesMax: { least: 4 * MIB, most: 40 * MIB },
   snapshotInstallsMax: { least: 2, most: 8 },
-  /** Half of the `least` value has capacity for the largest event of a watch (7 MiB). */
+  /** Sized so that the largest event of a watch (7 MiB) fits into half of `least`. */
   watchQueuesBytesMax: { least: 16 * MIB, most: 64 * MIB },
   watchesBytesMax: { least: 6 * MIB, most: 96 * MIB },
   historyMemoryBytesMax: { least: 2 * MIB, most: 8 * MIB },
   requestsMax: { least: 2000, most: 10_000 },
-  /** Writing 4 MiB as JSON takes some 20 ms, for which all other requests wait. */
+  /**
+   * The bytes that reads may return in one turn. Kept low: writing 4 MiB as JSON takes some 20 ms, for which all other
+   * requests wait.
+   */
   turnReadBytesMax: { least: 2 * MIB, most: 4 * MIB },
   /**
    * The next budgets are for `HttpOptions`. This `least` value fits the largest request body: a value of 1 MiB in JSON,

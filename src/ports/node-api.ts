@@ -60,7 +60,9 @@ export interface NearbyRequest extends CallOptions {
   readonly timeoutMs: number
 }
 
-/** Null if there is no such key, and undefined if the key was left out. */
+/**
+ * The result of `NodeApi.getNearby` for one key. Null if there is no such key, and undefined if the key was not read.
+ */
 export type NearbyValue =
   | { readonly value: Uint8Array; readonly revision: Revision; readonly expiresAtMs?: number }
   | null
@@ -110,7 +112,10 @@ export interface StatusReport extends Counters {
    * the first response is undefined.
    */
   readonly failureTolerance: number | undefined
-  /** Absent unless this node is new, is leaving, or lacks replicas that belong on it. */
+  /**
+   * The progress of this node's replica transfers. Absent unless the node is new, is leaving, or lacks replicas that
+   * belong on it.
+   */
   readonly replicaTransfer?: ReplicaTransfer
   /** The zones of the members, by name. Absent if no member has one. */
   readonly zones?: readonly ZoneReport[]
@@ -118,7 +123,10 @@ export interface StatusReport extends Counters {
 
 export interface ZoneReport {
   readonly name: string
-  /** Whether all its members can fail now, in the sense of `failureTolerance`. Undefined while that is not known. */
+  /**
+   * Whether all members of the zone can fail now, in the sense of `failureTolerance`. Undefined while that is not
+   * known.
+   */
   readonly mayFail: boolean | undefined
 }
 
@@ -127,8 +135,9 @@ export interface TimeReport {
   /** The estimate, as Unix time in ms. */
   readonly estimateMs: number
   /**
-   * `median`: of the members' clocks. `own`: this node's clock, because the cluster has one or two members. `guess`:
-   * too few clocks have been sampled, or they disagree, so this node does not act on the estimate.
+   * Where the estimate comes from. `median`: the median of the members' clocks. `own`: this node's clock, because the
+   * cluster has one or two members. `guess`: too few clocks have been sampled, or they disagree, so this node does not
+   * act on the estimate.
    */
   readonly source: 'median' | 'own' | 'guess'
   /** How many members' clocks this node samples at the moment, including its own. */
@@ -139,7 +148,9 @@ export interface TimeReport {
   readonly warning: string | undefined
 }
 
-/** Which commands the cluster accepts (`CLUSTER_VERSION_KNOWN`). */
+/**
+ * The state of the cluster version, which determines the commands that the cluster accepts (`CLUSTER_VERSION_KNOWN`).
+ */
 export interface ClusterVersionReport {
   /** The cluster version according to this node's map; 1 without a map. */
   readonly current: number
@@ -150,13 +161,16 @@ export interface ClusterVersionReport {
    * about to rise.
    */
   readonly heldBackBy: readonly ClusterVersionHolder[]
-  /** Why `cluster` is below `known` and what to do, for people. Undefined if it is not, or if there is no map. */
+  /**
+   * Why `current` is below `known` and what to do, in human-readable form. Undefined if it is not, or if there is no
+   * map.
+   */
   readonly advice: string | undefined
 }
 
 /**
- * A member that runs an `older` version, is `absent`, or runs but is `unconnected` to this node, which therefore does
- * not know its version.
+ * A member that holds the cluster version back. It runs an `older` version, is `absent`, or runs but is `unconnected`
+ * to this node, which therefore does not know its version.
  */
 export interface ClusterVersionHolder {
   readonly name: string
@@ -199,7 +213,7 @@ export interface MemberReport {
    * none.
    */
   readonly leaving: boolean
-  /** Its zone according to the cluster map. Absent if it has none. */
+  /** The member's zone according to the cluster map. Absent if it has none. */
   readonly zone?: string
   /** Whether an operator has revoked the node. Its `health` is then `dead`, even if it runs. */
   readonly revoked: boolean
@@ -245,7 +259,7 @@ export interface SurveyedMember extends MemberReport {
   readonly ready: boolean | undefined
   /** Set if the member serves requests, and is not ready only because it is new and replicas are still missing. */
   readonly isNew?: true
-  /** As in `StatusReport`. */
+  /** The progress of the member's replica transfers, as in `StatusReport`. */
   readonly replicaTransfer?: ReplicaTransfer
   /** The ids of the partitions whose replicas on this member are faulty. Absent if there are none. */
   readonly faults?: ReplicaFaults
@@ -337,7 +351,7 @@ export interface RequestReport {
    * The value in the syntax of the configuration file, such as `nodes: 8`. A long list of replica groups is shortened.
    */
   readonly value: string
-  /** `unknown` stands for a change for which the map records no request. */
+  /** Where the request came from. `unknown` stands for a change for which the map records no request. */
   readonly source: 'bootstrap' | 'file' | 'command' | 'unknown'
   /** The node whose file was edited, or through which the command was given. */
   readonly node: string | undefined
@@ -387,7 +401,7 @@ export interface MapReport {
     /** Undefined if no process has joined with this name yet. */
     readonly peer: string | undefined
     readonly leaving: boolean
-    /** Its `--zone` and `--prefer-zone`. Absent if it has none. */
+    /** The member's `--zone` and `--prefer-zone`. Absent if it has none. */
     readonly zone?: string
     readonly preferredZone?: string
   }>
@@ -473,10 +487,10 @@ export type MapChange = { readonly epoch: number } &
     | { readonly kind: 'recover'; readonly lost: readonly string[] }
     /** The cluster version rose. */
     | { readonly kind: 'raise'; readonly clusterVersion: number }
-    /** `token` is the token's name. */
+    /** A token was added or revoked. `token` is its name. */
     | { readonly kind: 'add-token' | 'revoke-token'; readonly token: string }
     | { readonly kind: 'add-invite' }
-    /** With `reopens`, nodes need no invite any more. */
+    /** The unused invites were cancelled. With `reopens`, nodes need no invite any more. */
     | { readonly kind: 'cancel-invites'; readonly reopens: boolean }
     | { readonly kind: 'revoke-node'; readonly peer: string }
   )
@@ -542,7 +556,9 @@ const report = <Result>(row: ReportRow<Result>): ReportRow<Result> => row
 /** Declares a call whose result is the error if the change was not made, or undefined once it is in effect. */
 const change = <Request extends [...unknown[], CallOptions]>(row: { readonly permission: CallPermission }) =>
   call<Request, KvErrorDetail | undefined>({ ...row, rejection: (detail) => detail })
-/** The method returns a function that cancels the call, so that its callback is not called. */
+/**
+ * Marks a call as cancellable: its method returns a function that cancels the call, so that its callback is not called.
+ */
 const cancellable = <Row>(row: Row) => ({ ...row, isCancellable: true as const })
 const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
@@ -578,7 +594,7 @@ export const CALLS = {
    * partitions instead, and changes nothing.
    */
   plan: call<[options: CallOptions & { readonly partitions: number | undefined }], PlanResponse>({
-    // A preview computes a whole placement at the coordinator.
+    // A preview is for administrators only, because it makes the coordinator compute a whole placement.
     permission: ([{ partitions }]) => (partitions === undefined ? 'none' : 'admin'),
     rejection: failed
   }),

@@ -4,7 +4,10 @@ import type { KvErrorDetail } from '../base/index.js'
 import type { CallOptions, Requester } from './requester.js'
 import type { Failed } from './store-api.js'
 
-/** Shard channels are a second space of names, which patterns do not match. Here they too reach all nodes. */
+/**
+ * What a client can subscribe to. Shard channels are a separate namespace, which patterns do not match. Unlike in
+ * Redis, their messages also reach all nodes.
+ */
 export type TopicKind = 'channel' | 'pattern' | 'shard'
 
 /** What a subscription names. A pattern is a glob, as in Redis. */
@@ -67,19 +70,25 @@ export interface TopicCount {
   readonly subscriberCount: number
 }
 
-/** The calls take effect at once. Callbacks are called exactly once, often before the call returns. */
+/**
+ * Publish/subscribe across the cluster. The calls take effect at once. Callbacks are called exactly once, often before
+ * the call returns.
+ */
 export interface PubSubApi {
   /**
-   * Deliveries may begin before `done`. That is called once every reachable member has confirmed, and the watches for
-   * keyspace notifications have begun, or after 2 s. A failure means that a limit was reached, and that none of the
-   * topics was added.
+   * Subscribes to the topics. Deliveries may begin before `done`, which is called once every reachable member has
+   * confirmed, and the watches for keyspace notifications have begun, or after 2 s. A failure means that a limit was
+   * reached, and that none of the topics was added.
    */
   subscribe(subscriber: Subscriber, topics: readonly Topic[], done: (failure: Failed | undefined) => void): void
-  /** Deliveries end at once. `done` waits as for `subscribe`, so that all nodes' counts are right by then. */
+  /**
+   * Removes the subscriptions. Deliveries end at once. `done` waits as for `subscribe`, so that all nodes' counts are
+   * right by then.
+   */
   unsubscribe(subscriber: Subscriber, topics: readonly Topic[] | 'all', done?: () => void): void
   /**
-   * One node's publications arrive everywhere in order. The result counts the subscriptions of all connected nodes. It
-   * is delayed while a link is full, which applies backpressure to a fast publisher.
+   * Publishes a message. One node's publications arrive everywhere in order. The result counts the subscriptions of all
+   * connected nodes. It is delayed while a link is full, which applies backpressure to a fast publisher.
    */
   publish(publication: Publication, options: CallOptions, callback: (response: PublishResponse) => void): void
   /**

@@ -56,10 +56,16 @@ export interface IntegrityReport extends ScrubCounts, Pick<ScrubHealth, 'interva
 
 /** Something that a run of `gokeydb scrub` has found on one member. */
 export interface ScrubFindingReport extends Pick<ScrubFinding, 'kind' | 'state' | 'reason'> {
-  /** Both are absent for a record outside the buckets. `partition` is its position in the key space. */
+  /**
+   * The finding's bucket, and the position of its `partition` in the key space. Both are absent for a record outside
+   * the buckets.
+   */
   readonly bucket?: number
   readonly partition?: number
-  /** Both are present if a client's key is concerned, and `database` alone for a part of a collection. */
+  /**
+   * The affected `database` and `key`. Both are present for a client's key, and `database` alone for a part of a
+   * collection.
+   */
   readonly database?: number
   readonly key?: Uint8Array
 }

@@ -68,16 +68,17 @@ export interface RequestTrace {
 }
 
 /**
- * A conflict and an invalid operation are results, not failures. `ageMsMax` bounds how stale a read is, in ms. It is 0
- * unless the read is `local`.
+ * The response to a transaction. A conflict and an invalid operation are results, not failures. `ageMsMax` bounds how
+ * stale a read is, in ms. It is 0 unless the read is `local`.
  */
 export type TransactionResponse =
   | (Exclude<TransactionResult, { readonly kind: 'rejected' }> & { readonly ageMsMax: number })
   | Failed
 
 /**
- * `late`: this attempt has changed nothing, because the partition's logged time, `timeMs`, is beyond the deadline.
- * Unless it is beyond it by `BLOCK_DEADLINE_MS_MAX` or more, no earlier attempt has been applied either.
+ * The response to `writeBlock`. `late`: this attempt has changed nothing, because the partition's logged time,
+ * `timeMs`, is beyond the deadline. Unless it is beyond it by `BLOCK_DEADLINE_MS_MAX` or more, no earlier attempt has
+ * been applied either.
  */
 export type BlockResponse =
   | (BlockResult & { readonly kind: 'block' })
@@ -94,11 +95,17 @@ export interface ProgramRequest extends Pick<
   readonly scripts?: Program['scripts']
   /** If set, even a read-only program runs after the blocked commands that were just woken. That takes a commit. */
   readonly isOrdered?: boolean
-  /** The caller publishes messages after the commit. So an unknown outcome causes a gap, as it does with scripts. */
+  /**
+   * Set if the caller publishes pub/sub messages after the commit. If the outcome is unknown, subscribers are then told
+   * of a gap, as with scripts.
+   */
   readonly hasMessages?: boolean
 }
 
-/** `revision` is that of all keys that the program has changed, or else the partition's newest. */
+/**
+ * The response to a program (a sequence of Redis commands). `revision` is that of all keys that the program has
+ * changed, or else the partition's newest.
+ */
 export type ProgramResponse =
   | (ProgramOutput & { readonly kind: 'ran'; readonly revision: Revision; readonly hasOffers: boolean })
   | Failed
@@ -137,9 +144,9 @@ export interface ScanRequest {
   readonly order: 'bytes' | 'any'
   readonly withValues: boolean
   /**
-   * 1 to `SCAN_LIMIT_MAX`. A page has fewer keys if it is the last one, or if its keys and values would take more than
-   * a few MiB. It may also have fewer, even none, if half of the timeout was spent on skipping keys that have expired
-   * or were cleared. Only a missing cursor marks the end.
+   * The most keys in the page, 1 to `SCAN_LIMIT_MAX`. A page has fewer keys if it is the last one, or if its keys and
+   * values would take more than a few MiB. It may also have fewer, even none, if half of the timeout was spent on
+   * skipping keys that have expired or were cleared. Only a missing cursor marks the end.
    */
   readonly limit: number
   /** The cursor of the page before, which had the same request otherwise. It is valid at every node of the cluster. */
@@ -161,7 +168,7 @@ export const SCANNED_KEY_OVERHEAD_BYTES = 300
 export interface ScannedKey {
   readonly key: Uint8Array
   readonly revision: Revision
-  /** Absent unless the request has `withValues`, and for a collection. */
+  /** The key's value. Present only if the request has `withValues` and the key is not a collection. */
   readonly value?: Uint8Array
   /** Only for a collection. */
   readonly type?: CollectionType
@@ -169,8 +176,8 @@ export interface ScannedKey {
 }
 
 /**
- * `cursor` is safe in a URL. It is undefined if this is the last page. With values, a page ends before a key whose
- * value is lost. The next one fails with `value_lost`, whose `cursor` leads past that key.
+ * One page of a scan, or a failure. `cursor` is safe in a URL. It is undefined if this is the last page. With values, a
+ * page ends before a key whose value is lost. The next one fails with `value_lost`, whose `cursor` leads past that key.
  */
 export type ScanResponse =
   | {
@@ -186,8 +193,9 @@ export type ScanResponse =
   | Failed
 
 /**
- * A whole database is cleared at once in each partition. A prefix is deleted page by page, which is not atomic, and the
- * timeout then holds for each step. A clear that fails after it has changed something returns `write_unknown`.
+ * Deletes the keys of all databases, of one, or with a prefix. A whole database is cleared at once in each partition. A
+ * prefix is deleted page by page, which is not atomic, and the timeout then holds for each step. A clear that fails
+ * after it has changed something returns `write_unknown`.
  */
 export type ClearRequest =
   | { readonly database: 'all' }
@@ -196,8 +204,9 @@ export type ClearRequest =
 export type ClearResponse = { readonly kind: 'cleared'; readonly keyCount: number } | Failed
 
 /**
- * A key is counted for at most 2 s after it has expired (`docs/reference/data-model.md`, "Expiry"). `sizeBytes` counts
- * keys and values. In database 0 it is an estimate after a split, and while the keys of a clear are being removed.
+ * The number and size of the counted keys. A key is counted for at most 2 s after it has expired
+ * (`docs/reference/data-model.md`, "Expiry"). `sizeBytes` counts keys and values. In database 0 it is an estimate after
+ * a split, and while the keys of a clear are being removed.
  */
 export type CountResponse = { readonly kind: 'count'; readonly keyCount: number; readonly sizeBytes: number } | Failed
 
@@ -217,7 +226,7 @@ export type ExportRequest =
     >)
   | { readonly step: 'release'; readonly id: string }
 
-/** `release` returns an empty last page. */
+/** The response to a step of an export. The step `release` returns an empty last page. */
 export type ExportResponse =
   /**
    * `aheadMs`: by how much `timeMs` is ahead of the members' clocks, after those were set back. 0 while the serving
@@ -247,7 +256,7 @@ export interface WatchRequest {
    * in decimal will do too. `start`: begin with `reset` and the present state. Default: from now on.
    */
   readonly since?: string | undefined
-  /** Whether changes have the value before them. */
+  /** Whether each change includes the key's previous value. */
   readonly withPrevious: boolean
   /** Whether a reader that falls behind gets only the newest change of each key, instead of being disconnected. */
   readonly latestOnly: boolean
@@ -256,7 +265,7 @@ export interface WatchRequest {
 
 export interface KeyChange {
   readonly database: number
-  /** Empty for `cleared`, which concerns all keys of the database in the buckets of one partition. */
+  /** The changed key. Empty for `cleared`, which concerns all keys of the database in the buckets of one partition. */
   readonly key: Uint8Array
   readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
   readonly revision: Revision
@@ -264,7 +273,7 @@ export interface KeyChange {
   readonly value?: Uint8Array
   readonly type?: CollectionType
   readonly expiresAtMs?: number
-  /** Only with `withPrevious`, and if the key existed. */
+  /** The value before the change. Only with `withPrevious`, and if the key existed. */
   readonly previous?: Uint8Array
   /**
    * The key existed, but `previous` is left out: it was a collection or damaged, or the previous values exceed 3 MiB
@@ -275,7 +284,10 @@ export interface KeyChange {
   readonly buckets?: BucketRange
 }
 
-/** A position is safe in a URL and in an HTTP header. */
+/**
+ * An event that a watch delivers. Its `position`, from which a new watch can resume, is safe in a URL and in an HTTP
+ * header.
+ */
 export type WatchEvent =
   /**
    * One transaction. `position` is undefined if it is too long to come with every event; it then comes with marks only.
@@ -314,7 +326,7 @@ export interface WatchHandle {
 }
 
 export interface StoreApi {
-  /** A transaction that only reads is one read, and is not logged. */
+  /** Executes a transaction. One that only reads is served as a single read, without a log entry. */
   transact(transaction: Transaction, options: StoreOptions, callback: (response: TransactionResponse) => void): void
   /**
    * Runs a program's steps, or the first ones: atomically, linearizably and at most once. A program that only reads is
@@ -333,13 +345,16 @@ export interface StoreApi {
   ): () => void
   /** Writes a block atomically, with one revision. A retry through any node gets the first result, or is `late`. */
   writeBlock(block: Block, options: StoreOptions, callback: (response: BlockResponse) => void): void
-  /** A key that exists throughout a scan is in exactly one of its pages. */
+  /** Reads one page of a scan. A key that exists throughout the scan is in exactly one of its pages. */
   scan(request: ScanRequest, options: StoreOptions, callback: (response: ScanResponse) => void): void
   clear(request: ClearRequest, options: StoreOptions, callback: (response: ClearResponse) => void): void
   count(database: number, options: StoreOptions, callback: (response: CountResponse) => void): void
-  /** An export has every write that was acknowledged before it was requested. It has the keys of all databases. */
+  /**
+   * Executes one step of an export (backup). An export has every write that was acknowledged before it was requested.
+   * It has the keys of all databases.
+   */
   export(request: ExportRequest, options: StoreOptions, callback: (response: ExportResponse) => void): void
-  /** The changes of one partition come in the order of its log, each once. */
+  /** Starts a watch. The changes of one partition come in the order of its log, each once. */
   watch(request: WatchRequest, reader: WatchReader): WatchHandle
 }
 

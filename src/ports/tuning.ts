@@ -20,9 +20,9 @@ export interface TuningRow {
 }
 
 /**
- * Most defaults come from other projects. Heartbeat and election timeout follow etcd's tuning guide, and probes and
- * syncs follow memberlist's LAN profile. The time for which dead members are remembered comes from serf. The reconnect
- * interval is a third of serf's.
+ * The settings of the configuration's `tuning` section. Most defaults come from other projects. Heartbeat and election
+ * timeout follow etcd's tuning guide, and probes and syncs follow memberlist's LAN profile. The time for which dead
+ * members are remembered comes from serf. The reconnect interval is a third of serf's.
  */
 export const TUNING = {
   heartbeatMs: {
@@ -327,7 +327,7 @@ export function buildNodeTuning(
     turnReadBytesMax
   } = budgets
   const { watchQueuesBytesMax, watchesBytesMax, historyMemoryBytesMax } = budgets
-  // An operator's own number is kept.
+  // The memory budget replaces only the default `requestsMax`, not a value that the operator has set.
   const requestsMax = tuning.requestsMax === TUNING.requestsMax.default ? budgets.requestsMax : tuning.requestsMax
   return {
     ...all,
@@ -349,11 +349,12 @@ export function buildNodeTuning(
 
 export const defaultTuning = buildNodeTuning(mapTuning((row) => row.default))
 
-/** As long as the longest timeout of a request. */
+/** The cap on `sessionKeptMsOf`, in ms. It equals the longest timeout of a request. */
 const SESSION_KEPT_MS_MAX = 60_000
 
 /**
- * A partition forgets a member without replicas that has not written there for this many ms, or at most twice as many.
+ * A partition forgets the session of a member without replicas that has not written there for this many ms, or at most
+ * twice as many.
  */
 export const sessionKeptMsOf = ({ replaceAfterMs }: Pick<NodeTuning, 'replaceAfterMs'>): number =>
   Math.min(replaceAfterMs, SESSION_KEPT_MS_MAX)

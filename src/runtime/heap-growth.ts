@@ -9,13 +9,13 @@ import { BUSY_SEMI_SPACE_BYTES, generationSizes, SEMI_SPACE_BYTES } from './youn
  */
 const GROWTH_PERCENT = 60
 /**
- * The growth that is allowed while buffers cause the collections. At 64 MiB of new buffers, V8 starts a full one in any
- * case.
+ * The heap growth that is allowed while buffers cause the full collections. At 64 MiB of new buffers, V8 starts one in
+ * any case.
  */
 const BUFFERS_GROWTH_BYTES = 68 * 1024 * 1024
 /**
- * A young generation that has doubled shows that garbage is costly. Less does not: with Node.js 24, it reaches 7 MiB
- * despite its limit.
+ * The semi-space size from which the young generation counts as doubled, a sign that garbage collection is costly. A
+ * lower threshold would misfire: with Node.js 24, it reaches 7 MiB despite its limit.
  */
 const DOUBLED_BYTES_MIN = 1.9 * SEMI_SPACE_BYTES
 /** With a doubled young generation, the heap may grow by this many times the semi-space size. */
@@ -53,15 +53,19 @@ export class HeapGrowthTuner {
     this.#forBuffersCount = isForBuffers ? this.#forBuffersCount + 1 : 0
     this.#collectedMs = nowMs
     this.#peakBytes = 0
-    // V8 also collects two or three times in a row when a process becomes idle.
+    // Buffers are blamed only after several collections in a row, because V8 also runs two or three when a process
+    // becomes idle.
     const busyBytes =
-      youngBytes >= DOUBLED_BYTES_MIN ? GROWTH_PER_SEMI_SPACE * Math.min(youngBytes, BUSY_SEMI_SPACE_BYTES) : 0 // an option may make it far larger
+      youngBytes >= DOUBLED_BYTES_MIN ? GROWTH_PER_SEMI_SPACE * Math.min(youngBytes, BUSY_SEMI_SPACE_BYTES) : 0 // capped: a V8 flag may enlarge it
     const growthBytes = this.#forBuffersCount >= 3 ? BUFFERS_GROWTH_BYTES : busyBytes
     return Math.max(GROWTH_PERCENT, Math.round((100 * growthBytes) / oldBytes))
   }
 }
 
-/** This changes V8's flags, so only the owner of the process may call it. */
+/**
+ * Sets how far the heap may grow between full collections. This changes V8's flags, so only the owner of the process
+ * may call it.
+ */
 export function setHeapGrowth(percent = GROWTH_PERCENT): void {
   setFlagsFromString(`--heap-growing-percent=${percent}`)
 }

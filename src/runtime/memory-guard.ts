@@ -106,7 +106,7 @@ export class MemoryGuard implements MemoryGauge {
  * Runs a `MemoryGuard` until the process ends. This changes V8's flags, so only the owner of the process may call it.
  */
 export function guardMemory(limits: HeapLimits): MemoryGauge {
-  // Otherwise dead buffers are still counted when a collection returns.
+  // Makes V8 free dead buffers synchronously. Otherwise they would still be counted when a collection returns.
   setFlagsFromString('--no-concurrent-array-buffer-sweeping')
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as (options?: { readonly type: 'minor' }) => void

@@ -51,7 +51,7 @@ export class YoungGenerationSizer {
     this.#oldBytes = oldBytes
     if (nowMs - period.sinceMs < PERIOD_MS) return
     const count = period.pausesMs.length
-    // The median, because a pause is long too if the process has to wait for a core.
+    // Uses the median pause, because waiting for a CPU core also makes some pauses long.
     const typicalMs = period.pausesMs.sort((a, b) => a - b)[(count - 1) >> 1] ?? 0
     const isCostly =
       typicalMs * count >= COSTLY.share * (nowMs - period.sinceMs) &&
@@ -73,7 +73,7 @@ export class YoungGenerationSizer {
  */
 export function limitYoungGeneration(heapBudgetBytes: number, hasAmpleMemory: boolean): void {
   if (/semi.space.size/.test([...process.execArgv, process.env['NODE_OPTIONS']].join(' '))) return
-  // For so few objects, waking other threads costs more than their help saves.
+  // Young collections run on one thread: for so few objects, waking others costs more than it saves.
   setFlagsFromString('--no-parallel-scavenge')
   let factor = 2
   const setFactor = (wanted: number): void => {

@@ -39,7 +39,10 @@ const UNSUPPORTED_OPTIONS = [
 
 /** The limit is low because each node is a thread with its own heap. */
 const NODE_COUNT_MAX = 16
-/** Few, because each takes time to place. Two, so that a transaction across partitions fails as in production. */
+/**
+ * The default partition count. It is low because each takes time to place, but above one so that a transaction across
+ * partitions fails as in production.
+ */
 const PARTITIONS_DEFAULT = 2
 /** The same default as in `open`. */
 const REPLICAS_DEFAULT = 3
@@ -209,7 +212,8 @@ export class TestCluster implements AsyncDisposable {
 
   /** Closes the databases, kills the nodes, and deletes their directories. Pending calls reject. */
   close(): Promise<void> {
-    // A graceful stop would transfer leadership to nodes that are stopping too, and wait for calls at an isolated node.
+    // Kills the nodes, because a graceful stop would transfer leadership to nodes that are stopping too, and wait for
+    // calls at an isolated node.
     this.#closed ??= Promise.all([
       ...this.nodes.map((db) => db.close()),
       ...this.#nodes.map((node) => node.kill())

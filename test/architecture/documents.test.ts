@@ -6,13 +6,13 @@ import { RULES } from './layers.js'
 import { readTexts } from './sources.js'
 
 const INDEX = 'docs/README.md'
-/** About ten minutes of reading. */
+/** The word limit for a design document: about ten minutes of reading. */
 const DESIGN_WORDS_MAX = 2500
 
 suite('the Markdown files', ({ test }) => {
   const documents = new Map([...readTexts()].filter(([path]) => path.endsWith('.md')))
 
-  /** The mentions of `pattern` whose first group is none of `names`. */
+  /** Lists the matches of `pattern` in all documents whose first capture group is not in `names`. */
   const unknown = (pattern: RegExp, names: readonly string[]): string[] =>
     [...documents].flatMap(([path, text]) =>
       [...text.matchAll(pattern)].filter(([, name = '']) => !names.includes(name)).map(([all]) => `${path}: ${all}`)

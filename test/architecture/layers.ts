@@ -46,7 +46,7 @@ const LIBP2P = [
 const POLYFILL = 'src/runtime/polyfill.ts'
 const VERSION = 'src/runtime/version.ts'
 
-/** What the package's entries export of `client/database`. */
+/** The file with the part of `client/database` that the package's entry points export. */
 const LIBRARY_EXPORTS = 'src/client/database/public.ts'
 
 const PORTABLE_FILES = ['src/base/backoff.ts', 'src/base/closest.ts', 'src/base/errors.ts', 'protocols/kv/limits.ts']

@@ -7,7 +7,7 @@ import { expect, suite } from '../harness.js'
 import { until } from '../waiting.js'
 
 const MODULES = fileURLToPath(new URL('../../node_modules', import.meta.url))
-/** Each case starts several processes, and the machine may be busy. */
+/** The time limit of a case. It is long because each case starts several processes, and the machine may be busy. */
 const LIMIT_MS = 60_000
 const LEAK =
   "import { spawn } from 'node:child_process'\nconst c = spawn('sleep', ['60'], { stdio: 'inherit' }); c.unref()\n"

@@ -6,7 +6,10 @@ import type { Row, Run, Sample, Workload } from './runner.js'
 
 const workload: Workload = { title: 'Sets', prepare: () => undefined }
 
-/** The machine's speed differs in each round. The first system is worse by `factors` in `lostCount` of them. */
+/**
+ * Builds benchmark results in which the first system is worse by `factors` in `lostCount` of the rounds. The machine's
+ * speed differs in each round.
+ */
 function makeRow(roundCount: number, lostCount: number, factors: Partial<Sample>): Row {
   const makeSamples = (count: number): Sample[] =>
     Array.from({ length: roundCount }, (_, round) => {

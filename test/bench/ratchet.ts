@@ -3,7 +3,10 @@ import { median } from '../support/statistics.js'
 import { pairRatios } from './report.js'
 import type { Row } from './runner.js'
 
-/** Advance the baseline only after a speedup, so that small regressions accumulate until they are detected. */
+/**
+ * The commit that the working tree is compared with. Advance it only after a speedup, so that small regressions
+ * accumulate until they are detected.
+ */
 export const BASELINE_COMMIT = '94c602bd'
 
 /**

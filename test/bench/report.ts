@@ -28,7 +28,7 @@ function formatRatio({ samples }: Row, system: number, metric: Metric): string {
   return ratios.length === 0 ? MISSING : `${median(ratios).toFixed(2)}×`
 }
 
-/** A fault is shown as a duration, beside which a ratio of rates would mislead. */
+/** Formats the ratio of two systems' rates. It is omitted for a fault workload, whose figure is a duration. */
 const formatRateRatio = (row: Row, system: number): string =>
   row.workload.isFault ? MISSING : formatRatio(row, system, 'perSecond')
 

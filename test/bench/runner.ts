@@ -19,7 +19,10 @@ export interface Load {
 
 export interface Workload {
   readonly title: string
-  /** A fault destroys its system, so each round starts a new one. It is one operation, and is shown as a duration. */
+  /**
+   * Set for a workload that injects a fault. The fault destroys the system, so each round starts a new one. It counts
+   * as one operation, and is shown as a duration.
+   */
   readonly isFault?: true
   /** @returns undefined if the system does not support the workload */
   prepare(system: System): Load | undefined | Promise<Load>
@@ -187,7 +190,8 @@ export class BenchmarkRunner {
     const running = this.#running.get(launcher)
     const system = running ?? (await launcher.start())
     this.#running.set(launcher, system)
-    // V8 optimizes each new node by itself, on shared cores. Three nodes need about 20 s, seven default warm-ups.
+    // Warm a new GoKeyDB cluster up for longer: V8 optimizes each node separately, on shared cores. Three nodes need
+    // about 20 s, seven default warm-ups.
     const factor = running === undefined && system.main !== undefined ? 4 + system.pids.length : 1
     return prepareSampler(workload, system, factor * this.#schedule.warmUpSeconds)
   }

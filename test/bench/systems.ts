@@ -14,7 +14,7 @@ import type { SystemLauncher } from './runner.js'
 
 interface SystemRow {
   readonly about: string
-  /** A build of GoKeyDB has one launcher for each layout. */
+  /** Returns the system's launchers. A build of GoKeyDB has one for each layout. */
   prepare(layouts: readonly Layout[]): Promise<SystemLauncher[]>
 }
 
@@ -90,7 +90,7 @@ async function buildCommit(commit: string): Promise<Build> {
   const [version, cwd] = [out.trim(), temporaryDirectory()]
   await run('git', ['archive', '--output', join(cwd, 'source.tar'), version])
   await run('tar', ['-xf', 'source.tar'], { cwd })
-  // The script `prepare` builds it.
+  // `npm ci` also builds the commit, through the script `prepare`.
   await run('npm', ['ci', '--ignore-scripts=false', '--no-audit', '--no-fund', '--prefix', cwd], { cwd })
   return { title: commit, version, main: join(cwd, 'dist/src/main.js') }
 }

@@ -71,7 +71,10 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   'failover-frozen': { title: 'Failover after SIGSTOP', isFault: true, prepare: failover('SIGSTOP') }
 }
 
-/** The README's rows. */
+/** The workloads that run by default: those in the README's table. */
 export const DEFAULT_WORKLOADS = ['set', 'set-1', 'get', 'get-1', 'hset', 'zadd', 'lpush', 'jobs']
-/** Large values come last, because the cleanup of their segments would slow down the next workload. */
+/**
+ * The workloads that are compared with the baseline commit. Large values come last, because the cleanup of their
+ * segments would slow down the next workload.
+ */
 export const RATCHET_WORKLOADS = [...DEFAULT_WORKLOADS, 'set-large']

@@ -7,7 +7,7 @@ import { expect, suite } from '../harness.js'
 import { withStubServer } from './stub-server.js'
 import { runInProcess } from './in-process.js'
 
-/** A valid line for each command that talks to a node. */
+/** A valid command line for each command that talks to a node. */
 const WITH_ADDRESS = [
   'check',
   'doctor',
@@ -40,7 +40,7 @@ const WITHOUT_ADDRESS = [
   'export'
 ]
 
-/** The nodes that a line names, or its errors. */
+/** The node URLs that a command line names, or its usage errors. */
 function urlsOf(line: string, env: Environment = {}): unknown {
   const parsed = parseCommandLine(line.split(' '), env)
   if (parsed.kind === 'usage-error') return parsed.errors.map(formatConfigError).join()

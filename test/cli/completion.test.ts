@@ -73,7 +73,7 @@ suite('the completion', ({ test }) => {
       if (spawnSync(shell, ['--version']).status !== 0) return skipped(`${shell} is not installed`)
       for (const [line, expected] of CASES) {
         if (shell === 'fish' && NOT_IN_FISH.includes(line)) continue
-        // Fish also offers words that merely contain the typed letters.
+        // Filter fish's completions by prefix, because it also offers words that merely contain the typed letters.
         expect.equal(
           offers(shell, line)
             .filter((word) => shell !== 'fish' || word.startsWith(line.split(' ').at(-1) ?? ''))

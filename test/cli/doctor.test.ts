@@ -28,7 +28,10 @@ const DISK = {
 }
 const withDisk = (change: object): Partial<Machine> => ({ examine: () => Promise.resolve({ ...DISK, ...change }) })
 
-/** The exit code and the codes of the errors, except for that of NTP, which depends on the machine. */
+/**
+ * Runs `gokeydb doctor`. Returns the exit code and the codes of the errors, except for that of NTP, which depends on
+ * the machine.
+ */
 async function errorsOf(
   flags: readonly string[],
   machine: Partial<Machine> = withDisk({}),
@@ -206,7 +209,7 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
   test('finds a log that was emptied or deleted as if it held messages', async () => {
     const directory = temporaryDirectory()
     const disk = await openNodeDisk(directory, { segmentBytes: 8192 })
-    await write(disk, put('a', Buffer.alloc(5000))) // more than half, so the next file is made
+    await write(disk, put('a', Buffer.alloc(5000))) // over half a segment, so the next one is created
     await disk.close()
     const found = async (): Promise<string | undefined> =>
       /log_\w+/.exec(await errorsOf([...ANY_PORTS, '--data', directory], {}))?.[0]

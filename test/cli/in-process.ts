@@ -4,7 +4,7 @@ import type { Environment, Host } from '../../src/cli/index.js'
 
 export interface CommandResult {
   readonly code: number
-  /** One character for each byte. */
+  /** The command's stdout, with one character for each byte. */
   readonly out: string
   readonly err: string
 }

@@ -21,7 +21,7 @@ function printed(args: readonly string[], file = '', env: Environment = {}): str
   return 'errors' in result ? result.errors.map(formatConfigError).join('\n') : ''
 }
 
-/** `X` stands for the secret. */
+/** Expects that `print` reveals no secret for any of `places`, in which `X` stands for the secret. */
 function expectHidden(places: readonly string[], print: (place: string) => string): void {
   const messages = places.flatMap((place) => SECRETS.map((secret) => print(place.replaceAll('X', secret))))
   expect.equal(

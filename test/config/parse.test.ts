@@ -65,8 +65,8 @@ suite('a configuration file', ({ test }) => {
       .split('\n')
       .map((line) => {
         const key = /^(?<indent> *)# (?<rest> *(?<name>[a-z0-9_]+):( .*)?)$/.exec(line)?.groups
-        // the keys of secret files stay disabled, because a file must not give a secret in both ways; and
-        // `expect`, which is only for nodes without a file
+        // Uncomment each key, except those of secret files (a file must not give a secret in both ways) and `expect`
+        // (only for nodes without a file).
         return key === undefined || /secret_file$|^expect$/.test(key['name'] ?? '')
           ? line
           : `${key['indent'] ?? ''}${key['rest'] ?? ''}`

@@ -15,20 +15,32 @@ import type { Operation } from './operations.js'
 import type { Costs, CostTable } from './table.js'
 
 const PARTITION_COUNTS = [1, 16]
-/** The concurrent load comes first, so that the lone client meets collections of more than one leaf. */
+/**
+ * The loads under which each operation is measured. The concurrent one comes first, so that collections have more than
+ * one leaf when the single client runs.
+ */
 const LOADS = [
   { clientCount: 64, first: 0, count: 512 },
   { clientCount: 1, first: 512, count: 64 }
 ] as const
 type Load = (typeof LOADS)[number]
 
-/** Disks and links have fixed delays, so that an unrelated change, which shifts random numbers, moves no count. */
+/**
+ * The duration of a disk flush. Disks and links have fixed delays, so that an unrelated change that shifts random
+ * numbers alters no measured count.
+ */
 const FLUSH_US = 1000
-/** Requests arrive one by one, as from sockets: the node has to batch them itself. */
+/**
+ * A client's round-trip time, and the minimum gap between two requests. Requests thus arrive one by one, as from
+ * sockets, and the node has to batch them itself.
+ */
 const CLIENT_US = { roundTrip: 100, gap: 10 }
-/** The replica outside the quorum gets its entries with the next heartbeat. */
+/**
+ * How long sent bytes are still counted after the last response. The replica outside the quorum gets its entries only
+ * with the next heartbeat.
+ */
 const CATCH_UP_MS = 100
-/** Long enough for every deferred write of the state, which belongs to the cost of an operation. */
+/** How long to wait after a load for all deferred writes of the state, which belong to the cost of an operation. */
 const DRAIN_MS = 12_000
 
 async function startCluster(seed: string, partitions: number): Promise<World> {
@@ -57,7 +69,7 @@ async function startCluster(seed: string, partitions: number): Promise<World> {
   return world
 }
 
-/** The clients' node is a slave of database 1, so it forwards all commands. */
+/** Picks the node that clients send to: a slave of database 1, so that it forwards all commands. */
 function findEntryNode(world: World, partitions: number): VirtualNode {
   const partition = partitionOf(databaseBucket(1), partitions)
   const node = world.running().find(({ driver }) => driver?.partitions()[partition]?.role === 'slave')
@@ -65,7 +77,7 @@ function findEntryNode(world: World, partitions: number): VirtualNode {
   return node
 }
 
-/** Each client sends its next operation when it has a response. */
+/** Runs a load in a closed loop: each client sends its next operation when it has a response. */
 async function runClients(world: World, node: VirtualNode, operation: Operation, load: Load): Promise<void> {
   const { events } = world
   let [sentCount, succeededCount, arrivalUs] = [0, 0, 0]

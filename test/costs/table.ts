@@ -7,7 +7,10 @@ const COLUMNS = ['frames', 'messages', 'sentBytes', 'fsyncs', 'logBytes'] as con
 export type Costs = Readonly<Record<(typeof COLUMNS)[number], number>>
 export type CostTable = ReadonlyMap<string, Costs>
 
-/** The bounds, as multiples of the recorded cost. Below the lower one, the upper one would hide a regression. */
+/**
+ * The allowed range of a measurement, as multiples of the recorded cost. The lower bound forces improvements to be
+ * recorded; otherwise they would hide a later regression.
+ */
 const FACTOR = { min: 0.8, max: 1.1 }
 /** Absolute tolerances for costs near zero, which one heartbeat or write-back would change by more than a tenth. */
 const SLACK: Costs = { frames: 0.01, messages: 0.01, sentBytes: 4, fsyncs: 0.01, logBytes: 4 }

@@ -5,7 +5,10 @@ import { temporaryDirectory } from '../process/processes.js'
 
 const INDEX = new URL('../../src/index.js', import.meta.url).href
 
-/** Runs a module that has `open` and `path`. It must exit by itself, with code 0. @returns all that it has printed */
+/**
+ * Runs `script` in a child process, with `open` and `path` in scope. It must exit by itself, with code 0. @returns all
+ * that it has printed
+ */
 async function runScript(script: string, path = temporaryDirectory()): Promise<string> {
   const source = `import { open } from '${INDEX}'; const path = ${JSON.stringify(path)}; ${script}`
   const { stdout, stderr } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', source], {

@@ -3,7 +3,9 @@ import { rejects } from '../client/database/check.js'
 import { expect, suite } from '../harness.js'
 import { eventually, json, temporaryDirectory } from '../process/processes.js'
 
-/** An election after a timeout would take longer than any call here waits. */
+/**
+ * An election timeout longer than any call here waits, so that only a leadership transfer gives a new master in time.
+ */
 const tuning = { electionTimeoutMs: 30_000 }
 
 suite('embedded members', ({ test }) => {

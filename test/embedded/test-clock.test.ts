@@ -37,7 +37,7 @@ suite('TestClock', ({ test }) => {
       expect.equal(await seen(), [[], undefined, 404, ':-2'])
       expect.is((await events.next()).value?.type, 'expired')
 
-      // Nothing reads these keys.
+      // The key must expire although nothing reads it.
       for (let round = 0; round < 5; round++) {
         await db.set('b', '1', { ttl: YEAR_MS })
         await events.next()

@@ -5,7 +5,10 @@ import { waitUntilReady, mapOn } from '../node/scaling-world.js'
 import { startFilledCluster, forge, nodeWith, recordOn, scrub } from '../node/scrub/scrub-world.js'
 import { checkAt } from './watcher.js'
 
-/** The verdict and the tolerance of `gokeydb check`, then the tolerance in `/status`. */
+/**
+ * Summarizes a node's health: the status, findings and failure tolerance from `gokeydb check`, then the tolerance in
+ * `/status`.
+ */
 async function healthAt(world: World, name: string): Promise<string> {
   const { health, failureTolerance } = await checkAt(world, name)
   const inStatus = world.node(name).driver?.status().failureTolerance

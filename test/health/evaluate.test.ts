@@ -12,7 +12,10 @@ import { expect, suite } from '../harness.js'
 import { factsOf, healthyState, withMembers, withPartition } from './states.js'
 
 const DEAD = { health: 'dead', running: false, goneSeconds: 60 } as const
-/** The partitions are on n0 to n5, and the map on n0 to n2. So n6 has no replica, and n5 only one. */
+/**
+ * A healthy cluster of seven. The partitions are on n0 to n5, and the map on n0 to n2. So n6 has no replica, and n5
+ * only one.
+ */
 const seven = healthyState(7, 4)
 const doubtful = withPartition(withMembers(seven, 'n2', DEAD), 0, { unavailable: ['n1'] })
 const { status } = factsOf(seven)

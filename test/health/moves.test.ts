@@ -41,7 +41,7 @@ suite('the health evaluation while replicas move', ({ test }) => {
 
   test('is a warning once a replica has not advanced for a minute', async () => {
     const world = await startGrownCluster('stalled', 'ab', 1)
-    // A partition that was split off cannot be copied from its log.
+    // Split first, to force a snapshot transfer: a new replica of a split-off partition cannot be built from its log.
     await requestScaling(world, 'a', 2)
     await waitForPlanEnd(world)
     const { snapshotNext } = VirtualTransport.prototype

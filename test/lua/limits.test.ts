@@ -66,7 +66,7 @@ suite('the limits of a Lua script', ({ test }) => {
       `local t, s = ${table}, ('x'):rep(1024):rep(${kib}) for i = 1, ${count} do t[i] = s .. i end`
     for (const table of ['{}', 'ARGV']) {
       const fresh = new LuaScriptFixture()
-      // After this collection, Lua's next one is due when the heap has doubled.
+      // Collect while the heap is large, which delays Lua's next collection until the heap has doubled.
       fresh.run(`${filling(table, 400, 64)} collectgarbage()`)
       expect.is(fresh.run(`${filling('{}', 40, 1024)} return 1`), 1, table)
     }

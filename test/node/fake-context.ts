@@ -25,7 +25,10 @@ export const fakeContext = (parts: Fake<ClusterContext> = {}): ClusterContext =>
     options: { ...parts.options, tuning: { ...defaultTuning, ...parts.options?.tuning } }
   })
 
-/** Real `RpcDispatcher` that send with `relay`. The members are `peerOf(1)` to `peerOf(9)`, and all other peers are trusted. */
+/**
+ * A real `RpcDispatcher` that sends through `relay`. The members are `peerOf(1)` to `peerOf(9)`, and all other peers
+ * are trusted.
+ */
 export function fakeCalls(relay: Partial<MessageRelay> = {}): RpcDispatcher {
   const memberOf = (peer: PeerId): MemberId | undefined =>
     [1, 2, 3, 4, 5, 6, 7, 8, 9].map(toMemberId).find((member) => peerOf(member) === peer)

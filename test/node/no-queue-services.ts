@@ -5,7 +5,7 @@ const unexpected = (): never => {
   throw new Error('this test sends no requests to its replicas')
 }
 
-/** For tests that run a `ReplicaSet` without the rest of a node. */
+/** A stub of `QueueServices`, for tests that run a `ReplicaSet` without the rest of a node. */
 export const noQueueServices: QueueServices & { readonly changes: undefined } = {
   changes: undefined,
   time: { isKnown: false, timeMs: unexpected },

@@ -191,7 +191,7 @@ export async function runRecoveryScenario(seed: string, options: Partial<WorldOp
   if (late !== undefined && left.includes(late)) world.start(late)
   // meanwhile, nodes delete their old replicas of partitions that had moved to the lost machines.
   await world.run(pick(random, [500, 1000, 10_000]))
-  // The leaving member has transferred all its replicas to the lost machines.
+  // End the scenario if the leaving member has already left, having moved all its replicas to the lost machines.
   if (left.some((name) => world.node(name).hasDeparted)) return
   const held = await heldKeys(world, left)
   // A leaving member continues to leave, unless all other members are lost.

@@ -33,7 +33,8 @@ function withReads(ports: NodePorts, read: <Result>(original: () => Result) => R
       get: (key) => read(() => disk.get(key)),
       freeBytes: (pendingBytes) => read(() => disk.freeBytes(pendingBytes)),
       freeSpace: (pendingBytes) => read(() => disk.freeSpace(pendingBytes)),
-      // Opened only when the transport reads the frames of a snapshot, which a replay does not do.
+      // Not wrapped: a view is opened only when the transport reads the frames of a snapshot, which a replay does not
+      // do.
       readView: () => disk.readView()
     },
     transport: {

@@ -45,7 +45,7 @@ export async function transact(
 export class WatchClient {
   readonly events: WatchEvent[] = []
   readonly changes: KeyChange[] = []
-  /** The keys of all databases together. */
+  /** The client's copy of the watched keys, of all databases together. */
   readonly copy = new Map<string, KeyChange>()
   readonly errors: string[] = []
   position: string | undefined

@@ -79,7 +79,7 @@ export function canLimitMemory(): boolean {
     new MemoryGroup(256).remove()
     return true
   } catch {
-    return false // each caller says what it does without a group
+    return false // each caller reports how it proceeds without a cgroup
   }
 }
 

@@ -55,7 +55,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   async function allThere(through: readonly string[]): Promise<void> {
     await each([...written], 16, async ([key, value]) => {
       for (const name of through) {
-        // A starved machine may need seconds for an election.
+        // Use a long timeout: a starved machine may need seconds for an election.
         const response = await getKey(at(name), key, '&timeout=30000')
         expect.is(response.status, 200, `${key} through ${name}: ${response.body}`)
         expect.is(response.body, value, `${key} through ${name}`)

@@ -1,7 +1,7 @@
 import { decodeCommandEntry, encodeCommandEntry } from '../../protocols/index.js'
 import type { OriginCommands } from '../../protocols/index.js'
 
-/** For tests of log entries that have commands, and neither a time nor removals. */
+/** Encodes a log entry that has only commands, and neither a time nor removals. */
 export const encodeOriginCommands = (origins: readonly OriginCommands[]): Buffer => encodeCommandEntry({ origins })
 export const decodeOriginCommands = (payload: Uint8Array): readonly OriginCommands[] =>
   decodeCommandEntry(payload).origins

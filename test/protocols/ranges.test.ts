@@ -499,17 +499,17 @@ suite('numbers and texts out of range', ({ test }) => {
       { 'partitions.0.bucketCount': 128, 'partitions.1.bucketCount': 384 },
       { 'partitions.3.bucketCount': 64, 'partitions.4.bucketCount': 192 },
       { 'partitions.2.bucketCount': 128, 'partitions.3.bucketCount': 256 },
-      // Ids.
+      // Invalid partition ids and initial counts.
       ...each('partitions.3.id', [0, 5, 65_535, 70_002]),
       { partitionIdMax: 69_999 },
       { partitionIdMax: 2, initialPartitionCount: 4 },
       ...each('initialPartitionCount', [0, 3, 2048]),
-      // Merges.
+      // Invalid merges.
       ...[0, 2, 3].map((place) => ({ [`partitions.${place}.merge`]: { epoch: 4 } })),
       ...each('partitions.1.merge.epoch', [undefined, 0, 6]),
       ...each('partitions.1.merge.sealedAt', [{}, { index: 0, term: 1 }, { index: 1, term: 0 }]),
       ...each('partitions.1.replicas', [[1], [1, 300], [1, 2, 300]]),
-      // Plans (changes to the number of partitions).
+      // Invalid plans (changes to the number of partitions).
       ...each('plan', [undefined]),
       ...each('plan.state', [0, 1, 2, 5, 6, 7]),
       ...each('plan.epoch', [0, 6]),

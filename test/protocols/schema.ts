@@ -42,11 +42,11 @@ export function schemaDecode(type: protobuf.Type, bytes: Uint8Array): Plain {
   return type.toObject(type.decode(bytes), { longs: Number })
 }
 
-/** Repeated fields, which protobufjs leaves out if they are empty. */
+/** Builds a repeated field, or nothing if it is empty, as protobufjs does. */
 const repeated = (name: string, values: readonly unknown[]): Plain => (values.length === 0 ? {} : { [name]: values })
-/** Fields that are absent if they are undefined. */
+/** Builds a field, or nothing if its value is undefined. */
 const optional = (name: string, value: unknown): Plain => (value === undefined ? {} : { [name]: value })
-/** Fields that are absent if they are 0. */
+/** Drops the fields whose value is 0. */
 const unlessZero = (fields: Readonly<Record<string, number>>): Plain =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== 0))
 /** The schema's name for a kind: `commitMerge` for `commit-merge`. */

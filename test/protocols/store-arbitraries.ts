@@ -36,7 +36,7 @@ export const anyKey = bytes(1)
 export const anyBucket = fc.integer({ min: 0, max: 1023 }).map(toBucket)
 export const timeMs = fc.integer({ min: 0, max: TIME_MS_MAX })
 const value = bytes(0)
-/** Often 0, which a codec could take for an absent field. */
+/** A database number. It is often 0, which a codec could mistake for an absent field. */
 const database = oneof(constant(0), fc.integer({ min: 0, max: 0xffff }))
 export const buckets = fc
   .tuple(anyBucket, anyBucket)

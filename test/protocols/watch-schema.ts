@@ -12,7 +12,7 @@ function changePlain({ kind, previous, lastBucket, ...rest }: Change): Record<st
   }
 }
 
-/** A message for watches as protobufjs shows it. */
+/** Converts a watch message to a plain object for protobufjs. */
 export function watchPlain(message: WatchMessage): Record<string, unknown> {
   switch (message.kind) {
     case 'pull': {

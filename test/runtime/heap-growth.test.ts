@@ -3,7 +3,10 @@ import { expect, suite } from '../harness.js'
 
 const MIB = 1024 * 1024
 
-/** The percentages after full collections that come every `everyMs`, and leave `liveMib` of each peak. */
+/**
+ * The heap growth percentage that the tuner chooses after each full collection. Collections come every `everyMs`, and
+ * shrink the heap from each of `peaksMib` to `liveMib`.
+ */
 function percents(liveMib: number, everyMs: number, peaksMib: readonly number[], youngMib = 4): number[] {
   const growth = new HeapGrowthTuner()
   return peaksMib.map((peakMib, at) => {

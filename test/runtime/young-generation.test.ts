@@ -50,7 +50,7 @@ const PLAIN: Second = [40, 0.7, 100]
 const RARE: Second = [4, 2, 650]
 
 /**
- * The limit in MiB after each second. The generation grows as soon as it may.
+ * The young generation's size limit in MiB after each second. The generation grows as soon as it may.
  * @param stallMs the first pause of each second takes this much longer
  */
 function limitsMib(seconds: readonly Second[], stallMs = 0): number[] {

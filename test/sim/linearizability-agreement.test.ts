@@ -16,7 +16,10 @@ import {
 } from './linearizability-support.js'
 import type { HistoryShape } from './linearizability-support.js'
 
-/** A history is not compared if its search needs more than `stepsMax` steps. */
+/**
+ * The limits of the linearizability search. A history that needs more than `stepsMax` steps is left out of the
+ * comparison.
+ */
 const LIMITS = { ...DEFAULT_CHECK_LIMITS, stepsMax: 30_000 }
 const search = (history: readonly RegisterOperation[]): CheckResult =>
   searchLinearization(registerModel, history, LIMITS)

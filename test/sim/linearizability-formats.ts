@@ -52,7 +52,7 @@ export function readEvents(folder: string, file: string): HistoryEvent[] {
   return lines.flatMap(file.startsWith('jepsen/') ? jepsenEvent : ednEvent)
 }
 
-/** `INFO  jepsen.util - 0 :invoke :cas [1 2]`; other lines are ignored. */
+/** Parses a Jepsen log line such as `INFO  jepsen.util - 0 :invoke :cas [1 2]`. Other lines are ignored. */
 function jepsenEvent(line: string): HistoryEvent[] {
   const match = /^INFO\s+jepsen\.util - (\d+)\s+:(invoke|ok|fail|info)\s+:(read|write|cas)\s+(\S.*)$/.exec(line)
   if (match === null) return []
@@ -60,7 +60,7 @@ function jepsenEvent(line: string): HistoryEvent[] {
   return [{ process, type, f, key: '', value: value.trim() }]
 }
 
-/** `{:process 9, :type :invoke, :f :append, :key "0", :value "x 9 0 y"}` */
+/** Parses an EDN line such as `{:process 9, :type :invoke, :f :append, :key "0", :value "x 9 0 y"}` */
 function ednEvent(line: string): HistoryEvent[] {
   const match = /^\{:process (\d+), :type :(\w+), :f :(\w+), :key "(.*)", :value (?:nil|"(.*)")\}$/.exec(line)
   if (match === null) throw new Error(`not a line of a history: ${line}`)

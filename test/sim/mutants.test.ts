@@ -68,7 +68,7 @@ suite('the list of mutants', ({ test }) => {
 
   test('fits the sources: every text to replace occurs once, and the replacement differs', () => {
     for (const mutant of MUTANTS) {
-      const files = applyEdits('.', editsOf(mutant)) // throws an error with the file and the text if one does not fit
+      const files = applyEdits('.', editsOf(mutant)) // throws, naming the file and text, if an edit does not match
       for (const [file, text] of files) expect.is.not(text, readFileSync(file, 'utf8'), mutant.id)
       for (const { file, find, replace } of editsOf(mutant)) {
         expect.ok(/^(src|protocols)\//.test(file) && file.endsWith('.ts'), mutant.id)
@@ -131,7 +131,7 @@ suite('planting', ({ test, after }) => {
     write('out/src/base/other.d.ts', 'export declare const other = 1\n')
     write('out/protocols/index.js', 'export {}\n')
     write('out/sim/main.js', 'console.log(1)\n')
-    symlinkSync(join(process.cwd(), 'node_modules'), join(root, 'node_modules')) // for the compiler of this checkout
+    symlinkSync(join(process.cwd(), 'node_modules'), join(root, 'node_modules')) // lets the build use this checkout's compiler
     const planted = await buildMutant({ root, compiled }, [{ file: 'src/base/limit.ts', find: '> 1', replace: '>= 1' }])
     try {
       const text = readFileSync(join(planted.root, 'dist/src/base/limit.js'), 'utf8')

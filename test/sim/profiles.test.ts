@@ -56,7 +56,7 @@ suite("the simulator's profiles", ({ test }) => {
           `--${first} --${second}`
         )
         expect.ok(both.nodes >= nodesMin, `--${first} --${second} has too few nodes`)
-        if (second === 'small') continue // some generators are small by themselves
+        if (second === 'small') continue // may change nothing: some scenarios are small already
         const isChanged = ['1', '2', '3', '4'].some((seed) => {
           const [before, after] = [[first], [first, second]].map((names) => ({
             ...retargetSteps(combineProfiles(seed, names, OPTIONS)),

@@ -351,5 +351,5 @@ export const scenarios: fc.Arbitrary<Scenario> = sizesOf.chain((sizes) => {
       })
     })
     .map((scenario) => (validateForSegments(scenario) === undefined ? scenario : { ...scenario, segments: undefined }))
-    .map((scenario) => structuredClone(scenario)) // fast-check's records have no prototype
+    .map((scenario) => structuredClone(scenario)) // gives fast-check's records the prototype that they lack
 })

@@ -71,12 +71,13 @@ export async function startGoKeyDb(directory: string, layout: Layout): Promise<G
 
 /** @returns the name of each partition's master */
 async function waitForMasters(url: string, { nodes, partitions, placement }: Layout): Promise<string[]> {
-  // At first, the node that has bootstrapped the cluster is the preferred master of everything.
+  // The most partitions that one node may lead. The limit is needed because the bootstrap member is at first the
+  // preferred master of everything.
   const shareMax = placement === 'automatic' ? Math.ceil(partitions / nodes) : partitions
   let masters: string[] = []
   let key = 0
   const isSettled = async (): Promise<boolean> => {
-    // Some builds move a master only while its partition gets writes.
+    // Keep writing, because some builds move a master only while its partition gets writes.
     await each(
       Array.from({ length: partitions }, () => `key-${key++}`),
       8,
@@ -93,7 +94,8 @@ async function waitForMasters(url: string, { nodes, partitions, placement }: Lay
     if (placed.length < partitions) throw new Error(`${placed.length} of ${partitions} are; is the machine overloaded?`)
     return true
   }
-  // A node that stalled while all were starting becomes a master only after up to a minute without stalls.
+  // The timeout is long: a node that stalled while all were starting becomes a master only after up to a minute without
+  // stalls.
   await eventually('all partitions are placed', isSettled, 300_000, 100 * nodes)
   return masters
 }

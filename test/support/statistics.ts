@@ -1,4 +1,4 @@
-/** NaN if there are no numbers. */
+/** The median, or NaN if there are no numbers. */
 export function median(numbers: readonly number[]): number {
   const sorted = [...numbers].sort((a, b) => a - b)
   const middle = sorted.length / 2

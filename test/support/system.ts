@@ -6,7 +6,10 @@ export interface System {
   readonly pids: readonly number[]
   /** The server to which clients connect. */
   readonly url: string
-  /** Another server, which was a master at the start, and whose failure the system survives. */
+  /**
+   * The process to fail in a failover test: a server other than `url`, which was a master at the start, and whose
+   * failure the system survives.
+   */
   readonly masterPid?: number | undefined
   /** A set and a linearizable get over HTTP. */
   readonly http?: Readonly<Record<'set' | 'get', RequestTemplate>>

@@ -9,7 +9,7 @@ import { endWithTests, temporaryDirectory } from '../process/processes.js'
 import { bytesOf, keyCountOf, requestOf, VALUE_BYTES } from './requests.js'
 import type { RequestTemplate } from './requests.js'
 
-/** `count` and `perSecond` cover only successful requests. */
+/** The figures of one wrk run. `count` and `perSecond` cover only successful requests. */
 type WrkResult = Readonly<Record<'count' | 'perSecond' | 'p50Ms' | 'p99Ms' | 'slowestMs' | 'failures', number>>
 
 interface WrkOptions {

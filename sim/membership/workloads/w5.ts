@@ -18,13 +18,13 @@ const ROUNDS = [1.47, 1.55, 1.56, 1.58]
  * probe periods.
  */
 const WAITS = [0.89, 0.97, 0.98, 1.0]
-/** Crashes per size, each at its own random time. */
+/** The number of crashes sampled for each cluster size, each at its own random time. */
 const CRASHES = 4000
 const CRASHES_FULL = 20_000
 const TOLERANCE = 0.05
 /** Crashes happen at random times within this many probe periods from the start of a simulation. */
 const PERIODS = 40
-/** The simulation then runs for this many more periods, so that the last crashes can still be detected. */
+/** How many probe periods the simulation continues after `PERIODS`, so that the last crashes can still be detected. */
 const PERIODS_AFTER = 20
 /**
  * Number of processes that `measureHintedWaits` kills, one after another. Their connections close, which gives the other
@@ -70,8 +70,8 @@ function measureWaits(
 }
 
 /**
- * The waits if members really crash, one after another: the connections of a killed process close, which triggers a
- * probe.
+ * Kills members one after another, and measures the wait until each is probed. A killed process's connections close,
+ * which triggers a probe.
  */
 function measureHintedWaits(
   mode: Mode,

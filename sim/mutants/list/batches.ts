@@ -9,7 +9,10 @@ const EVENTS = {
 }
 const BATCHER = 'src/node/operations/command-batcher.ts'
 const BATCH = 'src/core/redis/batch.ts'
-/** The origin would otherwise hide the master's bug, by retrying each call of a rejected batch alone. */
+/**
+ * An extra edit that keeps the sending node from retrying each call of a rejected batch alone. Those retries would hide
+ * the bug planted in the master.
+ */
 const WITHOUT_RETRY = {
   file: BATCHER,
   find: "outcomeByCode[result.detail.code] === 'unchanged'",

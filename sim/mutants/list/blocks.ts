@@ -10,7 +10,7 @@ const NEWEST = { ...KIND, breaks: 'readers and the disk get the newest value of 
 const OVERLAY = { ...NEWEST, file: 'src/core/kv/write-buffer.ts' }
 const EXPIRY = { ...KIND, breaks: 'the keys of a block expire at their time, and are removed' }
 
-/** Bugs in how blocks are applied, kept in memory and stored. */
+/** Planted bugs in how blocks (the bulk writes of restore and import) are applied, kept in memory and stored. */
 export const blockMutants: readonly Mutant[] = [
   {
     ...ONCE,

@@ -8,7 +8,7 @@ const common = {
   liveness: true
 } as const
 
-/** Bugs in how nodes find each other by a name. */
+/** Planted bugs in how nodes discover each other through a DNS name. */
 export const nameMutants: readonly Mutant[] = [
   {
     ...common,

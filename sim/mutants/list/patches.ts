@@ -10,7 +10,10 @@ const KIND = {
 const EQUAL = { ...KIND, breaks: "every replica has the records that the master's programs have made" }
 const WRITE = 'src/core/kv/unflushed-write.ts'
 const OVERLAY = 'src/core/kv/write-buffer.ts'
-/** No correct master logs such a patch, and checksums reject a damaged entry before it is decoded. */
+/**
+ * Common fields of the mutants that accept a malformed patch. Only a unit test can detect them: no correct master logs
+ * such a patch, and checksums reject a damaged entry before it is decoded.
+ */
 const MALFORMED = {
   area: 'programs',
   breaks: 'a malformed patch is rejected',
@@ -19,7 +22,10 @@ const MALFORMED = {
   seedsMax: 0
 } as const
 
-/** Bugs in how masters make patches of trees, and in how replicas apply them in place. */
+/**
+ * Planted bugs in patches (partial updates of collections' tree records): how masters make them, and how replicas apply
+ * them in place.
+ */
 export const patchMutants: readonly Mutant[] = [
   {
     ...KIND,

@@ -2,8 +2,9 @@ import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
 /**
- * These guards only replace the immediate response by a round. The requester's echo confirms that round under the same
- * voters, so a cluster returns the same values without them. (A `DamagedReplica` echoes nothing, but never reads.)
+ * Common fields of the mutants that remove a guard against confirming a read at once. Only a unit test can detect them:
+ * the guards merely force a confirmation round, which the requester's echo completes under the same voters, so a
+ * cluster returns the same values without them. (A `DamagedReplica` echoes nothing, but never reads.)
  */
 const REDUNDANT_GUARD = {
   area: 'reads',

@@ -21,7 +21,7 @@ export class EventFilter {
     this.messages = new Uint8Array(model.sentUs.length).fill(1)
   }
 
-  /** Must be called after every change. */
+  /** Recomputes which messages pass the filter. Must be called after every change to the filter. */
   apply(): void {
     const { data } = this.#model
     const { channel, text, from, to } = data.messages

@@ -86,7 +86,7 @@ function packFaults(
 }
 
 export interface KeyRow {
-  /** Position in `keys`. */
+  /** The key's index in `PageData.keys`. */
   readonly key: number
   readonly y: number
   readonly height: number

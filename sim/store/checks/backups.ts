@@ -28,8 +28,8 @@ function describeKeys(keys: readonly SavedKey[]): string[] {
 }
 
 /**
- * An export has exactly the keys that were visible after the log entry that it names, in order, and is no older than
- * any earlier response.
+ * Checks that an export has exactly the keys that were visible after the log entry that it names, in order, and is no
+ * older than any earlier response.
  */
 export function checkExport(
   { model, floors, report, totals }: CheckContext,
@@ -45,7 +45,7 @@ export function checkExport(
   const timelines = model.timelines.all
     .filter(({ bucket }) => bucket >= first && bucket <= position.last)
     .sort((a, b) => a.bucket - b.bucket || a.database - b.database || (a.key < b.key ? -1 : 1))
-  // The run has checked that these values were destroyed.
+  // Values that the export reports as lost are accepted here: the run has already checked that they were destroyed.
   const lost = lostNames(keys)
   const expected = timelines.flatMap((timeline) => {
     const item = visible(timeline.at(position.step))
@@ -69,8 +69,8 @@ export function checkExport(
 }
 
 /**
- * The data read back after a restore has the bytes of the backup, part for part, as `gokeydb restore` demands. A key
- * may be missing only if it has expired, or if all databases were cleared meanwhile.
+ * Checks that the data read back after a restore has the bytes of the backup, part for part, as `gokeydb restore`
+ * demands. A key may be missing only if it has expired, or if all databases were cleared meanwhile.
  */
 export function checkRestore(
   { model, report, totals }: CheckContext,

@@ -1,4 +1,6 @@
-/** Pairs the blocks in the logs with the clients' calls, and checks that each takes effect at most once. */
+/**
+ * Pairs the blocks (bulk writes) in the logs with the clients' calls, and checks that each takes effect at most once.
+ */
 import { describeCall, outcomeOf } from '../clients.js'
 import type { BlockCall } from '../clients.js'
 import { groupBy } from '../group-by.js'
@@ -47,7 +49,10 @@ function allows(call: BlockCall, { peer, loggedUs }: LoggedBlock): boolean {
   return outcomeOf(call) === 'unknown' || (call.response?.kind === 'block' && loggedUs <= call.returnedUs)
 }
 
-/** Success means that the block was applied before, with this result. So it is never applied after success. */
+/**
+ * Checks the response to a block (a bulk write) against the logs. After a success, the block must have been applied
+ * before the response, with the same result.
+ */
 function checkResponse(
   { report, totals }: CheckContext,
   call: BlockCall,

@@ -139,7 +139,7 @@ function difference(
     const { database = Number.parseInt(name), generation = 0, keyCount = 0, sizeBytes = 0 } = counted.get(name) ?? {}
     const keys = groups.get(name) ?? []
     const size = keys.reduce((sum, { key, item }) => sum + key.length + item.value.length, 0)
-    // Generation 0 of database 0 has no counts of its own. The invariant `key-count` covers it.
+    // Skip generation 0 of database 0, which stores no counts of its own. The invariant `key-count` covers it.
     if (database + generation > 0 && (keyCount !== keys.length || sizeBytes !== size))
       return `it counts ${keyCount} keys of ${sizeBytes} bytes in database/bucket ${name}, but there are ${keys.length} of ${size}`
   }

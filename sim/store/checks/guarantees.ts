@@ -20,8 +20,8 @@ export function checkCounter(
 }
 
 /**
- * Fencing tokens and writes are revisions of one bucket, so they show the order in which the locks were taken and the
- * writes were applied.
+ * Finds a write that was applied after a newer fencing token was given out. Tokens and writes can be ordered because
+ * both carry revisions of the same bucket.
  */
 export function checkFencing({ key, tokens, writes }: Lock): string | undefined {
   for (const { token, revision } of writes) {

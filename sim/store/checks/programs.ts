@@ -89,8 +89,8 @@ export function checkWatched({ model, report, totals }: CheckContext): void {
 }
 
 /**
- * A read, or a blocking command that timed out, must match one model step between call and response, at the response's
- * revision.
+ * Checks that a read, or a blocking command that timed out, matches one model step between call and response, at the
+ * response's revision.
  */
 export function checkUnlogged({ model, floors, report, totals, isOverdue }: CheckContext, call: ProgramCall): void {
   const { request, response, calledUs, returnedUs } = call
@@ -122,7 +122,7 @@ export function checkUnlogged({ model, floors, report, totals, isOverdue }: Chec
   }
   const isLate = (): boolean =>
     isMarked(request.steps) && seen.some((item) => !item?.isExpired && isOverdue('read', item?.expiresAtMs, calledUs))
-  // A reply may be the same before and after a key expires.
+  // Prefer a matching step at which no key is overdue, because a reply may be the same before and after a key expires.
   const inTime = steps.find((step) => explains(step) && !isLate())
   const found = inTime ?? steps.find(explains)
   if (found === undefined)

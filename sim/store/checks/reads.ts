@@ -1,4 +1,7 @@
-/** Checks transactions that only read: all their keys must be as they were after one step between call and response. */
+/**
+ * Checks transactions that only read: all their keys must be as they were after a single step of the model between call
+ * and response.
+ */
 import { describeCall } from '../clients.js'
 import type { TransactionCall } from '../clients.js'
 import { evaluate } from '../model/evaluate.js'
@@ -25,8 +28,8 @@ export function checkRead({ model, floors, report, totals, isOverdue }: CheckCon
     request.operations.filter((_, at) => results[at]?.kind === 'missing').map(({ key }) => textOf(key))
   )
   /**
-   * `adapt` changes what the read finds. The response's revision is that of the partition, which the keys' own
-   * revisions only bound from below.
+   * Whether the model's state after `step` gives this response. `adapt` changes the items that the read finds. The
+   * revision is taken from the response: it is the partition's, which the keys' own revisions only bound from below.
    */
   const explains = (step: number, adapt: (item: Item, key: string) => Item = (item) => item): boolean => {
     const find = (key: string): Item | undefined => {

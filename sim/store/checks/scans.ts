@@ -56,8 +56,8 @@ export function checkPage({ model, floors, report, isOverdue }: CheckContext, ca
 }
 
 /**
- * The keys come in order, and none is left out that was visible from the first call to the last response. To be called
- * after all `checkPage`.
+ * Checks that a scan's keys come in order, and that none is left out that was visible from the first call to the last
+ * response. To be called after all `checkPage`.
  */
 export function checkScan({ model, floors, report, totals }: CheckContext, { request, pages, isComplete }: Scan): void {
   const [first] = pages
@@ -99,8 +99,8 @@ export function checkScan({ model, floors, report, totals }: CheckContext, { req
 }
 
 /**
- * A count lies between the sums of the least and the most that each bucket held meanwhile. For one bucket, it is
- * one of its states. Keys that have expired, and are not removed yet, may be left out.
+ * Checks that a count lies between the sums of each bucket's minimum and maximum during the call. The count of a single
+ * bucket must match one of its states. Expired keys that are not removed yet may be left out.
  */
 export function checkCount({ model, floors, report, totals }: CheckContext, call: CountCall): void {
   const { request: database, response, calledUs, returnedUs } = call
@@ -118,12 +118,14 @@ export function checkCount({ model, floors, report, totals }: CheckContext, call
   })
   const sum = (field: 'keyCount' | 'sizeBytes', end: (...values: number[]) => number): number =>
     states.reduce((total, each) => total + end(...each.flatMap(({ least, most }) => [least[field], most[field]])), 0)
-  // Splits and clears divide the bytes of database 0 among its buckets by estimate (`CountResponse`).
+  // The size of database 0 is not checked after a split, merge or clear, because its bytes are then divided among its
+  // buckets by estimate (`CountResponse`).
   const dividedUs = [
     ...model.reslicedUs,
     ...model.clears.filter(({ emptied }) => emptied.includes(0)).map(({ loggedUs }) => loggedUs)
   ]
-  // The model does not know the bytes of collections' trees. The guarantee `trees` checks their count on the disks.
+  // Sizes are not checked in a database with collections, because the model does not know the bytes of their trees. The
+  // guarantee `trees` checks that count on the disks.
   const hasTrees = model.changes.some((change) => change.database === database && change.type !== undefined)
   const fields =
     hasTrees || (database === 0 && dividedUs.some((atUs) => atUs <= returnedUs))

@@ -16,15 +16,13 @@ export const SCAN_LATE_MS_MAX = 2000
 /** The tolerated error with exact clocks, in ms. Covers rounding, and clock changes that a node treats as noise. */
 const EXACT_ERROR_MS = 5
 /**
- * A clock that is read over a link is off by up to half the longest round trip that counts, and agreeing clocks by 250
- * ms (`cluster-time.ts`).
+ * The maximum error of a time read from other nodes' clocks, in ms: half the longest accepted round trip, plus the 250
+ * ms by which agreeing clocks may differ (`cluster-time.ts`).
  */
 const READING_ERROR_MS = 1000 + 250
 /** A node does not notice a jump of its monotonic clock up to this many ms. */
 const UNNOTICED_JUMP_MS = 250
-/**
- * A node extrapolates its time estimate with a drifting clock while the faults last, and for at most this many µs more.
- */
+/** How long after the faults a node may still extrapolate its time estimate from a drifting clock, in µs. */
 const RECONNECT_US = 20_000_000
 /** The threshold for expiring soon, in ms. The workloads' keys expire either within seconds or after a day. */
 const SOON_MS = 3_600_000
@@ -61,8 +59,9 @@ export class ExpiryTimeChecker {
   }
 
   /**
-   * A read makes the master log the time, or fails. A scan does not, and nothing expires without a master, so scans are
-   * checked for overdue keys only in a healthy cluster.
+   * Whether a request must no longer see a key, because it has expired. A read makes the master log the time, or fails.
+   * A scan does not, and nothing expires without a master, so scans are checked for overdue keys only in a healthy
+   * cluster.
    */
   readonly isOverdue: CheckContext['isOverdue'] = (request, expiresAtMs, calledUs) => {
     if (expiresAtMs === undefined || (request === 'scan' && expiresAtMs < trueWallMs(this.#calmUs))) return false

@@ -1,4 +1,7 @@
-/** Walks the trees on a replica's disk, by the formats in `src/core/redis/storage`, but with no code from there. */
+/**
+ * Walks the trees that store collections on a replica's disk, by the formats in `src/core/redis/storage`, but with no
+ * code from there.
+ */
 import type { Catalog } from '../../../src/base/index.js'
 import { decodeValueRecord, parseDataKey } from '../../../src/core/disk-format/index.js'
 import { parseRecordKey } from '../../../src/core/kv/index.js'
@@ -44,7 +47,7 @@ function walk(forest: Forest, node: Buffer, height: number, found: Buffer[]): Bu
   return found
 }
 
-/** @returns the values in the first tree */
+/** Walks the trees below a collection's root. @returns the values in the first tree */
 function walkRoot(forest: Forest, root: Buffer, totals: EventCounters): Buffer[] {
   const count = root.readUInt8(root.length - 2)
   const heightsAt = root.length - 2 - count
@@ -59,7 +62,8 @@ function walkRoot(forest: Forest, root: Buffer, totals: EventCounters): Buffer[]
 }
 
 /**
- * Each record of a tree is reached exactly once, from a key or from the stack of garbage, and the counts are exact.
+ * Checks that each record of a collection's tree is reached exactly once, from a key or from the stack of garbage, and
+ * that the counts are exact.
  * @param contentOf what the model has for a key of the present generation
  */
 export function checkTrees(

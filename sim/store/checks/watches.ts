@@ -28,22 +28,22 @@ interface Lane {
 /** A watcher's position in the expected changes. */
 interface Progress {
   /**
-   * For each lane, the indexes that may be that of its next change. Where a watch began is not known exactly, until its
-   * first change arrives.
+   * For each lane (the changes of one bucket and database), the possible indexes of the next change to deliver. There
+   * may be several, because a watch's exact start is unknown until its first change arrives.
    */
   readonly places: Map<Lane, readonly number[]>
   /** For `latestOnly`, the step of the last change of each key. A clear counts for the empty key of its lane. */
   readonly latest: Map<string, number>
 }
 
-/** The contract leaves the order of one transaction's keys open, so both sides are sorted. */
+/** Sorts expected and delivered changes by key, because the order of one transaction's keys is unspecified. */
 const byKey = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
 const laneName = (database: number, bucket: number): string => `${database} ${bucket}`
 
 /**
- * A prefix in database 0 concerns all buckets, unless it has a tag. Of the buckets without keys, every 64th shows
- * whether a clear is delivered.
+ * The buckets to check for a watch target even if they have no keys. A prefix in database 0 without a hash tag covers
+ * all buckets, so every 64th is sampled to check that clears are delivered.
  */
 function bucketsOf({ database, kind, key }: WatchTarget): number[] {
   const isSpread = kind === 'prefix' && database === 0 && !/\{[^}]+\}/.test(textOf(key))
@@ -144,7 +144,10 @@ class WatchEventChecker {
     }
   }
 
-  /** One lane for the change of a key, and all lanes in its buckets for a clear. */
+  /**
+   * The lanes (per-bucket lists of expected changes) that a change belongs to: one for a key, and all in its buckets
+   * for a clear.
+   */
   #lanesFor({ database, key, kind, buckets }: KeyChange): Lane[] {
     if (kind !== 'cleared')
       return [this.#lanes.get(laneName(database, bucketFor(database, textOf(key))))].filter(
@@ -172,8 +175,8 @@ class WatchEventChecker {
   }
 
   /**
-   * In each lane, the state must be the result of its changes up to some point, which is not before those that were
-   * delivered.
+   * Checks the state that a watcher got after a reset. In each bucket, it must result from the changes up to some
+   * point, including at least those already delivered.
    */
   #current(state: ReadonlyMap<string, KeyChange>, atUs: number): string | undefined {
     this.#state = undefined
@@ -191,7 +194,8 @@ class WatchEventChecker {
   }
 
   /**
-   * The indexes before which the lane's changes leave just these keys. Keys that have expired by `atUs` may be missing.
+   * The positions in the lane's changes at which its bucket held exactly these keys. Keys that have expired by `atUs`
+   * may be missing.
    */
   #placesWith({ database, changes }: Lane, keys: readonly KeyChange[], atUs: number): number[] {
     const held = new Map<string, Change>()
@@ -233,8 +237,8 @@ class WatchEventChecker {
     for (const [lane, { step, partition }] of last) {
       const next = lane.changes[this.#progress.places.get(lane)?.[0] ?? 0]
       if (next?.step === step) return `it lacks ${show(next)}, which is of the same transaction`
-      // After a split, each half delivers its part of the common past on its own. So lanes are in order with each other
-      // only without splits.
+      // Check the order across buckets only in runs without splits or merges. After a split, each half delivers its
+      // part of the earlier changes independently.
       if (this.#model.reslicedUs.length > 0) continue
       if (step < (this.#lastSteps.get(partition) ?? 0)) return `it follows a later change of partition ${partition}`
       this.#lastSteps.set(partition, step)
@@ -245,7 +249,8 @@ class WatchEventChecker {
   }
 
   /**
-   * A change of a partition was delivered, so none of its lanes can have begun after that.
+   * Narrows the watcher's possible positions once a partition's change at `step` was delivered: in none of that
+   * partition's buckets can the watch have begun later.
    * @returns an earlier change that should have come first
    */
   #passed(partition: number, step: number): Change | undefined {
@@ -260,7 +265,7 @@ class WatchEventChecker {
     return undefined
   }
 
-  /** @returns the lane's change that was delivered, or what is wrong */
+  /** Matches a delivered change with the lane's next expected one. @returns that change, or what is wrong */
   #take(lane: Lane, given: KeyChange, atUs: number): Change | string {
     const { withPrevious, latestOnly } = this.#request
     const { changes } = lane

@@ -21,12 +21,16 @@ export type Placed = Map<Call, ReadonlyArray<{ readonly bucket: number; readonly
 function matchesResult({ response }: TransactionCall, { result, isShort }: AppliedTransaction): boolean {
   if (response === undefined) return false
   if (response.kind === 'failed') return result.kind === 'rejected' && result.reason === response.detail.code
-  // A session keeps 64 KiB of results. The workloads never have as many in flight, so no response may lack its results.
+  // Require complete results, even after a retry: a session keeps 64 KiB of them, and the workloads never have that
+  // much in flight.
   const told = canonical({ ...response, ageMsMax: undefined })
   return told === canonical(result) || (isShort && told === canonical(result).replace('created:true', 'created:false'))
 }
 
-/** A single set or delete cannot fail, so its short form in a log leaves out the failure branch. */
+/**
+ * The id by which a call is matched with its logged write. Omits the failure branch of a single set or delete, which
+ * cannot fail and is logged without it.
+ */
 const nameOfWrite = (peer: string, transaction: Transaction): string =>
   `${peer} ${canonical(transaction.operations.length === 1 && transaction.operations[0]?.op !== 'add' ? { ...transaction, onFailure: undefined } : transaction)}`
 
@@ -54,8 +58,8 @@ export function checkWrites(checkContext: CheckContext, clients: RecordingStoreC
     commands.delete(name)
   }
   for (const command of [...commands.values()].flat()) {
-    // The simulator's other clients (`../../run/client-workload.ts`) send the short form. Their responses are checked for
-    // linearizability.
+    // Skip plain sets and deletes (the short form). The simulator's other clients (`../../run/client-workload.ts`) send
+    // them too, and their responses are checked for linearizability.
     if (command.isShort) continue
     report('store-results', command.loggedUs, `no client has sent ${show(command.transaction)}, but it was applied`)
   }
@@ -107,8 +111,8 @@ function pair(
 }
 
 /**
- * A master whose log takes no writes still responds to a retry, from the record of its idempotency key.
- * @returns the command that has left this record, if the response follows from it
+ * Finds the logged command with the call's idempotency key, if it explains the response. A retry may have no log entry
+ * of its own: a master whose log takes no writes still responds from the key's record.
  */
 function firstWithKey(call: TransactionCall, commands: readonly AppliedTransaction[]): AppliedTransaction | undefined {
   const { request, returnedUs, response } = call
@@ -142,8 +146,8 @@ function firstWithKey(call: TransactionCall, commands: readonly AppliedTransacti
 }
 
 /**
- * Whether a block deletes only keys with the prefix of this call, and before its response if that is known. A call that
- * says "unchanged" may have found them gone.
+ * Whether a logged block of deletions can belong to this call: it deletes only keys with the call's prefix, and before
+ * the response if the outcome is known. For the outcome "unchanged", it must have deleted nothing.
  */
 function isPartOf(call: ClearCall, { peer, loggedUs, keys, deletedCount }: AppliedDeletions): boolean {
   const { request } = call
@@ -156,7 +160,8 @@ function isPartOf(call: ClearCall, { peer, loggedUs, keys, deletedCount }: Appli
 }
 
 /**
- * Each block of deletions belongs to a clear of a prefix, whose response counts the keys that its blocks have deleted.
+ * Checks that each logged block of deletions belongs to a clear of a prefix, whose response counts the keys that its
+ * blocks have deleted.
  */
 function checkDeletions({ model, report }: CheckContext, calls: readonly ClearCall[]): void {
   const parts = model.deletions.map((block) => ({ block, owners: calls.filter((call) => isPartOf(call, block)) }))
@@ -179,14 +184,14 @@ function checkDeletions({ model, report }: CheckContext, calls: readonly ClearCa
 }
 
 /**
- * A clear of whole databases empties each bucket at most once, and exactly once if it succeeded. One that says
- * "unchanged" may have found nothing.
+ * Checks that a clear of whole databases empties each bucket at most once, and exactly once if it succeeded. One with
+ * the outcome "unchanged" may be logged only if it found no keys.
  */
 function checkClears({ model, report, totals }: CheckContext, calls: readonly ClearCall[], placed: Placed): void {
   const parts = new Map<ClearCall, AppliedClear[]>(
     calls.filter(({ request }) => !('prefix' in request)).map((call) => [call, []])
   )
-  // The logs do not tell which of a node's equal calls has counted the keys.
+  // Equal calls through one node, for which the logs do not tell which of them has counted the deleted keys.
   const alike = new Set<ClearCall>()
   for (const clear of model.clears) {
     const owners = [...parts].filter(
@@ -228,7 +233,8 @@ function checkClears({ model, report, totals }: CheckContext, calls: readonly Cl
 }
 
 /**
- * A prefix is not cleared atomically, but no key with it may be visible from the call to the response without a change.
+ * Checks that no key with the cleared prefix stayed visible and unchanged from the call to the response. More is not
+ * guaranteed, because a prefix is not cleared atomically.
  */
 export function checkPrefixCleared({ model, floors, report, totals }: CheckContext, call: ClearCall): void {
   const { request, response, calledUs, returnedUs } = call

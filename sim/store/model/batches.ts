@@ -30,7 +30,8 @@ export function splitCalls(effects: Effects): { calls: LoggedCall[]; batchLength
           const key = textOf(effect.key)
           if (effect.offset !== offset || seen.has(key)) return false
           seen.add(key)
-          // A call that only extends an expiry has the revision of the call before it.
+          // An effect that only extends an expiry has the previous call's revision, so it is matched to its call by the
+          // expiry time.
           const isOwn =
             !effect.keepsRevision || (written.has(key) && written.get(key)?.expiresAtMs === effect.expiresAtMs)
           return isOwn && pending.delete(effect)
@@ -41,7 +42,10 @@ export function splitCalls(effects: Effects): { calls: LoggedCall[]; batchLength
   return { calls, batchLength: revisionOffsets.length }
 }
 
-/** The log lacks the roots between merged changes. No client sees a root, so the first change gets the last one. */
+/**
+ * Splits an effect that merges several changes of one key into one effect per change. The log lacks the collection's
+ * intermediate roots. No client sees a root, so the first change gets the final one.
+ */
 function splitEffect(effect: KeyEffect): Array<KeyEffect & { readonly offset: number }> {
   const unchanged = { keptStart: Infinity, keptEnd: 0, bytes: new Uint8Array() }
   return Array.from(effect.revisionOffsets ?? [0], (offset, at) => ({

@@ -10,7 +10,7 @@ import type { Item, Moment } from './timelines.js'
 export interface LoggedBlock extends Moment {
   readonly peer: string
   readonly bucket: number
-  /** See `blockName`. */
+  /** Identifies the block across its retries (`blockName`). */
   readonly name: string
   readonly result: BlockResult | { readonly kind: 'superseded' }
   /** Whether this occurrence has taken effect. */
@@ -27,7 +27,7 @@ export interface AppliedDeletions extends Moment {
 /** Identifies a block across its retries. The workload uses no sequence number twice, in any bucket. */
 export const blockName = ({ slot, sequence }: Pick<Block, 'slot' | 'sequence'>): string => `${textOf(slot)} ${sequence}`
 
-/** The partition before the block. */
+/** The partition's state before the block is applied. */
 interface Before {
   readonly find: (database: number, key: string) => Item | undefined
   readonly revision: number

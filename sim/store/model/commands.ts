@@ -8,7 +8,10 @@ import { LISTED_KEYS, RAISE, unpackScript } from './scripts.js'
 /** A reply in RESP2. A status begins with `+`. An error begins with `-`, and is only its first word. */
 export type Reply = null | number | string | readonly Reply[]
 
-/** A field with its value, a member with its score, or an entry's id with its value. Other elements have no name. */
+/**
+ * One element of a collection: a field with its value, a member with its score, or an entry's id with its value. Other
+ * elements have no name.
+ */
 type Pair = readonly [name: string, value: string]
 
 /** The immutable value of a key. */
@@ -73,7 +76,7 @@ class TypedKeyAccessor {
     return this.pairs.find((pair) => pair[0] === name)?.[1]
   }
 
-  /** @returns the number of elements */
+  /** Replaces the key's elements. @returns their number */
   put(pairs: readonly Pair[], more: Partial<Content> = {}): number {
     const { type, content } = this
     const sorted = type === 'zset' ? pairs.toSorted((a, b) => Number(a[1]) - Number(b[1]) || order(a[0], b[0])) : pairs
@@ -82,7 +85,7 @@ class TypedKeyAccessor {
     return pairs.length
   }
 
-  /** @returns how many are new */
+  /** Adds elements to the key. @returns how many are new */
   add(pairs: readonly Pair[]): number {
     const before = this.pairs
     return this.put([...new Map([...before, ...pairs])]) - before.length
@@ -98,7 +101,7 @@ class TypedKeyAccessor {
     return this.pairs.filter(([name]) => names.includes(name))
   }
 
-  /** Both ranks are included, and negative ones count from the end. */
+  /** The elements from rank `start` to `stop`, inclusive. Negative ranks count from the end. */
   range(start: string, stop: string): Pair[] {
     const { pairs } = this
     const rank = (text: string): number => Number(text) + (Number(text) < 0 ? pairs.length : 0)
@@ -128,7 +131,10 @@ function ordered(pairs: readonly Pair[], told: Reply | undefined): Pair[] {
 }
 
 type Args = readonly [string, string, string, string, ...string[]]
-/** @param told the store's reply, which decides only what Redis leaves open */
+/**
+ * Runs one Redis command on the model.
+ * @param told the store's reply, used only to settle what Redis leaves unspecified
+ */
 type Run = (key: TypedKeyAccessor, args: Args, told: Reply | undefined) => Reply
 
 const size: Run = (key) => key.pairs.length
@@ -153,7 +159,7 @@ const move: Run = (key, [name, from, to]) => {
   const target = key.other(name)
   if (key.content === undefined) return null
   const { expiresAtMs } = target.content ?? {} // checks the target's type before the pop
-  const moved = unnamed(values(key.pop(from === 'right'))) // the target may be a copy, with the same objects
+  const moved = unnamed(values(key.pop(from === 'right'))) // new objects: a copied target may share them
   target.put(to === 'right' ? [...target.pairs, ...moved] : [...moved, ...target.pairs], { expiresAtMs })
   return values(moved)[0] as string
 }

@@ -173,7 +173,7 @@ export class StoreModel {
     return partition.index > before
   }
 
-  /** @returns false if the entry has to wait */
+  /** Replays one log entry. @returns false if the entry has to wait for another partition's log */
   #replay(partition: PartitionModel, entry: LoggedEntry): boolean {
     partition.loggedUs = Math.max(partition.loggedUs, entry.loggedUs)
     if (entry.kind === 'slice') return this.#reslice(partition, decodeSliceCommand(entry.payload))
@@ -183,7 +183,8 @@ export class StoreModel {
   }
 
   /**
-   * A command that follows an older map than the one before it, or that does not fit the partition, changes nothing.
+   * Replays a split or a step of a merge. Ignores a command that has an older map epoch than the previous one, or does
+   * not fit the partition.
    */
   #reslice(partition: PartitionModel, command: SliceCommand): boolean {
     if (command.mapEpoch < partition.mapEpoch) return true
@@ -292,7 +293,8 @@ export class StoreModel {
         : { kind: 'rejected', reason: sequence < first.sequence ? 'superseded' : 'idempotency_key_reused' }
     if (result.kind === 'rejected' && result.reason === 'superseded')
       this.#totals.add('slots: late duplicates rejected')
-    // An idempotency slot may be kept up to a minute longer, but no run lasts until then.
+    // Remember the result for retries. The store may keep an idempotency slot up to a minute longer than the model, but
+    // no run lasts until then.
     if (name !== undefined && !isRepetition)
       this.#firstResults.set(name, {
         request: canonical(transaction),
@@ -359,7 +361,10 @@ export class StoreModel {
     )
   }
 
-  /** The effects of a block of collections. Without a record for its slot, it is a duplicate, and changes nothing. */
+  /**
+   * Replays the effects of a block that restores collections. Without a record for its idempotency slot, the block is a
+   * duplicate, and must change nothing.
+   */
   #blockEffects(partition: PartitionModel, peer: string, effects: Effects, aheadMs: number): void {
     const { bucket, database, slot } = effects
     const { revision } = effects.result
@@ -405,7 +410,8 @@ export class StoreModel {
       this.deletions.push({ ...moment, peer, keys: decodeSavedKeys(block.keys), deletedCount: result.deleted })
       return true
     }
-    // As for transactions, no duplicate arrives during the minute for which a slot may be kept longer.
+    // The store may keep the idempotency slot a minute past `untilMs`. The model ignores that, because no duplicate
+    // arrives during that minute.
     this.#blockSlots.set(slot, { sequence: block.sequence, result, untilMs: timeMs + IDEMPOTENCY_MS })
     this.#totals.add('blocks: in a log that is ahead of the clocks', aheadMs > 1000 ? 1 : 0)
     return true
@@ -428,7 +434,10 @@ export class StoreModel {
     return result
   }
 
-  /** A write that finds an expired key removes it first. A key that keeps its revision wakes no watcher. */
+  /**
+   * Writes a key, and records the changes that watchers must get. Overwriting an expired key first yields an `expired`
+   * change. A key that keeps its revision yields none.
+   */
   #change(
     { id: partition, revision }: PartitionModel,
     moment: Moment,

@@ -25,11 +25,11 @@ export class PartitionModel implements Position {
   last: number
   revision = 0
   timeMs = 0
-  /** Commands that began up to this time take no effect. */
+  /** The time up to which sessions have been forgotten. Commands that began by then take no effect. */
   forgottenMs = 0
   /**
-   * The index of the last entry that was replayed, and when that entry or any before it was first passed to a disk,
-   * whichever is later.
+   * `index` is the last replayed entry. `loggedUs` is the time by which that entry and all earlier ones had been passed
+   * to a disk.
    */
   index = 0
   loggedUs = 0
@@ -51,14 +51,17 @@ export class PartitionModel implements Position {
     return bucket >= this.first && bucket <= this.last
   }
 
-  /** The entry with this index has been replayed. */
+  /** Records the partition's state after the entry with this index has been replayed. */
   passed(index: number): void {
     const { step, first, last, revision, timeMs, forgottenMs } = this
     this.index = index
     this.positions.set(index, { step, first, last, revision, timeMs, forgottenMs })
   }
 
-  /** @returns the lowest sequence number of this process that may still take effect here */
+  /**
+   * Updates a peer's session.
+   * @returns the lowest sequence number of this process that may still take effect here
+   */
   admit(peer: string, session: Session): number {
     const known = this.#sessions.get(peer) ?? session
     if (session.generation < known.generation) return Infinity

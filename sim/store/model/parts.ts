@@ -35,7 +35,10 @@ export class CollectionRestoreModel {
   /** The temporary keys of partly restored collections, by slot and key. The store chooses them. */
   readonly #unfinishedNames = new Map<string, string>()
 
-  /** Undefined if the block must be rejected, because a clear has deleted the earlier parts. */
+  /**
+   * Computes the counts and writes of a block that restores collections. Returns undefined if the block must be
+   * rejected, because a clear has deleted the earlier parts.
+   */
   evaluate(
     block: Block,
     effects: Effects,

@@ -47,7 +47,8 @@ function contentOf(stored: Item | undefined): Content | undefined {
 class HashTagMismatchError extends Error {}
 
 /**
- * Runs as many steps as the store has, or one more if it has not stopped for lack of room or for a listing.
+ * Runs a program's steps on the model. With `isFull` (the store stopped for lack of room or for a key listing), runs
+ * only the steps that the store has replied to.
  * @param told the store's replies
  */
 export function runSteps(
@@ -107,14 +108,17 @@ export function compare(
   return { written, violation }
 }
 
-/** The partition before the effects. */
+/** The partition's state before a program's effects are applied. */
 interface Before {
   readonly find: Find
   readonly revision: number
   readonly timeMs: number
 }
 
-/** @param possible the calls that the origin had sent to this bucket and database by then */
+/**
+ * Finds the calls that explain a logged program, and compares its effects with the model's.
+ * @param possible the calls that the originating node had sent to this bucket and database by then
+ */
 export function evaluateEffects(
   { result, takeKeys }: LoggedCall,
   possible: readonly ProgramCall[],
@@ -129,7 +133,8 @@ export function evaluateEffects(
   const output = decodeProgramOutput(result.output as Uint8Array)
   const [first] = output.replies
   const mark = markIn(first)
-  // A program without a reply has collected garbage, or is a blocking command that found no element.
+  // A program without a reply matches no call: it has collected garbage, or is a blocking command that found no
+  // element.
   const tries = (first === undefined ? [] : possible)
     .filter(({ request: { steps } }) => (mark === undefined ? !isMarked(steps) : steps[0]?.commands[0]?.[0] === mark))
     .map((call) => ({ call, ...compare(call.request, find, timeMs, output) }))

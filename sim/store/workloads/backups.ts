@@ -17,7 +17,7 @@ export interface ReadExport {
   readonly bucket: number
   readonly held: ExportResponse & { readonly kind: 'held' }
   readonly keys: readonly SavedKey[]
-  /** Set if the export reads a restore back: the keys that were written, and when that began, in virtual µs. */
+  /** Set if the export verifies a restore: the restored keys, and when the restore began, in virtual µs. */
   readonly restored?: { readonly keys: readonly SavedKey[]; readonly beganUs: number }
 }
 

@@ -49,7 +49,7 @@ function neighbourTag(): string {
   for (let number = 0; ; number++) if (bucketFor(0, `{n${number}}`) === bucketFor(1, '')) return `{n${number}}`
 }
 
-/** The keys that one block may combine. */
+/** Groups of keys that share a bucket, so that one block (bulk write) may combine them. */
 const sharedBuckets = (): Place[][] => [
   ...groupBy(
     [
@@ -220,7 +220,7 @@ export class BlockWorkload {
     }
     if (random.chance(2, 3)) return true
     moveClocks(LEAP_MS)
-    // The masters may or may not have removed the records by then.
+    // Wait only sometimes, so that the masters may or may not have removed the expired idempotency records.
     await world.run(writer.pick([0, 0, 2000]))
     const old = random.shuffle(this.#writers.flatMap(({ succeeded }) => succeeded)).slice(0, LATE_DUPLICATE_COUNT)
     if (!(await write(old))) return false

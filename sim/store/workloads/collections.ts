@@ -29,7 +29,10 @@ export const SPACES: readonly Space[] = [
   { database: 0, tag: 'c3' },
   { database: 1, tag: undefined }
 ]
-/** Each key mostly has one type. Consumers wait for `jobs`, `mail`, `due` and `log`. */
+/**
+ * The key names for each collection type. A key mostly keeps its type. Blocking commands wait on `jobs`, `mail`, `due`
+ * and `log`.
+ */
 const KEYS = {
   list: ['list', 'list', 'jobs', 'mail'],
   hash: ['hash'],
@@ -39,7 +42,10 @@ const KEYS = {
 } as const satisfies Record<CollectionType, readonly string[]>
 const TYPES = Object.keys(KEYS) as CollectionType[]
 const NAMES = [...new Set(Object.values(KEYS).flat()), 'spare']
-/** Values of over 512 bytes get a record of their own, and those of over 4 KiB are not cached. */
+/**
+ * The value sizes to draw from, in bytes. Values of over 512 bytes get a record of their own, and those of over 4 KiB
+ * are not cached.
+ */
 const SIZES = [0, 0, 0, 0, 100, 100, 100, 480, 480, 600, 600, 5000]
 /** Maximum number of commands that are blocked at once. */
 const BLOCKED_COUNT_MAX = 8
@@ -219,7 +225,10 @@ export class CollectionWorkload extends SimulatedClient {
     })
   }
 
-  /** Makes trees of several levels. Long members make short branches; a list needs 400 elements for that. */
+  /**
+   * Fills collections until their trees have several levels. Long members lower a branch's fan-out; a list needs 400
+   * elements.
+   */
   #fill(space: Space): void {
     const { random } = this
     const commands = this.#adding('stream', space, 'log', 1)
@@ -350,11 +359,12 @@ export class CollectionWorkload extends SimulatedClient {
     const commands = Array.from({ length: this.pick([1, 1, 2, 4]) }, () =>
       this.#commands(space, isRead || random.chance(1, 5))
     ).flat()
-    // A key with another tag stops the program, after the step has changed something.
+    // Sometimes add a key with another hash tag, which stops the program after the step has changed something.
     if (space.database === 0 && random.chance(1, 12)) commands.push(['llen', '{other}list'])
     if (space.database > 0 && random.chance(1, 5)) commands.splice(random.between(0, commands.length), 0, LIST_KEYS)
     if (random.chance(1, 3)) {
-      // The model needs the replies of the commands whose results are not determined.
+      // Sometimes make the script fail, but not after `xadd` or `spop`: the model needs their replies, which it cannot
+      // predict.
       if (random.chance(1, 8) && !commands.some(([name]) => name === 'xadd' || name === 'spop')) commands.push([RAISE])
       this.stage.totals.add('programs: scripts')
       return stepOf(space, [packScript(commands, isRead)])
@@ -383,14 +393,17 @@ export class CollectionWorkload extends SimulatedClient {
     }
   }
 
-  /** So many connections write at once that their node batches them. Some close, or lose their permission. */
+  /**
+   * Sends writes from so many connections at once that their node batches them. Some connections close, or lose their
+   * permission.
+   */
   #sendBurst(node: VirtualNode, space: Space): void {
     const { random } = this
-    // A short timeout ends while the batch is in flight.
+    // Sometimes use a timeout so short that it expires while the batch is in flight.
     const timeoutMs = random.chance(1, 4) ? 1 : this.options().timeoutMs
     for (let left = random.between(12, 20); left > 0; left--) {
       const steps = [stepOf(space, [[markOf(this.unique())]]), this.#burstStep(space)]
-      // In database 0 the call stops here, after it has changed something.
+      // Sometimes add a key with another hash tag. In database 0, that stops the call after it has changed something.
       if (random.chance(1, 6)) steps.push(stepOf(space, [['llen', '{other}list']]))
       const requester = new CheckedConnection()
       const fault = random.chance(1, 4) ? this.pick(['isClosed', 'isRevoked'] as const) : undefined
@@ -488,8 +501,8 @@ export class CollectionWorkload extends SimulatedClient {
     const key = bytesOf(keyOf(space, this.pick(NAMES)))
     const set: Operation = { op: 'set', key, value: bytesOf(this.unique()) }
     const remove: Operation = { op: 'delete', key }
-    // The unique value identifies the call in the log. A long-lived string would make the other commands on this key
-    // fail.
+    // The unique value identifies the call in the log. The string is often deleted or expires soon, because it makes
+    // the collection commands on this key fail.
     const operations = this.pick([
       [set],
       [set],

@@ -4,7 +4,10 @@ import type { ProgramResponse, Requester } from '../../../src/ports/index.js'
 
 const REVOKED: KvErrorDetail = { code: 'unauthorized', reason: 'the token is revoked' }
 
-/** The requester of one call. It checks that the node treats the call as its own, also within a batch. */
+/**
+ * A simulated client connection for one call. It checks that the node applies this connection's quota, permission and
+ * closure to the call, even within a batch.
+ */
 export class CheckedConnection implements Requester {
   readonly client = ownHolder()
   isClosed = false

@@ -15,7 +15,7 @@ import type { Scan } from './scans.js'
 import { DATABASES } from './spaces.js'
 import { StoreWatcher } from './watches.js'
 
-/** No other workload uses this database. */
+/** The database for testing that keys expire while no client writes. No other workload uses it. */
 const QUIET_DATABASE = 11
 const QUIET_TTL_MS = 200
 
@@ -57,7 +57,8 @@ export class FinalCheckClient extends SimulatedClient {
     })
     for (const { database, key } of counters) this.#read(database, key)
     if (load.workloads.includes('scans')) for (const database of DATABASES) this.#scan(database)
-    // Seeds with blocks or collections have to be cheap, and the rest only waits for single keys to expire.
+    // Skip the remaining checks in runs with blocks or collections, which have to be cheap. They only wait for single
+    // keys to expire.
     if (load.workloads.some((each) => each === 'blocks' || each === 'collections' || each === 'queues'))
       return (await isResponded()) ? undefined : stuck()
     this.#setQuietly('read')

@@ -36,7 +36,10 @@ const LONG_TIMEOUT = { timeoutMs: 30_000 }
 /** Workers arrive at least this many µs after each other. */
 const GAP_US = 10_000
 const BLOCKED_COUNT_MAX = 12
-/** The required period without requests, in ms. Exceeds the retry delay of a forwarded request. */
+/**
+ * How long the nodes must go without any request to show that blocked commands do not poll, in ms. Exceeds the retry
+ * delay of a forwarded request.
+ */
 const SILENCE_MS = 1500
 /** Nodes learn of each other's free space within this many virtual ms. */
 const NOTICE_MS = 1500
@@ -97,7 +100,7 @@ export class QueueWorkload extends SimulatedClient {
   }
 
   /**
-   * In a third of the runs, fills all disks under a backlog, and takes its jobs.
+   * In a third of the runs, queues jobs, fills all disks, and checks that workers can still take the jobs.
    * @param collect waits until the garbage is gone
    */
   async drainFullDisks(collect: () => Promise<void>): Promise<void> {

@@ -16,7 +16,7 @@ import { backUp, lostNames, savedName } from './backups.js'
 import type { ReadExport } from './backups.js'
 import { requestOf, stepOf } from './collections.js'
 
-/** No other workload uses these databases. */
+/** The databases that this workload fills and restores into. No other workload uses them. */
 const SOURCE = { database: 21, tag: undefined }
 const TARGET_DATABASE = 22
 /**
@@ -37,7 +37,10 @@ const ADDING = {
   stream: (texts) => texts.slice(0, 520).map((text) => ['xadd', 'stream', '*', 'f', text])
 } satisfies Record<string, (texts: string[]) => Words[]>
 
-/** Strings and collections of one part share blocks. Each part of a longer collection is a block of its own. */
+/**
+ * Groups a backup's keys into blocks (bulk writes). Strings and collections of one part share blocks. Each part of a
+ * longer collection is a block of its own.
+ */
 function cutBlocks(keys: readonly SavedKey[]): SavedKey[][] {
   const inChunks = (some: readonly SavedKey[], size: number): SavedKey[][] =>
     some.flatMap((_, at) => (at % size === 0 ? [some.slice(at, at + size)] : []))

@@ -12,7 +12,7 @@ export interface WorkloadContext {
   readonly world: World
   readonly seed: string
   readonly load: StoreLoad
-  /** See `SegmentSetup`. */
+  /** One in this many values is padded to a large size (`SegmentSetup`). */
   readonly paddedOneIn: number
   readonly clients: RecordingStoreClient
   readonly totals: EventCounters
@@ -55,7 +55,9 @@ export class SimulatedClient {
     return padValue(this.unique(), this.stage.paddedOneIn)
   }
 
-  /** Some timeouts are very short, so that outcomes are unknown even without a fault. */
+  /**
+   * Draws the options of a request. Some timeouts are very short, so that outcomes are unknown even without a fault.
+   */
   options(): StoreOptions {
     const { timeoutUsMin, timeoutUsMax } = this.stage.load
     const isHasty = !this.stage.isClosing && this.random.chance(1, 20)

@@ -23,7 +23,9 @@ const spaceOf = (database: number, prefix: string): Space => ({
   keys: SUFFIXES.map((ending) => bytesOf(prefix + ending))
 })
 
-/** The databases above 0 have the same keys, and 1 and 1025 may share a bucket. */
+/**
+ * The key spaces that the workloads share. The databases above 0 have the same keys, and 1 and 1025 may share a bucket.
+ */
 export const SPACES: readonly Space[] = [
   spaceOf(0, '{t1}'),
   spaceOf(0, '{t2}'),

@@ -80,8 +80,8 @@ class TransactionClient extends SimulatedClient {
   }
 
   /**
-   * The checker recognizes a transaction in the logs by its content and its node. If this node has had the same one, a
-   * check is added that always holds, and that no other transaction has.
+   * Makes a transaction unique, because the checker recognizes it in the logs by its content and its node. If this node
+   * has had the same one, adds a unique check that always holds.
    */
   #distinct(transaction: Transaction, { keys }: Space, node: string): Transaction {
     const text = `${node} ${canonical(transaction)}`
@@ -90,7 +90,8 @@ class TransactionClient extends SimulatedClient {
       return transaction
     }
     const key = textOf(keys[0] as Buffer)
-    // The bucket of a key without a tag is that of its own bytes as a tag.
+    // The marker must be in the same bucket as `key`. If `key` has no hash tag, using the whole key as the tag achieves
+    // that.
     const mark = bytesOf(`${key.includes('{') || transaction.database > 0 ? key : `{${key}}`}#${this.unique()}`)
     return { ...transaction, checks: [...transaction.checks, { kind: 'absent', key: mark }] }
   }
@@ -183,7 +184,7 @@ class TransactionClient extends SimulatedClient {
   }
 }
 
-/** One client for both workloads: with `expiry`, most keys get a time to live. */
+/** Starts one client for the workloads `transactions` and `expiry`. With `expiry`, most keys get a time to live. */
 export function runTransactions(stage: WorkloadContext): void {
   const writer = new TransactionClient(stage, 'w', stage.load.workloads.includes('expiry'))
   writer.keepSending(1, () => {

@@ -203,7 +203,7 @@ export function runWatches(stage: WorkloadContext, broken: (text: string) => voi
     SPACES.slice(0, 4).map(({ database, prefix }) => ({ database, kind: 'prefix', key: bytesOf(prefix) }))
   )
   const watchers = stage.load.workloads.includes('blocks')
-    ? [...others.slice(1), host] // such seeds have to be cheap
+    ? [...others.slice(1), host] // fewer watchers keep these runs cheap
     : [...others, host, new TransientWatcher(stage, broken, host)]
   for (const watcher of watchers)
     watcher.after(500_000, () => {

@@ -37,7 +37,8 @@ See docs/how-to/backup.md.`,
     const [path = '', ...extra] = readPaths(args, 'stdout')
     for (const word of extra)
       args.reject(word, `is one argument too many; name the node to contact with --url; ${args.usage}`)
-    // An address mistaken for a file name would back up whichever cluster is at the default address.
+    // Rejects a file name that looks like an address: the command would otherwise back up whichever cluster is at the
+    // default address.
     if (looksLikeAddress(path))
       args.reject(
         path,

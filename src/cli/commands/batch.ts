@@ -13,7 +13,10 @@ import { Table } from '../output/table.js'
 import type { Cell } from '../output/table.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
-/** A batch has up to 4 MiB of keys and values, which JSON's escapes can make six times as long. */
+/**
+ * The maximum size of the JSON input. A batch has up to 4 MiB of keys and values, which JSON's escapes can make six
+ * times as long.
+ */
 const TEXT_BYTES_MAX = 32 * 1024 * 1024
 
 export interface BatchAction {

@@ -16,7 +16,10 @@ export const PLUGIN_EXIT = { ok: 0, warning: 1, critical: 2, unknown: 3 } as con
   number
 >
 
-/** Monitors kill a plugin after 10 s by default, and a node needs up to 3.5 s to tell an election from a fault. */
+/**
+ * The default timeout of `gokeydb check`. Monitors kill a plugin after 10 s by default, and a node needs up to 3.5 s to
+ * tell an election from a fault.
+ */
 const CHECK_TIMEOUT_MS_DEFAULT = 8000
 
 type Verdict = Omit<Json<Health>, 'status'> & { readonly status: keyof typeof PLUGIN_EXIT }
@@ -35,7 +38,7 @@ See docs/how-to/health-checks.md.`,
     },
     json: JSON_FLAG
   },
-  // A monitor would take 2 for "critical".
+  // Bad usage exits as "unknown", because a monitor would read the usual exit code 2 as "critical".
   usageExitCode: PLUGIN_EXIT.unknown,
   parse: (args) => ({
     urls: readNodes(args),
@@ -61,7 +64,7 @@ export async function checkCluster(
   } catch (error) {
     verdict = { status: 'unknown', summary: messageOf(error), findings: [] }
   }
-  // Monitors take what follows a "|" for performance data.
+  // Replaces "|", because monitors parse what follows it as performance data.
   const line = `${verdict.status.toUpperCase()}: ${oneLine(verdict.summary).replaceAll('|', '/')}\n`
   return { text: json ? jsonLine(verdict) : line, code: PLUGIN_EXIT[verdict.status] }
 }

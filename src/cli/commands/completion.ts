@@ -107,8 +107,8 @@ compdef _gokeydb gokeydb
 }
 
 /**
- * Fish's own `__fish_seen_subcommand_from` looks at all words, so it would take the key in `gokeydb get config` for a
- * command.
+ * Helper functions for the fish completion script. Fish's own `__fish_seen_subcommand_from` looks at all words, so it
+ * would take the key in `gokeydb get config` for a command.
  */
 const fishFunctions = (names: readonly string[]): string => `function __gokeydb_is
   for word in (commandline -opc)

@@ -24,7 +24,7 @@ import type { Options } from '../start/options.js'
 import { resolveStart } from '../start/resolve-start.js'
 import type { StartSettings } from '../start/resolve-start.js'
 
-/** As `engines` in package.json. */
+/** The oldest supported Node.js version (major, minor), as in `engines` of package.json. */
 const NODE_JS_MIN = [20, 19] as const
 
 /**
@@ -58,7 +58,7 @@ Exit codes: 0 ok, 1 warning, 2 critical, 3 bad usage.`,
   run: async (line, { machine, getCredentials }) => finish(await runDoctor(line, await machine(getCredentials)))
 })
 
-/** Flags that describe a node take precedence over `GOKEYDB_URL`. */
+/** Reads what the doctor is to check. Flags that describe a node take precedence over `GOKEYDB_URL`. */
 function readTarget(args: ArgumentReader): Target {
   const startFlags = args.flagNames.filter((name) => name in START_FLAGS && name !== 'data')
   const isNamed = args.words.length > 0 || args.has('url')
@@ -152,15 +152,15 @@ async function diagnoseOptions(options: Options, isUnnamed: boolean, machine: Ma
     ...diagnoseDisk(settings.dataDirectory, facts)
   ]
   const holder = facts !== undefined && 'holder' in facts ? facts.holder : undefined
-  // A node in a container has written a process id that means nothing here, so any node that has been started is looked
-  // for at its port.
+  // Looks for a running node at its port, whatever the stored process id says: an id written inside a container means
+  // nothing here.
   const reached =
     isUnnamed || (facts !== undefined && 'exists' in facts && facts.exists)
       ? await contactOwn(settings, machine).catch((error: unknown) => new Error('no contact', { cause: error }))
       : undefined
   if (reached !== undefined && !(reached instanceof Error) && (await isOwn(reached, settings, machine)))
     return [...own, ...(await diagnoseRunningNode(reached, machine))]
-  // The running node has another data directory, such as one of `gokeydb local`.
+  // The running node has another data directory, such as one of `gokeydb local`, so it is checked by its address alone.
   if (isUnnamed && reached !== undefined && (!(reached instanceof Error) || reached.cause instanceof AccessDeniedError))
     return diagnoseAddress(ownUrl(settings), undefined, machine)
   const [ports, reach, clock] = await Promise.all([
@@ -180,7 +180,7 @@ async function diagnoseOptions(options: Options, isUnnamed: boolean, machine: Ma
       ),
       clock
     ]
-  // After a crash and a reboot, the stored process id may belong to any process.
+  // Only a warning if no node responded: after a crash and a reboot, the stored process id may belong to any process.
   const inUse = (reached instanceof Error ? warning : critical)(
     'directory_in_use',
     `Process ${holder} seems to use ${settings.dataDirectory}, but does not respond at this node's port.`,
@@ -194,7 +194,7 @@ const ownUrl = ({ httpHost, httpPort, tls }: StartSettings): string =>
     `${tls === undefined ? 'http' : 'https'}://${endpointText({ host: dialableIp(httpHost), port: httpPort })}`
   )
 
-/** The node's key is used only if the node requires a token. */
+/** Contacts the node that the settings describe. Authenticates with the node's key only if it requires a token. */
 async function contactOwn(settings: StartSettings, machine: Machine): Promise<Contact> {
   const url = ownUrl(settings)
   const credentials = await machine.getCredentials(false)

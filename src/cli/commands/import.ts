@@ -66,7 +66,8 @@ Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway
       const { note, onRejection } = report
       const tls = await readTls(tlsPaths)
       const cluster = dryRun ? undefined : await run.connect(address)
-      // A wrong address or token shows before the source is read, and while it is certain that nothing has changed.
+      // Probes the cluster, so that a wrong address or token fails before the source is read, while it is certain that
+      // nothing has changed.
       await cluster?.request({ method: 'GET', path: '/v1/rights', effect: 'read' })
       if (source.name === 'stdin' && stdin.isTTY === true) note('reading lines from the terminal; Ctrl-D ends it')
       const batches = source.read({ ...selection, ...tls, stdin, timeoutMs: address.timeoutMs, note })
@@ -74,7 +75,7 @@ Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway
     })
 })
 
-/** No message quotes the source, which may have a password. */
+/** Parses the import's source argument. No error message quotes it, because it may contain a password. */
 function readSource(args: ArgumentReader): Source | undefined {
   const [text = '', ...extra] = args.words
   if (text === '') return args.reject('import', `needs an address, a directory, a file, or - for stdin; ${args.usage}`)
@@ -92,7 +93,7 @@ async function readTls(
   const [ca, cert, key] = await Promise.all(
     paths.map(async (path, index) => {
       if (path === undefined) return undefined
-      // The path is not quoted, because it may be the key itself.
+      // The error message omits the path, because the user may have given the private key itself instead.
       const text = await readFile(path, 'utf8').catch(() => '')
       if (text.includes('-----BEGIN ')) return text
       throw new Error(`the file that --${TLS_FLAGS[index]} names cannot be read, or is not PEM`)

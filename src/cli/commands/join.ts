@@ -11,7 +11,8 @@ change that. To replace a node of a configuration file, add --config and -node.`
   flags: startFlagsWithout('join', 'expect'),
   notes: START_EXIT_TEXT,
   parse(args) {
-    // Several words are one invite that was line-wrapped. It is secret, so no message may quote them.
+    // Several arguments are concatenated, as one invite that was line-wrapped. It is secret, so no message may quote
+    // them.
     const invite =
       args.words.length > 0
         ? { value: args.words.join(''), source: 'the invite' }

@@ -56,8 +56,8 @@ export const leaveCommand = defineCommand({
   parse(args) {
     const urls = readNodes(args)
     const [member] = args.texts('node')
-    // Which node leaves permanently must not depend on which one responds, nor on a variable that is set for other
-    // commands.
+    // Rejects an ambiguous target: which node leaves permanently must not depend on which one responds, nor on an
+    // environment variable that is set for other commands.
     const advice = `say which node leaves, by its address or with -node; ${args.usage}`
     const isInVariable = args.words.length === 0 && !args.has('url') && args.variable(URL_VARIABLE) !== undefined
     if (member === undefined && isInVariable) args.reject(URL_VARIABLE, `is set, and may name another node; ${advice}`)

@@ -151,7 +151,7 @@ function prepare(options: Options, containerBytes: number): LocalResult {
  * (`onSupervisorGone`). It also carries the messages of the fault lab.
  */
 function spawnNode(main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents, lab: FaultLab): Child {
-  const env = { MALLOC_ARENA_MAX: '1', ...process.env, ...node.env } // `docs/internals/measurements.md`, "Memory settings"
+  const env = { MALLOC_ARENA_MAX: '1', ...process.env, ...node.env } // Limits malloc to one arena to save memory (`docs/internals/measurements.md`, "Memory settings").
   const child = spawn(process.execPath, [main, ...node.args], {
     env,
     detached: true,

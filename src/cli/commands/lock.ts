@@ -41,8 +41,8 @@ const PASSED_SIGNALS = (
   ] as const
 ).filter((name) => name in constants.signals)
 /**
- * No event says that the last process of a group has ended. The pause between two checks doubles from the first to the
- * second of these.
+ * The shortest and longest interval for polling whether the command's process group has ended, which no event reports.
+ * The interval doubles after each check.
  */
 const GONE_CHECK_MS_MIN = 16
 const GONE_CHECK_MS_MAX = 512
@@ -147,7 +147,7 @@ async function runLocked(action: LockAction, session: Session): Promise<number> 
   }
   onSignal = (signal) => {
     process.exit(exitCodeOf(signal))
-  } // the lock then expires
+  } // the unreleased lock expires
   return release(session, lock, await command.ended)
 }
 
@@ -166,13 +166,13 @@ interface RunningCommand {
   /** Resolves with the command's exit code, once the processes that it has started have ended too. */
   readonly ended: Promise<number>
   signal(signal: NodeJS.Signals): void
-  /** SIGTERM, and after `graceMs` SIGKILL. */
+  /** Stops the command with SIGTERM, and with SIGKILL after `graceMs`. */
   stop(graceMs: number): Promise<void>
 }
 
 /**
- * The command gets a process group of its own, so that signals also reach the processes that it starts, and reach each
- * of them only once.
+ * Starts the command in a process group of its own, so that signals also reach the processes that it starts, and reach
+ * each of them only once.
  */
 function spawnCommand(
   { urls, database, streams }: Session,
@@ -243,8 +243,8 @@ async function awaitGroup(groupId: number, streams: Session['streams']): Promise
 }
 
 /**
- * The terminal sends its signals only to this process. After Ctrl-Z nothing renews the lock, so the command must not
- * run either.
+ * Forwards suspend, resume and resize signals to the command, because the terminal sends them only to this process.
+ * After Ctrl-Z nothing renews the lock, so the command must not run either.
  */
 function followTerminal(signal: (name: NodeJS.Signals) => void): void {
   process.on('SIGTSTP', () => {

@@ -63,8 +63,8 @@ Without --lost, all nodes must run: partitions that damage has stopped continue 
 })
 
 /**
- * Declares members of a cluster permanently lost, which may be none. Then waits until the partitions that lost their
- * quorum accept writes again.
+ * Declares the members in `lost`, if any, permanently lost. Then waits until the partitions that lost their quorum
+ * accept writes again.
  * @throws {Error} if the cluster rejects the request, or partitions still have no master after `WAIT_TIMEOUT_MS`; the
  * message says why, and what to do
  */

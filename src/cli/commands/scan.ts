@@ -9,7 +9,7 @@ import { escapeBytes } from '../output/escapes.js'
 import { Table } from '../output/table.js'
 import type { ArgumentReader } from '../parsing/argument-reader.js'
 
-/** Larger pages save nothing more, and keep a node from its other clients for longer. */
+/** Keys per scan request. Larger pages are no faster, and keep a node from its other clients for longer. */
 const PAGE_KEY_COUNT = 5000
 
 type ScanAction = Omit<ScanRequest, 'database'>

@@ -13,7 +13,7 @@ import { defineCommand } from '../parsing/command.js'
 /** How often the members are polled, and how often the progress gets a line if there is no terminal, in ms. */
 const POLL_INTERVAL_MS = 250
 const LINE_EVERY_MS = 10_000
-/** A member times out after this many ms without a response, or without progress. */
+/** How long the scrub waits for a member that does not respond, and for one that makes no progress, in ms. */
 const SILENT_MS_MAX = 15_000
 const STALLED_MS_MAX = 60_000
 

@@ -16,7 +16,10 @@ export interface SelfSignedRequest {
   readonly days: number
 }
 
-/** The defaults. Apple's systems reject certificates that are valid for more than 825 days. */
+/**
+ * The default directory and validity of a self-signed certificate. Apple's systems reject certificates that are valid
+ * for more than 825 days.
+ */
 const SELF_SIGNED = { directory: './tls', days: 730 } as const
 const DAYS_MAX = 36_500
 const LOOPBACK_HOSTS = ['localhost', '127.0.0.1', '::1']

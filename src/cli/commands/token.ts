@@ -9,7 +9,7 @@ import type { ArgumentReader } from '../parsing/argument-reader.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
 
-/** As in the body of `POST /v1/tokens`. */
+/** The token to create, as in the body of `POST /v1/tokens`. */
 export interface TokenRequest {
   readonly name: string
   readonly admin: boolean

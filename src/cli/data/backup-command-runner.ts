@@ -21,7 +21,10 @@ const REDRAW_EVERY_MS = 100
 const LINE_EVERY_MS = 10_000
 /** No rate is shown before this many ms, because it would be unreliable. */
 const RATE_AFTER_MS = 500
-/** A backup or a restore is long and runs unattended, so it waits for a node to restart. */
+/**
+ * The default request timeout. It allows for a node's restart, because backups and restores are long and run
+ * unattended.
+ */
 const TIMEOUT_MS_DEFAULT = 60_000
 
 /** The flags of `backup` and `restore`. `readCluster` reads them. */
@@ -31,7 +34,7 @@ export const CLUSTER_FLAGS = {
 } as const satisfies Flags
 
 interface ClusterAddress {
-  /** Empty for the cluster on this machine. */
+  /** The nodes to contact. Empty for the cluster on this machine. */
   readonly urls: readonly string[]
   readonly timeoutMs: number
 }
@@ -41,7 +44,10 @@ export const readCluster = (args: ArgumentReader): ClusterAddress => ({
   timeoutMs: args.ms('timeout', TIMEOUT_MS_MIN, TIMEOUT_MS_MAX) ?? TIMEOUT_MS_DEFAULT
 })
 
-/** The files that the words name. @param dash what `-` stands for */
+/**
+ * Reads the positional arguments as file paths.
+ * @param dash what `-` stands for
+ */
 export function readPaths(args: ArgumentReader, dash: 'stdin' | 'stdout'): readonly string[] {
   const { command, words, usage } = args
   if (words.length === 0 || words.includes(''))

@@ -32,9 +32,9 @@ export const ESCAPED_FLAG: Flag = {
 
 /** The parsed command line of a data command. */
 export interface DataLine<Action> {
-  /** Empty for the cluster on this machine. */
+  /** The nodes to contact. Empty for the cluster on this machine. */
   readonly urls: readonly string[]
-  /** Undefined if it was not given, which means 0 unless a batch names another. */
+  /** The value of `--db`. Undefined if it was not given, which means 0 unless a batch names another database. */
   readonly database: number | undefined
   readonly timeoutMs: number | undefined
   readonly json: boolean
@@ -110,7 +110,10 @@ async function inSession(
   }
 }
 
-/** A fenced write must be in the database of its lock. */
+/**
+ * Reads `--db`. With `--fenced`, returns the lock's database and rejects any other, in which the lock cannot protect a
+ * write.
+ */
 function readDatabase(args: ArgumentReader): number | undefined {
   const given = args.integer('db', 0, DATABASE_MAX)
   if (!args.has('fenced')) return given

@@ -5,7 +5,8 @@
 export const EXIT = { done: 0, failed: 1, missing: 3, conflict: 4, unknown: 5, partly: 6 } as const
 
 /**
- * `lock` passes on its command's exit code, so its own are those that few commands use, as with timeout(1) and shells.
+ * The exit codes of `gokeydb lock` itself. It also passes on its command's exit code, so these are codes that few
+ * commands use, as with timeout(1) and shells.
  */
 export const LOCK_EXIT = { lost: 123, busy: 124, failed: 125, cannotRun: 126, notFound: 127, signalBase: 128 } as const
 

@@ -4,7 +4,7 @@ import { keyName } from '../../client/backup/index.js'
 import type { LostKeyList } from '../../client/backup/index.js'
 import { countText } from '../output/text.js'
 
-/** Empty if no value was lost. */
+/** The output lines that report the keys whose values were lost. Empty if there are none. */
 export function lostLines({ count, named }: LostKeyList, isIncremental: boolean, what = 'backup'): readonly string[] {
   if (count === 0) return []
   const outcome = isIncremental

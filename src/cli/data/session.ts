@@ -6,9 +6,9 @@ import type { CommandStreams } from '../output/command-streams.js'
 
 /** The client and streams of a running data command. */
 export interface Session {
-  /** For commands that print more detail than `db` returns. */
+  /** The raw backend, for commands that print more detail than `db` returns. */
   readonly backend: HttpBackend
-  /** A view of `database`. */
+  /** The client API for the selected database. */
   readonly db: Database
   readonly urls: readonly string[]
   readonly database: number

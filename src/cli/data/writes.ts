@@ -108,7 +108,11 @@ export async function write(
   )
 }
 
-/** @param what the flag or check that does not hold @param revision that of its key now, or 0 */
+/**
+ * The message for a failed write condition.
+ * @param what the flag or check that does not hold
+ * @param revision the key's current revision, or 0 if it is absent
+ */
 export function conflictText(what: string, revision: number): string {
   if (what === '--fenced') return '--fenced: the lock is no longer held; nothing was changed'
   return `${what} does not hold: the key ${revision === 0 ? 'does not exist' : `is at revision ${revision}`}; nothing was changed`

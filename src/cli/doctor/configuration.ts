@@ -10,8 +10,8 @@ import type { Machine } from './machine.js'
 const { ok, warning, critical } = createDiagnosisFactories('configuration')
 
 /**
- * With fewer descriptors, a node serves fewer than about 1,600 clients at once, and LevelDB keeps fewer tables open
- * than it may.
+ * The recommended minimum limit of open files. With fewer, a node serves fewer than about 1,600 clients at once, and
+ * LevelDB keeps fewer tables open than it may.
  */
 const DESCRIPTORS_MIN = 4096
 

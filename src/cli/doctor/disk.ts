@@ -7,12 +7,15 @@ const { ok, warning, critical } = createDiagnosisFactories('disk')
 
 /** A disk that does not respond within this many ms counts as hung. */
 const EXAMINE_MS_MAX = 10_000
-/** Every write waits for an fsync. SSDs need 0.1 to 5 ms, and hard disks about 10. */
+/**
+ * The fsync latency at which a disk is reported as slow. Every write waits for an fsync. SSDs need 0.1 to 5 ms, and
+ * hard disks about 10.
+ */
 const SYNC_SLOW_MS = 25
 /** Space is low below this share of the disk, unless that is more than `LOW_BYTES_MAX`. */
 const LOW_SHARE = 0.1
 const LOW_BYTES_MAX = 10 * 1024 ** 3
-/** A node has about eight entries in its directory. */
+/** The maximum number of directory entries that one message names. A data directory has about eight. */
 const ENTRIES_SHOWN_MAX = 10
 
 /** Examines a data directory. Undefined if the disk does not respond. */
@@ -93,7 +96,10 @@ function dataExposed(directory: string, exposed: readonly string[]): Diagnosis {
   )
 }
 
-/** Findings about log files are only warnings, because only the opened database knows whether a file is needed. */
+/**
+ * Checks the database's log files. The findings are only warnings, because only the opened database knows whether a
+ * file is needed.
+ */
 function* diagnoseLog(
   folder: string,
   { fileCount, damaged: [damaged, ...others], isElsewhere }: LogFacts

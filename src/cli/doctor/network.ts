@@ -23,7 +23,10 @@ export const abbreviateList = (names: readonly string[]): string =>
     ? `${names.slice(0, NAMED_MAX).join(', ')} and ${names.length - NAMED_MAX} more`
     : listText(names)
 
-/** `refused`: the machine is there, and nothing listens. `unnamed`: the host name is not known. */
+/**
+ * The outcome of a TCP connection attempt. `refused`: the machine is there, and nothing listens. `unnamed`: the host
+ * name is not known.
+ */
 export type DialResult = 'open' | 'refused' | 'unnamed' | 'silent'
 
 /** Opens a TCP connection, and closes it again. */
@@ -131,7 +134,8 @@ export async function diagnoseReachability(settings: StartSettings, machine: Mac
       machine
     ))
   )
-  // The nodes of a file start in any order, but a node without a file has to find a running one.
+  // Warns only without a configuration file. A file's nodes may start in any order, but any other node has to find a
+  // running one.
   if (refused.length > 0 && nodes.length === 0 && open.length === 0)
     found.push(
       reach.warning(
@@ -183,7 +187,7 @@ export async function diagnoseReachability(settings: StartSettings, machine: Mac
   return found
 }
 
-/** The addresses that `--join` and `--mdns` stand for, and which name has given which. */
+/** Resolves `--join` and `--mdns` to addresses. `found` reports the result of each lookup. */
 async function resolveSources(
   settings: StartSettings,
   machine: Machine
@@ -198,7 +202,7 @@ async function resolveSources(
     const what = error === undefined ? 'resolves to no address' : `cannot be resolved: ${error}`
     return reach.warning('peers_unnamed', `${name} ${what}.`, 'Correct the name, or add it to DNS.')
   })
-  // `diagnoseLan` reports the LAN's error.
+  // An mDNS error is ignored here, because `diagnoseLan` reports it.
   const onLan = settings.hasMdns ? (await machine.searchLan(settings)).multiaddrs : []
   if (onLan.length > 0) found.push(reach.ok('mdns_found', `mDNS finds ${listed(onLan)}.`))
   else if (settings.hasMdns) found.push(reach.skipped('mdns_none', 'mDNS finds no running node with this secret.'))
@@ -206,7 +210,7 @@ async function resolveSources(
   return { multiaddrs: [...direct, ...responses.flatMap(({ multiaddrs }) => multiaddrs), ...onLan], found }
 }
 
-/** An open port may still belong to another program, or to a node with another secret. */
+/** Tries a peer handshake at each open port, which may belong to another program, or to a node with another secret. */
 async function diagnoseHandshakes(
   open: ReadonlyArray<{ readonly multiaddr: string; readonly label: string }>,
   settings: StartSettings,

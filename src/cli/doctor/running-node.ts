@@ -140,8 +140,8 @@ function diagnoseClocks({ clock }: Contact, doMembersAgree: boolean): Diagnosis[
 }
 
 /**
- * A node can be ready although the cluster does not follow its file, or has lost writes that it holds. Only its
- * readiness checks say so.
+ * Extracts diagnoses from a node's readiness checks. A node can be ready although the cluster does not follow its file,
+ * or has lost writes that it holds. Only these checks say so.
  */
 function notesIn(body: unknown): Diagnosis[] {
   const checks: readonly unknown[] = isObject(body) && Array.isArray(body['checks']) ? body['checks'] : []
@@ -192,7 +192,8 @@ async function diagnoseReachability(
         `${name} exchanges messages with ${responding.length} of ${countText(others.length, 'other member')}.`
       )
     )
-  // Nodes use a connection in both directions, so a port that is blocked one way only shows when it is dialled.
+  // Dials each live member. Nodes use a connection in both directions, so they do not notice a port that is blocked one
+  // way.
   const dialled = await Promise.all(
     members
       .filter(({ health }) => health === 'alive')

@@ -14,8 +14,8 @@ export interface LocalHost {
   /** The memory that the container allows for all nodes together, or Infinity. */
   readonly containerBytes: number
   /**
-   * Has to include the time for which the machine was suspended, or the lab would report keys as lost that have expired
-   * meanwhile.
+   * The lab's clock. It must keep running while the machine is suspended, or the lab would report keys that expired
+   * meanwhile as lost.
    */
   readonly nowMs: () => number
   readonly keyProofs: KeyProofs
@@ -23,7 +23,7 @@ export interface LocalHost {
   readonly holderOf: (directory: string) => Promise<number | undefined>
 }
 
-/** A node accepts a proof for a minute. */
+/** How long a proof of a node's key is reused as a credential. A node accepts it for a minute. */
 const PROOF_REUSED_MS = 20_000
 
 interface LocalCluster {
@@ -61,7 +61,8 @@ export function localLab(
     const announced = supervisor.httpOf(name)
     const token = node === undefined || announced === undefined ? undefined : await tokenOf(node)
     if (node === undefined || announced === undefined || token === undefined) return undefined
-    // The announced host comes from `network.hosts`, and may be another machine.
+    // Replaces the announced host with the local IP, because that host comes from `network.hosts` and may be another
+    // machine.
     const url = new URL(announced)
     url.hostname = node.ip.includes(':') ? `[${node.ip}]` : node.ip
     return { url: url.origin, token }

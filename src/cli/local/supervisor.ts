@@ -197,7 +197,10 @@ export class Supervisor implements Processes {
     })
   }
 
-  /** The node gets its earlier port even if the system chose it, because an open web UI knows only that one. */
+  /**
+   * Starts a stopped node again. It gets its earlier port even if the system chose it, because an open web UI knows
+   * only that one.
+   */
   #respawn(run: Run): void {
     const { node, http = '' } = run
     const port = /:(\d+)$/.exec(http)?.[1]

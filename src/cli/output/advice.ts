@@ -41,7 +41,7 @@ export interface AdvisedStatus {
 /** The smallest number of members with which a cluster survives the loss of one. */
 export const MEMBERS_TO_LOSE_ONE = 3
 
-/** Follows any advice to start a new node, if the cluster is closed. */
+/** Appended to any advice to start a new node, if the cluster admits nodes only by invite. */
 export const INVITE_ADVICE =
   'a node on an empty disk needs an invite: run "gokeydb invite", and start the node with: gokeydb join INVITE [-config=FILE -node=NAME]'
 
@@ -72,8 +72,8 @@ export function buildAdvice(
     ({ memberId, peer, health }) => typeof memberId === 'number' && peer !== '' && isUnreachable(health)
   ) // including leaving members: one of them may have the only replica of a partition
   const masterless = partitions?.masterless ?? 0
-  // A new node hears from the coordinator that no replicas are missing, which can be later than its tolerance rises.
-  // Until then, the careful advice wins.
+  // A new node's failure tolerance can rise before the coordinator confirms that no replicas are missing. Until it
+  // does, the advice is to wait.
   const isAwaitingReplicas =
     (failureTolerance ?? 0) > 0 && reasons.some((reason) => reason.startsWith('redundancy: this node is new'))
   // With a wrong secret, the missing members are running and probably have a quorum. A recovery on this node would

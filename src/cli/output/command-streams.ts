@@ -21,7 +21,7 @@ export class CommandStreams {
 
   constructor(stdio: Stdio) {
     this.#stdio = stdio
-    for (const stream of [stdio.stdout, stdio.stderr]) stream.on('error', () => {}) // `print` gets the error too
+    for (const stream of [stdio.stdout, stdio.stderr]) stream.on('error', () => {}) // `print` handles write errors
   }
 
   get isTerminal(): boolean {
@@ -41,8 +41,8 @@ export class CommandStreams {
         else reject(new Error(`the output cannot be written: ${error.message}`))
       }
       if (stdout.fd === undefined || stdout instanceof Socket) return void stdout.write(data, done)
-      // Not a pipe or a terminal. Node.js's stream reports success if a file takes only a part of the data, and
-      // discards what goes to a block device.
+      // Writes directly to a file or device. Node.js's stream reports success if a file takes only a part of the data,
+      // and discards what goes to a block device.
       try {
         writeFileSync(stdout.fd, data)
         done()

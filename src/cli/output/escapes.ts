@@ -2,7 +2,8 @@ import { isUtf8 } from 'node:buffer'
 import { toTerminalSafeJson } from '../../base/index.js'
 
 /**
- * The backslash, control characters, line separators, and the invisible characters that change the direction of text.
+ * The characters to escape: the backslash, control characters, line separators, and the invisible characters that
+ * change the direction of text.
  */
 const UNSAFE = /[\\\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu
 const SHORT: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' }

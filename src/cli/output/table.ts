@@ -1,9 +1,12 @@
 import { escapeBytes } from './escapes.js'
 import { COLUMNS_MAX, GAP } from './text.js'
 
-/** A longer cell does not widen its column, so that one long key does not push all values off the screen. */
+/** The maximum width to which a column is padded, so that one long key does not push all values off the screen. */
 const WIDTH_MAX = 40
-/** A value gets this many columns, however wide the other cells are. Those are never cut: a key must stay usable. */
+/**
+ * The minimum width of a stored value's cell, however wide the other cells are. Those are never truncated: a key must
+ * stay usable.
+ */
 const VALUE_WIDTH_MIN = 24
 
 /** A text, or a stored value, which is escaped, and cut to fit the line. */

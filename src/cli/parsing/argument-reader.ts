@@ -89,8 +89,8 @@ export class ArgumentReader<FlagName extends string = string> {
 
   /** The bytes of a key or value. @param source how the message names it if it is wrong */
   bytes(source: string, text: string): Buffer {
-    // Node.js has already replaced the bytes of an argument that are not UTF-8. To store the replacement would damage
-    // the data silently.
+    // Rejects an argument that was not valid UTF-8. Node.js has already replaced the invalid bytes with U+FFFD, so
+    // storing it would silently damage the data.
     if (text.includes('\ufffd'))
       this.reject(source, 'is not UTF-8; write its bytes as \\xNN with --escaped, or give a value with --file')
     const bytes = this.#given.has('escaped') ? unescapeBytes(text) : Buffer.from(text)

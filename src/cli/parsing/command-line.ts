@@ -62,8 +62,8 @@ function readCommand(argv: readonly string[], env: Environment): CommandLine {
   if (mistaken !== undefined) return usageError([mistaken])
   if (line.given.has('help')) return { kind: 'help', command: split.words.slice(0, 1).find(isCommandName) }
   if (line.given.has('version')) return { kind: 'version' }
-  // If a flag was unknown, `name` may really be that flag's value, as may any later word. So the words are only looked
-  // at if the flags are right.
+  // Flag errors take precedence over an unknown command: after an unknown flag, `name` or any later word may really be
+  // that flag's value.
   if (!isCommandName(name)) return usageError(errors.length > 0 ? errors : [unknownCommand(name)])
   if (COMMANDS[name].arguments === 'unparsed')
     return usageError([...errors, createError(name, `comes first: gokeydb ${COMMANDS[name].usage}`)])
@@ -120,10 +120,13 @@ const SHORT_FLAGS: ReadonlyMap<string, string> = new Map([
   ['-v', '--version']
 ])
 
-/** A negative number is no flag. */
+/** Whether an argument is a flag. A negative number is not. */
 const isFlag = (arg: string): boolean => /^-\D/.test(arg)
 
-/** As with Go's flags, one dash before a word means the same as two. Commander would read `-config` as `-c onfig`. */
+/**
+ * Normalises a flag to two dashes: as with Go's flags, one dash before a word means the same. Commander would read
+ * `-config` as `-c onfig`.
+ */
 const withTwoDashes = (arg: string): string => SHORT_FLAGS.get(arg) ?? arg.replace(/^-(?=[A-Za-z])/, '--')
 
 const nameOf = (flag: string): string => flag.replace(/^--?|=.*$/gs, '')
@@ -143,10 +146,10 @@ function validateFlags(
   return values.length > 1 && !isRepeatable ? [createError(typed, 'is given twice; keep one')] : []
 }
 
-/** Names the commands that do have a flag. */
+/** The error for a flag that this command does not have. It names the commands that do. */
 function foreignFlag(command: CommandName, name: string): ConfigError {
   const having = COMMAND_NAMES.filter((each) => name in COMMANDS[each].flags)
-  // `doctor` only borrows the flags of `start`.
+  // Omits `doctor` if it only borrows the flag from `start`.
   const owners = having.filter((each) => each !== 'doctor' || !having.includes('start')).map((each) => `"${each}"`)
   const { flags, usage } = COMMANDS[command]
   const advice = name === 'port' && 'url' in flags ? 'name the node to contact with --url' : `usage: gokeydb ${usage}`
@@ -154,8 +157,8 @@ function foreignFlag(command: CommandName, name: string): ConfigError {
 }
 
 /**
- * In `set KEY -v` and `set KEY -h`, the flag may be meant as the value. A script would take exit code 0 for a write
- * that was done.
+ * Rejects `set KEY -v` and `set KEY -h`, where the flag may be meant as the value. Printing the version or help would
+ * exit with 0, which a script would take for a successful write.
  */
 function mistakenFlag(command: CommandName, { given, words }: SplitLine): ConfigError | undefined {
   const hint = 'arguments that begin with a dash go after --'

@@ -37,7 +37,7 @@ export type CommandTable = Readonly<Record<string, CommandInfo>>
 /** One command of `gokeydb`. */
 export interface Command<Parsed, FlagName extends string = string> extends CommandInfo {
   readonly flags: Flags<FlagName>
-  /** Has no side effects. The result is ignored if `args.refuse` was called. */
+  /** Parses the command's arguments, without side effects. The result is ignored if `args.reject` was called. */
   parse(args: ArgumentReader<FlagName>): Parsed
   /**
    * @returns the text for stdout, which means exit code 0, or else the exit code

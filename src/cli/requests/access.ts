@@ -10,9 +10,9 @@ import type { Host } from '../parsing/command.js'
 export type Access = { readonly token: string } | { readonly directory: string }
 
 /**
- * There is no flag for the token, because other users of the machine can see a command line. A token takes precedence
- * over `GOKEYDB_DATA`, since it is set to have fewer permissions. A node's `GOKEYDB_STORAGE_PATH` is ignored: every
- * command in its container would send an administrator's proof, to any URL.
+ * Chooses the command's credentials. There is no flag for the token, because other users of the machine can see a
+ * command line. A token takes precedence over `GOKEYDB_DATA`, since users set one to restrict permissions. A node's
+ * `GOKEYDB_STORAGE_PATH` is ignored: every command in its container would send an administrator's proof, to any URL.
  */
 export function readAccess(args: ArgumentReader): Access | undefined {
   const [given] = args.texts('data')

@@ -21,7 +21,7 @@ export function readClientCertificate(
     try {
       return readFileSync(pathOf(variable))
     } catch (error) {
-      // The value is not quoted, because it may be the key itself instead of its path.
+      // The message omits the variable's value, because it may be the private key itself instead of its path.
       throw new Error(
         `the file that ${variable} names cannot be read (${(error as NodeJS.ErrnoException).code ?? ''}); check the path and this user's permission`,
         { cause: error }

@@ -98,8 +98,8 @@ export class ClusterClient {
         : response
     } catch (error) {
       if (this.#nextUpdateMs === -Infinity) throw error
-      // A command needs no token at a node on its own machine, but does at the others. Without one, it waits for its
-      // own node to return.
+      // "Access denied" is final only if the command has credentials. Without them, only the node on its own machine
+      // accepts it, so it waits for that node to return.
       const hasCredentials =
         this.#io.token !== undefined || (this.#givenUrl.startsWith('https:') && this.#io.certificate !== undefined)
       if (error instanceof AccessDeniedError && hasCredentials) throw error

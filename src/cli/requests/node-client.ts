@@ -98,7 +98,7 @@ export class NodeClient {
     } catch (error) {
       if (error instanceof GoKeyDbError) throw error
       const { message, code = '' } = (signal.aborted ? signal.reason : error) as NodeJS.ErrnoException
-      const cause = message === '' ? code : message // there is no message if each of a name's addresses has failed
+      const cause = message === '' ? code : message // `message` is empty if all addresses of a host failed
       const command = ['gokeydb', this.#command, 'HOST:PORT', ...this.#flags].join(' ')
       throw new Error(
         `no node responds at ${this.url} (${cause}); give the HTTP address of a running node: ${command}`,
@@ -134,7 +134,8 @@ export const isLoopback = (url: string): boolean =>
   URL.canParse(url) && isLoopbackHost(new URL(url).hostname.replace(/^\[|\]$/g, ''))
 
 /**
- * A node with TLS also serves plain connections on the loopback address, for which nobody has to trust its certificate.
+ * Downgrades a loopback URL to HTTP. A node with TLS also serves plain connections there, so nobody has to trust its
+ * certificate.
  */
 export const plainIfLocal = (url: string): string => (isLoopback(url) ? url.replace(/^https/, 'http') : url)
 

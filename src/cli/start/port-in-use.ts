@@ -3,7 +3,8 @@ import type { StartSettings } from './resolve-start.js'
 
 /** Why a node could not start. If one of its ports is in use, the text names the flag that changes that port. */
 export function startFailureText(error: unknown, { redisPort }: Pick<StartSettings, 'redisPort'>): string {
-  // A `TransportError` or a `ListenError`. Their classes are in the bundle of the node, which this file must not load.
+  // Recognises a `TransportError` or a `ListenError` by its fields. Their classes are in the node's bundle, which this
+  // file must not load.
   const { code, port } = Object(error) as { readonly code?: unknown; readonly port?: unknown }
   if (code !== 'address_in_use' && code !== 'EADDRINUSE') return messageOf(error)
   const flag = code === 'address_in_use' ? '--listen /ip4/IP/tcp/PORT' : port === redisPort ? '--redis-port' : '--port'

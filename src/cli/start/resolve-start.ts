@@ -125,7 +125,10 @@ function resolveWithInvite(options: Options, readFile: ReadFile): StartResult {
   return { ...result, settings: { ...settings, ...invited } }
 }
 
-/** A directory that cannot be read is reported when the node opens it. */
+/**
+ * Reads the invite stored in a data directory, if any. Errors are ignored, because the node reports an unreadable
+ * directory when it opens it.
+ */
 function storedInvite(directory: string, readFile: ReadFile): GivenValue | undefined {
   const source = join(directory, INVITE_FILE)
   try {

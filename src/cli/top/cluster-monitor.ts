@@ -72,8 +72,9 @@ export class ClusterMonitor {
   }
 
   /**
-   * @returns why the stream has ended. Undefined if only its credential has expired: a signature lasts a minute, and
-   * the next request has a new one
+   * Reads the node's stream of overviews until it ends.
+   * @returns why it has ended. Undefined if only its credential has expired: a signature lasts a minute, and the next
+   * request has a new one
    */
   async #readEvents(): Promise<string | undefined> {
     const node = this.#node

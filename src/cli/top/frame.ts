@@ -52,7 +52,8 @@ function cut(text: string, columns: number): string {
 }
 
 /**
- * The header is never truncated. The other sections get a row each in turn, so that 50 nodes leave room for the keys.
+ * Fits the sections into `rows` lines. The header is never truncated. The other sections get a row each in turn, so
+ * that 50 nodes leave room for the keys.
  */
 function fitSections([first = [], ...sections]: readonly Section[], rows: number): Line[] {
   let left = rows - first.length
@@ -153,7 +154,7 @@ function table(
     })
 }
 
-/** Unhealthy members come first, so that they are seen on a small screen. */
+/** Renders the list of members. Unhealthy ones come first, so that they are seen on a small screen. */
 function nodes({ members }: Json<Overview>, activity: Json<Activity> | undefined): Section {
   const sorted = [...members].sort(
     (a, b) =>

@@ -2,7 +2,8 @@ import type { Line, Size } from './frame.js'
 
 const CSI = '\u001b['
 /**
- * The alternate screen, no cursor and no wrapping of lines, so that wide characters cannot push the frame out of shape.
+ * Switches to the alternate screen, hides the cursor, and turns off line wrapping, so that wide characters cannot push
+ * the frame out of shape.
  */
 const ENTER = `${CSI}?1049h${CSI}?25l${CSI}?7l`
 const LEAVE = `${CSI}0m${CSI}?7h${CSI}?25h${CSI}?1049l`

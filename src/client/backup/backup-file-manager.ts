@@ -20,8 +20,8 @@ export interface OpenFile {
   readonly name: string
   readonly file: FileHandle
   /**
-   * Without symbolic links, since one like `latest` names another file tomorrow. Undefined if the bytes came from a
-   * pipe.
+   * The file's path with symbolic links resolved, since a link like `latest` names another file tomorrow. Undefined if
+   * the bytes came from a pipe.
    */
   readonly path: string | undefined
 }
@@ -70,8 +70,8 @@ export class BackupFileManager {
   }
 
   /**
-   * Makes the file in which a backup grows until it is complete. It is always a new one, so that two runs never write
-   * to the same.
+   * Creates the file that holds a backup until it is complete. It is always a new file, so that two runs never write to
+   * the same one.
    */
   async partial({ partialPath }: Target): Promise<FileHandle> {
     await unlink(partialPath).catch(unlessMissing)
@@ -94,7 +94,7 @@ export class BackupFileManager {
   }
 }
 
-/** The message of an error of a temporary file. */
+/** An error's message, with advice to set TMPDIR if the disk is full. */
 export const withSpaceAdvice = (error: unknown): string =>
   `${messageOf(error)}${(error as NodeJS.ErrnoException).code === 'ENOSPC' ? `; if ${tmpdir()} is full, set TMPDIR to a directory with more free space` : ''}`
 
@@ -129,8 +129,8 @@ export async function publish(file: FileHandle, { path, partialPath }: Target): 
     `${partialPath} was removed or replaced, perhaps by another command that writes the same file`
   )
   if (!(await isAt(file, partialPath))) throw replaced
-  // Another run may put its empty file there right now. So the file is checked again under a name that no other run
-  // uses.
+  // A concurrent backup may replace the partial file at any moment. So the file is moved to a unique name, and checked
+  // again there.
   const ownPath = join(dirname(path), `gokeydb-${randomUUID()}.partial`)
   await rename(partialPath, ownPath)
   const isOwn = await isAt(file, ownPath)

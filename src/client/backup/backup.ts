@@ -57,7 +57,7 @@ interface Job {
   readonly skipLost: boolean
 }
 
-/** The sections that are written, and the first bucket that is not. */
+/** A backup's progress: the sections written so far, and the first bucket still to write. */
 interface Written {
   readonly sections: readonly SectionClose[]
   readonly first: number
@@ -149,7 +149,7 @@ async function rejectForeign({ header }: Job, files: BackupFileManager, path: st
   const file = await files.existing(path)
   if (file === undefined) return
   const old = await new BackupReader({ name: path, file }).readHeader().catch((error: unknown) => {
-    if (!(error instanceof BackupError)) throw error // otherwise the file is not a backup
+    if (!(error instanceof BackupError)) throw error // a `BackupError` means it is not a backup
   })
   await file.close()
   if (old === undefined || old.clusterId === header.clusterId) return
@@ -169,7 +169,7 @@ async function findKept(
   try {
     for await (const _ of reader.pages()) observer.progress(`checking ${name}`, reader.mark.sizeBytes, size, 'bytes')
   } catch (error) {
-    if (!(error instanceof BackupError)) throw error // otherwise this is where the backup was interrupted
+    if (!(error instanceof BackupError)) throw error // a `BackupError` marks where the backup was interrupted
   }
   const { header: old, sections, lastSectionEnd, lost } = reader
   lost.truncate(reader.sectionsLostCount)
@@ -203,7 +203,10 @@ async function write(
       : beginsKey(saved)
         ? [{ ...saved, value: undefined, expiresAtMs: undefined }]
         : []
-  /** Writes the names of the lost keys. Only an incremental backup passes them on, to keep their older values. */
+  /**
+   * Passes pages through, and records the names of lost keys in the backup. Only in an incremental backup do these keys
+   * stay in the stream, so that their older values are kept.
+   */
   async function* withLostNoted(live: Pages): Pages {
     const brokenCount = broken.length
     for await (const page of live) {

@@ -16,7 +16,9 @@ import { matchShape } from './format.js'
 import { EMPTY_OUTCOME, retryRejected } from './rejected-blocks.js'
 import type { BlockOutcome } from './rejected-blocks.js'
 
-/** How far a deadline is ahead, in ms. The rest of `BLOCK_DEADLINE_MS_MAX` allows for errors in the time. */
+/**
+ * How far in the future a block's deadline is set, in ms. The margin to `BLOCK_DEADLINE_MS_MAX` allows for clock error.
+ */
 const DEADLINE_MS = 2 * 60_000
 /**
  * An idempotency slot's record is kept for twice `BLOCK_DEADLINE_MS_MAX`. So it outlives the deadline of the block that
@@ -47,7 +49,7 @@ type Result = BlockCounts | BlockRejection
 
 interface PendingBlock extends UnsentBlock, Omit<SentBlock, 'keys'> {
   deadlineMs: number
-  /** Whether an attempt with this deadline may have been applied. */
+  /** Whether an attempt to send the block with its current deadline may have been applied. */
   isInDoubt: boolean
 }
 
@@ -167,7 +169,8 @@ export class BlockSender {
         headers: { 'content-type': 'application/octet-stream' },
         body: encodeSentBlocks(blocks),
         effect: blocks.length === 0 ? 'read' : 'repeatable',
-        // An isolated node fails every block. Reporting that as an error causes a failover.
+        // If every block has failed, as at an isolated node, the whole request counts as failed, which causes a
+        // failover.
         findFailure: ({ body }) => {
           const errors = parseResults(body, blocks.length).blocks.map(parseError)
           if (errors.includes(undefined)) return undefined
@@ -199,8 +202,8 @@ function readResult(block: PendingBlock, result: JsonObject): Result | undefined
     if (counts === undefined) throw notOurs()
     return counts
   }
-  // No attempt with the old deadline can be applied from now on. One that was applied before would have been found,
-  // unless its record has expired.
+  // The block missed its deadline, so no earlier attempt can be applied any more. Retrying with a new deadline is safe,
+  // unless an attempt may have been applied and its idempotency record has expired.
   if (block.isInDoubt && lateAtMs >= block.deadlineMs + RECORD_BEYOND_DEADLINE_MS)
     throw new GoKeyDbError(
       `some keys of bucket ${block.bucket} may or may not have been written: their response was lost, and the cluster no longer remembers it`,

@@ -27,20 +27,29 @@ import type { BlockOutcome } from './rejected-blocks.js'
  * of which each costs the cluster about as much as a transaction.
  */
 const BUFFERED_BYTES = { min: 6 * MIB, max: 12 * MIB } as const
-/** The keys of a slow source are sent if no request has begun for this many ms. */
+/** Buffered keys are flushed if no request has begun for this many ms, as with a slow source. */
 const IDLE_MS_MAX = 2000
 /** A request ends with the block that reaches one of these limits. So it stays below `BLOCKS_BODY_BYTES_MAX`. */
 const REQUEST = { sizeBytes: MIB, keyCount: 4096, blockCount: 128 } as const
-/** Enough to keep the nodes busy while some requests wait for disks. More would only wait at the masters. */
+/**
+ * The maximum number of requests in flight: enough to keep the nodes busy while some requests wait for disks. More
+ * would only wait at the masters.
+ */
 const RUNNING_COUNT_MAX = 6
 /**
  * The load is the number of full requests that may be in flight. A lower one first makes the requests smaller, down to
  * `min` of their size, and then fewer.
  */
 const LOAD = { min: 1 / 8, first: 1.5 } as const
-/** A slower request halves the load, long before requests miss the 5 s that a node gets, and have to be retried. */
+/**
+ * A request slower than this halves the load (see `LOAD`), long before requests miss the 5 s that a node gets and have
+ * to be retried.
+ */
 const SLOW_MS_MIN = 1500
-/** Block limits. A master builds all collections of a block without yielding. */
+/**
+ * The size limits of one block. Those for collections are low, because a master builds all collections of a block
+ * without yielding.
+ */
 const BLOCK_MAX = {
   strings: { keyCount: BLOCK_KEY_COUNT_MAX, sizeBytes: BLOCK_SIZE_BYTES_MAX },
   collections: { keyCount: 256, sizeBytes: 64 * 1024 }
@@ -60,9 +69,9 @@ export type NewKey = Omit<SavedKey, 'bucket'>
  */
 export interface BlockTotals {
   readonly writtenCount: number
-  /** Left out because the key existed, or was added before. */
+  /** Keys skipped because they existed, or were added before. */
   readonly keptCount: number
-  /** Left out because the key had expired by the cluster's time. */
+  /** Keys skipped because they had expired by the cluster's time. */
   readonly expiredCount: number
   readonly deletedCount: number
 }
@@ -112,7 +121,8 @@ export class BlockWriter {
   }))
   #bufferedBytes = 0
   /**
-   * Buckets are flushed round-robin, so that each buffers as much as possible, and a request goes to few partitions.
+   * The next bucket to flush. Buckets are flushed round-robin, so that each buffers as much as possible, and a request
+   * goes to few partitions.
    */
   #nextBucket = 0
   /** How many more buckets are flushed regardless of how little is buffered. */
@@ -122,7 +132,10 @@ export class BlockWriter {
   #runningCount = 0
   #load: number = LOAD.first
   readonly #totals = { writtenCount: 0, keptCount: 0, expiredCount: 0, deletedCount: 0 }
-  /** Never a `GoKeyDbError`, which `walk` would take for a lost export, and retry after the timeout. */
+  /**
+   * The error that stopped the writer. Never a `GoKeyDbError`, which `walk` would mistake for a lost export, and retry
+   * after the timeout.
+   */
   #failure: BackupError | undefined
   #wake = (): void => {}
 
@@ -175,8 +188,8 @@ export class BlockWriter {
   }
 
   /**
-   * Each part is the only pending block of its bucket. So the parts of a collection are applied in order, and share an
-   * idempotency slot.
+   * Adds one part of a collection, once its bucket has no pending block. So the parts of a collection are applied in
+   * order, and share an idempotency slot.
    */
   async #addPart(saved: SavedKey): Promise<void> {
     const gathered = this.#buckets[saved.bucket] as BucketBuffer
@@ -294,7 +307,10 @@ export class BlockWriter {
     return request
   }
 
-  /** A bucket waits until its earlier blocks are applied, since they may have the same keys. */
+  /**
+   * Flushes the next bucket if it is due or full enough. Skips it while its earlier blocks are pending, since they may
+   * have the same keys.
+   */
   #flushNextBucket(): void {
     const gathered = this.#buckets[this.#nextBucket] as BucketBuffer
     const { sizeBytes, openCount } = gathered

@@ -19,7 +19,7 @@ export interface Backup extends OpenFile {
   readonly sizeBytes: number
   /** The last checksum, in hex. It depends on every byte of the file. */
   readonly checksum: string
-  /** All keys of the cluster, and those in this file. They differ in an incremental backup. */
+  /** The number of keys in the cluster, and of records in this file. They differ in an incremental backup. */
   readonly keyCount: number
   readonly recordCount: number
   readonly lost: LostKeyList
@@ -137,8 +137,8 @@ export function readChainPages(chain: Chain): Pages {
 }
 
 /**
- * The last backup has the hashes of the complete partitions. So this proves that the files add up to what was read from
- * the cluster.
+ * Checks that the chain's files add up to what was read from the cluster, using the hashes of the complete partitions
+ * in the last backup.
  */
 async function checkContents(chain: Chain, observer: ProgressObserver): Promise<void> {
   const { name, sections, keyCount } = chain.at(-1) as Backup

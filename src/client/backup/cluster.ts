@@ -16,11 +16,14 @@ const MARK_KEY = Buffer.from(RESTORE_MARK.key)
 export const isMark = ({ database, key }: SavedKey): boolean =>
   database === RESTORE_MARK.database && MARK_KEY.equals(key)
 
-/** A page that does not come within this many ms is not waited for: a new export at another replica is quicker. */
+/** The timeout for one page of an export. Beyond it, starting a new export at another replica is quicker. */
 const PAGE_TIMEOUT_MS = 15_000
-/** The timeout is short, because an export that is not released expires anyway. */
+/** The timeout for releasing an export. It is short, because an unreleased export expires anyway. */
 const RELEASE_TIMEOUT_MS = 3000
-/** A partition that is ahead of the queried node by fewer ms than this shows only ordinary clock skew. */
+/**
+ * If a partition's time is ahead of the queried node's clock by less than this, the difference is ignored as ordinary
+ * clock skew.
+ */
 const AHEAD_MS_MIN = 5000
 
 export type Cluster = Pick<NodePool, 'request'>
@@ -35,7 +38,10 @@ export interface HeldExport extends SectionBegin {
   readonly keys: number
   /** By how much the partition's own time is ahead of `timeMs`. 0 unless the clocks were set back. */
   readonly aheadMs: number
-  /** See `Request.lane`. The queried node holds the export itself if it has a replica. */
+  /**
+   * Routes the export's requests to one node (see `Request.lane`). The queried node holds the export itself if it has a
+   * replica.
+   */
   readonly lane: number
 }
 
@@ -137,7 +143,7 @@ export interface Survey {
   readonly clusterId: string
   /** The cluster's time, as Unix time in ms. */
   readonly timeMs: number
-  /** Keys that have just expired may still be counted. */
+  /** The number of keys. Those that have just expired may still be counted. */
   readonly keyCount: number
   /** The text of `RESTORE_MARK`, if a restore is running or was interrupted. */
   readonly unfinishedRestore: string | undefined

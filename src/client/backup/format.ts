@@ -8,7 +8,7 @@ import { BUCKET_COUNT } from '../../base/index.js'
 import { isObject, parseObject } from '../http/index.js'
 
 export const MAGIC = Buffer.from('GOKEYDB-BACKUP\n')
-/** Format 1 is the same without collections, and is still read. */
+/** The version of the backup format that is written. Format 1 is the same without collections, and is still read. */
 export const FORMAT_VERSION = 2
 /** The magic and the version. The chain of checksums begins with these bytes. */
 export const PREAMBLE = Buffer.concat([MAGIC, Buffer.of(FORMAT_VERSION)])
@@ -20,7 +20,7 @@ export const BLOCK_CONTENT_BYTES_MAX = 4 * 1024 * 1024
 export const BLOCK_TYPE = { header: 0x48, begin: 0x50, keys: 0x4b, lost: 0x4c, close: 0x53, end: 0x45 } as const
 
 export interface Header {
-  /** Random. It makes all checksums of the file differ from those of any other. */
+  /** A random id, which makes all checksums of the file differ from those of any other. */
   readonly id: string
   readonly clusterId: string
   /** When the backup began, by the cluster's clock, as Unix time in ms. */
@@ -55,11 +55,14 @@ export interface SectionClose {
 
 export type Section = SectionBegin & SectionClose
 
-/** Covers the checksum before it, so a block is valid only at its place in its file. */
+/** A block's checksum. It covers the previous block's checksum, so a block is valid only at its place in its file. */
 export const computeChecksum = (before: Uint8Array, head: Uint8Array, content: Uint8Array): Buffer =>
   createHash('sha256').update(before).update(head).update(content).digest()
 
-/** The head has a CRC of its own, so that a damaged size is reported as such, and not as a file that ends too early. */
+/**
+ * Encodes a block's head. It has a CRC of its own, so that a damaged size is reported as such, and not as a file that
+ * ends too early.
+ */
 export function encodeHead(type: number, sizeBytes: number): Buffer {
   const head = Buffer.alloc(BLOCK_HEAD_BYTES, type)
   head.writeUInt32BE(sizeBytes, 1)

@@ -33,7 +33,7 @@ export function merge(
   return { picked, leftCount, rightCount }
 }
 
-/** Empty only at the end. */
+/** Returns the stream's next non-empty batch, or an empty one at its end. */
 async function nextBatch(source: AsyncIterator<readonly SavedKey[]>): Promise<readonly SavedKey[]> {
   for (;;) {
     const step = await source.next()

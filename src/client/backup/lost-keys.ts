@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import type { SavedKey } from '../../../protocols/kv/index.js'
 
-/** At most this many keys are kept in memory to be named. The file has all of them. */
+/** The maximum number of lost keys whose names are kept in memory for reports. The backup file lists all. */
 export const LOST_NAMED_MAX = 10_000
 
 export type KeyName = Pick<SavedKey, 'database' | 'key'>
@@ -13,13 +13,16 @@ export const keyName = ({ key, database }: KeyName): string =>
 export const isSameKey = (one: KeyName, other: KeyName): boolean =>
   one.database === other.database && Buffer.compare(one.key, other.key) === 0
 
-/** In a page of an export, a key has no value if no replica has an intact copy of it. Nothing follows a lost part. */
+/**
+ * Whether an exported key is lost: it has no value if no replica has an intact copy. No further part of a collection
+ * follows a lost one.
+ */
 export const isLost = ({ value }: SavedKey): boolean => value === undefined
 
 /** The keys whose values the cluster had lost when a backup was taken. */
 export class LostKeyList {
   count = 0
-  /** The first `LOST_NAMED_MAX` of them. */
+  /** The first `LOST_NAMED_MAX` lost keys. */
   readonly named: KeyName[] = []
 
   add(keys: readonly SavedKey[]): void {

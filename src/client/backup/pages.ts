@@ -13,7 +13,7 @@ import type { SavedKey } from '../../../protocols/kv/index.js'
 import { merge } from './key-streams.js'
 import type { Choice, Keys } from './key-streams.js'
 
-/** A page never ends inside a key's record, and may be empty. */
+/** A stream of pages of encoded keys. A page never ends inside a key's record, and may be empty. */
 export type Pages = AsyncIterable<Buffer>
 
 const NO_KEYS = Buffer.alloc(0)
@@ -35,7 +35,7 @@ export async function* tapPages(pages: Pages, tap: (page: Buffer) => void): Page
   }
 }
 
-/** By default a collection counts once, at its first part. @throws {DecodeError} */
+/** Counts the keys in a page. By default a collection counts once, at its first part. @throws {DecodeError} */
 export function countKeys(page: Buffer, isCounted: (cursor: SavedKeyCursor) => boolean = beginsKey): number {
   let count = 0
   for (const cursor = new SavedKeyCursor(page); cursor.next();) if (isCounted(cursor)) count++
@@ -80,12 +80,15 @@ function endOfBucket(page: Buffer, last: number): number {
   return end
 }
 
-/** Like `join`, but decodes only pages that differ. So `pick` may not be called for keys that are equal in both. */
+/**
+ * Like `mergeStreams`, but decodes only pages that differ. So `pick` may not be called for keys that are equal in both.
+ */
 export async function* mergeDiffering(left: Pages, right: Pages, pick: Choice): Keys {
   const cursors = { left: new PageCursor(left), right: new PageCursor(right) }
   let [one, other] = [await cursors.left.next(), await cursors.right.next()]
   while (one.length > 0 || other.length > 0) {
-    // An encoded key says where it ends, so equal bytes end between two keys on both sides.
+    // Skips identical bytes without decoding. Encoded keys are self-delimiting, so these bytes end at a key boundary in
+    // both pages.
     const common = Math.min(one.length, other.length)
     let [leftBytes, rightBytes] = [common, common]
     if (common === 0 || one.compare(other, 0, common, 0, common) !== 0) {

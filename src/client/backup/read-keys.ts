@@ -40,8 +40,8 @@ export async function readKeys(
       selection,
       ...(only !== undefined && { first: only, last: only }),
       visit: async (_export, { live }) => {
-        // If an export was lost, the next one begins with keys that were taken already.
-        // Parts from two snapshots must not be mixed, so an unfinished collection restarts.
+        // Skips the keys that were already delivered, which come again after a lost export. An unfinished collection
+        // restarts, because parts from two snapshots must not be mixed.
         const before = taken && {
           ...taken,
           part: { ...ANY_PART, number: taken.part?.isLast === false ? -1 : Infinity }
@@ -52,7 +52,8 @@ export async function readKeys(
           taken = keys.at(-1) as SavedKey
           await take(keys)
           doneCount += keys.filter(beginsKey).length
-          // Nothing counts the keys of a prefix, but those of database 0 are spread evenly over the buckets.
+          // No count exists for a prefix, so the total is extrapolated: the keys of database 0 are spread evenly over
+          // the buckets.
           const guess =
             prefix.length > 0 && only === undefined ? (doneCount * BUCKET_COUNT) / (taken.bucket + 1) : Infinity
           observer.progress('exporting', doneCount, Math.round(Math.min(countMax, guess)), 'keys')

@@ -128,7 +128,7 @@ export class BackupReader {
     return await this.#expect(BLOCK_TYPE.header, 'the header', parseHeader)
   }
 
-  /** All keys in their order and encoded, block by block. Only if this ends without an error, the file is complete. */
+  /** Yields all encoded keys in order, block by block. The file is complete only if this ends without an error. */
   async *pages(): AsyncGenerator<Buffer, void> {
     this.header = await this.readHeader()
     for (let first = 0; first < BUCKET_COUNT; first = (this.sections.at(-1)?.last ?? 0) + 1) {

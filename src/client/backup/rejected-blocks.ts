@@ -12,7 +12,7 @@ export interface BlockSlot {
 
 export interface RejectedKey {
   readonly saved: SavedKey
-  /** See `BlockRejection`. */
+  /** Why the cluster rejected the block (see `BlockRejection`). */
   readonly reason: string
 }
 
@@ -57,7 +57,7 @@ const halve = <Item>(items: readonly Item[]): [Item[], Item[]] => [
   items.slice(items.length >> 1)
 ]
 
-/** Two blocks with the same effect. Undefined for a single element. */
+/** Splits a block into two that together have the same effect. Undefined for a single element. */
 function halveBlock(keys: readonly SavedKey[]): SavedKey[][] | undefined {
   if (keys.length > 1) return halve(keys)
   const saved = keys[0] as Required<SavedKey>
@@ -66,6 +66,6 @@ function halveBlock(keys: readonly SavedKey[]): SavedKey[][] | undefined {
   const blockOf = (elements: readonly Element[], part: Part): SavedKey[] => [
     { ...saved, value: Buffer.from(elements.map(encodeElement).join(''), 'latin1'), part }
   ]
-  // The cluster checks only whether a part's number is 0.
+  // The second half can always be part 1, because the cluster checks only whether a part's number is 0.
   return [blockOf(first, { ...saved.part, isLast: false }), blockOf(second, { ...saved.part, number: 1 })]
 }

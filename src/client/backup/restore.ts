@@ -38,7 +38,7 @@ export interface RestoreResult {
 
 /**
  * Restores a backup. Nothing is changed before all files are known to be intact.
- * @throws {BackupError} with `hasChangedCluster` after that
+ * @throws {BackupError} with `hasChangedCluster` set if the restore had begun to write
  */
 export async function restore(
   cluster: Cluster,
@@ -186,7 +186,10 @@ async function load(
   return { keyCount: writtenCount, endedCount: endedCount + expiredCount, rejected }
 }
 
-/** Reads everything back. That finds what no response shows: a second restore, or clients that still write. */
+/**
+ * Reads all keys back, and compares them with the backup. That finds what no response shows: a second restore, or
+ * clients that still write.
+ */
 async function compare(
   cluster: Cluster,
   chain: Chain,

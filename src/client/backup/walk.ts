@@ -17,9 +17,11 @@ import type { ProgressObserver } from './progress.js'
 const AHEAD = { exports: 2, ranges: 2, pages: 3 } as const
 /** The number of keys per bucket range, if the buckets are even. That is about what its read-ahead holds. */
 const RANGE_KEY_COUNT = 6000
-/** A node releases an export that is not read within its first 15 s, or for 60 s later on. */
+/**
+ * How often held exports are renewed. A node releases one that is not read within its first 15 s, or for 60 s later on.
+ */
 const RENEW_EVERY_MS = 5000
-/** Database 1 is not in bucket 0, so this page renews an export without reading the disk. */
+/** An empty range (database 1 is not in bucket 0). Reading it renews an export without touching the disk. */
 const NO_KEYS = { first: 0, last: 0, database: 1 } as const
 /** The maximum number of attempts for one partition. More consecutive failures indicate a persistent fault. */
 const ATTEMPTS_MAX = 8
@@ -37,7 +39,10 @@ export interface Walk {
   saved?(): Pages
   /** Called as soon as an export is held, which may be long before its `visit`. Its error ends the walk there. */
   held?(): Promise<void>
-  /** Has to read both streams to their ends. They have the keys of the export's buckets. */
+  /**
+   * Processes one export. `live` has the cluster's keys of its buckets, and `saved` the backup's. Must read both
+   * streams to their ends.
+   */
   visit(exported: HeldExport, pages: { readonly live: Pages; readonly saved: Pages }): Promise<void>
   /**
    * Called after `visit`, when the export is released. If it was lost, the same buckets are visited again, perhaps
@@ -46,7 +51,10 @@ export interface Walk {
   leave?(outcome: 'read' | 'lost'): Promise<void>
 }
 
-/** Begins at once, and stays `count` items ahead of its reader. An error is thrown in its place in the stream. */
+/**
+ * Prefetches a stream: begins at once, and stays `count` items ahead of its reader. An error is thrown in its place in
+ * the stream.
+ */
 function readAhead<Item>(source: AsyncIterator<Item>, count: number): AsyncIterable<Item> {
   const next = (): Promise<IteratorResult<Item>> => {
     const step = source.next()
@@ -79,7 +87,7 @@ class ExportPrefetcher {
     this.#cluster = cluster
     this.#plan = plan
     this.#renewal = setInterval(() => {
-      // If an export is lost, its reader finds that out with the next page.
+      // Renews the exports. Errors are ignored, because the reader of a lost export finds out with its next page.
       for (const exported of this.#held) readPage(cluster, exported, NO_KEYS, this.#closed.signal).catch(() => {})
     }, renewEveryMs)
   }
@@ -105,7 +113,10 @@ class ExportPrefetcher {
     await Promise.all([...this.#held].map((exported) => this.release(exported)))
   }
 
-  /** Each page holds the cursor of the next, so only different bucket ranges can be read concurrently. */
+  /**
+   * Reads an export as several bucket ranges. Each page holds the cursor of the next, so only different bucket ranges
+   * can be read concurrently.
+   */
   async *#readRanges(exported: HeldExport, last: number): AsyncGenerator<Pages> {
     const bucketCount = exported.last - exported.first + 1
     const width = Math.ceil(bucketCount * Math.min(1, RANGE_KEY_COUNT / exported.keys))
@@ -162,7 +173,7 @@ export async function walk(
   }
 }
 
-/** @throws the error, unless a new export may help */
+/** Returns the error if retrying with a new export may help, and otherwise throws it. */
 function asLoss(error: unknown): GoKeyDbError {
   if ((error instanceof GoKeyDbError && error.code === 'export_gone') || isTemporary(error)) return error
   throw error

@@ -56,7 +56,7 @@ export class BackupWriter {
     await this.commit()
   }
 
-  /** Instead of `header`: begins with a copy of another file, up to `end`. */
+  /** Begins the backup with a copy of another file, up to `end`. Call this instead of `header`. */
   async copy(from: FileHandle, end: Mark): Promise<void> {
     await copyToSink(from, end.sizeBytes, (bytes) => this.#write(bytes, end.checksum))
     await this.commit()
@@ -66,7 +66,9 @@ export class BackupWriter {
     return this.#json(BLOCK_TYPE.begin, begin)
   }
 
-  /** Keeps none of the keys for a later block, because they are views of much larger pages. */
+  /**
+   * Writes the keys as blocks at once. None is buffered for a later block, because they are views of much larger pages.
+   */
   async keys(keys: readonly SavedKey[], type: 'keys' | 'lost' = 'keys'): Promise<void> {
     for (const block of groupBySize(keys, BLOCK_BYTES_TARGET))
       await this.#block(BLOCK_TYPE[type], encodeSavedKeys(block))

@@ -1,4 +1,7 @@
-/** Checks what callers pass, who may not use TypeScript. Each function throws an error that names the argument. */
+/**
+ * Validates arguments at run time, since callers may not use TypeScript. Each function throws an error that names the
+ * argument.
+ */
 import {
   DATABASE_MAX,
   INTEGER_MAX,
@@ -15,7 +18,10 @@ import type { Bytes } from './bytes.js'
 import { unchangedError } from './errors.js'
 import type { GoKeyDbError } from './errors.js'
 
-/** Unlike `instanceof`, this also knows objects of another realm, such as those of a test runner's sandbox. */
+/**
+ * A value's built-in type tag, such as `Date`. Unlike `instanceof`, this also recognises objects of another realm, such
+ * as those of a test runner's sandbox.
+ */
 export const tagOf = (given: unknown): string => Object.prototype.toString.call(given).slice(8, -1)
 
 export function describe(given: unknown): string {
@@ -34,7 +40,10 @@ export const mustBe = (name: string, expected: string, given: unknown, advice = 
 export const isBytes = (given: unknown): given is Uint8Array =>
   ArrayBuffer.isView(given) && tagOf(given) === 'Uint8Array'
 
-/** Bytes are copied, because they are sent later, and the caller may change them meanwhile. */
+/**
+ * Validates a string or bytes argument. Bytes are copied, because they are sent later, and the caller may change them
+ * meanwhile.
+ */
 export function checkBytes(name: string, given: unknown, sizeBytesMax: number): Bytes {
   if (typeof given !== 'string' && !isBytes(given)) throw mustBe(name, 'a string or a Uint8Array', given)
   if (isLongerThan(given, sizeBytesMax))
@@ -63,7 +72,7 @@ export function checkInteger(name: string, given: unknown, min: number, max = Nu
   throw mustBe(name, `an integer ${range}`, given)
 }
 
-/** A fraction of a ms is rounded up. */
+/** Validates a number of ms, and rounds it up to an integer. */
 export function checkMs(name: string, given: unknown, min: number, max: number): number {
   if (typeof given === 'number' && Math.ceil(given) >= min && given <= max) return Math.ceil(given)
   throw mustBe(name, `a number of milliseconds from ${min} to ${max}`, given)
@@ -96,7 +105,7 @@ export function checkFunction(name: string, given: unknown): void {
   if (typeof given !== 'function') throw mustBe(name, 'a function', given)
 }
 
-/** A string is iterable too, but is never meant as a list of letters. */
+/** Converts an iterable argument to an array. Rejects a string, which is never meant as a list of letters. */
 export function checkList<Item>(name: string, given: Iterable<Item>): Item[] {
   const list: unknown = given
   if (typeof list !== 'object' || list === null || !(Symbol.iterator in list) || isBytes(list))
@@ -112,7 +121,10 @@ export function checkEach(name: string, given: unknown, check: (name: string, gi
 
 const NO_OPTIONS = {}
 
-/** A misspelled option is rejected: `{ tll: 1000 }` would store a key for ever. */
+/**
+ * Validates an options object. Unknown options are rejected, because a typo like `{ tll: 1000 }` would store a key for
+ * ever.
+ */
 export function checkOptions<Options extends object>(
   given: Options | undefined,
   names: ReadonlyArray<keyof Options & string>,
@@ -129,7 +141,8 @@ export function checkOptions<Options extends object>(
 }
 
 /**
- * For an option that protects data: a missing entry or an unset variable must not turn it off.
+ * Rejects an option that is given as undefined, so that a missing entry or an unset variable cannot turn off an option
+ * that protects data.
  * @param advice what to give instead
  */
 export function checkNotUndefined<Options extends object>(

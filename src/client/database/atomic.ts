@@ -138,7 +138,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
         if (fence !== undefined) throw fenceError(fence.key)
         return { ok: false, check: response.check - fences.length, revision }
       }
-      // A retried transaction may come back without results. A `set` needs none.
+      // A retried transaction may come back without results. That is an error, except for `set`, which needs none.
       const stored = response.results ?? transaction.operations.map(({ op }) => (op === 'set' ? {} : undefined))
       const results: unknown[] = []
       for (const [index, result] of stored.entries()) {
@@ -163,7 +163,7 @@ export class Atomic<Value = string, Input = Value, Key = string, Results extends
       name
     )
     const key = checkKey(`${name}.key`, given['key'])
-    // An entry has both a revision and a value, and the revision implies the value.
+    // `revision` and `value` count as one condition, because an `Entry` has both, and the revision implies the value.
     const kinds = ['revision' in given || 'value' in given, given['absent'] === true, given['present'] === true]
     if (kinds.filter(Boolean).length > 1)
       throw invalidArgument(name, 'has several conditions; give each as an object of its own')

@@ -8,7 +8,10 @@ import type { CollectionType } from './types.js'
 
 /** The default of a call's timeout: three attempts with the nodes' own default deadline. */
 export const TIMEOUT_MS_DEFAULT = 15_000
-/** Half of the ten minutes for which the cluster remembers a write. A later retry could be applied a second time. */
+/**
+ * The longest timeout of a call: half of the ten minutes for which the cluster remembers a write. A later retry could
+ * be applied a second time.
+ */
 export const TIMEOUT_MS_MAX = 300_000
 
 export interface RequestOptions {
@@ -20,7 +23,7 @@ export interface RequestOptions {
   readonly consistency?: 'linearizable' | 'local' | undefined
 }
 
-/** A revision of 0 means that the key is absent. */
+/** A precondition of a transaction. A revision of 0 means that the key is absent. */
 export type Check = { readonly key: Bytes } & (
   | { readonly absent: true }
   | { readonly present: true }
@@ -31,7 +34,7 @@ export type Check = { readonly key: Bytes } & (
 /** `ms` is an integer: a duration from now for `after`, or Unix time in ms for `at`. */
 export type Expiry = { readonly kind: 'after' | 'at'; readonly ms: number }
 
-/** As in `protocols/kv/operations.ts`. */
+/** One operation of a transaction, as in `protocols/kv/operations.ts`. */
 export type Operation =
   | { readonly op: 'get' | 'delete' | 'persist'; readonly key: Bytes }
   | { readonly op: 'set'; readonly key: Bytes; readonly value: Bytes; readonly expiry?: Expiry | 'keep' | undefined }
@@ -81,7 +84,7 @@ export interface ScanRequest {
   readonly reverse: boolean
   readonly order: 'bytes' | 'any'
   readonly withValues: boolean
-  /** 1 to 10,000. */
+  /** The maximum number of keys in the page, 1 to 10,000. */
   readonly limit: number
   readonly cursor?: string | undefined
 }
@@ -96,7 +99,7 @@ export interface StoredEntry {
   readonly expiresAtMs?: number | undefined
 }
 
-/** A page may be empty. Only a missing cursor marks the end. */
+/** One page of a scan's results, which may be empty. Only a missing cursor marks the end. */
 export interface Page {
   readonly entries: readonly StoredEntry[]
   readonly cursor: string | undefined
@@ -107,16 +110,19 @@ export interface Page {
 export interface WatchRequest {
   readonly database: number
   readonly keys: readonly Bytes[]
-  /** An empty prefix stands for the whole database. */
+  /** The key prefixes to watch. An empty prefix stands for the whole database. */
   readonly prefixes: readonly Bytes[]
-  /** The position of an earlier event, or `start` for the present state first. Default: from now on. */
+  /**
+   * Where the watch begins: the position of an earlier event, or `start` for the present state first. Default: from now
+   * on.
+   */
   readonly since?: string | undefined
   readonly withPrevious: boolean
   /** A reader that falls behind gets only the newest change of each key. */
   readonly latestOnly: boolean
 }
 
-/** As `KeyChange` in `src/ports/store-api.ts`. */
+/** A change of a watched key, like `KeyChange` in `src/ports/store-api.ts`. */
 export interface StoredChange extends StoredEntry {
   readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
   readonly previous?: Bytes | undefined
@@ -124,7 +130,10 @@ export interface StoredChange extends StoredEntry {
   readonly buckets?: { readonly first: number; readonly last: number } | undefined
 }
 
-/** As `WatchEvent` in `src/ports/store-api.ts`. A watch without `since` begins with a mark. */
+/**
+ * An event of a watch, like `WatchEvent` in `src/ports/store-api.ts`. A watch without `since` begins with a `mark`
+ * event.
+ */
 export type StoreEvent =
   | { readonly kind: 'changes'; readonly changes: readonly StoredChange[]; readonly position: string | undefined }
   | { readonly kind: 'mark' | 'current'; readonly position: string }
@@ -182,10 +191,12 @@ export interface Addresses {
 export interface Backend {
   /** Undefined unless the node runs in this process. */
   readonly addresses?: Addresses | undefined
-  /** Applied at most once. An impossible operation, such as adding to a text, is an error. */
+  /** Executes a transaction, at most once. An impossible operation, such as adding to a text, is an error. */
   transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse>
   scan(request: ScanRequest, options: RequestOptions): Promise<Page>
-  /** An empty prefix stands for the whole database. @returns how many keys were deleted */
+  /**
+   * Deletes the keys with a prefix. An empty prefix stands for the whole database. @returns how many keys were deleted
+   */
   clear(database: number, prefix: Bytes, options: RequestOptions): Promise<number>
   /** The number of keys of a database. */
   count(database: number, options: RequestOptions): Promise<number>
@@ -195,9 +206,11 @@ export interface Backend {
    * number of unread events, and releases everything when the signal aborts.
    */
   watch(request: WatchRequest, signal: AbortSignal): AsyncIterable<StoreEvent>
-  /** Up to 128 messages, in their order. They are sent again only if it is certain that none was published. */
+  /**
+   * Publishes up to 128 messages, in their order. They are sent again only if it is certain that none was published.
+   */
   publish(messages: readonly Message[], options: RequestOptions): Promise<readonly PublishResult[]>
-  /** One connection to one node, as for `watch`. */
+  /** Streams a subscription's events over one connection to one node, as `watch` does. */
   subscribe(request: SubscribeRequest, signal: AbortSignal): AsyncIterable<ChannelEvent>
   members(options: RequestOptions): Promise<readonly Member[]>
   /** Resolves when the node has left its cluster. Absent if the backend has no node of its own. */

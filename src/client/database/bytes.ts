@@ -2,7 +2,7 @@
 export type Bytes = Uint8Array | string
 
 const encoder = new TextEncoder()
-// By default a decoder drops a byte order mark, and replaces what is not UTF-8.
+// A strict UTF-8 decoder. The default one would drop a byte order mark, and replace invalid bytes.
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 export const bytesOf = (bytes: Bytes): Uint8Array => (typeof bytes === 'string' ? encoder.encode(bytes) : bytes)

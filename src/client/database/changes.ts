@@ -7,8 +7,8 @@ import type { Interruption } from './follow.js'
 export type FollowedEvent = StoreEvent | Interruption
 
 /**
- * How many changes since the last position are remembered, at about 100 bytes each. Those beyond may come twice after
- * an interruption.
+ * How many changes since a watch's last position are remembered for deduplication, at about 100 bytes each. Those
+ * beyond may come twice after an interruption.
  */
 const REMEMBERED_COUNT_MAX = 200_000
 
@@ -31,11 +31,14 @@ export function followChanges(
 /** Tracks the position at which a watch resumes, and drops changes that are redelivered after it. */
 export class WatchPositionTracker {
   #position: string | undefined
-  /** Between `reset` and `current`. */
+  /** Whether the watch is receiving a snapshot of the present state: between the events `reset` and `current`. */
   #isInState = false
   /** The changes that this connection has brought since `#position`. */
   #recent: string[] = []
-  /** How often each change will come again. A transaction may change a key twice. */
+  /**
+   * How many redeliveries of each change are expected after a reconnect. It is a count, because a transaction may
+   * change a key twice.
+   */
   readonly #duplicates = new Map<string, number>()
 
   constructor(since: string | undefined) {

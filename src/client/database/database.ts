@@ -419,7 +419,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
   ): Promise<Result> {
     checkFunction('work', work)
     const lock = await this.acquire(key, options)
-    // If the release request fails, the lock was still held according to the local clock.
+    // A failed release request does not count as a lost lock, because the lock was still held according to the local
+    // clock.
     const release = (): Promise<boolean> => lock.release().catch(() => true)
     let result: Result
     try {
@@ -566,7 +567,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     const endMs = nowMs() + timeoutMs
     for (let conflicts = 1; ; conflicts++) {
       const found = await this.#read(key, options)
-      // `close` waits for this call, and `change` may be waiting for `close`.
+      // Once the database is closing, `change` gets a timeout to avoid a deadlock: `close` waits for this call, and
+      // `change` may be waiting for `close`.
       const next = await within(change(await this.#decodeValue(found)), timeoutMs, closedError, handle.closing)
       if (next === undefined)
         throw invalidArgument('change', 'returned undefined; return the new value, or DELETE to delete the key')
@@ -609,7 +611,8 @@ export class Database<Value = string, Input = Value, Key = string> implements As
         reverse: checkBoolean('options.reverse', given.reverse),
         order: checkChoice('options.order', given.order, ['bytes', 'any']) ?? 'bytes',
         withValues,
-        // A node rejects a range whose ends are swapped, and over HTTP an empty end means none.
+        // An empty range gets limit 0, because a node rejects swapped bounds, and over HTTP an empty upper bound means
+        // unbounded.
         limit:
           upper !== undefined && (upper.key.length === 0 || compareBytes(lower?.key ?? '', upper.key) > 0) ? 0 : limit
       },

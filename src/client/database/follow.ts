@@ -32,8 +32,8 @@ export async function* follow<Received, Event>(
       }
     } catch (error) {
       if (isOver()) return
-      // A signature expires after a minute, and the next request has a new one. An expired token fails that request
-      // too.
+      // Reconnects at once if the credential expired mid-stream: a signature lasts a minute, and the next request has a
+      // new one. With an expired token, that request fails too.
       if (hasReceived && error instanceof GoKeyDbError && error.code === 'unauthorized') continue
       if (!isTemporary(error) || !hasBegun) throw error
       reason = error.message

@@ -21,13 +21,16 @@ const hasToJson = (value: Fields): boolean => typeof value['toJSON'] === 'functi
 const isRecord = (value: unknown): value is Fields => isObject(value) && tagOf(value) === 'Object' && !hasToJson(value)
 const fieldOf = (value: Fields, name: string): unknown => (Object.hasOwn(value, name) ? value[name] : undefined)
 
-/** Null for a plain object, also for one of another realm, such as a test runner's sandbox. */
+/** An object's prototype. Null for a plain object, also for one of another realm, such as a test runner's sandbox. */
 function classOf(value: Fields): unknown {
   const prototype: unknown = Object.getPrototypeOf(value)
   return prototype === null || Object.getPrototypeOf(prototype) === null ? null : prototype
 }
 
-/** An undefined field equals a missing one, and -0 equals 0. `written` must have no cycle. */
+/**
+ * Finds the first difference between two values. An undefined field equals a missing one, and -0 equals 0. `written`
+ * must have no cycle.
+ */
 export function findDifference(written: unknown, read: unknown): Difference | undefined {
   if (written === read) return undefined
   if (Array.isArray(written) && Array.isArray(read) && written.length === read.length) {
@@ -38,7 +41,7 @@ export function findDifference(written: unknown, read: unknown): Difference | un
     return undefined
   }
   if (isObject(written) && isObject(read) && classOf(written) === classOf(read)) {
-    // A schema may restore a Date or a URL, whose state is not in fields.
+    // Compares by JSON, because a schema may restore a Date or a URL, whose state is not in fields.
     if (hasToJson(written) && hasToJson(read) && JSON.stringify(written) === JSON.stringify(read)) return undefined
     if (isRecord(written) && isRecord(read)) {
       for (const name of new Set([...Object.keys(written), ...Object.keys(read)])) {
@@ -81,7 +84,7 @@ export function keepUnknownFields(name: string, { stored, read, next }: Versions
     const element: unknown = read[index]
     const merged = keepUnknownFields(name, { stored: stored[index], read: element, next: element }, [...path, index])
     if (Object.is(merged, element)) continue
-    // The schema itself may have sorted or filtered the array.
+    // Also compares with the stored element, because the schema itself may have sorted or filtered the array.
     if (findDifference(next[index], element) !== undefined || !isSameElement(stored[index], element))
       throw invalidArgument(
         name,

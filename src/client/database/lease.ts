@@ -51,7 +51,7 @@ export async function takeLease(request: LeaseRequest): Promise<Lease | number> 
   if (response.kind === 'conflict') return response.revision
   const { revision } = response
   if (nowMs() - sentMs > ttlMs * RENEW_SHARE) {
-    // The response is so late that the key may have expired.
+    // Renews at once, because the response is so late that the key may have expired.
     sentMs = nowMs()
     response = await renew(request, revision, {})
   }
@@ -91,7 +91,7 @@ export class Lease {
   async release(): Promise<boolean> {
     this.drop()
     const { key, ttlMs } = this.#request
-    // A holder that has blocked the event loop gets here before the timer of its deadline.
+    // Checks the deadline directly: if the holder has blocked the event loop, the deadline's timer has not fired yet.
     const isOverdue = nowMs() > this.#deadlineMs
     const response = await transact(
       this.#request,

@@ -40,7 +40,7 @@ export async function acquireInOrder(request: LockRequest): Promise<Lease | unde
     waiting.abort()
   })
   try {
-    // A waiter that was paused for longer than its ttl has lost its place, and takes the last one.
+    // Loops because a waiter that was paused for longer than its ttl loses its place, and must queue again at the end.
     for (let onWaiting = request.onWaiting; !waiting.signal.aborted; onWaiting = undefined) {
       const place = await takeLease({ ...request, key: appendSuffix(prefix, randomId()) })
       if (!(place instanceof Lease)) continue
@@ -53,7 +53,7 @@ export async function acquireInOrder(request: LockRequest): Promise<Lease | unde
         turn.abort()
         await place.release().catch(() => false) // on failure, the key expires
       }
-      // Releasing the waiter's key may take a full ttl, and no work may begin under a lock that was lost meanwhile.
+      // Checks that the lock is still held, because releasing the waiter's key may have taken a full ttl.
       if (lease?.lost.aborted === false) return lease
     }
     return undefined
@@ -77,7 +77,10 @@ async function takeLock(request: LockRequest): Promise<Lease | number> {
   )
 }
 
-/** Each waiter watches only the one before it, and the first watches the lock. */
+/**
+ * Waits in the queue, and then takes the lock. Each waiter watches only the one before it, and the first watches the
+ * lock.
+ */
 async function awaitTurn(request: LockRequest, prefix: Bytes, ownRevision: number): Promise<Lease | undefined> {
   const isOver = (): boolean => request.signal.aborted
   while (!isOver()) {
@@ -124,7 +127,7 @@ async function awaitChange(
     const request = { database, keys: [key], prefixes: [], withPrevious: false, latestOnly: true }
     for await (const { kind } of followChanges(backend, request, done.signal)) {
       if (kind === 'changes') done.abort()
-      // The key may have changed before the watch began.
+      // Triggers a read of the key, which may have changed before the watch began.
       else if (!hasBegun || kind === 'current') news.abort()
       hasBegun = true
     }
@@ -145,8 +148,9 @@ async function awaitChange(
 }
 
 /**
- * The prefix begins with the lock's key, so that a token's permissions cover it. Its tag keeps the waiters in one
- * bucket, where their revisions are their order; the hash (FNV-1a) spreads the queues of different locks.
+ * The key prefix of a lock's waiters. It begins with the lock's key, so that a token's permissions cover it. Its tag
+ * keeps the waiters in one bucket, where their revisions are their order; the hash (FNV-1a) spreads the queues of
+ * different locks.
  */
 function queuePrefixOf(key: Bytes): Bytes {
   const hash = bytesOf(key).reduce((sum, byte) => Math.imul(sum ^ byte, 0x01000193) >>> 0, 0x811c9dc5)

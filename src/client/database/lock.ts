@@ -11,10 +11,10 @@ import { acquireInOrder, WAITER_SUFFIX_BYTES } from './lock-queue.js'
 import { abortable, after, linkSignals, onAbort, TIMER_MS_MAX } from './time.js'
 import type { KeyInput } from './types.js'
 
-/** A lock must outlast an election of up to 2 s between two renewals. */
+/** The default ttl of a lock, which must outlast an election of up to 2 s between two renewals. */
 export const LOCK_TTL_MS_DEFAULT = 15_000
 export const LOCK_TTL_MS_MIN = 500
-/** Well below the 24 days that a timer can wait. */
+/** The longest ttl of a lock: a day, well below the 24 days that a timer can wait. */
 export const LOCK_TTL_MS_MAX = 86_400_000
 
 /** Options of `db.lock` and `db.acquire`. */
@@ -79,7 +79,8 @@ export class Lock implements AsyncDisposable {
     on(given, () => {
       stop.abort(given?.reason)
     })
-    // A lock is never released under a holder that is still at work. It expires instead.
+    // On close, tells the holder to stop. If it does not release the lock in time, the lock is left to expire, because
+    // the holder may still be at work.
     on(handle.closing, () => {
       stop.abort(handle.closing.reason)
       const cancel = after(Math.min(ttlMs, LOCK_TTL_MS_DEFAULT) * STOP_SHARE, () => {

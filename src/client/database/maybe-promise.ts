@@ -1,14 +1,17 @@
-/** Only an asynchronous schema makes a promise. Other values are encoded before their caller can change them. */
+/**
+ * A result that is a promise only if the schema is asynchronous. Other values are encoded synchronously, before the
+ * caller can change them.
+ */
 export type MaybePromise<Value> = Value | Promise<Value>
 
-/** Calls `next` with the value, synchronously if it is there. */
+/** Calls `next` with the value, synchronously unless it is a promise. */
 export function andThen<Value, Next>(
   value: MaybePromise<Value>,
   next: (value: Value) => MaybePromise<Next>
 ): MaybePromise<Next> {
   if (!(value instanceof Promise)) return next(value)
   const result = value.then(next)
-  // A transaction awaits this only when it is committed. Until then, a rejection must not end the process.
+  // Avoids an unhandled rejection, because a transaction awaits this only when it is committed.
   result.catch(() => false)
   return result
 }

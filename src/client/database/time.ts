@@ -1,7 +1,7 @@
 /** Timers and signals, in every runtime. */
 import { exponentialDelays, withJitter } from '../../base/backoff.js'
 
-// Taken at the import, so that a test's fake timers, which come later, stop neither requests nor renewals.
+// Captured at import time, so that fake timers that a test installs later stop neither requests nor renewals.
 const { setTimeout, clearTimeout, performance, Date } = globalThis
 const { setImmediate } = globalThis as Partial<typeof globalThis>
 

@@ -142,7 +142,10 @@ export type WatchEvent<Value = string, Key = string> = {
   /** Pass this as `since` to resume after this event. Not every event has a position. */
   readonly position: string | undefined
 } &
-  /** The key was written. `previous` needs that option, and is left out if damaged, or beyond 3 MiB in one event. */
+  /**
+   * The key was written. `previous` needs the option `previous`, and is left out if damaged, or beyond 3 MiB in one
+   * event.
+   */
   (
     | (Omit<Entry<Value, Key>, 'type'> & { readonly type: 'set'; readonly previous: Value | undefined })
     /** A collection was created or changed. A change never has a collection as its `previous`. */

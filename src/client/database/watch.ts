@@ -72,7 +72,8 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
     this.#position = request.since
     const source = followChanges(handle.backend, request, signal)
     onAbort(signal, () => void source.return().catch(() => false)) // closes the source even if nobody iterates
-    // With a position, nothing can be missed, and the first event may be seconds away.
+    // A watch that resumes from a position is ready at once: it can miss nothing, and its first event may be seconds
+    // away.
     if (request.since !== undefined && request.since !== 'start') return { request, source, first: undefined }
     const first = await source.next()
     if (first.value?.kind === 'mark') this.#position = first.value.position
@@ -87,7 +88,8 @@ export class Watch<Value = string, Key = string> implements AsyncIterable<WatchE
       for (let next = first ?? (await source.next()); next.done !== true; next = await source.next()) {
         const event = next.value
         if (event.kind === 'interrupted') continue
-        // In database 0 each partition reports its own part of a clear, and a caller cannot tell which keys those are.
+        // Restarts the watch from the present state after a clear. In database 0 each partition reports its own part of
+        // a clear, and a caller cannot tell which keys those are.
         if (event.kind === 'changes' && event.changes.some(({ kind }) => kind === 'cleared')) {
           await source.return()
           source = followChanges(this.#view.handle.backend, { ...request, since: 'start' }, signal, true)

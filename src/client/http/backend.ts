@@ -35,9 +35,14 @@ import type { QueryField } from './json.js'
 import { ServerEventParser } from './server-events.js'
 import type { ServerEvent } from './server-events.js'
 
-/** The longest deadline that a node allows. A clear is not retried, and a prefix may have many pages. */
+/**
+ * The deadline of `clear`: the longest that a node allows. A clear is not retried, and a prefix may have many pages.
+ */
 const CLEAR_DEADLINE_MS = 60_000
-/** A node that has missed two marks or keep-alives is frozen or isolated. */
+/**
+ * A stream times out after this many keep-alive intervals of silence. A node that has missed two marks or keep-alives
+ * is frozen or isolated.
+ */
 const SILENCE_FACTOR = 2.5
 /** A node sends a `mark` event on each watch at least this often. */
 const MARK_MS_MAX = 10_000
@@ -45,12 +50,16 @@ const MARK_MS_MAX = 10_000
 const KEEP_ALIVE_MS_MAX = 5000
 /** For how long a node may wait for the others to confirm a subscription. */
 const CONFIRM_MS_MAX = 2000
-/** Longer parameters are sent as a body. A node takes heads of 16 KiB, and many proxies only half of that. */
+/**
+ * The longest query string. Longer parameters are sent as a body, because a node takes request headers of 16 KiB, and
+ * many proxies only half of that.
+ */
 const QUERY_BYTES_MAX = 4096
 
 /**
- * Without HTTP/2, which needs https, a browser opens at most six connections to a host. Streams must leave one free, or
- * no call gets through, not even the release of the lock for which they wait.
+ * The maximum number of open watches and subscriptions in a browser. Without HTTP/2, which needs https, a browser opens
+ * at most six connections to a host. Streams must leave one free, or no call gets through, not even the release of the
+ * lock for which they wait.
  */
 const BROWSER_STREAM_COUNT_MAX = 5
 const IS_BROWSER = 'document' in globalThis || 'importScripts' in globalThis
@@ -185,7 +194,10 @@ export class HttpBackend implements Backend {
     if (ending !== undefined) throw ending
   }
 
-  /** The events of each chunk. @param intervalMs how often the node sends something, at least */
+  /**
+   * Streams server-sent events, in one batch per received chunk.
+   * @param intervalMs the longest time for which a healthy node sends nothing
+   */
   async *#events(request: Request, intervalMs: number, signal: AbortSignal): AsyncGenerator<ServerEvent[], void> {
     const isCounted = IS_BROWSER && this.nodes.current.url.startsWith('http:')
     if (isCounted && browserStreams.size >= BROWSER_STREAM_COUNT_MAX)
@@ -234,7 +246,8 @@ export class HttpBackend implements Backend {
 }
 
 function buildWatchRequest({ database, keys, prefixes, since, withPrevious, latestOnly }: WatchRequest): Request {
-  // The response begins only with its first event, which comes at once unless the watch continues an earlier one.
+  // A resumed watch gets extra time to respond: the response begins only with its first event, which only a new watch
+  // gets at once.
   return buildStreamRequest('/v1/watch', since === undefined ? 0 : MARK_MS_MAX, [
     ['db', database],
     ...keys.map((key): QueryField => ['key', key]),

@@ -86,7 +86,10 @@ export async function connect(
   return createDatabase(backend)
 }
 
-/** At the start, a failure to connect is most likely a mistake in the arguments. */
+/**
+ * Adds advice to check the address to an `unreachable` error. At the first connection, a wrong argument is the most
+ * likely cause.
+ */
 function withAdvice(error: unknown): unknown {
   if (!(error instanceof GoKeyDbError) || error.code !== 'unreachable') return error
   const advice = 'check that a node runs there, and that this is its port for clients, not the one for other nodes'

@@ -3,14 +3,17 @@ import { parseError, retryAfterMs, unexpectedResponse, unreachable } from './fai
 import { parseObject } from './json.js'
 import type { Incoming, Outgoing, Sender } from './send.js'
 
-/** The largest response is a page of a few MiB, which JSON's escapes can make six times as long. */
+/**
+ * The size limit of a response. The largest valid one is a page of a few MiB, which JSON's escapes can make six times
+ * as long.
+ */
 export const RESPONSE_BYTES_MAX = 64 * 1024 * 1024
 /** The statuses with which a proxy reports that it cannot reach a node. */
 const PROXY_STATUSES: readonly number[] = [502, 503, 504]
 
 export interface BufferedResponse extends Omit<Incoming, 'body'> {
   readonly body: Uint8Array
-  /** From `NodePool.requestLeave`: whether an earlier attempt at this write may have taken effect. */
+  /** Set by `NodePool.request`: whether an earlier attempt at this write may have taken effect. */
   readonly isInDoubt?: boolean
 }
 
@@ -22,7 +25,7 @@ export class HttpExchange {
   readonly #ended = new AbortController()
   readonly #onSilent: () => void
   #incoming: Incoming | undefined
-  /** Undefined while the reader is busy. */
+  /** When the current wait for data from the node began. Undefined while the caller processes a chunk. */
   #waitingSinceMs: number | undefined
   #cancelTimer = (): void => {}
   #stopListening = (): void => {}
@@ -90,7 +93,8 @@ export class HttpExchange {
     if (status >= 200 && status < 300) return response
     const error = parseError(parseObject(body))
     if (error !== undefined && allowedErrorCodes.includes(error.code)) return response
-    // With statuses other than 429, `Retry-After` is a guess, and a full second is longer than most elections.
+    // Honours `Retry-After` only with status 429. With others it is a guess, and a full second is longer than most
+    // elections.
     if (error !== undefined && status === 429)
       retryAfterMs.set(error, 1000 * Number(response.header('retry-after')) || 0)
     if (error !== undefined) throw error

@@ -6,8 +6,8 @@ import type { ErrorCode, Outcome } from '../database/index.js'
 const ATTEMPT_MS_MAX = 5000
 
 /**
- * `repeatable`: a write that is applied once, or does no harm, if it arrives twice. A write that is `once` is only sent
- * again if it has certainly changed nothing.
+ * Decides whether a request may be retried. `repeatable`: a write that is applied once, or does no harm, if it arrives
+ * twice. A write that is `once` is only sent again if it has certainly changed nothing.
  */
 export type Effect = 'read' | 'repeatable' | 'once'
 

@@ -21,9 +21,15 @@ import type { Incoming, Outgoing, Sender, SenderOptions } from './send.js'
 
 /** A node responds by its deadline. The client times out after this multiple of the deadline. */
 const SILENCE_FACTOR = 1.2
-/** A timeout below this many ms is too short to show that the node is frozen. */
+/**
+ * A request that times out also ends its node's streams, but only after at least this many ms. A shorter timeout does
+ * not show that the node is frozen.
+ */
 const FROZEN_MS_MIN = 1000
-/** A request that its caller aborts after fewer ms says nothing about its node. */
+/**
+ * A request that its caller aborts causes a failover only after this many ms. An earlier abort says nothing about the
+ * node.
+ */
 const SLOW_MS_MIN = 50
 /** How long an unresponsive node is skipped, in ms. */
 const avoidances = exponentialDelays(2000, 60_000)
@@ -53,7 +59,10 @@ export interface Request extends Outgoing {
   readonly findFailure?: (response: BufferedResponse) => GoKeyDbError | undefined
   /** For how long the node may hold the request back on purpose, in ms. */
   readonly waitMs?: number
-  /** The deadline that the node is given, in ms. Default: a third of the time. `none` is for a route without one. */
+  /**
+   * The deadline that the node is given, in ms. Default: a third of the timeout, at most 5 s. `none` is for a route
+   * without one.
+   */
   readonly deadlineMs?: number | 'none'
   /**
    * Spreads heavy reads: requests with the same number are first tried at the same node, and those with the next number
@@ -232,7 +241,7 @@ export class NodePool {
     const now = nowMs()
     const at = this.#nodes.indexOf(node)
     const others = [...this.#nodes.slice(at + 1), ...this.#nodes.slice(0, Math.max(0, at))]
-    // Once all others have failed too, an avoided node is tried again.
+    // Nodes in backoff are skipped, until all others have failed too.
     const skipsAvoided = ++this.#failureCount <= this.#nodes.length
     const next = others.find(({ avoidance }) => !skipsAvoided || now >= avoidance.untilMs) ?? others[0] ?? node
     if (now > next.learnedAtMs + LEARN_EVERY_MS_MIN) next.learnedAtMs = -Infinity
@@ -311,7 +320,10 @@ export class NodePool {
     }
   }
 
-  /** Whatever goes wrong at a learned address makes it `unreachable`: it may lead anywhere. */
+  /**
+   * Fetches the member list from a node. At a discovered address, which may lead anywhere, every error counts as
+   * `unreachable`.
+   */
   async #members(node: Node, attemptMs: number, signal: AbortSignal | undefined): Promise<readonly JsonObject[]> {
     const isGiven = this.#given.includes(node.url)
     try {

@@ -23,9 +23,12 @@ import { RESPONSE_BYTES_MAX } from './exchange.js'
 import { RetryTracker, unexpectedResponse, unreachable } from './failures.js'
 import { readNumber, parseObject, stepJson, parseTransactionResponse } from './json.js'
 
-/** A node takes 1,000 transactions in a request. With fewer, it works on one request while the next is written. */
+/**
+ * The maximum number of transactions per request. A node takes 1,000, but with fewer it works on one request while the
+ * next is written.
+ */
 const REQUEST_CALL_COUNT_MAX = 500
-/** In characters of JSON. Only a single transaction may be longer. */
+/** The maximum length of a request, in characters of JSON. Only a single transaction may be longer. */
 const REQUEST_LENGTH_MAX = 256 * 1024
 /**
  * The maximum number of requests in flight, each on its own connection. Further calls wait, and form larger batches.
@@ -45,7 +48,10 @@ interface Call {
   /** The idempotency slots of the write's bucket. Undefined for a read. */
   readonly slots: SlotPool | undefined
   readonly attempts: RetryTracker
-  /** Calls of one lane can share a request. Lower ones are sent first. Odd ones are local reads. */
+  /**
+   * The call's queue, chosen by its timeout and consistency. Calls of one lane can share a request. Lower lanes are
+   * sent first, and odd ones hold local reads.
+   */
   readonly lane: number
   /** Whether the call has the default timeout, which does not run while the queue advances. */
   readonly hasDefaultTimeout: boolean
@@ -189,7 +195,10 @@ export class RequestBatcher {
     return calls
   }
 
-  /** @returns false if too many calls have begun */
+  /**
+   * Counts a call as in flight, and gives a write its idempotency slot.
+   * @returns false if too much is in flight already
+   */
   #begin(call: Call, wallNow: number): boolean {
     if (this.#inFlightCount >= IN_FLIGHT_COUNT_MAX || this.#inFlightLength >= BEGUN_LENGTH_MAX) return false
     this.#inFlightCount++
@@ -350,7 +359,7 @@ export class RequestBatcher {
       this.#flushSoon()
     }
     if (this.#pending.size > 0) return
-    // No timer keeps an idle process alive.
+    // Cancels all timers, so that they do not keep an idle process alive.
     this.#cancelSweep()
     this.#sweepAtMs = Infinity
     for (const cancel of this.#pauses) cancel()
@@ -368,7 +377,10 @@ function detachCall(call: Call): Call {
 const errorOf = (error: unknown): GoKeyDbError =>
   error instanceof GoKeyDbError ? error : unexpectedResponse(messageOf(error), 'unknown')
 
-/** Escapes can make text six times as long, which no request has space for. Base64 always fits. */
+/**
+ * Encodes a transaction as JSON. Escapes can make text six times as long, so if the result is too large for a request,
+ * it uses base64, which always fits.
+ */
 function encodeTransaction(transaction: Transaction, mayBeText = true): string {
   const { database, checks, operations } = transaction
   const json = JSON.stringify({

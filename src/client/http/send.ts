@@ -22,7 +22,7 @@ export interface SenderOptions {
 
 export interface Outgoing {
   readonly method: 'GET' | 'POST' | 'DELETE'
-  /** With the query, if there is one. */
+  /** The URL's path, with the query if there is one. */
   readonly path: string
   readonly headers?: Readonly<Record<string, string>> | undefined
   readonly body?: string | Uint8Array<ArrayBuffer> | undefined
@@ -38,7 +38,7 @@ export interface Incoming {
 
 export interface Sender {
   /**
-   * Only the signal ends the wait, for the response and for its body.
+   * Sends one request, without a timeout. Only the signal ends the wait, for the response and for its body.
    * @throws {GoKeyDbError} `unreachable` or `tls_failed`, with the system's error as its cause
    */
   send(url: string, request: Outgoing, signal: AbortSignal): Promise<Incoming>
@@ -47,8 +47,8 @@ export interface Sender {
 }
 
 /**
- * Idle connections are closed before a node or a proxy does it, because a write on a closing connection has an unknown
- * outcome.
+ * How long an idle connection is kept. The client closes it before a node or a proxy does, because a write on a closing
+ * connection has an unknown outcome.
  */
 const IDLE_MS_MAX = 4000
 /** The error codes of `fetch` in Node.js and Bun if no connection was made. Browsers do not tell. */
@@ -137,7 +137,7 @@ function fetchSender(send: Fetch): Sender {
     async send(url, { method, path, headers = {}, body }, signal) {
       try {
         const init = { method, headers, body: body ?? null, signal, redirect: 'manual' } as const
-        // A `fetch` that was passed in may ignore the signal.
+        // Wrapped in `abortable`, because a custom `fetch` may ignore the signal.
         const response = await abortable(send(`${url}${path}`, init), signal, () => signal.reason as Error)
         return {
           status: response.status,
@@ -156,7 +156,7 @@ function fetchSender(send: Fetch): Sender {
   }
 }
 
-/** Safari cannot iterate a stream. */
+/** Yields the chunks of a response's body. Uses a reader, because Safari cannot iterate a stream. */
 async function* readChunks({ body }: Response, signal: AbortSignal): AsyncGenerator<Uint8Array, void> {
   if (body === null) return
   const reader = (body as ReadableStream<Uint8Array>).getReader()

@@ -16,7 +16,7 @@ const VERIFIABLE_MS_MAX = TTL_MS - 60_000
  */
 export const SETTLE_MS = 5000
 const AUDIT_EVERY_MS = 500
-/** The limit of a batch. */
+/** The maximum number of keys that are read back at once: the limit of a batch request. */
 const AUDIT_KEYS_MAX = 128
 /** The maximum number of failed writes that are retried to measure the outage. The oldest ones suffice. */
 const RETRYING_MAX = 8
@@ -27,7 +27,9 @@ export const FINISH_MS_MAX = 10_000
 export interface CheckWorld extends Clock {
   readonly client: ClusterClient
   readonly nodes: () => ReadonlyArray<{ readonly name: string; readonly state: LabNodeState }>
-  /** A write that began at `sinceMs` has been acknowledged now, or is still being tried. */
+  /**
+   * Called after an attempt at a write that began at `sinceMs`, acknowledged or not, to measure how long writes stall.
+   */
   readonly onWaited: (sinceMs: number) => void
 }
 
@@ -104,8 +106,8 @@ export class CheckWorkload {
   }
 
   /**
-   * Does what a client with retries does. Each attempt has a key of its own, which the common tag puts into the same
-   * partition.
+   * Retries a write as a client would, to measure an outage. Each attempt has a key of its own, which the common tag
+   * puts into the same partition.
    */
   async #writeUntilAcknowledged(node: string, tagged: string): Promise<void> {
     const sinceMs = this.#world.nowMs()
@@ -153,8 +155,8 @@ export class CheckWorkload {
       const verifiedCount = due.length === 0 ? 0 : await this.#readAgain(due)
       const isDrained = this.#writingCount === 0 && this.#unaudited.size === 0
       if (this.#state === 'finishing' && (isDrained || this.#world.nowMs() >= this.#finishByMs)) {
-        // Faults leave keys behind: a deletion has failed, or a write with an unknown outcome came after its key was
-        // read.
+        // Deletes the keys that faults have left behind: a deletion has failed, or a write with an unknown outcome came
+        // after its key was read.
         await this.#world.client.deletePrefix(this.#nextHealthyNode(), this.#prefix)
         return this.abort()
       }

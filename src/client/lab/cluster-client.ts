@@ -21,7 +21,7 @@ export interface ClusterClient {
     entry: { readonly key: string; readonly value: string; readonly ttlMs: number }
   ): Promise<WriteOutcome>
   get(node: string, key: string): Promise<Found>
-  /** At most 128 keys. */
+  /** Reads up to 128 keys through one node. */
   getMany(node: string, keys: readonly string[]): Promise<readonly Found[]>
   deleteMany(node: string, keys: readonly string[]): Promise<void>
   deletePrefix(node: string, prefix: string): Promise<void>
@@ -40,7 +40,10 @@ type Reply = { readonly status: number; readonly body: string } | 'unsent' | 'un
 export class HttpClusterClient implements ClusterClient {
   readonly #endpointOf: (node: string) => Promise<NodeEndpoint | undefined>
   readonly #agent = new Agent({ keepAlive: true })
-  /** The address is one of this machine, at which our own child listens. Its certificate need not name that address. */
+  /**
+   * Skips certificate verification: the peer is our own child process on this machine, and its certificate need not
+   * name the local address.
+   */
   readonly #tlsAgent = new TlsAgent({ keepAlive: true, rejectUnauthorized: false })
   #isClosed = false
 

@@ -58,7 +58,10 @@ type Entry = { -readonly [Field in keyof Fault]: Fault[Field] }
 interface ActiveFault {
   readonly fault: Entry
   timer: Timer | undefined
-  /** Until the fault is injected: the id of the call whose response the node must deliver first. */
+  /**
+   * Set while the fault is delayed: the id of the call whose response the node must deliver before the fault is
+   * injected.
+   */
   awaitedId: number | undefined
 }
 
@@ -164,7 +167,10 @@ export class FaultLab {
     return undefined
   }
 
-  /** @param ownId the id of the call, if it came through the node that it concerns */
+  /**
+   * Starts a fault, or returns why it is rejected.
+   * @param ownId the id of the call, if the node that gets the fault relayed it
+   */
   #cause(
     { kind, node, forMs }: Extract<LabCall, { readonly do: 'fault' }>,
     ownId: number | undefined

@@ -4,7 +4,7 @@ const EXAMPLES_MAX = 5
 
 export type WriteOutcome = 'acknowledged' | 'rejected' | 'unknown'
 
-/** The only write that a key ever gets. */
+/** One write of the workload. Each key is written only once. */
 export interface Write {
   readonly key: string
   readonly value: string
@@ -35,7 +35,7 @@ export class HistoryVerifier {
     this.#counts[outcome]++
   }
 
-  /** A read through `node`, right after the write was acknowledged. */
+  /** Verifies a read through `node`, right after the write was acknowledged. */
   read({ key, value, node: writer }: Write, node: string, found: string | undefined): void {
     this.#counts.reads++
     if (found !== value)
@@ -46,8 +46,8 @@ export class HistoryVerifier {
   }
 
   /**
-   * The last read of a key, when the faults around its write are over. A write with an unknown outcome may or may not
-   * be there.
+   * Verifies the last read of a key, when the faults around its write are over. A write with an unknown outcome may or
+   * may not be there.
    */
   recordAudit({ key, value, node, outcome }: Write, found: string | undefined): void {
     if (outcome === 'acknowledged') {
@@ -59,7 +59,7 @@ export class HistoryVerifier {
     }
   }
 
-  /** The key will not be read again. */
+  /** Counts a write that will never be read back, unless its outcome is unknown anyway. */
   recordUnverified({ outcome }: Write): void {
     if (outcome !== 'unknown') this.#counts.unverified++
   }

@@ -27,6 +27,9 @@ export type ToSupervisor =
   /** The response to a call that caused a fault has been written to the client's socket. */
   | { readonly lab: 'delivered'; readonly id: number }
 
-/** Both ends of the channel are this program, so the field `lab` is proof enough. */
+/**
+ * Whether an ipc message belongs to the lab. Checking the field `lab` is enough, because both ends of the channel are
+ * this program.
+ */
 export const isLabMessage = <Message extends ToNode | ToSupervisor>(message: unknown): message is Message =>
   typeof message === 'object' && message !== null && 'lab' in message

@@ -55,7 +55,8 @@ export class LabRelay {
       clearTimeout(timer)
       this.#waiting.delete(id)
       callback(response)
-      // The response is in the socket by the next turn of the event loop.
+      // Tells the supervisor that the fault may begin, one event loop iteration later, when the response is in the
+      // client's socket.
       if (call.do === 'fault')
         setImmediate(() => {
           this.#channel.send({ lab: 'delivered', id })
@@ -77,7 +78,7 @@ export function openRelay(): LabRelay | undefined {
   const relay = new LabRelay({
     send: (message) => {
       process.send?.(message, () => {})
-    }, // if the channel has closed, this node is stopping
+    }, // errors are ignored: the channel closes only if this node is stopping
     onMessage: (listener) => {
       process.on('message', listener)
     }

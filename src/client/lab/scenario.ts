@@ -1,6 +1,6 @@
 import type { Fault } from './report.js'
 
-/** The limit of the simulator (`sim/scenarios/README.md`). */
+/** The maximum number of nodes that the simulator supports (`sim/scenarios/README.md`). */
 const NODES_MAX = 16
 const FIRST_STEP_MS = 2000
 /** The longest time between two steps while no fault lasts. It is also what follows the last step. */
@@ -62,7 +62,7 @@ export function scenarioYaml(layout: Layout, faults: readonly Fault[], nowMs: nu
     '  Saved from the fault lab of "gokeydb local". Long times between steps are shortened.',
     ...(renamed.length === 0 ? [] : [`  The simulator numbers its nodes: ${renamed.join(', ')}.`]),
     `nodes: ${names.length}`,
-    `partitions: ${2 ** Math.floor(Math.log2(partitions))}`, // not a power of two while scaling
+    `partitions: ${2 ** Math.floor(Math.log2(partitions))}`, // rounded down: it may not be a power of two while scaling
     groups === undefined
       ? `replicas: ${replicas}`
       : `groups: [${groups.map((group) => `[${group.map(simulated).join(', ')}]`).join(', ')}]`,
@@ -75,7 +75,7 @@ export function scenarioYaml(layout: Layout, faults: readonly Fault[], nowMs: nu
   ].join('\n')
 }
 
-/** The beginnings and ends in order, at their times in the scenario. */
+/** The faults' beginnings and ends in order, at their times in the scenario. */
 function buildEvents(faults: readonly Fault[], nowMs: number): Event[] {
   const lastMs = Math.max(...faults.map(({ atMs, endedAtMs }) => endedAtMs ?? atMs))
   const overMs = Math.max(nowMs, lastMs + IDLE_MS_MAX)

@@ -15,7 +15,7 @@ export interface GoKeyDbLevelOptions<K, V>
   readonly urls: readonly string[]
   /** The timeout of each request, including retries, in ms. Default: 15,000. */
   readonly timeoutMs?: number | undefined
-  /** 1 to 65,535. Database 0 has no atomic batches over arbitrary keys. */
+  /** The database number, 1 to 65,535. Database 0 has no atomic batches over arbitrary keys. */
   readonly database: number
   /**
    * What happens to a batch above 128 operations or 4 MiB, which no transaction can hold. Default: `reject`. With

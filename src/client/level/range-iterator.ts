@@ -57,7 +57,10 @@ export class RangeIterator<Database> extends AbstractIterator<Database, Buffer, 
   #pages: AsyncGenerator<readonly StoredEntry[], void> | undefined
   #page: readonly StoredEntry[] = []
   #index = 0
-  /** Once a page has failed, so do all later ones. Otherwise the failure would look like the end of the range. */
+  /**
+   * The error of a failed page, with which all later reads fail too. Otherwise the failure would look like the end of
+   * the range.
+   */
   #failure: { readonly error: unknown } | undefined
 
   constructor(db: Database, options: RangeOptions, backend: Backend, database: number) {

@@ -34,7 +34,7 @@ export interface SourceLocation {
 
 export interface RejectedRecord extends SourceLocation {
   readonly reason: Reason
-  /** A part of a sentence: `the key is empty`. */
+  /** Why the record was rejected, as part of a sentence: `the key is empty`. */
   readonly error: string
 }
 
@@ -51,7 +51,7 @@ export interface Entry {
 export interface Elements extends Omit<Entry, 'value' | 'part'> {
   readonly type: CollectionType
   readonly elements: readonly Element[]
-  /** Only with the last entries of a stream (see `Element`). */
+  /** A stream's metadata, such as its last id. Set only with its last entries (see `Element`). */
   readonly history: Element | undefined
   readonly isFirst: boolean
   readonly isLast: boolean
@@ -59,9 +59,12 @@ export interface Elements extends Omit<Entry, 'value' | 'part'> {
 
 /** Which keys of a source are wanted, and where they go. */
 export interface Selection {
-  /** Empty for all keys. */
+  /** Only keys with this prefix are imported. Empty for all keys. */
   readonly prefix: Buffer
-  /** Undefined if each key goes into the database that it has in the source, or into 0 if the source has none. */
+  /**
+   * The target database. Undefined if each key goes into the database that it has in the source, or into 0 if the
+   * source has none.
+   */
   readonly database: number | undefined
 }
 
@@ -112,7 +115,7 @@ export class ImportBatch {
     const expiresAtMs = given.expiresAtMs && Math.min(given.expiresAtMs, TIME_MS_MAX)
     for (let at = 0, hasPart = encoded.length > 0 || isLast; hasPart; hasPart = at < encoded.length) {
       const { text, end } = cutPart((each) => encoded[each] as string, at, encoded.length)
-      // The cluster checks only whether a part is the first.
+      // All later parts get number 1, because the cluster checks only whether a part is the first.
       const part = { type, number: isFirst && at === 0 ? 0 : 1, isLast: isLast && end === encoded.length }
       const value = Buffer.from(part.isLast && history !== undefined ? text + encodeElement(history) : text, 'latin1')
       this.entries.push({ database, key, value, expiresAtMs, part })

@@ -16,10 +16,16 @@ import { isObject } from '../http/index.js'
 import type { JsonObject } from '../http/index.js'
 import type { Elements, Entry } from './import-batch.js'
 
-/** JSON needs at most six bytes for one (`\u0000`). The rest is for the names and the numbers. */
+/**
+ * The maximum size of a line. JSON needs at most six bytes to escape one (`\u0000`). The rest is for the names and the
+ * numbers.
+ */
 export const LINE_BYTES_MAX = 6 * (KEY_SIZE_BYTES_MAX + TREE_RECORD_SIZE_BYTES_MAX) + 1024
 
-/** `revision` is what a scan adds. The cluster gives each key a new one. */
+/**
+ * The fields allowed in a string key's line. `revision` comes from `scan --json`, and is ignored: the cluster gives
+ * each key a new one.
+ */
 const FIELDS: ReadonlySet<string> = new Set(['key', 'keyEncoding', 'value', 'encoding', 'db', 'expiresAt', 'revision'])
 const HISTORY_FIELDS = ['lastId', 'maxDeletedId', 'addedCount'] as const
 const COLLECTION_FIELDS: ReadonlySet<string> = new Set([
@@ -44,7 +50,7 @@ const SHAPES: Readonly<Record<CollectionType, string>> = {
 }
 const STREAM_ID = /^\d{1,20}-\d{1,20}$/
 const NOT_ASCII = /[\x80-\xff]/
-/** For a character above Latin-1, the base64 decoder of `Buffer.from` would silently use the low byte. */
+/** Detects characters above Latin-1, of which the base64 decoder of `Buffer.from` would silently use the low byte. */
 const NOT_LATIN1 = /[\u0100-\uffff]/
 
 /** A JSON string. Bytes that are not UTF-8 are written in base64, and followed by the field that says so. */
@@ -69,7 +75,7 @@ export const formatLine = ({ database, key, value, expiresAtMs, part }: Entry): 
     expiresAtMs === undefined ? '' : `,"expiresAt":${expiresAtMs}`
   }}\n`
 
-/** Scores and ids are never in base64. */
+/** Whether an element's word at this index is a score or a stream id, which are never in base64. */
 const isPlain = (type: CollectionType, at: number): boolean =>
   type === 'zset' ? at === 1 : type === 'stream' && at === 0
 
@@ -105,7 +111,7 @@ function parseBytes(text: unknown, encoding: unknown, field: string, encodingFie
     return text.isWellFormed() ? Buffer.from(text) : `"${field}" has half of a surrogate pair, which is not UTF-8`
   if (encoding !== 'base64') return `"${encodingField}" must be "base64", or be left out`
   const bytes = Buffer.from(text, 'base64')
-  // The decoder skips other invalid characters, which makes the result too short.
+  // Validates the base64 by its length: the decoder skips invalid characters, which makes the result too short.
   const isComplete = text.length % 4 === 0 && bytes.length === Buffer.byteLength(text, 'base64')
   return isComplete && !NOT_LATIN1.test(text) ? bytes : `"${field}" is not base64 with padding`
 }

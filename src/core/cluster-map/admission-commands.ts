@@ -68,8 +68,8 @@ function cancelInvites(
 }
 
 /**
- * A stolen machine knows the secret, can make a new identity, and may have made invites. So its peer id alone would not
- * keep it out.
+ * Revokes a peer, cancels all unused invites, and closes the cluster to uninvited nodes. Blocking the peer id alone
+ * would not keep a stolen machine out: it knows the secret, can make a new identity, and may have made invites.
  */
 function revokeNode(
   map: ClusterMap,

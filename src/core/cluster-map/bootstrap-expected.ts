@@ -97,7 +97,10 @@ export function ownStatus(setup: BootstrapSetup, record: BootstrapRecord, phase:
   }
 }
 
-/** The part of a status that others act on, apart from the record. A change of it is announced at once. */
+/**
+ * Summarizes the part of this node's status that other nodes act on, apart from the `BootstrapRecord`. When the summary
+ * changes, the status is announced at once.
+ */
 function summarizeStatus(setup: BootstrapSetup, record: BootstrapRecord, phase: ExpectingPhase): string {
   const { blocker, isStranded, isCandidate, preferredProposer } = assess(setup, record, phase)
   return [blocker === '', isStranded, isCandidate, preferredProposer, phase.proposal === undefined].join()
@@ -145,7 +148,8 @@ export function assess(
     ...(isCandidate ? [{ peer: setup.ownPeer, status: { isStranded } }] : []),
     ...bootstrapPeers.filter(({ status }) => status.isCandidate)
   ].sort(byPeer)
-  // A cluster that may exist already takes precedence over a new one.
+  // Prefer a stranded candidate (one that has lost its proposer): the cluster that it has promised to join may exist
+  // already.
   const preferredProposer = (candidates.find(({ status }) => status.isStranded) ?? candidates[0])?.peer
   return { blocker, isStranded, partners, isCandidate, preferredProposer }
 }
@@ -235,11 +239,12 @@ function firstMap(setup: BootstrapSetup, round: number, partners: readonly Boots
     replicaSets: setup.expected?.place(members),
     clusterVersion: Math.min(...members.map(({ clusterVersion }) => clusterVersion))
   })
-  // Only the first placement is given. From then on the coordinator places the replicas.
+  // The replica sets above are only the initial placement. Setting `replicaCount` lets the coordinator place replicas
+  // from then on.
   return { ...map, replicaCount: setup.replicaCount }
 }
 
-/** Each first map has an id of its own, so that equal ids mean equal maps. */
+/** Derives a different cluster id for each round of proposals, so that equal ids mean equal first maps. */
 function clusterIdOfRound(fresh: ClusterId, round: number): ClusterId {
   const tail = (Number.parseInt(fresh.slice(-8), 16) + round) % 2 ** 32
   return toClusterId(fresh.slice(0, -8) + tail.toString(16).padStart(8, '0'))

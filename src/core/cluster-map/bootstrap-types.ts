@@ -67,7 +67,7 @@ export interface BootstrapSetup {
   readonly clusterVersion?: number
   /** A new random id at each start. Used if this node has not proposed or bootstrapped a cluster before. */
   readonly freshClusterId: ClusterId
-  /** Only for an `expecting` node. */
+  /** The settings for a bootstrap with an expected node count. Only for an `expecting` node. */
   readonly expected?: {
     /** How many nodes must agree, including this one. */
     readonly count: number
@@ -98,7 +98,8 @@ export interface BootstrapRecord {
   /** How many proposals this node has made as an `expecting` node. Absent if it has made none. */
   readonly round?: number
   /**
-   * The first map of cluster `accepted`, and the proposals of it that an `expecting` node has promised: at least one.
+   * Only on an `expecting` node: the first map of cluster `accepted`, and this node's promises (at least one) to the
+   * proposers of that map.
    */
   readonly promised?: { readonly map: ClusterMap; readonly promises: readonly BootstrapPromise[] }
 }

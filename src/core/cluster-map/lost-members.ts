@@ -166,7 +166,7 @@ export function applyRecover(map: ClusterMap, { lost, groups }: Recover): MapSte
         : [recovery.member, ...desired].slice(0, PARTITION_REPLICA_COUNT_MAX)
     return { ...partition, replicas, recovery, merge }
   })
-  // The leaving members are now needed to hold replicas.
+  // Cancel all pending leaves if the leaving members are now needed to hold replicas.
   const cancelsLeaves = first.leaving || remaining.length < map.replicaCount
   const { map: recovered, outcome } = changed(
     { ...map, epoch: toEpoch(map.epoch + EPOCHS_AHEAD) },

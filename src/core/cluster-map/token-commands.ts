@@ -14,7 +14,8 @@ export function applyAddToken(map: ClusterMap, { token, epoch }: MapCommand & { 
       'name_taken',
       `there is a token named ${token.name} already; choose another name, or revoke it first`
     )
-  // Requests are retried, so this may be a late duplicate of the request that added the revoked token.
+  // Reject a request from before the last revocation. Requests are retried, so it may be a late duplicate of the
+  // request that added the revoked token.
   if (epoch < revokedEpoch) return reject(map, 'outdated', 'a token or a node was revoked at the same time; try again')
   if (tokens.length >= TOKEN_COUNT_MAX)
     return reject(

@@ -21,8 +21,8 @@ export function crc32(bytes: Uint8Array, before = 0, start = 0, end = bytes.leng
 const partCrcs = new WeakMap<Uint8Array, number>()
 
 /**
- * `crc32` for bytes that never change. A large part is read only once, although both its record and its extent in a
- * segment have a checksum: CRCs were a tenth of the cost of a set of 64 KiB.
+ * `crc32` for bytes that never change. The CRC of a large part is cached, because both its record and its extent in a
+ * log segment have a checksum. Without the cache, CRCs were a tenth of the cost of setting a 64 KiB value.
  */
 export function crc32OfPart(part: Uint8Array, before = 0): number {
   if (part.length < CACHED_SIZE_MIN) return crc32(part, before)

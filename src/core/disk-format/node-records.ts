@@ -215,7 +215,9 @@ export interface BootstrapRecord {
   readonly contender: ClusterId | undefined
   /** How many proposals this node has made with `--expect`. */
   readonly round?: number
-  /** The first map of cluster `accepted`, and the proposals of it that this node has promised, with `--expect`. */
+  /**
+   * Only with `--expect`: the first map of cluster `accepted`, and this node's promises to the proposers of that map.
+   */
   readonly promised?: { readonly map: ClusterMap; readonly promises: readonly BootstrapPromise[] }
 }
 

@@ -47,8 +47,8 @@ export interface LogStartRecord extends LogPosition {
 }
 
 /**
- * Written when a replica is created, and whenever its log is compacted. The first remaining entry follows this
- * position.
+ * Encodes the start of a replica's log. Written when a replica is created, and whenever its log is compacted. The first
+ * remaining entry follows this position.
  */
 export function encodeLogStart(partition: PartitionId, start: LogStartRecord): Buffer {
   return encodeWithChecksum(logStartKey(partition), (writer) => {

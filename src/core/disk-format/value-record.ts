@@ -11,7 +11,10 @@ const TYPE_SHIFT = 4
 const LAYOUT_MASK = 0x0f
 const LAYOUT_PLAIN = 0
 const LAYOUT_EXPIRING = 1
-/** Added to either layout: the record is a hole (`encodeHole`). */
+/**
+ * A flag that is added to either layout. It marks a hole: a placeholder for a value whose bytes are missing
+ * (`encodeHole`).
+ */
 const LAYOUT_HOLE = 2
 const EXPIRY_BYTES = 6
 const HOLE_BYTES = 8

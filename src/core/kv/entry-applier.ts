@@ -34,16 +34,18 @@ import type { Tombstones } from './tombstones.js'
 import type { KvChange, KvPatch, KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
 
 const NO_KEY = new Uint8Array(0)
-/** The revision offsets of a key outside a batch. */
+/**
+ * The default `KeyEffect.revisionOffsets`, for a program that is not a batch of calls: a single change, at offset 0.
+ */
 const UNBATCHED = Uint8Array.of(0)
 /**
- * The changes of one entry list at most this many bytes of previous values. An entry of short deletes could otherwise
- * hold a GiB of them.
+ * Maximum total bytes of previous values in the changes that one log entry reports to watchers. An entry of short
+ * deletes could otherwise hold a GiB of them.
  */
 const PREVIOUS_BYTES_MAX = 16 * 1024 * 1024
 /**
- * An idempotency slot can always be reused. But its record grows only while all records take less than this share of
- * their limit, which keeps it out of the master's reserve for small clients.
+ * The record of a reused idempotency slot may grow only while all idempotency records take less than this share of
+ * their limit. That keeps it out of the master's reserve for small clients. Reuse itself is always allowed.
  */
 const SLOT_GROWTH_SHARE = 3 / 4
 
@@ -115,12 +117,12 @@ export class EntryApplier {
   }
 
   /**
-   * This and `#delete` do what `#transact` would do with one operation and no check, without the lists and the Map that
-   * several operations need.
+   * Applies a plain set. This and `#delete` do what `#transact` would do with one operation and no check, without the
+   * lists and the Map that several operations need.
    */
   #set(place: KeyLocation, value: Uint8Array): CommandResult & { readonly kind: 'set' } {
     const after = { value, revision: this.#nextRevision() }
-    // Watchers get the previous value.
+    // Try to overwrite without reading the record, unless watchers need the previous value.
     const isDone = this.changes === undefined && this.#records.overwrite(place, after, this.#options.sizeOf)
     if (!isDone) this.#change(place, this.#records.read(place.bucket, place.record, place.text), after)
     return { kind: 'set', revision: after.revision }
@@ -272,8 +274,8 @@ export class EntryApplier {
   }
 
   /**
-   * A tombstone has the revision of the deleted record, so removing a key that expired before a `WATCH` is no conflict.
-   * A lost record has the revision 0.
+   * Records a key's deletion for `WATCH`. The tombstone gets the deleted record's revision, so removing a key that
+   * expired before a `WATCH` is no conflict. For a lost record, which has revision 0, it gets the newest revision.
    */
   #addTombstone({ database, key }: KeyLocation, stored: StoredValue | undefined): void {
     const revision = stored === undefined || stored.revision === 0 ? this.revision : stored.revision
@@ -371,7 +373,10 @@ export class EntryApplier {
   }
 }
 
-/** A damaged value must not keep its key from being replaced or deleted just because someone watches it. */
+/**
+ * A key's previous value for watchers, or `omitted` if it is a collection or unreadable. A damaged value must not keep
+ * its key from being replaced or deleted just because someone watches it.
+ */
 function previousOf(stored: StoredValue | undefined): KvChange['previous'] {
   try {
     return stored?.typeTag === undefined ? stored?.value : 'omitted'

@@ -87,8 +87,8 @@ export class EntryWriteSet {
   /** The blocks that the entry has applied. For any record, `writes` is newer than these. */
   readonly blocks: AppliedBlock[] = []
   /**
-   * The entry's patches, also older than `writes`. They are only collected here, so an entry that fails halfway changes
-   * no record.
+   * The entry's patches of tree records, which take effect before `writes`. They are only collected here, so an entry
+   * that fails halfway changes no record.
    */
   readonly patches: KvPatch[] = []
   /** The size of each record after its `patches`. */
@@ -100,7 +100,7 @@ export class EntryWriteSet {
   readonly #written = new Map<string, StoredValue | undefined>()
   #enteredCount = 0
 
-  /** Both functions see records as they were before the entry. See `WriteBuffer.patchableSizeOf`. */
+  /** `read` and `patchableSizeOf` see records as they were before the entry. See `WriteBuffer.patchableSizeOf`. */
   constructor(counts: PartitionCounters, read: ValueReader, patchableSizeOf: SizeReader) {
     this.#patchableSizeOf = patchableSizeOf
     this.#counts = counts
@@ -200,8 +200,9 @@ export class EntryWriteSet {
   }
 
   /**
-   * To be called when a key loses its value by anything but a program. If that is a collection with records of its own,
-   * its root goes onto the garbage stack, from which the master removes them. A lost root cannot be pushed.
+   * Schedules the removal of a collection's tree records, if it has any, by pushing its root onto the garbage stack,
+   * which the master empties. To be called when anything but a program replaces or deletes a key. A lost root cannot be
+   * pushed.
    */
   dropTrees({ bucket, database }: KeyLocation, before: StoredValue | undefined): void {
     if (before?.typeTag === undefined || before instanceof UnloadedValue) return
@@ -248,7 +249,8 @@ export class EntryWriteSet {
     const { expired } = this.#counts
     if (after?.expiresAtMs !== undefined) expired.count(bucket, record, after.expiresAtMs, 1, after.value.length)
     if (before?.expiresAtMs !== undefined) expired.count(bucket, record, before.expiresAtMs, -1, valueBytesOf(before))
-    // The new entry comes first, so that the bucket's count does not pass through 0 when a key is renewed.
+    // Add the new expiry index entry before removing the old one, so that the bucket's count does not pass through 0
+    // when a key is renewed.
     if (after?.expiresAtMs !== undefined) {
       this.#updateExpiryIndex(
         bucket,

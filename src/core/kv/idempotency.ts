@@ -31,7 +31,10 @@ const SLOT_EXTRA_MS = 60_000
  * value.
  */
 const SMALL_RESULT_BYTES = 40
-/** Blocks get a new idempotency slot only while all records take less than this share. The rest is for clients. */
+/**
+ * A block gets a new idempotency slot only while all idempotency records take less than this share of their limit. The
+ * rest is reserved for clients.
+ */
 const BLOCK_SLOT_SHARE = 1 / 2
 const SEQUENCE_BYTES = 8
 const HEAD_BYTES = SEQUENCE_BYTES + 4
@@ -71,7 +74,10 @@ export function recordExpiryMs(timeMs: number, isSlot: boolean, beforeMs = 0): n
   return beforeMs >= neededMs ? beforeMs : Math.min(TIME_MS_MAX, neededMs + (isSlot ? SLOT_EXTRA_MS : 0))
 }
 
-/** @param sizeBytesMax a larger record is made without the results of the operations */
+/**
+ * Encodes the record that keeps a write's first result for retries.
+ * @param sizeBytesMax if the record would be larger, the results of the operations are left out
+ */
 export function encodeFirstResult(write: RetryableWrite, result: StoreResult, sizeBytesMax: number): Buffer {
   let encoded = encodeStoreResult(resultValueBytes(result) > KEPT_VALUE_BYTES_MAX ? withoutResults(result) : result)
   if (encoded.length > Math.max(SMALL_RESULT_BYTES, sizeBytesMax - HEAD_BYTES))

@@ -5,7 +5,10 @@ import type { Amount } from './types.js'
 
 type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
 
-/** Database 0 has an entry for each bucket, and every other database has one. */
+/**
+ * The Map key of a database's counters. Database 0 has counters for each bucket; every other database lies in a single
+ * bucket.
+ */
 const idOf = (bucket: Bucket, database: number): number => (database === 0 ? bucket : BUCKET_COUNT + database)
 
 /** The fields of a `Slice` that `PartitionCounters` loads and maintains. */
@@ -220,8 +223,9 @@ export class PartitionCounters {
   }
 
   /**
-   * Generation 0 of database 0, which has no entries so that plain writes need none: the keys in each bucket, and their
-   * average size. The bytes in all are exact until the partition's first split.
+   * Derives the counts of plain keys (generation 0 of database 0): the number in each bucket, and their average size.
+   * They have no counters of their own, so that plain writes need to update none. Their total bytes are exact until the
+   * partition's first split.
    */
   #plain(): { readonly keyCounts: readonly number[]; readonly bytesPerKey: number } {
     const keyCounts = [...this.#keyCounts]

@@ -9,8 +9,8 @@ import { withoutResults } from './idempotency.js'
  */
 const RESULT_BYTES_MAX = 64 * 1024
 /**
- * A session keeps this many bytes of programs' outputs, so that its record fits into a snapshot. Masters run no
- * programs that could exceed that. Only a merge can.
+ * Maximum bytes of program outputs that a session keeps, so that its record fits into a snapshot. Masters run no
+ * programs that could exceed this, so only a merge of partitions can.
  */
 const OUTPUT_BYTES_MAX = 3.5 * 1024 * 1024
 
@@ -136,7 +136,7 @@ export class SessionResultTable {
     this.setEncodedResult(sequence, toEncodedResult(encodeStoreResult(rest), rest))
   }
 
-  /** Whether the outputs from this sequence number upwards have more than so many bytes. */
+  /** Whether the program outputs with sequence numbers from `floor` on take more than `bytes` in total. */
   keepsMoreOutputThan(bytes: number, floor: number): boolean {
     let keptBytes = this.#heldBytes.output
     for (let at = 0; keptBytes > bytes && this.sequenceAt(at) < floor; at++) {

@@ -6,7 +6,10 @@ const UNKNOWN = -1
 /** A slot of the index is two numbers: the key's hash, and the entry's address. Address 0 marks a free slot. */
 const SLOT_BYTES = 2 * Int32Array.BYTES_PER_ELEMENT
 const FIRST_ADDRESS = 1
-/** Space for entries, for each slot. Index and entries fill up together if keys have 26 bytes. */
+/**
+ * Bytes reserved for cache entries per slot of the index. With keys of 26 bytes, the index and the entries fill up
+ * together.
+ */
 const ENTRY_BYTES_PER_SLOT = 24
 const LOAD_MAX = 3 / 4
 const SLOT_COUNT_MIN = 64

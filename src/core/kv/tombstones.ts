@@ -56,9 +56,12 @@ export class TombstoneCache {
   }
 }
 
-/** Two caches, so that many deletions do not abort the transactions that watch existing keys. */
+/**
+ * The recent changes that `WATCH` must detect. Deletions and expiry changes have separate caches, so that many
+ * deletions do not abort the transactions that watch existing keys.
+ */
 export interface Tombstones {
   readonly deletions: TombstoneCache
-  /** See `mayRestoreExpiry`. */
+  /** Changes that may have restored a key's earlier expiry (`mayRestoreExpiry`). */
   readonly expiries: TombstoneCache
 }

@@ -145,8 +145,8 @@ export class TransactionEvaluation {
     let touched = this.#keys.get(place.text)
     if (touched === undefined) {
       let stored = read(bucket, place.record, place.text)
-      // A few bytes of checks and deletes can name 256 values of 1 MiB. Keeping them all could exhaust the memory of
-      // every replica at once.
+      // Beyond a total size, values are reloaded on use instead of kept. A small transaction can name 256 values of 1
+      // MiB, which could exhaust the memory of every replica at once.
       this.#totals.touchedBytes += valueBytesOf(stored)
       if (
         stored !== undefined &&
@@ -173,7 +173,8 @@ export class TransactionEvaluation {
 }
 
 /**
- * No key has revision 0, except a hole whose revision is lost too. Other replicas may know it.
+ * Returns `found`, but throws if its revision is unknown. Revision 0 marks a hole (a lost value) whose revision is lost
+ * too, although other replicas may know it.
  * @throws what reading the hole's value throws
  */
 function withRevision(found: StoredValue | undefined): StoredValue | undefined {

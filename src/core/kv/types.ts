@@ -46,8 +46,8 @@ export interface KvPatch {
 export interface KvChange {
   readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
   /**
-   * The first bucket affected. For a key, the first and the last are its bucket. For a clear of database 0, they bound
-   * the cleared range.
+   * The first bucket affected. For a key, this and `lastBucket` are the key's bucket. For a clear of database 0, they
+   * bound the cleared range.
    */
   readonly bucket: Bucket
   readonly lastBucket: Bucket
@@ -55,7 +55,7 @@ export interface KvChange {
   /** The client's key. Empty for `cleared`. */
   readonly key: Uint8Array
   readonly revision: Revision
-  /** Only for `set`, which has either a value or the type of a collection. */
+  /** The new value. Only in a `set` of a string; a collection has its type instead. */
   readonly value?: Uint8Array
   readonly typeTag?: number
   readonly expiresAtMs?: number

@@ -18,7 +18,7 @@ const [VALUE_LENGTH, REVISION, EXPIRY, TYPE_TAG, KEY] = [2, 4, 12, 20, 21]
 /** Sentinels: the value length of a missing key, and the expiry of a key without one. */
 const MISSING = 0xffff
 const NO_EXPIRY = -1
-/** In place of the type tag: the key has a newer entry, and this one is never decoded again. */
+/** Overwrites the type tag of an entry whose key has a newer entry. The old entry is never decoded again. */
 const REPLACED = 0xff
 
 /**
@@ -82,7 +82,7 @@ export class ValueCache {
    * evict anything.
    */
   #renewalCount = 0
-  /** The sum over all slabs. */
+  /** Total bytes, in all slabs, of entries whose keys have a newer entry. */
   #replacedBytes = 0
 
   /** @param sizeBytesMax the memory limit; 0 disables the cache */
@@ -223,7 +223,7 @@ export class ValueCache {
     const index = (this.#index = new Float64Array(2 * old.length))
     for (let slot = 0; slot < old.length; slot += 2) {
       if ((old[slot + 1] as number) < this.#start) continue
-      const to = this.#setOf(old[slot] as number) + (slot % SET_LENGTH) // a new set gets the slots of one old set only
+      const to = this.#setOf(old[slot] as number) + (slot % SET_LENGTH) // free: only one old set maps to each new set
       index[to] = old[slot] as number
       index[to + 1] = old[slot + 1] as number
     }
@@ -285,7 +285,8 @@ function decode({ memory, view }: Slab, start: number): StoredValue | undefined 
   const valueStart = start + KEY + view.getUint16(start, true)
   const value = viewOf(memory, valueStart, length)
   const stored = view.getFloat64(start + REVISION, true)
-  // V8 would otherwise keep the revision as a float, and then box the field in every object of this shape.
+  // Convert to a small integer if possible. V8 would otherwise keep the revision as a float, and then box the field in
+  // every object of this shape.
   const revision = ((stored | 0) === stored ? stored | 0 : stored) as Revision
   const expiresAtMs = view.getFloat64(start + EXPIRY, true)
   return storedValue(

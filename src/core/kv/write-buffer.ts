@@ -7,15 +7,15 @@ import type { KvPatch, KvWrite, SizeReader, StoredValue } from './types.js'
 import { UnflushedWrite } from './unflushed-write.js'
 import { type CachedValue, ValueCache } from './value-cache.js'
 
-/** The cache of sizes may take this share of the memory for the cache of values, in addition. */
+/** The additional memory for the cache of value sizes, as a share of the value cache's memory. */
 const SIZES_SHARE = 1 / 4
 /** The key filter may take this additional share of the value cache's memory, while blocks fill empty buckets. */
 const FILTER_SHARE = 1 / 4
 /** The filter is dropped after this many single writes without a block, so that writes stop paying for its upkeep. */
 const FILTER_IDLE_COUNT = 65_536
 /**
- * This many writes move to the cache in one step, at about 2 µs each. Once a later batch with writes is durable too,
- * the rest moves at once.
+ * How many flushed writes move from the write buffer to the cache in one step, at about 2 µs each. Once a later batch
+ * with writes is durable too, the rest moves at once.
  */
 const RELEASE_STEP_COUNT = 128
 const NO_BLOCKS: readonly AppliedBlock[] = []
@@ -47,7 +47,10 @@ export class WriteBuffer {
   /** Writes that are in the database, and how many of them have been moved to the cache. */
   #releasing: StoredWrites | undefined
   #releasedCount = 0
-  /** By bucket, oldest first. A record that is in `#writes` is at least as new there as in any of these. */
+  /**
+   * The applied blocks that are not in the database yet, by bucket, oldest first. If a record is also in `#writes`,
+   * that version is at least as new.
+   */
   readonly #blocks = new Map<Bucket, AppliedBlock[]>()
   /** The blocks that are in a storage batch, oldest batch first. */
   readonly #storedBlocks: Array<{ readonly batch: BatchNumber; readonly blocks: readonly AppliedBlock[] }> = []
@@ -106,7 +109,8 @@ export class WriteBuffer {
 
   /**
    * Adds a block, which the caller has to put into a batch before any single write that is still waiting for one.
-   * @returns single writes for a batch, as `put` does: a record that had one gets the block's value there too
+   * @returns single writes for a batch, as `put` does. If a record of the block has a buffered single write, that gets
+   * the block's value too
    */
   putBlock(block: AppliedBlock): UnflushedWrite[] {
     const { bucket, sizeBytes } = block
@@ -211,7 +215,7 @@ export class WriteBuffer {
   /** Whether the record has a write that the database may not have yet. */
   isWritten(bucket: Bucket, key: Uint8Array): boolean {
     let isWritten = this.#writes.has(recordText(bucket, key))
-    // Unlike `find`, this also sees the expiry index.
+    // Scan each block's records, because `AppliedBlock.find` does not search the expiry index.
     for (const block of this.blocksOf(bucket))
       block.forEachRecord((record) => {
         isWritten ||= Buffer.compare(record, key) === 0
@@ -293,7 +297,7 @@ export class WriteBuffer {
     while ((this.#storedBlocks[0]?.batch ?? Infinity) <= batch)
       for (const block of this.#storedBlocks.shift()?.blocks ?? []) this.#removeBlock(block)
     while (this.#batches[0] !== undefined && this.#batches[0].batch <= batch) {
-      this.releaseMore(Infinity) // so that no backlog can grow
+      this.releaseMore(Infinity) // finish the previous batch, so that no backlog grows
       this.#releasing = this.#batches.shift()
       this.#releasedCount = 0
       this.releaseMore()

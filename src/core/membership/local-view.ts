@@ -266,7 +266,7 @@ export class LocalView {
     if (known !== undefined && isSameAnnouncement(record, known)) {
       if (this.list.get(known.peer) !== undefined) {
         if (record.health !== 'left') return true
-        claim = combine(known, record) // as it will be stored and spread
+        claim = combine(known, record) // verify the record as it will be stored and spread
       } else if (
         isSameContent(record, known) &&
         isSameSignature(record, known) &&

@@ -133,7 +133,8 @@ export class Membership {
   #handleListenerMessage(from: PeerId, message: MembershipMessage, nowMs: number): void {
     if (message.kind === 'digest' && message.reply) this.#sender.respondToDigest(from, message, false)
     if (message.kind === 'digest' || message.kind === 'sync') return
-    // Without a refutation, the listener would consider this node dead from then on.
+    // Of a listener's updates, handle only the one about this node. Without a refutation, the listener would consider
+    // this node dead from then on.
     const accusation = message.updates.find(({ peer }) => peer === this.#own.record.peer)
     if (accusation !== undefined) this.#view.receive([accusation], from, 'gossip', nowMs)
     if (message.kind === 'ping') this.#sender.ack(from, message.sequence)
@@ -147,7 +148,8 @@ export class Membership {
     this.#relays.tick(nowMs)
     if (!this.#own.leaving) {
       this.#detector.tick(nowMs)
-      // After the probes, because a failed probe may confirm a suspicion, which may then end at once.
+      // Suspicions are checked after the probes, because a failed probe may confirm a suspicion, which may then end at
+      // once.
       this.#view.expireSuspicions(nowMs)
       this.#exchange.tick(nowMs)
     }

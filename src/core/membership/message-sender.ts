@@ -105,7 +105,7 @@ export class MessageSender {
     this.#view.clearStale(to)
     const updates = new Map<PeerId, MemberRecord>()
     const add = (record: MemberRecord): void => {
-      // The disk's record of a peer need not have a signature, and other members would not accept it without.
+      // Skip unsigned records, which can come from the disk. Other members would not accept them.
       if (record.signature.length > 0) updates.set(record.peer, record)
     }
     if (isStale || !list.isPresent(to)) add(own.record)
@@ -113,7 +113,8 @@ export class MessageSender {
     if (receiver !== undefined && (isStale || receiver.health !== 'alive')) add(receiver)
     const subject = about === undefined ? undefined : list.get(about)?.record
     if (subject !== undefined && subject.health !== 'alive') add(subject)
-    // Each update is sent only a few times, and a listener would pass it on to nobody.
+    // Send no queued gossip to a listener: each update is sent only a few times, and a listener would pass it on to
+    // nobody.
     if (this.#view.listeners.has(to)) return [...updates.values()]
 
     const remainingCount = Math.max(0, this.#options.updatesPerMessageMax - updates.size)

@@ -27,9 +27,9 @@ export interface BalanceInput<Member> {
    * `repairsOnly`.
    */
   readonly spreads?: boolean
-  /** Default: no member has a zone. */
+  /** Gives each member's zone. Default: no member has a zone. */
   readonly zoneOf?: ZoneOf<Member>
-  /** A set that has members in this zone gets one of them as its preferred master. */
+  /** A replica set that has members in this zone gets one of them as its preferred master. */
   readonly preferredZone?: string | undefined
   /**
    * Returns true if a partition, given by its position in `partitions`, must not get a new replica on a member.

@@ -31,7 +31,10 @@ export interface AssignmentInput extends Pools {
 export interface AssignmentResult {
   /** For each partition, its members. */
   readonly given: number[][]
-  /** If the shares left some partitions incomplete, the members that would need larger ones. Otherwise it is empty. */
+  /**
+   * The members whose share of the replicas is too small for every partition to get all its members. Empty if the
+   * assignment is complete.
+   */
   readonly overloaded: ReadonlySet<number>
 }
 
@@ -217,7 +220,7 @@ class AssignmentSolver {
     costs[start] = 0
     this.#cameFrom[start] = NOWHERE
     for (const node of queue) {
-      // grows during the iteration; a node whose cost falls is visited again
+      // the queue grows meanwhile: a node whose cost falls is revisited
       const cost = costs[node] as number
       if (node < firstMember) {
         const partition = Math.floor(node / stride)
@@ -251,7 +254,8 @@ class AssignmentSolver {
         })
       }
     }
-    // A partition's further nodes stand for other members after the next exchange, so they are not marked.
+    // After a failed search, mark the nodes reached as dead ends. A partition's per-member nodes are exempt, because
+    // they stand for other members after the next exchange.
     if (end === undefined) for (const node of queue) if (node >= firstMember || node % stride === 0) dead[node] = 1
     return end
   }

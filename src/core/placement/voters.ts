@@ -10,11 +10,14 @@ export interface VotersInput<Member> {
   /** The members that may vote, in a fixed order: equal inputs give equal results. */
   readonly members: readonly Member[]
   readonly countMax: number
-  /** Default: no member has a zone. */
+  /** Gives each member's zone. Default: no member has a zone. */
   readonly zoneOf?: ZoneOf<Member>
   /** If a reachable member is in this zone, the first voter is one of them. */
   readonly preferredZone?: string | undefined
-  /** Whether three voters are better than more, if only three survive the loss of a zone. Default: false. */
+  /**
+   * Whether to choose only three voters if these would keep a quorum after the loss of any zone, and the larger set
+   * would not. Default: false.
+   */
   readonly mayBeThree?: boolean
   /** Whether the member can be reached now. */
   isPresent(member: Member): boolean

@@ -55,7 +55,8 @@ export class ZoneSpreadConstraint {
   readonly #zones: readonly number[]
   readonly #sizes: readonly number[]
   /**
-   * In a set, `#fullestCount` zones have `#level` replicas. The others have one fewer, or one on each of their members.
+   * The most replicas of one set in a zone. In a set, `#fullestCount` zones have `#level` replicas. The others have one
+   * fewer, or one on each of their members.
    */
   readonly #level: number
   readonly #fullestCount: number

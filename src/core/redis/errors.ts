@@ -38,7 +38,9 @@ export class RollbackError extends Error {
   }
 }
 
-/** Whether a command's error is one that Redis does not have. */
+/**
+ * Whether a command's error must undo its whole transaction or script. That applies to errors that Redis does not have.
+ */
 export const needsRollback = (text: string): boolean => /^(?:LIMIT|UNSUPPORTED|CROSSSLOT) /.test(text)
 
 /** The step is undone, and the program ends before it. A script cannot catch it. */

@@ -6,7 +6,7 @@ import { replyTooLarge } from './errors.js'
 
 export type Protocol = 2 | 3
 
-/** RESP2 has a null of its own for arrays. */
+/** The null array reply, which RESP2 distinguishes from the null string. */
 export const NO_ARRAY = Symbol('no array')
 
 /** An error reply. The first word of its text is the error code, such as `ERR`. */
@@ -38,7 +38,7 @@ export const isList = (reply: unknown): reply is readonly unknown[] => Array.isA
 export const isError = (reply: unknown): reply is ErrorReply =>
   typeof reply === 'object' && reply !== null && 'kind' in reply && reply.kind === 'error'
 
-/** A line break would end the reply early. */
+/** Replaces line breaks by spaces, because they would end a one-line reply early. */
 const oneLine = (text: ByteString): ByteString => text.replace(/[\r\n]/g, ' ')
 
 /** @throws {LimitError} if an array exceeds the size limit of a step's reply */
@@ -71,7 +71,7 @@ function encodeAll(head: string, replies: readonly Reply[], protocol: Protocol):
   let text = `${head}\r\n`
   for (const each of replies) {
     text += encodeReply(each, protocol)
-    // A reply that repeats one element could outgrow the longest string that JavaScript has.
+    // Check the size while encoding: a reply that repeats one element could outgrow JavaScript's longest string.
     if (text.length > STEP_OUTPUT_BYTES_MAX.read) throw replyTooLarge(STEP_OUTPUT_BYTES_MAX.read)
   }
   return text

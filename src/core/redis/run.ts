@@ -36,11 +36,14 @@ import { COST } from './work-meter.js'
  * counts once, however many steps write it.
  */
 export const PROGRAM_BUDGET = { bytes: 256 * 1024, work: 30_000 } as const
-/** A logged program ends before a read with a longer reply, unless that is its first step. */
+/**
+ * Maximum bytes of a read step's reply in a logged program. If the reply is longer, the program ends before that step,
+ * unless it is the first.
+ */
 export const LOGGED_READ_BYTES_MAX = 16 * 1024
 /**
- * While space is `short`, a step that removes something may add this many bytes more. A worker that takes a job from a
- * queue also writes its lock, and later its result.
+ * While disk space is `short`, a step that removes something may still grow the data by this many bytes. That lets
+ * queues drain: a worker that takes a job also writes its lock, and later its result.
  */
 const DRAINING_GROWTH_BYTES_MAX = 64 * 1024
 
@@ -49,10 +52,13 @@ const DEFECT =
 
 /** How a program runs. */
 export interface Conditions {
-  /** A program that is not logged may have only commands that read. */
+  /** Whether the program's effects go into the Raft log. If not, it may have only commands that read. */
   readonly isLogged: boolean
   readonly freeSpace: FreeSpace
-  /** Set for a blocking command without an open offer. Its client may have left before the element was pushed. */
+  /**
+   * If set, a blocking command must stop instead of taking an element, because the master has no open offer of one to
+   * it. Its client may have left before the element was pushed.
+   */
   readonly needsOffer?: boolean
   /** Whether a blocked command waits to pop from this key. See `Keyspace.removesFromWritten`. */
   readonly isAwaited?: ((key: ByteString, isOwn: boolean) => boolean) | undefined
@@ -156,7 +162,10 @@ export function runProgram(
   return output()
 }
 
-/** A bug in a command must not stop the master: its program would be sent to the next one, and stop that too. */
+/**
+ * Turns a step's exception into an error text, even if the cause is a bug. A bug in a command must not stop the master:
+ * the program would be sent to the next master, and stop that too.
+ */
 function failureText(error: unknown, step: ProgramStep, host: Host): ByteString {
   if (error instanceof RollbackError) return error.message
   if (error instanceof LimitError) {
@@ -168,7 +177,10 @@ function failureText(error: unknown, step: ProgramStep, host: Host): ByteString 
   return DEFECT
 }
 
-/** A step that only removes always fits, although a tree may need a few bytes more afterwards. */
+/**
+ * Whether the free disk space allows a step. A step that only removes always fits, although a tree may need a few bytes
+ * more afterwards.
+ */
 const fits = ({ grownBytes, hasAdded, hasRemoved }: StepCost, freeSpace: FreeSpace): boolean =>
   freeSpace === 'ample' ||
   !hasAdded ||

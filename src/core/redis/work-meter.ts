@@ -24,8 +24,8 @@ export class WorkMeter {
   }
 
   endStep(): void {
-    // Work beyond the limit was never done. Counting it would throttle the node's programs for as long as it might have
-    // taken.
+    // Cap the count at the limit, because work beyond it was charged but never done. Counting it would throttle the
+    // node's programs for as long as it might have taken.
     this.spent = Math.min(this.spent, this.#limit)
     this.#limit = Infinity
   }

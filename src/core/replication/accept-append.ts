@@ -39,7 +39,7 @@ export function acceptAppend(state: ReplicaState, message: AppendMessage): Appen
       return { kind: 'rejected', index, hintTerm: log.termAt(index) ?? toTerm(0) }
     }
   } else {
-    // Compacted entries are committed, so every later leader's log has them too.
+    // Skip entries that are already compacted here. They are committed, so every later leader's log has them too.
     at = Math.min(entries.length, log.startIndex - prevIndex)
     const known = entries[log.startIndex - prevIndex - 1]
     if (known !== undefined && known.term !== log.start.term)

@@ -72,7 +72,8 @@ export class AppendSender {
     progress.isSkipped = this.#isSkipped(progress) && progress.nextIndex <= log.lastIndex
     if (mustSend && !isIgnored) this.#overtakeIfLate(progress, window)
     if (progress.mode === 'probe' && !progress.isProbeSent) {
-      // Nothing is read from the disk for a follower that may reject it.
+      // If the entries are only on disk, send the probe empty instead of reading them, since the follower may reject
+      // it.
       const isReleased = progress.nextIndex <= log.releasedIndex
       const entries = isReleased ? noEntries : this.#batch(progress)
       const isLarge = isReleased || bytesOf(entries) > PROBE_BYTES_MAX

@@ -25,7 +25,10 @@ export class ReplicationGroup extends GroupView {
   readonly #state: ReplicaState
   readonly #roles: RoleStateMachine
   #hasEffects = true
-  /** The highest index given to `learnCommitted`, whose callers cannot wait for the state. */
+  /**
+   * The highest index given to `learnCommitted`. Entries up to it are applied regardless of `committedCountMax`,
+   * because that method's callers cannot wait.
+   */
   #learnedIndex = 0
 
   /** `boot` must be valid according to `validateBoot`. All groups of the node share `liveness` and `windows`. */
@@ -99,7 +102,8 @@ export class ReplicationGroup extends GroupView {
    * once it is committed.
    */
   changeConfiguration(change: ConfigurationChange, nowMs: number): ConfigurationProposal {
-    // The stored time of a quiescent (idle) group may be stale, which would make a new member seem long silent.
+    // Update the time first. The stored time of a quiescent (idle) group may be stale, which would make a new member
+    // seem long silent.
     this.#touch(nowMs)
     const role = this.#roles.current
     const { configurations, commitIndex } = this.#state
@@ -258,9 +262,10 @@ export class ReplicationGroup extends GroupView {
     state.fitness = fitness
     const role = this.#roles.current
     if (role.role === 'leader' && fitness === 'unfit') role.transferIfUnfit()
-    // A quiescent leader would not learn that this replica can lead again. It may become the preferred voter later.
+    // Wake the group, or a quiescent leader would not learn that this replica can lead again. It may become the
+    // preferred voter later.
     if (role.role === 'follower' && fitness === 'fit') role.wake()
-    // A quiescent leader would not learn that this node is draining either.
+    // Wake the group, or a quiescent leader would not learn that this node is draining.
     if (role.role === 'follower' && beginsToDrain) role.wake()
   }
 
@@ -379,7 +384,7 @@ export class ReplicationGroup extends GroupView {
     const state = this.#state
     this.#touch(nowMs)
     if (this.#roles.current.role !== 'follower') this.#roles.follow(state.term)
-    // The request for a snapshot goes in a heartbeat reply, and a quiescent group sends no heartbeats.
+    // Wake the group: the request for a snapshot goes in a heartbeat reply, and a quiescent group sends no heartbeats.
     this.#roles.wake()
     state.installing = true
     this.#roles.forwarded.rejectAll()

@@ -2,7 +2,7 @@ import type { ReplicaState } from './replica-state.js'
 
 /** A node sends heartbeats to about this many peers per `heartbeatMs`, so three nodes are never throttled. */
 const PEERS_PER_INTERVAL = 2
-/** An election timeout has at least this many heartbeats, which is more than a quiescent group gets. */
+/** Throttling leaves at least this many heartbeats per election timeout, which is more than a quiescent group gets. */
 const HEARTBEATS_PER_TIMEOUT_MIN = 3
 
 /**
@@ -22,7 +22,7 @@ export class HeartbeatThrottle {
   recordHeartbeat(): number {
     const { options, windows, nowMs } = this.#state
     const { heartbeatMs, electionTimeoutMsMin, clockDriftPercentMax } = options
-    // A lease would expire between throttled heartbeats.
+    // Do not throttle if leases are enabled: a lease would expire between throttled heartbeats.
     const factorMax = clockDriftPercentMax > 0 ? 1 : electionTimeoutMsMin / HEARTBEATS_PER_TIMEOUT_MIN / heartbeatMs
     const peerCount = windows.countUsedSince(nowMs - electionTimeoutMsMin)
     const factor = Math.max(1, Math.min(Math.ceil(peerCount / PEERS_PER_INTERVAL), Math.floor(factorMax)))

@@ -485,7 +485,7 @@ export class LeaderRole {
   onReadRequest(from: MemberId, request: ReadRequest): void {
     const { commitIndex } = this.#state
     const progress = this.#progress.get(from)
-    // The follower cannot serve the read without the committed entries.
+    // Stop holding back committed entries from this follower, which cannot serve the read without them.
     if (progress !== undefined && progress.nextIndex <= commitIndex) progress.heldBackSinceMs = -Infinity
     if (request.confirmsTerm && this.isReady && this.#isQuorumWith(from)) {
       this.reads.respond(from, request.id, commitIndex)
@@ -562,7 +562,7 @@ export class LeaderRole {
       this.#commitNoticeMs = Infinity
       this.#mustNotifyCommit = true
     }
-    if (nowMs >= this.#deferredEntriesMs) this.#deferredEntriesMs = Infinity // `collect` sends them
+    if (nowMs >= this.#deferredEntriesMs) this.#deferredEntriesMs = Infinity // `collect` sends the entries
     if (nowMs >= this.#broadcastReadRoundMs) {
       this.#broadcastReadRoundMs = Infinity
       this.#mustSend = true

@@ -159,7 +159,7 @@ export class Progress {
     this.wantsSnapshot = snapshotWanted
     this.hasLog = index > 0
     this.isUnfit = unfit || freeSpace !== 'ample'
-    // The follower has more free space than before.
+    // If the follower has more free space than before, a failed snapshot may be retried at once.
     if (freeSpace !== this.freeSpace && (freeSpace === 'ample' || this.freeSpace === 'none')) this.snapshots.retry()
     this.freeSpace = freeSpace
     this.isLogFull = logFull

@@ -28,7 +28,7 @@ export function recoveryTerm(
     earlier,
     ...replicas.map(({ term, lastIndex }) => Math.max(term, Math.ceil(lastIndex / INDEXES_PER_TERM)))
   ]
-  // Only a faulty member reports a higher term.
+  // Ignore terms above `termMax`, which only a faulty member reports.
   return toTerm(Math.max(0, ...reached.filter((term) => term <= ReplicaState.termMax)) + TERMS_AHEAD)
 }
 

@@ -79,7 +79,10 @@ export class ReplicaState {
   isStopping = false
   /** Whether this replica's node can do a leader's work. */
   fitness: Fitness = 'fit'
-  /** Whether the caller has left committed entries for later. A leader would have to apply them all at once. */
+  /**
+   * Whether the caller has postponed applying some committed entries. This replica then avoids leading, since a leader
+   * would have to apply them all at once.
+   */
   hasBacklog = false
   /** The voter that leadership returns to. */
   preferred: MemberId | undefined

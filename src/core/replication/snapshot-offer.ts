@@ -14,8 +14,8 @@ export interface SnapshotPosition {
 }
 
 /**
- * No correct log gets this long. After a snapshot with a higher index, later indexes could exceed
- * `Number.MAX_SAFE_INTEGER`.
+ * The highest log index accepted in a snapshot. No correct log gets this long. After a snapshot with a higher index,
+ * later indexes could exceed `Number.MAX_SAFE_INTEGER`.
  */
 const INDEX_MAX = 2 ** 53 - 2 ** 40
 

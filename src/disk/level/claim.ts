@@ -7,7 +7,7 @@ import { PRIVATE_FILE_MODE } from '../../base/index.js'
 import { DiskError } from '../../ports/index.js'
 import { hasCode } from './disk-errors.js'
 
-/** An empty file that is never deleted. */
+/** The file that a thread keeps open to claim the directory. It is empty, and is never deleted. */
 const CLAIM_FILE = 'node.claim'
 /** A claimant polls this many times, this many ms apart, for competing claims to be withdrawn. */
 const POLL_COUNT_MAX = 50
@@ -63,7 +63,7 @@ function findCompetingDescriptors(own: number): number[] {
 function listDescriptors(own: number): number[] {
   try {
     const listed = readdirSync(process.platform === 'linux' ? '/proc/self/fd' : '/dev/fd').map(Number)
-    if (listed.includes(own)) return listed // FreeBSD lists only the first three
+    if (listed.includes(own)) return listed // FreeBSD lists only descriptors 0 to 2
   } catch (error) {
     if (hasCode(error, 'EMFILE')) throw error
   }

@@ -40,7 +40,7 @@ export class CompactionSpaceEstimator {
       const [level, tableCount = 0, mebibytes = 0] = line.trim().split(/\s+/).map(Number)
       if (level !== 0 && level !== 1) continue
       compactionBytes += mebibytes * MEBIBYTE
-      // Sizes are rounded to MiB.
+      // LevelDB reports the size of a level rounded to MiB.
       isShrinking ||= level === 0 ? tableCount >= FIRST_TABLES_MIN : mebibytes > SECOND_MEBIBYTES_MIN
     }
     return { compactionBytes, isShrinking }

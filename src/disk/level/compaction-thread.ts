@@ -21,7 +21,8 @@ const NOTHING = new Uint8Array()
  * system is not Linux, priorities are left unchanged.
  */
 export async function openWithLowPriorityCompactions(database: Database): Promise<void> {
-  // In a worker, the process is an application's, and a new thread may be one of its own.
+  // Priorities are left unchanged in a worker thread: the process belongs to an application, which may start threads
+  // too.
   const before = isMainThread ? threads() : new Set<number>()
   await database.open()
   if (before.size === 0) return

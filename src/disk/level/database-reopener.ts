@@ -45,9 +45,9 @@ export class DatabaseReopener {
   }
 
   /**
-   * Waits for space from now on, and replaces the listener, also in the middle of a recovery.
-   * @param onUnavailable called with true before the database is closed and becomes unreadable, and with false once it can be
-   * read again
+   * Sets the availability listener, even in the middle of a recovery, and undoes `stopWaiting`.
+   * @param onUnavailable called with true before the database is closed and becomes unreadable, and with false once it
+   * can be read again
    */
   reportTo(onUnavailable: (isUnavailable: boolean) => void): void {
     this.#onUnavailable = onUnavailable

@@ -10,7 +10,7 @@ import type { LogExamination } from './log-examination.js'
 import { databaseDirectory, FOREIGN_FORMAT, inspectDirectory, logDirectory } from './marker.js'
 import { defaultLevelDiskOptions } from './options.js'
 
-/** The probe makes this many small durable writes, but starts none after `PROBE_MS_MAX`. */
+/** The disk latency probe makes this many small durable writes, but starts none after `PROBE_MS_MAX`. */
 const PROBE_WRITES = 20
 const PROBE_MS_MAX = 2000
 const PROBE_BYTES = 4096
@@ -32,7 +32,7 @@ export type Examination =
       readonly holder: number | undefined
       /** Whether the directory once had a database that is now missing. */
       readonly isLost: boolean
-      /** Undefined without a database that was written to. */
+      /** The result of checking the log's files. Undefined unless there is a database that has been written to. */
       readonly log: LogExamination | undefined
       /** Other users can read the node's private key. */
       readonly isKeyExposed: boolean
@@ -109,7 +109,7 @@ async function timeSyncs(directory: string): Promise<number[]> {
   const path = join(directory, `.gokeydb-doctor-${process.pid}`)
   const file = await open(path, 'wx', PRIVATE_FILE_MODE)
   try {
-    await rm(path) // at once, so that nothing stays if this process is killed
+    await rm(path) // unlinked while open, so a killed process leaves no file
     const times: number[] = []
     for (
       const untilMs = performance.now() + PROBE_MS_MAX;

@@ -16,7 +16,7 @@ export interface OpenFile {
 export class FileDescriptorCache {
   readonly #flags: number
   readonly #countMax: number
-  /** By path, the least recently used first. This map is one of each file's users. */
+  /** The open files by path, the least recently used first. Being in this map counts as one user in `userCount`. */
   readonly #kept = new Map<string, OpenFile & { userCount: number }>()
 
   /** @param flags those of open(2) */

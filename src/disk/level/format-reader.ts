@@ -18,7 +18,7 @@ export class FormatReader {
     return this.#bytes.subarray(this.#at, (this.#at += count))
   }
 
-  /** Little-endian. */
+  /** Reads a little-endian integer of `sizeBytes` bytes. */
   fixed(sizeBytes: number): number {
     return this.take(sizeBytes).readUIntLE(0, sizeBytes)
   }

@@ -116,8 +116,8 @@ export class LevelDisk implements Disk {
   }
 
   /**
-   * Makes a write that changes nothing, and never rejects. A compaction that ran out of space keeps what it has written
-   * until the database is reopened, and only a write notices that this is needed.
+   * Makes a dummy write, to trigger recovery from a compaction that ran out of space. Only a write detects that
+   * failure, and only reopening the database frees the compaction's output. Never rejects.
    */
   writeNoop(): Promise<void> {
     return new Promise((resolve) => {
@@ -149,7 +149,7 @@ export class LevelDisk implements Disk {
   ): void {
     const reading =
       readView === undefined ? readRanges(this.#database, reads) : (readView as LevelReadView).readRanges(reads)
-    // Only `done` can throw, which would be a bug, and stops the process.
+    // No `catch`: only `done` can throw, which would be a bug and should stop the process.
     void reading.then((outcome) => {
       done(outcome instanceof DiskError ? this.#recordError(outcome) : outcome)
     })
@@ -171,7 +171,7 @@ export class LevelDisk implements Disk {
 
   /** Flushes LevelDB's memtable to a table, which starts a new write-ahead log. Does nothing if space is short. */
   async rotateLog(): Promise<void> {
-    const beyond = Buffer.concat([LAST_KEY, LAST_KEY]) // so that no table is compacted
+    const beyond = Buffer.concat([LAST_KEY, LAST_KEY]) // past all keys, so no table is compacted
     if (this.freeSpace() === 'ample') await this.#database.compactRange(beyond, beyond)
   }
 
@@ -245,7 +245,7 @@ export class LevelDisk implements Disk {
     await this.#tableCheck
     await this.#reclaimer?.close()
     await free.stop()
-    // Before the lock is released, because the next process will then write a file of the same name.
+    // The pid file is removed before the lock is released, because the next process then writes its own.
     await removePid(directory)
     await this.#database.close()
     release()

@@ -15,18 +15,21 @@ import type { Database } from './level-entries.js'
 const LANE_COUNT = 8
 
 /**
- * An iterator costs several times as much as reading a few entries with it. So if a call has many such short reads,
- * each lane moves one iterator from range to range.
+ * A range read of at most this many entries counts as short. Creating an iterator costs several times as much as such a
+ * read, so if a call has many of them, each lane moves one iterator from range to range.
  */
 const SHORT_COUNT_MAX = 8
 const SHORT_READS_MIN = 16
-/** Beginning and ending an iterator costs as much as several reads, so a lane should get `readCount` of them. */
+/**
+ * The number of lanes (concurrent iterators) for short reads: one per `readCount` reads, from `min` to `max`. Opening
+ * and closing an iterator costs as much as several reads.
+ */
 const SHORT_LANES = { min: 2, max: 4, readCount: 32 } as const
 const SHORT_CHUNK_BYTES = 16 * 1024
 /**
- * Moving an iterator runs on the main thread, like a `get`, but may have to pass many deleted entries. Where it has
- * taken more than `SLOW_SEEK_MS`, reads get iterators of their own for `SLOW_FOR_MS`, which seek in the thread pool.
- * The slow region is identified by a key's first `PLACE_BYTES`, which for a client's key are its bucket.
+ * A seek that takes more than this many ms marks its key region as slow for `SLOW_FOR_MS`. A reused iterator seeks on
+ * the main thread, like a `get`, and may have to skip many deleted entries. So reads in a slow region get iterators of
+ * their own, which seek in the thread pool. A region is a key's first `PLACE_BYTES`: for a client's key, its bucket.
  */
 const SLOW_SEEK_MS = 10
 const SLOW_FOR_MS = 300_000
@@ -102,8 +105,9 @@ export async function readRanges(
 }
 
 /**
- * LevelDB skips a damaged block, and `classic-level` reports that only when an iterator runs into its end. A read that
- * stopped before the end would leave keys out silently. So every read here makes its iterator run into an end.
+ * Reads one range with its own iterator. LevelDB skips a damaged block, and `classic-level` reports that only when an
+ * iterator runs into its end. A read that stopped before the end would leave keys out silently. So every read here
+ * makes its iterator run into an end.
  */
 async function readRange(database: Database, read: RangeRead, snapshot: Snapshot): Promise<SizedResult> {
   const { from, to, reverse, countMax, bytesMax } = read
@@ -133,11 +137,13 @@ async function readRange(database: Database, read: RangeRead, snapshot: Snapshot
       }
       if (chunk.length < count) return { entries, isExhausted: true, sizeBytes }
     }
-    // `next` reads ahead, and so runs into the limit. Unlike `seek`, it does not read the disk on the main thread.
+    // Runs the iterator into its limit, so that it reports skipped damage. `next` does that by reading ahead and,
+    // unlike `seek`, does not read the disk on the main thread.
     const beyond = await iterator.next()
     if (beyond === undefined || beyond[0].length + beyond[1].length <= bytesMax)
       return { entries, isExhausted: false, sizeBytes }
-    // That entry alone has filled the high-water mark. So the same entries are read again, to end at a limit on bytes.
+    // The extra entry alone exceeded `bytesMax`, so the iterator stopped short of its end. Rereads the same entries
+    // with a byte limit, to check for damage that way.
     return await readRange(database, { ...read, bytesMax: sizeBytes - 1 }, snapshot)
   } finally {
     await iterator.close()

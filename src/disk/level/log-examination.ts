@@ -4,7 +4,7 @@ import { beginsSegment, HEADER_BYTES } from '../log/index.js'
 import { hasCode } from './disk-errors.js'
 import { logDirectory } from './marker.js'
 
-/** No further file is opened after this many ms. The newest come first. */
+/** The time limit in ms for checking the log's files, which are checked from newest to oldest. */
 const READ_MS_MAX = 2000
 
 /**
@@ -35,7 +35,7 @@ export async function examineLog(dataDirectory: string): Promise<LogExamination>
   for (const [age, name] of names.entries()) {
     if (performance.now() > untilMs) break
     const header = await readHeader(join(directory, name)).catch(ignoreMissing) // it may just have been recycled
-    // The newest file is made before it is needed.
+    // The newest file is exempt: it is created in advance, and may have no record yet.
     if (age > 0 && header !== undefined && !beginsSegment(header, Number.parseInt(name, 10)))
       damaged.push(join(directory, name))
   }

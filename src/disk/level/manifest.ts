@@ -12,7 +12,7 @@ export interface Manifest {
   readonly tables: ReadonlyMap<number, number>
 }
 
-/** The tags of the fields of a record (LevelDB's db/version_edit.cc). The others have one number. */
+/** The field tags of a manifest record (LevelDB's db/version_edit.cc). Fields with other tags hold a single number. */
 const [COMPARATOR, LOG_NUMBER, COMPACT_POINTER, DELETED_TABLE, NEW_TABLE] = [1, 2, 5, 6, 7]
 
 /** The name of a file of LevelDB. */
@@ -42,7 +42,7 @@ export async function readManifest(database: string): Promise<Manifest | undefin
       else if (tag === DELETED_TABLE) tables.delete(reader.varint())
       else if (tag === NEW_TABLE) {
         tables.set(reader.varint(), reader.varint())
-        reader.take(reader.varint()) // its smallest and its largest key
+        reader.take(reader.varint()) // skips the table's smallest and largest key
         reader.take(reader.varint())
       }
     }

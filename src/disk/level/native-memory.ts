@@ -1,22 +1,26 @@
 /**
- * In `classic-level`, a closed iterator keeps a native copy of its last chunk until a full garbage collection, and a
- * written chained batch keeps its content. V8 does not know of that memory, and a node that only reads ranges gives it
- * no other reason for such a collection. So the process would grow by about as much as it has read.
+ * The size of a dummy buffer that makes native garbage visible to V8. In `classic-level`, a closed iterator keeps a
+ * native copy of its last chunk until a full garbage collection, and a written chained batch keeps its content. V8 does
+ * not know of that memory, and a node that only reads ranges gives it no other reason for such a collection. So the
+ * process would grow by about as much as it has read.
  *
- * JavaScript cannot report native memory to V8, but buffers count. For each MiB that is left behind, a buffer
- * is therefore allocated that is never written and dies at the same collection. V8 starts one after about 64 MiB of
+ * JavaScript cannot report native memory to V8, but buffers count. For each MiB that is left behind, a buffer is
+ * therefore allocated that is never written and dies at the same collection. V8 starts one after about 64 MiB of
  * buffers, and `MemoryGuard` sees them too.
  */
 const STAND_IN_BYTES = 1024 * 1024
-/** Several times as many buffers as V8 accumulates before it starts a full collection. */
+/** The most dummy buffers that are kept: several times as many as V8 accumulates before it starts a full collection. */
 const STAND_IN_COUNT_MAX = 256
-/** Estimates, in bytes: an iterator with the first page of its list, and two `std::string`s with their allocations. */
+/**
+ * Estimated native memory in bytes: of an iterator with the first page of its entry list, and of an entry (two
+ * `std::string`s with their allocations).
+ */
 const ITERATOR_BYTES = 4096
 const ENTRY_BYTES = 96
 
 /**
- * Only a full collection clears a `WeakRef`. They are never read, since that would keep a buffer alive through a
- * collection in progress.
+ * The dummy buffers that stand in for native garbage. A `WeakRef` keeps each until the next full collection. They are
+ * never dereferenced, since that would keep a buffer alive through a collection in progress.
  */
 const standIns: Array<WeakRef<Buffer>> = []
 let standInCount = 0

@@ -56,7 +56,7 @@ export async function openNodeDisk(
 
 /** The `Disk` of a running node: a `SegmentLog` on real files and LevelDB, with a clock. */
 export class NodeDisk extends SegmentLog {
-  /** Only to be written to after `finish`. */
+  /** The LevelDB database behind the log. Callers may write to it directly only after `finish`. */
   readonly database: LevelDisk
   readonly startupChecker: StartupFileChecker
   readonly #files: SegmentDirectory
@@ -135,7 +135,10 @@ export class NodeDisk extends SegmentLog {
     return chunks.flat()
   }
 
-  /** See `LevelDisk.reclaim`. Segments are emptied automatically. */
+  /**
+   * Starts to free the space of deleted data in the database (`LevelDisk.reclaim`). The log frees its segments by
+   * itself.
+   */
   reclaim(uses: () => readonly DiskUse[]): void {
     this.database.reclaim(() => [...uses(), { ...REFERRERS_RANGE, neededBytes: Infinity }])
   }

@@ -85,7 +85,7 @@ export function defaultLevelDiskOptions(capacityBytes: number): LevelDiskOptions
     cacheBytes: 8 * MEBIBYTE,
     writeBufferBytes: clamp(Math.floor(capacityBytes / BUFFERS_PER_DISK), MEBIBYTE, 8 * MEBIBYTE),
     tableBytes: clamp(Math.floor(capacityBytes / TABLES_PER_DISK), MEBIBYTE, 4 * MEBIBYTE),
-    openFilesMax: 1000, // 4 GB of data
+    openFilesMax: 1000, // enough tables for 4 GB of data
     reserveBytes: 0,
     reclaimIntervalMs: 10_000
   }

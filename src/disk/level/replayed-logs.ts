@@ -31,7 +31,8 @@ export async function measureOpeningBytes(directory: string): Promise<number> {
  * missing batches and continue with later ones, so that acknowledged keys and Raft votes were lost. Only the last
  * batches may be missing: a power failure may have interrupted one, and the node's own log has them too.
  *
- * The order of the reads suits a database that another process has open, which LevelDB then reports.
+ * The files are read in an order that is safe even if another process has the database open. LevelDB reports that
+ * conflict later.
  * @throws {DecodeError} if batches are missing before others
  */
 export async function checkReplayedLogs(directory: string): Promise<void> {
@@ -39,7 +40,8 @@ export async function checkReplayedLogs(directory: string): Promise<void> {
   const numbers = (await readdir(database).catch(() => [])).filter(isLog).map((name) => Number.parseInt(name, 10))
   const oldest = (await readManifest(database))?.logNumber ?? 0
   const replayed = numbers.filter((number) => number >= oldest).sort((one, other) => other - one)
-  // This also detects a manifest that has lost the record of the table with that log's batches.
+  // The oldest log that the manifest needs must exist. This also detects a stale manifest, which has lost the record of
+  // the table that replaced that log.
   if (oldest > 0 && replayed.length > 0 && !replayed.includes(oldest))
     throw new DecodeError(`${fileName(oldest, 'log')} is missing although a later one is there, or the manifest is old`)
   /** The sequence number of the first batch of the next log. A batch begins with that number and its size. */

@@ -13,7 +13,7 @@ import { readEntireFile } from './read-file.js'
 
 /** At startup, only the newest tables are checked, up to this many bytes. That takes less than a second. */
 const START_BYTES_MAX = 256 * 1024 * 1024
-/** A step takes about 1 ms. With a pause after each, a check in the background reads 10 MB/s. */
+/** A background check pauses after this many bytes, which take about 1 ms. With the pauses, it reads 10 MB/s. */
 const STEP_BYTES = 256 * 1024
 const PAUSE_MS = 25
 /** While a file of this name is in the data directory, damage that cannot be corrected is only logged. */

@@ -14,7 +14,8 @@ export interface Checkpoint extends Position {
 }
 
 /**
- * A key that took `sizeBytes`, with its value, at `offset` of a certain segment. It may have been overwritten since.
+ * A key whose value was written at `offset` of a segment. `sizeBytes` counts the key and the value. The key may have
+ * been overwritten since.
  */
 export interface Referrer {
   readonly key: Uint8Array

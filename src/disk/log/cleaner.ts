@@ -14,14 +14,15 @@ import { getStoredValue } from './read-view.js'
 import type { LogWriter } from './writer.js'
 
 /**
- * A segment is emptied if at most this share of it is live. Moving a share s costs s / (1 - s) bytes for each byte of
- * new data: at most 0.5 under load. Leaving it costs space: at worst 1 / s times the live data. A full disk pays that
- * price for one round: partitions share all segments, so deleting one of sixteen frees only a sixteenth of each.
+ * A segment is emptied if at most this share of it is live, depending on the cleaner's mode. Moving a share s writes s
+ * / (1 - s) bytes for each byte of new data: at most 0.5 under load. Not moving it costs space: at worst 1 / s times
+ * the live data. On a full disk, even mostly live segments are emptied for one round: partitions share all segments, so
+ * deleting one of sixteen frees only a sixteenth of each.
  */
 const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4, full: 31 / 32 } as const
 /**
- * How many segments are surveyed for each new one and for each tick, besides those in which nothing is live. With 8,
- * the log grows by an eighth in a round.
+ * How many segments the cleaner surveys (samples for live data) per newly filled segment and per tick. Completely dead
+ * segments do not count. With 8, the log grows by an eighth during one round over all segments.
  */
 const SURVEYS = { segment: 8, tick: { busy: 1, quiet: 4, short: 64, full: 64 } } as const
 /** A survey looks up this many keys. Its estimate has a standard error of at most 6 % of the listed bytes. */
@@ -35,25 +36,25 @@ const LOOKUPS = 512
 const KEEP_UP_FACTOR = 2
 const LOOKUPS_MAX = 4096
 /**
- * A step that finds only dead keys needs no write, so it can end much earlier: after this many. That matters because a
- * set waits for one step at each of its hops.
+ * A cleaning step ends after this many lookups if all keys were dead, since it has no write to batch. Short steps
+ * matter because a client's write waits for one step at each of its hops.
  */
 const DEAD_LOOKUPS = 32
 /**
- * Steps are that short only until other writes have filled this share of a segment since the cleaner was last idle.
- * Otherwise it could fall behind.
+ * The cleaner takes short steps (`DEAD_LOOKUPS`) only until other writes have filled this share of a segment since it
+ * was last idle. Otherwise it could fall behind.
  */
 const SHORT_STEPS_SHARE = 1 / 8
 /** The log is quiet once no segment was filled for this many ticks. */
 const QUIET_TICKS = 10
 /**
- * A tick in which other writes append this share of a segment does not count: a slow machine at full load needs over
- * `QUIET_TICKS` to fill one.
+ * A tick does not count towards `QUIET_TICKS` if other writes append this share of a segment during it. A slow machine
+ * at full load needs more than `QUIET_TICKS` to fill a segment.
  */
 const BUSY_TICK_SHARE = 1 / 32
 /**
- * A move that takes this many ticks probably waits for space. The cleaner then continues without it, because dead
- * segments may have that space.
+ * A move of live values times out after this many ticks, because it is probably waiting for disk space. The cleaner
+ * then continues with other segments: releasing dead ones may free that space.
  */
 const MOVE_TICKS_MAX = 3
 const NO_LIMIT = 2 ** 30
@@ -92,8 +93,8 @@ export class SegmentCleaner {
   readonly #writer: LogWriter
   readonly #database: Disk
   /**
-   * Most keys that are looked up are dead. Their blocks would fill the database's cache, and push out those that
-   * clients read.
+   * Reads the database without filling its cache. Most keys that the cleaner looks up are dead, and their blocks would
+   * evict those that clients read.
    */
   readonly #lookups: Pick<Disk, 'get'>
   readonly #files: SegmentFiles
@@ -186,7 +187,8 @@ export class SegmentCleaner {
       if (this.#round.length === 0) [this.#round, this.#previous] = [segments.inUse.reverse(), 0]
       const segment = this.#round.pop() as number
       if (this.#fullSurveysLeft > 0) this.#fullSurveysLeft--
-      // A quiet log's newest segment may never be settled, but lists without a file can come before it.
+      // In a quiet log, a segment after a gap in the numbering is surveyed even if it is not settled, which the newest
+      // may never be. That finds the referrer lists left in the gap.
       const followsGap = this.#quietTicks >= QUIET_TICKS && segment > this.#previous + 1
       if (segments.isSettled(segment, segments.checkpoint) || followsGap) {
         this.#survey(segment)
@@ -197,9 +199,9 @@ export class SegmentCleaner {
   }
 
   /**
-   * Lists without a file that come before this segment are taken first. Usually a crash has left them, and they are
-   * deleted. But if a key still needs the file, they stay, and that is reported: the file may be put back, and would
-   * look dead without its lists.
+   * Estimates how much of a segment is live, and empties it if that is worthwhile. Referrer lists of earlier segments
+   * that have no file are handled first. Usually a crash has left them, and they are deleted. But if a key still needs
+   * the file, they are kept and reported: the file may be restored, and would look dead without its lists.
    */
   #survey(segment: number, hasFile = true): void {
     const { segments, memtable } = this.#writer
@@ -234,7 +236,10 @@ export class SegmentCleaner {
     })
   }
 
-  /** Moves `lists`, the last one first, into `decoded`, and then continues with `next`. @throws {DiskError} */
+  /**
+   * Decodes referrer lists into `decoded`, the last list first, yielding between steps. Then calls `next`. @throws
+   * {DiskError}
+   */
   #decodeInSteps(
     segment: number,
     lists: DiskEntry[],
@@ -276,8 +281,8 @@ export class SegmentCleaner {
   }
 
   /**
-   * While a read view keeps the file, moving only takes more space. Under load that is accepted, because most readers
-   * end within milliseconds.
+   * Whether live values may be moved out of the segment now. While a read view retains its file, moving them only takes
+   * more space. Under load that is accepted, because most readers end within milliseconds.
    */
   #mayMoveFrom(segment: number): boolean {
     const { segments } = this.#writer
@@ -297,7 +302,8 @@ export class SegmentCleaner {
     const gapBytes = referrers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / SAMPLE_COUNT
     const isFull = this.#mode === 'full'
     let [passedBytes, liveBytes, deadCount] = [0, 0, 0]
-    // Sorting takes time, but the share of a deleted range is then exact to one sample.
+    // On a full disk, keys are sampled in sorted order. That is slower, but measures a deleted range to within one
+    // sample.
     for (const referrer of isFull
       ? referrers.toSorted((one, other) => Buffer.compare(one.key, other.key))
       : referrers) {
@@ -308,12 +314,15 @@ export class SegmentCleaner {
       else deadCount += sampleCount
       if (liveBytes > liveBytesMax) return false
     }
-    // Headers and references alone can take more than a full disk tolerates. Without dead keys, the same values would
-    // then be moved for ever.
+    // On a full disk, the overhead of headers and references alone can make a segment look worth emptying. A stricter
+    // limit applies if no key is dead, or the same values would be moved for ever.
     return !isFull || deadCount > 0 || liveBytes <= LIVE_SHARE_MAX.short * liveBytesMax
   }
 
-  /** Earlier values of a key are dead, even if its present one is in the same segment. @throws {DiskError} */
+  /**
+   * Whether the key's current value is at this offset of the segment. Its earlier values in the same segment are dead.
+   * @throws {DiskError}
+   */
   #isLive(segment: number, { key, offset }: Referrer): boolean {
     return (
       this.#referenceInto(segment, key)?.chunks.some((chunk) => isIn(segment, chunk) && chunk.offset === offset) ===
@@ -401,7 +410,8 @@ export class SegmentCleaner {
   }
 
   /**
-   * A key that was written meanwhile no longer refers to the segment, which takes no new references.
+   * Adds the moved values to the record. Skips keys that were overwritten meanwhile: they no longer refer to the
+   * segment, which takes no new references.
    * @returns false if a key is being cleared. Moving it could bring it back, and leaving it is not safe before the
    * clear has ended
    */

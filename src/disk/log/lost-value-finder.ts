@@ -8,7 +8,7 @@ import { describeDamage, isExtent, decodeChunks } from './reference.js'
 import { getStoredValue } from './read-view.js'
 import type { LogWriter } from './writer.js'
 
-/** Most gaps between the files' numbers have no lists, so this many are looked at together. */
+/** How many suspect ranges of referrer lists are read in one call. Most are empty, so they are batched. */
 const RANGES_MAX = 64
 /** One step looks up this many keys, because lookups block the event loop. */
 const LOOKUPS = 512
@@ -20,8 +20,9 @@ interface Suspect extends KeyRange {
 }
 
 /**
- * Finds the keys whose values are in files that are missing or too short. A gap in the files' numbers does not show
- * that there are any, and neither does a list without a file: a crash leaves those of segments that were just emptied.
+ * Finds the keys whose values are in segment files that are missing or too short. Neither a gap in the file numbers nor
+ * a referrer list without a file proves such a loss: a crash can leave behind the lists of segments that were just
+ * emptied.
  */
 export class LostValueFinder {
   readonly #writer: LogWriter
@@ -43,7 +44,7 @@ export class LostValueFinder {
     for (const segment of writer.segments.inUse) {
       if (first < segment) this.#suspects.push(referrersRange(first, segment - 1))
       first = segment + 1
-      if (segment >= writer.segments.checkpoint.segment) break // the replay has read the others
+      if (segment >= writer.segments.checkpoint.segment) break // replay has checked the remaining segments
       const [sizeBytes, length] = [attempt(() => files.sizeOf(segment)), attempt(() => readLength(database, segment))]
       if (sizeBytes instanceof DiskError) this.#suspects.push(referrersRange(segment, segment))
       else if (length instanceof DiskError || sizeBytes < length)
@@ -75,7 +76,10 @@ export class LostValueFinder {
     })
   }
 
-  /** Only one list is kept in memory. The others are read again later. @throws {DiskError} */
+  /**
+   * Makes `list` the referrer list in progress. If there already is one, requeues its range instead, so that only one
+   * list is in memory. @throws {DiskError}
+   */
   #take(suspect: Suspect, list: DiskEntry | undefined): void {
     if (list === undefined || this.#list !== undefined) {
       this.#suspects.push(suspect)

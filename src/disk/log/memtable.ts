@@ -25,7 +25,10 @@ class MemtableLayer {
    */
   readonly #groups = new Map<number, DiskOperation[]>()
   readonly #decoded: DiskOperation[] = []
-  /** For each key, the position of its newest change that has left the records and groups. */
+  /**
+   * For each indexed key, the position in `#decoded` of its newest change. Changes still in `#records` or `#groups` are
+   * not indexed.
+   */
   #index: Map<string, number> | undefined
 
   add(record: KeptRecord): void {
@@ -33,8 +36,8 @@ class MemtableLayer {
   }
 
   /**
-   * The changes, to be written in this order. Overwritten ones are left out only up to the first bulk record, which
-   * would take ms to index.
+   * The changes, in the order in which they must be written. Overwritten changes are dropped only up to the first bulk
+   * record, because indexing that would take milliseconds.
    */
   get changes(): DiskOperation[] {
     const bulk = this.#records.findIndex((record) => !(record instanceof Uint8Array))
@@ -90,7 +93,7 @@ class MemtableLayer {
     })
   }
 
-  /** A layer that was merely dropped would keep its changes alive until a full garbage collection. */
+  /** Empties the layer. If it were merely dropped, it would keep its changes alive until a full garbage collection. */
   clear(): void {
     this.#records.length = this.#decoded.length = 0
     this.#groups.clear()

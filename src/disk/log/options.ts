@@ -8,8 +8,8 @@ export interface SegmentLogOptions {
    */
   readonly segmentBytes: number
   /**
-   * Values of this size stay in their segment. With a lower value, LevelDB rewrites fewer bytes, but more reads need a
-   * second access.
+   * Values of at least this size stay in their segment, and the database stores only a reference. With a lower value,
+   * LevelDB rewrites fewer bytes, but more reads need a second access.
    */
   readonly largeValueBytes: number
   /**
@@ -23,8 +23,9 @@ export interface SegmentLogOptions {
    */
   readonly checkpointBytes: number
   /**
-   * A record with this many operations goes to the database as it is. It usually has a partition's state, whose keys
-   * are all different anyway. The cleaner decodes about as many listed keys in one step.
+   * A log record with at least this many operations is a bulk record: it goes to the database without deduplication. It
+   * usually holds a partition's state, whose keys are all different anyway. The cleaner decodes about as many listed
+   * keys in one step.
    */
   readonly bulkCountMin: number
   /** Writes stall once the memtable holds this many bytes. A higher value absorbs longer stalls of the database. */
@@ -34,9 +35,9 @@ export interface SegmentLogOptions {
   /** How many emptied segments are kept to be recycled. */
   readonly spareCountMax: number
   /**
-   * Under load, nothing is moved out of this many of the newest segments, because most of it is about to be deleted
-   * anyway. A higher value saves moves and costs space, so it grows with the disk: beyond 16 GiB, they take at most
-   * 1/256 of it.
+   * Under load, the cleaner moves nothing out of this many of the newest segments, because most of their data is about
+   * to be deleted anyway. A higher value saves moves and costs space, so it grows with the disk: beyond 16 GiB, they
+   * take at most 1/256 of it.
    */
   readonly youngCount: number
   /**

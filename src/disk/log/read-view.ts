@@ -129,7 +129,8 @@ export class LogReadView implements ReadView {
   }
 
   /**
-   * Once the read view is closed, its segments may be recycled. What is read there then must not be taken for damage.
+   * Loads values from segments. If the read view closes meanwhile, its segments may be recycled, so bad bytes must not
+   * be reported as damage.
    */
   #load(loader: ValueLoader, done: DiskDone): void {
     if (loader.isEmpty) done(this.#closed)

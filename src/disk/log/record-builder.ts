@@ -8,9 +8,9 @@ import type { Extent, Chunk, Position } from './reference.js'
 import type { SegmentManager } from './segment-manager.js'
 
 /**
- * A client's large value comes in parts, so that the database keeps its head. A slightly smaller one comes in one
- * buffer with its head, and stays in the database too: in a segment, damage would leave nothing to recognize an intact
- * replica of the value by.
+ * An allowance for the head (metadata) of a client's value, added to `largeValueBytes`. A large value comes in parts,
+ * so the database keeps its head. A slightly smaller one shares one buffer with its head, and must stay in the
+ * database: damage in a segment could destroy the head, which is needed to recognize an intact replica of the value.
  */
 const VALUE_HEAD_BYTES_MAX = 20
 

@@ -73,7 +73,10 @@ function chunksOrBytes(stored: DiskEntry): Chunk[] {
   return Array.isArray(chunks) ? chunks : [stored.value]
 }
 
-/** Undefined unless the database has the value's first part, and the rest is in a segment. */
+/**
+ * Returns the first part of a value and the size of the rest. Undefined unless that part is in the database and the
+ * rest is in a segment.
+ */
 export function headOf(stored: DiskEntry): ValueHead | undefined {
   if (!isReference(stored.value)) return undefined
   const [head, ...rest] = chunksOrBytes(stored)

@@ -12,8 +12,9 @@ function readSegment(files: SegmentFiles, segment: number): Buffer {
 }
 
 /**
- * The records that the database lacks, in order. They end where no intact record is. That is a torn write, which was
- * never acknowledged, unless a later record exists: none is begun before the previous one is durable.
+ * Yields the log records after the checkpoint, in order, until one is not intact. That one counts as a torn write,
+ * which was never acknowledged. But if a later record exists, it is damage, because no record is begun before the
+ * previous one is durable.
  * @throws {DiskError} while iterating; `corrupt` with the name of the file
  */
 export function* replay(files: SegmentFiles, checkpoint: Checkpoint): Generator<LogRecord, void, undefined> {

@@ -5,8 +5,8 @@ import { isBefore } from './reference.js'
 import type { Position } from './reference.js'
 
 /**
- * A file is only recycled if a large last record has not made it longer than this share. Its old end would count as
- * garbage for ever.
+ * A file is recycled only if it exceeds the segment size by at most this share. A large last record can make it longer,
+ * and that stale tail would count as garbage for ever.
  */
 const OVERSIZE_SHARE = 1 / 4
 
@@ -62,8 +62,8 @@ export class SegmentManager {
   }
 
   /**
-   * The offset from which a record ends its segment. No segment ends before the next file exists, so a missing file is
-   * always a loss.
+   * The offset at which the current segment is full, or Infinity until the next file exists. So if the file after a
+   * full segment is missing, it was lost.
    */
   get endsAt(): number {
     return this.#newest > this.end.segment ? this.#options.segmentBytes : Infinity
@@ -135,12 +135,12 @@ export class SegmentManager {
 
   /** Releases a segment to which no key refers any more. */
   release(segment: number): void {
-    if (!this.#inUse.delete(segment)) return // only its lists were left
+    if (!this.#inUse.delete(segment)) return // no file, only referrer lists
     this.#held.set(segment, new Set([...this.#readers].filter(({ newestSegment }) => segment <= newestSegment)))
     this.#free()
   }
 
-  /** Without spares, emptied segments give their space back to the file system. */
+  /** Sets whether emptied segment files are kept for recycling. If not, they are deleted to free their space. */
   keepSpares(areKept: boolean): void {
     this.#spareCountMax = areKept ? this.#options.spareCountMax : 0
     this.#free()

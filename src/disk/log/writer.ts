@@ -12,7 +12,10 @@ import type { Position } from './reference.js'
 import { replay } from './replay.js'
 import { SegmentManager } from './segment-manager.js'
 
-/** A node has one batch in progress, and clears for the replicas that it has lost. Thousands more would be a bug. */
+/**
+ * The most jobs that may be queued. A node has one batch in progress, plus clears for the replicas that it has lost, so
+ * thousands would be a bug.
+ */
 const JOBS_WAITING_MAX = 4096
 
 interface Clear {
@@ -102,8 +105,8 @@ export class LogWriter {
       })
     for (const record of isNew ? [] : replay(files, checkpoint)) {
       this.#apply(record)
-      // The last record may be only in the page cache, if its process was killed or its write failed. After a failure,
-      // an fsync would skip it.
+      // Rewrites the last record to make it durable. It may be only in the page cache, if its process was killed or its
+      // write failed, and after a failure an fsync would skip it.
       this.#preparations[0] = (done) => {
         files.write(record.at.segment, record.at.offset, record.parts, done)
       }
@@ -220,7 +223,10 @@ export class LogWriter {
     )
   }
 
-  /** A clear is not logged. It waits for a checkpoint instead, so that no replay brings its keys back. */
+  /**
+   * Starts the clears (range deletions) that are ready. A clear is not logged, so it first waits for a checkpoint:
+   * otherwise a replay could bring its keys back.
+   */
   #startClears(): void {
     for (const [clear, after] of this.#clears) {
       if (after === undefined || isBefore(this.segments.checkpoint, after)) continue
@@ -293,7 +299,7 @@ export class LogWriter {
     )
   }
 
-  /** After a failure it is unknown what the files contain, so nothing more is written. */
+  /** Fails the writer permanently, because after an error the contents of the files are unknown. */
   #fail(error: DiskError): void {
     if (this.#failure !== undefined) return
     this.#failure = this.#rejection = error

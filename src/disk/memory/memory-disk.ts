@@ -20,14 +20,20 @@ type Tree = InstanceType<typeof BTree<string, string>>
 
 /** The memory overhead per entry: the headers of two strings, and their slots in a half-full leaf. */
 const ENTRY_OVERHEAD_BYTES = 80
-/** After a shortage, this share of the capacity has to be free again, so that trimming the log does not end it. */
+/**
+ * Hysteresis: a shortage of space ends only once this share of the capacity is free, so that merely trimming the log
+ * does not end it.
+ */
 const MARGIN_SHARE = 1 / 32
-/** Workers that drain a queue may use this share beyond the capacity, for their locks and results. */
+/**
+ * Usage may exceed the capacity by this share before `freeSpace` returns `none`. So workers that drain a job queue can
+ * still write their locks and results.
+ */
 const RESERVE_SHARE = 1 / 8
 /** A clear deletes this many keys at once. */
 const CLEAR_KEYS_MAX = 1024
 
-/** Latin1 text has the same order as its bytes. */
+/** Converts bytes to a Latin-1 string, which sorts in the same order. */
 const textOf = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
 const bytesOf = (text: string): Uint8Array => Buffer.from(text, 'latin1')

@@ -16,7 +16,7 @@ const SETTINGS = {
   encode_sparse_array: false
 }
 type Setting = keyof typeof SETTINGS
-/** An array may have holes if it is this short, or at least half full. */
+/** A table with holes is encoded as an array only if it has at most this length, or is at least half full. */
 const SPARSE_LENGTH_MAX = 10
 
 const setting = ({ json }: ScriptRunState, name: Setting): number | boolean => json?.get(name) ?? SETTINGS[name]
@@ -225,7 +225,10 @@ class JsonDecoder {
   }
 }
 
-/** Returns a setting, after it has changed it if there is an argument. No number can exceed its default. */
+/**
+ * Creates the Lua function that returns a `cjson` setting, and first sets it if given an argument. A numeric setting
+ * cannot exceed its default.
+ */
 const settingFunction =
   (run: () => ScriptRunState, name: Setting): LuaFunction =>
   (lua) => {

@@ -119,7 +119,10 @@ class MessagePackDecoder {
   }
 }
 
-/** Pushes the values. With a limit, the next offset precedes them, which is -1 at the end. */
+/**
+ * Decodes the MessagePack string in the first argument, and pushes its values. With a `limit`, they are preceded by the
+ * next offset, or by -1 at the end of the input.
+ */
 function unpack(lua: LuaStack, limit?: number, offset = 0): number {
   const bytes = lua.stringArg(1)
   if (!(offset >= 0 && (limit ?? 0) >= 0))

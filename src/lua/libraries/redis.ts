@@ -85,14 +85,14 @@ export const redisLibrary = (run: () => ScriptRunState): Library => ({
     if (lua.top === 0) raise(lua, 'Please specify at least one argument for this redis lib call')
     return lua.push(run().call.allows(Array.from({ length: lua.top }, (_, at) => lua.stringArg(at + 1))))
   },
-  // A client must not fill the node's log.
+  // Checks its arguments but logs nothing, so that a client cannot fill the node's log.
   log(lua) {
     if (lua.top < 2) raise(lua, 'redis.log() requires two arguments or more.')
     if (lua.type(1) !== TYPE.number) raise(lua, 'First argument must be a number (log level).')
     if (lua.number(1) < 0 || lua.number(1) > REDIS_CONSTANTS.LOG_WARNING) raise(lua, 'Invalid debug level.')
     return 0
   },
-  // All effects are always replicated.
+  // A no-op: a script's effects are always replicated.
   replicate_commands: (lua) => lua.push(true),
   set_repl(lua) {
     if (lua.top !== 1) raise(lua, 'redis.set_repl() requires one argument.')

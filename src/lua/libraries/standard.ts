@@ -21,7 +21,7 @@ export function baseLibrary(original: Originals): Library {
     original('collectgarbage')
   ]
   return {
-    // The error of a command is a table, but scripts expect a string.
+    // Lua's `pcall`, but turns a Redis command's error table into the string that scripts expect.
     pcall(lua) {
       const count = pcall(lua)
       const text = lua.isTrue(1) || lua.type(2) !== TYPE.table ? undefined : textField(lua, 2, 'err')
@@ -30,7 +30,7 @@ export function baseLibrary(original: Originals): Library {
       lua.push(text)
       return count
     },
-    // Lua's own check of the range can overflow.
+    // Checks the index range before calling Lua's `unpack`, whose own check can overflow.
     unpack(lua) {
       if (lua.top > 1) {
         const first = lua.numberArg(2, 1)
@@ -40,7 +40,8 @@ export function baseLibrary(original: Originals): Library {
       }
       return unpack(lua)
     },
-    // C's `long` has 32 bits in WebAssembly.
+    // Parses non-decimal numbers with a 64-bit range. Lua's own version uses C's `long`, which has 32 bits in
+    // WebAssembly.
     tonumber(lua) {
       const base = lua.top < 2 ? 10 : lua.numberArg(2, 10)
       const count = tonumber(lua)
@@ -48,7 +49,7 @@ export function baseLibrary(original: Originals): Library {
       const number = parseInt(lua.string(1), base)
       return lua.push(Math.min(2 ** 64, number < 0 ? 2 ** 64 + number : number))
     },
-    // The collector's settings would outlast the script.
+    // Ignores options that change the collector's settings, because those would outlast the script.
     collectgarbage: (lua) =>
       lua.type(1) <= TYPE.nil || ['collect', 'count', 'step'].includes(lua.stringArg(1))
         ? collectgarbage(lua)
@@ -105,7 +106,7 @@ function widenFormat(lua: LuaStack, format: ByteString): ByteString {
 export function stringLibrary(original: Originals): Library {
   const [format, sub] = [original('format'), original('sub')]
   return {
-    // A position beyond 32 bits would become the lowest one.
+    // Clamps positions to `INT_MAX`. Lua would convert a larger one to the lowest 32-bit integer.
     sub(lua) {
       for (let index = 2; index <= 3; index++) {
         if (!(lua.number(index) > INT_MAX)) continue

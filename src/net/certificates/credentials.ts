@@ -51,7 +51,8 @@ type Trust = Pick<TlsFiles, 'ca'> & Pick<Credentials, 'authorities'>
 const NO_ROOT =
   'holds no root, so no client would be accepted; add the root only if all that it signs may choose a name, or else make a root for clients alone'
 /**
- * PEM, also in base64 as Kubernetes keeps it. Given instead of a path, it may hold the private key, and is not quoted.
+ * Detects PEM content that was given instead of a path, also in base64 as Kubernetes keeps it. Error messages do not
+ * quote it, because it may hold the private key.
  */
 const PEM_TEXT = /-----BEGIN|\n|^[A-Za-z\d+][A-Za-z\d+/]{63}/
 const NO_TRUST: Trust = { ca: undefined, authorities: [] }
@@ -151,8 +152,9 @@ function loadKeyPair(files: TlsFileLoader): Pair | undefined {
 }
 
 /**
- * The authorities are the intact certificates in the file, whatever else is wrong with it: a mistake in removing one
- * must not leave it trusted. TLS gets these and not the file's text, in which OpenSSL could find more.
+ * Loads the CAs for client certificates: the intact certificates in the file, even if the rest is malformed, so that a
+ * mistake in removing one cannot leave it trusted. TLS gets these and not the file's text, in which OpenSSL could find
+ * more.
  */
 function loadAuthorities(files: TlsFileLoader): Trust | undefined {
   const found = files.load('ca', parseCertificates)?.parsed
@@ -160,7 +162,7 @@ function loadAuthorities(files: TlsFileLoader): Trust | undefined {
   const { intact, error } = found
   if (error !== undefined) files.addError('ca', error)
   else if (!intact.some(({ subject, issuer }) => subject === issuer)) files.addError('ca', NO_ROOT)
-  // Never an empty text: Node.js would take it for its own list of public authorities.
+  // `ca` must never be an empty string: Node.js would then trust its built-in public authorities.
   return intact.length === 0
     ? NO_TRUST
     : { ca: intact.map(String).join(''), authorities: intact.map(({ fingerprint256 }) => fingerprint256) }

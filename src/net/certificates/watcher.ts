@@ -134,7 +134,7 @@ export class CredentialsWatcher {
   }
 }
 
-/** Clients reject a chain once any of its certificates has expired. */
+/** The certificate of the chain that expires first. Clients reject the whole chain from then on. */
 const firstToExpireOf = ({ certificate, issuers }: Credentials): Credentials['certificate'] =>
   issuers.reduce((first, each) => (Date.parse(each.validTo) < Date.parse(first.validTo) ? each : first), certificate)
 

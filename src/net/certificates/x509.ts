@@ -111,5 +111,5 @@ const nameOf = (name: string): Name =>
     ])
   ])
 
-/** RFC 5280 section 4.1.2.5 allows no fractions. */
+/** Drops the milliseconds, which RFC 5280 section 4.1.2.5 forbids in a validity period. */
 const truncateToSeconds = (ms: number): Date => new Date(Math.floor(ms / 1000) * 1000)

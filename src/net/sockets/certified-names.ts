@@ -23,7 +23,10 @@ export const certificateError = (socket: Socket): string | undefined =>
   rejected.get(socket) ??
   (certified.has(socket) && certifiedName(socket) === undefined ? 'CERT_HAS_EXPIRED' : undefined)
 
-/** The chain ends with a root, which names itself as its issuer. */
+/**
+ * The earliest expiry in a certificate chain, as Unix time in ms. The recursion ends at the root, which is its own
+ * issuer.
+ */
 function firstExpiryMs(certificate: Partial<DetailedPeerCertificate>): number {
   const { issuerCertificate: issuer, valid_to: validTo = '' } = certificate
   return Math.min(

@@ -44,18 +44,18 @@ export function setCarrier(secure: SocketInternals, carrier: Socket): void {
 }
 
 /**
- * With `onread`, these methods of `net` start and stop the handle themselves, as if the stream never held input. A
- * socket whose stream does gets the methods of other streams, which read only while there is space in the stream. Its
- * handle must not have been stopped by `pause`.
+ * Replaces a socket's `pause`, `resume` and `read` with those of `Duplex`, which read only while the stream has space.
+ * For sockets with `onread` whose stream may still hold input: the methods of `net` would start and stop the handle as
+ * if it never did. The handle must not have been stopped by `pause`.
  */
 export function keepStreamMethods(socket: Socket): void {
   for (const name of ['pause', 'resume', 'read']) Reflect.set(socket, name, Reflect.get(Duplex.prototype, name))
 }
 
 /**
- * A measure of the write in progress, in bytes, which changes whenever the kernel takes a part of it. `writableLength`
- * falls only at its end, and one write may have all that was queued. TLS counts large chunks until they are completely
- * written, so the rest of the current chunk is added.
+ * The unsent bytes of the write in progress, as a sign of progress: the number changes whenever the kernel takes some.
+ * `writableLength` falls only when a write ends, and one write may hold everything that was queued. TLS counts a large
+ * chunk until it is completely written, so the TCP socket's unsent bytes are added.
  */
 export const restOfWriteBytes = (socket: SocketInternals): number =>
   (socket._handle?.writeQueueSize ?? 0) + (socket[CARRIER]?._handle?.writeQueueSize ?? 0)

@@ -21,8 +21,8 @@ const QUEUE_MS = 150
  */
 const LATE_MS = 1000
 /**
- * A marker follows each quarter of the window, or this many bytes if that is more. Each echo costs as much as a small
- * frame does.
+ * A marker (a byte that the peer echoes to confirm receipt) is sent after each quarter of the window, or after this
+ * many bytes if that is more. Each echo costs as much as a small frame.
  */
 const MARKED_BYTES = 32 * 1024
 /** The maximum number of markers that await their echo. A full window with the densest markers has 64. */
@@ -84,7 +84,7 @@ export class BulkCongestionWindow {
     const carriedBytes = Math.floor((marker.inFlightBytes * allowedMs) / tookMs)
     if (tookMs <= allowedMs) {
       this.#lateSinceMs = undefined
-      // only what was really in flight has tested the link (RFC 7661)
+      // the window grows to at most twice the bytes in flight, because only those have tested the link (RFC 7661)
       const testedBytes = Math.min(carriedBytes, 2 * marker.inFlightBytes, BULK_BYTES_MAX)
       this.#bytesAllowed = Math.max(this.#bytesAllowed, testedBytes)
     } else if (nowMs - (this.#lateSinceMs ??= nowMs) >= LATE_MS) {

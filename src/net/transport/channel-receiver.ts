@@ -15,14 +15,15 @@ import { copyUnpooled, FrameDecoder, FrameTooLongError } from './frame-decoder.j
 export const NON_MEMBER_FRAME_BYTES_MAX = 8 * 1024 * 1024
 
 /**
- * Enough for a frame with the largest value. Only members can make this node allocate it unchecked: long frames of
- * untrusted peers are skipped, and those of other peers count in full against `NON_MEMBER_FRAME_BYTES_MAX`.
+ * The most that is allocated up front for an incoming frame: enough for one with the largest value. Only members can
+ * make this node allocate it unchecked: long frames of untrusted peers are skipped, and those of other peers count in
+ * full against `NON_MEMBER_FRAME_BYTES_MAX`.
  */
 const FIRST_ALLOCATION_BYTES = 1280 * 1024
 
 /**
- * Shorter frames, such as acknowledgements, are copied to Node's pool: the bookkeeping for memory of their own would be
- * larger than they are.
+ * Frames shorter than this, such as acknowledgements, are copied to Node's buffer pool. The overhead of a separate
+ * allocation would exceed their size.
  */
 const UNPOOLED_FRAME_BYTES_MIN = 64
 

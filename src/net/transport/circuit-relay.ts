@@ -37,9 +37,9 @@ export class CircuitRelay {
   readonly #server: ReturnType<ReturnType<typeof Packages.circuitRelayServer>>
   readonly #client: Transport
   /**
-   * The stream of a request, by the objects that name its two peers. The package shows neither which two streams it
-   * pipes together, nor slows one down for the other; but it passes these objects on to the gater and to
-   * `getConnections`.
+   * The stream of each relay request, keyed by the `PeerId` objects of its source and destination. Needed to add
+   * back-pressure: the relay package applies none, and does not reveal which streams it pipes together, but it passes
+   * these objects to the gater and to `getConnections`.
    */
   readonly #requests = new WeakMap<PeerId, Stream>()
 
@@ -71,7 +71,7 @@ export class CircuitRelay {
     })(view)
     this.#client = circuitRelayTransport({
       maxInboundStopStreams: CIRCUITS_MAX,
-      discoveryFilter: { has: () => true, add: () => {}, remove: () => {} } // the node chooses its relays
+      discoveryFilter: { has: () => true, add: () => {}, remove: () => {} } // no relay discovery: the node chooses
     })(view)
   }
 
@@ -86,7 +86,8 @@ export class CircuitRelay {
 
   /** Connects to the peer of `…/p2p/RELAY/p2p-circuit/p2p/PEER`. The relay must be a connected member. */
   async dial(address: Libp2pMultiaddr, signal: AbortSignal): Promise<Connection> {
-    // Others can make this node dial any address, and the package would store the relay of each for ever.
+    // Rejects unknown relays: peers can make this node dial any address, and the relay package would store each relay
+    // for ever.
     if (this.#memberConnection(relayOfMultiaddr(address) ?? '') === undefined)
       throw new Error('the relay is not a connected member')
     const { upgrader } = this.#components
@@ -139,8 +140,8 @@ export class CircuitRelay {
   #gater(): ConnectionGater {
     return {
       denyInboundRelayReservation: (peer) => {
-        // Version 4.2.13 expires a renewed reservation one lifetime after its first renewal, with all its connections.
-        // So each renewal makes a new one.
+        // Each renewal replaces the reservation with a new one. Version 4.2.13 of the relay package would expire a
+        // renewed reservation, with all its connections, one lifetime after its first renewal.
         this.#endReservation(peer)
         return this.#isNonMember(peer)
       },
@@ -190,7 +191,7 @@ function applyBackpressure(from: Stream, to: Stream): void {
     else if (to.writableNeedsDrain && from.readStatus === 'readable') from.pause()
   })
   to.addEventListener('drain', () => {
-    // the package first passes on what it holds, which may fill `to` again
+    // deferred, because the relay package first forwards its queued data, which may fill `to` again
     setImmediate(() => {
       if (!to.writableNeedsDrain && from.readStatus === 'paused') from.resume()
     })

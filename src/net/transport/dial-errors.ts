@@ -1,7 +1,7 @@
 import { messageOf } from '../../base/index.js'
 import { DIALLED_SELF, UNEXPECTED_PEER, WRONG_SECRET } from '../../ports/index.js'
 
-/** The error text if `PeerLink.mayDial` has left no address. */
+/** The error text for a dial if `PeerLink.mayDial` has ruled out all of the peer's addresses. */
 export const LOOPBACK_ELSEWHERE =
   'it runs on another machine, and only a loopback address of it is known: start it with --listen /ip4/0.0.0.0/tcp/PORT'
 

@@ -4,13 +4,16 @@ import type { NetworkIsolator } from './network-isolator.js'
 import { setStackTraces } from './stack-traces.js'
 import { WrappedConnection } from './wrapped-connection.js'
 
-/** Each line of multistream-select begins with its length. Both sides send this one first. */
+/** The header line of multistream-select, which both sides send first. Like every line, it begins with its length. */
 const FIRST_LINE = Buffer.from('\x13/multistream/1.0.0\n')
 /** The dialling side proposes noise with this line, and the other side accepts with the same. */
 const NOISE_LINE = Buffer.from('\x07/noise\n')
-/** The most lines before noise is agreed. go-libp2p proposes TLS first, and so needs three. */
+/**
+ * The most multistream-select lines that a peer may send until Noise is negotiated. go-libp2p proposes TLS first, and
+ * so needs three.
+ */
 const LINES_MAX = 8
-/** The length of a longer line would take two bytes. */
+/** The size limit of a multistream-select line. A longer one would need a two-byte length prefix. */
 const LINE_BYTES_MAX = 128
 /** A noise message has a big-endian u16 length, and at least an authentication tag. */
 const LENGTH_BYTES = 2

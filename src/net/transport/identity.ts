@@ -142,7 +142,9 @@ function parse(file: string, content: Buffer): PrivateKey {
   )
 }
 
-/** Uses OpenSSL, because libp2p's JavaScript implementation would delay a start by 45 ms. */
+/**
+ * Derives the Ed25519 public key with OpenSSL, because libp2p's JavaScript implementation would delay startup by 45 ms.
+ */
 function derivePublicKey(seed: Uint8Array): Buffer {
   const privateKey = createPrivateKey({ key: Buffer.concat([PKCS8_HEAD, seed]), format: 'der', type: 'pkcs8' })
   return createPublicKey(privateKey).export({ format: 'der', type: 'spki' }).subarray(-SEED_BYTES)

@@ -1,6 +1,7 @@
 /**
- * The packages that take most of a node's start, and that a node without peers does not load. This file imports no
- * code of ours: the bundle would move that into a shared chunk, and calls between chunks cost a set about 3 %.
+ * The libp2p packages, whose loading takes most of a node's startup time. A node without peers does not load them. This
+ * file imports no code of ours: the bundle would move that into a shared chunk, and calls between chunks add about 3 %
+ * to the cost of a write.
  */
 export { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 export { identify } from '@libp2p/identify'

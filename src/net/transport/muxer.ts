@@ -21,15 +21,18 @@ export const STREAMS_MAX = 128
  * (`docs/internals/measurements.md`, "A paused reader").
  */
 export const READ_BUFFER_BYTES_MAX = 2 * WINDOW_BYTES_MAX
-/** This is larger than any of our queues. Our writers wait for `drain`, so only a bug lets them reach it. */
+/**
+ * The limit of a stream's write buffer, larger than any of our queues. Our writers wait for `drain`, so only a bug lets
+ * them reach it.
+ */
 const WRITE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
 /** Frames are written as soon as they add up to this many bytes, so that streams learn in time that they must wait. */
 export const COALESCED_BYTES_MAX = 192 * 1024
-/** Up to this size, a copy into one buffer costs less than a call of the cipher for each part. */
+/** Outgoing data up to this size is copied into one buffer, which costs less than calling the cipher for each part. */
 const COPIED_BYTES_MAX = 32 * 1024
 /**
- * A connection is reset if this many frames are sent while it is full. The data of streams wait, but each ping and each
- * request to open a stream gets a response at once, also to a peer that never reads.
+ * A connection is reset if this many frames are sent while it is full. Stream data obeys back-pressure, but responses
+ * to pings and to new streams do not, and would pile up for a peer that never reads.
  */
 export const FRAMES_WHILE_FULL_MAX = 4096
 /**
@@ -138,7 +141,10 @@ class MuxedConnection extends WrappedConnection {
     inMicrotask(this.#flush)
   }
 
-  /** Does nothing while the connection is full: the updates for a peer that never reads would pile up. */
+  /**
+   * Writes the buffered frames and any window updates that are due. Does nothing while the connection is full, or
+   * updates would pile up for a peer that never reads.
+   */
   readonly #flush = (): void => {
     this.#isFlushRequested = false
     if (this.writableNeedsDrain || this.writeStatus !== 'writable') return
@@ -179,13 +185,19 @@ class MuxedConnection extends WrappedConnection {
       throw new Error('the other side keeps opening streams that it does not use')
   }
 
-  /** Passes some flags of a data frame on in an empty window update, which means the same. */
+  /**
+   * Passes the flags of a data frame that are in `mask` on to yamux, in an empty window update, where they have the
+   * same effect.
+   */
   #passFlags({ flags, streamId }: Header, mask: number): void {
     if ((flags & mask) !== 0)
       this.pass(encodeHeader({ type: TYPE.windowUpdate, flags: flags & mask, streamId, length: 0 }))
   }
 
-  /** @param frame the same bytes behind a header that needs no change, which saves an event */
+  /**
+   * Passes a chunk of stream data on to yamux as a frame.
+   * @param frame `bytes` with their original header, if that can be reused, which saves an event
+   */
   #passData(streamId: number, bytes: Uint8Array, frame: Uint8Array | undefined): void {
     if (this.#allowanceOf(streamId)?.take(bytes.length) !== true) return
     if (frame === undefined)

@@ -74,7 +74,7 @@ export interface NameService {
 
 const systemNames: NameService = {
   addresses: lookUp,
-  // A new resolver reads resolv.conf again. It needs no thread.
+  // Each query gets a new resolver, so that resolv.conf is reread. Resolvers do not use the thread pool.
   texts: async (name) => await new dns.promises.Resolver(TXT_QUERY).resolveTxt(name)
 }
 

@@ -59,7 +59,10 @@ export interface Libp2pTransport extends Transport {
 
 /** Inbound streams per protocol and connection: one in use, one that replaces it, and some that are being reset. */
 const CHANNEL_STREAMS_MAX = 4
-/** The unread bytes of a stream whose connection is not in use yet. It is twice the window with which yamux starts. */
+/**
+ * The limit on the unread bytes of a stream whose connection is not in use yet. It is twice the window with which yamux
+ * starts.
+ */
 const WAITING_BYTES_MAX = 512 * 1024
 /** How long, in ms, a stopping node waits for its peers to read its last frames. */
 const FLUSH_TIMEOUT_MS = 500
@@ -246,7 +249,7 @@ export class NodeTransport implements Libp2pTransport {
     const link = this.#links.get(peer)
     const shutOut = isMember ? undefined : link?.memberConnection
     link?.trust(isMember)
-    // later, because no input may be delivered during this call
+    // deferred, because the transport must not deliver an input to the node during this call
     if (shutOut !== undefined) queueMicrotask(() => this.#node.services.relay.evictPeer(shutOut))
     else this.#links.relays.reserve()
   }

@@ -177,7 +177,8 @@ export class PeerLinkRegistry implements LinkHost {
    */
   async #deleteStored(peer: PeerId): Promise<void> {
     try {
-      // kad-dht 16 fails a whole GET_PROVIDERS request if one provider is missing from the peer store.
+      // Deletes the peer's provider records first: kad-dht 16 fails a whole GET_PROVIDERS request if one provider is
+      // missing from the peer store.
       await this.#node.services.records.deleteProvider(peer)
       await this.#node.peerStore.delete(peerIdFromString(peer))
     } catch (error) {

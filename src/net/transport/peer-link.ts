@@ -51,7 +51,8 @@ const STABLE_AFTER_MS = 1000
 /** When channels leave a relayed connection, they pause for at most this many ms until their last frames are read. */
 const MOVE_MS = 1000
 /**
- * How many times `MOVE_MS` the relayed connection then stays open for snapshots, and for the peer's channels to follow.
+ * A relayed connection that a direct one has replaced stays open for up to this many times `MOVE_MS`, so that snapshots
+ * can finish and the peer can move its channels.
  */
 const MOVE_CHECKS_MAX = 600
 

@@ -84,7 +84,7 @@ export class RelayClient {
       await this.#circuits.reserve(connection, AbortSignal.timeout(limits.streamOpenTimeoutMs))
     } catch (error) {
       log.debug('a relay granted no reservation', { relay, reason: messageOf(error) })
-      waitMs = limits.relayCheckMs / 2 // at the next check or the one after
+      waitMs = limits.relayCheckMs / 2 // retry at the next check or the one after
     }
     Object.assign(reservation, { renewAtMs: performance.now() + waitMs, isPending: false })
   }
@@ -124,7 +124,10 @@ export class RelayClient {
     ]
   }
 
-  /** One peer at a time: most of these dials wait for their timeout, and would crowd out others. */
+  /**
+   * Tries to dial the next relayed peer directly. Only one per interval, because most of these dials time out and would
+   * crowd out others.
+   */
   #tryDirectDial(): void {
     const nowMs = performance.now()
     if (nowMs < this.#directAtMs) return

@@ -1,6 +1,8 @@
 import { scrypt } from 'node:crypto'
 
-/** Constant, because every node of a cluster must derive the same bytes from the secret alone. */
+/**
+ * The scrypt salt. It is constant, because every node of a cluster must derive the same bytes from the secret alone.
+ */
 const SALT = 'gokeydb/noise-prologue/1'
 const PROLOGUE_BYTES = 32
 

@@ -60,7 +60,10 @@ export async function respondsWithin(connection: Connection, timeoutMs: number):
   return outcome === 'responded'
 }
 
-/** A connection's bytes are read in order, so the response to a ping shows that all earlier bytes were read. */
+/**
+ * Pings the peer and waits for the response. A connection's bytes are read in order, so the peer has then read all
+ * earlier bytes.
+ */
 async function roundTrip(connection: Connection, timeoutMs: number): Promise<void> {
   const stream = await connection.newStream(PING_PROTOCOL, { signal: AbortSignal.timeout(timeoutMs) })
   await new Promise<void>((resolve) => {
@@ -72,7 +75,7 @@ async function roundTrip(connection: Connection, timeoutMs: number): Promise<voi
     })
     stream.send(new Uint8Array(PING_BYTES))
   })
-  stream.abort(new Error('the ping was acknowledged')) // a connection takes only one ping at a time
+  stream.abort(new Error('the ping was acknowledged')) // frees the connection's only ping stream
 }
 
 /** Closes a connection once its streams are flushed; resets it if that takes too long. */

@@ -6,7 +6,10 @@ import { transportLimits, type TransportOptions } from './options.js'
 import { derivePrologue } from './secret.js'
 import { stopLibp2p } from './stop-node.js'
 
-/** `unresponsive`: no node is there, or it is frozen or has too many connections. */
+/**
+ * The result of a trial handshake. `unresponsive` means that no node is there, or that it is frozen or has too many
+ * connections.
+ */
 export type HandshakeOutcome = 'accepted' | 'wrong_secret' | 'unresponsive'
 
 /**

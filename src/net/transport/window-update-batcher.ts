@@ -1,11 +1,14 @@
 import { encodeHeader, FLAG, TYPE, WINDOW_BYTES_MAX } from './yamux-frames.js'
 
 /**
- * Updates are held back until they grant this many bytes in total. It is a quarter of the smallest window, so a sender
- * never has to wait for them.
+ * Yamux window updates are held back until they grant this many bytes in total. It is a quarter of the smallest window,
+ * so a sender never has to wait for them.
  */
 export const HELD_WINDOW_BYTES_MAX = 64 * 1024
-/** Updates are also flushed once this many streams have one pending. Most of those streams have probably closed. */
+/**
+ * Yamux window updates are also flushed once this many streams have one pending. Most of those streams have probably
+ * closed.
+ */
 const HELD_STREAMS_MAX = 64
 
 /**
@@ -23,7 +26,10 @@ export class WindowUpdateBatcher {
     return this.#bytes >= HELD_WINDOW_BYTES_MAX || this.#grants.size >= HELD_STREAMS_MAX
   }
 
-  /** @returns false if the stream's updates now exceed a window, which shows that the peer does not wait for them */
+  /**
+   * Queues a window update. @returns false if the stream's pending updates now exceed a window, which shows that the
+   * peer ignores flow control
+   */
   add(streamId: number, bytes: number): boolean {
     const heldBytes = (this.#grants.get(streamId) ?? 0) + bytes
     this.#grants.set(streamId, heldBytes)

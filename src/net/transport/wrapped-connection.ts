@@ -32,7 +32,7 @@ export abstract class WrappedConnection extends AbstractMessageStream {
       this.onRemoteCloseWrite()
     })
     inner.addEventListener('close', ({ error }) => {
-      const hadTraces = setStackTraces(true) // noise closes from within its reader if a message is forged
+      const hadTraces = setStackTraces(true) // traces are off if Noise closes on a forged message
       this.onTransportClosed(error)
       setStackTraces(hadTraces)
     })

@@ -56,7 +56,8 @@ export class MessageRelay {
         isSent = true
       } else if (member !== undefined && health.isPresent(member) && unreached.length < FORWARD_MEMBER_COUNT_MAX) {
         unreached.push(member)
-        // A mesh is complete only after a round of probes, so the helper may lack the connection too. This opens it.
+        // Also send directly, which opens the connection. A mesh is complete only after a round of probes, so the
+        // helper may not be connected to the peer either.
         if (!peerManager.isOutOfReach(peer, turn.nowMs)) outbox.cluster(peer, message)
       }
     }

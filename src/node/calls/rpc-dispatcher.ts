@@ -19,7 +19,10 @@ export type RpcReply<Name extends RpcName> = Omit<MessageOf<`${Name}-reply`>, 'k
 
 /** Access control and rate limiting for one kind of message. */
 export interface Access {
-  /** `trusted` adds the peers that are not members, but may serve clients (`PeerAuthorizer.isTrusted`). */
+  /**
+   * Who may send the message. `trusted` means the members, plus non-members that may serve clients
+   * (`PeerAuthorizer.isTrusted`).
+   */
   readonly from: 'members' | 'trusted'
   /**
    * Set if a small request causes a response that may be large, or take long to compute. `PeerRateLimiter` then counts

@@ -45,13 +45,13 @@ export function admit(
   const map = system.coordinatorMap
   const hello = handshakes.helloOf(peer)
   const isMember = cluster.memberOf(peer) !== undefined
-  // The command that raises the cluster version may be in the log already, so the map's cluster version is not enough
-  // to go by.
+  // Reject a release that is too old. Compare with `required`, not with the map's cluster version, because the command
+  // that raises the version may be in the log already.
   if (!isMember && hello !== undefined && clusterVersionKnownBy(hello) < clusterVersions.required) {
     handshakes.rejectOlder(clusterVersions.required, nowMs, peer)
     return
   }
-  const invite = entry.inviteOf(peer, hello) // the map decides whether it is still unused
+  const invite = entry.inviteOf(peer, hello) // the map decides if the invite is still unused
   const joining = { name, peer, ...zonesOf(hello ?? {}), ...(invite === undefined ? {} : { invite }) }
   if (map === undefined && !isMember && handshakes.isAdmissionOverdue(peer, nowMs)) admissions.forwardAdmission(joining)
   if (map === undefined) return

@@ -131,8 +131,8 @@ export class ClusterBootstrapper {
   }
 
   /**
-   * A peer that knows only this cluster version is about to be counted as a bootstrap member, so the cluster must not
-   * begin with a higher one.
+   * Caps the version with which a new cluster begins. Called before a peer that knows only `clusterVersion` is counted
+   * as a bootstrap member.
    */
   limitClusterVersion(clusterVersion: number): void {
     if (clusterVersion < (this.#setup.clusterVersion ?? 1)) this.#setup = { ...this.#setup, clusterVersion }

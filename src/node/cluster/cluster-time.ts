@@ -9,16 +9,19 @@ import type { NodeOptions, TimeEstimate, TimeReport, WallClock } from '../../por
  * by half as much.
  */
 const AGREE_MS = 500
-/** If the distance between this node's two clocks changes by more than this many ms at once, one of them has jumped. */
+/**
+ * If the offset between this node's wall clock and monotonic clock changes by more than this many ms at once, one of
+ * them has jumped.
+ */
 const JUMP_MS = 250
 /**
- * A smaller change of the distance between this node's two clocks, in ms, comes from rounding, and from reading the two
- * clocks one after the other.
+ * Changes of up to this many ms in the offset between the wall clock and the monotonic clock are ignored. They come
+ * from rounding, and from reading the clocks one after the other.
  */
 const NOISE_MS = 2
 /**
- * A response that took longer than this many ms says too little about the clock. The error of any other is at most its
- * round trip.
+ * A peer's clock reading is discarded if its round trip took longer than this many ms, because the reading may be off
+ * by as much as the round trip.
  */
 const ROUND_TRIP_MS_MAX = 2000
 /**
@@ -27,12 +30,13 @@ const ROUND_TRIP_MS_MAX = 2000
  */
 const READING_AGE_MS_MAX = 300_000
 /**
- * Without a full mesh a node samples only the clocks of connected members. These represent the cluster, whose size is
- * taken to be at least this.
+ * Without a full mesh, a node samples only the clocks of connected members, and computes majorities as if those were
+ * the whole cluster. This is the smallest cluster size that it assumes.
  */
 const SAMPLE_COUNT_MIN = 5
 /**
- * A node warns if its own clock is more than this many ms from the estimate, and until it is within half as much again.
+ * A node warns if its own clock is more than this many ms from the cluster's estimated time. The warning ends once the
+ * difference is down to half of this.
  */
 const FAR_MS = 2000
 /** How often old readings are dropped, and the own clock is compared with the estimate, in ms. */
@@ -41,9 +45,9 @@ const CHECK_EVERY_MS = 1000
 const clamp = (timeMs: number): number => Math.min(TIME_MS_MAX, Math.max(0, Math.floor(timeMs)))
 
 /**
- * The median of `offsets`, which come from some of `memberCount` clocks, if no minority of those clocks can have
- * decided it; otherwise undefined. That is so if the wrong clocks are a minority even among those that were sampled, or
- * if more than half of all clocks agree.
+ * The median of the sampled clock `offsets`, or undefined if a minority of the `memberCount` clocks could have decided
+ * it. The median is trusted if any minority of all clocks is also a minority of the sample, or if more than half of all
+ * clocks agree.
  */
 export function trustedMedian(offsets: readonly number[], memberCount: number): number | undefined {
   const sorted = [...offsets].sort((a, b) => a - b)
@@ -73,7 +77,8 @@ export class ClusterTime implements TimeEstimate {
   #ownOffsetMs: number
   #offsetMs: number
   /**
-   * `own`: the cluster has one or two members, so no clock can be outvoted. `guess`: too few clocks have been sampled.
+   * Where the estimate comes from. `own`: the cluster has one or two members, so no clock can be outvoted. `guess`: too
+   * few clocks have been sampled.
    */
   #source: TimeReport['source'] = 'guess'
   #isFar = false
@@ -152,8 +157,8 @@ export class ClusterTime implements TimeEstimate {
   recordReading(peer: PeerId, { requestedMs, clockMs, estimateMs }: ClockReading, nowMs: number): void {
     if (requestedMs > nowMs || nowMs - requestedMs > ROUND_TRIP_MS_MAX) return
     this.#readOwnClock()
-    // The peer's clock was read at some moment of the round trip. An offset that fits is kept, so that the network's
-    // jitter moves nothing.
+    // The peer's clock was read at some moment of the round trip. Keep the expected offset if it is consistent with
+    // that, so that network jitter does not move the estimate.
     const offsetOf = (timeMs: number, expectedMs: number): number =>
       expectedMs >= timeMs - nowMs && expectedMs <= timeMs + 1 - requestedMs
         ? expectedMs
@@ -163,7 +168,8 @@ export class ClusterTime implements TimeEstimate {
       atMs: nowMs
     })
     this.#update()
-    // A member that sampled enough clocks earlier knows the time, even if the clocks that run now are too few to tell.
+    // If this node can only guess the time, adopt the member's estimate. That member sampled enough clocks earlier,
+    // even if too few are running now.
     if (this.#source !== 'guess' || estimateMs === undefined || !this.#members.has(peer)) return
     this.#offsetMs = offsetOf(estimateMs, this.#ownOffsetMs)
     this.#source = 'median'
@@ -196,8 +202,9 @@ export class ClusterTime implements TimeEstimate {
   }
 
   /**
-   * After a jump, this node cannot tell which of its clocks has jumped. If it was the monotonic one, as when a virtual
-   * machine is resumed, all offsets are wrong. So the time is unknown until the next response of a member.
+   * Reads the wall clock, and detects a jump against the monotonic clock. This node cannot tell which of the two has
+   * jumped. If it was the monotonic one, as when a virtual machine is resumed, all offsets are wrong. So the time is
+   * unknown until the next response of a member.
    */
   #readOwnClock(): void {
     const offsetMs = this.#clock.offsetMs()
@@ -217,7 +224,10 @@ export class ClusterTime implements TimeEstimate {
     return offsets
   }
 
-  /** If the clocks that are sampled now cannot be trusted, an earlier median stays in force. */
+  /**
+   * Recomputes the time estimate. If the clocks that are sampled now cannot be trusted, an earlier median stays in
+   * force.
+   */
   #update(): void {
     const { size } = this.#members
     if (size <= 2 && this.#members.has(this.#options.peer)) {

@@ -42,7 +42,7 @@ export class ClusterVersionTracker {
     return this.#required
   }
 
-  /** No release that knows less than this cluster version can start on this disk. */
+  /** The cluster version that this node's disk requires: a release that does not know it cannot start here. */
   get promised(): number {
     return this.#promised
   }
@@ -126,14 +126,18 @@ export class ClusterVersionTracker {
       : reasons.join('; ')
   }
 
-  /** In a large cluster most members are not connected, so those are only listed if no other member is to blame. */
+  /**
+   * The members that keep the cluster from `clusterVersion`. Members that are merely not connected, as most are in a
+   * large cluster, are listed only if no other member is to blame.
+   */
   #holders(clusterVersion: number): ClusterVersionHolder[] {
     const {
       cluster: { map },
       events
     } = this.#node
     const holders = (map?.members ?? []).flatMap(({ id, name, peer }): ClusterVersionHolder[] => {
-      // A name without a node holds no data, and its node will be checked when it comes.
+      // A configured member that no node has joined as blocks nothing: it holds no data, and the node's version is
+      // checked when it joins.
       const known = peer === undefined ? clusterVersion : this.knownBy(id)
       if (known !== undefined) return known < clusterVersion ? [{ name, reason: 'older' }] : []
       return [{ name, reason: events.isPresent(id) ? 'unconnected' : 'absent' }]

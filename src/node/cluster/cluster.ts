@@ -502,7 +502,7 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
     const isAccepted = this.isAccepted(from)
     switch (message.kind) {
       case 'refuse':
-        // The rejection is meant for another process with this identity, or about an older handshake.
+        // Ignore a rejection that is meant for another process with this identity, or is about an older handshake.
         if (message.mark !== undefined && message.mark !== newestMark(this.#identity.lineage)?.mark) return
         this.#onRejected(from, hello, message.code, message.reason)
         this.#bootstrapper.step(
@@ -707,7 +707,8 @@ export class Cluster implements ClusterView, HandshakeOwner, IdentityOwner, Boot
   takeMap(map: ClusterMap, command: MapCommand | undefined): void {
     const { commit } = this.#node
     if (map.clusterId !== this.#clusterId || map.epoch <= this.epoch) return
-    // No correct member sends such a map: it would reject this node's handshake first.
+    // Ignore a map whose cluster version this release does not know. No correct member sends one: it would reject this
+    // node's handshake first.
     if (clusterVersionOf(map) > this.clusterVersions.known) return
     const [before, versionBefore, old = map] = [this.selfMember, this.clusterVersion, this.map]
     this.clusterVersions.promise(clusterVersionOf(map))

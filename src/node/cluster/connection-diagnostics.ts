@@ -11,8 +11,8 @@ const START_MS = 10_000
 /** How many messages are remembered, so that they are not logged again. */
 const LOGGED_MAX = 1000
 /**
- * After this many rejections for an invite or a version, a line is logged only when their number has doubled. An
- * outsider can make any number of peer ids, and claim another version in each handshake.
+ * After this many peers were rejected because of their invite or version, a line is logged only each time the count
+ * doubles. An outsider can make any number of peer ids, and claim another version in each handshake.
  */
 const NON_MEMBERS_LOGGED_MAX = 32
 

@@ -114,7 +114,8 @@ export class PeerAuthorizer {
     const error = this.#validateInvite(map, peer, hello.invite)
     if (error === undefined && hello.hasNoReplicas === true) this.#invited.add(peer)
     if (error === undefined) return 'accept'
-    // A false signature ends the connection. Otherwise each repeated handshake would cost a verification.
+    // Reject a forged invite at once, which ends the connection. Otherwise each repeated handshake would cost a
+    // signature check.
     if (error === FORGED) return notInvited(FORGED)
     // The peer may have been admitted, or invited, after the epoch of this node's map.
     const { invite: proof } = hello
@@ -127,8 +128,8 @@ export class PeerAuthorizer {
   }
 
   /**
-   * The key of the invite with which an accepted peer may be admitted. A former member was accepted without a look at
-   * its invite.
+   * The key of the invite with which an accepted peer may be admitted. A former member's invite is validated here,
+   * because its handshake was accepted without that check.
    */
   inviteOf(peer: PeerId, hello: Hello | undefined): PeerId | undefined {
     const { map } = this.#node.cluster
@@ -142,7 +143,8 @@ export class PeerAuthorizer {
   #validateInvite(map: ClusterMap, peer: PeerId, proof: InviteProof | undefined): string | undefined {
     if (proof === undefined) return validateInvite(map, undefined)
     const { key, expiresAtMs } = proof.certificate
-    // The certificate's time only serves the message: the map forgets invites that have expired.
+    // The map forgets expired invites, so fall back on the certificate's expiry time. That only affects which error is
+    // given.
     const known = map.admission?.invites.find((invite) => invite.key === key) ?? { state: 'unused', expiresAtMs }
     if (known.state === 'unused' && known.expiresAtMs <= this.#node.time.timeMs(this.#node.turn.nowMs))
       return `the invite has expired, or the members' clocks disagree: ${NEW_INVITE_ADVICE}`
@@ -186,9 +188,11 @@ export class PeerAuthorizer {
     const isAuthoritative =
       cluster.map === undefined ? this.#invite?.members.includes(from) === true : cluster.memberOf(from) !== undefined
     if (!isAuthoritative || code !== 'not_invited') return isAuthoritative && code === 'revoked'
-    // A newer map that lacks this member has removed it. An older one may not know it yet.
+    // For a member, the rejection is final only if the peer's map is newer, and so has removed it. An older map may not
+    // list it yet.
     if (cluster.selfMember !== undefined) return epoch > cluster.epoch
-    // This process sends its invite, so a rejection for a missing one responds to an earlier process.
+    // This process sends its invite, so a rejection for a missing invite was meant for an earlier process, and is not
+    // final.
     return this.#invite !== undefined && epoch >= cluster.epoch && reason !== NO_INVITE_TEXT
   }
 }

@@ -353,7 +353,10 @@ export class HandshakeManager {
     for (const [peer, link] of this.#links) if (link.hello !== undefined) this.#mayEnter(peer, link, link.hello, nowMs)
   }
 
-  /** If the peer may not enter, its handshake is forgotten, so that its other messages are ignored. */
+  /**
+   * Whether the peer is authorized to talk to this node. If not, its handshake is forgotten, so that its other messages
+   * are ignored.
+   */
   #mayEnter(peer: PeerId, link: Link, hello: Hello, nowMs: number): boolean {
     const { cluster, outbox } = this.#parts
     const verdict = cluster.authorizePeer(peer, hello)
@@ -681,9 +684,9 @@ export class HandshakeManager {
   }
 
   /**
-   * An older version reads a rejection only after a handshake that it understands. That handshake names no cluster:
-   * otherwise the peer would accept this node, and apply the log entries that it is sent, skipping those that it cannot
-   * decode.
+   * Rejects a peer whose release is too old. Such a peer reads a rejection only after a handshake that it understands,
+   * so one is sent first. That handshake names no cluster: otherwise the peer would accept this node, and apply the log
+   * entries that it is sent, skipping those that it cannot decode.
    * @returns the reason that the peer was given
    */
   #tellOlder(peer: PeerId, link: Link, hello: Hello, clusterVersion: number, nowMs: number): string {

@@ -146,7 +146,8 @@ export class Outbox {
         for (const frame of box.pubsub) this.#effects.emit({ kind: 'send', peer, channel: 'pubsub', frame })
       this.#send(peer, 'membership', box.membership, encodeMembershipFrames)
     }
-    // After `clear`, V8 would keep the sent messages in memory until the next full garbage collection.
+    // Replace the map instead of clearing it: after `clear`, V8 would keep the sent messages in memory until the next
+    // full garbage collection.
     this.#boxes = new Map()
   }
 

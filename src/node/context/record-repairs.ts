@@ -11,8 +11,8 @@ export interface RecordName {
 }
 
 /**
- * The result of fetching a replacement for a damaged record. `record` and `hole` are encoded as on the disk, for either
- * side.
+ * The result of fetching a replacement for a damaged record. `record` and `hole` (the placeholder for a lost value) are
+ * in their disk encoding, which is valid for both storage areas (sides) of a bucket.
  */
 export type FetchResult =
   | { readonly kind: 'record'; readonly record: Uint8Array }
@@ -26,7 +26,10 @@ export type FetchResult =
    */
   | { readonly kind: 'unknown'; readonly reason: string }
 
-/** `changed`: the record was repaired or replaced, or has become a hole, so the reader tries again. */
+/**
+ * The result of a repair. `changed` means that the reader should retry: the record was repaired or replaced, or has
+ * become a hole (the placeholder for a lost value).
+ */
 export type RepairOutcome =
   | { readonly kind: 'changed' | 'lost' }
   | { readonly kind: 'unknown'; readonly reason: string }
@@ -53,8 +56,9 @@ export interface RecordRepairs {
    */
   reportDamage(bucket: Bucket, key: Uint8Array, reason: string, source: DamageSource): void
   /**
-   * Like `found`, but also fetches the record for a reader of a frozen state. Calls `done` once, within a few seconds
-   * and never before this call returns. May be called between turns. Calls that are made together share their messages.
+   * Like `reportDamage`, but also fetches the record for a reader of a frozen state. Calls `done` once, within a few
+   * seconds and never before this call returns. May be called between turns. Calls that are made together share their
+   * messages.
    * @param damage what the reader got. A hole is passed as `bytes`, as `RangeReader` does
    */
   readonly fetch: (damage: Damage, source: DamageSource, done: (fetched: FetchResult) => void) => void
@@ -94,7 +98,7 @@ export function fetchAll(
     })
 }
 
-/** Why the reader of a frozen state has to begin again. */
+/** Returns the error message for a failed fetch, after which the reader of a frozen state has to start over. */
 export const describeFetchFailure = (fetched: FetchResult & { readonly kind: 'overwritten' | 'unknown' }): string =>
   fetched.kind === 'overwritten'
     ? 'a damaged record has been overwritten meanwhile'

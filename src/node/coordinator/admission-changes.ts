@@ -41,8 +41,8 @@ export function changeAdmission(
 }
 
 /**
- * A stolen machine is often noticed only after the cluster has replaced it. So a name that no member has is looked up
- * among the former members.
+ * Builds the command that revokes a node, or an error. A name that no member has is looked up among the former members,
+ * because a theft is often noticed only after the cluster has replaced the machine.
  */
 function buildRevocation(
   map: ClusterMap,

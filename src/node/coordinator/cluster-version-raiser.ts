@@ -11,7 +11,7 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 const CHECK_EVERY_MS = 500
 /**
  * The most members that are queried at one time. In a large cluster each request may open a connection, and one silent
- * member blocks all anyway.
+ * member keeps the cluster version from rising anyway.
  */
 const QUERIED_MAX = 16
 
@@ -46,7 +46,10 @@ export class ClusterVersionRaiser {
     return this.#checkAtMs
   }
 
-  /** Responds to a member's request, after the promise that it demands is durable. */
+  /**
+   * Responds to a request for this node's cluster version, once the requested promise (never to run an older release)
+   * is durable.
+   */
   #request(from: PeerId, promise: number): void {
     const { commit } = this.#node
     const respond = (): void => {
@@ -92,7 +95,8 @@ export class ClusterVersionRaiser {
         { kind: 'cluster-version-request', promise }
       )
     }
-    // A promise cannot be withdrawn, so none is requested while the upgrade may still be rolled back.
+    // Request promises only once all members are known to run the new release. A promise cannot be withdrawn, and until
+    // then the upgrade may still be rolled back.
     const doubtful = lacking.filter(({ id, peer }) => (this.#knownBy(id, peer) ?? 0) < clusterVersion)
     if (doubtful.length > 0) {
       if (doubtful.every(({ id }) => health.isRunning(id) && this.#clusterVersions.knownBy(id) === undefined))

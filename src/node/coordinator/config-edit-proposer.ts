@@ -59,7 +59,7 @@ export class ConfigEditProposer {
   #isSilenceLogged = false
   #checkAtMs: number
 
-  /** @param record this node's record on disk, which has the open edits */
+  /** Loads the open edits from this node's record on disk. */
   constructor(node: ClusterContext, rpc: CoordinatorRpc<'settings'>) {
     const { name, origin, clusterName } = node.options
     const file = configuredSettings(origin)

@@ -21,7 +21,10 @@ const ADMIT_MS = 900
  */
 const ADMISSIONS_MAX = 32
 
-/** Otherwise a revoked administrator could undo its revocation, at a node that was isolated when that was made. */
+/**
+ * The error for a client with a token that requests a recovery without half or more of the map's voters. If that were
+ * allowed, a revoked administrator could undo the revocation at a node that was isolated when it was made.
+ */
 const NOT_BY_TOKEN: KvErrorDetail = {
   code: 'change_rejected',
   reason:
@@ -39,14 +42,16 @@ export class CoordinatorClient {
   readonly #rpc: CoordinatorRpc<'plan'>
   readonly #generation: Generation
   #exitRequestCount = 0
-  /** The coordinator gives all its clients of one turn the same response, so they share the report. */
+  /**
+   * Converts the coordinator's plan reply to a report. Memoized, because all clients of one turn get the same reply.
+   */
   readonly #reportOf = memoize(({ plan }: RpcReply<'plan'>) => {
     const { map } = this.#node.cluster
     assert(map !== undefined, 'only a node with a map requests the plan')
     return planReport(plan, map)
   })
 
-  /** @param generation the number of times that this node has been started */
+  /** @param rpc queries the coordinator about plans */
   constructor(node: ClusterContext, changes: MapChangeProposer, rpc: CoordinatorRpc<'plan'>) {
     this.#node = node
     this.#changes = changes
@@ -179,8 +184,7 @@ export class CoordinatorClient {
   }
 
   /**
-   * Requests the progress of the plan or, with a number of partitions, for a preview of a plan that leads to that
-   * number.
+   * Requests the progress of the plan or, with a number of partitions, a preview of a plan that leads to that number.
    */
   plan(partitionCount: number | undefined, options: CallOptions, nowMs: number, callback: PlanCallback): void {
     const error = partitionCount === undefined ? undefined : validatePartitionCount(partitionCount)

@@ -154,7 +154,7 @@ export class Coordinator {
     for (const placement of placements) {
       // The report of a deposed master may arrive after its successor's first report, and is then stale.
       if (!this.#reports.take(placement, master, this.#nowMs)) continue
-      // A partition sealed for a merge serves no requests until the merge is decided.
+      // Check at once: a partition sealed for a merge serves no requests until the merge is decided.
       if (placement.slice?.seal !== undefined) this.#checkAtMs = 0
       this.#fullDisks.report(placement, this.#nowMs)
       if (this.#isCoordinating) {
@@ -205,7 +205,7 @@ export class Coordinator {
     const map = this.#node.replicas.coordinatorMap
     this.#isCoordinating = map !== undefined
     if (map === undefined) {
-      // `clear` allocates a table each time, and this runs in every turn.
+      // Test the size first: `clear` allocates a table each time, and this runs in every turn.
       if (this.#undesiredSince.size > 0) this.#undesiredSince.clear()
       this.#trackAbsences(nowMs)
       return
@@ -377,7 +377,7 @@ export class Coordinator {
       countMax: SYSTEM_VOTER_COUNT_MAX,
       zoneOf,
       preferredZone,
-      // The map must not tolerate fewer lost nodes than the data.
+      // Three voters may do only if no partition has more: the map must tolerate as many lost nodes as the data.
       mayBeThree: map.partitions.every(({ replicas }) => rolesOf(replicas).voters.length <= SAFE_VOTER_COUNT),
       isPresent: (member) =>
         this.#availability.isPresent(member) && this.#availability.isAwaited(map, member, nowMs) && isReached(member),
@@ -388,7 +388,7 @@ export class Coordinator {
         this.#isOutOfReach(placement, member)
     })
     const isPremature = voters.length === 1 && this.#isLeaveUncertain(map, currentVoters)
-    // The order matters only in that the first voter is the preferred coordinator.
+    // The order of the voters matters only in that the first one is the preferred coordinator.
     const [first] = voters
     const hasNewFirst =
       preferredZone !== undefined && first !== undefined && first !== desired[0] && zoneOf(first) === preferredZone

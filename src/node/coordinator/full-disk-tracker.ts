@@ -131,7 +131,8 @@ export class FullDiskTracker {
       const count = replicasOn(member)
       disk.count = count
       const isFull = disk.reportedMs.size > 0
-      // Replicas are still moving, or none were added.
+      // Postpone the next round while replicas are still moving off a full disk, or none were added to a disk with free
+      // space.
       if (isFull ? count > disk.keptCount : count <= disk.keptCount) disk.nextRoundMs = nowMs + ROUND_MS
       else if (nowMs < disk.nextRoundMs) continue
       else if (!isFull) disk.keptCount = count // the newly added replicas have fitted on the disk for a whole round

@@ -9,7 +9,10 @@ import type { Coordinator } from './coordinator.js'
  * running: only the route to it is broken, and that must not block a deploy.
  */
 const UNREACHED_PROBES = 15
-/** After this many ms without a poll, earlier silence is forgotten: the member may have been reachable meanwhile. */
+/**
+ * After this many ms without a poll, the record of unresponsive members is reset: they may have been reachable
+ * meanwhile.
+ */
 const POLL_GAP_MS_MAX = 5000
 
 /** The condition that each member has reported for itself. */
@@ -92,7 +95,8 @@ export class JoinReadinessChecker {
   #isUnconfirmed({ id, peer, leaving, leavingProcess, replacedBy }: MapMember, conditions: Conditions): boolean {
     const { health, turn } = this.#node
     if (peer === undefined) return false
-    // The platform kills the process if leaving takes too long.
+    // A member that is leaving during shutdown may stop at any time: the platform kills the process if leaving takes
+    // too long.
     if (leavingProcess !== undefined) return true
     if (!health.isPresent(id)) return !leaving && replacedBy === undefined
     const condition = conditions.get(id)

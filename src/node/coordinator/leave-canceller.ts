@@ -16,8 +16,7 @@ const SETTLE_MS = 2000
 /**
  * Cancels requests to leave the cluster, so that the member stays. This happens in two cases:
  * - A member's process requested to leave because it was shutting down, but exited before the member had been removed
- *   from
- *   the cluster.
+ *   from the cluster.
  * - The leaving member's replicas cannot be moved: too many other members were lost, or the configuration file assigns
  *   the replicas to this member.
  */

@@ -110,7 +110,10 @@ interface Proposed {
   isMade: boolean
 }
 
-/** A recovery may have begun on this node without a coordinator, so its outcome is always unknown. */
+/**
+ * The result of a change that timed out. A change that was never sent has had no effect, unless it is a recovery, which
+ * may have begun on this node without a coordinator.
+ */
 const timedOut = ({ command, isSent }: Change): ChangeResult => ({
   kind: 'timeout',
   unchanged: !isSent && command.kind !== 'recover'
@@ -192,8 +195,8 @@ export class MapChangeProposer {
     { id, command, revokedEpoch }: ClusterMessage & { readonly kind: 'change-request' },
     nowMs: number
   ): void {
-    // The client's credential may have been revoked. Its node learns of that by gossip, and checks the credential again
-    // before it retries.
+    // Ignore a sender that has missed a revocation, which may concern its client's credential. The sender learns of
+    // that by gossip, and checks the credential again before it retries.
     if ((revokedEpoch ?? 0) < (this.#node.cluster.map?.revokedEpoch ?? 0)) return
     const outcome = this.#consider(from, id, command, nowMs)
     if (outcome !== undefined) this.#reply(from, id, outcome)
@@ -232,7 +235,8 @@ export class MapChangeProposer {
   }
 
   /**
-   * The result if the client's credential was invalidated. An administrator may revoke its own token. The new map then
+   * The result of a pending change whose client's credential was invalidated, or undefined if it is still valid. A
+   * revocation that the map already shows counts as done: if an administrator revokes its own token, the new map
    * arrives before the coordinator's response.
    */
   #checkInvalidation({ command, requester, isSent }: Change): ChangeResult | undefined {

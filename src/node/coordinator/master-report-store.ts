@@ -4,8 +4,8 @@ import { hasSameRoles, isMergedAway, rolesOf } from '../../core/cluster-map/inde
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
 
 /**
- * ReplicaTransfer a key takes work even if its value is tiny. Against the limits on moving replicas, that work counts as this
- * many bytes per key.
+ * Transferring a key takes work even if its value is tiny. Against the limits on moving replicas, that work counts as
+ * this many bytes per key.
  */
 const BYTES_PER_KEY = 1024
 

@@ -179,7 +179,7 @@ export class PlacementReconciler {
     }
     const reports: GroupPlacement[] = []
     for (const replica of [...replicas]) {
-      // copied, since retiring a replica removes it
+      // The loop runs over a copy of the list, because retiring a replica removes it from the original.
       const { partition } = replica
       const isLeading = replica.isMaster && replica.group.isLeaderReady
       if (!isLeading) {
@@ -235,7 +235,8 @@ export class PlacementReconciler {
     const seal =
       slice === undefined || slice.sealed === undefined ? undefined : this.#sealed(replica, slice.sealed, nowMs)
     const known = this.#progress.get(partition)
-    // Followers in quiescent (unused) groups respond rarely.
+    // Wait at least `#silenceMsMax` before reporting a follower as silent: in quiescent (unused) groups, followers
+    // respond rarely.
     const silenceMs = Math.max(this.#replaceAfterMs, this.#silenceMsMax)
     const { followers } = replica.group
     const silent = followers
@@ -415,12 +416,14 @@ export class PlacementReconciler {
    */
   #retireIfRemoved(replica: Replica, desired: readonly MemberId[], isDesired: boolean, nowMs: number): void {
     const { retiredIndex } = replica
-    // This replica may have the last copy of acknowledged writes: the operator has to decide.
+    // Keep a replica that contradicts its master. It may have the last copy of acknowledged writes, so the operator has
+    // to decide.
     if (replica.group.isContradicted) return
     const { lastLeaderContactMs, configuration, isInstalling, appliedIndex, commitIndex } = replica.group
     if (retiredIndex !== undefined) {
-      if (replica.isReceiving) return // deleted when the stream has ended
-      // An unapplied entry may be a split, and the new partition needs its replica here.
+      if (replica.isReceiving) return // delete it only after the incoming snapshot has ended
+      // Keep the replica until it has applied all committed entries. One may be a split, and the new partition needs
+      // its replica here.
       if (!isInstalling && appliedIndex < commitIndex) return
       if (this.#node.replicas.quorumLossRecovery.mayHaveLastKeys(replica)) return
       if (this.#node.cluster.isBehind) return // the newer map may have a split that this replica has missed

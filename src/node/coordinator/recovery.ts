@@ -76,8 +76,8 @@ export class QuorumRecovery {
   }
 
   get #own(): Omit<ReplicaInventory, 'heardMs'> {
-    // A replica that has stopped at an entry counts, or its keys would be discarded. Its recovery waits for a process
-    // that can decode the entry.
+    // Include a replica that has stopped at a log entry, or the recovery would discard its keys. Its recovery waits for
+    // a process that can decode the entry.
     const counted = this.#node.replicas.all.filter(({ failure, hasState }) => failure === undefined || hasState)
     const replicas = counted.map(
       ({ partition, failure, hasState, isReadable, isMaster, group, machine: { slice, keyCount } }): GroupReplica => ({
@@ -187,7 +187,8 @@ export class QuorumRecovery {
    */
   complete(map: ClusterMap, { lost }: Recover): Recover {
     const groups = this.#remaining(lost).planRecoveries(map, remainingMembers(map, lost))
-    // Requests are retried. Without a member to remove, only this shows that one has been decided already.
+    // Detect a recovery that is decided but not executed yet, so that a retried request does not start another. If the
+    // request removes no member, nothing else shows that it was decided.
     const isInProgress = map.partitions.some(
       ({ id, recovery }) =>
         recovery !== undefined &&
@@ -245,8 +246,8 @@ export class QuorumRecovery {
 }
 
 /**
- * The replica of a replica whose log or vote is damaged, if it has a state. Only the entries before the first gap
- * count.
+ * Describes, for a recovery, what can be salvaged of a replica whose log or vote is damaged. Empty if it has no state.
+ * Only the entries before the first gap count.
  */
 function salvageable({ partition, damagedBoot, group, machine: { slice, keyCount } }: Replica): GroupReplica[] {
   if (damagedBoot?.salvage === undefined) return []

@@ -6,7 +6,10 @@ import type { AvailabilityTracker } from '../peers/availability-tracker.js'
 import type { MemberHealth } from '../peers/member-health.js'
 import type { MasterReportStore } from './master-report-store.js'
 
-/** A coordinator whose process has just started needs this many ms to hear from the running members. */
+/**
+ * A member must be absent for this many ms before a new node replaces it. A coordinator whose process has just started
+ * needs that long to hear from the running members.
+ */
 const ABSENT_MS_MIN = 1000
 
 /**
@@ -32,8 +35,9 @@ export class ReplacementPolicy {
   }
 
   /**
-   * The commands that mark all absent members as replaced by a new node. So are those whose process is leaving: if it
-   * is killed before it has left, its member stays, and may be missed only after the new node is ready.
+   * The commands that mark all absent members as replaced by a new node. Members that are leaving during shutdown are
+   * marked too: if such a process is killed before it has left, its member stays, and its absence may be noticed only
+   * after the new node is ready.
    */
   replaceAbsent(map: ClusterMap, by: MemberId, nowMs: number): MapCommand[] {
     const absent = this.#absent(map).filter(({ id }) => this.#availability.goneMs(id, nowMs) >= ABSENT_MS_MIN)
@@ -53,11 +57,11 @@ export class ReplacementPolicy {
 
     const present = map.members.map(({ id }) => id).filter(isPresent)
     const absent = this.#absent(map).filter(({ id }) => !this.#health.isHanging(id))
-    // Member ids grow with each admission.
+    // Whether a member joined before all present ones. Member ids grow with each admission.
     const predatesAll = ({ id }: MapMember): boolean => present.every((other) => other > id)
     const isLongGone = ({ id }: MapMember): boolean => this.#availability.goneMs(id, nowMs) >= this.#replaceAfterMs
-    // No new node follows the last old node of a start-first deploy. Only the marks of the others show that there was
-    // a deploy, so those members stay in the map until this one is marked too.
+    // Mark the last old node of a start-first deploy as replaced, although no new node follows it. Only the other
+    // members' `replacedBy` shows that there was a deploy, so they stay in the map until this one is marked too.
     const last = absent.find((member) => member.replacedBy === undefined && predatesAll(member))
     const by = present.at(-1)
     if (last !== undefined && by !== undefined && isLongGone(last)) return [{ kind: 'replace', member: last.id, by }]
@@ -65,8 +69,8 @@ export class ReplacementPolicy {
     const isDue = (member: MapMember): boolean => {
       const { replacedBy } = member
       if (replacedBy === undefined) return false
-      // If the successor was replaced too, another deploy has completed. Without this, frequent deploys would fill the
-      // map.
+      // If the successor was replaced too, another deploy has completed, so the member is removed without waiting.
+      // Otherwise frequent deploys would fill the map.
       const isSuccessorReplaced = !map.members.some((each) => each.id === replacedBy && each.replacedBy === undefined)
       if (predatesAll(member) && isSuccessorReplaced) return true
       // One new node does not account for several absent members, such as those of a zone that is down.
@@ -82,7 +86,10 @@ export class ReplacementPolicy {
     return stayingMembers(map).filter(({ id }) => !this.#availability.isPresent(id))
   }
 
-  /** Masters do not report spare replicas, so every partition must also have all its replicas elsewhere. */
+  /**
+   * Whether a member certainly holds no replica. Masters do not report spare replicas, so every partition must also
+   * have all its replicas elsewhere.
+   */
   #holdsNothing(map: ClusterMap, member: MemberId): boolean {
     return (
       !map.systemVoters.includes(member) &&

@@ -105,8 +105,9 @@ export class ReplicaPlacer implements ReplicaPlacement {
       )
     // With an even number of replicas, the last one does not vote (`rolesOf`). So if there are too few candidates and
     // their number is even, add an absent member: the number becomes odd, and all replicas vote. The partition still
-    // tolerates the same number of failures. But its quorum is larger, so each write must reach more disks.
-    // One that has no replica cannot get any, and would stop all balancing. It only keeps two from counting as a pair.
+    // tolerates the same number of failures. But its quorum is larger, so each write must reach more disks. An absent
+    // member without replicas cannot get any, and would stop all balancing. It is added only to keep two candidates
+    // from counting as a two-member cluster.
     const isUseful = (member: MemberId): boolean =>
       candidates.length <= 2 || map.partitions.some(({ replicas }) => replicas.includes(member))
     const absent = this.#availability.missing(map, nowMs).find((each) => !candidates.includes(each) && isUseful(each))

@@ -39,7 +39,7 @@ export class ReplicaRemovalGuard {
     const leaver = followers.find((each) => each.member === member)
     if (slice === undefined || leaver === undefined || storedBytes === 0) return true
     if (leaver.hasLostLog) return this.#verified.ensure(replica)
-    // The member may be running behind a broken link, and a repair may be waiting for its response.
+    // Keep a silent member while a repair may be waiting for its response: it may be running behind a broken link.
     const isQueried = health.isPresent(member) && repairs.openIn(slice.range).length > 0
     if (turn.nowMs - leaver.silentSinceMs >= options.tuning.replaceAfterMs && !isQueried) return true
     const desired = this.#desired.get(replica) ?? []
@@ -52,7 +52,8 @@ export class ReplicaRemovalGuard {
           each.hasState &&
           each.matchIndex >= configuration.index
       )
-    // The member to be removed may have been away when a value was found to be lost, so it is queried again.
+    // If values are lost, verify the replica even though a new one is complete. That queries the member to be removed
+    // again, which may have been away when the loss was found.
     return (hasNewReplica && repairs.lostIn(slice.range).length === 0) || this.#verified.ensure(replica)
   }
 }

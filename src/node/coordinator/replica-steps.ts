@@ -47,7 +47,7 @@ export interface StepView {
    * nothing else delays the removal, because it may start a verification of the master's replica. Default: always.
    */
   readonly mayDelete?: (member: MemberId) => boolean
-  /** Default: no member has a zone. */
+  /** Returns a member's zone. Default: no member has a zone. */
   readonly zoneOf?: ZoneOf<MemberId>
 }
 
@@ -67,11 +67,9 @@ export type Step =
  * - A member that has lost its log is removed first, desired or not, as soon as a quorum of the other voters responds.
  *   It can then return as a new member.
  * - A member that is not desired keeps its replica until the partition has enough other replicas. It loses its vote,
- *   but
- *   stays as a learner, so no write waits for it. Even if it does not respond now, it might come back, and its replica
- *   is
- *   needed if the other replicas are lost. A member that is leaving the cluster keeps its replica only until it falls
- *   silent, or until the desired replicas are complete.
+ *   but stays as a learner, so no write waits for it. Even if it does not respond now, it might come back, and its
+ *   replica is needed if the other replicas are lost. A member that is leaving the cluster keeps its replica only until
+ *   it falls silent, or until the desired replicas are complete.
  * - A learner that is neither desired nor needed for its replica is removed at once if it does not respond or has not
  *   caught up. If the group has reached its limit of learners and a new member has to be added, a learner that is not
  *   desired is removed in any case.
@@ -85,8 +83,7 @@ export type Step =
  *   would no longer count the removed voter's vote, and would deny its vote to the removed voter, whose log is
  *   shorter.
  * - The quorum that responded must also have caught up. A member with a full disk responds, but may need a snapshot
- *   that
- *   does not fit on that disk. The group could then commit nothing more, not even the removal.
+ *   that does not fit on that disk. The group could then commit nothing more, not even the removal.
  * - A step that makes the number of voters even is taken only if the next step can follow at once. Between the two
  *   steps the group might tolerate one failure fewer, and with two voters it tolerates none. So if the group has a
  *   single voter, its replacement is not made a voter until all desired replicas are complete.

@@ -758,7 +758,10 @@ function stagesOf(
 }
 
 const NO_PROGRESS = { stepsDone: 0, bytesDone: 0, waitingFor: '', reason: '' }
-/** The sum is limited to a safe integer, because the sizes come from the reports of other nodes. */
+/**
+ * The total bytes that the steps move. Capped at a safe integer, because the sizes come from the reports of other
+ * nodes.
+ */
 const bytesOf = (steps: readonly PlanStep[]): number =>
   Math.min(
     Number.MAX_SAFE_INTEGER,

@@ -120,7 +120,7 @@ function visitQuorums(
   const lostHere = new Set<PartitionId>()
   for (const { group, partition, failure, master } of replicas) {
     if (failure !== undefined) lostHere.add(partition)
-    // contradicted: its log conflicts with the master's log.
+    // A replica is contradicted if its log conflicts with the master's log.
     if (failure !== undefined || !group.isMember || group.isContradicted) continue
     local.add(partition)
     if (master === undefined && nowMs - group.lastLeaderContactMs >= ELECTION_MS_MAX) visit([], -1)
@@ -135,7 +135,7 @@ function visitQuorums(
     if (voters !== undefined) count(voters, worksIn(id), Number(lostHere.has(id)))
     else {
       isComplete = false
-      // This node notices a lost member before the coordinator reports it.
+      // Without a report, count the desired voters: this node notices a lost member before the coordinator reports it.
       count(rolesOf(desired).voters, (member) => isPresent(member) && !isFaulty(id, member))
     }
   }

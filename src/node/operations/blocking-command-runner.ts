@@ -10,14 +10,18 @@ import type { StoreContext } from './bucket-requests.js'
 import { stepBucket } from './program-dispatcher.js'
 import type { ProgramDispatcher } from './program-dispatcher.js'
 
-/** A longer wait is renewed after this many ms. The renewal fails if the client's permissions have been revoked. */
+/**
+ * A blocked command renews its wait at the master after this many ms. The renewal fails if the client's permissions
+ * have been revoked.
+ */
 const WAIT_MS_MAX = 60_000
 const CANCEL_TIMEOUT_MS = 1000
 const STOPPED: KvErrorDetail = { code: 'stopping' }
 const TOO_SLOW: KvErrorDetail = { code: 'read_timeout', reason: "the master's offers expired before they were claimed" }
 /**
- * A claim is sent this many turns after its offer, because a disconnect that reached this machine before the offer may
- * still be unread. Sockets are polled between two turns, and one that has data shows its end only at the second poll.
+ * After the master has offered an element to a blocked command, the command waits this many turns before claiming it,
+ * so that an earlier disconnect of its client is noticed first. Sockets are polled between turns, and one with unread
+ * data reports its close only at the second poll.
  */
 const CLAIM_DELAY_TURNS = 2
 
@@ -30,12 +34,15 @@ interface BlockedCommand {
   readonly ticket: number
   readonly arrivedMs: number
   step: ProgramStep
-  /** For a command that only reads: the revision at which it has found nothing. */
+  /** For a blocking stream read: the revision at which it last found nothing. It waits for a later write. */
   after: Revision | undefined
   /** The query with which the command waits at the master. Undefined while the command is being executed. */
   waiting: ClientRequest | undefined
   isCancelled: boolean
-  /** The start of the command's current series of late claims. */
+  /**
+   * Since when the command's claims for an element have kept arriving after the master's offer expired. Undefined if
+   * they have not.
+   */
   lateSinceMs: number | undefined
 }
 
@@ -48,7 +55,10 @@ export class BlockingCommandRunner {
   readonly #node: StoreContext
   readonly #programs: ProgramDispatcher
   readonly #all = new Map<BlockingRequest, BlockedCommand>()
-  /** The commands that have an offer, oldest first, each with the turn in which it claims. */
+  /**
+   * The commands to which the master has offered an element, oldest first, each with the turn in which it will claim
+   * that element.
+   */
   readonly #offered: Array<{ readonly blocked: BlockedCommand; readonly dueTurn: number }> = []
   #turnCount = 0
 
@@ -108,7 +118,10 @@ export class BlockingCommandRunner {
     for (const request of this.#all.keys()) this.cancel(request)
   }
 
-  /** Sends the claims that are due. To be called after a turn's inputs, which may cancel commands. */
+  /**
+   * Runs the commands that are due to claim an element that the master has offered. To be called after a turn's inputs,
+   * which may cancel commands.
+   */
   sendClaims(): void {
     for (let next = this.#offered[0]; next !== undefined && next.dueTurn <= this.#turnCount; next = this.#offered[0]) {
       this.#offered.shift()

@@ -23,7 +23,7 @@ import type { ScanExecutor } from './scan-executor.js'
 
 /** How many commands of one clear, or of one lane of a prefix, are in progress at a time. */
 const COMMAND_COUNT_MAX = 64
-/** The buckets of a prefix are divided among this many lanes, which keep several masters busy. */
+/** A clear by prefix divides its buckets among this many parallel workers (lanes), to keep several masters busy. */
 const LANE_COUNT = 4
 /**
  * Keys per page of a lane, starting at `min`. The number doubles while a page takes less than a set share of the
@@ -71,9 +71,9 @@ export class ClearOperation {
   }
 
   /**
-   * The gateway retries a command under its sequence number, and the partition with the command's first bucket then
-   * repeats its first response, also after a split or merge. That response says where the next command has to begin. So
-   * no bucket is cleared twice, and none is left out.
+   * Clears one database or all, partition by partition. The gateway retries a command under its sequence number, and
+   * the partition with the command's first bucket then repeats its first response, also after a split or merge. That
+   * response says where the next command has to begin. So no bucket is cleared twice, and none is left out.
    */
   #clearDatabase(database: number | 'all'): void {
     const deadline = new Deadline(this.#node, this.#options)
@@ -208,7 +208,10 @@ export class ClearOperation {
       )
   }
 
-  /** A failure may only say that nothing was changed if that holds for the whole clear. */
+  /**
+   * Reports the result of the clear. A failure after some keys were deleted becomes `write_unknown`, so that it does
+   * not claim that nothing was changed.
+   */
   #finish(errors: readonly KvErrorDetail[]): void {
     const error = errors.find(({ code }) => outcomeByCode[code] === 'unknown') ?? errors[0]
     if (error === undefined) this.#callback({ kind: 'cleared', keyCount: this.#keyCount })

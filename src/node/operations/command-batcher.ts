@@ -6,13 +6,19 @@ import type { ProgramResponse, StoreOptions } from '../../ports/index.js'
 import type { ClientRequest, CommandResponse } from '../requests/client-request.js'
 import type { StoreContext } from './bucket-requests.js'
 
-/** With fewer concurrent calls, each is sent at once: waiting would cost more than a batch saves. */
+/**
+ * The minimum number of concurrent calls for batching. With fewer, each is sent at once: waiting would cost more than a
+ * batch saves.
+ */
 const CONCURRENCY_MIN = 8
-/** A larger call gains little from a batch. So a batch has at most 256 KiB. */
+/** The largest call that is batched, in bytes; larger ones gain little. This limits a batch to 256 KiB. */
 const CALL_BYTES_MAX = 2048
 /** The share of the last round's clients to wait for. As in `CommitDelay`, some may never return. */
 const EXPECTED_SHARE = 0.9
-/** A round holds back the next one for at most this many times `commitDelayMsMax`, because it may be stuck. */
+/**
+ * New calls wait for the previous round of calls for at most this multiple of `commitDelayMsMax`, because that round
+ * may be stuck.
+ */
 const ROUND_DELAY_FACTOR = 5
 
 /** The calls that were sent since a queue was last flushed. */
@@ -26,7 +32,7 @@ interface Call {
   readonly request: ClientRequest
 }
 
-/** The calls with one bucket, database, protocol and timeout. */
+/** Calls that can be batched together: they have the same bucket, database, protocol and timeout. */
 interface Queue {
   readonly id: string
   readonly calls: Call[]
@@ -188,7 +194,10 @@ export class CommandBatcher {
   }
 }
 
-/** A call that has ended keeps its position without steps, so the output of any attempt fits `calls`. */
+/**
+ * Concatenates the calls into one program. A call that has ended keeps its position but adds no steps, so the output of
+ * any attempt lines up with `calls`.
+ */
 function buildBatch(calls: readonly Call[]): Program {
   const { bucket, database, protocol, scripts } = (calls[0] as Call).program
   const steps: ProgramStep[] = []

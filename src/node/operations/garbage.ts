@@ -4,7 +4,7 @@ import { ownProgram } from './program-dispatcher.js'
 
 /** How often a master looks for garbage while there was none, in ms, and how soon it looks again while there is. */
 const CHECK_EVERY_MS = { idle: 1000, busy: 10 } as const
-/** One program reads this many records of trees. */
+/** The number of tree records of deleted collections that one garbage collection program reads. */
 const COLLECT_COUNT = 128
 /** The most programs of one round. */
 const ROUND_COUNT_MAX = 8
@@ -29,7 +29,9 @@ export class GarbageCollector {
     this.#node = node
   }
 
-  /** An idle collector needs no timer: membership and heartbeats cause enough turns. */
+  /**
+   * When the collector has to run next. An idle collector needs no timer: membership and heartbeats cause enough turns.
+   */
   get nextDeadlineMs(): number {
     return this.#isBusy && this.#inFlightCount === 0 ? this.#checkAtMs : Infinity
   }

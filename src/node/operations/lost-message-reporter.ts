@@ -7,17 +7,24 @@ import { OWN_TIMEOUT_MS, ownProgram } from './program-dispatcher.js'
 const RETRY_MS = 500
 
 /**
- * Reports gaps to subscribers for programs with an unknown outcome, whose messages are never published. Such a program
- * may still commit after the subscribers have reloaded. So a second gap follows once a fence is committed: an empty
- * program that raises the session's floor above it (`../pubsub/DESIGN.md`, "Gaps").
+ * Tells Pub/Sub subscribers that they may have missed messages (a gap) when a program ends with an unknown outcome,
+ * because its messages are never published. Such a program may still commit after the subscribers have reloaded. So a
+ * second gap follows once a fence is committed: an empty program that raises the session's floor above it
+ * (`../pubsub/DESIGN.md`, "Gaps").
  */
 export class LostMessageReporter {
   nextDeadlineMs = Infinity
   readonly #node: StoreContext
   readonly #reportLoss: () => void
-  /** For each bucket with programs of unknown outcome, a floor from which none of them can commit. */
+  /**
+   * For each bucket with programs of unknown outcome, the session floor (lowest pending sequence number) that keeps
+   * them from committing once it is logged.
+   */
   readonly #floors = new Map<Bucket, number>()
-  /** The partitions with a fence in flight. */
+  /**
+   * The partitions with a fence in flight: an empty program that keeps earlier ones of unknown outcome from committing
+   * later.
+   */
   readonly #inFlight = new Set<PartitionId>()
 
   constructor(node: StoreContext, reportLoss: () => void) {

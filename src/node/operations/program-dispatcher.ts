@@ -19,7 +19,10 @@ import type { StoreContext } from './bucket-requests.js'
 import { isBatchable, CommandBatcher } from './command-batcher.js'
 import { failureOf } from './transact.js'
 
-/** A partition is told that it may drop outputs once it keeps this many bytes of them for this node. */
+/**
+ * Once a partition retains this many bytes of program outputs for this node, the node acknowledges them so that they
+ * can be dropped.
+ */
 const UNCONFIRMED_BYTES_MAX = 128 * 1024
 /** The memory overhead of a retained output, in bytes. */
 const OUTPUT_OVERHEAD_BYTES = 32
@@ -147,8 +150,10 @@ export class ProgramDispatcher {
   }
 
   /**
-   * A session drops outputs when this node's floor passes them. But one write that waits for another partition holds
-   * that floor, and the last outputs would stay until the next write.
+   * Counts a program output that the partition retains, and acknowledges the outputs once they reach
+   * `UNCONFIRMED_BYTES_MAX`. Normally they are dropped when this node's floor (lowest pending sequence number) passes
+   * them. But a write that waits for another partition holds the floor back, and the last outputs would stay until the
+   * next write.
    * @param loggedFloor the program was logged with at least this floor
    */
   #recordOutput(bucket: Bucket, output: KeptOutput, loggedFloor: number): void {

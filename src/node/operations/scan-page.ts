@@ -16,7 +16,10 @@ import { transact } from './transact.js'
  * the memory of a round.
  */
 const QUERY_COUNT_MAX = 16
-/** A page that takes more rounds than this is inherently slow, like one for which a replica has stopped early. */
+/**
+ * After this many rounds of queries, a page counts as inherently slow, as it does if a replica has stopped early. It
+ * then ends once half of its time is over.
+ */
 const QUICK_ROUNDS_MAX = 64
 /** How many large values are fetched at a time. Together they fit into the page, unless they have grown meanwhile. */
 const LOAD_COUNT_MAX = 64

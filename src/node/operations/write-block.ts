@@ -31,7 +31,7 @@ export function writeBlock(
   const [bucket, database] = [blockBucket(block), databaseOfParts(block)]
   gateway.command(
     bucket,
-    // Only a master builds trees.
+    // A block of collections is sent as a program, because only a master builds their trees.
     database === undefined
       ? { op: 'block', block }
       : { op: 'program', program: { ...ownProgram(bucket, database), block } },

@@ -6,7 +6,7 @@ import type { MemberHealth } from './member-health.js'
 import type { PeerHealth } from './peer-health.js'
 import type { RelayManager } from './relay-manager.js'
 
-/** The context of the modules from `peers` upward, which may also know the cluster, the replicas and the peers. */
+/** `NodeContext` plus access to the cluster, the replicas and the peers, for `peers` and the layers above it. */
 export interface ClusterContext extends NodeContext {
   readonly time: ClusterTime
   readonly cluster: Cluster

@@ -26,7 +26,7 @@ interface Failures {
 
 /**
  * Members that this node has tried in vain to connect to, although they are not known to be dead. A missing connection
- * alone does not count, because it may never have been needed. It serves reports, the log, and the
+ * alone does not count, because it may never have been needed. The result is used for reports, the log, and the
  * decision to look for relays.
  */
 export class DialFailureTracker {

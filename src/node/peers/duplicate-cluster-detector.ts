@@ -83,7 +83,8 @@ export class DuplicateClusterDetector {
   #take(seen: Seen): void {
     const known = this.#seen.get(seen.peer)
     if (known === undefined ? this.#seen.size >= SIGHTING_COUNT_MAX : known.seenMs > seen.seenMs) return
-    // A disk never changes its cluster. A peer that says otherwise must not fill the log.
+    // Ignore a peer that now names a different cluster, so that it cannot fill the log. A disk never changes its
+    // cluster.
     if (known !== undefined && known.clusterId !== seen.clusterId) return
     if (!this.#has(seen.clusterId)) this.#warn(seen)
     if (known === undefined) this.#roundAtMs = 0
@@ -110,8 +111,8 @@ export class DuplicateClusterDetector {
   }
 
   /**
-   * A dial for a specific peer id is aborted before the handshake, so it does not reveal the cluster of the node that
-   * responded.
+   * If another node has responded at a member's address, schedules a dial to identify it. The failed dial was for a
+   * specific peer id, so it was aborted before a handshake could reveal that node's cluster.
    */
   onDialFailed(target: PeerId | Multiaddr, reason: string, nowMs: number): void {
     const peer = (isPeerId(target) ? target : target.split('/p2p/').at(-1)) as PeerId
@@ -154,7 +155,8 @@ export class DuplicateClusterDetector {
   #renew(seen: Seen, nowMs: number): void {
     const { transport, effects, log } = this.#node
     const { peer, clusterId, multiaddrs, seenMs } = seen
-    // `HandshakeManager` closes such a connection within half a minute, even if it is dead.
+    // An open connection counts as a fresh sighting. Even if it is dead, `HandshakeManager` closes it within half a
+    // minute.
     if (transport.isConnected(peer)) seen.seenMs = nowMs
     else if (nowMs - seenMs >= EXPIRES_MS) {
       this.#seen.delete(peer)

@@ -28,7 +28,7 @@ export class FitnessReporter {
       )
     if (fitness === 'fit' && !isDraining) log.info('this node has kept up for a while, and takes masterships again')
     this.#fitness = fitness
-    // Masters must not count on a draining slave (`nextStep`), and learn of it in this way.
+    // A draining node reports itself as `recovering`, so that masters do not count on its replicas (`nextStep`).
     replicas.setFitness(fitness === 'fit' && isDraining ? 'recovering' : fitness, nowMs)
     if (fitness === 'fit' || nowMs < this.#proveDiskAtMs) return
     this.#proveDiskAtMs = nowMs + PROVE_DISK_EVERY_MS

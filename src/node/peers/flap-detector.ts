@@ -25,7 +25,7 @@ interface Known {
   readonly isAbsent: boolean
   /** The time from which the newest process has run for long enough to count as present. */
   readonly steadyAtMs: number
-  /** The absence that presence has not made up for yet. */
+  /** How long the member was absent, less what it has since made up for by being present. */
   readonly owed: LeakyCounter
   /** Number of absences since `owed` was last 0. */
   readonly count: number

@@ -16,7 +16,8 @@ const DIAL_EVERY_MS = 1000
 const DIAL_AT_START_MS = 200
 const START_MS = 10_000
 /**
- * During discovery, a DNS name or the LAN is resolved again this many ms after the last result: at startup, and later.
+ * During discovery, a DNS name or the LAN is resolved again this many ms after the last result. After startup,
+ * `RESOLVE_EVERY_MS` applies instead.
  */
 const RESOLVE_AT_START_MS = 500
 const RESOLVE_EVERY_MS = 2000
@@ -175,8 +176,8 @@ export class PeerDiscovery {
     const isAnyAbsent = map?.members.some(
       ({ peer }) => peer !== undefined && !isAliveOrSuspect(this.#membership.get(peer))
     )
-    // With `expect`, all nodes may name the same seed node, which may have restarted without its disk and know no
-    // peers.
+    // With `expect`, dial the seeds even if no member is absent: all nodes may name the same seed node, which may have
+    // restarted without its disk and know no peers.
     const isAlike = this.#options.origin.kind === 'expecting'
     if (isAnyAbsent !== true && !this.sources.canChange && !isAlike) return
     this.sources.resolve(RESOLVE_EVERY_MS, nowMs)

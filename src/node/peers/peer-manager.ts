@@ -369,7 +369,8 @@ export class PeerManager implements PeerHealth {
           this.#node.effects.emit({ kind: 'hang-up', peer })
       }
     }
-    // In a large cluster, idle connections are closed anyway.
+    // Ping the members without replicas, to detect dead connections. A large cluster need not: it closes idle
+    // connections anyway.
     if (nowMs >= this.#pingListenersAtMs && !this.usesOverlay) {
       this.#pingListenersAtMs = nowMs + LISTENER_PING_PROBES * this.#options.tuning.probeIntervalMs
       for (const { peer } of cluster.membersWithoutReplicas()) this.#membership.probeNow(peer, nowMs)
@@ -442,7 +443,7 @@ export class PeerManager implements PeerHealth {
   onPeerFound(peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
     const { transport, effects } = this.#node
     if (peer === this.#options.peer || multiaddrs.length === 0 || transport.isConnected(peer)) return
-    // The peer is known already, and in a large cluster not all nodes need to be connected.
+    // In a large cluster, do not dial a peer that is already known to be present: not all nodes need to be connected.
     if (this.usesOverlay && isAliveOrSuspect(this.#membership.get(peer))) return
     // The DHT's responses are not signed. Their addresses are tried, but do not replace those that the peer itself
     // announced. The first address is always dialled, since it is the most likely to work. The remaining dials go to
@@ -493,7 +494,7 @@ export class PeerManager implements PeerHealth {
    */
   #search(): void {
     const { cluster, transport, effects } = this.#node
-    // A search would store a record of this node on others, for two days.
+    // A member without replicas does not search: that would store its DHT record on other nodes for two days.
     if (cluster.clusterId === undefined || this.#options.hasNoReplicas === true) return
     if (cluster.acceptedCount === 0 || this.#nowMs >= (this.#areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
       effects.emit({ kind: 'discover', rendezvous: cluster.clusterId })
@@ -620,7 +621,7 @@ export class PeerManager implements PeerHealth {
     }
     for (const { peer, epoch, durableBatch } of lookupCount.peerReports) {
       // Skip an unknown peer that has disconnected since it sent this report. `#forget` has already run for that peer,
-      // so whatever `cluster.heard` stored about it now would never be deleted.
+      // so whatever `cluster.onProbe` stored about it now would never be deleted.
       if (cluster.isAccepted(peer) || this.#membership.knows(peer) || cluster.isMember(peer))
         cluster.onProbe(peer, epoch, durableBatch)
     }

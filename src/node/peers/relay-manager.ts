@@ -10,9 +10,12 @@ const CHECK_EVERY_MS = 500
 const RESERVED_MS = 30_000
 /** While a member stays out of reach, other relays are tried after this many ms: longer than a dial takes to fail. */
 const ROTATE_EVERY_MS = 5000
-/** A report is repeated after this many ms, in case it was lost. */
+/** A node repeats the report on its relayed connections after this many ms, in case it was lost. */
 const REPEAT_MS = 10_000
-/** A report expires after this many ms, because the one that withdraws it is sent only once. */
+/**
+ * A member's report on its relayed connections expires after this many ms, because the message that withdraws it is
+ * sent only once.
+ */
 const REPORT_EXPIRES_MS = 2.5 * REPEAT_MS
 
 /** Two members that have no direct route to each other. */

@@ -82,7 +82,10 @@ export class SeedResolver {
     }
   }
 
-  /** The addresses that are worth a dial: not this node's own, and not those of names where a peer is connected. */
+  /**
+   * The addresses that are worth a dial. Leaves out this node's own, and resolved addresses at which a peer is already
+   * connected.
+   */
   toDial(nowMs: number): Multiaddr[] {
     return this.#sources.flatMap(({ multiaddrs, needsResolution }) =>
       multiaddrs.filter((multiaddr) => {

@@ -92,8 +92,8 @@ export interface BootState {
   readonly map: ClusterMap | undefined
   readonly knownPeers: ReadonlyMap<PeerId, KnownPeerRecord>
   /**
-   * `ReplicaSet` empties this map when it starts the replicas. Otherwise their old logs would stay in memory as long as
-   * the process runs.
+   * The stored records of each partition. `ReplicaSet` empties this map when it starts the replicas. Otherwise their
+   * old logs would stay in memory as long as the process runs.
    */
   readonly partitions: Map<PartitionId, PartitionBoot>
   /**
@@ -156,7 +156,9 @@ class PartitionLoader {
   }
 
   /**
-   * See `GroupBoot.releasedIndex`. A replica without a state will not apply what the interrupted snapshot contained.
+   * The index up to which log entries are loaded without payloads, because they will not be applied again
+   * (`GroupBoot.releasedIndex`). For a replica without a state, these are the entries that its interrupted snapshot
+   * covered.
    */
   get #releasedIndex(): LogIndex {
     if (!releasesEntries(this.#partition)) return toLogIndex(0)
@@ -165,7 +167,10 @@ class PartitionLoader {
       : toLogIndex(Math.min(this.installing.index, this.hardState.commitIndex))
   }
 
-  /** Keeps only the payloads that the group needs in memory. The records of the state come before those of the log. */
+  /**
+   * Decodes a log record, and keeps only the payloads that the group needs in memory. This relies on the state's
+   * records being loaded before those of the log.
+   */
   logRecordOf(first: LogIndex, value: Uint8Array): FoundLogRecord {
     const entries = decodeLogRecord(logKey(this.#partition, first), value)
     const isReleased = ({ index, kind }: LogEntry): boolean => index <= this.#releasedIndex && kind !== 'configuration'
@@ -186,7 +191,8 @@ class PartitionLoader {
     const { first = 0, damage } = this.logRecords[at] ?? {}
     if (damage === undefined) return undefined
     const { state, appliedIndex } = this
-    // A record that begins with an applied entry was written no later than the state.
+    // An upper bound on the damaged record's last index. If it begins with an applied entry, it was written no later
+    // than the state, so it ends within the log as of that state.
     const last = Math.min((this.logRecords[at + 1]?.first ?? Infinity) - 1, state?.log?.lastIndex ?? Infinity)
     const isContained = first <= appliedIndex && last <= appliedIndex
     if (
@@ -202,8 +208,8 @@ class PartitionLoader {
   }
 
   /**
-   * Returns what a recovery can use, or undefined unless the stored state is complete. A session only prevents that a
-   * write is applied twice.
+   * Returns what a recovery can use, or undefined unless the stored state is complete. Damaged sessions are tolerated,
+   * because they only keep writes from being applied twice.
    */
   #salvage(found: PartitionBoot): Salvage | undefined {
     const { state, logStart, appliedIndex, damagedKeys } = this
@@ -575,7 +581,7 @@ function loadPartitionRecord(
       into.hardState = decodeHardState(verifiedPayload(key, value))
       return
     case 'log-start':
-      into.hasStart = true // even if the record is damaged: only a retired replica has none
+      into.hasStart = true // set before decoding can throw: only a retired replica lacks this record
       into.logStart = decodeLogStart(meta.partition, value)
       return
     case 'retired':

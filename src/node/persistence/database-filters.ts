@@ -4,7 +4,7 @@ import type { AppliedBlock, PartitionCounters, KvWrite, WriteBufferObserver, Rec
 import { DiskError } from '../../ports/index.js'
 import type { FrozenState, RangeReader } from './range-reader.js'
 
-/** A filter that has reached its capacity has a false positive rate of about 1 %. */
+/** The size of a Bloom filter per key of capacity. It gives a full filter a false positive rate of about 1 %. */
 const BYTES_PER_KEY = 2
 /** A new filter has capacity for this many times the keys of its database; at least half as many if memory is short. */
 const CAPACITY_FACTOR = 4
@@ -21,7 +21,7 @@ const PAGE = { countMax: 512, bytesMax: 512 * 1024, reverse: false, headsSuffice
 interface Filter {
   readonly database: number
   readonly bucket: Bucket
-  /** The beginning of each `recordText` in the generation that the filter is for. */
+  /** The prefix that `recordText` gives to all keys of the database generation that the filter covers. */
   readonly prefix: string
   readonly keys: KeyBloomFilter
   readonly capacity: number
@@ -43,7 +43,7 @@ export class DatabaseBloomFilters implements WriteBufferObserver {
   readonly #node: { readonly ranges: Pick<RangeReader, 'freeze' | 'read'> }
   /** The capacity of all filters together. */
   readonly #capacityMax: number
-  /** By database, oldest first. */
+  /** The Bloom filter of each database, oldest first. */
   readonly #filters = new Map<number, Filter>()
   /** For each database, the reads of absent keys that had no filter, since its last scan began. */
   readonly #missCounts = new Map<number, number>()
@@ -84,7 +84,7 @@ export class DatabaseBloomFilters implements WriteBufferObserver {
   onWrite({ text, value }: KvWrite): void {
     const filter = this.#filterOf(text)
     if (filter === undefined || value === undefined || !filter.keys.insert(text)) return
-    // The bits of deleted keys stay set, so a filter fills up even if its database does not grow.
+    // Drop a full filter. The bits of deleted keys stay set, so it fills up even if its database does not grow.
     if (++filter.addedCount > filter.capacity) this.#filters.delete(filter.database)
   }
 

@@ -53,7 +53,10 @@ export interface FoundLogRecord {
     readonly reason: string
     /** The bytes that were found. */
     readonly remains: Uint8Array
-    /** If false, the record may belong anywhere in the log. */
+    /**
+     * Whether the damaged record's key, which contains its first log index, is intact. If not, the record may belong
+     * anywhere in the log.
+     */
     readonly isKeyIntact: boolean
   }
 }
@@ -102,7 +105,8 @@ export function buildSalvage(found: PartitionBoot, applied: LogPosition, staleKe
     hardState: { term, vote: undefined, commitIndex: applied.index },
     logStart: applied,
     entries,
-    // This log is not the one that the group knows, so it must not vote before the recovery has replaced it.
+    // Keep the replica from voting until the recovery has replaced this log, which differs from the one that the group
+    // knows.
     voteFloor: toLogIndex(last.index + 1)
   }
   // Clamp the records to the last index, so that the recovery deletes them all.

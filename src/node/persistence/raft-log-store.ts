@@ -40,8 +40,8 @@ export function decodeLogRecord(key: Uint8Array, value: Uint8Array): LogEntry[] 
 }
 
 /**
- * The few entries of the system partition stay in memory, so that a master whose disk cannot be read can still get a
- * quorum for the map.
+ * Whether a partition's log entries may be evicted from memory. The few entries of the system partition stay, so that a
+ * master whose disk cannot be read can still get a quorum for the map.
  */
 export const releasesEntries = (partition: PartitionId): boolean => partition !== SYSTEM_PARTITION
 

@@ -39,13 +39,16 @@ export interface BucketRead extends RangeRead {
 export interface BucketRecord {
   /** The record key. */
   readonly key: Uint8Array
-  /** With `headsSuffice`, a large value may be left empty. */
+  /** The record's value and metadata. If the read has `headsSuffice`, a large value may be left empty. */
   readonly stored: StoredValue
   /** The size of a value that was left empty. */
   readonly valueBytes?: number
-  /** Only with `givesDamage`. `stored` is then the head with an empty value, or meaningless if there is no head. */
+  /**
+   * Set if the record is damaged and the read has `givesDamage`. `stored` is then the header with an empty value, or
+   * meaningless if the header is lost too.
+   */
   readonly damage?: Damage
-  /** Present if `damage.bytes` is an intact hole, which has a head. */
+  /** Set if `damage.bytes` is an intact hole: a placeholder that keeps the header of a lost value. */
   readonly isHole?: true
 }
 
@@ -62,8 +65,8 @@ export interface BucketResult {
 }
 
 /**
- * `isDamage` is false if the failure says nothing about the data: the reader is overloaded, or the database is being
- * reopened.
+ * The result of a read job. `isDamage` is false if the failure says nothing about the data: the reader is overloaded,
+ * or the database is being reopened.
  */
 export type RangeOutcome<Result> =
   | { readonly kind: 'read'; readonly results: readonly Result[] }

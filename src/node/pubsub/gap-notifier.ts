@@ -2,12 +2,15 @@ import type { GapCause, Subscriber } from '../../ports/index.js'
 
 /** Tells subscribers that they may have missed messages (`DESIGN.md`, "Gaps"). */
 export class GapNotifier {
-  /** For each subscriber, the version of this node's table at its last completed `subscribe`. */
+  /** For each subscriber, the version of this node's subscription table at its last completed `subscribe`. */
   readonly #versions = new Map<Subscriber, number>()
   #versionMax = -1
   readonly #pending = new Map<Subscriber, GapCause>()
 
-  /** The subscriber was told that it is subscribed, so it expects all messages from now on. */
+  /**
+   * Registers a subscriber whose `subscribe` has completed at this version of the subscription table. It expects all
+   * messages from now on.
+   */
   add(subscriber: Subscriber, version: number): void {
     this.#versions.set(subscriber, Math.max(version, this.#versions.get(subscriber) ?? 0))
     this.#versionMax = Math.max(this.#versionMax, version)
@@ -28,7 +31,10 @@ export class GapNotifier {
     for (const subscriber of this.#versions.keys()) this.report(subscriber, cause)
   }
 
-  /** Reports a gap to the subscribers that a peer with only this version of the table did not know. */
+  /**
+   * Reports a gap (possibly missed messages) to those who subscribed after `knownVersion`, the version of the
+   * subscription table that a peer had.
+   */
   reportNewerThan(knownVersion: number): void {
     if (knownVersion >= this.#versionMax) return
     for (const [subscriber, version] of this.#versions) if (version > knownVersion) this.report(subscriber, 'remote')

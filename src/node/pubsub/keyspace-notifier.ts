@@ -107,7 +107,10 @@ export class KeyspaceNotifier {
     return () => feeds.every(({ hasBegun, entries }) => hasBegun || entries.size === 0)
   }
 
-  /** A `subscribe` is done. A watch for its topics that begins only later causes a gap. */
+  /**
+   * Called when a `subscribe` has completed. If a watch for its topics begins only later, the subscribers are told of a
+   * gap.
+   */
   confirm(topics: readonly Topic[]): void {
     for (const feed of this.#findStartingFeeds(topics)) feed.isExpected = true
   }

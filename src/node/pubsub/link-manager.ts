@@ -14,8 +14,8 @@ import type { TopicEntry, TopicRegistry } from './topic-registry.js'
 /** A link with this many bytes in its queue takes no more publications. Changes of the table may double that size. */
 export const QUEUE_BYTES_MAX = 32 * 1024 * 1024
 /**
- * Heartbeats are a second apart, or further if a node would send more than 50 a second. But they come often enough that
- * no connection counts as idle.
+ * The number of checks between two heartbeats on a link. Heartbeats are a second apart, or further if a node would send
+ * more than 50 a second. But they come often enough that no connection counts as idle.
  */
 const heartbeatChecks = (linkCount: number): number => Math.min(200, Math.max(10, linkCount / 5))
 /** A check that is this many ms late means that this node was paused. */
@@ -79,7 +79,8 @@ export class LinkManager {
   }
 
   /**
-   * Whether every responsive peer has this version of the table, and has listed its connected members without replicas.
+   * Whether every responsive peer has this version of this node's subscription table, and has listed its connected
+   * members without replicas.
    */
   isConfirmed(version: number): boolean {
     if (this.#isStale) this.#refresh()
@@ -169,7 +170,7 @@ export class LinkManager {
     if (peer !== sender && !this.#isDirect(peer)) {
       this.#isStale ||= partner.via !== sender
       partner.via = sender
-      // A link to the forwarding member reports when the peer is gone.
+      // Also open a link to the forwarding member, which reports over it when the peer is gone.
       if (!this.#partners.has(sender)) this.#open(sender)
     }
     if (frame.peerSession !== partner.link.session) partner.link.acknowledge()
@@ -211,7 +212,8 @@ export class LinkManager {
       if (item.kind === 'table-end') table.isComplete = true
       else if (this.#node.cluster.isMember(peer)) {
         table.setGuest(item.peer, item.isConnected)
-        // A member without replicas may publish and leave before this node has a link to it.
+        // Report a gap if a member without replicas has left before this node had a link to it: it may have published
+        // meanwhile.
         if (!item.isConnected && item.peer !== this.#node.options.peer && !this.#partners.has(item.peer))
           this.#own.gaps.reportAll('remote')
       }

@@ -34,7 +34,7 @@ export class ReliableLink {
   readonly session: number
   /** The peer's session number, or 0 until the other end is known. It never changes afterwards. */
   peerSession = 0
-  /** The newest version of this node's table that the peer has confirmed. */
+  /** The newest version of this node's subscription table that the peer has confirmed. */
   confirmedVersion = -1
   /** The total size of all unconfirmed items. */
   queuedBytes = 0
@@ -54,7 +54,10 @@ export class ReliableLink {
   readonly #merged = new Map<string, { readonly change: TopicChange; readonly isNew: boolean }>()
   /** The table version after the coalesced changes. Undefined while changes are queued one by one. */
   #mergedVersion: number | undefined
-  /** Whether a gap is unconfirmed, and whether another has to follow it. */
+  /**
+   * Whether a gap notice (of lost messages) awaits the peer's confirmation (`queued`), and whether another has to
+   * follow it (`repeat`).
+   */
   #gap: 'none' | 'queued' | 'repeat' = 'none'
   #round = 1
   #receivedCount = 0
@@ -113,7 +116,8 @@ export class ReliableLink {
   }
 
   /**
-   * Queues a change of this node's table. However fast they come, the queue holds at most two tables' worth.
+   * Queues a change of this node's subscription table. However fast changes come, the queue holds at most two tables'
+   * worth.
    * @param isNew whether the topic had no subscriber before
    */
   pushChange(change: TopicChange, isNew: boolean, version: number): void {
@@ -155,7 +159,7 @@ export class ReliableLink {
     this.#items.length = this.queuedBytes = 0
   }
 
-  /** The peer cannot be dialled, so waiting for it is useless. */
+  /** Marks the link as stuck at once. For a peer that cannot be dialled, so that waiting for it is useless. */
   markStuck(): void {
     this.quietChecks = Math.max(this.quietChecks, STUCK_CHECKS)
   }
@@ -178,7 +182,8 @@ export class ReliableLink {
     const items = frame.items.slice(this.#receivedCount - frame.sentCount)
     this.#receivedCount += items.length
     for (const item of items) this.#unackedBytes += itemSizeBytes(item)
-    // A few publications are confirmed at the next check, which saves a frame for each.
+    // Acknowledge at once only after a batch's worth of bytes. Less waits for the next check, which saves a frame per
+    // publication.
     if (this.#unackedBytes >= BATCH_SIZE_BYTES_TARGET) this.acknowledge()
     return items
   }

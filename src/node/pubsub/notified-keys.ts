@@ -10,7 +10,10 @@ const EVENTS = {
   delete: { name: 'del', flag: 'g' },
   expired: { name: 'expired', flag: 'x' }
 } as const
-/** Redis names the command that has changed a collection. A log has only its effects, so each type has one event. */
+/**
+ * The event name and flag for a change of each collection type. Redis names the event after the command, but the log
+ * has only a command's effects, so here each type has one event.
+ */
 const COLLECTION_EVENTS = {
   hash: { name: 'hchange', flag: 'h' },
   list: { name: 'lchange', flag: 'l' },
@@ -27,7 +30,7 @@ const CHANNEL = /^__key(space|event)@(0|[1-9]\d{0,4})__:(.*)$/s
 const UNDERSCORE = 0x5f
 
 export interface NotifiedKeys {
-  /** Covers all keys whose notifications the topic matches. */
+  /** The keys to watch: at least all those whose notifications the topic matches. */
   readonly target: WatchTarget
   /** Whether the topic requests notifications by name. A pattern such as `*` only happens to match them. */
   readonly isNamed: boolean
@@ -72,7 +75,7 @@ export function buildNotifications({ database, key, kind, type }: KeyChange, fla
     publications.push({ kind: 'channel', channel, payload: Buffer.from(name) })
   }
   if (flags.includes('E')) {
-    // The key is a view, which would keep a whole log entry or frame in memory.
+    // Copy the key into the payload: it is a view, which would keep a whole log entry or frame in memory.
     const channel = Buffer.from(`__keyevent@${database}__:${name}`)
     publications.push({ kind: 'channel', channel, payload: Buffer.from(key) })
   }

@@ -3,7 +3,10 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 import type { GapNotifier } from './gap-notifier.js'
 import type { ReliableLink } from './link.js'
 
-/** An outage counts as this node's own if it begins within this many ms of a pause, or of a majority's silence. */
+/**
+ * An outage is blamed on this node if it begins within this many ms after this process was paused, or a majority of the
+ * members was silent.
+ */
 const ATTRIBUTION_MS = 5000
 
 /** A period without an established link to a member. */
@@ -72,7 +75,10 @@ export class OutageTracker {
     return link === undefined || (!link.isEstablished && link.isStuck)
   }
 
-  /** Members that are known to have stopped count for neither side. */
+  /**
+   * Decides whether this node is isolated, from the share of members that it does not hear from. Members that are known
+   * to have stopped are not counted.
+   */
   #detectIsolation(peers: readonly PeerId[], nowMs: number): void {
     const { options, peerManager } = this.#node
     const running = peers.filter((peer) => this.#linkTo(peer)?.isEstablished === true || !peerManager.isStopped(peer))

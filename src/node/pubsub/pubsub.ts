@@ -24,7 +24,10 @@ import { TopicRegistry } from './topic-registry.js'
 
 /** How long a change of subscriptions waits for the other nodes, in ms. */
 const CONFIRM_MS_MAX = 2000
-/** A script runs without a pause, so it compares messages with patterns only this often, which takes about 10 ms. */
+/**
+ * The most pattern matches for counting the receivers of a script's messages; beyond it, patterns are not counted. A
+ * script runs without a pause, and this many take about 10 ms.
+ */
 const SCRIPT_MATCHES_MAX = 200_000
 const QUEUE_FULL: KvErrorDetail = {
   code: 'overloaded',
@@ -35,7 +38,7 @@ const QUEUE_FULL: KvErrorDetail = {
 /** A call whose result waits for other nodes. */
 interface Waiter {
   readonly timeoutMs: number
-  /** Set at the end of the call's first turn, since the node has no clock between turns. */
+  /** When the call stops waiting. Set at the end of its first turn, since the node has no clock between turns. */
   deadlineMs?: number
   isReady(): boolean
   done(): void
@@ -84,7 +87,8 @@ export class PubSub implements PubSubApi {
     detail ??= this.#subscriptions.add(subscriber, topics, (added) => this.notifications.checkLimit(added))
     if (detail !== undefined) return done({ kind: 'failed', detail })
     if (isFirst) this.links.openAll()
-    // A client in Sentinel mode subscribes just when a node has failed, and sends no command until it has the reply.
+    // Confirm Sentinel events without waiting for other nodes. A client in Sentinel mode subscribes just when a node
+    // has failed, and sends no command until it has the reply.
     if (topics.length > 0 && topics.every(isSentinelEvent)) return done(undefined)
     const { version } = this.links
     const confirm = (): void => {

@@ -1,11 +1,15 @@
 import type { TopicEntry } from './topic-registry.js'
 
-/** With these two limits, a node's subscription table takes at most some 70 MB on each node. */
+/**
+ * The most topics in a node's subscription table. With this limit and `NAME_BYTES_MAX`, the table takes at most some 70
+ * MB on each node.
+ */
 export const TOPICS_MAX = 100_000
 const NAME_BYTES_MAX = 8 * 1024 * 1024
 /**
- * Each publication is compared with all patterns. A pattern weighs its length, and `SEARCH_WEIGHT` for each byte that
- * must be searched for in the channel's name. So the worst patterns of one node take 4 million steps on the worst name.
+ * The limit on the total weight of a node's patterns, since each publication is compared with all of them. A pattern
+ * weighs its length, and `SEARCH_WEIGHT` for each byte that must be searched for in the channel's name. So the worst
+ * patterns of one node take 4 million steps on the worst name.
  */
 const PATTERN_WEIGHT_MAX = 256 * 1024
 const SEARCH_WEIGHT = 64

@@ -67,12 +67,14 @@ export function restoreLogRecord(
     const other = recordOfSize(key, entries, own.length)
     if (other === undefined) continue
     if (own.compare(other, 0, 4, 0, 4) === 0) return other
-    // Only the checksum is damaged. A damaged record cannot show that, because it may have the same damage.
+    // If all other bytes match, only the local checksum is damaged. That takes an intact record to prove: a damaged one
+    // may have the same damage.
     if (isIntact && own.compare(other, 4, own.length, 4) === 0) return other
     others.push(other)
   }
   if (others.length === 0) return undefined
-  // Entries that were written together are usually one record on all members, and each may be damaged elsewhere.
+  // Try combinations of blocks from all versions. Entries that were written together are usually one record on all
+  // members, and each version may be damaged in a different place.
   const differences = findDifferences([...others, own], own.length)
   const count = differences.reduce((product, { choices }) => product * choices.length, 1)
   const mixed = Buffer.from(own)

@@ -87,7 +87,10 @@ export class LogRepairer {
     outbox.kv(from, { kind: 'entries-reply', partition, entries: encoded, isIntact: found.isIntact }, 'values')
   }
 
-  /** The rest of the record that has this entry. It may be damaged: the receiver may need the part that is intact. */
+  /**
+   * The entries from `index` to the end of the log record that holds it. They are returned even if the record is
+   * damaged, because the receiver may need the intact part.
+   */
   #entriesFrom(replica: Replica, index: LogIndex): ReceivedLog | undefined {
     const found = replica.damagedBoot?.logRecords ?? []
     const at = found.findLastIndex(({ first }) => first <= index)

@@ -10,14 +10,17 @@ import { readCopy } from './record-copies.js'
 const COUNT_MAX = 10_000
 /** `list` checks each record against the disk at most this often, in ms. */
 const CHECK_EVERY_MS = 1000
-/** For this many ms after a lost record was replaced, other members are still told of its hole. */
+/**
+ * For this many ms after a lost record was replaced, other members are still told of its hole (the placeholder of the
+ * lost value).
+ */
 const REPLACED_KEPT_MS = 60_000
 
 export interface LostRecord extends RecordName {
   /** The `Remains.id` of what is on the disk, and of what was there before a hole took its place. */
   readonly ids: readonly string[]
   readonly hole: Uint8Array
-  /** When the members last responded. */
+  /** When the other members last responded to a request for this record. */
   readonly atMs: number
 }
 
@@ -41,7 +44,7 @@ export class LostRecordRegistry {
     this.#records.set(text, { ...record, checkedMs: record.atMs })
   }
 
-  /** The hole of a record that is lost, or was until a moment ago. */
+  /** The hole (placeholder) of a record that is lost, or was until a moment ago. */
   holeOf(text: string): Uint8Array | undefined {
     const replaced = this.#replaced.get(text)
     const isRecent = replaced !== undefined && this.#node.turn.nowMs < replaced.untilMs

@@ -1,4 +1,6 @@
-/** Placeholders for lost records that have no head. Every replica computes the same bytes. */
+/**
+ * Placeholders for lost records whose head (revision, expiry, size) is lost too. Every replica computes the same bytes.
+ */
 import { DecodeError, keyText, toRevision } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { encodeHole, encodeValueRecord } from '../../core/disk-format/index.js'

@@ -20,7 +20,10 @@ import type { RecordName } from '../context/record-repairs.js'
 export interface Remains {
   /** The record's head. Undefined if no part of the record can be trusted. */
   readonly head: RecordHeader | undefined
-  /** Without a head: the checksum that is stored, and the one of the stored bytes. One of them may be intact. */
+  /**
+   * For a record whose head is lost: its stored checksum, and the checksum computed from its stored bytes. One of them
+   * may be the original.
+   */
   readonly checksums: readonly number[]
   /** Set if the record is a hole (the placeholder of a lost value). */
   readonly hole: Uint8Array | undefined
@@ -71,7 +74,7 @@ export function extractRemains({ key, head: first, bytes }: Damage): Remains {
   return { head, checksums, hole, id: `bytes ${checksums.join()}` }
 }
 
-/** The hole that stands for a damaged record, if one can be made from its remains. */
+/** The hole (placeholder) that stands for a damaged record, if one can be made from its remains. */
 export const holeFor = (storageKey: Uint8Array, { hole, head }: Remains): Uint8Array | undefined =>
   hole ?? (head && encodeHole(storageKey, head))
 
@@ -91,7 +94,7 @@ export function readCopy({ disk, sides }: NodeContext, name: RecordName, headSuf
     if (bytes === undefined) return { kind: 'absent' }
     if (!(bytes instanceof Uint8Array)) return damaged({ key, head: bytes, reason: 'not read' })
     if (!isIntact(key, bytes)) return damaged({ key, bytes, reason: 'the checksum is wrong' })
-    decodeRecordHeader(key, bytes) // a newer version's record is not damaged, and must stay
+    decodeRecordHeader(key, bytes) // throws for a newer release's record, which must not count as damaged
     return isHole(bytes) ? damaged({ key, bytes, reason: 'the record is a hole' }) : { kind: 'record', record: bytes }
   } catch (error) {
     if (error instanceof DamageError) return damaged(error.damage)
@@ -113,7 +116,8 @@ export function copyInMemory({ writeBuffer, sides }: NodeContext, { bucket, key 
 }
 
 /**
- * The damaged record, restored from the first of `copies` that has its bytes. They may be of any age, or no records.
+ * Restores a damaged record from the first of `copies` that matches its checksum. The copies may be of any age, or
+ * invalid. Undefined if none matches.
  */
 export function restoreRecord(
   storageKey: Uint8Array,
@@ -126,7 +130,7 @@ export function restoreRecord(
     if (head === undefined) {
       if (checksums.includes(storedChecksum(copy))) return Buffer.from(copy)
     } else if (stored.revision === head.revision) {
-      // A change of expiry keeps the revision.
+      // Re-encode with the local head's expiry. The copy's may differ, because a change of expiry keeps the revision.
       const record = encodeValueRecord(
         storageKey,
         storedValue(stored.value, head.revision, head.expiresAtMs, head.typeTag)

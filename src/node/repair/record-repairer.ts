@@ -26,7 +26,8 @@ import { createPlaceholders } from './placeholders.js'
 /** The maximum number of record repairs without a waiter. For further damaged records, only the buckets are marked. */
 const OPEN_MAX = 4096
 /**
- * A step begins attempts for `REPAIR_RECORD_COUNT_MAX` records or this many bytes: 6,400 records or 50 MiB a second.
+ * The time between two repair steps, in ms. A step begins attempts for up to `REPAIR_RECORD_COUNT_MAX` records or
+ * `STEP_BYTES`: 6,400 records or 50 MiB a second.
  */
 const STEP_EVERY_MS = 20
 const STEP_BYTES = MIB
@@ -36,11 +37,17 @@ const STEP_BYTES = MIB
 const AWAITED_BYTES_MAX = 8 * MIB
 /** A node sends about this many bytes in one reply, and four times as many per step interval. */
 const REPLY_BYTES = 2 * MIB
-/** The time between two attempts doubles from the first to the second value. A reader brings it back to the first. */
+/**
+ * The time between two attempts to repair a record doubles from `min` to `max`, in ms. A new reader of the record cuts
+ * the current wait to `min`.
+ */
 const RETRY_MS = { min: 1000, max: 30_000 }
 /** The initial retry delay in ms if all members have responded, and one may soon have a good copy. */
 const UNDECIDED_RETRY_MS = 50
-/** How long requests and replicas wait for a repair, and how long the readers of frozen states do, in ms. */
+/**
+ * How long a reader waits for a repair, in ms: `present` for requests and replicas, `frozen` for readers of a
+ * point-in-time view.
+ */
 const WAIT_MS = { present: 2000, frozen: 5000 }
 /** For this many ms after the members have responded, a lost record is not requested again. */
 const LOST_FRESH_MS = 5000
@@ -50,8 +57,8 @@ const UNCLEAR_MS = 10_000
 const LOG_EVERY_MS = 10_000
 
 /**
- * A reader that waits for a repair. With `remains`, it reads a frozen state. Otherwise it reads the current record
- * again, unless that is lost.
+ * A reader that waits for a repair. With `remains`, it needs the record as it was in a point-in-time view. Otherwise it
+ * reads the current record again, unless that is lost.
  */
 interface Waiter {
   readonly remains: Remains | undefined
@@ -87,9 +94,14 @@ interface Attempt {
   readonly silent: Set<MemberId>
   /** The members that have responded, and may have or get a good copy. */
   readonly undecided: Set<MemberId>
-  /** A member's hole with the head that the record here lacks. */
+  /**
+   * A hole (placeholder of a lost value) that a member has sent. It supplies the head that the local record has lost.
+   */
   hole: Uint8Array | undefined
-  /** Intact records that could not be matched without a head. One may match the head of `hole`. */
+  /**
+   * Intact copies from members that could not be checked, because the local record has lost its head. One may match the
+   * head in `hole`.
+   */
   readonly unmatched: Uint8Array[]
 }
 
@@ -124,7 +136,7 @@ export class RecordRepairer implements RecordRepairs {
 
   reportDamage(bucket: Bucket, key: Uint8Array, reason: string, finder: DamageSource): void {
     const text = recordText(bucket, key)
-    this.#node.writeBuffer.forgetSize(text) // as in `#refreshDamage`; another member may finish its repair first
+    this.#node.writeBuffer.forgetSize(text) // the record may become a hole (`#refreshDamage`), first on another member
     if (this.#jobs.size < OPEN_MAX || this.#jobs.has(text)) this.#open({ bucket, key }, reason, finder)
     else this.overflowed.add(bucket)
   }
@@ -153,7 +165,7 @@ export class RecordRepairer implements RecordRepairs {
 
   markRescanned(bucket: Bucket): void {
     this.overflowed.delete(bucket)
-    // A file may have been put back.
+    // Retry the bucket's lost records: a missing file may have been put back.
     for (const { key } of this.#lost.list({ first: bucket, last: bucket }))
       this.#open({ bucket, key }, 'it was lost', 'scrub')
   }
@@ -185,7 +197,8 @@ export class RecordRepairer implements RecordRepairs {
 
   #wait(job: Job, remains: Remains | undefined, done: Waiter['done']): void {
     job.waiters.push({ remains, done, untilMs: undefined })
-    // A replica that has stopped since the last attempt evaluates the responses differently.
+    // Retry at once if the replica has stopped since the last attempt, because it then evaluates the responses
+    // differently.
     if (job.damage?.sinceIndex !== undefined && !job.damage.replica.serves) job.dueMs = 0
     job.dueMs = Math.min(job.dueMs, (job.attempt?.atMs ?? 0) + RETRY_MS.min)
     this.#wake()
@@ -293,7 +306,8 @@ export class RecordRepairer implements RecordRepairs {
       job.damage = undefined
       return
     }
-    // The record may become a hole of size 0. Every replica must then subtract that size when it is overwritten.
+    // Drop the cached size: the record may become a hole (placeholder) of size 0. Every replica must then subtract that
+    // size when it is overwritten.
     this.#node.writeBuffer.forgetSize(job.text)
     const { sliceVersion } = replica.machine
     const before = job.damage
@@ -324,7 +338,7 @@ export class RecordRepairer implements RecordRepairs {
     this.#wake()
   }
 
-  /** @returns the peers to query */
+  /** Begins an attempt to fetch the record from other members. @returns the peers to query */
   #attempt(job: Job, id: number, nowMs: number): PeerId[] {
     const { cluster, health, options } = this.#node
     const { voters = [], learners = [] } = holderOf(this.#node, job.bucket)?.group.configuration ?? {}
@@ -340,7 +354,8 @@ export class RecordRepairer implements RecordRepairs {
       (member) => member !== cluster.selfMember && cluster.peerOf(member) !== undefined
     )
     const present = members.filter((member) => health.isPresent(member))
-    // One member is nearly always enough. A replica that has stopped cannot wait for a second attempt.
+    // The first attempt queries only one member, which is nearly always enough. But a replica that has stopped queries
+    // all, because it cannot wait for a second attempt.
     const isFirst = job.attemptCount === 0 && present.length > 1 && job.damage?.sinceIndex !== undefined
     const queried = isFirst ? [present[id % present.length] as MemberId] : present
     const silent = new Set(isFirst ? queried : members)
@@ -371,14 +386,17 @@ export class RecordRepairer implements RecordRepairs {
     }
   }
 
-  /** Records that are left out of the reply are requested again. */
+  /**
+   * Replies with this node's copies of the requested records, up to a byte budget. The sender requests those that are
+   * left out again.
+   */
   #respond(to: PeerId, { id, records }: RepairMessage & { readonly kind: 'records-request' }, nowMs: number): void {
     if (nowMs >= this.#responseBudget.untilMs) this.#responseBudget = { untilMs: nowMs + STEP_EVERY_MS, bytes: 0 }
     const bytesMax = Math.min(this.#responseBudget.bytes + REPLY_BYTES, 4 * REPLY_BYTES)
     const copies: ReplicaRecord[] = []
     for (const name of records) {
       if (this.#responseBudget.bytes >= bytesMax) break
-      // While a good copy is being written, the disk still has the outdated record.
+      // Leave out a record whose repair is being written: the disk still has the outdated one.
       const text = recordText(name.bucket, name.key)
       const response =
         this.#jobs.get(text)?.stage === 'writing'
@@ -444,14 +462,16 @@ export class RecordRepairer implements RecordRepairs {
     if (attempt === undefined || attempt.silent.size > 0) return
     if (!attempt.isComplete) return this.#expedite(job)
     if (damage === undefined) return this.#close(job, () => OVERWRITTEN)
-    // No master can resync the only voter. With a hole it can apply a set or delete, like a node without members.
+    // If the record blocks the log of a group's only voter, which no master can resync, write a hole (placeholder)
+    // without waiting. The voter can then apply a set or delete, like a lone node.
     const isHeadless = damage.remains.head === undefined && damage.remains.hole === undefined
     const needsHole =
       job.blocksReplay && isHeadless && damage.sinceIndex === undefined && !canResync(damage.replica.group)
     if (attempt.undecided.size > 0 && !needsHole) {
       job.dueMs = Math.min(job.dueMs, attempt.atMs + UNDECIDED_RETRY_MS * 2 ** job.attemptCount)
       this.#wake()
-      // A replica that has stopped cannot catch up, so it should not wait for that.
+      // If the replica has stopped, release the readers of the current record now: it cannot catch up with the other
+      // members, so waiting is useless.
       const unknown = { kind: 'unknown', reason: job.reason } as const
       if (damage.sinceIndex === undefined)
         this.#notifyWaiters(job, ({ remains }) => (remains === undefined ? unknown : undefined))
@@ -464,7 +484,8 @@ export class RecordRepairer implements RecordRepairs {
       const withHead = extractRemains({ key, bytes: attempt.hole, reason: '' })
       this.#write(job, restoreRecord(key, withHead, attempt.unmatched) ?? attempt.hole)
     }
-    // A record with a head stays as it is, so that a missing file can be put back.
+    // Mark the record as lost, but do not overwrite it if it still has its head, so that a missing file can be put
+    // back.
     else if (hole !== undefined) {
       const ids = this.#lost.get(job.text)?.ids ?? [remains.id]
       this.#noteLost(job, ids, hole)
@@ -497,12 +518,16 @@ export class RecordRepairer implements RecordRepairs {
     })
   }
 
-  /** The caller has looked at the disk in this turn. Any later write of the key comes after this one in the batches. */
+  /**
+   * Overwrites the damaged record with a good copy or a hole. No newer value is lost: the caller has checked the disk
+   * in this turn, and any later write of the key follows this one in the batches.
+   */
   #write(job: Job, record: Uint8Array): void {
     const { commit } = this.#node
     const storageKey = this.#storageKey(job)
     const { id } = (job.damage as PresentDamage).remains
-    // If a member has a newer version, a hole only serves the replay.
+    // The value does not count as lost if a member has a newer version. A hole is then written only so that the log can
+    // be replayed.
     const isLost = (job.attempt?.undecided.size ?? 0) === 0
     job.stage = 'writing'
     job.ahead.clear()
@@ -519,7 +544,8 @@ export class RecordRepairer implements RecordRepairs {
         this.#log('info', 'a damaged record was repaired', job)
       }
       const fetched: FetchResult = isHole(record) ? { kind: 'lost', hole: record } : { kind: 'record', record }
-      // A write can replace a hole, so waiting writes retry.
+      // Readers of the damaged version get the result. All other waiters retry, even after a hole was written, because
+      // a write can replace a hole.
       this.#close(job, ({ remains }) => (remains?.id === id ? fetched : OVERWRITTEN))
     })
   }

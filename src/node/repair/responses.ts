@@ -55,11 +55,15 @@ export interface PresentDamage {
   readonly remains: Remains
   readonly replica: Replica
   readonly sliceVersion: number
-  /** From this applied index on, the record was in place. Undefined while the replica applies nothing. */
+  /**
+   * The applied log index since which the replica is known to have had this record. Undefined while the replica applies
+   * nothing.
+   */
   readonly sinceIndex: LogIndex | undefined
 }
 
 /**
+ * What a member's response means for the repair of a damaged record.
  * - `same`: the member's state is one in which this replica had the damaged record, so its copy is that record.
  * - `ahead`: that may be so once this replica has caught up.
  * - `later`: the member may get the record from the log, or has a newer one.
@@ -79,7 +83,8 @@ export function classifyResponse(
   const { replica, sinceIndex, remains } = damage
   const { group } = replica
   const hasRecord = record !== undefined && isIntactRecord(storageKey, record)
-  // A member that has found the record lost has overwritten a hole. A replica that has stopped does the same.
+  // Whether the member had lost the record too, and has since overwritten its hole. A stopped replica here then does
+  // the same, instead of waiting for that member.
   const wasLost = older !== undefined && isHole(older)
   if (position?.partition === replica.partition) {
     const isInLog = group.termAt(position.index) === position.term
@@ -87,7 +92,8 @@ export function classifyResponse(
     if (position.index > group.appliedIndex) return 'ahead'
     if (isInLog) return position.index >= sinceIndex ? 'same' : 'later'
     const follower = group.followers.find((each) => each.member === member)
-    // A slave learns of a commit after its master, whose log may be compacted by then. Its own log has those entries.
+    // Wait for a slave that has stored the entries up to `sinceIndex`, but not applied them yet. It learns of a commit
+    // after its master, whose log may be compacted by then.
     if (
       position.index < sinceIndex &&
       follower !== undefined &&
@@ -95,8 +101,8 @@ export function classifyResponse(
       !follower.isReceivingSnapshot
     )
       return 'later'
-    // The log no longer reaches back to a member that has kept up. The next response will be from a later index. That
-    // is not so if it waits for this master's snapshot, which waits for this repair.
+    // If the local log is compacted past the position of a member that has kept up, wait for its next response, which
+    // will be from a later index. But not if the member waits for this master's snapshot, which waits for this repair.
     const isStuck = !hasRecord && follower?.isReceivingSnapshot === true
     if (position.index >= sinceIndex && group.termAt(position.index) === undefined && !isStuck) return 'later'
   } else if (position !== undefined && isAbsent && !wasLost) return 'unclear'

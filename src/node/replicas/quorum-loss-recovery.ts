@@ -29,7 +29,7 @@ export class QuorumLossRecovery {
   readonly #outdated = new Set<Replica>()
   /** Outdated replicas that have just given up some of their hash buckets to a recovered partition. */
   #donors: Replica[] = []
-  /** The machines whose `leavesOut` is set. */
+  /** The state machines that are skipping writes which need lost values (`KvMachine.leavesOut`). */
   readonly #leavingOut = new Map<Replica, KvMachine>()
 
   constructor(parts: SplitAndMergeParts) {
@@ -85,8 +85,8 @@ export class QuorumLossRecovery {
   }
 
   /**
-   * Lets a replica get past the logged transactions that need a lost value. It stops at such a transaction until the
-   * value is known to be lost, and then applies its log again. So this has to last beyond the current turn.
+   * Makes a replica skip the logged transactions that need a lost value. The setting has to outlast this turn: the
+   * replica stops at such a transaction until the value is known to be lost, and then replays its log.
    */
   #leaveOutLost(replica: Replica): void {
     const machine = this.#parts.replicas.queue(replica.partition)?.machine
@@ -173,8 +173,8 @@ export class QuorumLossRecovery {
   bucketConflict(replica: Replica, { last }: BucketRange): string | undefined {
     this.#outdated.delete(replica)
     if ((replica.machine.slice?.range.last ?? 0) <= last) return undefined
-    // The keys that the snapshot lacks are kept as they are applied, so a slave that has paused (`ApplyThrottle`) has to
-    // finish first.
+    // A throttled slave (`ApplyThrottle`) has to finish applying its log first, because the keys outside the snapshot
+    // are kept in their applied state.
     if (replica.serves && replica.group.hasUnapplied)
       return `the replica of partition ${replica.partition} here is still applying its log`
     if (!this.mayHaveLastKeys(replica)) return undefined

@@ -294,7 +294,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const boot = { ...(this.retired.get(id) ?? emptyPartition), isRetired: false, slice: emptySlice(range) }
     if (map.partitionIdMax < map.initialPartitionCount && initialRange(map, id)?.last === range.last) return boot
     const { logStart } = boot.group
-    // A damaged replica may have had more buckets than its records show.
+    // If any local replica is damaged, assume that it has left records in these buckets: it may have had more buckets
+    // than its metadata shows.
     const remains = this.#replicas.some(({ isDamaged }) => isDamaged) && { hasRemains: true as const }
     this.#node.commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range, ...remains }))
     return { ...boot, ...remains, group: { ...boot.group, installing: true } }

@@ -100,8 +100,8 @@ export class SplitMergeHandler implements Neighbours {
 
   maySplitOff(right: PartitionId): boolean {
     const { replicas, retired } = this.#parts
-    // If the split has been merged back, no replica could keep the right half, which may have the last good copy of a
-    // value.
+    // Do not execute a split that has since been merged back: no replica could keep the right half, which may have the
+    // last good copy of a value.
     const isMergedBack = replicas.map !== undefined && isMergedAway(replicas.map, right)
     return !isMergedBack && retired.isClear(right) && this.#isUnused(right)
   }

@@ -71,9 +71,12 @@ export class ClientRequest implements PendingRead, PendingWrite {
    * partitions split and merge.
    */
   partition: PartitionId
-  /** Only a batch's write changes, and only while it is idle. */
+  /**
+   * The write to log, or undefined for a read. It changes only for a batch of programs, and only while the request is
+   * idle.
+   */
   write: LoggedWrite | undefined
-  /** Set if this request sends the writes of others. */
+  /** Set if this request carries the programs of several other requests as one batched write. */
   programBatch: BatchedPrograms | undefined
   /** Set while another request sends this one's write. That request's stage then decides the outcome of a failure. */
   batchedIn: ClientRequest | undefined

@@ -6,7 +6,7 @@ import type { CompletedRequest, MeteredRequest, RequestMeter } from './request-m
  * start first.
  */
 export class DeferredResponseQueue {
-  /** The requests of the current turn are timed from here. */
+  /** The arrival time from which the latency of this turn's requests is measured. */
   arrivedMs = 0
   readonly #meter: RequestMeter
   #responses: Array<CompletedRequest & { readonly callback: (response: never) => void }> = []

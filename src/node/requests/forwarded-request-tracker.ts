@@ -7,8 +7,8 @@ import type { ClusterContext } from '../peers/cluster-context.js'
 import type { ClientRequest } from './client-request.js'
 
 /**
- * A request without a response for this many ms is named in inquiries. With a lower value, losses are found sooner, and
- * busy nodes get more inquiries.
+ * After this many ms without a response, this node inquires whether a forwarded request is still pending at its
+ * receiver. With a lower value, losses are found sooner, and busy nodes get more inquiries.
  */
 const INQUIRE_AFTER_MS = 400
 /**
@@ -62,8 +62,8 @@ const BYTES_MAX = 2 * 1024 * 1024
 const COPY_AFTER_REQUESTS = 64
 
 /**
- * A program, or a transaction with a `get`, counts as a read here. If it is sent again, a transaction's results come
- * from the session, which keeps no large values.
+ * Whether the response may carry values, so that the request is retried like a read. That includes programs, and
+ * transactions with a `get`: a resent transaction gets its results from the session, which keeps no large values.
  */
 const fetchesValues = ({ write, isWait }: ClientRequest): boolean =>
   write === undefined
@@ -84,7 +84,7 @@ export interface ReplicaLocations {
  * The requests that this node has sent to other nodes and that have no response yet, by message id (`DESIGN.md`, "Retries").
  */
 export class ForwardedRequestTracker {
-  /** In the order in which they were sent. */
+  /** The forwarded requests by message id, in the order in which they were sent. */
   #requests = new Map<number, ClientRequest>()
   #addedSinceCopy = 0
   /** The total size of the values in these requests, for each receiver that has any. */
@@ -227,7 +227,7 @@ export class ForwardedRequestTracker {
     const { target, write, bucket, partition, consistency, isDetour } = request
     const { cluster, replicas } = this.#node
     if (target === undefined || isDetour || !cluster.isAccepted(target)) return false
-    // Only a master lets a write or a blocking command wait.
+    // A responsive peer that keeps a write or blocking command pending must be the master, so resending would not help.
     if ((write !== undefined || request.isWait) && this.#repliedMs.has(target)) return true
     const replica = replicas.queueAt(bucket)?.replica
     if (replica !== undefined)

@@ -52,7 +52,10 @@ const OVERLOAD_RETRY_DELAY_MS = 100
 const REDIRECTS_AT_ONCE_MAX = 4
 /** Milliseconds between two attempts to reach a master through another node. */
 const DETOUR_EVERY_MS = 1000
-/** A request whose client has disconnected is still redirected, or waits behind large values, up to this age in ms. */
+/**
+ * A request whose client has disconnected is aborted at this age, in ms. Until then it may still be redirected, or wait
+ * behind large values.
+ */
 const LEFT_AGE_MS_MAX = 1000
 /** At most this many peers are remembered as unreachable. No cluster has that many members. */
 const UNREACHED_MAX = 1024
@@ -286,7 +289,10 @@ export class Gateway implements RequestOwner {
     return request
   }
 
-  /** Routes a held request by itself, unless it has ended. No batch may have executed it, or still do so. */
+  /**
+   * Routes a held request by itself, unless it has ended. The caller must be sure that no batch has executed it or
+   * still can.
+   */
   release(request: ClientRequest): void {
     request.lastReason = (request.batchedIn ?? request).lastReason
     request.batchedIn = undefined
@@ -315,7 +321,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Before each attempt: checks the members' permissions, and removes the writes of those that have ended.
+   * Before each attempt: rechecks the permissions of the batched requests, and removes the writes of those that have
+   * ended.
    * @returns false if none is left
    */
   #pruneBatch(request: ClientRequest, batch: BatchedPrograms): boolean {
@@ -745,7 +752,7 @@ export class Gateway implements RequestOwner {
       !matchesRequest({ kind: 'result', result: result.result }, request)
     )
       return
-    // Only the master's response has its trace.
+    // A traced request waits for the master's response, because only that contains the trace.
     if (request.tracer !== undefined && request.stage === 'forwarded') return
     this.#finish(request, toResponse({ kind: 'result', result: result.result }, request))
   }

@@ -29,7 +29,7 @@ class KeyStatsPeriod {
   readonly number: number
   counts = new Map<string, number>()
   readonly slow = new Map<string, Slow>()
-  /** Only a slower request can enter `slow`. */
+  /** The latency in ms that a request has to exceed to be recorded in `slow`. */
   slowFloorMs = -1
   readonly loads = new Map<Bucket, Load>()
 
@@ -78,7 +78,7 @@ export class HotKeyTracker {
     this.#periods = [...this.#periods.filter((period) => period.number > number - PERIOD_COUNT), this.#period]
   }
 
-  /** `slow` ignores a request that took no longer than this. */
+  /** The latency in ms up to which `recordSlow` ignores a request. */
   get slowFloorMs(): number {
     return this.#period.slowFloorMs
   }

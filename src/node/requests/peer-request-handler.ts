@@ -73,8 +73,8 @@ export class PeerRequestHandler {
   }
 
   /**
-   * Tells a peer which of these requests are not pending here. Their responses may be on either stream, so such a reply
-   * follows them on both.
+   * Tells a peer which of these requests are not pending here. Their responses may be on either stream, so a non-empty
+   * reply is sent on both, behind any such responses.
    */
   inquiry(from: PeerId, ids: readonly number[]): void {
     const reply = { kind: 'inquiry-reply', ids: this.#waiting.absent(from, ids) } as const
@@ -111,7 +111,7 @@ export class PeerRequestHandler {
     }
     const queue = this.#node.replicas.queueAt(bucket)
     if (queue === undefined) {
-      // One of the two nodes has an old map.
+      // The request was misrouted, so one of the two nodes has an outdated cluster map. Compare the maps.
       if (this.#mapComparisons.allows(from, nowMs)) this.#node.cluster.compare(from, request.epoch)
       settle(failed('misrouted', 'this node holds no replica of the partition'))
       return
@@ -166,7 +166,8 @@ export class PeerRequestHandler {
   }
 
   #relay(request: KvRequestMessage, master: PeerId, deadlineMs: number, settle: (result: RequestResult) => void): void {
-    // The sender's write permission was checked against this node's map, which may lack its revocation.
+    // Relay with the lower epoch: the sender's write permission was checked against this node's map, which may lack its
+    // revocation.
     const epoch = toEpoch(Math.min(request.epoch, this.#node.cluster.epoch))
     const attempt = (id: number): void => {
       this.#node.outbox.kv(master, { kind: 'request', request: { ...request, id, epoch } })

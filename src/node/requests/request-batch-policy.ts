@@ -54,7 +54,10 @@ export class RequestBatchPolicy {
     return true
   }
 
-  /** Stays true while writes wait, so that later ones do not overtake them. */
+  /**
+   * Whether writes are batched: not if they all go to one master. It stays true while writes wait, so that later ones
+   * do not overtake them.
+   */
   get #batchesWrites(): boolean {
     return !this.#writeStreak.isLong || this.#writes.waitingCount > 0
   }

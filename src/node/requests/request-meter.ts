@@ -109,7 +109,7 @@ export class RequestMeter {
   #second = new PerSecondStats(0)
   #seconds = [this.#second]
   #countBefore = 0
-  /** The next sample is the last of `#gap` keys, of which `#untilSample` are still to come. */
+  /** The current sampling interval in keys, and the number of keys left until the next sample. */
   #gap = 1
   #untilSample = 1
   /** The latency, histogram index and outcome of the response that is being counted. */
@@ -190,8 +190,8 @@ export class RequestMeter {
   }
 
   /**
-   * The Redis front end batches pipelined commands into one transaction, so it is the operations that correspond to
-   * clients' requests.
+   * Counts each operation of a transaction as a request, because the Redis front end batches pipelined commands into
+   * one transaction.
    */
   #transaction({ database, checks, operations }: Transaction): void {
     for (const { op, key } of operations) this.#key(this.#tallyOf(op), database, key)
@@ -226,7 +226,10 @@ export class RequestMeter {
     outcomes[outcome] = (outcomes[outcome] as number) + 1
   }
 
-  /** Blocks are throttled, so their latency is left out of the recent figures, which say how clients are served. */
+  /**
+   * Counts a block write. Blocks are throttled, so their latency is left out of the recent figures, which say how
+   * clients are served.
+   */
   #block(response: BlockResponse): void {
     const { outcomes, latencyMs } = this.#tallies.block
     outcomes[this.#outcome] = (outcomes[this.#outcome] as number) + 1

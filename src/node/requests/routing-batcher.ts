@@ -1,11 +1,14 @@
 import type { PartitionId } from '../../base/index.js'
 import { QueueingEstimate } from './queueing-estimate.js'
 
-/** With fewer concurrent requests, a wait costs more than a shared batch saves. */
+/** The minimum number of concurrent requests for batching. With fewer, the wait costs more than a batch saves. */
 const CONCURRENCY_MIN = 4
 /** A batch of this size is routed at once: its fixed cost is negligible, and large batches should overlap. */
 const BATCH_SIZE_MAX = 256
-/** This share of a batch counts as all of it, because some partitions are slow and some clients do not return. */
+/**
+ * The fraction of a batch's responses, or of the expected new requests, to wait for. It is below 1 because some
+ * partitions are slow and some clients do not return.
+ */
 const MOST = 0.9
 /** A request waits for the previous batch for at most this multiple of the mean queueing time. */
 const QUEUEING_FACTOR = 3

@@ -3,7 +3,10 @@ import { BUCKET_HASH_SIZE_BYTES } from '../../../protocols/cluster/index.js'
 import { STRING_TAG } from '../../../protocols/kv/index.js'
 import type { BucketRecord } from '../persistence/range-reader.js'
 
-/** Key size(4) ‖ value size(4) ‖ type(1) ‖ revision(8) ‖ expiry(8). With the sizes, no two records look alike. */
+/**
+ * The size of the header that is hashed with each record: key size(4) ‖ value size(4) ‖ type(1) ‖ revision(8) ‖
+ * expiry(8). The sizes make the encoding unambiguous.
+ */
 const HEAD_BYTES = 25
 /** Small records are gathered here, because a call of the hasher costs as much as a kilobyte. Empty between calls. */
 const gathered = Buffer.allocUnsafeSlow(32 * 1024)

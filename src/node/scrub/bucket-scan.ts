@@ -38,7 +38,10 @@ export interface BucketScanResult {
   fault: Fault
   /** Why the bucket is `unreadable` or `MISCOUNTED`. */
   reason: string
-  /** A hash, `MISCOUNTED`, or `NO_VOTE` if there is any fault. */
+  /**
+   * What this replica submits when the replicas are compared: the bucket's hash, `MISCOUNTED`, or `NO_VOTE` if there is
+   * any fault.
+   */
   vote: string
 }
 
@@ -223,8 +226,9 @@ const sizeOf = (records: readonly BucketRecord[]): number =>
   records.reduce((sum, { key, stored }) => sum + key.length + stored.value.length, 0)
 
 /**
- * The hashed metadata determines later results, so replicas that differ in it would diverge. Partition-wide metadata
- * goes with the first bucket. Sizes are left out, because a split only estimates them.
+ * Creates each bucket's initial scan result, with the metadata to hash. That metadata determines later results, so
+ * replicas that differ in it would diverge. Partition-wide metadata goes with the first bucket. Sizes are left out,
+ * because a split only estimates them.
  */
 function createBucketResults({ counts, revision }: KvMachine, { first, last }: BucketRange): BucketScanResult[] {
   const readings = Array.from({ length: last - first + 1 }, (_, at): BucketScanResult => {

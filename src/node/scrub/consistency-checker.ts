@@ -52,7 +52,10 @@ export class ConsistencyChecker {
     this.#node = node
   }
 
-  /** Logs a comparison, unless the replica that wants it has yet to see the last one, which may be the same. */
+  /**
+   * Appends a log entry that makes the replicas compare their data. Does nothing if the requesting replica has not
+   * applied the last such entry yet, which may be for the same buckets.
+   */
   onCompareWanted({ partition, range, appliedIndex, isExpedited }: Omit<CompareWanted, 'kind'>, nowMs: number): void {
     const queue = this.#node.replicas.queue(partition)
     if (queue === undefined) return
@@ -65,7 +68,9 @@ export class ConsistencyChecker {
     if (proposal.kind === 'accepted') this.#lastLogged.set(queue, { term: replica.group.term, index: proposal.index })
   }
 
-  /** This node has applied a comparison that it logged. */
+  /**
+   * Starts collecting hashes for a comparison. Called when this node, as master, applies the comparison's log entry.
+   */
   begin(id: ComparisonId, { replica, machine: { counts } }: RequestQueue, range: BucketRange, nowMs: number): void {
     this.#comparisons.set(textOf(id), {
       bucketCount: range.last - range.first + 1,

@@ -41,7 +41,7 @@ export class ScrubFindingLog {
     }
   }
 
-  /** A new run counts the dropped findings from 0. */
+  /** Resets the count of dropped findings for a new scrub run. */
   beginRun(): void {
     this.#dropped = { count: 0, atMs: -Infinity }
   }

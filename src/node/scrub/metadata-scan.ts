@@ -6,7 +6,7 @@ import { rangeAfter } from '../persistence/range-reader.js'
 import { COST, STEP_COST } from './throttle.js'
 import type { SteppedScan } from './throttle.js'
 
-/** The callbacks of an `MetadataScan`. `Scrubber` implements this interface. */
+/** The callbacks of a `MetadataScan`. `Scrubber` implements this interface. */
 export interface MetadataScanOwner {
   read(sizeBytes: number): void
   /** @param key a storage key, or undefined if a whole range cannot be read */

@@ -83,10 +83,13 @@ export class ScrubPassRunner implements BucketScanOwner {
     else if (master !== undefined) this.#send(master, wanted)
   }
 
-  /** A replica is applying the entry of a comparison, and has applied nothing after it. */
+  /**
+   * Starts a replica's scan for a comparison. Called while the replica applies the comparison's log entry, before any
+   * later entry.
+   */
   compare(queue: RequestQueue, { term, index }: AppliedPosition, { range, isExpedited }: Comparing): void {
     const { partition, master, group, isMaster } = queue.replica
-    // The master of an earlier term may be gone, and the entry may be days old.
+    // Skip a comparison from an earlier term: its master may be gone, and the entry may be days old.
     if (term !== group.term || master === undefined || !isComparable(queue, range)) return
     const comparison = { partition, term, index, master }
     if (isMaster) this.master.begin(comparison, queue, range, this.#node.turn.nowMs)
@@ -176,7 +179,7 @@ export class ScrubPassRunner implements BucketScanOwner {
     const { scan } = pass
     pass.respondedMs = this.#node.turn.nowMs
     if (verdict.state === 'pending') return
-    // A verdict is about the state that was read, and says nothing about one that has replaced it.
+    // Use the verdict only if the scanned state is still current. It says nothing about a state that has replaced it.
     if (scan.state === 'walked' && scan.isCurrent && verdict.outcomes.length === scan.readings.length)
       this.#listener.onVerdict(scan, verdict)
     this.#end(pass)

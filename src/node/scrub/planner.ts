@@ -16,9 +16,14 @@ const PASS_COST = 4 * 1024 * 1024
  * verdict.
  */
 const PASSES_WANTED = 2
-/** A request for a comparison counts as a pass for this many ms, and is repeated after twice as many. */
+/**
+ * A request for a comparison counts as a scrub pass in progress for this many ms, and is repeated after twice as many.
+ */
 const REQUEST_PENDING_MS = 500
-/** If no comparison begins within this many ms, which is enough for an election, a replica reads by itself. */
+/**
+ * If no comparison begins within this many ms, which is enough for an election, a replica scrubs its buckets without
+ * one.
+ */
 const COMPARISON_TIMEOUT_MS = 5000
 /** A replica whose request for a comparison timed out waits this many ms before it retries with the same master. */
 const ALONE_MS = 60_000
@@ -71,7 +76,8 @@ export class ScrubPlanner {
   needs(): (at: number, queue: RequestQueue) => 'read' | 'compared' | undefined {
     const { repairs, turn } = this.#node
     const ledger = this.#ledger
-    // While `RecordRepairer` knows all damage of a bucket, a scan would find nothing new.
+    // The buckets whose damage `RecordRepairer` knows completely. That damage causes no rescan, which would find
+    // nothing new.
     const known = new Set([...repairs.openIn(ALL_BUCKETS), ...repairs.lostIn(ALL_BUCKETS).map(({ bucket }) => bucket)])
     for (const bucket of repairs.overflowed) known.delete(bucket)
     return (at, { replica }) => {
@@ -106,7 +112,10 @@ export class ScrubPlanner {
     }
   }
 
-  /** @returns false if the replica just keeps waiting */
+  /**
+   * Starts to scrub the range, by requesting a comparison or reading it alone.
+   * @returns false if the replica just keeps waiting
+   */
   #begin(queue: RequestQueue, range: BucketRange, mayReadAlone: boolean, nowMs: number): boolean {
     const { replica, machine } = queue
     const isExpedited = this.urgentSinceMs !== undefined
@@ -123,7 +132,8 @@ export class ScrubPlanner {
       return mayReadAlone && this.#passes.readAlone(queue, range, false)
     if (replica.master === undefined || nowMs < wait.requestedMs + 2 * REQUEST_PENDING_MS) return false
     wait.requestedMs = nowMs
-    // Only a comparison of the whole partition can tell whose replica may replace an outvoted one.
+    // An outvoted replica requests a comparison of the whole partition: only that can tell from which member it may
+    // resync.
     const isOutvoted = this.#ledger.has(range.first, OUTVOTED)
     const fullRange = { first: machine.counts.first, last: machine.counts.last }
     this.#passes.requestComparison(queue, isOutvoted ? { range: fullRange, isExpedited: true } : { range, isExpedited })

@@ -33,9 +33,10 @@ const COALESCE_MS = 5000
 const RUNS_MAX = 16
 
 /**
+ * The result of verifying a replica.
  * - `intact`: every record was read, or has been repaired.
  * - `lost`: the same, except for records of which no member has a good copy.
- * - `onDamage`: a record is not repaired yet, a bucket cannot be read, or its records contradict its count.
+ * - `damaged`: a record is not repaired yet, a bucket cannot be read, or its records contradict its count.
  * - `interrupted`: the replica has no usable state, or was split, merged or replaced meanwhile. Retry later.
  */
 export type Verified = 'intact' | 'lost' | 'damaged' | 'interrupted'
@@ -69,7 +70,9 @@ export class Scrubber implements PassListener, MetadataScanOwner {
   readonly #findings: ScrubFindingLog
   readonly #counts = { readBytes: 0, differences: 0, resyncs: 0, rewritten: 0 }
   readonly #resyncs = new Map<Replica, PendingResync>()
-  /** The buckets whose damage was repaired, and which are being read a second time, so that they have a vote. */
+  /**
+   * The buckets whose damage was repaired, and which are being read a second time, to get a hash for the comparison.
+   */
   readonly #rereading = new Set<Bucket>()
   /** For the last runs of `gokeydb scrub`: when each began. */
   readonly #runs = new Map<number, number>()
@@ -111,7 +114,10 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     return this.#ledger.bucketsWith(DAMAGED | DIFFERS, buckets).length > 0
   }
 
-  /** Whether the next start may fail, so that no replica here can be counted on. */
+  /**
+   * Whether there is unrepaired damage outside the buckets. The next start may then fail, so no replica here can be
+   * counted on.
+   */
   get hasOwnDamage(): boolean {
     return this.#ownDamage !== undefined
   }
@@ -301,10 +307,12 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     for (const [at, reading] of scan.readings.entries()) {
       const { bucket, fault, vote } = reading
       const outcome = verdict?.outcomes[at] ?? outcomeAlone(vote, replica)
-      // The others may have had no vote because they were repairing the bucket, so a second comparison follows at once.
+      // The first time that a bucket could not be compared, retry at once: the other replicas may have sent no hash
+      // because they were repairing it.
       const isSoonCompared = outcome === OUTCOME.uncompared && !ledger.has(bucket, UNCOMPARED)
       if (this.#note(reading, outcome, verdict !== undefined)) differing.push(bucket)
-      // A repaired bucket had no vote, so it stays due. But only once: the disk may damage it again and again.
+      // A bucket that was repaired during the scan got no hash, so it is read again. But only once: the disk may damage
+      // it again and again.
       if (fault === 'repaired' && !this.#rereading.has(bucket)) {
         this.#rereading.add(bucket)
         continue

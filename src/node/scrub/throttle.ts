@@ -1,8 +1,8 @@
 import { KIB, TokenBucket } from '../../base/index.js'
 
 /**
- * Work is counted in bytes that are read, checked and hashed. A record, a read of a range and a log
- * entry count as the bytes that take as long.
+ * The fixed cost of a record, a range read and a log entry. Scrub work is measured in bytes, so each is given as the
+ * bytes that take as long to read, check and hash.
  */
 export const COST = { record: KIB, read: 16 * KIB, entry: 256 * KIB } as const
 /**

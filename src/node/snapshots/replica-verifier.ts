@@ -4,18 +4,20 @@ import type { Replica } from '../replicas/replica/replica.js'
 import type { Scrubber } from '../scrub/scrubber.js'
 
 /**
- * For this many ms after its end, a verification allows deletions. That covers the steps that waited for it. A later
- * deletion needs a new one.
+ * For this many ms after a master has verified its own replica, another replica may be deleted. That covers the steps
+ * that waited for the result. A later deletion needs a new verification.
  */
 const VALID_MS = 2000
 /** A replica that was not intact is read again after this many ms, once its repairs have ended. */
 const RETRY_MS = 5000
 
 interface Verification {
-  /** Undefined while the replica is being read. */
+  /** When the verification ended. Undefined while the replica is still being read. */
   endedMs: number | undefined
   isIntact: boolean
-  /** Whether a deletion has become due since the reading began. */
+  /**
+   * Whether the deletion of another replica has become due since this verification began, so that a new one is needed.
+   */
   isOutdated: boolean
   onIntact: (() => void) | undefined
 }
@@ -39,7 +41,10 @@ export class ReplicaVerifier {
     this.#scrubber = scrubber
   }
 
-  /** Called when another deletion becomes due. A verification or snapshot that began earlier does not allow it. */
+  /**
+   * Discards earlier verifications and snapshots as proof that this replica is intact. Called when the deletion of
+   * another replica becomes due.
+   */
   invalidate(replica: Replica): void {
     this.#sent.delete(replica)
     const last = this.#last.get(replica)

@@ -50,7 +50,10 @@ const BATCH_BYTES = 1024 * 1024
  * the disk writes the other.
  */
 const UNSTORED_BYTES_MAX = 2 * BATCH_BYTES
-/** At most this many holes of a snapshot are reported to `RecordRepairer`. The next scrub finds the others. */
+/**
+ * At most this many holes (records whose values are lost) of a snapshot are reported to `RecordRepairer`. The next
+ * scrub finds the others.
+ */
 const HOLES_MAX = 10_000
 
 type SnapshotSlice = NonNullable<SnapshotHeader['slice']>
@@ -106,7 +109,10 @@ export class SnapshotReceiver {
   readonly #tooFewBytes = new WeakMap<Replica, number>()
   /** For each replica that waits for a snapshot, the most bytes that an attempt has received. */
   readonly #furthestBytes = new WeakMap<Replica, number>()
-  /** Bytes of records that have arrived. An attempt counts only once it has got further than the failed ones. */
+  /**
+   * The progress of incoming snapshots, in bytes of records. A retry counts only once it has got further than the
+   * failed attempts.
+   */
   advancedBytes = 0
   /** Streams that wait until fewer snapshots are being installed. */
   #waiting: Array<{ readonly stream: number; readonly peer: PeerId }> = []
@@ -251,7 +257,8 @@ export class SnapshotReceiver {
       throw new DecodeError(
         `the disk of this node has no room for the ${slice.sizeBytes} bytes of partition ${header.partition}`
       )
-    // The old replica may have the last good copy of a value that the sender has not tried to read yet.
+    // Do not delete the old state first unless the sender has verified its replica: the old state may have the last
+    // good copy of a value that the sender has not tried to read yet.
     const mustStay = header.isVerified !== true && (hasOldState || this.#replicasIn(slice?.range).length > 0)
     const { storedKeys } = replica
     if (!keepsState && storedKeys === 'state') replica.store() // see `#replaceOld`
@@ -320,8 +327,8 @@ export class SnapshotReceiver {
    * `REPLACED_SHARE` of that space counts as free.
    */
   #lacksFreeSpace({ machine: { storedBytes }, serves }: Replica, { range, sizeBytes }: SnapshotSlice): boolean {
-    // The size of a damaged replica's remains is unknown, and they may be what fills the disk. The next attempt checks
-    // the space without them.
+    // Assume that the snapshot fits if it replaces a damaged replica's leftover records: their size is unknown, and
+    // they may be what fills the disk. The next attempt checks the space without them.
     if (this.#replicasIn(range).some(({ storedKeys, hasState }) => storedKeys === 'remains' && !hasState)) return false
     return (
       sizeBytes >
@@ -412,8 +419,8 @@ export class SnapshotReceiver {
   #records(install: Install, frame: SnapshotFrame & { kind: 'records' }): void {
     const { commit, sides } = this.#node
     let bytes = 0
-    // The disk keeps keys and small values in memory until a checkpoint, and counts only those. As views, they would
-    // keep the frame's large values too.
+    // Copy the records out of a frame that has large values. The disk keeps keys and small values in memory until a
+    // checkpoint, and counts only those. As views, they would keep the large values in memory too.
     const hasLarge = frame.records.some(({ value }) => value.length >= LARGE_VALUE_BYTES)
     for (const { key, value } of hasLarge
       ? frame.records.map((record) => ({ key: toLongLivedBytes(record.key), value: toLongLivedBytes(record.value) }))
@@ -444,8 +451,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * The record that a hole stands for, if the old state has its value. Otherwise the hole. The old state can have it if
-   * this node was unreachable when the sender requested it.
+   * Restores a lost value (a hole) in the snapshot from this node's old state, or returns the hole if that fails. The
+   * old state can have the value if this node was unreachable when the sender requested it.
    */
   #fillHole(install: Install, key: Uint8Array, hole: Uint8Array): Uint8Array {
     const { disk, sides } = this.#node
@@ -453,7 +460,7 @@ export class SnapshotReceiver {
     try {
       const old = install.draft === undefined ? undefined : disk.get(sides.keyOf(key, false))
       const stored = old && decodeValueRecord(key, old)
-      // The expiry may have changed since the old state, without a new revision.
+      // Combine the old value with the snapshot's header, because the expiry may have changed without a new revision.
       const record =
         stored?.revision === head.revision ? encodeValueRecord(key, { ...head, value: stored.value }) : undefined
       if (record !== undefined && decodeRecordHeader(key, record).checksum === head.checksum) return record

@@ -126,7 +126,8 @@ export async function* snapshotFrames(
         }
       }
     }
-    // The receiver would reject a wrong key count too, but only another master can send a better snapshot.
+    // Check the key count here, although the receiver does too: this master has to learn of the damage, because only
+    // another master can send a better snapshot.
     if (slice !== undefined && keyCount !== state.keyCount)
       throw new DecodeError(`the disk has ${keyCount} of the ${state.keyCount} keys of partition ${from.partition}`)
     if (records.length > 0) yield encodeSnapshotFrame({ kind: 'records', records })
@@ -140,7 +141,10 @@ export async function* snapshotFrames(
   }
 }
 
-/** Undefined if the record is intact. @throws {DecodeError} for damage outside the buckets, which has no repair */
+/**
+ * Returns a record's damage, or undefined if it is intact. @throws {DecodeError} for damage outside the buckets, which
+ * has no repair
+ */
 function damageOf({ key, value, damage }: RangeEntry): Damage | undefined {
   if (!isDataKey(key)) {
     verifiedPayload(key, value)
@@ -155,7 +159,7 @@ function damageOf({ key, value, damage }: RangeEntry): Damage | undefined {
   }
 }
 
-/** @throws {Error} if the snapshot has to begin again later */
+/** Returns the entry to send in place of a damaged record. @throws {Error} if the snapshot has to begin again later */
 function toReplacement({ key }: DiskEntry, fetched: FetchResult): DiskEntry {
   if (fetched.kind === 'record') return { key, value: fetched.record }
   if (fetched.kind === 'lost') return { key, value: fetched.hole }
@@ -214,7 +218,8 @@ export class SnapshotSender {
     if (replica === undefined || clusterId === undefined) return
     if (this.#scrubber.withholds(replica, to)) {
       replica.snapshotSent(to, false, turn.nowMs)
-      // The scrubber's comparison cannot pick a source while a replica of the majority has no state.
+      // This master's data was outvoted in a scrub, so transfer leadership to a follower that has caught up. The
+      // scrubber's comparison cannot pick a source while a replica of the majority has no state.
       replica.group.followers.some(
         ({ member, isCaughtUp }) => isCaughtUp && member !== to && replica.transfer(member, turn.nowMs)
       )

@@ -39,7 +39,7 @@ export function activityReport(
   }
 }
 
-/** Quantiles cannot be averaged, so the histograms are added. */
+/** Combines the nodes' request rates and latencies. Quantiles cannot be averaged, so the histograms are added. */
 export function computeRates(
   activities: ReadonlyArray<Pick<NodeActivity, 'ratesMs' | 'failures' | 'reads' | 'writes'>>
 ): Rates {
@@ -84,7 +84,7 @@ function findHotKeys(map: ClusterMap, replies: readonly NodeActivityReply[]): Ac
   }))
 }
 
-/** A key is listed once, with its slowest request. */
+/** The keys with the slowest requests on any node. A key is listed once, with its slowest request. */
 function findSlowKeys(map: ClusterMap, replies: readonly NodeActivityReply[]): ActivityReport['slowKeys'] {
   const keys = new Map<string, { readonly node: string; readonly slow: NodeActivity['slowKeys'][number] }>()
   for (const { name: node, activity } of replies) {

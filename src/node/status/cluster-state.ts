@@ -43,7 +43,8 @@ export class ClusterStateCache {
       ...(withoutReplicas.length === 0 ? {} : { withoutReplicas: withoutReplicas.sort() }),
       partitions: map.partitions.map((partition) => {
         const { id, range, replicas } = partition
-        // A plan may want a new partition elsewhere before its first report has come.
+        // Until its first report, a partition that was just split off is presumed to be on its initial voters: the plan
+        // may already want it elsewhere.
         return {
           id,
           buckets: range,
@@ -91,7 +92,10 @@ export class ClusterStateCache {
   }
 }
 
-/** A suspected member that is still connected may well be a master, and large clusters have no connections to go by. */
+/**
+ * The members that may still be masters. A suspected member counts if it is still connected, or if the cluster is
+ * large, where a missing connection proves nothing.
+ */
 const possibleMasters = ({ peerManager }: NodeView, { members }: ClusterMap): MemberId[] =>
   members
     .map(({ id }) => id)

@@ -54,7 +54,8 @@ export class IntegrityReporter {
     const { map } = this.#node.cluster
     const partitionsOf = (buckets: Iterable<number>): PartitionId[] =>
       map === undefined ? [] : [...new Set([...buckets].map((bucket) => partitionAt(map, toBucket(bucket)).id))]
-    // This is called every second and for each /readyz, and the scrubber's full report looks at every replica.
+    // Build the scrubber's full report only if there is a fault: it visits every replica, and this runs every second
+    // and for each /readyz.
     const scrub = this.#scrubber.hasFaultIn(ALL_BUCKETS) ? this.#scrubber.health() : NO_MARKS
     const { damaged, lost } = this.#gather(scrub)
     return {
@@ -65,17 +66,18 @@ export class IntegrityReporter {
   }
 
   /**
-   * Like `faults`, plus the voters that wait for a resync. Those need no report, because their masters report them. But
-   * a master learns of them a moment later.
+   * Like `faults`, but this node's voting replicas that wait for a resync also count as damaged. Other nodes hear of
+   * those from the masters, which learn of them a moment later than this node.
    */
   faultsWithResyncs(): ReplicaFaults {
     const { cluster, replicas } = this.#node
     const faults = this.faults()
-    // A new node has lost nothing. It is still getting its replicas.
+    // On a joining node, no replica counts as resyncing: the node has lost nothing, and is still getting its replicas.
     const resyncing = (cluster.isJoining ? [] : (cluster.map?.partitions ?? [])).flatMap(({ id }) => {
       const replica = replicas.get(id)
       if (replica?.serves !== false) return []
-      // A replica that moves back here is a voter by the group's first configuration, but has lost nothing either.
+      // Leave out a replica that is moving back to this node. It is a voter by the group's first configuration, but has
+      // lost nothing.
       const { isVoter, isInstalling, mayVote } = replica.group
       return isVoter && (mayVote || !isInstalling) ? id : []
     })
@@ -104,11 +106,13 @@ export class IntegrityReporter {
   #gather(scrub: Pick<ScrubHealth, 'damagedBuckets'>): { damaged: ReadonlySet<number>; lost: readonly RecordName[] } {
     const { disk, repairs, replicas } = this.#node
     const lost = repairs.lostIn(ALL_BUCKETS)
-    // The scrubber also marks the buckets of lost values, for which no repair will come.
+    // Count only buckets that wait for a repair. The scrubber also marks those of lost values, for which no repair will
+    // come.
     const damaged = new Set(scrub.damagedBuckets)
     for (const { bucket } of lost) damaged.delete(bucket)
     for (const bucket of repairs.openIn(ALL_BUCKETS)) damaged.add(bucket)
-    // A file of the disk is missing, and it may have had values of any bucket. Or the node may not start again.
+    // Count all local buckets as damaged if a file is missing, which may have had values of any bucket, or if the node
+    // might fail to start again.
     if (disk.hasUnreportedDamage === true || this.#scrubber.hasOwnDamage)
       for (let bucket = 0; bucket < BUCKET_COUNT; bucket++)
         if (replicas.queueAt(toBucket(bucket)) !== undefined) damaged.add(bucket)

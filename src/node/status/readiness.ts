@@ -33,7 +33,7 @@ export function readinessReport(view: NodeView): ReadinessReport {
       ok: map !== undefined,
       detail: map === undefined ? cluster.situation : `cluster ${map.clusterId}, epoch ${map.epoch}`
     },
-    // Without a map, this check would only repeat the first one.
+    // Skip the admission check without a map: it would only repeat the first check's failure.
     ...(map === undefined ? [] : [{ name: 'admitted', ...checkAdmission(view) }]),
     {
       name: 'identity',
@@ -151,9 +151,9 @@ export function checkAdmission(view: NodeView): { readonly ok: boolean; readonly
 }
 
 /**
- * A replica has caught up once it has applied all that was committed at some time in the life of this process, and
- * votes if it is meant to. Its repairs must be done too, since they need the other nodes. Lost values and differences
- * do not count: no wait would end them.
+ * Counts this node's replicas that have not caught up. A replica has caught up once it has applied all that was
+ * committed at some time in the life of this process, and votes if it is meant to. Its repairs must be done too, since
+ * they need the other nodes. Lost values and differences do not count: no wait would end them.
  */
 function behindCount({ cluster: { map, selfMember }, replicas, integrity }: NodeView): number {
   if (map === undefined || selfMember === undefined) return 0

@@ -78,7 +78,10 @@ const mastersView = (view: NodeView): Omit<ToleranceView, 'isFaulty'> & MastersV
   relayedPairs: () => view.routes.pairs
 })
 
-/** This node's own faults count at once, and those of the others once they are reported. */
+/**
+ * The inputs for computing the failure tolerance. This node's own faulty replicas count at once, and those of other
+ * members once they are reported.
+ */
 export function toleranceView(view: NodeView): ToleranceView {
   const { damaged, lost, differing } = view.integrity.faultsWithResyncs()
   const own = new Set([...damaged, ...lost, ...differing])

@@ -24,7 +24,10 @@ const RETRY_EVERY_MS = 250
  */
 export const SURVEY_DIALS_MAX = 16
 
-/** What a client wants to know. `liveness` is for the coordinator, which must not share a survey that began earlier. */
+/**
+ * What a survey is about. Callers with the same subject share a running survey. The coordinator has its own subject,
+ * `liveness`, because it must not share a survey that began earlier.
+ */
 export type SurveySubject = 'members' | 'partitions' | 'masters' | 'liveness'
 
 /** A node's response to a survey. */
@@ -39,7 +42,7 @@ export interface SurveySource {
 export interface MasterClaim {
   readonly master: MemberId
   readonly term: Term
-  /** This is present only if the master made the statement itself. */
+  /** The master's own report on the partition. Absent if the claim comes from another source. */
   readonly confirmed?: MasteredPartition
 }
 

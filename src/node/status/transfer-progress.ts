@@ -32,7 +32,10 @@ export class ReplicaTransferProgress {
     this.report(nowMs)
   }
 
-  /** Undefined unless this node is new, is leaving, or lacks a replica that the map places on it. */
+  /**
+   * The progress of this node's replica transfers. Undefined unless the node is new, is leaving, or lacks a replica
+   * that the map places on it.
+   */
   report(nowMs: number): ReplicaTransfer | undefined {
     const { cluster, replicas } = this.#node
     const { map, selfMember: self, isJoining } = cluster

@@ -25,7 +25,7 @@ const DOUBTFUL_PULLS_MAX = 240
  */
 const READ_AHEAD_BYTES = 1024 * 1024
 
-/** A watch with a position of its own. */
+/** A watch that is catching up, and so tracks its own position instead of the live feed's. */
 interface CatchUp {
   readonly watch: Watch
   readonly position: Position
@@ -33,7 +33,8 @@ interface CatchUp {
   /** Reads the current state after a reset. Undefined at other times. */
   state: CurrentStateReader | undefined
   /**
-   * After a reset, once the state is read: the position from which on all keys that it left out have been delivered.
+   * After a reset, once the state is read: the position at which the watch gets `current`, because all keys that the
+   * state left out have been delivered by then.
    */
   currentAt: Position | undefined
   pull: HistoryPull | undefined
@@ -46,7 +47,7 @@ export interface CatchUpSchedulerParts {
   readonly pulls: HistoryClient
   readonly heads: HeadRevisionReader
   readonly owner: WatchOwner & { readonly timeline: Timeline }
-  /** Calls back within a turn. */
+  /** Queues `work` to run inside a turn of the main loop. */
   soon(work: () => void): void
 }
 
@@ -59,8 +60,8 @@ export class CatchUpScheduler {
   readonly #parts: CatchUpSchedulerParts
   readonly #readsMax: number
   /**
-   * While more bytes than this wait for the node's readers, the rest of a span is not queued, but pulled again. At
-   * twice as many, slow readers' watches are ended.
+   * The limit on bytes queued for all of the node's watch readers. Above it, a paused reader's remaining changes are
+   * not queued, but pulled again later. At twice the limit, slow readers' watches are ended.
    */
   readonly #crowdedBytes: number
   readonly #all = new Map<Watch, CatchUp>()
@@ -130,7 +131,10 @@ export class CatchUpScheduler {
     }
   }
 
-  /** Delivers a span, unless the watch is behind its start in some bucket. @returns that bucket */
+  /**
+   * Delivers a span of changes, unless the watch lacks earlier changes in one of its buckets. @returns that bucket, if
+   * any
+   */
   #take(catchUp: CatchUp, span: ChangeSpan): Bucket | undefined {
     const { position, watch } = catchUp
     const lowest = position.lowest(span.range)

@@ -129,7 +129,10 @@ class SharedEventFactory {
     return keyChange
   }
 
-  /** A watch that is resetting is alone in its audience. */
+  /**
+   * Returns the parts of the event that the watches of one scope share. A resetting watch gets no position, which
+   * affects no others because it is alone in its audience.
+   */
   #shared({ scope, stage }: Watch): Shared {
     let shared = this.#byScope.get(scope)
     if (shared === undefined) {

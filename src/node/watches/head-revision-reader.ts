@@ -78,9 +78,9 @@ export class HeadRevisionReader {
   }
 
   /**
-   * During a split or merge, two responses may cover a bucket. Both are recent enough. The wider one counts, so that a
-   * position never lies before a clear in some of the clear's buckets and after it in others: the reader would lose the
-   * keys that it has got for the latter.
+   * Records a partition's newest revision for its buckets. During a split or merge, two responses may cover a bucket.
+   * Both are recent enough. The wider one counts, so that a position never lies before a clear in some of the clear's
+   * buckets and after it in others: the reader would lose the keys that it has got for the latter.
    */
   #onResponse(round: Round, response: HeadResponse): void {
     const { position, widths } = round

@@ -25,8 +25,8 @@ const LARGE_RESPONSE_MS_MAX = 30_000
  */
 const RETRY_MS = 100
 /**
- * Milliseconds between rounds once two have not found the changes, and only an unresponsive node may have them.
- * Hundreds of pulls may wait like that.
+ * Milliseconds between a pull's rounds of queries once two rounds have not found the changes, and only an unresponsive
+ * node may have them. Hundreds of pulls may wait like that.
  */
 const DOUBTFUL_RETRY_MS = 500
 /** Pulls are checked for timeouts this often while all are healthy, in ms. */
@@ -62,7 +62,10 @@ export class HistoryPull {
   arrivedBytes = 0
   /** The nodes that were queried in this round. */
   queried: PeerId[] = []
-  /** Whether a replica has said that it is past the revision, and whether it had said so before this round began. */
+  /**
+   * Whether a replica has reported that it is past the wanted revision but lacks the changes, and whether one had done
+   * so before this round began.
+   */
   isForgotten = false
   wasForgotten = false
   /** Whether a node has not responded in this round. It may have the changes. */

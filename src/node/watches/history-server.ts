@@ -97,7 +97,7 @@ export class HistoryServer {
       return
     }
     this.#countByPeer.set(from, count + 1)
-    this.#watched.renew(request.range, nowMs) // in case that `keep-history` was lost
+    this.#watched.renew(request.range, nowMs) // in case the `keep-history` message was lost
     this.#ready.push({ from, request, dueMs: request.mayWait ? nowMs + PULL_WAIT_MS - CHECK_EVERY_MS : nowMs })
   }
 

@@ -34,7 +34,7 @@ export interface LiveFeedOwner {
  * many watches there are.
  */
 export class LiveFeed {
-  /** `UNKNOWN` for buckets without a watch on this node. */
+  /** The revision that the feed has reached in each bucket. `UNKNOWN` for buckets without a watch on this node. */
   readonly position = new Position(EVERY_BUCKET)
   /** The watches whose position is that of the feed. */
   readonly index = new TargetIndex<Watch>()
@@ -88,8 +88,8 @@ export class LiveFeed {
   }
 
   /**
-   * Gives every followed bucket a lane. To be called in every turn. A lane without watches ends with its pull, unless a
-   * new one comes first.
+   * Makes sure that every followed bucket is in a lane (a bucket range with its own pull). To be called in every turn.
+   * A lane without watches ends with its pull, unless a new watch comes first.
    */
   plan(map: ClusterMap): void {
     if (this.#isPlanned) return
@@ -135,7 +135,11 @@ export class LiveFeed {
     })
   }
 
-  /** @param range undefined if the failure no longer matters, because another lane has brought the changes */
+  /**
+   * Closes a lane whose pull has failed.
+   * @param range the buckets whose watches are interrupted; undefined if the failure no longer matters, because another
+   * lane has brought the changes
+   */
   #failed(lane: Lane, result: Exclude<PullResult, { readonly kind: 'span' }>, range: BucketRange | undefined): void {
     this.#close(lane)
     this.#isPlanned = false

@@ -55,7 +55,7 @@ export class Position {
     this.#revisions = scope.buckets.map((bucket) => revisionOf(bucket))
   }
 
-  /** `UNKNOWN` also for a bucket outside of the scope. */
+  /** The revision of a bucket. `UNKNOWN` if it has none, or lies outside the scope. */
   at(bucket: Bucket): number {
     const index = this.scope.indexFrom(bucket)
     return this.scope.buckets[index] === bucket ? (this.#revisions[index] as number) : UNKNOWN

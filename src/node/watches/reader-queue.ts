@@ -139,7 +139,7 @@ export class ReaderQueue {
     const kept: SharedEvent[] = []
     for (const sharedEvent of this.#sharedEvents.toReversed()) {
       const { event } = sharedEvent
-      if (event.kind === 'current') seen.clear() // the state has to be complete by then
+      if (event.kind === 'current') seen.clear() // the state must be complete at `current`
       const changes = event.kind === 'changes' ? event.changes.toReversed().filter(isLatest).toReversed() : []
       if (event.kind !== 'changes' || changes.length === event.changes.length) {
         kept.push(sharedEvent)

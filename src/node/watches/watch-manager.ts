@@ -21,8 +21,8 @@ import { WatchList } from './watch-list.js'
 import type { WatchGroup } from './watch-list.js'
 
 /**
- * Marks are sent after this many ms, at the next check. Together that is less than the ten seconds that clients are
- * guaranteed.
+ * The interval in ms at which watches get a `mark` event with their position. Even with the wait for the next check, it
+ * is below the ten seconds that clients are guaranteed.
  */
 const MARK_EVERY_MS = 8000
 const CHECK_EVERY_MS = 1000
@@ -35,11 +35,11 @@ const QUEUE_BYTES_MAX = 4 * MIB
 export interface WatchManagerParts {
   readonly pulls: HistoryClient
   readonly store: Pick<StoreApi, 'scan' | 'transact'>
-  /** Reads the head of a bucket's partition, and calls back within a later turn. */
+  /** Reads the newest revision of a bucket's partition, and calls back within a later turn. */
   readHead(bucket: Bucket, done: (response: HeadResponse) => void): void
   /** These buckets are being watched, so their history has to be kept. */
   markWatched(range: BucketRange): void
-  /** Calls back within a turn. */
+  /** Queues `work` to run inside a turn of the main loop. */
   soon(work: () => void): void
 }
 
@@ -144,8 +144,8 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
   }
 
   /**
-   * `since` is decoded again here, since a position takes far more memory than its text, and thousands of watches may
-   * wait for a head.
+   * Starts a watch once its buckets' newest revisions (`head`) are known. `since` is decoded again here, because a
+   * position takes far more memory than its text, and thousands of watches may be waiting to start.
    */
   #begin(watch: Watch, head: Position, since: string | undefined): void {
     const { scope } = watch
@@ -177,7 +177,8 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
   }
 
   reset(watch: Watch): void {
-    // The watch's reader may have got later events without a position, and would get these again.
+    // Invalidate the resume position: the reader may have received later events without a position, and would get them
+    // again.
     if (watch.skipsState) watch.queue.position = 'start'
     this.#leave(watch, 'starting')
     this.#withHead(watch, (head) => {
@@ -223,7 +224,7 @@ export class WatchManager implements LiveFeedOwner, WatchOwner {
     watch.startCount++
   }
 
-  /** Undefined unless the watch can be continued from a position. */
+  /** The position from which the watch can be resumed, or undefined if there is none. */
   #positionOf(watch: Watch): Position | undefined {
     if (watch.stage === 'live') return this.#feed.position
     return watch.stage === 'catching-up' ? this.#catchUps.positionOf(watch) : undefined

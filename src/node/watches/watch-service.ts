@@ -175,8 +175,8 @@ export class WatchService implements ChangeListener, OwnWatches {
   }
 
   /**
-   * The replicas hear that they have to keep history before they get the read, so that their history begins no later
-   * than the head.
+   * Reads the newest revision of a bucket's partition. Its replicas are first told to keep history, so that their
+   * history begins no later than that revision.
    */
   #readHead(bucket: Bucket, done: (response: HeadResponse) => void): void {
     const { turn } = this.#node

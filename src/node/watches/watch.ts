@@ -20,7 +20,10 @@ export class Watch {
    * - `live`: its position is that of the `LiveFeed`.
    */
   stage: 'starting' | 'resetting' | 'catching-up' | 'live' | 'ended' = 'starting'
-  /** Whether the watch continues from the present after `reset`, with a mark in place of the state and `current`. */
+  /**
+   * Whether the watch skips reading the existing keys after `reset`. It then continues from the present, with a `mark`
+   * event in place of the keys and `current`.
+   */
   skipsState = false
   /** Incremented whenever the watch starts again, so that responses for an earlier start can be ignored. */
   startCount = 0

@@ -24,7 +24,7 @@ export class WatchedBuckets {
   #storeAtMs = Infinity
   /** Whether a watch of this node has extended a retention time, and the peers do not know yet. */
   #needsBroadcast = false
-  /** Peers that have to be told even if they are not connected. */
+  /** Peers that get the next broadcast of watched buckets even if they have to be dialled first. */
   readonly #dialled = new Set<PeerId>()
 
   /** @param stored what the previous process left. The time for which the node was down does not count */
@@ -66,7 +66,8 @@ export class WatchedBuckets {
       const untilMs = nowMs + Math.min(forMs, KEPT_MS + RENEW_EVERY_MS)
       for (let bucket: number = range.first; bucket <= range.last; bucket++) {
         const beforeMs = this.#untilMs[bucket] as number
-        // After a crash, the entries that are applied again have to be recorded too.
+        // Store a newly watched bucket at once, so that entries that are replayed after a crash are recorded in its
+        // history too.
         if (beforeMs === -Infinity) this.#storeAtMs = nowMs
         if (beforeMs < untilMs) this.#untilMs[bucket] = untilMs
       }

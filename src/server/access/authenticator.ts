@@ -73,7 +73,7 @@ export class Authenticator {
   readonly #options: Required<Omit<AuthenticatorOptions, 'limits'>>
   #tokens = NO_TOKENS
   #byHash = new Map<string, Principal>()
-  /** The secrets that were found valid, so that a request costs no hash. At most one for each token. */
+  /** Caches the principal of each valid secret, so that requests need no hashing. At most one entry for each token. */
   readonly #bySecret = new Map<string, Principal>()
   /** The principals of connections with a certificate. Each becomes invalid when its token or certificate does. */
   readonly #certified = new WeakMap<Caller, Principal>()

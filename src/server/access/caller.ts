@@ -10,7 +10,10 @@ export interface Caller {
   readonly socket: Socket
 }
 
-/** A client that connects to another address of its own machine has that address as its source. */
+/**
+ * Describes a socket's client. It is local if its address is loopback or the socket's own, which is the source address
+ * when a client connects to its own machine.
+ */
 export function callerOf(socket: Socket): Caller {
   const address = socket.remoteAddress
   return {

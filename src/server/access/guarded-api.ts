@@ -149,7 +149,8 @@ function guardedStore(
   requester: Requester,
   slice: Pick<TimeSliceScheduler, 'charge'>
 ): StoreApi {
-  // Avoids object spread, which takes V8 microseconds if it has to add a field.
+  // Copies the options and adds `requester`. Avoids object spread, which takes V8 microseconds if it has to add a
+  // field.
   const own = ({ timeoutMs, consistency = 'linearizable', onTrace }: StoreOptions): StoreOptions => ({
     timeoutMs,
     consistency,
@@ -227,8 +228,8 @@ function guardedStore(
 }
 
 /**
- * Checks the token for each event. The node's map has a revocation before any later change is applied, so no such
- * change leaks.
+ * Wraps a watch's reader so that the token is checked for each event. A revocation reaches the node's map before any
+ * later change is applied, so no such change leaks.
  */
 function guardedReader(reader: WatchReader, { invalidation }: Principal): WatchReader {
   if (invalidation === undefined) return reader

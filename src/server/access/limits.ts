@@ -18,12 +18,15 @@ import type { IfLate } from './time-slice.js'
  */
 export const SPARE_CONNECTIONS = 16
 const REPORT_COUNT_MAX = 1024
-/** The limit on clients' pending coordinator RPCs. Even with the reserve, it leaves the node a few of its 64. */
+/**
+ * The limit on clients' pending coordinator RPCs. Even with the budget's reserve, a few of the node's 64 remain for its
+ * own use.
+ */
 const COORDINATOR_RPC_COUNT_MAX = 48
 /** Unused client records are swept only once there are at least this many records. */
 const SWEEP_COUNT_MIN = 1024
 
-/** The error for a client that has its share of a node's connections, when there are no others left. */
+/** The error for a client that already holds its fair share of connections when the node has none left. */
 export const NO_CONNECTIONS_LEFT: KvErrorDetail = {
   code: 'overloaded',
   reason: 'it has too many connections',
@@ -270,7 +273,8 @@ export class ConnectionPermit {
         retryAfterSeconds: 1
       }
     }
-    // A proxy sends the requests of many clients over the same connections.
+    // An admitted connection needs no new capacity to change its client, because a proxy sends many clients' requests
+    // over the same connections.
     return !this.isAnonymous ||
       (connections.hasCapacity(client, 1) && this.#protocolConnections?.hasCapacity(client, 1) !== false)
       ? undefined

@@ -18,7 +18,10 @@ interface Pattern {
 
 const NO_BYTES = new Uint8Array(0)
 
-/** The channels of keyspace notifications, which show the names of keys. The second has them as its messages. */
+/**
+ * The channel prefixes of keyspace notifications, which reveal key names: the first in its channel names, the second in
+ * its messages.
+ */
 const NOTIFICATION_STARTS = ['__keyspace@', '__keyevent@']
 const NOTIFICATION = /^__key(space|event)@(\d{1,10})__:/
 

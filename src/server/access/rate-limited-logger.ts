@@ -2,7 +2,7 @@ import type { LogFields, Logger } from '../../base/index.js'
 
 type Level = keyof Logger
 
-/** Of each kind, `LINE_COUNT_MAX` lines are written in a period of this many ms. */
+/** In each period of this many ms, at most `LINE_COUNT_MAX` log lines of each kind are written. */
 const PERIOD_MS = 10_000
 const LINE_COUNT_MAX = 10
 
@@ -51,7 +51,9 @@ export class RateLimitedLogger implements Logger {
     if (count <= LINE_COUNT_MAX) this.#log[level](message, fields)
   }
 
-  /** Writes the counts. To be called also when the node stops. */
+  /**
+   * Ends the rate-limiting period, and logs how many lines were suppressed. Must also be called when the node stops.
+   */
   endPeriod(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined

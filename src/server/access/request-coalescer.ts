@@ -11,7 +11,7 @@ interface Turns {
 
 interface Round {
   outcome?: Outcome<unknown>
-  /** Undefined until the work has begun. */
+  /** The callbacks that wait for this round's outcome. Undefined until the work has begun. */
   waiting?: Array<(outcome: Outcome<unknown>) => void>
 }
 

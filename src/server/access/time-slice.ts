@@ -20,8 +20,8 @@ const RENEW_SHARE = 1 / 5
 /** A connection that has waited for this many ms may have its requests rejected. */
 const WAIT_MS_MAX = 1000
 /**
- * The ms of each pass in which requests are rejected. Rejecting all that clients can send would leave no time to serve
- * any.
+ * The most ms per event loop pass that are spent on rejecting requests (load shedding). Rejecting all that clients can
+ * send would leave no time to serve any.
  */
 const SHED_MS = 4
 
@@ -119,7 +119,10 @@ export class TimeSliceScheduler {
     this.#crowdedSinceMs = this.#queue.size > 0 ? beganMs : undefined
   }
 
-  /** Begins with the owner that has most connections waiting. */
+  /**
+   * Sheds load: rejects the requests of connections that have waited since `beforeMs` or longer, starting with the
+   * owner that has the most waiting.
+   */
   #shed(beforeMs: number): void {
     this.#spentMs = 0
     this.#isShedding = true

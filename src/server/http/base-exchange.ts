@@ -262,8 +262,8 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
   }
 
   /**
-   * Whether `succeed` would send a body of this size. Its error says that nothing was changed, so a request that has
-   * written has to check first.
+   * Whether the response budget lets `succeed` send a body of this size. A request that has written must check first,
+   * because the error from `succeed` would claim that nothing was changed.
    */
   hasResponseBudget(sizeBytes: number): boolean {
     const { responses } = this.shared
@@ -345,8 +345,8 @@ export abstract class BaseExchange implements OrderedRequest, Responder, Arrivin
     this.releaseRequest()
     this.releaseBody()
     if (this.#whenSettled !== undefined) for (const cleanUp of this.#whenSettled) cleanUp()
-    // Otherwise the former holder of a token could keep all connections: they are not anonymous, and need never be
-    // idle.
+    // Closes a connection whose token has become invalid. It is not anonymous and need never be idle, so the token's
+    // former holder could otherwise occupy all connections.
     if (this.client === this.shared.gate.limits.anonymousClient && this.connection.permit.isInvalidated)
       this.mustClose = true
     this.send(response)

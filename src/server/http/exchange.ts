@@ -139,7 +139,10 @@ export class Exchange extends BaseExchange {
     })
   }
 
-  /** Whatever a route does later, such as writing the node's response, counts against the clients' time too. */
+  /**
+   * Runs a step and charges it to the clients' time slice, so that a route's later work, such as writing the response,
+   * counts too.
+   */
   override run(step: () => void): void {
     this.shared.gate.limits.slice.run(() => {
       super.run(step)
@@ -211,7 +214,8 @@ export class Exchange extends BaseExchange {
     const hasUnread = status >= 400 && this.#hasUnread()
     const isLast = hasUnread || ((shared.stopping || this.mustClose) && this.isNewest)
     connection.closing ||= isLast
-    // With its own `Date`, so that the headers have the same order as in all other responses.
+    // `Date` is added explicitly before `Connection`, so that the headers have the same order as in all other
+    // responses.
     const closing = isLast ? ['Date', new Date().toUTCString(), 'Connection', 'close'] : []
     response.writeHead(status, [...common.pairs, ...headers, ...closing])
     if (large !== undefined) this.#sendLarge(body, large)

@@ -27,8 +27,8 @@ export interface HttpOptions {
    */
   readonly queuedBodiesBytesMax?: number
   /**
-   * Total bytes of the large responses (16 KiB or more) that clients have not read yet. Above the limit, requests get
-   * 429. Default 64 MiB. A higher value allows more slow readers of large values; a lower one needs less memory. A
+   * Total bytes of the large responses (16 KiB or more) that clients have not read yet. Requests get 429 above the
+   * limit. Default 64 MiB. A higher value allows more slow readers of large values; a lower one needs less memory. A
    * response that alone exceeds the limit is sent when no other is held: with JSON's escapes, an event of a watch may
    * have 42 MiB.
    * A quarter as much again may be used for the JSON of repeated listings.
@@ -90,7 +90,10 @@ export interface HttpOptions {
   readonly adapterStats?: () => AdapterStats
   /** Makes the key of an invite. Without it, this server gives out no invites. */
   readonly newInvite?: () => NewInvite
-  /** Set if this process has an ipc channel, at whose other end `gokeydb local` may be. */
+  /**
+   * Relays fault lab requests to `gokeydb local`. Set if this process has an IPC channel, which may lead to that
+   * command.
+   */
   readonly lab?: Pick<LabRelay, 'isAvailable' | 'call'> | undefined
 }
 

@@ -7,7 +7,10 @@ export type Sample<Value = number> = readonly [labels: Labels, value: Value]
 /** All series with one name. */
 export type Family = { readonly name: string; readonly help: string } & (
   | { readonly type: 'counter' | 'gauge'; readonly samples: readonly Sample[] }
-  /** Values are divided by `divisor`, which makes ms seconds. Only the buckets that end at `bounds` are exported. */
+  /**
+   * A histogram. Its values are divided by `divisor`, for example to convert ms to seconds. Only the buckets that end
+   * at `bounds` are exported.
+   */
   | {
       readonly type: 'histogram'
       readonly samples: ReadonlyArray<Sample<Histogram>>
@@ -24,7 +27,9 @@ type Values = number | boolean | undefined | readonly Sample[]
 const samplesOf = (values: Values): readonly Sample[] =>
   values === undefined ? [] : typeof values === 'object' ? values : [[{}, Number(values)]]
 
-/** For the names that all of Prometheus' client libraries share, which have no prefix of ours. */
+/**
+ * Creates a metric without the `gokeydb_` prefix, for the standard names that all Prometheus client libraries share.
+ */
 export const standard = (type: 'counter' | 'gauge', name: string, help: string, values: Values): Family => ({
   type,
   name,
@@ -45,7 +50,7 @@ export const histogram = (name: string, help: string, values: Histogram): Family
   bounds: undefined
 })
 
-/** For histograms in ms. @param boundsMs some of their bounds; by default all */
+/** Creates a duration metric from histograms in ms. @param boundsMs the bucket bounds to export; by default all */
 export const durations = (
   name: `${string}_seconds`,
   help: string,

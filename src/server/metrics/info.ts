@@ -9,7 +9,10 @@ import { TOPICS } from './topics.js'
 export type InfoSection = Readonly<Record<string, string | number>>
 
 const shown = (value: number): number => (Number.isInteger(value) ? value : Number(value.toFixed(6)))
-/** Clients split a line at `:`, and its value at `,` and `=`. */
+/**
+ * Replaces whitespace and separators with `_`, because clients split an `INFO` line at `:`, and its value at `,` and
+ * `=`.
+ */
 const word = (text: string | number): string => String(text).replace(/[\s:,=]/g, '_')
 const pairs = (entries: ReadonlyArray<readonly [string | number, string | number]>): string =>
   entries.map(([name, value]) => `${word(name)}=${word(value)}`).join(',')
@@ -61,7 +64,10 @@ const topic =
 const usedKinds = ({ node }: Readings): NonNullable<Readings['node']>['requests'] =>
   node?.requests.filter(({ latencyMs }) => latencyMs.count > 0) ?? []
 
-/** Redis' format, but for the kinds of requests to the store rather than for commands. */
+/**
+ * The `Commandstats` section of `INFO`, in Redis' format, but with a line per kind of store request rather than per
+ * command.
+ */
 function commandStats(readings: Readings): InfoSection {
   return Object.fromEntries(
     usedKinds(readings).map(({ kind, outcomes, latencyMs: { count, sum } }) => {
@@ -92,7 +98,10 @@ function latencyStats(readings: Readings): InfoSection {
   )
 }
 
-/** Like Redis' own `Commandstats`, these are not in a plain `INFO`, which clients send each time they connect. */
+/**
+ * The `INFO` sections with metrics. Like Redis' own `Commandstats`, they are left out of a plain `INFO`, which clients
+ * send each time they connect.
+ */
 export const INFO_SECTIONS: Readonly<Record<string, (readings: Readings) => InfoSection>> = {
   Commandstats: commandStats,
   Latencystats: latencyStats,

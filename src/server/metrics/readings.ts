@@ -37,7 +37,7 @@ export interface AdapterStats {
 
 /** The node's state and counters at the time of a scrape. */
 export interface Readings extends AdapterStats {
-  /** Both are undefined while the node starts. */
+  /** The node's status. This field and the next are undefined while the node starts. */
   readonly status: StatusReport | undefined
   readonly node: Measurements | undefined
   /** The limits of the front ends. */

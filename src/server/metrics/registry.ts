@@ -10,8 +10,8 @@ interface Line {
 }
 
 /**
- * prom-client keeps the text of `sharedLabels` in a WeakMap. Without this object, it would make a new entry there for
- * every line.
+ * A shared empty label set. prom-client caches the text of `sharedLabels` in a WeakMap, and would otherwise add an
+ * entry for every line.
  */
 const NO_LABELS: Labels = {}
 

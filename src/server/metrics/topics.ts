@@ -177,7 +177,8 @@ function partitions({ status, node }: Readings): Family[] {
     replicas.reduce((max, replica) => Math.max(max, valueOf(replica)), 0)
   const byRole = (roles: readonly string[], valueOf: (replica: ReplicaMeasurement) => number): Sample[] =>
     roles.map((role) => [{ role }, sum((replica) => (replica.role === role ? valueOf(replica) : 0))])
-  // The selection is stable while all replicas are healthy, so Prometheus gets no new series then.
+  // Picks the replicas that get their own series, unhealthy ones first. While all are healthy the selection is stable,
+  // so Prometheus gets no new series.
   const detailed = [...replicas.filter(isUnhealthy), ...replicas.filter((replica) => !isUnhealthy(replica))].slice(
     0,
     DETAILED_REPLICAS_MAX

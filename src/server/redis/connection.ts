@@ -40,8 +40,8 @@ const LINGER_MS = 1000
 /** How long a connection is silent before the kernel probes it, in ms. */
 const TCP_KEEPALIVE_DELAY_MS = 120_000
 /**
- * `isStalled` is called this often in the time that a client is allowed. The checks are counted, so that a pause of the
- * node is not held against it.
+ * How many times `isStalled` is called per stall timeout. Checks are counted instead of time, so that a pause of the
+ * node is not held against the client.
  */
 export const STALLED_CHECK_COUNT = 8
 /** A connection is held up if its next reply takes this many ms: twice what the write window aims at. */
@@ -167,7 +167,8 @@ export class Connection implements ReplyListener {
     this.#isChanged = false
     const { subscriptions } = this.#session
     subscriptions.outbox.send() // no message may follow the reply to the `UNSUBSCRIBE` of its channel
-    // The input that waits may be an `EXEC` (`ReplyQueue.deferQueued`).
+    // In a transaction, the newest reply is held back while input waits: that may be an `EXEC`, whose error has to
+    // replace the last `QUEUED` (`ReplyQueue.deferQueued`).
     const keepsNewest = this.#isWaiting && this.#session.queued !== undefined
     this.#replies.take(socket.writable ? writer : undefined, nowMs, keepsNewest)
     for (const part of writer.take()) socket.write(part, 'latin1', this.#onWritten)
@@ -182,9 +183,9 @@ export class Connection implements ReplyListener {
   }
 
   /**
-   * Reads no commands beyond the next such point, and closes the connection once those that were read have their
-   * replies. The client can safely send the others elsewhere. ioredis does so, but not with the rest of a pipeline or
-   * `MULTI`, and it would send an `EXEC` without the `WATCH` before it.
+   * Reads no commands beyond the next `point` in the input, and closes the connection once those that were read have
+   * their replies. The client can safely send the others elsewhere. ioredis does so, but not with the rest of a
+   * pipeline or `MULTI`, and it would send an `EXEC` without the `WATCH` before it.
    */
   endAt(point: EndPoint): void {
     this.#endPoint = point
@@ -219,11 +220,15 @@ export class Connection implements ReplyListener {
     )
   }
 
-  /** Notices that the commands wait for the store. That time is not held against a client that is sending. */
+  /**
+   * Checks whether the next reply is overdue because the store is slow. That time does not count against a client that
+   * is sending a large command.
+   */
   checkWait(nowMs: number): void {
     this.#isHeldUp = this.isDrained && this.#replies.waitedMs(nowMs) >= HELD_UP_MS
     if (!this.#isHeldUp) return
-    // `FLUSHDB` or `KEYS` may take long in a healthy cluster. That counts only if the client leaves late (`#onClientLeft`).
+    // An exclusive command, such as `FLUSHDB` or `KEYS`, may be slow in a healthy cluster. It counts as a delay only if
+    // the client leaves late (`#onClientLeft`).
     if (!this.#dispatcher.runsAlone) this.#session.presence.recordDelay()
     if (this.#arrivingSinceMs !== Infinity) this.#arrivingSinceMs = nowMs
     if (this.#isPaused) this.changed()
@@ -289,7 +294,7 @@ export class Connection implements ReplyListener {
 
   readonly #onWaited = (): void => {
     this.#isWaiting = false
-    if (this.#session.queued !== undefined) this.changed() // `flush` may have kept a reply
+    if (this.#session.queued !== undefined) this.changed() // `flush` may have held back a `QUEUED`
     this.#read(performance.now())
   }
 
@@ -388,7 +393,10 @@ export class Connection implements ReplyListener {
     return false
   }
 
-  /** Whenever this is false, some operation is in progress that will eventually call `changed`. */
+  /**
+   * Whether the next command may be read. Whenever this is false, some operation in progress will eventually call
+   * `changed`.
+   */
   get #mayTakeCommand(): boolean {
     const replies = this.#replies
     if (this.#isWaiting || this.#dispatcher.isBlocked) return false

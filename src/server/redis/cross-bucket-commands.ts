@@ -13,7 +13,7 @@ import { errorOf, failureReply } from './errors.js'
  */
 const FOR_SCRIPTS: ReadonlySet<string> = new Set('scan keys dbsize randomkey info ping echo pubsub command'.split(' '))
 
-/** Gives the command the error that `run` throws, if it does. */
+/** Calls `run`, and turns a command error that it throws into the command's reply. */
 export function runExclusive(command: ExclusiveContext, run: () => void): void {
   try {
     run()

@@ -56,8 +56,8 @@ const SET_WORD = Buffer.from('set')
 const WRONG_SUBCOMMAND = /^ERR (?:unknown subcommand '|wrong number of arguments for '\w+\|)/
 const NOT_IN_TRANSACTION = 'UNSUPPORTED Command not allowed inside a transaction'
 /**
- * The memory of a transaction's commands. A short argument takes several times as much here as in a step, whose size
- * the store checks.
+ * The memory limit for the commands queued after `MULTI`. A short argument takes several times as much here as in a
+ * program step, whose size the store checks.
  */
 const QUEUED_BYTES_MAX = 4 * STEP_SIZE_BYTES_MAX
 /** The most commands without keys in a transaction. Their replies are all made at once. */
@@ -152,7 +152,7 @@ export class CommandDispatcher implements Context, JobHost {
     this.#lanes.start()
   }
 
-  /** Whether a run may be given to `takeGets` or `takeSets` now. */
+  /** Whether a run of pipelined `GET`s or `SET`s may take the fast path (`takeGets`, `takeSets`) now. */
   get takesBurst(): boolean {
     const isCounted = this.server.accessLog !== undefined || this.server.gate.limits.hasRates
     return (
@@ -178,7 +178,9 @@ export class CommandDispatcher implements Context, JobHost {
     this.#burst.begin(this.server.node)
   }
 
-  /** Only in database 0. @param commands one for each `SET` */
+  /**
+   * Executes a run of plain `SET`s, as one burst if possible. Only for database 0. @param commands one for each `SET`
+   */
   takeSets({ keys, values }: SetRun, commands: readonly PendingCommand[]): void {
     const { session } = this
     for (const pending of commands) pending.name = 'set'
@@ -192,8 +194,8 @@ export class CommandDispatcher implements Context, JobHost {
   }
 
   /**
-   * Ends the connection at a command that blocks, now or later, without a reply to it. It has changed nothing, and
-   * clients send it again when they have reconnected.
+   * Makes a current or later blocking command, such as `BLPOP`, end the connection without a reply. The command has
+   * changed nothing, and clients resend it after reconnecting.
    */
   endBlocking(): void {
     this.#mayBlock = false
@@ -339,7 +341,8 @@ export class CommandDispatcher implements Context, JobHost {
     pending.actions = [action]
     if (action.script !== undefined) pending.finish = (reply) => this.#finishScript(pending, reply)
     const blocking = command.row.blocking?.(wordsOf(action).slice(1))
-    // A later command could overtake one whose keys enter their lanes little by little, or whose lane is not known.
+    // Blocking commands run exclusively. So do commands that a later one could overtake, because their keys enter the
+    // lanes in several windows, or their lane is not known.
     if (blocking !== undefined) this.#exclusive = { pending, begin: () => this.#block(blocking, pending) }
     else if (keys.length === 0 ? database === 0 : keys.length > WINDOW_KEY_COUNT && fanOut !== undefined)
       this.#exclusive = { pending, begin: () => this.#lanes.add(database, pending) }
@@ -493,8 +496,8 @@ export class CommandDispatcher implements Context, JobHost {
       else if (actions.length === 0 && pending.watched?.length === 0) pending.done([])
       else this.#lanes.add(watched?.database ?? database, pending)
     }
-    // Commands without keys are executed when the others are done, and no later command may come before them. Messages,
-    // listings, and scripts whose lane is not known also follow the connection's earlier commands.
+    // Later commands wait for an `EXEC` that has keyless commands, because those run only after the rest. If it has
+    // messages, listings, or scripts whose lane is not known, it also waits for the connection's earlier commands.
     const hasNoLane = database === 0 && actions.length > 0 && firstKey(pending) === undefined
     const follows = publications.size + queued.listings.size > 0 || hasNoLane
     if (localCount > 0 || follows) this.#exclusive = { pending, begin: follows ? begin : undefined }
@@ -504,7 +507,8 @@ export class CommandDispatcher implements Context, JobHost {
   /** Runs the commands without keys, and publishes all messages in their order. See `PendingCommand.finish`. */
   #finishExec(queued: QueuedTransaction, pending: PendingCommand, reply: Reply): Reply | undefined {
     const { entries, publications, listings, isPipelined } = queued
-    // phpredis, which waits for each QUEUED, raises only commands' errors. ioredis pipelines, and raises only EXEC's.
+    // Unless the transaction was pipelined, its error is repeated as each command's reply: phpredis, which waits for
+    // each QUEUED, raises only those. ioredis pipelines, and raises only an error of EXEC itself.
     if (isError(reply) && isPipelined !== true && entries.length > 0) return entries.map(() => reply)
     if (pending.messages === undefined && pending.actions.length === entries.length) return reply
     const replies = elementsOf(reply)
@@ -559,8 +563,9 @@ export class CommandDispatcher implements Context, JobHost {
   }
 
   /**
-   * After a rejected `SELECT`, clients continue in the previous database, and would mix their keys with another
-   * application's. After a rejected `AUTH`, they would continue with the permissions of the connection's last user.
+   * Replies with an error. A failed `SELECT` also ends the connection, or the client would continue in the previous
+   * database and mix its keys with another application's. A failed `AUTH` revokes the permissions of the connection's
+   * last user.
    */
   #fail(pending: PendingCommand, error: ErrorReply): void {
     if (pending.name === 'select') this.session.isEnding = true

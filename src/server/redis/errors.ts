@@ -7,7 +7,7 @@ import type { ErrorReply } from '../../core/redis/index.js'
 import { readableKey } from '../../ports/index.js'
 import { utf8 } from './resp/outgoing.js'
 
-/** Anything but a `CommandError` is a bug, and is thrown again. */
+/** Converts a `CommandError` to an error reply. Anything else is a bug, and is rethrown. */
 export function errorOf(thrown: unknown): ErrorReply {
   if (thrown instanceof CommandError) return errorReply(thrown.message)
   throw thrown
@@ -42,7 +42,7 @@ export const isTransient = (error: ErrorReply): boolean => /^(?:TRYAGAIN|BUSY|MI
 /** The error for keys that cannot be in one transaction. It begins with Redis Cluster's words, which clients know. */
 export const notAtomic = (hint: string): string => `CROSSSLOT Keys in request don't hash to the same slot: ${hint}`
 
-/** @param url that of database 1 at this node */
+/** The error for two keys with different hash tags. @param url the URL of database 1 at this node */
 export const crossSlot = (first: Uint8Array, second: Uint8Array, url: string): string =>
   notAtomic(
     utf8(
@@ -50,7 +50,7 @@ export const crossSlot = (first: Uint8Array, second: Uint8Array, url: string): s
     )
   )
 
-/** Begins with Redis' words where clients look for them. */
+/** The message for a failure. Where clients match on Redis' wording, it begins with that. */
 function describeFailure(detail: KvErrorDetail): string {
   if (detail.code === 'unauthorized') return `Authentication required: ${detail.reason}`
   if (detail.code === 'disk_full') return `command not allowed when storage is full: ${describeKvError(detail)}`
@@ -122,7 +122,7 @@ const PREFIXES: {
 export const CLIENT_LEFT: KvErrorDetail = { code: 'stopping' }
 const DROPPED = tryAgain('the client closed its side of the connection while the command had to wait')
 
-/** Redis' own words, which clients know. */
+/** The error at the connection limit, in Redis' wording, which clients recognize. */
 export const TOO_MANY_CLIENTS = 'ERR max number of clients reached'
 
 /** The reply to a failure of the store. */

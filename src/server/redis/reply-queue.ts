@@ -47,7 +47,7 @@ export class PendingCommand implements CompositeJob {
   relistCount: CompositeJob['relistCount']
   messages: CompositeJob['messages']
   hasMessages = false
-  /** See `ReplyQueue.deferQueued`. */
+  /** Whether this `EXEC` must also send the previous command's deferred `QUEUED` (`ReplyQueue.deferQueued`). */
   owesQueued = false
   /** Turns the job's reply into the command's, or returns undefined and calls `done` with that later. */
   finish: ((reply: Reply) => Reply | undefined) | undefined
@@ -97,14 +97,14 @@ export class PendingCommand implements CompositeJob {
     const reply = finish === undefined ? given : finish(given)
     if (reply === undefined) return
     this.setReply(reply)
-    // The command may wait behind a slow one, and its arguments are no longer counted.
+    // Frees the arguments, which no longer count against the budget, because the reply may wait behind a slow command.
     this.actions = NO_ACTIONS
     this.watched = this.replies = this.messages = undefined
   }
 
   /** Gives the command its reply, whether its job has ended or not. */
   setReply(reply: Reply): void {
-    // The listings in a transaction have counted only their own bytes.
+    // Charges the rest of an `EXEC` reply, of which only the key listings have been counted so far.
     if (this.heldBytes > 0 && this.watched !== undefined) this.reserve(replyBytes(reply) - this.heldBytes, true)
     this.reply = this.heldBytes > 0 ? reply : this.keep(reply)
     this.#queue.recordReply(this)
@@ -230,8 +230,8 @@ export class ReplyQueue implements ReplyOrder {
   }
 
   /**
-   * Of an error only the code is logged, because its text may quote arguments. Lines that no client rate limit bounds
-   * are aggregated.
+   * Writes a command's access log line. Of an error only the code is logged, because its text may quote arguments.
+   * Lines that no client rate limit bounds are aggregated.
    */
   #logAccess(log: Logger, { name: command, isRejected, isCounted }: PendingCommand, reply: Reply, ms: number): void {
     const { principal, caller, permit } = this.#session

@@ -20,13 +20,16 @@ export const REDIS_VERSION = '7.0.15'
 export const SLOW_COUNT_MAX = 128
 export const SLOW_MS = 100
 /**
- * Input that is read ahead may take this share of `commandsBytesMax`, as part of the commands. From one half on,
- * pipelines are slowed down.
+ * Read-ahead input counts against `commandsBytesMax`, and may take this share of it. From one half on, pipelines are
+ * slowed down.
  */
 const READ_AHEAD_SHARE = 3 / 8
-/** The texts of scripts may take this share of `commandsBytesMax`, in addition. */
+/** The size of the script cache, as a share of `commandsBytesMax`. It does not count against that limit. */
 const SCRIPTS_SHARE = 1 / 4
-/** Unread messages may take this share of `repliesBytesMax`, in addition, so that they never hold up a reply. */
+/**
+ * The memory for unread pub/sub messages, as a share of `repliesBytesMax`. It does not count against that limit, so
+ * messages never hold up a reply.
+ */
 const MESSAGES_SHARE = 1 / 2
 
 /** A committed script or transaction that still has messages to publish. */

@@ -20,9 +20,15 @@ const PIPELINE_SHARE = 1 / 4
  * A stopping server allows this many ms for its last errors to be sent, and a rejected client as many to read its own.
  */
 const LAST_REPLIES_MS = 100
-/** Further rejected clients are disconnected at once: without free file descriptors the database fails. */
+/**
+ * The most rejected connections that stay open so that their clients can read the error. Further ones are closed at
+ * once: without free file descriptors the database fails.
+ */
 const REJECTED_COUNT_MAX = 16
-/** The replies of writes may exceed the budget by as much again, and at least by this many bytes. */
+/**
+ * Unread replies of writes may exceed the reply budget by its own size or by this many bytes, whichever is more. Beyond
+ * that, clients are disconnected.
+ */
 const OVERDRAFT_BYTES_MIN = 16 * 1024 * 1024
 const NOTHING = Buffer.alloc(0)
 

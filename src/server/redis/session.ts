@@ -14,7 +14,10 @@ import type { Reply } from './resp/outgoing.js'
 
 /** The commands since `MULTI`. */
 export interface QueuedTransaction {
-  /** A function stands for a command that needs no keys. It is called once the transaction is committed. */
+  /**
+   * The queued commands, in order. A command without keys is a function, which is called once the transaction is
+   * committed.
+   */
   readonly entries: Array<Action | (() => Reply)>
   /** The messages of `PUBLISH`, by their indexes in `entries`. They are published once the transaction is committed. */
   readonly publications: Map<number, Publication>
@@ -43,9 +46,9 @@ export interface QueuedTransaction {
 /** The keys since `WATCH`. */
 export interface WatchedKeys {
   readonly database: number
-  /** By key, in Latin-1. */
+  /** The check that each watched key is unchanged, by the key as a Latin-1 string. */
   readonly checks: Map<string, StepCheck>
-  /** About the memory of `checks`. */
+  /** The approximate memory of `checks`, in bytes. */
   sizeBytes: number
   hasFailed: boolean
 }
@@ -88,8 +91,8 @@ export class Session {
   queued: QueuedTransaction | undefined
   watched: WatchedKeys | undefined
   /**
-   * Only while a command blocks. Ends it with this reply, unless it has just found something. Without a reply, the
-   * connection ends too.
+   * Set only while a blocking command waits. Ends it with this reply, unless it has just got a result. Without a reply,
+   * the connection ends too.
    */
   unblock: ((reply?: Reply) => void) | undefined
   /** No further command is read. The connection is closed after the last reply. */

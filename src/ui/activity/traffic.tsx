@@ -6,7 +6,7 @@ import { type ActivityWithHistory, POLL_MS, type Sample } from './use-activity.j
 
 interface Figure {
   readonly title: string
-  /** Undefined if there was no request to measure. */
+  /** Extracts the figure's value. Undefined if there was no request to measure. */
   readonly valueOf: (rates: Json<Rates>) => number | undefined
   readonly format: (value: number) => string
   readonly remarkOf?: (rates: Json<Rates>) => string | undefined

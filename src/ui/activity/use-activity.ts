@@ -2,12 +2,15 @@ import { useMemo } from 'preact/hooks'
 import type { Activity, Json, Rates } from '../../health/index.js'
 import { type Loaded, useJson } from '../api/index.js'
 
-/** Each request makes the node query all others, and the rates are means over several seconds anyway. */
+/**
+ * The polling interval. It is long because each request makes the node query all others, and the rates are means over
+ * several seconds anyway.
+ */
 export const POLL_MS = 2000
 const HISTORY_MS = 300_000
 
 export interface Sample {
-  /** By `performance.now()`. */
+  /** When the sample was taken, by `performance.now()`. */
   readonly atMs: number
   readonly rates: Json<Rates>
 }

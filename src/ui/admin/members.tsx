@@ -23,8 +23,8 @@ function State({ member: { health, leaving, revoked } }: { readonly member: Memb
 export function Members(): JSX.Element {
   const { overview } = useStore(live)
   const [chosen, setChosen] = useState<Member>()
-  // What Leave does depends on the member's health when it is confirmed. Only the action, leave or stay, is fixed when
-  // the dialog opens.
+  // The dialog follows the member's live state, because the effect of Leave depends on its health at confirmation. Only
+  // the action, leave or stay, is fixed when the dialog opens.
   const target = chosen && {
     ...chosen,
     ...overview?.members.find(({ name }) => name === chosen.name),

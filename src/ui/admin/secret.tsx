@@ -16,7 +16,7 @@ export function SecretDialog({ title, label, secret, onClose, children }: Props)
   const [outcome, setOutcome] = useState('')
   const copy = async (): Promise<void> => {
     field.current?.select()
-    // Without TLS, and other than on localhost, a page has no `navigator.clipboard`.
+    // Falls back to `execCommand`, because `navigator.clipboard` exists only with TLS or on localhost.
     const isCopied = isSecureContext
       ? await navigator.clipboard.writeText(secret).then(
           () => true,

@@ -2,7 +2,7 @@
 export interface TokenForm {
   readonly name: string
   readonly isAdmin: boolean
-  /** A key or a prefix in each line. */
+  /** The keys and prefixes that the token may read, one per line. */
   readonly read: string
   readonly write: string
   readonly mayRunScripts: boolean
@@ -18,7 +18,7 @@ const linesOf = (text: string): string[] =>
 
 /**
  * The body of `POST /v1/tokens`. The node checks the rest.
- * @throws {Error} for databases that are no numbers, which must not come to mean "all"
+ * @throws {Error} if a database is not a number, so that a typo cannot grant access to all
  */
 export function tokenRequest(
   { name, isAdmin, read, write, mayRunScripts, databases }: TokenForm,

@@ -1,7 +1,7 @@
 import { type EventSourceMessage, createParser } from 'eventsource-parser'
 import { type RequestOptions, request, unreachable } from './requests.js'
 
-/** In characters. Far more than the overview of the largest cluster. */
+/** The maximum length of one event, in characters: far more than the overview of the largest cluster. */
 const EVENT_LENGTH_MAX = 64 * 1024 * 1024
 
 /**

@@ -15,7 +15,7 @@ export interface Live {
   /** With an `error`: when the node last sent anything, as Unix time in ms. */
   readonly heardAtMs?: number
   /**
-   * Whether the overview follows a time without a stream, so that what has changed in it may have changed much earlier.
+   * Whether this is the first overview after a gap in the stream, so that its changes may have happened much earlier.
    */
   readonly isAfterGap?: boolean
 }
@@ -24,8 +24,8 @@ export const live = new ObservableValue<Live>({ overview: undefined, error: unde
 
 const RETRY_MS = 1000
 /**
- * The node sends something every second or two. A frozen or isolated node leaves the connection open, so only a timeout
- * detects it.
+ * The idle timeout of the overview stream. The node sends something every second or two. A frozen or isolated node
+ * leaves the connection open, so only a timeout detects it.
  */
 const SILENCE_MS_MAX = 4000
 

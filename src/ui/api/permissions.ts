@@ -2,9 +2,9 @@
 export interface TokenPermissions {
   readonly name: string
   readonly admin: boolean
-  /** Keys, and prefixes with `*` at their end. */
+  /** The keys that the token may read. A trailing `*` marks a prefix. */
   readonly read: readonly string[]
   readonly write: readonly string[]
-  /** Empty for all databases. */
+  /** The databases that the token may use. Empty for all. */
   readonly db: readonly number[]
 }

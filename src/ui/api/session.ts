@@ -24,7 +24,10 @@ export const authError = new ObservableValue<string | undefined>(undefined)
 /** Whether the dialog for another token is open. */
 export const isSigningIn = new ObservableValue(false)
 
-/** Undefined signs out. Either way the view is built anew, so nothing stays that the former token has read. */
+/**
+ * Switches to another token, or signs out if undefined. Either way the view is rebuilt, so nothing remains that the
+ * former token has read.
+ */
 export function changeToken(secret: string | undefined): void {
   token.set(secret)
   authError.set(undefined)

@@ -70,7 +70,8 @@ function detectMemberEvent(before: Member | undefined, after: Member | undefined
   if (after === undefined) return 'removed'
   if (after.revoked) return before?.revoked === true ? undefined : 'revoked'
   if (after.health === 'unknown') return undefined
-  // Gossip about a member's restart can arrive before its connection is up.
+  // Does not report a stopped member that turns suspect: gossip about its restart can arrive before its connection is
+  // up.
   if (after.health === 'suspect' && (before?.health === 'dead' || before?.health === 'left')) return undefined
   if (after.health === 'alive' && (before === undefined || before.health === 'unknown')) return 'joined'
   if (after.health !== before?.health) return after.health
@@ -78,7 +79,8 @@ function detectMemberEvent(before: Member | undefined, after: Member | undefined
 }
 
 function memberChanges(before: readonly Member[], after: readonly Member[]): Change[] {
-  // A new node may wait under the name of a lost one. The holder of the name comes first.
+  // If two members share a name, the first wins, which is the name's holder. The other is a new node that waits to
+  // replace it.
   const byName = (members: readonly Member[]): Map<string, Member> =>
     new Map(members.toReversed().map((member) => [member.name, member]))
   const [was, is] = [byName(before), byName(after)]
@@ -98,22 +100,23 @@ interface Pair {
 const sizeOf = ({ buckets }: Partition): number => buckets.last - buckets.first + 1
 const holdersOf = ({ master, slaves }: Partition): readonly string[] => (master === null ? slaves : [master, ...slaves])
 /**
- * Until a new partition's master has reported, a node without a replica of it knows only where its replicas should be.
+ * Whether the masters of all these partitions have reported. Until then, a node without a replica of a new partition
+ * knows only where its replicas should be.
  */
 const isReported = (...partitions: Partition[]): boolean => partitions.every(({ term }) => term !== null)
 const without = (names: readonly string[], others: readonly string[]): string | undefined =>
   formatList(names.filter((name) => !others.includes(name))) || undefined
 
 /**
- * A leadership transfer also leaves a partition without a master for a moment. That is a fault only if one of these
- * members has failed, or if keys cannot be used.
+ * Whether a missing master is a fault: one of the named members has failed, or keys are unavailable. A leadership
+ * transfer also leaves a partition without a master for a moment.
  */
 const isFault = ({ health, members }: Seen, names: readonly string[]): boolean =>
   health.status === 'critical' || members.some((member) => member.health !== 'alive' && names.includes(member.name))
 
 function partitionChanges(before: Seen, after: Seen): Change[] {
-  // Both lists are in the order of their buckets. Positions and ids are no help, because a split renumbers the one and
-  // adds to the other.
+  // Pairs old and new partitions by bucket, by which both lists are sorted. Positions and ids are no help, because a
+  // split shifts positions and adds ids.
   let at = 0
   const pairs = after.partitions.map((is): Pair => {
     while ((before.partitions[at]?.buckets.last ?? Infinity) < is.buckets.first) at++
@@ -121,7 +124,7 @@ function partitionChanges(before: Seen, after: Seen): Change[] {
   })
   const total = after.partitions.length
   const kept = pairs.filter(({ was, is }) => sizeOf(was) === sizeOf(is))
-  /** One line for each node that `nodeOf` finds. */
+  /** Describes one kind of partition change, with one line for each node that `nodeOf` returns. */
   const tell = (
     tone: Change['tone'],
     nodeOf: (pair: Pair) => string | undefined,
@@ -198,7 +201,7 @@ function partitionChanges(before: Seen, after: Seen): Change[] {
 const reshaped = (group: readonly Pair[], words: (group: readonly Pair[]) => string): Change[] =>
   group.length === 0 ? [] : [{ tone: 'info', text: words(group), places: group.map(({ is }) => is.buckets) }]
 
-/** Leaves out the items without a key. */
+/** Groups items by key, and leaves out those whose key is undefined. */
 function groupBy<Item, Key>(items: readonly Item[], keyOf: (item: Item) => Key | undefined): Map<Key, Item[]> {
   const groups = new Map<Key, Item[]>()
   for (const item of items) {

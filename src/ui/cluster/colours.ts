@@ -17,5 +17,5 @@ export function colourOf(name: string): string {
   return colour
 }
 
-/** `node2` comes before `node10`. */
+/** Compares names in natural order: `node2` comes before `node10`. */
 export const byName = new Intl.Collator('en', { numeric: true }).compare

@@ -27,7 +27,7 @@ export function slaveBand(index: number, count: number): Band {
   return { inner: outer - width, outer: outer - width / 5 }
 }
 
-/** In radians. */
+/** A bucket's angle on the ring, in radians. */
 export const angleOf = (bucket: number): number => (bucket / BUCKET_COUNT) * 2 * Math.PI
 export const middleOf = ({ first, last }: Buckets): number => angleOf((first + last + 1) / 2)
 

@@ -12,7 +12,7 @@ const STATES: Readonly<Record<Member['health'], readonly [Tone, string]>> = {
   left: ['warning', 'shut down'],
   unknown: ['info', 'not seen']
 }
-/** A longer table scrolls, so it begins with the unhealthy nodes. */
+/** With more nodes than this, the table scrolls, and so lists the unhealthy ones first. */
 const UNSCROLLED_COUNT_MAX = 8
 /** At most this many members without replicas are listed by name. */
 const NAMED_COUNT_MAX = 20
@@ -114,7 +114,9 @@ function stateOf({ health, revoked, leaving, replicaTransfer, relayed }: Member)
   )
 }
 
-/** A member announces its own address, so only a web address becomes a link. */
+/**
+ * Renders a link to a member's web UI. The member announces the address itself, so only an HTTP or HTTPS URL is linked.
+ */
 function addressOf({ http, self }: Member): JSX.Element {
   const [, host] = /^https?:\/\/(.+)$/.exec(http) ?? []
   return self || host === undefined ? (

@@ -23,11 +23,12 @@ import { recent } from './recent.js'
 type Partition = Json<OverviewPartition>
 type Role = 'master' | 'slave' | 'arriving' | 'down' | 'masterless'
 
-/** With more partitions there is no space for their numbers, or for the names of their masters. */
+/** The highest partition counts at which the ring has space for partition numbers, and for the names of masters. */
 const NUMBERED_COUNT_MAX = 32
 const NAMED_COUNT_MAX = 16
 /**
- * With more partitions, the colours of the nodes would blur to grey. Only faults and the chosen node then stand out.
+ * The highest partition count at which the ring is coloured by node. With more, the colours would blur to grey, so only
+ * faults and the chosen node stand out.
  */
 export const COLOURED_COUNT_MAX = 128
 const LETTER_WIDTH = 7.5
@@ -120,15 +121,19 @@ export function Ring({ overview, chosenNode }: RingProps): JSX.Element {
   )
 }
 
-/** Replicas that look alike. `name` is empty if they are of several nodes. */
+/**
+ * The replicas that are drawn in the same style, as one SVG path. `name` is their node, or empty if there are several.
+ */
 interface Layer {
   readonly role: Role
   readonly name: string
-  /** By band: 0 for masters, and from 1 for slaves. */
+  /** The bucket ranges to draw, by band of the ring: 0 for masters, and from 1 for slaves. */
   readonly segments: Buckets[][]
 }
 
-/** One path for each layer, so that 1,024 partitions need no more elements than 16. */
+/**
+ * Draws the ring's replicas with one SVG path for each `Layer`, so that 1,024 partitions need no more elements than 16.
+ */
 function renderBands({ partitions, members }: Json<Overview>, chosenNode: string | undefined): JSX.Element {
   const alive = new Set(members.filter(({ health }) => health === 'alive').map(({ name }) => name))
   const isDense = partitions.length > COLOURED_COUNT_MAX

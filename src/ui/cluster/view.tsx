@@ -53,7 +53,7 @@ function Cards({ children }: { readonly children: ComponentChildren }): JSX.Elem
   )
 }
 
-/** A component of its own, so that new rates do not render the rest again. */
+/** Shows the request rates. It is a separate component, so that new rates do not re-render the whole view. */
 function CurrentTraffic(): JSX.Element {
   return <Traffic activity={useActivity()} />
 }

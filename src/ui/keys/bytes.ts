@@ -16,7 +16,7 @@ export const VALUE_BYTES_MAX = 1024 * 1024
 /** Bytes are converted in chunks, because a function call takes a limited number of arguments. */
 const CHUNK_BYTES = 8192
 const ASCII = /^[^\u0080-\uffff]*$/
-/** By default a decoder drops a byte order mark, which would change the value. */
+/** Keeps a byte order mark. By default a decoder drops it, which would change the value. */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 export function fromArray(array: Uint8Array): Bytes {
@@ -53,7 +53,9 @@ export const slice = (bytes: Bytes, from: number, to?: number): Bytes => bytes.s
 
 export const hexOf = (byte: string): string => byte.charCodeAt(0).toString(16).padStart(2, '0')
 
-/** For a URL's query. `encodeURIComponent` would take the bytes for text, and encode them again. */
+/**
+ * Percent-encodes bytes for a URL's query. `encodeURIComponent` would take the bytes for text, and encode them again.
+ */
 export const percentEncode = (bytes: Bytes): string => bytes.replace(/[^\w.~-]/g, (byte) => `%${hexOf(byte)}`)
 
 /** The first key after all those that begin with `prefix`. Undefined if there is none. */

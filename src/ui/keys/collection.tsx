@@ -15,7 +15,7 @@ const PAGE_ELEMENT_COUNT = 50
 const CELL_MAX = { characters: 160, fields: 100 } as const
 
 function shortText(bytes: Bytes): string {
-  // A character has at most 4 bytes.
+  // Formats only as many bytes as the cell can show: a character has at most 4.
   const text = keyText(slice(bytes, 0, 4 * (CELL_MAX.characters + 1)))
   return text.length > CELL_MAX.characters ? `${text.slice(0, CELL_MAX.characters)}…` : text
 }
@@ -40,7 +40,7 @@ interface Wanted {
   readonly found?: Bytes
 }
 
-/** `revision` was the key's before the elements were read. */
+/** A loaded page of elements. `revision` is the key's revision from before they were read. */
 type Loaded = Elements & { readonly wanted: Wanted; readonly count: number; readonly revision: number }
 
 const FIRST_PAGE: Wanted = { places: ['0'] }

@@ -36,7 +36,10 @@ export interface Kind {
   readonly counter: string
   /** Whether names are positions, which mean other elements after a change. */
   readonly isPositional?: true
-  /** @param place `0` for the first page */
+  /**
+   * The query that reads one page of elements.
+   * @param place the page's cursor, or `0` for the first page
+   */
   page(key: Bytes, place: string, count: number): Query
   find(key: Bytes, text: Bytes): Query
   /** The command that adds an element. Its reply is 0 if the element already exists. */
@@ -67,7 +70,9 @@ const toPage = (elements: Element[], count: number, placeOf: (next: Element) => 
 const entries = (reply: Reply): Element[] =>
   (reply as Array<[Bytes, Reply]>).map(([name, fields]) => ({ name, value: NO_BYTES, fields: pairs(fields) }))
 
-/** Checked here, because the commands after a failed `ZADD` would still run. */
+/**
+ * Validates a sorted set element's score before it is sent, because the commands after a failed `ZADD` would still run.
+ */
 function scoreOf({ name }: Element): string {
   if (/^[+-]?inf$/.test(name)) return name
   if (name.trim() === '' || !Number.isFinite(Number(name))) throw new Error('A score is a number, inf or -inf.')

@@ -77,13 +77,16 @@ export class DatabaseClient {
   readonly scan: Scan = async ({ prefix, from, limit }, signal) => {
     const path = `/v1/kv?db=${this.number}&values=false&limit=${limit}&prefix=${percentEncode(prefix)}&from=${percentEncode(from)}`
     let page = await requestJson<Page>(path, { signal })
-    // A page that runs out of time, as among very many expired keys, can be empty.
+    // Skips empty pages, which a scan returns if it runs out of time, as among very many expired keys.
     while (page.keys.length === 0 && page.cursor !== undefined)
       page = await requestJson<Page>(path, { query: { cursor: page.cursor }, signal })
     return { keys: page.keys.map(listed), hasMore: page.cursor !== undefined }
   }
 
-  /** Undefined if the key is missing. A batch says so with 200, whereas browsers log a 404 as an error. */
+  /**
+   * Reads a key, or returns undefined if it is missing. Uses a batch, which reports that with 200, because browsers log
+   * a 404 as an error.
+   */
   async read(key: Bytes): Promise<Stored | undefined> {
     const {
       results: [result]
@@ -125,7 +128,7 @@ export class DatabaseClient {
     return this.#change(key, revision, { op: 'delete' })
   }
 
-  /** Counts by listing, and reports after each page. */
+  /** Counts keys by listing them, and reports the count after each page. */
   async count(
     prefix: Bytes,
     onCount: (count: number, isComplete: boolean) => void,
@@ -153,7 +156,8 @@ export class DatabaseClient {
       readEvents(path, { signal }, (events) => {
         for (const { event = 'message', data } of events) {
           if (event === 'mark') onChanges([], 0)
-          // After a reset the node would send all keys with their values. A new watch does without them.
+          // Ends the watch on a reset, after which the node would send all keys with their values. A new watch avoids
+          // that.
           if (event === 'reset') throw new Error('the watch has lost its position')
           if (event !== 'message') continue
           const { changes } = JSON.parse(data) as { changes: Array<KeyJson & Pick<Change, 'kind'>> }

@@ -13,7 +13,7 @@ interface Props {
   readonly database: DatabaseClient
   readonly prefix: Bytes
   readonly mayWrite: (prefix: Bytes) => boolean
-  /** Is also called after an error, because some keys may be gone. */
+  /** Called after the deletion, even a failed one, because some keys may be gone. */
   readonly onChanged: () => void
   readonly onClose: () => void
 }

@@ -160,7 +160,7 @@ export function EditKey({ database, name, began, stored, format, refresh, onEnd 
   )
   const expiryHint =
     stored?.expiresAt === undefined ? 'Leave it empty for never.' : 'Leave it empty to keep the present expiry.'
-  // While the user's own change is being saved, it can already have come back through the watch.
+  // Hides the conflict notice while saving, because the watch may already report the user's own change.
   return (
     <ValueForm
       value={began.value}

@@ -29,7 +29,7 @@ const SEPARATORS = new Map([
 const parseDatabase = (text: string): number | undefined =>
   /^\d{1,5}$/.test(text) && Number(text) <= DATABASE_MAX ? Number(text) : undefined
 
-/** Parses the URL's parameters. Missing ones default to the first that the token may read. */
+/** Parses the URL's parameters. A missing database or prefix defaults to one that the token may read. */
 export function parseLocation(parameters: URLSearchParams, permissions: TokenPermissions): KeysLocation {
   const bytesIn = (name: string): Bytes | undefined =>
     parameters.has(name) ? (parseKey(parameters.get(name) ?? '').slice(0, KEY_BYTES_MAX) as Bytes) : undefined

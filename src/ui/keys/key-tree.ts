@@ -37,22 +37,22 @@ export type Row = { readonly id: string; readonly depth: number; readonly folder
 
 /** Keys and folders in a page. */
 export const PAGE_ENTRY_COUNT = 100
-/** Opening one more closes the folder that was opened first, which bounds the rows. */
+/** The maximum number of open folders, which bounds the rows. Opening one more closes the one that was opened first. */
 export const OPEN_FOLDER_COUNT_MAX = 20
 /**
- * A scan of database 0 costs a seek in each bucket whatever its limit, so it pays to read through small folders rather
- * than to skip each.
+ * Keys per scan. A scan of database 0 costs a seek in each bucket whatever its limit, so it pays to read through small
+ * folders rather than to skip each.
  */
 const SCAN_LIMIT = 500
 /**
- * After a scan that lay wholly within one folder, the next folder is probably large too. Such a scan takes less than
- * half the time.
+ * Keys per scan after a scan that lay wholly within one folder, since the next folder is probably large too. This
+ * smaller scan takes less than half the time.
  */
 const SKIPPING_SCAN_LIMIT = 20
 /** Scans in one call of `dropEmptyFolders`. */
 const PROBE_COUNT_MAX = 4
 
-/** An open folder. `entries` has all that lies from the last of `starts` up to `next`. */
+/** An open folder. `entries` is its current page, from the last of `starts` up to `next`. */
 class Folder {
   readonly prefix: Bytes
   /** Where this page and those before it begin. */
@@ -232,7 +232,7 @@ export class KeyTree {
       if (this.#folderAt(parent.prefix) !== parent || !parent.has(prefix)) this.#possiblyEmpty.delete(prefix)
   }
 
-  /** The entry of the folder that is this key, or has it. */
+  /** The entry that represents a key in `folder`: the key itself, or the subfolder that contains it. */
   #entryOf(folder: Folder, { key, type, revision, expiresAt }: ListedKey): Entry {
     for (let at = folder.prefix.length; at < key.length; at++) {
       if (this.#separators.includes(key.charAt(at))) return { key: slice(key, 0, at + 1), revision, isFolder: true }

@@ -47,7 +47,8 @@ export function OpenKeyView({ database, open, mayWrite, refresh, onDeleted, onEd
   const end = (): void => {
     setDoing(undefined)
   }
-  // A key that changes all the time would never meet the condition, so the second attempt has none.
+  // After a conflict, the second attempt skips the revision check, which a key that changes all the time would never
+  // pass.
   const anyway = doing?.isOutdated === true ? ' anyway' : ''
   const change = async (send: (revision: number | 'any') => Promise<void>, done: string): Promise<void> => {
     const isDone = await unlessConflict(send(anyway === '' ? (doing?.began.revision ?? 0) : 'any'))

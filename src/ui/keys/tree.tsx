@@ -11,7 +11,7 @@ interface TreeProps {
   readonly openKey: Bytes | undefined
   readonly empty: string
   readonly treeRef: Ref<HTMLUListElement>
-  /** `movesFocus` is true after Enter. */
+  /** Called when the user opens a key. `movesFocus` is true if that was done with Enter. */
   readonly onOpenKey: (key: Bytes, movesFocus: boolean) => void
   /** Called with the prefix of the folder that is, or contains, the current row. */
   readonly onFolder: (prefix: Bytes) => void

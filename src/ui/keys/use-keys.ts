@@ -21,7 +21,7 @@ export interface Listing {
 
 export interface OpenKey {
   readonly key: Bytes
-  /** `stored` is undefined if the key is missing, and stays as it was after an error. */
+  /** The result of reading the key. `stored` is undefined if the key is missing, and stays as it was after an error. */
   readonly state: ObservableValue<{
     readonly isRead: boolean
     readonly stored?: Stored | undefined
@@ -77,7 +77,7 @@ export function useKeys({ database, prefix, separators, key, isPaused }: Shown):
   )
   const open = useMemo(() => (key === undefined ? undefined : createOpenKey(database, key)), [database, key])
   const [liveness, onLiveness] = useState<Liveness>('connecting')
-  // The watch outlives a change of the open key, so its callbacks look here.
+  // Holds the latest state for the watch's callbacks, because the watch outlives a change of the open key.
   const now = useMemo(() => ({ listing, open, isTreeStale: false, isKeyStale: false }), [])
   Object.assign(now, { listing, open })
   const refresh = async (): Promise<void> => {

@@ -103,7 +103,7 @@ export function createDraft(value: Bytes, format: Format): Draft | undefined {
     : { format, text: text.replaceAll('\r\n', '\n'), lineBreak: '\r\n' }
 }
 
-/** The bytes of a draft, and why they must not be saved, if so. There are none if the hex cannot be read. */
+/** The bytes of a draft, and why they must not be saved, if so. `value` is absent if the hex cannot be read. */
 export function readDraft({ format, text, lineBreak }: Draft): { readonly value?: Bytes; readonly error?: string } {
   if (format === 'hex') {
     const wrong = /[^\s0-9a-f]/iu.exec(text)

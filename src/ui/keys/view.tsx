@@ -50,7 +50,7 @@ function Keys({ permissions }: { readonly permissions: TokenPermissions }): JSX.
   const [doing, setDoing] = useState<'new' | 'delete'>()
   useLayoutEffect(() => {
     setDoing(undefined)
-  }, [db, key]) // also after back or forward navigation
+  }, [db, key]) // closes the form, also after back or forward navigation
   const readable = {
     prefix: may('read', 'prefix')(prefix) ? prefix : undefined,
     key: key !== undefined && may('read', 'key')(key) ? key : undefined

@@ -60,7 +60,9 @@ export function Nodes({ error, ...props }: LabProps & { readonly error: ApiError
   )
 }
 
-/** The button of a fault turns into that of its repair, so the focus stays where it is. */
+/**
+ * Shows one node with its fault buttons. A fault's button turns into its repair button, so the focus stays where it is.
+ */
 function Node({
   report,
   isAway,

@@ -49,7 +49,7 @@ export function useLab(): LabState {
       const before = changeCount.current
       try {
         const response = await requestJson<LabStatus>('/v1/lab', { signal })
-        if (before === changeCount.current) setStatus(response) // otherwise the poll may predate the change
+        if (before === changeCount.current) setStatus(response) // drops a poll that may predate a change
         setPollError(undefined)
         if (!response.available) return
       } catch (thrown) {

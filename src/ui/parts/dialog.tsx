@@ -6,7 +6,7 @@ import { ErrorNotice } from './notice.js'
 
 interface DialogProps {
   readonly title: string
-  /** Has to stop rendering the dialog. Escape calls it too. */
+  /** Called to close the dialog, also on Escape. The parent must then stop rendering it. */
   readonly onClose: () => void
   readonly children?: ComponentChildren
 }

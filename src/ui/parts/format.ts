@@ -2,7 +2,7 @@ const integer = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
 const short = new Intl.NumberFormat('en', { maximumSignificantDigits: 2 })
 const clock = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
 
-/** `12,345`, and `0.25` for what is below 10. */
+/** Formats a number as `12,345`, or with decimals below 10: `0.25`. */
 export const formatCount = (count: number): string => (count < 10 ? short : integer).format(count)
 
 /** `1 key`, `2 keys` */

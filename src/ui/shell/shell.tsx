@@ -88,7 +88,7 @@ export function Shell(): JSX.Element {
   )
 }
 
-/** A bug in one view leaves the others usable. */
+/** Catches a view's errors, so that a bug in one view leaves the others usable. */
 function ViewErrorBoundary({ view: { Content } }: { readonly view: View }): JSX.Element {
   const [thrown] = useErrorBoundary((error) => {
     reportError(error)

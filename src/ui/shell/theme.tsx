@@ -16,7 +16,10 @@ system.addEventListener('change', apply)
 chosen.subscribe(apply)
 apply()
 
-/** Switching back to the system's theme forgets the choice. */
+/**
+ * A button that toggles between the light and dark themes. Switching back to the system's theme clears the stored
+ * choice.
+ */
 export function ThemeSwitch(): JSX.Element {
   const wantsDark = !useStore(isDark)
   const other = wantsDark ? 'dark' : 'light'

@@ -12,7 +12,7 @@ export interface View {
   readonly Content: FunctionComponent
 }
 
-/** In the order of the navigation. The first is shown for any unknown address. */
+/** All views, in the order of the navigation. The first is shown for any unknown address. */
 export const VIEWS: readonly [View, ...View[]] = [
   { name: 'cluster', title: 'Cluster', Content: ClusterView },
   { name: 'activity', title: 'Activity', Content: ActivityView },

@@ -9,7 +9,10 @@ export const DATABASES = [0, 1, 2, 3]
 const EXPIRES_AT_MS = 2 ** 42
 const BATCH_KEY_COUNT = 128
 
-/** One key in twenty is in a database above 0, and one in seven has an expiry. A value has 128 bytes. */
+/**
+ * The test item with this index. One key in twenty is in a database above 0, and one in seven has an expiry. A value
+ * has 128 bytes.
+ */
 export function itemOf(index: number): {
   readonly database: number
   readonly key: string
@@ -95,7 +98,7 @@ export function keepRunning(steps: ReadonlyArray<(round: number) => Promise<unkn
       for (let round = 1; !state.isStopped; round++, state.count++) await step(round)
     })
   )
-  ends.catch(() => {}) // thrown by `stop`
+  ends.catch(() => {}) // `stop` throws the failure
   return {
     roundCount: () => state.count,
     stop: async () => {

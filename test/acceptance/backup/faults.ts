@@ -36,8 +36,8 @@ const ROWS = [0, 1, 2, 3].map((quarter) =>
 )
 
 /**
- * Transfers preserve the sum of the accounts. Each row is incremented key by key, so at any moment no key is ahead of
- * one before it.
+ * Creates writers whose invariants a backup must preserve. Transfers keep the sum of the accounts. Each of `ROWS` is
+ * incremented key by key, so no key is ever ahead of one before it.
  */
 const createWriters = (client: Client): Array<(round: number) => Promise<unknown>> => [
   (round) =>
@@ -85,7 +85,7 @@ async function checkPointInTimeConsistency(path: string, acknowledged: readonly 
   return reader.sections.length
 }
 
-/** The index of the node whose member id is in an export's id. */
+/** Finds the index of the node that holds an export, from the member id within the export id in `path`. */
 async function findExportHolder(cluster: Cluster, path: string): Promise<number> {
   const memberId = Number(/\.(\d+)\.\d+&/.exec(path)?.[1])
   const { members } = (await json(cluster.urls[0] as string, '/v1/cluster/map')) as {

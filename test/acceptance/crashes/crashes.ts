@@ -14,8 +14,8 @@ import { nameOf } from '../../support/steady-load.js'
 import { getKey, setKey } from '../../process/processes.js'
 
 /**
- * The first keys get a quarter of the writes, with values of all `HOT_SIZES`, so that small and large values replace
- * each other.
+ * The number of hot keys. These first keys get a quarter of the writes, with values of all `HOT_SIZES`, so that small
+ * and large values replace each other.
  */
 export const HOT_KEYS = 1000
 const HOT_SIZES = [100, 100, 4095, 4096, 20_000, 65_536, 200_000]
@@ -44,7 +44,8 @@ class MixedLedger extends WriteLedger {
 }
 
 /**
- * After each crash, reads the hot keys and all that were written since the crash before; after the last one, all keys.
+ * Crashes all nodes `times` times under load. After each crash, reads the hot keys and all that were written since the
+ * crash before; after the last one, all keys.
  * @returns the violations found
  */
 export async function crash(

@@ -70,7 +70,10 @@ async function measure(scrubbing: DamageTestCluster, plain: DamageTestCluster): 
   return ranMs.map((ms, at) => [(after[at] ?? 0) - (before[at] ?? 0), ms])
 }
 
-/** Even clusters of the same build differ in speed, so each pair of clusters counts as one sample. */
+/**
+ * Compares the set rates with and without a scrub. Even clusters of the same build differ in speed, so each pair of
+ * clusters counts as one sample.
+ */
 export async function measureSetsDuringScrub(pairCount: number): Promise<string> {
   const tuning = (periodMs: number): string => `tuning: { scrub_interval_ms: ${periodMs} }\n`
   const [busy, idle]: [Sample[], Sample[]] = [[], []]

@@ -189,7 +189,10 @@ ${more}`
     }
   }
 
-  /** Starts a node on an empty directory. `leave` only saves the five minutes for which the cluster would wait. */
+  /**
+   * Restarts a node on an empty directory. It runs `gokeydb leave` only to skip the five minutes for which the cluster
+   * would wait for the old node.
+   */
   async replace(member: RestartableNode): Promise<void> {
     await member.process.kill()
     rmSync(member.directory, { recursive: true })

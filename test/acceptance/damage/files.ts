@@ -29,7 +29,9 @@ const DAMAGES = ['deleted', 'cut', 'zeroed', 'bit', 'older'] as const
 export type Damage = (typeof DAMAGES)[number]
 
 const ZEROED_BYTES_MAX = 64 * 1024
-/** No older version is kept of a larger file. Only the ballast is that large. */
+/**
+ * The largest file that `readFileVersions` saves, so that it can be rolled back later. Only the ballast file is larger.
+ */
 const KEPT_BYTES_MAX = 32 * 1024 * 1024
 
 export interface DataFile {
@@ -86,7 +88,7 @@ export function flipBit(path: string, at: number, random: Prng): void {
   change(path, at, 1, (bytes) => bytes.writeUInt8(bytes.readUInt8(0) ^ (1 << random.below(8))))
 }
 
-/** @returns false if that damage cannot be done to this file */
+/** Damages a file. @returns false if that kind of damage cannot be done to it */
 function apply({ name, path, size }: DataFile, damage: Damage, older: Versions, random: Prng, place?: number): boolean {
   if (damage === 'deleted') rmSync(path)
   else if (damage === 'older') {
@@ -114,8 +116,8 @@ export function damageAnyFile(directory: string, older: Versions, random: Prng):
 }
 
 /**
- * Damages a sealed segment, at one of these values.
- * @returns undefined if no such segment has one
+ * Damages a sealed log segment where it holds one of `values`.
+ * @returns undefined if no sealed segment holds one
  */
 export function damageOldSegment(
   directory: string,

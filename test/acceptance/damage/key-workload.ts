@@ -12,11 +12,11 @@ const COUNTER_COUNT = 8
 const LARGE_BYTES_MAX = 160_000
 /** Values that are never overwritten. They fill a segment, so each node has an old one that stays in use. */
 const COLD = { count: 9, bytes: 1_000_000 }
-/** In seconds. Longer than any run. */
+/** A TTL in seconds, longer than any run. */
 const TTL = 86_400
 const WRITE_EVERY_MS = 100
 
-/** The text is random throughout, so that any substring locates this value in the files. */
+/** Generates a value that is random throughout, so that any substring locates it in the data files. */
 export const randomText = (bytes: number): string => randomBytes(bytes).toString('base64url').slice(0, bytes)
 
 /** Sends a request to the nodes in turn until one responds with success or a non-retryable error. */
@@ -45,7 +45,7 @@ export async function requestWithRetry(
 export class KeyWorkload {
   readonly #members: readonly RestartableNode[]
   readonly #random: Prng
-  /** An undefined value: the key was deleted. */
+  /** The expected state of each key. `value` is undefined if the key was deleted. */
   readonly #expected = new Map<string, { readonly value: string | undefined; readonly expires: boolean }>()
 
   constructor(members: readonly RestartableNode[], random: Prng) {

@@ -42,7 +42,7 @@ export async function damageOneNode({ cluster, keys, random, describe }: Round):
     describe(`${atValues ? 'live values' : file.kind}: ${damage}`, `${state} ${member.name}, ${file.name} ${damage}`)
     const heal = async (since = before): Promise<string> => {
       const exits = await cluster.heal(member)
-      // LevelDB maps its tables into memory, and trusts parts of them.
+      // Tolerate a crash only for a damaged table: LevelDB maps its tables into memory, and trusts parts of them.
       if (exits.includes('crash') && file.kind !== 'LevelDB table') throw new Error(`${member.name} has crashed`)
       return classifyOutcome(member, exits, exits.length > 0 ? NO_COUNTS : since)
     }
@@ -52,7 +52,7 @@ export async function damageOneNode({ cluster, keys, random, describe }: Round):
     }
     const atOnce = await heal()
     if (atOnce === 'new node') return atOnce
-    // Open files and caches hide damage from a running process. It must not stay hidden for the next round.
+    // Restart the node, so that damage hidden by open files and caches shows now and not in the next round.
     await member.stop()
     member.start()
     const later = await heal(NO_COUNTS)

@@ -49,7 +49,7 @@ export async function runRounds(
   const playOn = async (cluster: DamageTestCluster): Promise<void> => {
     const keys = new KeyWorkload(cluster.members, new Prng(`${seed} keys ${results.length}`))
     await keys.fill()
-    // LevelDB writes its first table when it is opened again.
+    // Restart the nodes, so that there is a table to damage: LevelDB writes its first one when it is reopened.
     await Promise.all(cluster.members.map((member) => member.stop()))
     for (const member of cluster.members) member.start()
     await cluster.waitUntilHealthy()

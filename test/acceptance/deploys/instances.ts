@@ -9,7 +9,10 @@ import type { CallEvent } from '../embedded/increment-workload.js'
 export const INSTANCE_COUNT = 3
 /** The pause between two increments of a counter by one instance, in ms. It limits the call log of a long run. */
 const PAUSE_MS = 200
-/** Enough for a busy machine, but less than the five minutes after which replicas are rebuilt anyway. */
+/**
+ * How long an instance may take to become ready. Enough for a busy machine, but less than the five minutes after which
+ * replicas are rebuilt anyway.
+ */
 const READY_MS_MAX = 240_000
 
 export type StopMode = 'graceful' | 'kill' | 'leave'

@@ -137,10 +137,11 @@ export const countThroughBlock = (): Promise<string> =>
   whileCounting(async (applications) => {
     const masterCounts = (): Promise<number[]> =>
       Promise.all(applications.map(({ url }) => fetchMetricSum(url, /^gokeydb_replicas\{.*role="master"/)))
-    // The elections include those of the system partition, which has no term among the metrics.
+    // Fetches the terms and the counts of elections won. The counts also cover the system partition, which has no term
+    // metric.
     const terms = (): Promise<string[][]> =>
       Promise.all(applications.map(({ url }) => fetchSamples(url, /^gokeydb_(partition_term|elections_won_total)/)))
-    // A new cluster transfers leadership by itself until the masters are balanced.
+    // Wait until the masters are balanced: until then, a new cluster transfers leadership by itself.
     const isEven = (counts: number[]): boolean => Math.max(...counts) - Math.min(...counts) <= 1
     const hasPreferredMasters = async ({ url }: ApplicationProcess): Promise<boolean> => {
       const { partitions } = (await json(url, '/v1/partitions')) as { partitions: Array<Record<string, unknown>> }

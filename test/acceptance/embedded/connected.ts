@@ -12,11 +12,14 @@ import { fetchMetricSum } from './metrics.js'
 
 const WRITES_PER_SECOND = 2000
 const SOAK_KEY_COUNT = 100_000
-/** Five seconds of writes. If more are pending, the cluster does not keep up. */
+/** The limit on pending writes: five seconds' worth. If more are pending, the cluster does not keep up. */
 const PENDING_COUNT_MAX = 5 * WRITES_PER_SECOND
 const BAR_WIDTH = 24
 
-/** Each fault hits a new client, which was given only the address of the node that fails. */
+/**
+ * Increments counters while a node is killed, and then frozen. Each fault hits a new client, which was given only that
+ * node's address.
+ */
 export const countThroughOneAddress = (): Promise<string> =>
   withCluster(4, async (cluster) => {
     const notes: CallEvent[] = []
@@ -54,7 +57,7 @@ export const countThroughOneAddress = (): Promise<string> =>
     return `the slowest call took ${killMs} ms with SIGKILL and ${stopMs} ms with SIGSTOP; ${figures}`
   })
 
-/** The load is an open loop: each write is made on schedule, however many are pending. */
+/** Writes at a fixed rate for `minutes`, in an open loop: each write is made on schedule, however many are pending. */
 export const writeSteadily = (minutes: number): Promise<string> =>
   withCluster(4, async (cluster) => {
     const ofNodes = (pattern: RegExp): Promise<number[]> =>

@@ -3,7 +3,10 @@ import type { Database, GoKeyDbError } from '../../../src/index.js'
 import { expect } from '../../harness.js'
 import { pause } from '../../waiting.js'
 
-/** Enough keys that every partition has some, so that each lost master is one that the load needs. */
+/**
+ * The counters' keys. There are enough for every partition to have some, so that the loss of any master affects the
+ * load.
+ */
 const KEYS = Array.from({ length: 16 }, (_, index) => `counter:${index}`)
 
 /** An event in the history of a call. `atMs` is wall-clock time, which all processes share. */

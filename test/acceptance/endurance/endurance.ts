@@ -35,12 +35,12 @@ const RISES_MAX = [
   ['p99Ms', 0.5]
 ] as const
 /**
- * By how much the slowest request of an interval may exceed the slowest two flushes in a row. A set waits for the batch
- * before it, and its own.
+ * By how many ms the slowest request of an interval may exceed the slowest two consecutive flushes. Two, because a set
+ * waits for the previous batch and then for its own.
  */
 const STALL_MS_MAX = 100
 const FLUSH_EVERY_MS = 20
-/** On two cores, V8 is busy optimizing three nodes for some 20 s. */
+/** The warm-up before measuring. On two cores, V8 is busy optimizing three nodes for some 20 s. */
 const WARM_UP_SECONDS = 25
 
 /** `npm run suite -- endurance`: sets at full load. Returns whether nothing grew, stalled or failed. */

@@ -17,7 +17,7 @@ import { base64, putAll, startEtcd, startRedis } from './servers.js'
 const GROUP_COUNT = 100
 const MIB = 1024 * 1024
 const LEASE_COUNT = 200
-/** etcd reports TTLs rounded to seconds, both to the import and to this check. */
+/** The tolerance for expiry times. etcd reports TTLs rounded to seconds, both to the import and to this check. */
 const LEASE_ERROR_MS_MAX = 3000
 
 /** The hash and expiry of each value, by database and key. */
@@ -26,7 +26,10 @@ type Contents = Map<string, { readonly hash: string; readonly expiresAtMs: numbe
 const hashOf = (latin1: string): string => createHash('md5').update(latin1, 'latin1').digest('hex')
 const random = (sizeBytes: number): string => randomBytes(sizeBytes).toString('latin1')
 
-/** The first byte is one of 256, so that the keys can be read in parts. A third is binary, and some have 1 KiB. */
+/**
+ * Generates a test key. Its first byte takes all 256 values, so that the keys can be read in parts. A third of the keys
+ * are binary, and some have 1 KiB.
+ */
 function keyOf(index: number): string {
   const head = `${String.fromCharCode(index % 256)}${index}:`
   if (index % 500 === 7) return head.padEnd(1024, '\xff')

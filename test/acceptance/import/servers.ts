@@ -67,7 +67,7 @@ export async function startEtcd(program: string, tls?: { readonly cert: string; 
   return { port, tlsPort, call, stop }
 }
 
-/** Strings are Latin-1 in this suite. */
+/** Encodes a string as base64. Strings are Latin-1 in this suite: one character is one byte. */
 export const base64 = (text: string): string => Buffer.from(text, 'latin1').toString('base64')
 
 export const putAll = (

@@ -135,7 +135,7 @@ export async function readRedisCluster(program: string): Promise<string> {
       await eventually('the cluster is complete', async () =>
         (await client.call('CLUSTER INFO')).includes('cluster_state:ok')
       )
-    // Each master rejects the keys of the other.
+    // Send all keys to both masters: each keeps its own and rejects those of the other.
     for (const { client } of [one, other])
       await client.pipeline(Array.from({ length: 300 }, (_, index) => `SET k${index} v`))
     await dryRun(address, 0, /all its masters are read[^]*read 300 keys/)

@@ -10,7 +10,7 @@ import { Cluster } from '../store/cluster.js'
 import { ownTests } from './own-tests.js'
 import type { Factory, Test } from './own-tests.js'
 
-/** Neither package has types. */
+/** The subset of tape's API that is used here. Neither tape nor abstract-level's test suite has types. */
 interface Tape {
   createHarness(): Test & { createStream(options: { objectMode: true }): Readable }
 }
@@ -59,8 +59,8 @@ const rows = test.createStream({ objectMode: true }).on('data', (row: Row) => {
   failed.add(row.test)
   console.log(`FAILED  ${names.get(row.test)}: ${row.name}`, { expected: row.expected, actual: row.actual })
 })
-// The tests "iterate sublevel keys with bytes above 196" write 256 keys in one batch. No other batch is large enough to
-// be split.
+// `largeBatches: 'split'` is needed because the tests "iterate sublevel keys with bytes above 196" write 256 keys in
+// one batch. No other batch is large enough to be split.
 const suite = require('abstract-level/test') as Suite
 suite({ test, factory: (options) => factory({ ...options, largeBatches: 'split' }) })
 ownTests(test, factory, cluster)

@@ -7,7 +7,7 @@ import { sendHttp, eventually, json, NodeProcess, temporaryDirectory } from '../
 const HTTP_PORT = 8080
 export const PEER_PORT = 9080
 
-/** The log is short, so that a node that was down needs snapshots. */
+/** The nodes' configuration file. It retains little log, so that a node that was down needs snapshots. */
 const CONFIG = `cluster:
   nodes: 4
   master_slaves:

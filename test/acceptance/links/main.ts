@@ -45,11 +45,14 @@ async function longLink(cluster: LinkTestCluster, seconds: number): Promise<stri
   }
 }
 
-/** The master sends entries and snapshots, and a slave forwards values to it. */
+/**
+ * Checks that a slow link causes no election and no failed set, while the master sends entries and snapshots and a
+ * slave forwards values to it.
+ */
 async function slowLink(cluster: LinkTestCluster, seconds: number): Promise<string> {
   await cluster.start()
   await cluster.kill(2)
-  // 16 MB of entries, which leave 2 MB of values
+  // Write 16 MB of log entries, which overwrite each other and leave 2 MB of values.
   await each([...Array(160).keys()], 4, async (count) => {
     await sendHttp(cluster.http(0), 'PUT', `/v1/kv/old${count % 20}`, '.'.repeat(100_000))
   })
@@ -106,7 +109,7 @@ async function suddenFall(cluster: LinkTestCluster, seconds: number): Promise<st
 const KUBO = join(cacheOf('kubo'), 'bin/ipfs')
 const args = process.argv.slice(2)
 const hasNames = args.some((word) => ['long', 'slow', 'fall'].includes(word))
-// conda-forge is unreachable from inside the namespace.
+// Install Kubo now, because conda-forge is unreachable from inside the network namespace.
 if ((args.includes('kubo') || !hasNames) && !args.includes('--kubo') && !existsSync(KUBO))
   run('micromamba', ['create', '-y', '-q', '-p', cacheOf('kubo'), '-c', 'conda-forge', 'kubo'])
 const cannot = insideNamespace(import.meta.url)?.cannot

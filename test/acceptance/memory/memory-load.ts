@@ -15,7 +15,7 @@ import {
 
 /** The parameters of one row in the table that `npm run suite -- memory` prints. */
 export interface MemoryCase {
-  /** Undefined for no limit. */
+  /** Each node's memory limit; undefined for no limit. */
   readonly limitMib: number | undefined
   /** Whether each node runs in a cgroup with that limit. Otherwise it gets the limit by `--memory`. */
   readonly inGroups: boolean
@@ -146,7 +146,7 @@ class MemoryMonitoredCluster {
 class ClosedLoopWorkload {
   readonly #case: MemoryCase
   readonly #agent = new Agent({ keepAlive: true })
-  /** Random, so that the database cannot compress it. */
+  /** The value that is written. It is random, so that the database cannot compress it. */
   readonly #value: Buffer
   /** The keys whose writes were acknowledged. */
   readonly #written = new Set<string>()

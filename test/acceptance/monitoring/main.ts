@@ -86,8 +86,8 @@ async function checkDashboard(prometheus: Prometheus): Promise<string> {
 }
 
 /**
- * An alert that is only pending counts too, since few would fire within a minute. Latency alerts may be justified on a
- * busy machine.
+ * Lists the unexpected alerts. Pending ones count too, since few would fire within a minute. Latency alerts may be
+ * justified on a busy machine.
  */
 async function alertsOf(prometheus: Prometheus): Promise<string[]> {
   const { groups } = await prometheus.api<{

@@ -74,7 +74,7 @@ export class Prometheus {
     return result.map(({ metric, value }) => ({ labels: metric, value: Number(value[1]) }))
   }
 
-  /** NaN unless the query has exactly one result. */
+  /** The value of a query's only result; NaN unless there is exactly one. */
   async number(query: string): Promise<number> {
     const [first, second] = await this.query(query)
     return first === undefined || second !== undefined ? NaN : first.value

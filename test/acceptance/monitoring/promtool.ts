@@ -32,7 +32,10 @@ function ruleTest(name: string, series: Series, minutes: number, firing: readonl
   }
 }
 
-/** Each case has a file of its own, because promtool evaluates all tests of a file up to the latest time in it. */
+/**
+ * Tests the alert rules with promtool. Each case has a file of its own, because promtool evaluates all tests of a file
+ * up to the latest time in it.
+ */
 export function testRules(): string {
   const directory = temporaryDirectory()
   const paths = Object.entries(ALERT_CASES).map(([alert, { firing, quiet, minutes = 30 }]) => {

@@ -48,7 +48,7 @@ export class Cluster {
       ...seeds,
       ...announced
     ]
-    // The clients of this test run in other namespaces, and it is about networks, not tokens.
+    // Turn authentication off: this test is about networks, not tokens, and its clients run in other namespaces.
     const environment = {
       GOKEYDB_INSECURE: '1',
       GOKEYDB_CLUSTER_REPLICAS: String(MACHINES.length),

@@ -21,7 +21,10 @@ const IN_FLIGHT_COUNT = 1024
  * vary by 10 % even without overload.
  */
 const FULL_SHARE = 0.9
-/** The baseline rate is averaged over many seconds, because it drifts by 20 % from one second to the next. */
+/**
+ * The duration of each phase. `before`, which gives the baseline rate, is long because the rate drifts by 20 % from one
+ * second to the next.
+ */
 const SECONDS = { warmUp: 8, slowed: 2, before: 15, afterMax: 20 }
 
 interface Plan {

@@ -6,9 +6,12 @@ import { bytesOf, requestOf } from '../../support/requests.js'
 import type { RequestTemplate } from '../../support/requests.js'
 import { ResponseReader } from '../../support/response-reader.js'
 
-/** `rejected`: 429 or `-BUSY`. `failed`: any other error, or a connection that broke. */
+/** The outcome of a request. `rejected`: 429 or `-BUSY`. `failed`: any other error, or a connection that broke. */
 type Outcome = 'succeeded' | 'rejected' | 'failed'
-/** `unsent`: due while every connection had `DEPTH_MAX` requests in flight, so the node's back-pressure kept it out. */
+/**
+ * The number of requests with each outcome. `unsent` counts those that back-pressure kept out: they were due while
+ * every connection had `DEPTH_MAX` requests in flight.
+ */
 export type Counts = Record<Outcome | 'unsent', number>
 
 export interface Protocol {
@@ -40,7 +43,10 @@ export const httpProtocol = (work: RequestTemplate): Protocol => ({
   }
 })
 
-/** Values have no line breaks, so each reply ends with the first line that is not the length of a value. */
+/**
+ * The requests and the reply parser for the Redis protocol. Values have no line breaks, so each reply ends with the
+ * first line that is not the length of a value.
+ */
 export const redisProtocol = (workload: 'set' | 'get'): Protocol => ({
   messages: forKeys((key) =>
     encodeCommands(workload === 'set' ? ['SET', `key-${key}`, 'v'.repeat(VALUE_BYTES)] : ['GET', `key-${key}`])

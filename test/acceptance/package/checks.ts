@@ -98,7 +98,8 @@ network: {port: 0, bind_ip: 127.0.0.1, hosts: {${hosts.join(', ')}}}
 }
 
 /**
- * `npx` passes no signal on through the shell that it starts, so the node is stopped by the pid in its data directory.
+ * Checks a node started with `npx gokeydb`. `npx` passes no signal on through the shell that it starts, so the node is
+ * stopped by the pid in its data directory.
  */
 async function checkNpx(sandbox: InstallSandbox): Promise<void> {
   const node = sandbox.start('npx', 'gokeydb', '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--drain=0')
@@ -125,7 +126,7 @@ async function checkSimulator(sandbox: InstallSandbox): Promise<void> {
 /** Checks, keyed by their claim. A failing check throws. */
 export type Checks = Readonly<Record<string, (sandbox: InstallSandbox) => void | Promise<void>>>
 
-/** The checks to run once our npm tarball is installed in a `InstallSandbox`, a new user's clean environment. */
+/** The checks to run once our npm tarball is installed in an `InstallSandbox`, a new user's clean environment. */
 export const CHECKS: Checks = {
   'every package has the version in the lock file, and npm ls agrees': checkVersions,
   'the native addon is there for all platforms': checkAddons,

@@ -65,7 +65,8 @@ export async function waitForOutput(command: Command): Promise<string> {
 }
 
 /**
- * The tool versions of a simulated new user (a `InstallSandbox`), and how this user installs the archive, our npm tarball.
+ * The tool versions of a simulated new user (an `InstallSandbox`), and how this user installs the archive, our npm
+ * tarball.
  */
 export interface Setup {
   /** A full version, or only the major version. */

@@ -32,7 +32,7 @@ async function checkDeclarations(sandbox: InstallSandbox): Promise<void> {
 }
 
 async function checkManifest(sandbox: InstallSandbox): Promise<void> {
-  // Neither tool needs the bundled dependencies, and both would read them all.
+  // Check a copy without the bundled dependencies. Neither linter needs them, and both would read them all.
   const copy = temporaryDirectory()
   const installed = join(sandbox.directory, 'node_modules/gokeydb')
   cpSync(installed, join(copy, 'package'), {

@@ -13,8 +13,8 @@ import { waitForOutput, start, InstallSandbox } from './install-sandbox.js'
 import type { Setup } from './install-sandbox.js'
 
 /**
- * The first is the oldest Node.js that `engines` allows. The versions of npm differ in how they treat bundled packages
- * and install scripts.
+ * The tested versions of Node.js and npm. The first has the oldest Node.js that `engines` allows. The versions of npm
+ * differ in how they treat bundled packages and install scripts.
  */
 const SETUPS: readonly Setup[] = [
   { node: '20.19.0', npm: '10', isGlobal: false },

@@ -43,8 +43,8 @@ export class BrowserTab {
   }
 
   /**
-   * Chromium logs every failed request as an error, followed here by its URL. A test that provokes one says so:
-   * `allow(/status of 403/)`.
+   * Lets console errors that match `pattern` pass. Chromium logs every failed request as an error (followed here by its
+   * URL), so a test that provokes one calls e.g. `allow(/status of 403/)`.
    */
   allow(pattern: RegExp): void {
     this.#allowed.push(pattern)

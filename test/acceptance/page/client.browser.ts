@@ -9,7 +9,7 @@ import { standaloneFlags, NodeProcess, temporaryDirectory } from '../../process/
 import type * as Cases from '../runtimes/run-cases.js'
 import { browserSuite, type BrowserTab } from './browser.js'
 
-/** Bundles as an application would. That fails if anything needs a module of Node.js. */
+/** Bundles source code for the browser, as an application would. That fails if anything needs a module of Node.js. */
 async function bundle(contents: string): Promise<Uint8Array> {
   const { outputFiles } = await build({
     stdin: { contents, resolveDir: '.' },

@@ -21,8 +21,8 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
   after(() => cluster.stop())
 
   /**
-   * Opens the web UI on a node other than a master. On a busy machine, that master is not the preferred one, and may
-   * transfer leadership at any time.
+   * Opens the web UI on a node other than the master of partition 0. Retries if that master has lost its role
+   * meanwhile: on a busy machine it may not be the preferred one, and may transfer leadership at any time.
    */
   async function openBesideMaster(): Promise<{ tab: BrowserTab; master: number; name: string }> {
     for (;;) {
@@ -119,8 +119,8 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
     'shows what a plan waits for, and cancels it by keyboard',
     async () => {
       await cluster.kill(2)
-      // node3 may have been the coordinator, and a request of the web UI that fails meanwhile would be an error in the
-      // console.
+      // Wait for a coordinator, which node3 may have been. Until then, a request of the web UI could fail and log a
+      // console error.
       await eventually(
         'there is a coordinator',
         async () => (await sendHttp(url, 'GET', '/v1/cluster/plan')).status === 200

@@ -4,7 +4,7 @@ import { each, eventually, freePorts, NodeProcess, temporaryDirectory } from '..
 import type { BrowserTab } from './browser.js'
 
 export interface StoredKey {
-  /** One character for each byte. */
+  /** The value as Latin-1: one character for each byte. */
   readonly value: string
   readonly revision: number
   readonly expiresAt: number | undefined
@@ -53,7 +53,7 @@ export class DirectHttpClient {
     }
   }
 
-  /** In database 0, each run of 128 keys needs the same `{tag}`. */
+  /** Sets `count` keys in batches of 128. In database 0, the keys of a batch need the same `{tag}`. */
   async setMany(db: number, count: number, keyOf: (index: number) => string, value = 'v'): Promise<void> {
     await each(
       Array.from({ length: Math.ceil(count / 128) }, (_, batch) => 128 * batch),

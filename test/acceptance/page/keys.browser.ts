@@ -24,7 +24,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
   })
   after(() => cluster.stop())
 
-  /** Each case has a database of its own. */
+  /** Opens the keys view and waits until it is live. Each test case uses a database of its own. */
   async function openKeys(query: string, prepare?: (tab: BrowserTab) => void | Promise<void>): Promise<BrowserTab> {
     const tab = await open(`${cluster.urls[0]}/#/keys?${query}`, prepare)
     await expectText(tab, /^Live$/)

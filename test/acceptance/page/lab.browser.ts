@@ -99,7 +99,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
 
   test('reconnects by itself when the node that serves it is frozen or killed', async () => {
     const tab = await open(labUrl())
-    // A node listens before it has started.
+    // Allow connection errors, and also 503: a restarting node listens before it has started.
     tab.allow(/net::ERR_(CONNECTION_(REFUSED|RESET)|INCOMPLETE_CHUNKED_ENCODING|EMPTY_RESPONSE)|status of 503/)
     for (const [fault, state] of [
       ['Freeze', 'frozen'],

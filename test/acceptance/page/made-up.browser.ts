@@ -123,7 +123,7 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     await ring.press('ArrowRight')
     await page.locator('[aria-valuetext="Partition 1, no master, slaves node2, node3 and node4, term 1"]').waitFor()
     const { width } = (await ring.boundingBox())!
-    await ring.hover({ position: { x: width * 0.15, y: width * 0.6 } }) // a little before nine o'clock
+    await ring.hover({ position: { x: width * 0.15, y: width * 0.6 } }) // on the ring, just below the nine o'clock position
     await ring.getByText('Partition 5').waitFor()
     await page.getByRole('button', { name: 'node4' }).click()
     await page.locator('.cluster-ring .faded').first().waitFor({ state: 'attached' })

@@ -116,7 +116,8 @@ export const NAME_CHECKS: Readonly<Record<string, Check>> = {
       { RES_OPTIONS: 'timeout:3 attempts:1' }
     )
     await node.ready()
-    // A lookup holds its thread for six seconds, three for each search, so a write that waits for one would time out.
+    // Write while DNS lookups hang. A lookup holds its thread for six seconds, three for each search, so a write that
+    // waits for one would time out.
     let count = 0
     while (!node.err.includes('the name server gives no response') && count < 300) {
       await node.curl(`/v1/kv/key${count++}?timeout=4000`, '-X', 'PUT', '-d', 'v')

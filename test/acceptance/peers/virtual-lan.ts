@@ -10,7 +10,7 @@ import { NameServer } from './name-server.js'
 const SWITCH = 'lan'
 /** The address of this process on the switch, and so of the name server. */
 export const GATEWAY = '10.77.0.250'
-/** Machines try this domain after a name without a dot. */
+/** The DNS search domain, which machines append to a name without a dot. */
 export const DOMAIN = 'site.test'
 export const LISTEN = ['--listen', '/ip4/0.0.0.0/tcp/9080']
 
@@ -82,7 +82,7 @@ export class VirtualLan {
     writeFileSync(join(this.directory, 'resolv.conf'), `nameserver ${GATEWAY}\nsearch ${DOMAIN}\n`)
   }
 
-  /** A check that gets a site of its own. If it fails, the tails of the nodes' logs are shown. */
+  /** Creates a check that runs in a `VirtualLan` of its own. If it fails, the tails of the nodes' logs are shown. */
   static check(claim: string, run: (site: VirtualLan) => Promise<string>): Check {
     return [
       claim,
@@ -106,7 +106,7 @@ export class VirtualLan {
     ]
   }
 
-  /** Creates an unconnected namespace, which is removed with the site. */
+  /** Creates an unconnected namespace, which is removed with this LAN. */
   async namespace(): Promise<NetworkNamespace> {
     const namespace = await NetworkNamespace.make()
     this.#namespaces.push(namespace)
@@ -126,7 +126,7 @@ export class VirtualLan {
     return machine
   }
 
-  /** The command prefix that runs a program on a machine, with the site's name server. */
+  /** The command prefix that runs a program on a machine, with this LAN's name server. */
   prefixOf(machine: NetworkNamespace): string[] {
     const mount = 'mount --bind "$0" /etc/resolv.conf && exec "$@"'
     return [...machine.prefix, 'unshare', '--mount', 'sh', '-c', mount, join(this.directory, 'resolv.conf')]

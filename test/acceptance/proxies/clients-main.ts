@@ -59,7 +59,7 @@ async function main(all: boolean, words: readonly string[]): Promise<number> {
   if (clients.length === 0) throw new UsageError(`no client has ${words.join(' or ')} in its name`)
   const missing: string[] = []
   const failures: string[] = []
-  // This suite tests how clients and proxies speak HTTP. `main.ts` tests tokens through proxies.
+  // No tokens are needed: this suite tests how clients and proxies speak HTTP. `main.ts` tests tokens through proxies.
   const nodes = await BackendCluster.start(1, ['--insecure'])
   const proxies: Proxy[] = []
   try {

@@ -14,7 +14,8 @@ const REQUESTS_MIN = 1000
 const FAILURES_SHOWN_MAX = 10
 
 /**
- * The nodes trust their own machine here, so only the proxy's header keeps an unauthenticated client out.
+ * Sends requests without a token through a proxy. The nodes trust their own machine here, so only the proxy's header
+ * keeps an unauthenticated client out.
  * @returns the number of requests that were not rejected
  */
 async function tryWithoutToken(kind: ProxyKind, url: string): Promise<number> {

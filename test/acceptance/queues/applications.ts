@@ -12,7 +12,7 @@ import { Cluster } from '../store/cluster.js'
 /** The timeout for one application, because the libraries would wait forever. */
 const RUN_MS_MAX = 90_000
 
-/** Where the applications and the guide's examples can import the libraries. */
+/** The folder in which the applications and the guide's examples can import the libraries. */
 export const appsFolder = async (): Promise<string> => join(await installPackages('queues'), 'apps')
 
 /** Runs a program in `appsFolder` to completion. @returns its output */

@@ -69,7 +69,7 @@ export async function startGrowingCluster(): Promise<FailingSystem> {
     sentinelPorts: [port, port + 1, port + 2],
     growth: [() => start(3), () => scale(PARTITION_COUNTS[1]), () => start(4), () => scale(PARTITION_COUNTS[2])],
     async master() {
-      // A read's trace names the master that has confirmed it.
+      // Find the master by a read, whose trace names the master that has confirmed it.
       const url = urlOf(nodes.findIndex(({ exit }) => exit === undefined))
       const { headers } = await sendHttp(url, 'GET', `/v1/kv/probe?db=${DATABASE}`, undefined, { 'x-timing': '1' })
       const [, number] = /master;desc="node(\d)"/.exec(String(headers['server-timing'])) ?? []

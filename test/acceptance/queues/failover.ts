@@ -22,8 +22,8 @@ const TIMEOUT_MS = 300_000
 const bullMq = await loadBullMq()
 
 /**
- * A producer and a worker for each sentinel, which they query first. With GoKeyDB, some clients thus lose their own
- * node.
+ * Runs one BullMQ producer and one worker per sentinel; each pair queries its own sentinel first. With GoKeyDB, a kill
+ * thus takes away some clients' own node.
  */
 class JobQueueWorkload {
   readonly acknowledged = new Set<string>()
@@ -35,7 +35,7 @@ class JobQueueWorkload {
 
   constructor(sentinelPorts: readonly number[], killCount: number) {
     const sentinels = sentinelPorts.map((port) => ({ host: '127.0.0.1', port }))
-    // As in docs/how-to/job-queues.md.
+    // The connection options from docs/how-to/job-queues.md.
     const connections = sentinels.map((_, first) => ({
       name: MASTER_NAME,
       sentinels: [...sentinels.slice(first), ...sentinels.slice(0, first)],
@@ -51,7 +51,7 @@ class JobQueueWorkload {
     const options = { concurrency: JOBS_AT_ONCE_PER_WORKER, maxStalledCount: killCount + 1 }
     this.#queues = connections.map((connection) => new bullMq.Queue('jobs', { connection }))
     this.#workers = connections.map((connection) => new bullMq.Worker('jobs', work, { connection, ...options }))
-    // The clients reconnect by themselves.
+    // Ignore errors: the clients reconnect by themselves.
     for (const client of [...this.#queues, ...this.#workers]) client.on('error', () => {})
   }
 
@@ -89,7 +89,10 @@ async function masterOf(system: FailingSystem): Promise<number> {
   return master
 }
 
-/** Each kill has its share of the jobs, and comes when a third of those are acknowledged. */
+/**
+ * Runs `jobCount` jobs while the master is killed `killCount` times. The jobs are divided into one round per kill, and
+ * the kill comes when a third of the round's jobs are acknowledged.
+ */
 async function runThroughKills(system: FailingSystem, jobCount: number, killCount: number) {
   const application = new JobQueueWorkload(system.sentinelPorts, killCount)
   const respondedCount = (): number => application.acknowledged.size + application.rejectedCount

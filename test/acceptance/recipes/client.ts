@@ -5,7 +5,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 
 const SET_EVERY_MS = 100
-/** A dead machine never responds, so each attempt needs a timeout. */
+/** The timeout for one attempt, needed because a dead machine never responds. */
 const ATTEMPT_MS_MAX = 1500
 /**
  * A request fails if no node has served it for this long. An election after the loss of a master takes about two

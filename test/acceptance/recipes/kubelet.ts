@@ -103,7 +103,7 @@ export class FakeKubelet {
         containers: [{ args, env }]
       }
     } = pod
-    // A pod that is not bound to a node would be deleted at once, without waiting for its process.
+    // Bind the pod to a Kubernetes node. An unbound pod would be deleted at once, without waiting for its process.
     await this.#control.paste(
       `echo '${JSON.stringify({ apiVersion: 'v1', kind: 'Binding', metadata: { name }, target: { name: 'test' } })}' | kubectl create -f -`
     )

@@ -29,7 +29,7 @@ until kubectl get serviceaccount default; do sleep 1; done
 kubectl label namespace default pod-security.kubernetes.io/enforce=restricted
 `
 
-/** The first three pods and their successors. */
+/** The addresses of the first three pods, and of the three that replace them. */
 const ADDRESSES = [1, 2, 3, 4, 5, 6].map((number) => `10.0.0.${number}`)
 
 export const KUBERNETES_RECIPE: Recipe = {

@@ -18,8 +18,8 @@ import { pages } from './three.js'
 import { TOUR_RECIPE } from './tour.js'
 
 /**
- * Recipes mostly wait, so several run at the same time. More would finish sooner, but would disturb other tests on the
- * machine.
+ * How many recipes run at the same time; they mostly wait. More would finish sooner, but would disturb other tests on
+ * the machine.
  */
 const CONCURRENCY = 4
 const INSIDE = 'GOKEYDB_TEST_RECIPES'

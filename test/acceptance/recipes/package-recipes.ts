@@ -11,7 +11,10 @@ const installNew = stepsOf('upgrade', 'Upgrade each node')
 const isUpgraded = stepsOf('upgrade', 'Check')
 const develop = ['While you work', 'Before you commit'].flatMap((heading) => stepsOf('../CONTRIBUTING', heading))
 
-/** The machines share one installation, so the new version is installed once, while all three nodes run. */
+/**
+ * Follows the guides to install and upgrade three nodes. The machines share one installation, so the new version is
+ * installed once, while all three nodes run.
+ */
 async function installAndUpgrade(site: VirtualLan): Promise<string> {
   const { archives, prefix: original, cache, offline } = await installed()
   const prefix = temporaryDirectory()

@@ -50,8 +50,8 @@ async function expectRejected(outsider: MachineShell): Promise<void> {
 }
 
 /**
- * A fourth machine gets nothing but an invite. It is restarted without it, and takes the place of gamma, which is
- * revoked.
+ * Lets a fourth machine join with nothing but an invite. Its node is restarted without the invite, and replaces gamma,
+ * which is revoked.
  */
 async function inviteAndRevoke(
   site: VirtualLan,
@@ -105,7 +105,8 @@ async function secureCluster(site: VirtualLan): Promise<string> {
   await client.follow(use)
   await expectRejected(await site.machine('outsider', 66))
 
-  // A client that uses its own machine's address in the network is local. For the other members it is not.
+  // A client counts as local, and needs no token, even at its own machine's network address. At the other members it
+  // needs one.
   expect.is(await statusOf(alpha, 'https://10.0.0.1:8080/v1/kv/session:7', '--cacert tls/cert.pem'), '200')
   expect.match(await alpha.paste('redis-cli --tls --cacert tls/cert.pem -h 10.0.0.1 -p 8080 get session:7'), /^alice$/m)
   expect.is(await statusOf(alpha, 'https://10.0.0.2:8080/v1/kv/session:7', '--cacert tls/cert.pem'), '401')

@@ -52,7 +52,7 @@ sudo () { nsenter --target $(pgrep -P $outer) --pid --mount --cgroup --wd="$PWD"
 sudo systemctl is-system-running --wait
 `
 
-/** Control groups outlive their processes, so the test removes its own. */
+/** Removes the test's control group, which would outlive its processes. */
 function removeGroup(group: string): void {
   const groups = temporaryDirectory()
   run('unshare', [

@@ -63,7 +63,8 @@ export async function startThree(three: Three): Promise<Three> {
 }
 
 /**
- * Each client gets an address of its own, because the nodes' machines remember the hardware address of an earlier one.
+ * Counts the clients so that each gets an address of its own, because the nodes' machines remember the hardware address
+ * of an earlier one.
  */
 let clientCount = 0
 

@@ -6,11 +6,11 @@ export interface Target {
    * `HOST:PORT` of three nodes, of which the second is the master of everything; or three times that of another server.
    */
   readonly addresses: readonly [string, string, string]
-  /** Undefined if the server is not ours. */
+  /** The GoKeyDB cluster; undefined if the checks run against another server. */
   readonly cluster: Cluster | undefined
 }
 
-/** Checks run one after another, and each may empty the server. */
+/** One check of the Redis suite. Checks run one after another, and each may empty the server. */
 export interface Check {
   readonly claim: string
   /** Returns a short summary. @throws {Error} if the claim does not hold */

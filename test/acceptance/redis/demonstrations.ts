@@ -55,8 +55,9 @@ async function masterOfCounter(url: string): Promise<{ master: string | undefine
 }
 
 /**
- * The counter's master is node2, which regains leadership after each start. If an acknowledged increment were lost, its
- * sum would be returned a second time; if one were applied twice, the counter would end too high.
+ * Increments a counter while its master is killed `killCount` times. The master is node2, which regains leadership
+ * after each start. If an acknowledged increment were lost, its sum would be returned a second time; if one were
+ * applied twice, the counter would end too high.
  */
 async function countThroughKills(target: Target, killCount: number): Promise<string> {
   const cluster = clusterOf(target)

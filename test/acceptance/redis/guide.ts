@@ -8,7 +8,9 @@ import { withConnections } from './connections.js'
 import { packagesFolder } from './packages.js'
 import { ExternalProcess, requireProgram, run } from './programs.js'
 
-/** The node and the web server in the guide's examples. Nothing else in them is changed. */
+/**
+ * The node's address and the web server's port as the guide's examples write them. The test replaces only these texts.
+ */
 const NODE_ADDRESS = 'localhost:8080'
 const NODE_FLAGS = '-p 8080'
 const LISTEN = '.listen(3000)'
@@ -79,7 +81,7 @@ async function withServers(code: string, target: Target, use: (urls: string[]) =
   }
 }
 
-/** The test cluster replaces the guide's `npm start`. */
+/** Runs the guide's first code block, with the test cluster in place of its `npm start`. */
 async function firstCommands(code: string, target: Target): Promise<string> {
   const [start = '', command = '', ...more] = code.trimEnd().split('\n')
   expect.equal([start.replace(/ *#.*/, ''), more], ['npm ci && npm start', []])

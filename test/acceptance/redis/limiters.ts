@@ -70,7 +70,10 @@ function useRateLimitRedis(target: Target): Promise<string> {
   })
 }
 
-/** A limiter rejects with its result if the limit is reached, and with an Error if the server has failed. */
+/**
+ * Consumes a point, and reports whether that was allowed. A limiter rejects with its result if the limit is reached,
+ * and with an Error if the server has failed.
+ */
 function consume(limiter: Limiter, key: string): Promise<Points & { allowed: boolean }> {
   const verdict = ({ consumedPoints, msBeforeNext }: Points, allowed: boolean): Points & { allowed: boolean } => ({
     consumedPoints,

@@ -13,7 +13,7 @@ const ONCE = { retryCount: 0 }
 
 interface Lock {
   extend: (ms: number) => Promise<Lock>
-  /** redlock has `unlock`, its successor has `release`. */
+  /** Releases the lock. redlock calls this `unlock`, and its successor `release`. */
   unlock?: () => Promise<unknown>
   release?: () => Promise<unknown>
 }

@@ -128,7 +128,7 @@ async function reconnect(proxy: FaultyProxy, client: Client): Promise<void> {
 
 const addTen = (balance: string): string => String(Number(balance) + 10)
 
-/** The balance begins at 100. */
+/** The scenarios, keyed by their claim. In each, the watched key holds a balance that begins at 100. */
 const SCENARIOS: Readonly<Record<string, (fixture: Fixture) => Promise<string>>> = {
   async 'loses a WATCH on reconnecting, and still commits'({ proxy, client, other }) {
     await client.watch()

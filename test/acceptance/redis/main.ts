@@ -68,7 +68,10 @@ function readChecks(): { address: string | undefined; checks: Check[] } {
   return { address, checks }
 }
 
-/** The master is node2, so that node1, which most clients use, has to forward, and survives the kills. */
+/**
+ * Starts three nodes. The master is node2, so that node1, which most clients use, has to forward, and survives the
+ * kills.
+ */
 async function startCluster(): Promise<Target> {
   const cluster = await Cluster.start(3, PARTITION_COUNT, 1)
   return { cluster, addresses: cluster.urls.map((url) => new URL(url).host) as [string, string, string] }

@@ -118,7 +118,7 @@ async function bringBack(cluster: Cluster, index: number): Promise<void> {
 const SCENARIOS: readonly Scenario[] = [
   {
     claim: 'a rolling restart',
-    // node-redis does not wait for a slow reply of the node that it leaves.
+    // Only node-redis may resend commands: it does not wait for a slow reply of the node that it leaves.
     twiceCountMax: (client) => (client === 'node-redis' ? 3 : 0),
     async run(cluster, waitForAllClients) {
       for (const index of cluster.urls.keys()) {
@@ -150,7 +150,10 @@ const SCENARIOS: readonly Scenario[] = [
 
 let keyCount = 0
 
-/** On a busy machine, a client may time out on its first sentinel. The client is then restarted. */
+/**
+ * Starts a client that is connected to node1. Restarts it if it is not: on a busy machine, it may time out on its first
+ * sentinel.
+ */
 async function startAtNode1(client: Client, token: string, attemptCount = 3): Promise<IncrementingClient> {
   const counter = new IncrementingClient(client, `count:${++keyCount}`, token)
   const { program } = counter

@@ -38,5 +38,8 @@ export const KEYV_CHECK = upstreamSuite(
   'keyv.test.js',
   42
 )
-/** Earlier versions count four tests: they start and stop the server in tests, and this one in hooks. */
+/**
+ * Runs the two tests of connect-redis. Earlier versions count four, because they start and stop the server in tests
+ * instead of hooks.
+ */
 export const SESSION_CHECK = upstreamSuite('the tests of connect-redis 11.0.0 pass', 'index_test.ts', 2)

@@ -37,7 +37,9 @@ async function oneShot(target: Target): Promise<string> {
   return 'set, get, -x, -n, -3, --json'
 }
 
-/** Leaves only the keys `piped:1` and so on, of which `piped:77` is the largest. */
+/**
+ * Empties the server, and pipes the keys `piped:1` and so on into it with redis-cli. `piped:77` has the largest value.
+ */
 async function pipe(target: Target): Promise<string> {
   await cli(target, 0, ['flushall'])
   const commands = upTo(PIPED_KEY_COUNT).map((number) => [
@@ -78,7 +80,10 @@ export const CLI_CHECKS: readonly Check[] = [
   { claim: 'redis-cli loads keys with --pipe, and finds them with --scan, --bigkeys and --memkeys', run: survey }
 ]
 
-/** redis-benchmark exits with 1 at the first error reply. Without `-r`, all its increments go to one key. */
+/**
+ * Creates a check that runs redis-benchmark, which exits with 1 at the first error reply. Without `-r`, all its
+ * increments go to one key, whose final value is checked.
+ */
 export function benchmarkCheck(requestCount: number): Check {
   const args = [
     '-t',

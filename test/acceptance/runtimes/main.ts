@@ -10,7 +10,7 @@ import { waitForOutput, start } from '../package/install-sandbox.js'
 
 const PROGRAM = fileURLToPath(new URL('program.js', import.meta.url))
 const BUN = 'bun@1.5.0'
-/** Deno allows the client nothing but the network. */
+/** The command that runs a program in each runtime. In Deno, the client gets only the network permission. */
 const COMMANDS = { 'deno@2.9.6': ['deno', 'run', '--no-lock', '--allow-net'], [BUN]: ['bun', 'run', '--no-install'] }
 
 suite('gokeydb/client', ({ test }) => {

@@ -79,7 +79,7 @@ async function startInstance(redis: readonly RedisClient[], adapter: unknown): P
     })
     visitors.push({ id: browser.id, room: roomById.get(browser.id) as string, received })
   }
-  await Promise.all(redis.map((each) => each.ping())) // the adapter does not wait for its subscriptions
+  await Promise.all(redis.map((each) => each.ping())) // waits for the subscriptions, which the adapter does not
   return { server, redis, visitors }
 }
 

@@ -36,7 +36,7 @@ export class Cluster {
     const directory = temporaryDirectory()
     const port = await freePorts(2 * nodeCount)
     const names = Array.from({ length: nodeCount }, (_, index) => `node${index + 1}`)
-    const inFile = [names[masterIndex], ...names.toSpliced(masterIndex, 1)] // the order in which they get their ports
+    const inFile = [names[masterIndex], ...names.toSpliced(masterIndex, 1)] // nodes get their ports in this order
     const groups = [{ master: inFile[0], slaves: inFile.slice(1) }]
     const config = join(directory, 'config.yaml')
     const network = { port, p2p_port: port + nodeCount, bind_ip: '127.0.0.1' }

@@ -71,7 +71,10 @@ function record(client: Client, keys: readonly string[], signal: AbortSignal): s
   return kinds
 }
 
-/** All watches are on the first node. The other two are measured as well, since they keep history for it. */
+/**
+ * Measures the CPU and memory cost of idle watches. All watches are on the first node. The other two are measured as
+ * well, since they keep history for it.
+ */
 export function measureIdleWatches({ watches, connections, partitions, seconds }: IdleSizes): Promise<string> {
   return withCluster(partitions, async (cluster) => {
     const client = new Client({ urls: cluster.urls.slice(0, 1), timeoutMs: 120_000 })

@@ -45,7 +45,10 @@ async function measure(roundTripMs: number, hasLeases: boolean): Promise<string>
   return `round trip ${roundTripMs} ms${hasLeases ? ', leases' : ''}: at the master ${figures(0)}; in another zone ${figures(KINDS.length)}`
 }
 
-/** Three simulated nodes in three zones with the default timeouts. The master must not change. */
+/**
+ * Measures request latencies for each round-trip time, on three simulated nodes in three zones with the default
+ * timeouts. The master must not change.
+ */
 export async function measureZoneLatency(roundTripsMs: readonly number[]): Promise<string> {
   const lines: string[] = []
   for (const roundTripMs of roundTripsMs)

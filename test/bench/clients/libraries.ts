@@ -28,7 +28,7 @@ type Etcd3 = new (options: { hosts: string }) => {
   close(): void
 }
 
-/** A build of GoKeyDB is measured with its own client. */
+/** Connects a client library to the system: etcd3 for etcd, and for GoKeyDB the client of the measured build. */
 async function connectTo({ main, url }: System): Promise<KeyValueClient> {
   if (main !== undefined)
     return ((await import(new URL('client.js', pathToFileURL(main)).href)) as typeof Client).connect(url)

@@ -14,7 +14,10 @@ const PUBLISHER_COUNT_MAX = 10
 const MESSAGE_BYTES = encodeCommands(['message', CHANNEL, 'x'.repeat(PAYLOAD_BYTES)]).length
 const PAYLOAD_AT = MESSAGE_BYTES - PAYLOAD_BYTES - 2
 const CONFIRMATION_BYTES = `*3\r\n$9\r\nsubscribe\r\n$${CHANNEL.length}\r\n${CHANNEL}\r\n:1\r\n`.length
-/** Publishers wait while the average subscriber is this many messages behind. Either system would disconnect it. */
+/**
+ * Publishers wait while the average subscriber is this many messages behind. Both GoKeyDB and Redis would disconnect a
+ * subscriber that lags too far.
+ */
 const BEHIND_COUNT_MAX = 2048
 const DRAIN_MS_MAX = 20_000
 const input = Buffer.alloc(1024 * 1024)

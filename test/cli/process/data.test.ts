@@ -19,7 +19,7 @@ const node = new NodeProcess([
   '--log-level',
   'warn'
 ])
-/** Every command has to fail over. */
+/** The first URL is unreachable, so that every command has to fail over. */
 const env = { GOKEYDB_URL: `${UNREACHABLE_URL},${(await node.ready()).http}` }
 
 const run = (line: string, surroundings: RunOptions = {}): Promise<CommandResult> =>
@@ -209,7 +209,7 @@ suite('the data commands with a real node', ({ test, before, after }) => {
     const holder = locked('stolen --ttl 2', 'trap "" TERM; echo running; sleep 1000; true')
     await eventually('the command runs', () => holder.out !== '')
     await outOf('set stolen thief')
-    expect.is((await holder.exited).code, 123) // this waits for all processes that have the pipes
+    expect.is((await holder.exited).code, 123) // also waits for all processes that inherited its pipes
     expect.is(await outOf('get stolen'), 'thief')
   })
 })

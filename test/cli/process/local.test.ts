@@ -87,7 +87,7 @@ suite('gokeydb local', ({ test, beforeEach, afterEach }) => {
 
   test('runs all nodes, writes their logs, and on SIGINT stops them with exit code 0', async () => {
     const run = local('b')
-    // The last line of the output after the start.
+    // Wait for the last line of the startup output.
     await until(run.output, () => run.output().includes('/get?key=mykey'))
     expect.match(run.output(), /^2 of 2 nodes are running/m)
     expect.match(run.output(), /^ready a http:\/\/127\.0\.0\.1:1 \/ip4\/127\.0\.0\.1\/tcp\/1\/p2p\/ID$/m)

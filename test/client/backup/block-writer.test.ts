@@ -19,7 +19,7 @@ const newKey = (key: string, value = 'v', database = 0): NewKey => ({
   expiresAtMs: undefined
 })
 
-/** Two nodes, `a` and `b`. */
+/** Creates a fake cluster of the nodes `a` and `b`, which respond to each block with `resultOf`. */
 function clusterOf(resultOf: (block: SentBlock, node: string) => object | Promise<object>): Cluster {
   return new NodePool({
     urls: ['http://a:1', 'http://b:1'],

@@ -148,7 +148,7 @@ suite('backups of a node', ({ test, before, after }) => {
       set('lasting')
     ])
     await batch(client, 1025, [set('large', '\x01'.repeat(1024 * 1024))])
-    // More than one page in one bucket, which is in the second partition.
+    // Write more than one export page of keys into one bucket, which is in the second partition.
     await Promise.all(
       Array.from({ length: 20 }, (_, group) =>
         batch(
@@ -177,8 +177,8 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.ok((await contents(target)) === original)
   })
 
-  // Data directories may change without a migration, so these files are the upgrade path between versions. Never
-  // regenerate them.
+  // Data directories may change without a migration, so backups are the upgrade path between versions. Never regenerate
+  // these fixtures.
   test('restore also if commit 1724f00f has written them, full and incremental', async () => {
     const [full, incremental] = [
       'test/client/backup/fixtures/format-1-full.backup',

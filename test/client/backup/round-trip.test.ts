@@ -18,7 +18,7 @@ import type { BackupTestNode } from './test-node.js'
 
 const KIB = 1024
 const RUN_COUNT = Number(process.env['ROUND_TRIP_RUNS'] ?? 6)
-/** A group of elements is cut to this size, which is above what one step may change. */
+/** The limit on the total size of a generated group of elements. It is more than one step of a program may change. */
 const GROUP_BYTES_MAX = 5 * KIB * KIB
 const COUNTS = [2, 128, 512, 1024]
 const SIZES = [0, 120, 255, 512, 120 + 512, 4 * KIB, 34 * KIB, 64 * KIB, 128 * KIB, 512 * KIB, VALUE_SIZE_BYTES_MAX]
@@ -79,7 +79,7 @@ const around = (thresholds: readonly number[], min: number, max: number): fc.Arb
 
 const shapes: fc.Arbitrary<Shape> = fc.record({
   type: fc.constantFrom(...TYPES),
-  // Stored elements have up to 24 bytes more than their texts.
+  // Sizes begin 24 bytes below each threshold, because a stored element has up to 24 bytes more than its text.
   groups: fc.array(fc.tuple(around(COUNTS, -1, 1), around(SIZES, -24, 1)), { minLength: 1, maxLength: 3 }),
   padding: fc.constantFrom('p', '\0', '\xff'),
   keyBytes: fc.constantFrom(1, KEY_SIZE_BYTES_MAX),

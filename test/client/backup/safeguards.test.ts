@@ -36,7 +36,7 @@ const newPath = (): string => join(temporaryDirectory(), 'backup')
 
 /** A cluster of one partition, which acknowledges writes and forgets them. */
 interface FakeCluster {
-  /** Undefined if the export is lost. */
+  /** Returns the next page of the export, or undefined if the export is lost. */
   readonly page?: () => { readonly keys: readonly SavedKey[]; readonly cursor?: string } | undefined
   readonly clusterId?: () => string
 }

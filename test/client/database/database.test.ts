@@ -43,7 +43,7 @@ suite('databases that share a node', ({ test, before, after }) => {
   })
 
   test('take a lock one at a time, with about a dozen requests each, however many wait', async () => {
-    // Long enough that no renewal is counted, even on a slow machine.
+    // A TTL so long that no lock renewal adds to the request count, even on a slow machine.
     const ttl = 3_600_000
     const first = await client().acquire('busy', { ttl })
     const queued = range(150).map(() => gate())

@@ -9,7 +9,10 @@ import type { Reply } from './fake-nodes.js'
 const published = (...results: object[]): Reply => reply(200, { results })
 const BUSY = { error: { code: 'overloaded', message: 'busy', outcome: 'unchanged' } }
 
-/** A confirmation and one message, after which the node dies. */
+/**
+ * A fake response that confirms the subscription, sends one message, and then closes the connection, as if the node had
+ * died.
+ */
 const dyingAfter =
   (value: string): Reply =>
   (response) => {

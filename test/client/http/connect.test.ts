@@ -29,7 +29,8 @@ const outcomeOf = (call: Promise<unknown>): Promise<string> =>
   )
 
 /**
- * Connects to the node `a` of a cluster of `a`, `b` and `c`. The nodes named in `non-members` belong to another cluster.
+ * Connects to the node `a` of a cluster of `a`, `b` and `c`. The nodes named in `foreignNodes` belong to another
+ * cluster.
  */
 async function fakeCluster(
   serve: Serve,

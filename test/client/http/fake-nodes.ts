@@ -21,7 +21,7 @@ export const reply =
   }
 export const rejectWith = (status: number, code: string, outcome = 'unchanged'): Reply =>
   reply(status, { error: { code, message: code, outcome } })
-/** The lines of `/v1/transactions`, for the first transactions of a request. */
+/** A response of `/v1/transactions`, with one JSON line for each of the request's first transactions. */
 export const replyWithLines = (...lines: object[]): Reply =>
   reply(200, lines.map((line, index) => `${JSON.stringify({ index, ...line })}\n`).join(''))
 export const hangUp: Reply = (response) => {

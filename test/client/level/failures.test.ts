@@ -1,4 +1,7 @@
-/** Tests how `gokeydb/level` handles cluster failures. abstract-level's own suite (`main.ts`) meets no failure. */
+/**
+ * Tests how `gokeydb/level` handles cluster failures. abstract-level's own suite (`test/acceptance/level/main.ts`)
+ * meets no failure.
+ */
 import { GoKeyDbLevel } from '../../../src/client/level/index.js'
 import type { GoKeyDbError } from '../../../src/client/level/index.js'
 import { replyWithLines, rejectWith, reply, withFakeNodes } from '../http/fake-nodes.js'

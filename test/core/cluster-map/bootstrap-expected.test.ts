@@ -39,7 +39,7 @@ function exchangeStatuses(nodes: readonly ExpectingNode[], isOver = (): boolean 
     for (const node of nodes) for (const other of nodes) if (other !== node && !isOver()) node.hear(other)
 }
 
-/** The second of two nodes, after it has promised the first, and has been restarted. */
+/** Returns the second of two bootstrapping nodes, restarted after it has given its promise to the first. */
 function promised(): ExpectingNode {
   const [first, second] = [new ExpectingNode(expectingSetup(1, 2)), new ExpectingNode(expectingSetup(2, 2))]
   exchangeStatuses([first, second], () => second.state.record.promised !== undefined)

@@ -137,7 +137,7 @@ export function createRules(faults: Faults): Rules {
         case 'adopt':
           if (effect.kind === 'bootstrap') bootstrapped = effect.map
           clusterId = effect.map.clusterId
-          // Sent to all nodes, requested or not.
+          // The model sends the map to all nodes, whether or not they requested it.
           sent.push({ to: 'all', input: { kind: 'map', ...sender, map: effect.map } })
           sent.push({ to: 'all', input: { kind: 'hello', ...sender, clusterName: 'test', clusterId } })
           break

@@ -60,7 +60,7 @@ export function search<State>(
     const world = worlds[at] as State
     if (model.isSplit(world)) {
       split ??= at
-      continue // one such world is enough, and the worlds after it are not needed
+      continue // a world with two clusters is already a violation, so skip its successors
     }
     model.successors(world, (next, event, isFault) => {
       const key = model.keyOf(next)

@@ -45,7 +45,7 @@ class InMemoryPartition {
     return () => take([part])
   }
 
-  /** The keys of a database that had not expired at the last whole second. */
+  /** The count and total size of a database's keys that had not expired at the last full second. */
   live(database: number): { keyCount: number; sizeBytes: number } {
     const sizes = [...this.records.values()].flatMap(({ key: record, value }) => {
       const parsed = isValueRecord(record) ? parseRecordKey(record) : undefined

@@ -69,7 +69,7 @@ suite('the sessions of members without replicas', ({ test }) => {
       })
       partition.state.apply({ origins, forgetMs: Math.max(0, first - 101) }, partition.read)
     }
-    expect.is(partition.state.revision, 100_000) // none was rejected for the limit of 200 sessions
+    expect.is(partition.state.revision, 100_000) // all writes were applied, despite the limit of 200 sessions
     forget(partition, 100_000)
     expect.equal([...partition.state.sessions()], [])
   })

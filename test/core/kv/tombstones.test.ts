@@ -2,7 +2,7 @@ import { toBucket } from '../../../src/base/index.js'
 import { TombstoneCache } from '../../../src/core/kv/tombstones.js'
 import { expect, suite } from '../../harness.js'
 
-/** One of 16 partitions. */
+/** The bucket range of the first of 16 partitions. */
 const BUCKETS = { first: toBucket(0), last: toBucket(63) }
 
 suite('the tombstone cache', ({ test }) => {

@@ -88,7 +88,7 @@ class InMemoryPartition {
       : words(result ?? {})
   }
 
-  /** Logs the removal of every record, whether it is dead or not. */
+  /** Applies a log entry that requests the removal of every record, whether it is dead or not. */
   removeAll(): void {
     this.apply({ removals: [...this.records.values()].map(({ bucket, key: record }) => ({ bucket, record })) })
   }

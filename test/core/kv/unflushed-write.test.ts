@@ -41,7 +41,7 @@ suite('an unflushed write', ({ test }) => {
   })
 
   test('is cached once it is stored, unless it belongs to the expiry index', () => {
-    const twos = Buffer.alloc(8, 2) // 2 is also the kind of an expiry record
+    const twos = Buffer.alloc(8, 2) // resembles an expiry record, whose kind byte is 2
     const records = [
       expiryRecordKey(1, key),
       twos,

@@ -43,7 +43,7 @@ suite('cache of values', ({ test }) => {
     const cache = new ValueCache(3000)
     const newest = new Map<string, StoredValue | undefined>()
     for (let i = 0; i < 50_000; i++) {
-      if (i % 2000 === 0) cache.clear() // so that its index grows again
+      if (i % 2000 === 0) cache.clear() // makes the cache's index grow again
       const text = `k${random.below(i % 3 === 0 ? 200 : 30)}`
       if (random.chance(1, 2)) {
         const found = cache.get(text)

@@ -78,8 +78,8 @@ suite('membership: 300 members in the overlay', ({ before, test }) => {
     )
     const gapMs = Math.max(...[...byPair.values()].flatMap(gapsOf))
     expect.ok(gapMs <= (2 * NEIGHBOURS_MAX - 1) * 1000, `a gap of ${gapMs} ms`)
-    // [W5] (src/core/membership/SCALE.md, "Figures") the mean time from a random moment to the next probe of a member.
-    // In a full mesh, where every node probes all members, it is 1.0 probe periods.
+    // Checks the mean time from a random moment to the next probe of a member ([W5] in src/core/membership/SCALE.md,
+    // "Figures"). In a full mesh, where every node probes all members, it is 1.0 probe periods.
     const gaps = [...pingTimes(sent, ({ to }) => `${to.number}`).values()].flatMap(gapsOf)
     const meanWaitMs = gaps.reduce((sum, gap) => sum + gap * gap, 0) / 2 / gaps.reduce((sum, gap) => sum + gap, 0)
     expect.ok(meanWaitMs > 850 && meanWaitMs < 1100, `${meanWaitMs} ms until a probe begins`)
@@ -106,8 +106,8 @@ suite('membership: 300 members in the overlay', ({ before, test }) => {
         ) - crashedMs
     )
     const mean = suspectedMs.reduce((sum, ms) => sum + ms) / suspectedMs.length
-    // [W5] on average, one interval of 1 s passes until a probe of the crashed host begins, and another one until that
-    // probe has failed
+    // Expect about 2 s ([W5] in src/core/membership/SCALE.md): on average, one interval of 1 s passes until a probe of
+    // the crashed host begins, and another one until that probe has failed.
     expect.ok(mean > 1300 && mean < 2700, `suspected after ${mean} ms on average: ${suspectedMs.join(' ')}`)
     // a suspicion lasts at least 9.9 s; confirmations and gossip spread during this time
     for (const { victim } of crashes) runUntilAllSee(world, victim, 'dead', 20_000)

@@ -20,7 +20,7 @@ function ringsOf(own: PeerId, others: Iterable<PeerId>): NeighbourRings {
 const sorted = (peers: Iterable<PeerId>): PeerId[] => [...peers].sort()
 
 /**
- * An `GossipOverlay`, which chooses the neighbours that a node watches, together with the member list that the overlay's
+ * A `GossipOverlay`, which chooses the neighbours that a node watches, together with the member list that the overlay's
  * caller must keep up to date.
  */
 class OverlayFixture {

@@ -84,7 +84,7 @@ suite('membership: precedence', ({ test }) => {
           [b, a]
         ] as const) {
           const solo = new SingleNodeHarness(1)
-          // Enough members for the suspicion to last.
+          // Add enough members that a suspicion does not time out during the test.
           for (const number of [2, 3, 4, 5]) solo.receiveGossip(number, record(number, 'alive@1.0'))
           solo.receiveGossip(3, two[0])
           solo.declareDead(3, two[1])

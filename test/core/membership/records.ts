@@ -46,7 +46,7 @@ export function record(number: number, statement: string, change: Partial<Member
   )
 }
 
-/** `alive@1.3`, or `unknown`. */
+/** Formats a record as `health@generation.incarnation`, such as `alive@1.3`, or as `unknown` if there is none. */
 export const statementOf = (record: MemberRecord | undefined): string =>
   record === undefined ? 'unknown' : `${record.health}@${record.generation}.${record.incarnation}`
 

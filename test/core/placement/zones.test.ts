@@ -14,7 +14,7 @@ import {
 } from './placements.js'
 import type { Case, Placement } from './placements.js'
 
-/** Member n is in the zone that is the n-th letter; `-` stands for none. */
+/** Builds a lookup from member to zone: the n-th letter is the zone of member n, and `-` means no zone. */
 const inZones =
   (letters: string) =>
   (member: number): string | undefined =>

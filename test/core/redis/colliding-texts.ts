@@ -1,6 +1,6 @@
 import { textHash } from '../../../src/base/index.js'
 
-/** Two texts after which the hash function is in the same state, found by a birthday search. */
+/** Finds two texts that, appended to `prefix`, leave `textHash` in the same state. Uses a birthday search. */
 function findCollision(prefix: string): readonly [string, string] {
   const seen = new Map<number, string>()
   for (let count = 0; ; count++) {
@@ -12,7 +12,7 @@ function findCollision(prefix: string): readonly [string, string] {
   }
 }
 
-/** 2 ** `exponent` texts with one `textHash`, which they also share after any common suffix. */
+/** Returns 2 ** `exponent` texts with the same `textHash`. They still collide after any common suffix is appended. */
 export function collidingTexts(exponent: number): string[] {
   let texts = ['']
   for (let round = 0; round < exponent; round++) {

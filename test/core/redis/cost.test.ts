@@ -3,14 +3,14 @@ import { withLengthPrefix } from '../../../src/core/redis/storage/byte-strings.j
 import { expect, suite } from '../../harness.js'
 import { MemoryRecordStore } from './memory-record-store.js'
 
-/** Elements are long, so that few of them make a deep tree. */
+/** A collection element, padded to 100 characters so that few elements make a deep tree. */
 const element = (number: number): string => String(number).padStart(100, '0')
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
 /** Splits a command into its arguments. `#7` stands for element 7. */
 const wordsOf = (command: string): string[] =>
   command.split(' ').map((word) => (word.startsWith('#') ? element(Number(word.slice(1))) : word))
 
-/** A key of each type, named by its first letter, and `few`, a set with one member. */
+/** Creates a store with a key of each type, named by the type's first letter, and `few`, a set with one member. */
 function filled(count: number): MemoryRecordStore {
   const records = new MemoryRecordStore()
   const all = numbers(count)

@@ -99,7 +99,7 @@ suite('the trees of collections', ({ test }) => {
     const records = new MemoryRecordStore()
     const members = Array.from({ length: 10_000 }, (_, at) => [String(at), `member ${at}`])
     records.runCommand(['zadd', 'k', ...members.flat()])
-    // The first round divides full nodes.
+    // Run twice and check only the second round, because the first one splits full tree nodes.
     for (let round = 0; round < 2; round++) {
       records.runCommand(['zrem', 'k', 'member 4321'])
       records.runCommand(['zadd', 'k', '4321', 'member 4321'])

@@ -60,7 +60,7 @@ function withLearner(): ReplicaHarness {
 suite('changes of the configuration', ({ test }) => {
   test('the silence of a new member is measured from the time when it is added, even if the group was quiescent for long', () => {
     const harness = new ReplicaHarness().leadReady()
-    harness.nowMs += 600_000 // without a tick of the group
+    harness.nowMs += 600_000 // time passes without a tick of the group
     expect.is(change(harness, 'add-learner', 4), 'accepted')
     expect.is(harness.group.followers.find((follower) => follower.member === 4)?.silentSinceMs, harness.nowMs)
   })

@@ -118,7 +118,7 @@ suite('replication data structures', ({ test }) => {
     const entries = entriesOf([1, 1, 2, 2, 2, 3, 3, 4])
     const stored = [...entries]
     const log = new RetainedLog({ index: toLogIndex(0), term: toTerm(0) }, entries, (from) => {
-      const lastIndex = toLogIndex(from + (from % 2)) // records of two entries
+      const lastIndex = toLogIndex(from + (from % 2)) // each stored record holds two entries
       return { lastIndex, entries: stored.slice(from - 1, lastIndex) }
     })
     const size = entryBytes(entries[0]!)

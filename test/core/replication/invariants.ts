@@ -215,7 +215,7 @@ export class RaftInvariantChecker {
     this.#seen.set(member, now)
   }
 
-  /** A new process begins with what is on its disk. */
+  /** Forgets the term and indexes seen of a member: a new process starts from its disk, so they may fall. */
   onRestart(member: MemberId): void {
     this.#seen.delete(member)
   }

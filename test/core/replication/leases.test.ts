@@ -19,7 +19,10 @@ const LEASES = { clockDriftPercentMax: 20 }
 const PROMISE_MS = 300
 const LEASE_MS = 240
 
-/** The followers reply to the leader's latest heartbeat round with a promise. */
+/**
+ * Lets the followers acknowledge the latest heartbeat round, each with a promise to elect no other leader for
+ * `promiseMs`.
+ */
 function promise(harness: ReplicaHarness, followers: readonly number[], promiseMs = PROMISE_MS): void {
   const round = Math.max(...harness.peekSent('append').map((message) => message.round))
   for (const follower of followers)

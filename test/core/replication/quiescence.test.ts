@@ -329,7 +329,7 @@ suite('a quiescent group', ({ test }) => {
   test('replaces a leader whose replica was stopped although its node is running', () => {
     const { cluster, leader } = quiescentCluster('ended')
     leader.up.stop()
-    leader.group = undefined // its node's heartbeats continue
+    leader.group = undefined // the replica ends, but its node keeps sending node heartbeats
     const beat = (): void => {
       leader.liveness?.tick(cluster.nowMs)
       for (const { to, heartbeat } of leader.liveness?.takeEffects().heartbeats ?? []) {

@@ -29,7 +29,7 @@ suite('the trace runner', ({ test }) => {
     ['a trace without commands', '# Title\n', /a\.trace:1: the trace has no commands/]
   ] as const) {
     test(`reports ${what}`, () => {
-      // `expect.throws` would rethrow the failed assertion.
+      // Uses `throws` from node:assert, because `expect.throws` would rethrow the failed assertion.
       throws(() => {
         checkTrace('a.trace', text)
       }, error)

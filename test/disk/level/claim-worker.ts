@@ -12,7 +12,7 @@ const { directory, arrivals } = workerData as { directory: string; arrivals?: In
 const ALL = { from: Buffer.alloc(0), to: Buffer.alloc(1, 0xff) }
 let disk: NodeDisk | undefined
 
-/** Keeps writes and compactions in progress, and perhaps iterators. */
+/** Keeps the disk busy with writes and compactions, and also with iterators if `reads` is set. */
 function work(opened: NodeDisk, reads: boolean): void {
   const write = (): void => {
     const key = Buffer.from(String(Math.floor(Math.random() * 500)))

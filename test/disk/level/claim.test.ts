@@ -92,12 +92,12 @@ suite('the claim of a directory among threads', ({ test, afterEach }) => {
       const directory = temporaryDirectory()
       for (let round = 0; round < TERMINATION_COUNT; round++) {
         const worker = await thread(directory)
-        // The other threads are told to exit, as a node's is (`docs/internals/measurements.md`,
-        // "A terminated thread can abort the process").
+        // Only `write` threads are terminated. `work` threads are told to exit, as a node's thread is
+        // (`docs/internals/measurements.md`, "A terminated thread can abort the process").
         const order = round % 3 === 0 ? 'write' : 'work'
         if (round % 3 === 2) worker.postMessage(order, [])
         else expect.is(await send(worker, order), 'open')
-        await delay(Math.random() * (round % 3 === 2 ? 100 : 300)) // must work at any moment
+        await delay(Math.random() * (round % 3 === 2 ? 100 : 300)) // end the thread at a random moment
         const exited = once(worker, 'exit')
         if (order === 'write') void worker.terminate()
         else worker.postMessage('exit', [])

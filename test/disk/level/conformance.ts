@@ -95,7 +95,7 @@ export const readRanges = (disk: Disk, ...reads: RangeRead[]): Promise<readonly 
     })
   })
 
-/** The keys of each result, and `…` if it is not exhausted. */
+/** Formats each range result as its concatenated keys, followed by `…` if the range is not exhausted. */
 const keysOf = (results: readonly RangeResult[]): string[] =>
   results.map(({ entries, isExhausted }) => entries.map(({ key }) => text(key)).join('') + (isExhausted ? '' : '…'))
 

@@ -38,7 +38,10 @@ const lettersOf = async (disk: Pick<NodeDisk, 'scan' | 'close'>): Promise<string
   return entries.map(({ key, value }) => (text(value) === large(text(key) ?? '') ? (text(key) ?? '') : '?'))
 }
 
-/** A directory with the values a, b and c in a batch each. If `isKilled`, the database has none of them. */
+/**
+ * Creates a data directory with the values a, b and c, written in one batch each. If `isKilled`, it is left as by a
+ * killed process, before the database has any of them.
+ */
 async function written(isKilled: boolean): Promise<string> {
   const [directory, copy] = [temporaryDirectory(), temporaryDirectory()]
   const disk = await open(directory)
@@ -195,10 +198,11 @@ suite('the log in real files', ({ test }) => {
     try {
       disk.reopenWhenFull(() => {
         rmSync(join(directory, 'other'), { force: true })
-      }) // or the append would race with the next compaction
+      }) // frees the space, or the append would race with the next compaction
       disk.tick = () => {}
       await write(disk, put('a', '1'))
-      // Six tables that overlap. The write after them makes the last one, which starts a compaction of five.
+      // Write the data for six overlapping LevelDB tables. The write after this loop creates the sixth, which starts a
+      // compaction of five.
       for (let table = 0; table < 6; table++)
         await write(disk.database, put('a', '1'), put(`m${table}`, randomBytes(MIB)), put('z', '1'))
       await eventually(

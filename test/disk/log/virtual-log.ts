@@ -4,7 +4,7 @@ import type { SegmentLogOptions } from '../../../src/disk/log/index.js'
 import { VirtualDisk } from '../../../sim/disk/virtual-disk.js'
 import { VirtualFiles } from '../../../sim/disk/virtual-files.js'
 
-/** The real log on the simulator's files and database. */
+/** The real `SegmentLog`, running on the simulator's files and database. */
 export class VirtualLog {
   readonly files: VirtualFiles
   readonly database: VirtualDisk

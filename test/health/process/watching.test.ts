@@ -62,8 +62,8 @@ suite('watching the sample cluster', ({ before, test, after }) => {
   let readers: OverviewStreamReader[] = []
   let top: TopTerminal | undefined
   /**
-   * The master of partition 0, which is killed, and the other two of its group. On a busy machine, the master is not
-   * the preferred one.
+   * Node numbers: the master of partition 0, which is killed, and the other two of its group. On a busy machine, the
+   * master may not be the preferred one.
    */
   let [victim, second, third] = [1, 2, 3]
   const urlOf = (number: number): string => urls[number - 1] as string

@@ -36,7 +36,8 @@ suite('transport dialling', ({ test, afterEach }) => {
     await until('the first frame', () => framesOf(b).includes('one'))
     await stopTestNodes(b)
     await until('a is notified', () => a.of('peer-disconnected').length === 1)
-    // libp2p redials a lost peer by itself. A dial that began while b was still stopping can fail in another way.
+    // Retry until a dial is refused. libp2p redials a lost peer by itself, and a dial that began while b was still
+    // stopping can fail in another way.
     await until(
       () =>
         `a dial is rejected: ${a
@@ -215,7 +216,7 @@ suite('transport dialling', ({ test, afterEach }) => {
       addressDialTimeoutMs: 60_000,
       handshakeTimeoutMs: 60_000,
       streamOpenTimeoutMs: 60_000
-    } // 21 nodes share one thread here
+    } // long timeouts, because 21 nodes share one thread
     const seed = await startTestNode({ limits })
     const joiners = await Promise.all(Array.from({ length: 20 }, async () => await startTestNode({ limits })))
     for (const joiner of joiners) {

@@ -13,7 +13,7 @@ import {
 
 const limits = { dialTimeoutMs: 1500, addressDialTimeoutMs: 1500 }
 
-/** Dials again if the machine is too slow for these limits. */
+/** Connects two nodes. It keeps dialling, because a slow machine may exceed the short dial timeouts. */
 async function connect(from: TestNode, to: TestNode): Promise<void> {
   await until('they are connected', () => {
     from.transport.dial(addressOf(to))

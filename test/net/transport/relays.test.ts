@@ -24,7 +24,7 @@ const limits = { relayCheckMs: 50, directRetryMs: 100, backoffMsMax: 100 }
 const start = (options: Partial<TransportOptions> = {}): Promise<TestNode> =>
   startTestNode({ ...options, limits: { ...limits, ...options.limits } })
 
-/** Two nodes that know no address of each other, and reserve at the given relays. */
+/** Starts two nodes that know no address of each other, and make reservations at the given relays. */
 async function hiddenPair(relays: readonly TestNode[], ...options: Array<Partial<TransportOptions>>) {
   const pair = await Promise.all([start({ listen: [], ...options[0] }), start({ listen: [], ...options[1] })])
   for (const node of pair) {

@@ -159,7 +159,7 @@ suite('the estimate of the time', ({ test }) => {
     for (const name of 'xyzw') {
       const outsider = world.add(name, { kind: 'joiner' }, [world.node('a').address])
       outsider.clock.wallErrorMs = HOUR_MS
-      Object.assign(outsider, { name: 'b' }) // its name is taken, so it is accepted but never admitted
+      Object.assign(outsider, { name: 'b' }) // a duplicate name: its handshake is accepted, but it never becomes a member
       world.start(name)
     }
     await staysRight(world, 6000, ['a', 'b', 'c'])

@@ -141,7 +141,7 @@ suite('the cluster version in an upgrade', ({ test }) => {
 
   test('waits for an absent member, until it is removed', async () => {
     const world = await oldCluster('absent', 'abcd')
-    await restart(world, 'd', KNOWN) // d could be downgraded while it is absent
+    await restart(world, 'd', KNOWN) // upgraded, but it could be downgraded while absent
     world.lose('d')
     for (const name of 'abc') await restart(world, name, KNOWN)
     await world.run(20_000)

@@ -111,12 +111,12 @@ class ByzantineMember {
       )
       return (Array.isArray(value) ? copies.map(([, each]) => each) : Object.fromEntries(copies)) as Value
     }
-    // With a higher number, the liar's own disk would seem to be rolled back.
+    // Always report batch 0. With a higher number, this member's own disk would later seem to be rolled back.
     if (name === 'durableBatch') return 0 as Value
     const seen = this.#seen.get(name)
     if (seen === undefined || this.#random.chance(1, 8) || !['number', 'string'].includes(typeof value)) return value
     const real = this.#pick(seen)
-    // A `version` is a number in a handshake, but a text in the reply to a survey.
+    // Skip a seen value of another type: `version` is a number in a handshake, but a string in a survey response.
     if (typeof real !== typeof value) return value
     return (typeof real === 'number' && this.#random.chance(1, 3) ? real + 1 : real) as Value
   }

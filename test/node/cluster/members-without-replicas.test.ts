@@ -73,7 +73,7 @@ suite('members without replicas', ({ test }) => {
           left: describeLeaks(driver?.counts()),
           records: recordRanges().flatMap((range) => [...disk.contents(range)]).length
         }))
-    await world.set('a', 'k', 'v') // the partition's first write adds records
+    await world.set('a', 'k', 'v') // write before the baseline: a partition's first write adds records
     await world.run(15_000)
     const before = state()
     for (let round = 0; round < 10; round++) {

@@ -48,7 +48,7 @@ suite('two members that return together with the same old map', ({ test }) => {
       }
       for (const name of 'de') world.start(name)
       await world.run(OUTDATED_MS)
-      // That map says that they were replaced too. They join as new members at their next start.
+      // d and e learn from the newer map that they were replaced too. They join as new members at their next start.
       expect.ok(await world.until(() => world.node('d').hasDeparted && world.node('e').hasDeparted, 20_000))
       await world.run(1000)
       for (const name of 'de') world.start(name)

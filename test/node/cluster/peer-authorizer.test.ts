@@ -1,6 +1,6 @@
 /**
- * The rules for invites that depend on which of two maps is newer, and the limits of the map's commands. All signatures
- * count as valid here.
+ * Tests the rules for invites that depend on which of two maps is newer, and the limits of the map's commands. All
+ * signatures count as valid here.
  */
 import { SYSTEM_PARTITION, toClusterId, toEpoch, toNodeName } from '../../../src/base/index.js'
 import type { MemberId } from '../../../src/base/index.js'

@@ -122,7 +122,7 @@ suite('a node that has missed a revocation', ({ test }) => {
     test(`executes no call of the store for that token, ${what}`, async () => {
       const world = await afterMissedRevocation(deaf === 'c' ? 'abc' : 'abcd', deaf)
       expect.is(world.node(deaf).driver?.status().partitions.replicas, deaf === 'c' ? 1 : 0)
-      // The master's rejection of a write may wait for the map for so long that the write times out.
+      // Also accept `write_unknown`: the master's rejection of a write may wait for the map until the write times out.
       for (const outcome of await outcomes(world, deaf, Object.values(STORE_CALLS), 'web'))
         expect.match(outcome, /^(unauthorized|write_unknown)$/)
       expect.is(await valueAt(world, 'a', 'password'), 'new')

@@ -180,7 +180,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
     const tolerances = (): string =>
       [...new Set(world.running().map(({ driver }) => driver?.status().failureTolerance))].join()
     await world.run(35_000) // a round of probes, after which all members know each other
-    // Still undefined on nodes that get no reports from masters: this read makes them request the tolerance.
+    // The tolerance is still undefined on nodes that get no reports from masters. This read makes them request it.
     expect.not.match(tolerances(), '0')
     await world.run(1000)
     expect.is(tolerances(), '1')

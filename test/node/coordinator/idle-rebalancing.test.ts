@@ -4,7 +4,7 @@ import { startGrownCluster } from '../scaling-world.js'
 suite('masters of idle partitions', ({ test }) => {
   test('move to a slave that was overloaded when it became the preferred master', async () => {
     const world = await startGrownCluster('idle rebalancing', 'ab', 8)
-    await world.run(6000) // late turns do not count during the start
+    await world.run(6000) // wait out the startup, in which event loop delays are ignored
     world.pause('b', 2_000_000)
     await world.run(2000)
     world.add('c', { kind: 'joiner' }, [world.node('a').address])

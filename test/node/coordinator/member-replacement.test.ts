@@ -9,7 +9,7 @@ const REPLACE_AFTER_MS = 20_000
 
 type Placement = 'the file' | 'the coordinator'
 
-/** The same configuration file for all nodes. */
+/** Builds the configuration file that all nodes share. `placement` says who places the replicas. */
 function fileOf(names: string, placement: Placement, configuration = 'one'): NodeOrigin {
   return namedOrigin([...names], {
     partitions: 4,

@@ -234,7 +234,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
       world.start('d')
       await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 })
       world.crash('d')
-      // the coordinator decides by its own failure detector
+      // Wait for the nodes to notice the crash, because the coordinator decides by its own failure detector.
       expect.ok(
         await world.until(
           () =>

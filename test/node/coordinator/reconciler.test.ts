@@ -233,7 +233,7 @@ suite('the report that is sent when a learner is added', ({ test }) => {
       machine: { slice: undefined, sliceVersion: 0, keyCount: 0 },
       group,
       changeConfiguration: ({ member }: { readonly member: number }) => {
-        group.configuration = { index: 6, voters: [1], learners: [member] } // in force as soon as it is in the log
+        group.configuration = { index: 6, voters: [1], learners: [member] } // a configuration applies as soon as it is in the log
         return { kind: 'accepted' }
       }
     } as unknown as Replica

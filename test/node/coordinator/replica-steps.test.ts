@@ -21,7 +21,7 @@ interface Sketch {
   readonly leaving?: number[]
   readonly replicaCount?: number
   readonly isDraining?: boolean
-  /** Member n is in the zone that is the n-th letter. */
+  /** The members' zones: the n-th letter is the zone of member n. */
   readonly zones?: string
 }
 

@@ -28,7 +28,7 @@ function beginLeave(world: World, name: string): void {
   world.node(name).driver?.changeMember(undefined, 'leave', { timeoutMs: 4000, whileRunning: true }, () => {})
 }
 
-/** Checks the newest member's map once all removals are due. */
+/** Waits until all removals of members are due, and expects exactly `names` in the newest member's map. */
 async function expectMembersLater(world: World, names: string): Promise<void> {
   await world.run(2 * REPLACE_AFTER_MS)
   const { members } = mapOn(world, names.slice(-1))
@@ -81,7 +81,8 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
         const roleOf = (name: string): string | undefined => world.node(name).driver?.partitions()[0]?.role
         expect.equal([roleOf('a'), roleOf('b')], ['master', 'slave'])
         const old = role === 'master' ? 'a' : 'b'
-        // The new nodes catch up only once the old one was told to stop, and fail at the first change of voters.
+        // Setup: the new nodes catch up only after the old one is told to stop, and then fail at the first change of
+        // voters.
         world.crash('c')
         await world.run(5000)
         for (const name of 'de') startNew(world, name)
@@ -126,7 +127,7 @@ suite('a rolling deploy onto empty disks', ({ test }) => {
     'counts a node as replaced that is still leaving, because it may be killed before it has left',
     async () => {
       const world = await startGrownCluster('leaving', 'abcd', 4)
-      world.node('b').disk.stall(true) // no replica can move there, so the leave lasts
+      world.node('b').disk.stall(true) // no replica can move to b, so the leave cannot finish
       beginLeave(world, 'd')
       const old = (): MapMember | undefined => mapOn(world, 'a').members.find(({ name }) => name === 'd')
       expect.ok(await world.until(() => old()?.leaving === true, 5000))

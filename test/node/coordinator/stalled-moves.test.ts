@@ -53,7 +53,7 @@ class MoveSimulator extends CoordinatorFixture {
             : rolesOf(replicas)
         for (const member of [...roles.voters, ...roles.learners])
           if (this.full.has(member)) this.#reportedFull.add(member)
-        // Still reported after a move is undone: with too few members, the replica stays as a spare.
+        // A full member is still reported after its move is undone: with too few members, its replica stays as a spare.
         const full = [...this.#reportedFull]
         const right = this.map.partitions[position + 1]
         const last = right?.merge?.sealedAt === undefined ? range.last : right.range.last
@@ -235,7 +235,7 @@ suite('a plan is cancelled although a new replica never fits on its disk', ({ te
     const { map } = cluster
     cluster.apply(scale(2))
     const { plan } = cluster.map
-    // As if two partitions had just been merged.
+    // Reverse the plan, as if two partitions had just been merged into one.
     cluster.map = { ...map, plan: plan && { ...plan, from: plan.to, to: plan.from } }
     isCancelled(cluster, 2)
   })
@@ -278,7 +278,7 @@ suite('a partition that has to split again because its plan is cancelled', ({ te
     }
     cluster.apply(scale(4))
     const { plan } = cluster.map
-    // As if four partitions had just been merged.
+    // Reverse the plan, as if four partitions had just been merged into two.
     cluster.map = { ...map, plan: plan && { ...plan, state: 'cancelling', from: plan.to, to: plan.from } }
     cluster.goneSince.set(5, 0)
     cluster.run(2 * REPLACE_AFTER_MS)

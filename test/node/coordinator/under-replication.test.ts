@@ -16,7 +16,7 @@ const MAP = createInitialMap({
   replicaSets: [[0, 1, 2, 3]],
   replicaCount: 0
 })
-/** The same map, but the node of the learner has never joined. */
+/** Like `MAP`, but the node of the learner has never joined. */
 const MAP_WITHOUT_LEARNER = {
   ...MAP,
   members: MAP.members.map((member) => (member.id === toMemberId(4) ? { ...member, peer: undefined } : member))

@@ -19,13 +19,13 @@ const requestExport = (world: World, at: string, request: ExportRequest): Promis
     store.export(request, { timeoutMs: 5000 }, callback)
   })
 
-/** The export's id, or why there is none. */
+/** Opens an export. Returns its id, or the response as JSON if it was not opened. */
 async function openExport(world: World, at = 'b'): Promise<string> {
   const response = await requestExport(world, at, { step: 'hold', bucket: toBucket(0) })
   return response.kind === 'held' ? response.id : JSON.stringify(response)
 }
 
-/** The values of the first page, or why there is none. */
+/** Reads one page of an export. Returns its values, or a description of the failure. */
 async function read(world: World, id: string, cursor?: Uint8Array): Promise<string> {
   const response = await requestExport(world, 'c', { step: 'read', id, cursor })
   if (response.kind !== 'page') return response.kind === 'failed' ? describeKvError(response.detail) : response.kind
@@ -124,7 +124,7 @@ suite('the export of a backup', ({ test }) => {
       return [id, Buffer.from((response.kind === 'page' && response.cursor) || [])]
     }
     const [id, changed] = await firstPage()
-    changed[2] = 1 // the highest byte of the count
+    changed[2] = 1 // corrupts the highest byte of the cursor's count
     expect.match(await read(world, id, changed), 'the cursor is not one of this export')
 
     const lost = keys[0] as Buffer

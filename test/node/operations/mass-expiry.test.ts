@@ -27,7 +27,7 @@ async function set(world: World, keys: readonly string[], ms: number): Promise<v
   expect.is((await transact(world, 'a', operations, { database: 1 })).kind, 'committed')
 }
 
-/** Runs the world beside a client that writes `count` keys ten times a second. */
+/** Runs the simulation for `ms`, while a client sends `count` writes ten times a second. */
 async function runBeside(world: World, count: number, ms: number): Promise<void> {
   const transaction = { database: 2, checks: [], onFailure: 'abort', operations: [setOf('k', 'v')] } as const
   for (let passedMs = 0; passedMs < ms; passedMs += 100) {
@@ -71,7 +71,7 @@ suite('many keys that expire together', ({ test }) => {
     world.start('a')
     await world.run(3000)
     const { disk } = world.node('a')
-    disk.readRanges = () => {} // so that nothing is removed
+    disk.readRanges = () => {} // stalls range reads, so that no expired key is removed
     await world.run(4000)
     expect.equal([await countAt(world, 'a'), toRemove(world, 'a')], [1, 2])
   })

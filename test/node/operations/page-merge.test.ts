@@ -21,7 +21,7 @@ const has = ({ from, to }: KeySpan, key: Uint8Array): boolean =>
   Buffer.compare(key, from) >= 0 && (to === undefined || Buffer.compare(key, to) < 0)
 const startsWith = (key: Uint8Array, prefix: Uint8Array): boolean => hex(key).startsWith(hex(prefix))
 
-/** All 156 keys of up to three bytes out of five, sorted. */
+/** All 156 keys of up to three bytes from an alphabet of five byte values, sorted. */
 const KEYS = [0, 1, 2].reduce(
   (keys: Buffer[]) => [
     Buffer.alloc(0),
@@ -62,10 +62,10 @@ suite('spans of keys', ({ test }) => {
   })
 })
 
-/** A key without a value stands for one that has expired. */
+/** One sorted run of keys to merge. A key without a value stands for one that has expired. */
 type Source = readonly FoundKey[]
 
-/** Reads a run as a replica does, but stops early now and then. */
+/** Reads part of a page from a sorted run of keys, as a replica does, but stops after at most `stopAfter` keys. */
 function read(source: Source, limits: PageLimits, stopAfter: number): PagePart {
   const span = spanAfter(limits.span, limits.after, limits.reverse)
   const within = source.filter(({ key }) => has(span, key))

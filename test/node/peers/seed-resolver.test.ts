@@ -15,7 +15,7 @@ class InspectableDriver extends NodeDriver {
   }
 }
 
-/** Three joining nodes with one name. Only a and b run. */
+/** Creates three nodes that join through the same DNS name, and starts only a and b. */
 function waiting(): { world: World; look: () => string[]; why: () => string } {
   const world = new World({ seed: 'sources' })
   for (const name of 'abc') world.add(name, { kind: 'joiner' }, [NODES_NAME]).Driver = InspectableDriver

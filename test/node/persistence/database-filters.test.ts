@@ -10,7 +10,7 @@ const STORED = { value: Buffer.of(1), revision: toRevision(1) }
 const recordOf = (key: string, database = 1, generation = 0): Uint8Array =>
   valueRecordKey(database, generation, Buffer.from(key))
 
-/** Filters with memory for four of 100 keys each, on a disk whose pages the test delivers. */
+/** Bloom filters with enough memory for four filters of 100 keys each. The test completes their disk reads by hand. */
 class BloomFilterFixture {
   openViewCount = 0
   readonly reads: Array<Parameters<RangeReader['read']>[1]> = []

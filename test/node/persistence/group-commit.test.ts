@@ -5,7 +5,7 @@ import { expect, suite } from '../../harness.js'
 import { RecordingDisk } from '../recording-disk.js'
 import { diskEffects } from '../disk-effects.js'
 
-/** Late enough for every delay to have passed. */
+/** The time used in these tests, late enough for every delay to have passed. */
 const nowMs = 1000
 
 const utf8 = (text: string): Buffer => Buffer.from(text)

@@ -166,7 +166,10 @@ suite('a record that cannot be read', ({ test }) => {
   test('of a log costs only the beginning of the log, if the stored state contains all its entries', () => {
     const configuration = { index: toLogIndex(2), voters: [toMemberId(1), toMemberId(2)], learners: [toMemberId(3)] }
     const hardState = { term: toTerm(3), vote: toMemberId(2), commitIndex: toLogIndex(6) }
-    /** The log has entries 1 to `last` in records of three. The state is that of entry 6. */
+    /**
+     * Loads a replica whose log has entries 1 to `last` in records of three, and whose state is that of entry 6. The
+     * record that begins at `damaged` is corrupt. Returns the loaded indexes, or `lost`.
+     */
     const boot = (last: number, damaged: number, lastWhenStored = last, value = Buffer.alloc(0)): unknown => {
       const records = [1, 4, 7]
         .filter((first) => first <= last)

@@ -21,7 +21,7 @@ const ALL: BucketRead = {
 }
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
 
-/** A reader of a disk whose buckets are on the back side. */
+/** A `RangeReader` on a virtual disk whose buckets use the second of their two storage areas (the back side). */
 class RangeReaderFixture {
   readonly #steps: Array<() => void> = []
   readonly disk = new VirtualDisk({

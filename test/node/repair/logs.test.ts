@@ -1,4 +1,7 @@
-/** Damage to entries that no stored state contains (`src/node/repair/DESIGN.md`, "Entries that only logs have"). */
+/**
+ * Tests damage to log entries that no stored state contains (`src/node/repair/DESIGN.md`, "Entries that only logs
+ * have").
+ */
 import { Prng, toPartitionId } from '../../../src/base/index.js'
 import { hardStateKey, logRange } from '../../../src/core/disk-format/index.js'
 import type { DiskEntry } from '../../../src/ports/index.js'
@@ -15,7 +18,10 @@ const PARTITION = toPartitionId(0)
 const SEGMENTS = { segmentBytes: 1 << 20, checkpointBytes: 1, youngCount: 8, tickUs: 500_000, paddedOneIn: 0 }
 const large = (key: string): string => key.repeat(5000)
 
-/** A cluster that has stored the key `old`, and stores nothing more for a long time. */
+/**
+ * Starts a cluster whose stored state has the key `old`. Write-back is delayed, so later writes stay only in the logs
+ * for seconds.
+ */
 async function cluster(names: string, options: Partial<WorldOptions> = {}): Promise<World> {
   const tuning = { lazyFlushMs: 4000, valueCacheBytes: 0 }
   const world = await startGrownCluster(`logs-${names}`, names, 1, { tuning, ...options })

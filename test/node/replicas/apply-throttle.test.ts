@@ -36,7 +36,7 @@ suite('a slave that has missed new expiries of large values', ({ test }) => {
   }
 
   test('gets its mastership back only after it has applied them', async () => {
-    // On this slow disk, the entries take longer than mastership waits before it returns.
+    // Use a disk so slow that applying the entries outlasts the delay before leadership returns to the former master.
     const world = await startGrownCluster('renewals at a former master', 'abc', 1, {
       flushUsMin: 80_000,
       flushUsMax: 80_000

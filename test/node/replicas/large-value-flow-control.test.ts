@@ -10,7 +10,7 @@ import { mapOn } from '../scaling-world.js'
 const NAMES = ['a', 'b', 'c']
 const VALUE = new Uint8Array(900_000).fill(65)
 /**
- * So many that one value per partition, sent all at once from master to slave, would overflow the
+ * So many partitions that one value per partition, sent all at once from master to slave, would overflow the
  * transport's 16 MiB queue.
  */
 const PARTITIONS = 64

@@ -26,7 +26,7 @@ const MAP = createInitialMap({
 const RIGHT = MAP.partitions[1] as MapPartition
 
 /**
- * Applies a split on a member that has had a replica of the right half.
+ * Applies a partition split on a member that has already had a replica of the split's right half.
  * @returns the replicas that it starts, or undefined if it rejects the split
  */
 function splitOn(self: MemberId, isDeleted = true): KeysBoot[] | undefined {

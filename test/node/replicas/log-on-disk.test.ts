@@ -13,7 +13,7 @@ const MEMORY_BYTES = 20_000
 const groupOf = (world: World, name: string) =>
   world.node(name).driver!['parts'].replicas.queue(PARTITION)!.replica.group
 
-/** A cluster in which c has missed ten times as much as may be in memory. */
+/** Starts a cluster in which slave c has missed ten times as much log as a node may keep in memory. */
 async function withAbsentSlave(seed: string): Promise<World> {
   const world = new World({
     seed,

@@ -167,7 +167,7 @@ suite('programs in a cluster', ({ test }) => {
   test('a command that waits for two keys does not take the element of an earlier one', async () => {
     const world = await startGrownCluster('two keys', 'a', 1)
     const waiters = [await pop(world, 'a'), await pop(world, 'a', { keys: ['q', 'r'] })]
-    await world.run(1000) // a new master makes no offers in its first 300 ms
+    await world.run(1000) // a new master offers waiters no elements in its first 300 ms
     const commands = [
       ['rpush', 'r', 'y'],
       ['rpush', 'q', 'x']
@@ -206,7 +206,7 @@ suite('programs in a cluster', ({ test }) => {
     const waiters = [await pop(world, master === 'a' ? 'b' : 'a'), await pop(world, master)]
     const { replica } = [...queuesOf(world, master).all()][0]!
     await world.run(59_000)
-    // The master requests a read index when a wait has ended.
+    // Detect the end of the blocking wait: the master then requests a read index.
     let hasEnded = false
     const read = replica.read.bind(replica)
     replica.read = (...args) => {

@@ -188,7 +188,7 @@ suite('expiry in a cluster', ({ test }) => {
       ['after', 3_600_000]
     ] as const) {
       await transact(world, 'a', [set(key, 'x', ttlMs)], { database: 1 })
-      await world.run(1500) // the master looks once a second
+      await world.run(1500) // the master checks for expired keys once a second
     }
     expect.ok(await world.until(() => keyCounts(world).join() === '2', 4000))
   })

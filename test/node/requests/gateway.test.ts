@@ -37,7 +37,7 @@ class GatewayFixture {
   readonly requests: KvRequestMessage[] = []
   readonly targets: PeerId[] = []
   arrivedBytes = 0
-  /** Whether the other node's handshake has arrived, so that it responds to inquiries. */
+  /** Whether the other node's handshake has arrived. Only then does it respond to inquiries about pending requests. */
   isAccepted = false
   readonly #outbox: Outbox
 
@@ -237,7 +237,8 @@ suite('a gateway', ({ test }) => {
     [500, undefined, 'not while its value may be arriving'],
     [8000, 4000, 'once more has arrived than can be in front of its value']
   ] as const) {
-    // The session at the master does not keep a large value, so a transaction that is sent again gets no results.
+    // Such a transaction is resent as cautiously as a read: the master's session does not keep a large value, so a
+    // resent transaction gets no results.
     for (const what of ['read', 'transaction that reads and writes'])
       test(`resends a pending ${what} to a node that cannot receive inquiries: ${when}`, () => {
         const fixture = new GatewayFixture(1)

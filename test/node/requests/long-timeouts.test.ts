@@ -10,7 +10,7 @@ const OUTAGE_MS = 25_000
 /** A client of one node, with the timeout of a Redis connection. */
 class LongTimeoutClient {
   hasLeft = false
-  /** The kind or the code of each result, and the sum of an increment. */
+  /** One entry for each result: its kind, its error code, or the sum returned by an increment. */
   readonly responses: string[] = []
   readonly store: StoreApi
   readonly options: StoreOptions = {
@@ -99,7 +99,7 @@ suite('requests that wait as long as a Redis command', ({ test }) => {
     world.network.heal()
     for (const key of ['sent', 'unsent']) expect.is(await valueAt(world, slave, key), '10')
 
-    // With a master, the writes of a client that has left are executed.
+    // While there is a master, writes are executed even if their client has disconnected.
     for (const name of 'abcd') {
       const hasty = Object.assign(new LongTimeoutClient(world, name), { hasLeft: true })
       hasty.increment(`hasty ${name}`)

@@ -10,7 +10,10 @@ class SimulatedClientPool {
   readonly inFlight: BatchedRequest[] = []
   nowMs = 0
 
-  /** Runs one request with the base latency, and then batches of 20 with the loaded one. The last stays in flight. */
+  /**
+   * Warms the batcher up with one request of latency `baseMs`, and then batches of 20 of latency `loadedMs`. The last
+   * batch stays in flight.
+   */
   constructor(baseMs: number, loadedMs: number) {
     this.send(1)
     this.finish(1, baseMs)

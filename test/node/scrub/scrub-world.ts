@@ -54,7 +54,7 @@ export const nodeWith = (world: World, role: 'master' | 'slave'): string =>
   world.running().find(({ driver }) => driver?.partitions()[0]?.role === role)?.name ?? ''
 
 /**
- * Does what `gokeydb scrub` does.
+ * Runs a scrub and polls for its result, as `gokeydb scrub` does.
  * @param meanwhile called after the first response
  * @param watch gets every response, and makes the polling continuous
  */

@@ -143,15 +143,15 @@ const logAtOnce = (world: World, at: string, ...commands: string[][]): Promise<u
   )
 
 /**
- * Recovers from a slave that has lost a leaf of the list `long`, the root of `short` and the value of `plain`, before
- * `write` was logged.
+ * Damages three records on one slave: a leaf of the list `long`, the root of `short` and the value of `plain`. Then
+ * runs `write`, loses the other nodes, and recovers the cluster from that slave.
  */
 async function recovered(
   seed: string,
   write: (world: World, master: string) => Promise<void>,
   meanwhile?: (nodes: DamageTestCluster, survivor: string) => Promise<void>
 ): Promise<{ world: World; survivor: string }> {
-  // The slave's log must not fill up while it cannot apply it.
+  // Allow a large log, so that the slave's does not fill up while it cannot apply entries.
   const nodes = await new DamageTestCluster(seed, { logRetainBytes: 2 ** 24, logBytesMax: 1 }).bootstrap()
   const { world } = nodes
   const [[master = ''], [slave = '', survivor = '']] = [nodes.withRole('master'), nodes.withRole('slave')]
@@ -180,7 +180,8 @@ suite('the last good copy of a value', ({ test }) => {
       await nodes.replace(nodes.withRole(role)[0] ?? '')
       await nodes.restart(...nodes.world.running().map(({ name }) => name))
       await expectAllKeys(nodes.world, 'n4', KEY_COUNT)
-      // The next master has not sent the snapshot.
+      // Only if the master moved must its successor verify its replica, since it was not the one that sent the
+      // snapshot.
       expect.is(nodes.logged.includes(VERIFIES), role === 'master')
     })
 
@@ -365,7 +366,8 @@ suite('damage in a state that is transferred', ({ test }) => {
 
   test('a recovery leaves out such programs also after a crash between the transaction and them', async () => {
     const write = async (world: World, master: string): Promise<void> => {
-      // A large state is stored after every few entries. A lost value in another bucket then holds the recovery up.
+      // Make the state large, so that it is stored after every few entries. A lost value in another bucket then stalls
+      // the recovery.
       await world.set(master, 'padding', '.'.repeat(300_000))
       await transact(world, master, [needing('short'), NEW_TEXT], { database: 1 })
       for (let count = 0; count < 8; count++) await world.set(master, 'later', 'stored by the recovery')

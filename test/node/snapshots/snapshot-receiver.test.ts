@@ -140,7 +140,7 @@ class SnapshotReceiverFixture {
 suite('the receiver of a snapshot', ({ test }) => {
   test('offers a free permit to the next waiting stream if the first one is rejected', () => {
     const fixture = new SnapshotReceiverFixture()
-    // Two more streams than there are permits.
+    // Open two more streams than there are permits, so that two have to wait.
     for (let stream = 2; stream <= 10; stream++) fixture.receiver.onOpened(stream, peerOf(2))
     fixture.isAccepted = false
     fixture.receiver.onClosed(2, 'reset')

@@ -13,8 +13,8 @@ import { oneKey, prefix, setOf, transact, WatchClient } from '../watch-client.js
 const MIB = 1024 * 1024
 
 /**
- * Database 1 has a change that is in no replica's change history, and a replica is down. So a watch from revision 0
- * waits five seconds for its reset.
+ * Starts a cluster in which database 1 has a change that is in no replica's change history, and a replica is down. So a
+ * watch from revision 0 waits five seconds for its reset.
  */
 async function withLostHistory(seed: string): Promise<World> {
   const world = await startGrownCluster(seed, 'abc', 1)

@@ -377,7 +377,7 @@ suite('a watch after a reset', ({ test }) => {
       0
     )
     for (const head of [0, 1]) {
-      // before and after the state is read
+      // The head revision is read twice: before and after the state is read.
       step()
       reads[head]?.({ kind: 'head', range, revision: toRevision(head) })
     }

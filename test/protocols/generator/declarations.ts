@@ -197,7 +197,10 @@ function unionOf(name: string, comment: string | null, variants: readonly Field[
   }
 }
 
-/** `PLAN_STATE_RUNNING` of `PlanState` becomes `'running'`. The number 0 is no value. */
+/**
+ * Generates the type and codec of an enum. `PLAN_STATE_RUNNING` of `PlanState` becomes `'running'`. The value numbered
+ * 0 is left out.
+ */
 function enumOf({ name, comment, comments, values }: Enum): Omit<Declaration, 'folder'> {
   const entries = Object.entries(values).filter(([, number]) => number !== 0)
   const short = (value: string): string => value.slice(words(name, '_').length + 1).toLowerCase()

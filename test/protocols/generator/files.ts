@@ -21,7 +21,10 @@ const exportsOf = (path: string, text: string): Export[] =>
     isType: word === 'type' || word === 'interface'
   }))
 
-/** Imports each name that `code` uses from the file that exports it. One in the same folder comes first. */
+/**
+ * Generates the imports for the names that `code` uses. If several files export a name, one in the same folder is
+ * preferred.
+ */
 function importsFor(path: string, code: string, all: readonly Export[]): string {
   const folder = posix.dirname(path)
   const bare = code.replaceAll(/\/\*\*.*?\*\/|'[^']*'/gs, '')

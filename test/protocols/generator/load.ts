@@ -4,7 +4,8 @@ import protobuf from 'protobufjs'
 /** Parses the schemas of these protocols, with their comments. Paths are relative to the repository. */
 export function loadSchemas(protocols: readonly string[]): protobuf.Root {
   const root = new protobuf.Root()
-  // protobufjs takes any option. It would need protobuf's own descriptors to read their declarations.
+  // Skip `options.proto`: protobufjs accepts any option without it, and would need protobuf's own descriptors to parse
+  // it.
   root.resolvePath = (origin, target) =>
     target.endsWith('options.proto') ? null : posix.join(posix.dirname(origin), target)
   const paths = protocols.map((protocol) => `protocols/${protocol}/${protocol}.proto`)

@@ -127,7 +127,10 @@ const shortened = (words: readonly string[]): string[] => words.slice(0, 9).map(
 const escaped = (text: string): string =>
   text.replace(/[^\w.-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`)
 
-/** How a request is sent. Only a `plain` or an `old` one may be read by the fast parser. */
+/**
+ * The ways to send a request. `old` is HTTP/1.0, and `handed over` first moves the connection to node:http. Only
+ * `plain` and `old` requests may be read by the fast parser.
+ */
 export const HTTP_FORMS = ['plain', 'plain', 'chunked', 'handed over', 'old'] as const
 
 export function httpBytes({ method, target, headers, body }: HttpSample, form: (typeof HTTP_FORMS)[number]): Buffer {
@@ -237,7 +240,7 @@ export class RequestMutator {
 
   #mutateBody(body: string, other: string): string {
     if (this.#prng.chance(1, 5)) return mutate(this.#prng, bytesOf(body), bytesOf(other)).toString('latin1')
-    // A field of a form, or the item of a list in JSON.
+    // Sometimes repeat a field of a form, or an item of a JSON list.
     if (this.#prng.chance(1, 10))
       return this.#replace(body, /\b\w+=\w*&|(?<=\[)(?:\{[^{}]*\}|[^{},]*),/g, (old) =>
         this.#repeat(old.slice(0, 999)).join('')

@@ -70,8 +70,8 @@ const checks = [
 ]
 
 /**
- * The test adds `HEAD` for each `GET` that has one. Changes of the cluster come last, because their mutants leave it in
- * any state.
+ * The valid HTTP requests to mutate. The test adds `HEAD` for each `GET` that has one. Changes of the cluster come
+ * last, because their mutants leave it in any state.
  */
 export const HTTP_SAMPLES: readonly HttpSample[] = [
   http(200, 'POST /set', [FORM], 'key=k&value=a+b%FF'),
@@ -155,7 +155,8 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
     session: 'a-session-of-the-fuzzer',
     transactions: [{ slot: 3, sequence: 1, db: 1, checks, operations }, { operations: [{ op: 'get', key: 'k' }] }]
   }),
-  // Slot 1, sequence 1, a deadline that has passed, and the key `k` of database 1, which is in bucket 512.
+  // The body is one block: idempotency slot 1, sequence 1, a deadline that has passed, and the key `k` of database 1,
+  // which is in bucket 512.
   http(
     200,
     'POST /v1/blocks?session=a-session-of-the-fuzzer&timeout=900',
@@ -233,7 +234,7 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
 const SCRIPT = "return{redis.call('get',KEYS[1]),redis.call('ping')}"
 const SUM = createHash('sha1').update(SCRIPT).digest('hex')
 
-/** Commands are divided by `; `. None gets an error. */
+/** The valid Redis commands to mutate; none gets an error reply. `; ` separates the commands of a sample. */
 export const REDIS_SAMPLES: readonly string[] = [
   'SET k v',
   'SET k v XX GET EX 60',

@@ -137,7 +137,10 @@ class FuzzTarget {
   }
 }
 
-/** Three nodes, so that what a client has sent is also encoded for other nodes, and decoded by them. */
+/**
+ * Runs `body` against a new cluster. It has three nodes, so that a client's input is also encoded for other nodes, and
+ * decoded by them.
+ */
 async function withTarget(seed: number, body: (target: FuzzTarget) => Promise<void>): Promise<void> {
   const faults: string[] = []
   const log: Logger = {

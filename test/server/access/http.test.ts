@@ -63,7 +63,8 @@ suite('tokens over HTTP', ({ test }) => {
 
   test('a block needs permission to write each of its keys, and fails alone', () =>
     withAuth({}, async ({ grant, send }) => {
-      // Bucket 512 has database 1. The deadline has passed, and all bytes are ASCII.
+      // Builds a block of keys in database 1, which is in bucket 512. Its deadline has passed. All its bytes are ASCII,
+      // so it can be sent as a string.
       const blockOf = (...names: string[]): SentBlock => {
         const [place, value] = [{ bucket: 512, database: 1, expiresAtMs: undefined }, Buffer.from('v')]
         const keys = encodeSavedKeys(names.map((name) => ({ ...place, key: Buffer.from(name), value })))

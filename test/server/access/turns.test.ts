@@ -21,7 +21,10 @@ import { commandsOf } from './fuzz-mutants.js'
 import { REDIS_SAMPLES } from './fuzz-samples.js'
 
 const PIPELINE_COUNT = 128
-/** A slice of 10 ms has space for 20 readings of the clock, and each request takes at least one. */
+/**
+ * How far the fake clock advances each time it is read. A time slice of 10 ms thus allows 20 readings, and each request
+ * takes at least one.
+ */
 const MS_PER_READING = 0.5
 const PER_TURN_MAX = 24
 /** The most turns that the other client's write may take: one to arrive, and two to be served. */
@@ -139,7 +142,8 @@ const REDIS_FLOODS: ReadonlyArray<ReadonlyArray<readonly string[]>> = [
     ['CONFIG', 'GET', ...times(64, () => PATTERN)],
     ['GETRANGE', 'big', '0', '-1']
   ].map((command) => [command]),
-  // Runs of plain GETs and SETs are taken as one command, and QUIT ends a pipeline. An ECHO divides the runs.
+  // Append an ECHO to each sample, because a run of plain GETs or SETs would count as one command. Skip QUIT, which
+  // ends a pipeline.
   ...REDIS_SAMPLES.filter((sample) => !/^QUIT|\$/.test(sample)).map((sample) => [...commandsOf(sample), ['ECHO', 'a']]),
   [['HELLO', '2', 'AUTH', 'default', 'gkdb_wrong']],
   [['AUTH', 'gkdb_wrong']]
@@ -176,7 +180,7 @@ interface Scene extends AuthFixture {
   /** The greedy client's HTTP requests so far. */
   readonly counts: { responded: number; failed: number }
   /**
-   * Runs turns until `isOver`, with the clock that moves by readings, while the other client keeps writing.
+   * Runs turns until `isOver`, with a clock that advances only when it is read, while the other client keeps writing.
    * @param spent each returns a count of the greedy client's requests so far
    */
   readonly watch: (
@@ -303,7 +307,8 @@ suite('a pipeline of 128 requests', ({ test }) => {
         const { socket } = connect().write(bytesOf(flood, grant('greedy', { write: ['*'] })).repeat(PIPELINE_COUNT))
         socket.removeAllListeners('data').resume()
         let roundCount = 0
-        // Not all streams begin: node:http stops reading when the events of those behind the first fill its buffer.
+        // For long-lived requests, stop after 50 rounds, because not all streams begin: node:http stops reading when
+        // the events of those behind the first fill its buffer.
         const isOver = (): boolean =>
           isLongLived
             ? heldStreams(limits) > 0 && ++roundCount > 50

@@ -7,7 +7,7 @@ const MIB = 1024 * 1024
 class BodyQueueFixture {
   readonly paused = new Set<string>()
   readonly rejected: string[] = []
-  /** Bodies that are not listed have arrived completely. */
+  /** How many bytes of each body have arrived, by name. Bodies that are not listed have arrived completely. */
   readonly readBytes = new Map<string, number>()
   readonly timers = new Set<{ readonly ms: number; readonly body: () => void }>()
   readonly #queue = new BodyQueue(2 * MIB, (ms, body) => {

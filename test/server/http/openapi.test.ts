@@ -13,7 +13,9 @@ import { expect, suite } from '../../harness.js'
 import { startRealNode } from './real-node.js'
 import { EventReader } from './server-events.js'
 
-/** The document, with each object closed, so that a field that it does not describe is an error. */
+/**
+ * The OpenAPI document with `additionalProperties: false` on each object, so that an undocumented field is an error.
+ */
 const { paths, components } = JSON.parse(JSON.stringify(openApiDocument(routes)), (_name, value: unknown) =>
   typeof value === 'object' && value !== null && 'properties' in value
     ? { additionalProperties: false, ...value }
@@ -54,8 +56,8 @@ function encodeBody([type, example]: readonly [string, unknown]): Blob | FormDat
 }
 
 /**
- * Sends a request with the examples of what `call` does not give, and checks the response against the document. Returns
- * the status.
+ * Sends a request, using the OpenAPI document's examples for whatever `call` omits, and checks the response against the
+ * document. Returns the status.
  */
 async function send(base: string, method: string, path: string, call: Call): Promise<number> {
   const operation = paths[path]?.[method] as Operation
@@ -202,9 +204,12 @@ suite('/openapi.json', ({ test, before, after }) => {
         await send(node.http, 'put', '/v1/kv/{key}', {})
         const statuses: number[] = []
         for (const call of documentedCalls(operation)) statuses.push(await send(node.http, method, path, call))
-        // A cluster of one node has to reject most changes. `cluster-changes.test.ts` and `plans.test.ts` have their
-        // other responses. Nor has it a fault lab; `test/client/lab/process/local.test.ts` checks the responses of one
-        // against the document. An export's id comes from an earlier response; `test/client/backup` reads real ones.
+        // Expect a success, except from three kinds of route:
+        // - Cluster changes, most of which a single node rejects. `cluster-changes.test.ts` and `plans.test.ts` have
+        //   their other responses.
+        // - The fault lab, which this node lacks. `test/client/lab/process/local.test.ts` checks its responses against
+        //   the document.
+        // - Exports, whose id comes from an earlier response. `test/client/backup` reads real ones.
         if (
           !(method === 'post' ? path.startsWith('/v1/cluster/') : path === '/v1/exports') &&
           !path.startsWith('/v1/lab/')

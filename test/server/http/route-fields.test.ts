@@ -38,7 +38,7 @@ suite('the fields of a route', ({ test, before, after }) => {
   })
 
   test('a flag in the JSON body of a change may be a boolean', async () => {
-    // The fields are checked in their order, so `force` has passed.
+    // Fields are validated in order, so an error about `timeout` shows that `force` was accepted.
     expect.match(await rejectionOf('POST /v1/cluster/revoke', { member: 'a', force: true, timeout: 0 }), /^timeout:/)
   })
 

@@ -216,7 +216,7 @@ suite('watches over HTTP', ({ test }) => {
   test('a form has space for a thousand of the longest keys and the longest position', () =>
     withFixture({ bodiesBytesMax: 4 * MIB }, async ({ url, node }) => {
       const body = `${`key=${'%FF'.repeat(1024)}&`.repeat(1000)}since=${'A'.repeat(14_000)}`
-      const responses: Response[] = [] // `fetch` closes the stream of a response that is garbage collected
+      const responses: Response[] = [] // kept alive: `fetch` closes a garbage-collected response's stream
       for (let count = 0; count < 2; count++) {
         const pending = fetch(`${url}/v1/watch`, { method: 'POST', headers: FORM, body })
         const {

@@ -22,7 +22,7 @@ const LEFT = '(?:99\\d{3}|100000)'
 const MIB = 'v'.repeat(1024 * 1024)
 const numbered = (count: number, prefix = 'k'): string[] => Array.from({ length: count }, (_, at) => `${prefix}${at}`)
 
-/** Each dialogue begins in an empty database 1. */
+/** Commands with their expected replies, by test name. Each dialogue begins in an empty database 1. */
 const DIALOGUES: Readonly<Record<string, Dialogue>> = {
   'SET has conditions, and returns the old value': [
     ['SET a 1 XX', 'nil'],

@@ -147,7 +147,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       await expectErrors()
       const { spend } = TimeSliceScheduler.prototype
       TimeSliceScheduler.prototype.spend = function (sinceMs) {
-        return spend.call(this, sinceMs - 11) // each command uses up a slice
+        return spend.call(this, sinceMs - 11) // each command uses up a time slice
       }
       try {
         await expectErrors()

@@ -134,7 +134,7 @@ suite('Redis commands that are short, but cost much', ({ test }) => {
       const client = connect()
       await converse(client, [[['MSET', ...times(100, (at) => [`${at}`.padStart(1024, 'a'), 1]).flat()], '+OK']])
       node.hold()
-      // Only a run between two stars is tried at every position of a key.
+      // A costly pattern: only text between two stars is tried at every position of a key.
       client.send(['KEYS', `*${'a'.repeat(512)}b*`])
       const deliver = await (await node.nextHeld()).execute()
       node.release()
@@ -250,7 +250,7 @@ suite('what a Redis client can keep in memory', ({ test }) => {
         'the input is gone',
         () => {
           const isGone = chunk !== undefined && chunk.deref() === undefined
-          setImmediate(collect) // `deref` keeps its target alive until this task has ended
+          setImmediate(collect) // collect later: `deref` keeps its target alive during this task
           return isGone
         },
         10_000

@@ -16,9 +16,9 @@ import { until } from '../../waiting.js'
 /** A pending call to the store. */
 export interface StoreCall {
   readonly kind: 'transact' | 'run' | 'scan' | 'clear' | 'count'
-  /** Only for `transact`. The node's plain `get` and `write` are shown as transactions too. */
+  /** The transaction of a `transact` call. The node's plain `get` and `write` are shown as transactions too. */
   readonly transaction: Transaction | undefined
-  /** Only for `run`. */
+  /** The program of a `run` call. */
   readonly program: ProgramRequest | undefined
   readonly isWrite: boolean
   readonly requester: Requester | undefined
@@ -283,7 +283,10 @@ export class InterceptingNode implements RedisNode {
     })
   }
 
-  /** Results are delivered outside the simulation, which would catch what their callbacks throw. */
+  /**
+   * Schedules a run of the simulation for the pending calls. Results are delivered outside the simulation, which would
+   * catch what their callbacks throw.
+   */
   #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true

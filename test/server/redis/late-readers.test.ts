@@ -12,7 +12,7 @@ suite('Redis clients that read late', ({ test }) => {
   test('a client can write a whole pipeline before it reads, though the replies have no capacity', () =>
     withRedis({ repliesBytesMax: MIB }, async ({ connect }) => {
       const client = connect()
-      // More than the kernel's buffers take.
+      // Send more data than the kernel's socket buffers hold.
       const echoes = Array.from({ length: 300 }, (_each, at) => String(at).padEnd(64 * KIB, '.'))
       client.socket.pause().end(encodeCommands(...echoes.map((text) => ['ECHO', text])))
       await once(client.socket, 'finish')

@@ -11,7 +11,10 @@ const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
 const short = (replies: readonly string[]): string[] =>
   replies.map((reply) => (reply.length > 200 ? `${reply.length - 2} bytes` : reply))
 
-/** Lets the commands wait behind another on the key `a`, so that their lane has them all when it continues. */
+/**
+ * Runs the commands together, and returns their replies. They queue behind a held command on the key `a`, so that their
+ * lane has them all when it continues.
+ */
 async function together({ connect, node, redis }: RedisFixture, commands: readonly Words[]): Promise<string[]> {
   node.hold()
   const client = connect().send('TYPE a')

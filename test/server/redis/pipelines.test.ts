@@ -18,7 +18,10 @@ const MIXES = [
   { what: 'keys of database 1', database: 1, keys: ['a', 'b', 'c', '\xff'] }
 ]
 
-/** Which two keys `CROSSSLOT` names depends on the order in which `WATCH` has read them. */
+/**
+ * Strips the text of a `CROSSSLOT` error, because which two keys it names depends on the order in which `WATCH` has
+ * read them.
+ */
 const withoutHint = (reply: string): string => reply.replace(/^(-CROSSSLOT) .*/, '$1')
 const nextTurn = (): Promise<void> =>
   new Promise((resolve) => {

@@ -87,7 +87,7 @@ const ODD_TIMES = [
   '+100',
   '0100'
 ]
-/** Sums of these are exact as long doubles too. */
+/** Arguments for float increments. Their sums are exact both as doubles and as Redis' long doubles. */
 const FRACTIONS = ['1', '0.5', '-0.25', '2.125', '1e1', '-3', '0', 'a']
 const TIME_OPTIONS = ['EX', 'PX', 'EXAT', 'PXAT'] as const
 const PLAIN = [
@@ -136,7 +136,8 @@ export class RandomCommandGenerator {
   }
 
   #transaction(): Command[] {
-    // Redis also notices a change that leaves a key as it was, so it gets only changes that last.
+    // Picks a command to run after `WATCH`. For the comparison with Redis, only changes that last are used, because
+    // Redis also notices a change that leaves a key as it was.
     const change = (): Command =>
       this.#mix.isForRedis
         ? this.#pick<Command>([
@@ -284,7 +285,7 @@ export class RandomCommandGenerator {
     return [name, text, keys.length, ...keys, this.#value()]
   }
 
-  /** The suite `against-redis` has commands of its own for collections. */
+  /** Generates a simple list command. The suite `against-redis` has its own generator for collections. */
   #onList(key: string): Command {
     return this.#pick<Command>([
       ['RPUSH', key, this.#value()],
@@ -299,8 +300,8 @@ export class RandomCommandGenerator {
   }
 
   /**
-   * Times are past, or days apart, so that no reply depends on the ms in which a command runs. Only points in time may
-   * be equal.
+   * Generates an expiry argument. Times are past, or days apart, so that no reply depends on the ms in which a command
+   * runs. Only absolute times may be equal.
    */
   #time(unit: (typeof TIME_OPTIONS)[number]): Word {
     if (this.#oneIn(10))
@@ -329,7 +330,7 @@ export class RandomCommandGenerator {
     const at = this.#chance.between(Math.min(fixedCount, args.length), args.length)
     if (this.#oneIn(3)) args.length = this.#chance.between(0, args.length)
     else if (hasOnlyKeys) args.push(odd)
-    else args.splice(at, /^[ep]x/i.test(odd) ? 0 : this.#chance.between(0, 1), odd) // another unit could put a time beyond the store's range
+    else args.splice(at, /^[ep]x/i.test(odd) ? 0 : this.#chance.between(0, 1), odd) // never swap the time unit: the time could leave the store's range
     return [this.#oneIn(2) ? String(name).toLowerCase() : String(name), ...args]
   }
 

@@ -1,9 +1,9 @@
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 
-/** Strings are Latin-1: one character is one byte. */
+/** One word of a command. Strings are Latin-1: one character is one byte. */
 export type Word = string | number | bigint | Uint8Array
-/** A string is split at its spaces. */
+/** A command, as a list of words or as a string that is split at its spaces. */
 export type Words = string | readonly Word[]
 
 /** Commands as arrays of bulk strings. */
@@ -24,15 +24,15 @@ export function encodeCommands(...commands: readonly Words[]): Buffer {
 }
 
 /**
- * `shown` is one of `+OK`, `-ERR text`, `12`, `"bulk"`, `nil`, `nil[]` (RESP2's null array), `[1, "a"]`, `{"key", 1}`
- * (a map), `>[1]` (a push), `="txt:text"`.
+ * A parsed reply. `shown` is its short text form, such as `+OK`, `-ERR text`, `12`, `"bulk"`, `nil`, `nil[]` (RESP2's
+ * null array), `[1, "a"]`, `{"key", 1}` (a map), `>[1]` (a push), `="txt:text"`.
  */
 interface Parsed {
   readonly shown: string
   readonly end: number
 }
 
-/** @returns how long the input has to be at least, if the reply is not complete */
+/** Parses the reply that begins at `at`. If it is incomplete, returns the minimum length that the input needs. */
 function parse(text: string, at: number): Parsed | number {
   const lineEnd = text.indexOf('\r\n', at)
   if (lineEnd < 0) return text.length + 1

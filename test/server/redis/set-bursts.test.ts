@@ -10,7 +10,7 @@ import type { RedisFixture } from './fixture.js'
 import { CLOSED } from './resp-client.js'
 import type { RespClient } from './resp-client.js'
 
-/** A key in the bucket of `a`. Outside a burst, the two would be one transaction. */
+/** Another key in the bucket of `a`. Without the fast path, `SET`s of the two would share one transaction. */
 const NEIGHBOUR = Array.from({ length: 10_000 }, (_, at) => `n${at}`).find(
   (key) => bucketOf(Buffer.from(key)) === bucketOf(Buffer.from('a'))
 ) as string

@@ -8,12 +8,16 @@ import { explainConnectionError, hostText, PASSWORD_ADVICE } from './source.js'
 import type { Batches, Server, SourceOptions } from './source.js'
 
 /**
- * etcd limits a page only by its number of keys, so that number follows the size of the last page. Small pages are
- * slow, because etcd counts the rest of the range for each. Large ones take its memory if the values become large.
+ * The initial and maximum number of keys per page. etcd limits a page only by its number of keys, so that number
+ * follows the size of the last page. Small pages are slow, because etcd counts the rest of the range for each. Large
+ * ones take its memory if the values become large.
  */
 const PAGE_KEY_COUNT = { first: 16, max: 2048 }
 const PAGE_BYTES_TARGET = 8 * 1024 * 1024
-/** A larger response is dropped, and fewer keys are requested. etcd advises against values above 10 MiB. */
+/**
+ * The size limit of a response. A larger one is dropped, and fewer keys are requested. etcd advises against values
+ * above 10 MiB.
+ */
 const RESPONSE_BYTES_MAX = 4 * PAGE_BYTES_TARGET
 const LEASE_REQUEST_COUNT_MAX = 16
 const LEASES_REMEMBERED_MAX = 100_000
@@ -22,7 +26,9 @@ const CODE = { deadline: 4, denied: 7, exhausted: 8, outOfRange: 11, unavailable
 /** In etcd, a zero byte is the smallest key, and as a range end means "unbounded". */
 const ZERO = Buffer.of(0)
 
-/** Bytes are base64, numbers of 64 bits are strings, and what is empty or 0 is left out. */
+/**
+ * A page of keys in etcd's JSON. Bytes are base64, numbers of 64 bits are strings, and what is empty or 0 is left out.
+ */
 interface Page {
   readonly header: { readonly revision: string }
   readonly kvs?: ReadonlyArray<{ readonly key: string; readonly value?: string; readonly lease?: string }>
@@ -95,7 +101,7 @@ async function learnExpiries(
   const unknown = [...new Set(kvs.flatMap(({ lease }) => (lease === undefined || expiries.has(lease) ? [] : lease)))]
   const learn = async (lease: string): Promise<void> => {
     const seconds = Number((await gateway.request('/v3/lease/timetolive', { ID: lease })).json['TTL'] ?? 0)
-    // etcd rounds down, and a key must not expire early.
+    // Adds a second, because etcd rounds the remaining time down, and a key must not expire early.
     expiries.set(lease, seconds < 0 ? undefined : Date.now() + 1000 * (seconds + 1))
   }
   while (unknown.length > 0) await Promise.all(unknown.splice(0, LEASE_REQUEST_COUNT_MAX).map(learn))

@@ -4,7 +4,7 @@ import { hostText } from './source.js'
 import type { Batches, Server, SourceOptions } from './source.js'
 
 interface ServerKind {
-  /** With an `s` at its end, a scheme means TLS. */
+  /** The source's URL schemes. An appended `s` means TLS. */
   readonly schemes: readonly string[]
   readonly portDefault: number
   /** Whether `/N` at the end of the address names one of its databases. */
@@ -98,7 +98,10 @@ function pathSource(path: string): Source {
   }
 }
 
-/** The system's message would quote the path. */
+/**
+ * Throws an error for a path that cannot be opened. Unlike the system's message, it omits the path, which may be an
+ * address with a password.
+ */
 function rejectPath(error: unknown): never {
   const { code } = error as NodeJS.ErrnoException
   throw new Error(

@@ -13,7 +13,7 @@ const BATCH_BYTES = 1024 * 1024
 const DATA_FILE = /^(CURRENT|MANIFEST-\d+|\d+\.(ldb|sst|log))$/
 const IN_USE = 'another process has it open; stop that process first'
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-/** Above every key that the store can take. */
+/** A key that sorts after every key that GoKeyDB can store. */
 const LAST_KEY = Buffer.alloc(2048, 0xff)
 
 export async function* read(path: string, options: SourceOptions): Batches {
@@ -104,7 +104,7 @@ async function* readBatches(copy: string, options: SourceOptions): Batches {
       highWaterMarkBytes: BATCH_BYTES
     })
     let batch = new ImportBatch(options)
-    // LevelDB skips damage in its log, and says so only in this file.
+    // Searches LevelDB's `LOG` file, the only place where it reports skipping damage in its write-ahead log.
     for (const [, name, bytes] of (await readFile(join(copy, 'LOG'), 'latin1')).matchAll(
       /(\d+\.log): dropping (\d+) bytes/g
     ))

@@ -10,7 +10,10 @@ import type { Batches, SourceOptions } from './source.js'
 const CHUNK_BYTES = 256 * 1024
 const LF = 0x0a
 
-/** The first bytes of files that people are likely to try, as Latin-1. Each of their lines would be rejected. */
+/**
+ * The first bytes, as Latin-1, of other file formats that people are likely to try, with advice for each. Without this
+ * check, each of their lines would be rejected.
+ */
 const OTHER_FORMATS: ReadonlyArray<readonly [beginning: RegExp, advice: string]> = [
   [/^.\x8b/s, 'it is compressed; unpack it on the way: gunzip -c FILE | gokeydb import -'],
   [/^(REDIS|VALKEY)\d{3}/, 'it is an RDB file; start a Redis with it, and import from redis://'],
@@ -39,7 +42,10 @@ export async function* read(path: string, options: SourceOptions): Batches {
   yield batch
 }
 
-/** All chunks are views of one buffer. New buffers would make V8 collect its whole heap more often. */
+/**
+ * Reads a file in chunks, which are all views of one buffer. New buffers would make V8 collect its whole heap more
+ * often.
+ */
 async function* readChunks(path: string): AsyncGenerator<Buffer, void> {
   const [file, buffer] = [await open(path), Buffer.allocUnsafe(CHUNK_BYTES)]
   try {
@@ -77,7 +83,7 @@ class NdjsonParser {
     this.#keep(chunk.subarray(last + 1))
   }
 
-  /** A last line without a line break counts if it is complete. */
+  /** Ends the input. A last line without a line break counts if it is complete. */
   end(batch: ImportBatch): void {
     this.#finish(batch, 'it is truncated, so the rest of the input is probably missing')
     this.#close(batch)
@@ -109,7 +115,10 @@ class NdjsonParser {
     batch.add(entry, line)
   }
 
-  /** A collection may begin again, as it does in an export during which a node has failed. */
+  /**
+   * Adds one line of a collection, and rejects parts that are out of order. A collection may restart at its first part,
+   * as in an export during which a node has failed.
+   */
   #takeElements(given: CollectionLine, line: number, batch: ImportBatch): void {
     const open = this.#open !== undefined && isSameKey(this.#open.last, given) ? this.#open : undefined
     if (open === undefined) this.#close(batch)

@@ -33,7 +33,10 @@ const singles = (items: Replies): Element[] => wordsOf(items).map((word) => [wor
 const pairs = (items: Replies): Element[] =>
   Array.from({ length: items.length / 2 }, (_, at) => wordsOf(items.slice(2 * at, 2 * at + 2)))
 
-/** A scan returns each element that exists throughout. Duplicates are added only once. */
+/**
+ * Pages through a collection with a command such as `HSCAN`, which returns each element that exists throughout.
+ * Duplicates are added only once.
+ */
 const scanReader = (name: string): Pick<CollectionReader, 'page' | 'parsePage'> => ({
   page: (key, count, cursor = '0') => [name, key, cursor, 'COUNT', String(count)],
   parsePage: ([next, items]) => [items as Replies, textOf(next) === '0' ? undefined : textOf(next)]
@@ -44,7 +47,9 @@ function idNumber(id: string): bigint {
   return (ms << 64n) + sequence
 }
 
-/** Redis before 6.2 has no open ranges. Undefined after the highest id. */
+/**
+ * The next possible stream id, or undefined after the highest. Needed because Redis before 6.2 has no exclusive ranges.
+ */
 function idAfter(id: string): string | undefined {
   const next = idNumber(id) + 1n
   return next >> 128n === 0n ? `${next >> 64n}-${BigInt.asUintN(64, next)}` : undefined
@@ -154,7 +159,10 @@ async function readSmall(found: readonly Found[], reading: ReadContext): Promise
   return batch
 }
 
-/** Positions in a list shift with each pop, so a list that changes between two pages is rejected. */
+/**
+ * Reads a large collection page by page. Positions in a list shift with each pop, so a list that changes between two
+ * pages is rejected.
+ */
 async function* readLarge(found: Found, length: number, count: number, reading: ReadContext): Batches {
   const { connection, options } = reading
   const [way, word] = [READERS[found.type], wordOf(found.key)]
@@ -208,7 +216,10 @@ interface Page {
   readonly closing: Replies | undefined
 }
 
-/** @returns false if the collection cannot be taken */
+/**
+ * Adds a page of a collection's elements to the batch.
+ * @returns false if the collection cannot be imported
+ */
 function addPage(
   { key, type }: Found,
   items: Replies,
@@ -245,14 +256,14 @@ function addPage(
   return batch.addElements({ database, key, expiresAtMs, type, elements, history, isFirst, isLast })
 }
 
-/** Redis before 7.0 knows only the last id. */
+/** Extracts a stream's metadata from the reply to `XINFO STREAM`. Redis before 7.0 reports only the last id. */
 function parseHistory(key: Buffer, info: Replies, entryCount: number, { database, options }: ReadContext): Element {
   const field = (name: string): Reply | undefined => info.find((_, at) => at % 2 === 1 && textOf(info[at - 1]) === name)
   if (Number(field('groups')) > 0)
     options.note(
       `the consumer groups of the stream ${keyName({ database, key })} are left out, with their pending entries: GoKeyDB has none`
     )
-  // `XSETID` of Redis takes counts up to 2^63, and that of GoKeyDB only safe integers.
+  // Clamps the count: `XSETID` of Redis takes counts up to 2^63, and that of GoKeyDB only safe integers.
   const addedCount = Math.min(Number.MAX_SAFE_INTEGER, Math.max(entryCount, Number(field('entries-added') ?? 0)))
   return [textOf(field('last-generated-id')), textOf(field('max-deleted-entry-id') ?? '0-0'), String(addedCount)]
 }

@@ -6,7 +6,9 @@ import { VALUE_SIZE_BYTES_MAX } from '../../../../protocols/kv/index.js'
 import { explainConnectionError, hostText } from './source.js'
 import type { Server, SourceOptions } from './source.js'
 
-/** An error reply. It is no `Error`, whose stack would cost more than all else that is done for a key. */
+/**
+ * An error reply. It does not extend `Error`, whose stack trace would cost more than all else that is done for a key.
+ */
 export class ErrorReply {
   readonly text: string
 
@@ -136,7 +138,8 @@ export class RedisConnection {
     } catch (cause) {
       const { isTls } = this.#server
       const last = replies.at(-1)
-      // Redis closes a connection after "DENIED" and after "ERR max number of clients reached".
+      // Reports the last reply if it explains the disconnect: Redis closes a connection after "DENIED" and after "ERR
+      // max number of clients reached".
       const error =
         last instanceof ErrorReply && /^(DENIED|ERR max)/.test(last.text) ? last.text : explainConnectionError(cause)
       const advice =

@@ -13,7 +13,7 @@ export const MISSING = -2
 export interface ReadContext {
   readonly connection: RedisConnection
   readonly database: number
-  /** `PEXPIRETIME` came with Redis 7.0. */
+  /** The command that reads a key's expiry. `PEXPIRETIME` needs Redis 7.0. */
   readonly expiryCommand: 'PEXPIRETIME' | 'PTTL'
   readonly options: SourceOptions
 }

@@ -116,7 +116,8 @@ export async function discoverShards(first: Server, options: SourceOptions): Pro
   if (masters === undefined) {
     if (/^master_link_status:down/m.test(info))
       throw new Error('this replica is not connected to its master, and may lack keys; name the master')
-    // Another GoKeyDB lists only the connection's database, and some proxies list none.
+    // Requires an explicit database if the server's list is incomplete: another GoKeyDB lists only the connection's
+    // database, and some proxies list none.
     if (first.database === undefined && (!/^# Keyspace/m.test(info) || /^gokeydb_version:/m.test(info)))
       throw new Error('this server does not list its databases; name one, as in redis://HOST/0')
     return [parseShard(first, undefined, info)]

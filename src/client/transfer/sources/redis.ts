@@ -7,7 +7,9 @@ import type { ReadContext } from './redis-reading.js'
 import { expectSuccess, checkSlots, discoverShards, logIn, textOf } from './redis-servers.js'
 import type { Batches, Server, SourceOptions } from './source.js'
 
-/** The keys of one `SCAN`. Redis serves its other clients between any two commands, and this one takes about 1 ms. */
+/**
+ * The `COUNT` of each `SCAN`. Redis serves its other clients between any two commands, and this one takes about 1 ms.
+ */
 const SCAN_COUNT = 1000
 
 export async function* read(first: Server, options: SourceOptions): Batches {
@@ -29,7 +31,8 @@ export async function* read(first: Server, options: SourceOptions): Batches {
         }
         const endCount = doneCount + count
         for await (const keys of scan(reading)) {
-          // A `SCAN` step examines about `SCAN_COUNT` keys, however few of them have the prefix.
+          // Estimates the progress: a `SCAN` step examines about `SCAN_COUNT` keys, however few of them have the
+          // prefix.
           doneCount = Math.min(endCount, doneCount + SCAN_COUNT)
           for await (const batch of readBatches(keys, reading)) {
             batch.share = doneCount / Math.max(1, keyCount)
@@ -78,7 +81,10 @@ async function* readBatches(keys: readonly Buffer[], reading: ReadContext): Batc
   yield* readCollections(others, reading)
 }
 
-/** @returns the keys that are no longer strings */
+/**
+ * Reads string values into the batch.
+ * @returns the keys that are no longer strings
+ */
 async function addStrings(keys: readonly Buffer[], batch: ImportBatch, reading: ReadContext): Promise<Buffer[]> {
   const { connection, database, expiryCommand } = reading
   const replies = await connection.send(

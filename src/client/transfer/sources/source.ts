@@ -25,7 +25,10 @@ export interface SourceOptions extends Selection {
   readonly note: (sentence: string) => void
 }
 
-/** Reads only as fast as its batches are taken. It throws an `Error` whose message has no password. */
+/**
+ * A source's stream of batches, which reads only as fast as they are consumed. It throws an `Error` whose message has
+ * no password.
+ */
 export type Batches = AsyncGenerator<ImportBatch, void>
 
 export const PASSWORD_VARIABLE = 'GOKEYDB_SOURCE_PASSWORD'

@@ -4,7 +4,7 @@ import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, NOT_AN_INTEGER, replyTooLarge, SYNTAX, wrongArity } from '../errors.js'
 import type { Args } from './command.js'
 
-/** No plus sign, no spaces, no leading zeros, no "-0". */
+/** An integer as Redis accepts it: no plus sign, no spaces, no leading zeros, no "-0". */
 const INTEGER = /^(?:0|-?[1-9]\d{0,18})$/
 const FLOAT = /^[+-]?(?:(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|(inf|infinity))$/i
 const FLOAT_BYTES_MAX = 512

@@ -21,7 +21,10 @@ interface SetOptions {
   wantsOld?: boolean
 }
 
-/** Redis' digest is XXH3, which Node.js does not have. */
+/**
+ * Rejects the options `IFDEQ` and `IFDNE`, which compare a value's digest. Redis' digest is XXH3, which Node.js does
+ * not have.
+ */
 export function rejectDigest(option: string): void {
   if (option === 'ifdeq' || option === 'ifdne')
     throw new CommandError(
@@ -29,7 +32,7 @@ export function rejectDigest(option: string): void {
     )
 }
 
-/** An option may be repeated, but not be combined with another of its kind. */
+/** Parses the options of `SET` or `MSETEX`. An option may be repeated, but not be combined with another of its kind. */
 function parseOptions(args: Args, command: 'set' | 'msetex'): SetOptions {
   const options: SetOptions = {}
   const isSet = command === 'set'
@@ -93,7 +96,7 @@ function multiSetCommand(name: string, summary: string, run: (args: Args, contex
   )
   return {
     ...command,
-    // A missing value must be detected before the command is split by key.
+    // Checks here that each key has a value, because that must be detected before the command is split by key.
     keys(args) {
       if (args.length % 2 !== 0) throw new CommandError(wrongArity(command.name))
       return command.keys(args)

@@ -104,7 +104,10 @@ export interface Command {
 export const fitsArity = (arity: number, wordCount: number): boolean =>
   arity < 0 ? wordCount >= -arity : wordCount === arity
 
-/** Where a command's keys are: at fixed positions, or as its arguments say. Default: the first argument. */
+/**
+ * Optional parts of a command's declaration. `keys` gives the fixed positions of its keys, or a function that finds
+ * them. Default: the first argument.
+ */
 interface Options extends Pick<Command, 'blocking'> {
   readonly keys?: Command['positions'] | Command['keys']
 }

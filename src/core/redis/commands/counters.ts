@@ -22,7 +22,7 @@ export function decimal(text: ByteString | undefined, error = 'ERR value is not 
 }
 
 export function decimalSum(left: Decimal, right: Decimal, work: WorkMeter): ByteString {
-  // Exact sums of numbers such as 1e4000 have thousands of digits.
+  // Charge work in proportion to the exponents: exact sums of numbers such as 1e4000 have thousands of digits.
   for (const each of [left, right]) if (each !== 'infinite') work.spend(Math.abs(each.exponent) / 8)
   const sum = addDecimals(left, right)
   if (sum === undefined) throw new CommandError('ERR increment would produce NaN or Infinity')

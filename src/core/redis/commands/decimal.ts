@@ -12,7 +12,7 @@ const EXPONENT_MAX = 4932
 const TEXT_BYTES_MAX = 5119
 const NUMBER = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i
 
-/** Undefined if the text is not a decimal number within that range. */
+/** Parses a decimal number. Undefined if the text is not one, or is outside the range of a long double. */
 export function parseDecimal(text: string): Decimal | undefined {
   if (text.length > TEXT_BYTES_MAX) return undefined
   if (/^[+-]?inf(?:inity)?$/i.test(text)) return 'infinite'

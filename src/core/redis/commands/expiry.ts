@@ -61,7 +61,7 @@ function expire(name: string, unit: TimeUnit, amount: string): Command {
     const expiry = anyExpiry(args[1], unit, name.toLowerCase())
     const entry = keys.find(key)
     if (entry === undefined) return 0
-    // Deleting must not read the clock, because the master may not know the time.
+    // An expiry of 0 deletes the key. That must not read the clock, because the master may not know the time.
     const end = expiry.ms === 0 ? 0 : keys.resolveExpiry(expiry)
     if (!options.every((option) => OPTIONS[option]?.(entry.expiresAtMs ?? Infinity, end))) return 0
     if (end === 0) keys.delete(key)

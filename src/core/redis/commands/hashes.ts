@@ -1,4 +1,4 @@
-/** A hash is one `HashTable`. */
+/** The Redis hash commands. A hash is stored as one `HashTable`. */
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError } from '../errors.js'
 import { OK } from '../reply.js'

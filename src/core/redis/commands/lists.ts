@@ -1,4 +1,4 @@
-/** A list is one tree, whose items have no keys. */
+/** The Redis list commands. A list is stored as one tree, whose items have no keys. */
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, NO_SUCH_KEY, SYNTAX, wrongArity } from '../errors.js'
 import { NO_ARRAY, OK } from '../reply.js'

@@ -14,7 +14,7 @@ import { bigint, integer, buildList, required, untilNul, word } from './argument
 import type { Args, Context } from './command.js'
 
 const PATTERN_BYTES_MAX = 4 * KEY_SIZE_BYTES_MAX
-/** `COUNT` is a hint. One step of a scan looks at no more elements, so that it stays within the limit of work. */
+/** The cap on a scan's `COUNT`, which is only a hint. It keeps one step of the scan within the limit of work. */
 const SCAN_COUNT_MAX = 10_000
 
 /** @param options what follows the cursor */
@@ -46,8 +46,8 @@ export function createMatcher(pattern: ByteString, work: WorkMeter): (name: Byte
   }
 }
 
-// Redis 7.0 ignores a scan's `COUNT` only for small collections of integers or short entries. BullMQ expects paging
-// otherwise.
+// These two tests decide whether a scan ignores `COUNT` and returns a small collection at once. As in Redis 7.0, it
+// does so only for integers or short entries. BullMQ expects paging otherwise.
 const isInteger = ([member]: Pair): boolean => /^-?\d{1,19}$/.test(member)
 const isShort = (pair: Pair): boolean => pair.every(({ length }) => length <= 64)
 

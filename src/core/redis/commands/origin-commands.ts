@@ -13,12 +13,13 @@ const COMMAND_BYTES_MAX = 16_384
 
 type Page = readonly [cursor: ByteString, keys: Words]
 
-/** Whether a command lists keys. In a database above 0, a transaction may have it too. */
+/** Whether a command lists keys. In a database above 0, such a command is also allowed in a transaction. */
 export const isListing = (name: string | undefined): boolean => name === 'keys' || name === 'scan'
 
 /**
  * The origin's reply to a command. In a database above 0, a reply about keys is corrected to the present state.
- * @throws {Interruption} if the step has no usable reply. The origin then executes the command, and sends the step again
+ * @throws {StepInterruption} if the step has no usable reply. The origin then executes the command, and sends the step
+ * again
  */
 export function runAtOrigin(words: Words, context: Context): Reply {
   const { keys, step, program } = context

@@ -12,7 +12,7 @@ import type { Args, Command, Context } from './command.js'
 import { runAtOrigin } from './origin-commands.js'
 
 const WRONG_ARITY = errorReply('ERR Wrong number of args calling Redis command from script')
-/** The origin keeps a step's messages in memory until it has published them. */
+/** The most messages that a step's scripts may publish. The origin keeps them in memory until it has published them. */
 const MESSAGE_COUNT_MAX = 10_000
 
 function keysOf(args: Args): Args {
@@ -144,7 +144,7 @@ const evaluate =
 const REST = 'numkeys [key ...] [arg ...]'
 const KEYS = { keys: keysOf }
 
-/** In a program, all four name their script by its SHA-1 (`Program.scripts`). */
+/** `EVAL` and its variants. Within a program, all four name their script by its SHA-1 (`Program.scripts`). */
 export const SCRIPT_COMMANDS: readonly Command[] = [
   writeCommand(`EVAL script ${REST}`, -3, 'Runs a Lua script', evaluate(false), KEYS),
   writeCommand(`EVALSHA sha1 ${REST}`, -3, 'Runs a Lua script that was sent before', evaluate(false), KEYS),

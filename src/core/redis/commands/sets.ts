@@ -1,4 +1,4 @@
-/** A set is one `HashTable`, whose values are empty. */
+/** The Redis set commands. A set is stored as one `HashTable`, whose values are empty. */
 import type { ByteString } from '../../../../protocols/kv/index.js'
 import { CommandError, SYNTAX } from '../errors.js'
 import type { Reply } from '../reply.js'
@@ -8,7 +8,10 @@ import { readCommand, writeCommand } from './command.js'
 import type { Args, Command, Context } from './command.js'
 import { randomArguments, randomRanks, scan } from './members.js'
 
-/** Redis keeps up to this many integers in ascending order. Applications and their tests rely on that. */
+/**
+ * A set of up to this many integers is returned in ascending order, as in Redis. Applications and their tests rely on
+ * that.
+ */
 const ASCENDING_COUNT_MAX = 512
 const ALL = { keys: [1, -1, 1] } as const
 

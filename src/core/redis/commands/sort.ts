@@ -97,7 +97,7 @@ function inOrder(elements: Args, by: ByteString, isAlpha: boolean, context: Cont
 function sort(key: ByteString, options: Options, context: Context): Reply {
   const { by, isAlpha, isDescending, count, gets, destination } = options
   const [size, elementAt] = sourceAt(key, context)
-  // A pattern without a star requests the stored order, which a set does not have.
+  // A `BY` pattern without a star requests the stored order. A set has none, so it is sorted by its members instead.
   const isWeighted = by?.includes('*') ?? true
   const sorted =
     isWeighted || context.keys.find(key)?.type === 'set'

@@ -25,7 +25,7 @@ interface Operands {
   limit: number
 }
 
-/** Infinity times 0, and infinity minus infinity, count as 0. */
+/** Turns NaN, which results from infinity times 0 or infinity minus infinity, into the score 0. */
 const orZero = (score: number): number => score || 0
 const sum: Aggregate = (left, right) => orZero(left + right)
 const AGGREGATES = new Map<string, Aggregate>([
@@ -48,7 +48,10 @@ function inputAt(key: ByteString, context: Context): Input {
   }
 }
 
-/** @param args from the number of keys on, here and in `parseOperands` */
+/**
+ * The keys of a command's input sets.
+ * @param args the arguments from the number of keys on, here and in `parseOperands`
+ */
 function inputKeys(name: string, args: Args): Args {
   const count = integer(args[0])
   if (count < 1) throw new CommandError(`ERR at least 1 input key is needed for '${name.toLowerCase()}' command`)
@@ -78,7 +81,7 @@ function parseOperands(name: string, args: Args, context: Context, allowed: read
   return operands
 }
 
-/** Redis adds scores in this order, which decides how a sum is rounded. */
+/** Sorts the input sets by size. Redis adds scores in this order, which decides how a sum is rounded. */
 const smallestFirst = (inputs: readonly Input[]): Input[] => inputs.toSorted((left, right) => left.size - right.size)
 
 function union({ inputs, aggregate }: Operands): Scored[] {

@@ -16,7 +16,7 @@ type Range = (set: SortedSet) => readonly [from: number, to: number]
 /** Finds how many members lie before one end of a range. */
 type Bound = (set: SortedSet) => number
 
-/** An absent key is an empty set, and is created only if that is changed. */
+/** Opens the sorted set at a key. An absent key gives an empty set, and is created only if that set is changed. */
 export const sortedSetAt = (key: ByteString, { keys }: Context): SortedSet =>
   new SortedSet(keys.openOrCreate(key, 'zset'))
 
@@ -29,7 +29,7 @@ export function scoredReply(members: readonly Scored[], withScores: boolean): Re
   return { kind: 'pairs', flat }
 }
 
-/** Replaces a key of any type. @returns the number of members */
+/** Stores the members as a sorted set, replacing a key of any type. @returns the number of members */
 export function storeScored(key: ByteString, members: readonly Scored[], context: Context): number {
   context.keys.delete(key)
   sortedSetAt(key, context).setAll(new Map(members))

@@ -11,7 +11,7 @@ import { above, parseBound, parseStreamId, idText } from './stream-ids.js'
 /** How many entries `XINFO STREAM FULL` shows by default. */
 const INFO_ENTRY_COUNT = 10
 
-/** An absent key is an empty stream, and is created only if that is changed. */
+/** Opens the stream at a key. An absent key gives an empty stream, and is created only if that stream is changed. */
 export const streamAt = (key: ByteString, { keys }: Context): Stream => new Stream(keys.openOrCreate(key, 'stream'))
 
 export function existingStream(key: ByteString, context: Context): Stream {
@@ -104,7 +104,7 @@ function info(subcommand: ByteString, args: Args, context: Context): Reply {
   const { lastId, maxDeletedId, addedCount } = stream.history
   const fields: Record<string, Reply> = {
     length: size,
-    // There is no radix tree, but some clients read this reply by position.
+    // A placeholder: GoKeyDB has no radix tree, but some clients read this reply by position.
     'radix-tree-keys': 0,
     'radix-tree-nodes': 0,
     'last-generated-id': idText(lastId),

@@ -13,17 +13,17 @@ import { firstIdAt, haveSameTime, parseStreamId, idText, nextId } from './stream
 import { existingStream, STREAM_READ_COMMANDS, streamAt } from './stream-reads.js'
 
 /**
- * With `~`, entries are removed in batches of this many, so that most calls write nothing at the stream's beginning.
- * Batches count from the first entry ever added, as the nodes of Redis' streams do.
+ * Approximate trimming (`~`) removes entries in batches of this many, so that most calls write nothing at the stream's
+ * beginning. Batches count from the first entry ever added, as the nodes of Redis' streams do.
  */
 const TRIM_BATCH_COUNT = 100
-/** With `~` and no `LIMIT`, at most so many are removed, as in Redis. */
+/** The most entries that approximate trimming (`~`) removes if no `LIMIT` is given, as in Redis. */
 const TRIM_COUNT_MAX = 100 * TRIM_BATCH_COUNT
 const TRIM_SYNTAX = 'MAXLEN|MINID [=|~] threshold [LIMIT count]'
 
 /** The options of `XADD` and `XTRIM`. */
 interface Options {
-  /** How many of the oldest entries are beyond the threshold. */
+  /** Counts the oldest entries that are to be trimmed according to `MAXLEN` or `MINID`. */
   dueCount?: (entries: CountedBTree) => number
   isApproximate: boolean
   limit?: number

@@ -13,7 +13,7 @@ import { SUBSEQUENCE_COMMAND } from './subsequence.js'
 /** A string's length, or 0 if the key is absent. Does not load the value. */
 const lengthOf = (key: ByteString, { keys }: Context): number => keys.findAs(key, 'string')?.content.length ?? 0
 
-/** As in Redis, the option may be repeated, and a wrong time is only an error if the key exists. */
+/** Runs `GETEX`. As in Redis, the option may be repeated, and a wrong time is only an error if the key exists. */
 function getAndExpire(key: ByteString, args: Args, { keys }: Context): Reply {
   const option = word(args[1])
   const width = isTimeUnit(option) ? 2 : 1
@@ -30,7 +30,7 @@ function getAndExpire(key: ByteString, args: Args, { keys }: Context): Reply {
   return value ?? null
 }
 
-/** Negative positions count from the end, and both are included. */
+/** Runs `GETRANGE`. Both positions are included, and negative ones count from the end. */
 function getRange(key: ByteString, args: Args, { keys }: Context): Reply {
   const [from, to] = [integer(args[1]), integer(args[2])]
   const value = keys.getString(key) ?? ''
@@ -52,7 +52,7 @@ function setRange(key: ByteString, args: Args, context: Context): Reply {
   return part === '' ? lengthOf(key, context) : overwrite(key, offset, part, context)
 }
 
-/** As in Redis, an unknown condition is only an error if the key exists. */
+/** Runs `DELEX`. As in Redis, an unknown condition is only an error if the key exists. */
 function deleteIf(key: ByteString, args: Args, { keys }: Context): Reply {
   if (args.length === 1) return Number(keys.delete(key))
   if (args.length !== 3) throw new CommandError(wrongArity('delex'))

@@ -7,7 +7,9 @@ import { integer, word } from './arguments.js'
 import { readCommand } from './command.js'
 import type { Args, Context } from './command.js'
 
-/** The work of one cell of the table. It limits the table to about 20 MB. */
+/**
+ * The work units charged for each cell of the `LCS` table. A step's limit of work thus limits the table to about 20 MB.
+ */
 const CELL_COST = 0.03
 
 /** A common substring: its offset in each string, and its length. */
@@ -17,7 +19,8 @@ type Run = [left: number, right: number, length: number]
 function findCommonRuns(left: ByteString, right: ByteString, work: WorkMeter): Run[] {
   const width = right.length + 1
   work.spend(CELL_COST * (left.length + 1) * width)
-  // For the first `row` and `column` bytes of the two, the length of their subsequence.
+  // The dynamic programming table: the length of the longest common subsequence of the first `row` bytes of `left` and
+  // the first `column` bytes of `right`.
   const lengths = new Uint16Array((left.length + 1) * width)
   const lengthAt = (row: number, column: number): number => lengths[row * width + column] as number
   for (let row = 0; row < left.length; row++)

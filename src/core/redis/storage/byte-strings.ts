@@ -23,7 +23,7 @@ export function readFixedUint(text: ByteString, start: number, width: number): n
   return number
 }
 
-/** In place of a length: the length follows in three bytes. */
+/** A length byte with this value means that the actual length follows in three bytes. */
 const LONG = 255
 
 /** A string with its length before it, so that several can follow each other. */

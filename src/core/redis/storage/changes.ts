@@ -1,4 +1,4 @@
-/** Turns the versions of records into the effects that a log has. */
+/** Turns the old and new versions of records into the effects that are logged. */
 import {
   GARBAGE_ID_BYTES,
   PROGRAM_PART_OVERHEAD_BYTES,
@@ -47,14 +47,20 @@ export const keyEffect = (
   revisionOffsets
 })
 
-/** Garbage records are logged in full, because the replicas' garbage may differ if one has lost a root. */
+/**
+ * Builds the logged effect on one tree record. Garbage records are logged in full instead of as a difference, because
+ * the replicas' garbage may differ if one has lost a root.
+ */
 export const treeEffect = (
   id: ByteString,
   before: RecordContent | undefined,
   after: RecordContent | undefined
 ): TreeEffect => ({ id: bytesOf(id), patch: after?.patchFrom(id.length === GARBAGE_ID_BYTES ? undefined : before) })
 
-/** Whether the watch events of two successive changes differ only in their revisions. A string's event has its value. */
+/**
+ * Whether the watch events of two successive changes differ only in their revisions. Never true for a string, whose
+ * event includes its value.
+ */
 const hasSameEvent = ({ before, after }: KeyChange, next: Entry | undefined): boolean =>
   after !== undefined &&
   after.type !== 'string' &&

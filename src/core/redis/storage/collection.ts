@@ -60,7 +60,7 @@ export class Collection implements TreeOwner {
   /** Fills this collection, which is empty, with the elements of another one of its type. */
   copyFrom(other: Collection): void {
     this.flags = other.flags
-    this.onChanged(false) // a stream may have no items
+    this.onChanged(false) // even if no items follow, as for an empty stream
     for (const [at, tree] of other.trees.entries()) {
       const items = []
       for (let rank = 0; rank < tree.size; rank++) items.push({ key: tree.keyAt(rank), value: tree.valueAt(rank) })

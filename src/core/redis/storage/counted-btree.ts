@@ -6,14 +6,15 @@ import { branchItem, leafItem, referenceItem, TreeNode } from './tree-node.js'
 import type { TreeRecordStore } from './tree-record-store.js'
 
 /**
- * Larger nodes are split. A key's value holds up to two root nodes, and must stay below the 4 KiB that replicas cache.
+ * Maximum bytes of a tree node; larger ones are split. A key's value holds up to two root nodes, and must stay below
+ * the 4 KiB that replicas cache.
  */
 const NODE_BYTES_MAX = 1792
 /** A node that shrinks below this is merged with a neighbour. */
 const NODE_BYTES_MIN = NODE_BYTES_MAX / 4
-/** Where a tree grows at one of its ends, the nodes that it leaves behind have this size. */
+/** The size of the parts when a node is split because the tree grows at one of its ends. */
 const FILLED_BYTES = NODE_BYTES_MAX - 256
-/** A longer value gets a record of its own. */
+/** Maximum bytes of a value that is stored inside its leaf. A longer value gets a record of its own. */
 const INLINE_BYTES_MAX = 512
 
 /** One element. Its key has at most 128 bytes. */
@@ -260,7 +261,7 @@ export class CountedBTree {
     }
     let from = 0
     while (from < node.length - 1 && rank >= node.countAt(from)) rank -= node.countAt(from++)
-    // The children from `from` to `to` are replaced by new ones with this text, which take over these ids.
+    // The children from `from` to `to` will be replaced by new nodes, which hold the items in `text` and reuse `ids`.
     let to = from
     let text = ''
     const ids: ByteString[] = []
@@ -293,7 +294,8 @@ export class CountedBTree {
    */
   #place(unsplit: TreeNode, ids: ByteString[], end: Edit['end']): ByteString {
     const parts = unsplit.text === '' ? [] : splitNode(unsplit, end)
-    // Where a tree grows at its beginning, the stored items are in the last part.
+    // The number of leading parts that get new ids. If the tree grows at its beginning, the last parts have the already
+    // stored items, and so keep the old ids.
     const ownIds = end === 'first' ? parts.length - ids.length : 0
     let items = ''
     for (const [at, part] of parts.entries()) {

@@ -22,7 +22,7 @@ import { TreeRecordStore } from './tree-record-store.js'
 import type { TreeTotals } from './tree-record-store.js'
 import { UndoableRecordMap } from './undoable-record-map.js'
 
-/** In place of a step's tag: its keys are known to lie in this bucket. */
+/** Passed in place of a step's hash tag to allow any key, when the keys are known to lie in this bucket. */
 export const ANY_TAG = Symbol('any tag')
 
 /** What a step has done. */
@@ -43,7 +43,7 @@ export type Changes = Pick<Effects, 'keys' | 'trees' | 'treeBytes' | 'garbageCou
 /**
  * One database in one bucket, as programs see and change it. Nothing reaches the stored state: `takeChanges` says what
  * has to be logged, and later programs see that as done. Methods that take a key throw a `CommandError` if it is too
- * long or empty, and an `StepInterruption` if it is not colocated with the step's other keys.
+ * long or empty, and a `StepInterruption` if it is not colocated with the step's other keys.
  */
 export class Keyspace {
   readonly work: WorkMeter
@@ -332,8 +332,8 @@ export class Keyspace {
   }
 
   /**
-   * Whether the step has removed elements of a chosen collection that an earlier step has written.
-   * @param isChosen also gets whether that step belongs to the present program
+   * Whether the step has removed elements from a collection that an earlier step has written.
+   * @param isChosen selects the keys to check. `isOwn` says whether the earlier step belongs to the present program
    */
   removesFromWritten(isChosen: (key: ByteString, isOwn: boolean) => boolean): boolean {
     for (const [key, old] of this.#keys.beforeStep) {

@@ -6,7 +6,10 @@ import { decodeRoot, diffRootCounts, encodeRoot, rootBytes } from './root.js'
 import type { Root } from './root.js'
 import { TreeNode } from './tree-node.js'
 
-/** A patch that keeps fewer bytes is not worth the read that it costs each replica. */
+/**
+ * A patch must keep at least this many of a record's bytes, or the record is logged in full. Keeping fewer is not worth
+ * the read that a patch costs each replica.
+ */
 const KEPT_BYTES_MIN = 48
 const NO_BYTES = new Uint8Array(0)
 
@@ -64,7 +67,7 @@ export class RecordContent {
   }
 
   /**
-   * Each use counts as work, because its bytes are then compared or copied.
+   * Returns the record's bytes. Each call counts as work, because they are then compared or copied.
    * @param usedBytes how many of them the caller compares at most. Reading them from the disk counts in full
    * @throws what reading throws, and {LimitError}
    */

@@ -13,7 +13,10 @@ const HEAD_BYTES = 3
 const REFERENCE = 0x80
 const LENGTH_BYTES = 3
 const COUNT_BYTES = 5
-/** Bounds `scratchOffsets`. Only a node that is about to be divided is longer. */
+/**
+ * The longest node that is parsed with the shared `scratchOffsets`, which bounds that array's size. Only a node that is
+ * about to be split is longer.
+ */
 const SCRATCH_TEXT_BYTES_MAX = 4096
 
 const item = (key: ByteString, value: ByteString, mark = 0): ByteString =>
@@ -188,7 +191,8 @@ export class TreeNode {
       keptEnd = Math.min(keptEnd, edit.keptEnd)
     }
     if (edit === undefined) return undefined
-    // Slicing the text would copy all of it, because it is a concatenation.
+    // After a single edit, use its inserted bytes. Slicing the node's text would copy all of it, because it is a
+    // concatenation.
     const changed = edit === last.previous ? last.inserted : this.#base.slice(keptStart, this.sizeBytes - keptEnd)
     return { keptStart, keptEnd, bytes: bytesOf(changed) }
   }
@@ -224,7 +228,7 @@ export class TreeNode {
   }
 }
 
-/** Reused, because an array that grows is copied several times. */
+/** A scratch array for `parseOffsets`. It is reused, because an array that grows is copied several times. */
 const scratchOffsets = [0]
 
 function parseOffsets(text: ByteString): number[] {

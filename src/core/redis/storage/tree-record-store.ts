@@ -10,9 +10,15 @@ import type { TreeSource } from './source.js'
 import { TreeNode } from './tree-node.js'
 import { UndoableRecordMap } from './undoable-record-map.js'
 
-/** Up to this many leaves that are in memory are removed at once. A queue empties one leaf after the other. */
+/**
+ * If at most this many leaves are freed, those in memory are removed at once instead of going onto the garbage stack.
+ * That suits queues, which empty one leaf after the other.
+ */
 const FEW_COUNT = 8
-/** Removing this many large elements takes as long as reading a node. */
+/**
+ * In the budget of garbage collection, removing this many large elements counts as reading one node, which takes as
+ * long.
+ */
 const REFERENCES_PER_READ = 4
 
 const countedBytes = (content: RecordContent | undefined): number =>
@@ -98,7 +104,7 @@ export class TreeRecordStore {
   #replace(id: ByteString, after: RecordContent | undefined): void {
     const before = this.versions.get(id)
     this.work.spend(COST.write + (before === undefined ? COST.byte * (after?.length ?? 0) : 0))
-    // A lost record may have another size than was counted.
+    // Clamp at 0, because a lost record's size may differ from the size that was counted for it.
     this.totals.treeBytes = Math.max(0, this.totals.treeBytes + countedBytes(after) - countedBytes(before))
     this.versions.set(id, after)
   }

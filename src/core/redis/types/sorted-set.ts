@@ -74,7 +74,10 @@ export class SortedSet {
     return this.#rankOf(itemOf(encodeScore(score), member))
   }
 
-  /** @param seen the values at some ranks, which searches in an unchanged tree share, so that each costs work once */
+  /**
+   * The number of members that sort before this item.
+   * @param seen caches values by rank across searches in an unchanged tree, so that each read is charged only once
+   */
   #rankOf({ key, value }: Item, seen?: Map<number, ByteString>): number {
     const order = this.#order
     let low = order.rankOf(key)

@@ -3,7 +3,7 @@ import { encodeFixedUint, readFixedUint, withLengthPrefix, splitLengthPrefixed }
 import type { Collection } from '../storage/collection.js'
 import type { CountedBTree } from '../storage/counted-btree.js'
 
-/** ms(8) ‖ sequence(8), big-endian, so that ids compare as strings. */
+/** A stream entry's id: 8 bytes of ms, then 8 bytes of sequence number, big-endian, so that ids compare as strings. */
 export type StreamId = ByteString
 
 const ID_BYTES = 16
@@ -31,9 +31,12 @@ const decodeHistory = (text: ByteString): StreamHistory => ({
   addedCount: readFixedUint(text, 2 * ID_BYTES, COUNT_BYTES)
 })
 
-/** Entries in the order of their ids. A second tree has one item: the history. */
+/**
+ * A Redis stream. One tree holds the entries in the order of their ids. A second tree has a single item: the
+ * `StreamHistory`.
+ */
 export class Stream {
-  /** An item's key is the entry's id. */
+  /** The stream's entries, keyed by their ids. */
   readonly entries: CountedBTree
   readonly #history: CountedBTree
 

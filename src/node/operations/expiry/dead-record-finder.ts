@@ -133,7 +133,7 @@ export class DeadRecordFinder {
       const count = Math.min(left, hasBacklog ? Math.ceil(counts.expiryBytesIn(bucket) / SHORT_ORDER_BYTES) : share)
       left -= count
       const bytesMax = (ROUND_BYTES_MAX * count) / countMax
-      // One record more tells when the bucket is due again.
+      // Read one extra record, to learn when the bucket's next key expires.
       reads.push({ bucket, from, to: EXPIRY_INDEX_END, reverse: false, countMax: count + 1, bytesMax })
     }
     return {

@@ -9,7 +9,10 @@ import { reportDamage } from './expiry-reaper.js'
 /** How often the replicas are checked, and how long the reader pauses after a read, in ms. */
 const CHECK_EVERY_MS = 1000
 const PAUSE_MS = 10
-/** One job reads this many records, or under load this many for each key of a background step. */
+/**
+ * The maximum number of index records that one job reads. Under load, the limit falls to `RECORDS_PER_KEY` for each key
+ * that the background throttle allows.
+ */
 const RECORD_COUNT_MAX = 4096
 const RECORDS_PER_KEY = 4
 /** The minimum number of records to read from a bucket, to amortize the seek. */
@@ -17,7 +20,7 @@ const BUCKET_RECORD_COUNT_MIN = 64
 const JOB_BYTES_MAX = 1024 * 1024
 
 /**
- * Reads the expiry index for the replicas whose `ExpiredKeyCounter` lack what is going to expire soon: after a restart, a
+ * Reads the expiry index for the replicas whose `ExpiredKeyCounter` lacks the upcoming expiries: after a restart, a
  * snapshot, a split or a merge, and where keys expire in too many different seconds. One job runs at a time.
  */
 export class ExpiryIndexReader {
@@ -32,7 +35,10 @@ export class ExpiryIndexReader {
     this.#node = node
   }
 
-  /** The periodic checks need no timer: membership and heartbeats cause enough turns. */
+  /**
+   * The time of the next read, or Infinity. The periodic checks need no timer: membership and heartbeats cause enough
+   * turns.
+   */
   get nextDeadlineMs(): number {
     return this.#waiting.size === 0 ? Infinity : this.#readAtMs
   }

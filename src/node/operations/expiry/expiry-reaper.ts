@@ -14,8 +14,8 @@ import type { Round } from './watched-expiry-finder.js'
 /** How often a master checks for expired keys, in ms. */
 const CHECK_EVERY_MS = 1000
 /**
- * A failover loses the time that has passed at half speed (`PartitionClock`) and was not logged. So that time is logged
- * whenever it has grown by this many ms.
+ * While a partition's clock runs at half speed (`PartitionClock`), its time is logged whenever it has advanced by this
+ * many ms, because a failover loses any unlogged advance.
  */
 const SLOW_UNLOGGED_MS_MAX = 1000
 /** While there is something to remove, rounds begin this many ms apart at the least. */
@@ -44,11 +44,13 @@ interface Job {
   isReading: boolean
   /** The index of the job's newest entry. The next round begins once it is applied. */
   lastIndex: number
-  /** At most how many records its newest round removes. */
+  /** The maximum number of records that the job's latest round removes. */
   countMax: number
   /** The kinds of rounds that the job may still begin without being throttled. */
   readonly prompt: Set<keyof typeof PROMPT_COUNTS>
-  /** The last check at which the job had just become active or had not grown, and the partition's records then. */
+  /**
+   * The time and size of the backlog at the last check at which it had not grown, or the job had just become active.
+   */
   progress: Progress
 }
 
@@ -82,7 +84,7 @@ export class ExpiryReaper {
   #checkAtMs = 0
   #queryAtMs = 0
   #forgetAtMs = 0
-  /** For each replica with sessions that can be forgotten: when the newest write had begun at the last `#forget`. */
+  /** For each replica with removable sessions: the start time of their newest write, as of the last `#forget`. */
   #newestMs = new Map<RequestQueue, number>()
   #stepAtMs = 0
   /** The test clock's time up to which all due expiries have been logged. Undefined without a test clock. */
@@ -93,7 +95,10 @@ export class ExpiryReaper {
     this.#watched = watched
   }
 
-  /** Without jobs, the turns that membership and heartbeats cause are enough to notice a new one. */
+  /**
+   * The time of the next check or step. Infinity without jobs: membership and heartbeats cause enough turns to notice a
+   * new one.
+   */
   get nextDeadlineMs(): number {
     if (this.#jobs.size === 0) return Infinity
     return this.#active.size === 0 ? this.#checkAtMs : Math.min(this.#checkAtMs, this.#stepAtMs)
@@ -174,7 +179,8 @@ export class ExpiryReaper {
       if (readingCount >= ROUNDS_MAX) return
       if (isInFlight(job) || job.queue.replica.holdsWrites(nowMs)) continue
       const isOverdue = nowMs >= job.progress.atMs + BACKLOG_MS_MAX
-      // A partition that grows does not pause, so that it keeps up with clients that write expiring keys.
+      // A partition with a growing backlog ignores the throttle's pauses, to keep up with clients that write expiring
+      // keys.
       const allowed = isOverdue ? Infinity : hasGrown(job) ? backgroundThrottle.keyCountMax - inFlightCount : freeCount
       const spareCount = Math.max(0, Math.min(allowed, ENTRY_REMOVAL_COUNT_MAX, IN_FLIGHT_COUNT_MAX - inFlightCount))
       if (!this.#begin(job, spareCount)) continue
@@ -186,7 +192,7 @@ export class ExpiryReaper {
     }
   }
 
-  /** @returns whether a round has begun */
+  /** Starts the job's next round of removals. @returns whether a round has begun */
   #begin(job: Job, spareCount: number): boolean {
     job.countMax = Math.max(spareCount, PROMPT_COUNTS.watched)
     let round = job.prompt.delete('watched') ? job.dead.watchedRound(job.countMax) : undefined
@@ -262,7 +268,8 @@ export function reportDamage(replica: Replica, reads: readonly BucketRead[], res
 }
 
 /**
- * A removal needs the record's head. Without one, it waits until the record is repaired or a hole.
+ * Whether the record's header is readable, which its removal requires. If not, reports the damage, and the removal
+ * waits until the record is repaired or marked as lost.
  * @throws {DiskError}
  */
 function hasHead({ machine, replica }: RequestQueue, { bucket, record }: Removal): boolean {

@@ -9,10 +9,13 @@ import type { KvMachine } from '../../replicas/state-machine/kv-machine.js'
 import { spanOf } from '../scans/key-spans.js'
 import { nameOf } from './watched-keys.js'
 
-/** A round begins this many ranges, at a seek each, and continues this many. */
+/** The maximum numbers of key ranges that one round starts to read (at one seek each), and that it resumes. */
 const BEGUN_COUNT_MAX = 256
 const CONTINUED_COUNT_MAX = 16
-/** A round reads at least this many records of each range, and this many bytes of all together. */
+/**
+ * A round requests at least `RECORD_COUNT_MIN` records of each key range, and divides `ROUND_BYTES_MAX` among the
+ * ranges.
+ */
 const RECORD_COUNT_MIN = 4
 const ROUND_BYTES_MAX = 1024 * 1024
 /** The maximum number of unfinished ranges to remember. Others restart in the next pass. */

@@ -9,7 +9,7 @@ import type { ClusterContext } from '../../peers/cluster-context.js'
 
 /** How long the replies are awaited, in ms. */
 const WAIT_MS_MAX = 300
-/** A master looks at this many keys and prefixes of all members together. */
+/** The maximum number of watched keys and prefixes that a master collects from all members together. */
 const COUNT_MAX = 4 * WATCHED_COUNT_MAX
 
 /** The watches of this node's clients. `WatchService` implements this interface. */

@@ -49,7 +49,7 @@ const PAGE_BYTES_MAX = 512 * 1024
 /** Each start of a node has its own range of export numbers, so that no old number names a new export. */
 const NUMBERS_PER_GENERATION = 2 ** 32
 const GENERATIONS = 2 ** 20
-/** The bytes of a collection count this many times in a page, because its trees are read without a pause. */
+/** A collection's bytes count this many times towards the page size limit, because its trees are read synchronously. */
 const PART_WEIGHT = 2
 const CURSOR_HEAD_BYTES = 18
 const NOTHING = new Uint8Array(0)
@@ -59,7 +59,7 @@ interface OpenExport {
   readonly state: FrozenState
   readonly trees: ExportTreeReader
   readonly buckets: BucketRange
-  /** A copy: the logged time, the generations and the numbers of keys at the export's moment. */
+  /** A copy of the partition's logged time, database generations and key counts, taken when the export was opened. */
   readonly counts: PartitionCounters
   readonly isDiskFilling: () => boolean
   /**
@@ -68,8 +68,8 @@ interface OpenExport {
    */
   readonly onDamage: (reason: string) => void
   /**
-   * For each bucket that is partly read, the last cursor whose count this node has made itself. A client can send any
-   * bytes as a cursor, so no other count proves damage.
+   * For each partly read bucket, the last cursor whose record count this node has computed itself. A count mismatch
+   * proves damage only for such a cursor, because a client can send any bytes as a cursor.
    */
   readonly ownCursors: Map<Bucket, Uint8Array>
   releaseAtMs: number
@@ -306,7 +306,8 @@ function readsFrom(counts: PartitionCounters, query: HeldQuery, place: ExportPos
       })
     if (ranges.length > 0) remainingCount -= counts.keyCountIn(bucket) - passedCount
   }
-  // A large collection fills many pages, and each would read the keys after it needlessly.
+  // When resuming inside a collection, limit each read to one record: a large collection fills many pages, and each
+  // would read the keys after it needlessly.
   return place.inside === undefined ? reads : reads.map((read) => ({ ...read, countMax: 1 }))
 }
 

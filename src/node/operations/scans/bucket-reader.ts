@@ -20,7 +20,10 @@ const GROWTH_FACTOR = 3
  */
 const EXPIRED_FACTOR = 3
 const EXPIRED_AHEAD_MAX = 10_000
-/** This many pages of a repeated listing stay in memory. Of any other scan, only the first does. */
+/**
+ * The number of pages that stay cached for a listing that is requested repeatedly. Other scans keep only their first
+ * page.
+ */
 const REPEATED_PAGES_MAX = 8
 
 /** One read of a round, as it was planned at the round's moment. */
@@ -51,7 +54,10 @@ export class BucketReader {
   /** The unread part of the query's span. */
   readonly #span: KeySpan
   readonly #isOneBucket: boolean
-  /** A walk in the order `any` finishes bucket after bucket, and has nothing to read ahead. */
+  /**
+   * Whether the query uses the listing cache. A multi-bucket scan in the order `any` does not: it finishes one bucket
+   * at a time, and has nothing to read ahead.
+   */
   readonly #usesCache: boolean
   /**
    * Whether this is a first page over many buckets that was not requested recently. It may be the only page, so only
@@ -149,8 +155,9 @@ export class BucketReader {
   }
 
   /**
-   * Ends a planned read. Undefined if the disk has left it out, to limit its memory.
-   * @param timeMs hides keys, as it was when the read was planned; `loggedMs` is the logged time of that moment
+   * Completes a planned read and returns its keys, or undefined if the disk skipped the read to limit its memory.
+   * @param timeMs the time when the read was planned, which decides what has expired; `loggedMs` is the logged time of
+   * that moment
    */
   end(planned: PlannedRead, result: BucketResult | undefined, timeMs: number, loggedMs: number): PagePart | undefined {
     const { request, known, next } = planned
@@ -230,7 +237,7 @@ export class BucketReader {
     const span = spanAfter(this.#query.span, request.after, request.reverse)
     if (this.#isOneBucket) return { span, countMax: Math.max(countMax, aheadCount), bytesMax }
     const share = this.#share ?? request
-    // In an average page, a bucket uses a quarter of its share of the bytes.
+    // Allow at least a quarter of the bucket's share of the bytes, which is what it uses in an average page.
     return {
       span,
       countMax: Math.max(Math.min(countMax, share.countMax), aheadCount),

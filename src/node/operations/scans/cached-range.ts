@@ -18,7 +18,9 @@ import type { PageLimits } from './page-merge.js'
 
 /** A packed key begins with: key size(2) ‖ value size(4) ‖ form(1) ‖ revision(8) ‖ expiry(8), or NaN for none. */
 const HEAD_BYTES = 23
-/** The form of a collection is `collection` plus its type's tag. */
+/**
+ * The tag that says what is stored with a packed key. For a collection, it is `collection` plus the tag of its type.
+ */
 const FORM = { key: 0, value: 1, head: 2, collection: 3 } as const
 /**
  * Estimates, in bytes: a cached range with its span and buffer, an element of its array, and the buffer of a written
@@ -27,7 +29,10 @@ const FORM = { key: 0, value: 1, head: 2, collection: 3 } as const
 export const CACHED_RANGE_BYTES = 800
 const PLACE_BYTES = 8
 const WRITTEN_BYTES = SCANNED_KEY_OVERHEAD_BYTES + 200
-/** How many writes are kept while the disk is read. With more, the cached range becomes shorter. */
+/**
+ * The maximum number of writes that are buffered while the range is loaded from the disk. Further writes truncate the
+ * range.
+ */
 const EARLY_COUNT_MAX = 256
 /**
  * After this many sets without a read, each further set truncates the cached range at its key, to bound the cost of
@@ -86,7 +91,7 @@ export class CachedRange {
   readCount = 0
   /** How much memory one of the keys from the disk takes. */
   meanKeyBytes = HEAD_BYTES
-  /** How many cached ranges of a scan, from this one on, are kept when the scan has passed them. */
+  /** How many consecutive ranges, starting with this one, stay cached after a scan has moved past them. */
   keptCount = 0
   /**
    * Whether a listing has read this range repeatedly. If so, reads return the same object for a key until the key
@@ -222,7 +227,9 @@ export class CachedRange {
     })
   }
 
-  /** The bytes of a packed key stay until the whole cached range is dropped. */
+  /**
+   * Accounts for the removal of a key. The bytes of a packed key are only freed when the whole cached range is dropped.
+   */
   #release(isObject: boolean, found: FoundKey): void {
     this.#roomBytes += WRITTEN_BYTES + heldBytes(found)
     if (!isObject) return

@@ -1,7 +1,10 @@
 /** A task that waits for a permit. */
 export interface QueuedTask {
   readonly work: (release: () => void) => void
-  /** The tasks of one queue that are in progress weigh at most 1 together, unless there is only one. */
+  /**
+   * The task's share of its queue's capacity. The weights of a queue's running tasks add up to at most 1, unless only
+   * one is running.
+   */
   readonly weight: number
   /** If the task has not begun by `atMs`, `expire` calls `onTimeout` instead. */
   readonly deadline?: { readonly atMs: number; onTimeout(): void }
@@ -59,7 +62,10 @@ export class FairLimiter {
     this.#start()
   }
 
-  /** A loop and not a recursion, because thousands of tasks may end at once, as when their deadlines have passed. */
+  /**
+   * Starts waiting tasks while permits are free. It loops instead of recursing, because thousands of tasks may end at
+   * once, as when their deadlines have passed.
+   */
   #start(): void {
     if (this.#isStarting) return
     this.#isStarting = true

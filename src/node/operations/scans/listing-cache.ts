@@ -8,7 +8,10 @@ import type { PageLimits, PagePart } from './page-merge.js'
 import { CachedRange } from './cached-range.js'
 import type { CachedKeys, CacheScope } from './cached-range.js'
 
-/** Every write to a bucket is compared with the bucket's cached ranges, so there must be few. */
+/**
+ * The maximum number of cached ranges per bucket. It is low, because every write to the bucket is compared with each of
+ * them.
+ */
 const BUCKET_RANGES_MAX = 32
 /** How many queries are remembered, to recognise one that is repeated. */
 const SEEN_COUNT_MAX = 2048

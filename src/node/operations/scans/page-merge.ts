@@ -182,7 +182,7 @@ function mergeTwo(
   return keys
 }
 
-/** How many of these keys fill a page, or undefined if all of them do not. */
+/** How many of these keys fill a page, or undefined if they are not enough to fill one. */
 export function countOfFullPage(
   keys: readonly FoundKey[],
   { countMax, bytesMax }: Pick<PageLimits, 'countMax' | 'bytesMax'>

@@ -30,14 +30,14 @@ const CONCURRENCY = { runningMax: 8, waitingMax: 4096 }
  */
 const BUSY_MS_MAX = 200
 /**
- * Without expired keys, this many rounds are made however long they take. On a busy node, stopping earlier would only
- * throw reads away.
+ * A scan runs this many rounds before its time limit applies, unless it meets expired keys. On a busy node, stopping
+ * earlier would only throw reads away.
  */
 const USUAL_ROUNDS_MAX = 4
 
 /**
- * One turn serves only one page with this many bytes, because writing a page for the client takes as long as hundreds
- * of other requests.
+ * A page of this many bytes counts as large. Only one is served per turn, because writing it to the client takes as
+ * long as hundreds of other requests.
  */
 const LARGE_PAGE_BYTES = 256 * 1024
 
@@ -213,8 +213,9 @@ class ReplicaScan {
   }
 
   /**
-   * A page from memory frees its permit at once, so it counts against the turn's byte budget. Once that is used up,
-   * scans wait for a job of the disk, which may then have nothing to read.
+   * Serves a read from the cache, and returns whether that was possible. A cached page frees its permit at once, so it
+   * is limited by the turn's byte budget. Once that is used up, scans wait for a disk job, which may have nothing to
+   * read.
    */
   #tookFromMemory(read: RunRead<Bucket>): boolean {
     const part = this.#task.queue.hasReadBudget ? this.#reader.fromMemory(read, this.#timeMs) : undefined

@@ -42,7 +42,10 @@ interface Kept {
   readonly after: Uint8Array
 }
 
-/** The keys of cursors, by place. When there are too many, the client that has most loses its oldest. */
+/**
+ * The key at which each numeric cursor resumes, by cursor number. When the cache is full, the client with the most
+ * cursors loses its oldest.
+ */
 class CursorKeyCache {
   readonly #byPlace = new Map<number, Kept>()
   readonly #byClient = new FairQueue<Holder | undefined, number>()
@@ -98,7 +101,8 @@ export class ScanCursorTable {
   constructor(node: NodeContext, calls: RpcDispatcher, gateway: Gateway) {
     this.lookups = new PeerRequestTable(calls, gateway, LOOKUP_RETRY_MS)
     this.#node = node
-    // All members without replicas have the same member number and generation, and may get each other's cursors.
+    // Members without replicas start at a random cursor number: they all have the same member number and generation,
+    // and may get each other's cursors.
     this.#lastPlace =
       node.options.hasNoReplicas === true
         ? new Prng(`${node.options.seed}/places`).below(PLACES)

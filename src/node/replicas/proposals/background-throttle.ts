@@ -5,8 +5,9 @@ const FULL_PER_SECOND = 250
 /** Background work always gets at least this share of the time, so that it cannot starve. */
 const SHARE_MIN = 1 / 3
 /**
- * A request may have to wait for all steps in progress. So these have this many keys together at `FULL_PER_SECOND`,
- * which a replica applies in some 4 ms, and more in proportion as requests get rarer.
+ * The key limit for all background steps in progress at `FULL_PER_SECOND` client requests. A request may have to wait
+ * for all those steps, and a replica applies this many keys in some 4 ms. The limit rises in proportion as requests get
+ * rarer.
  */
 const BUSY_KEY_COUNT = 256
 const QUIET_KEY_COUNT = 65_536

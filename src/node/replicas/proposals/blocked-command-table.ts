@@ -6,14 +6,20 @@ import type { ByteString, WaitQuery } from '../../../../protocols/kv/index.js'
 import { failed, IDS_PER_GENERATION } from './pending-request.js'
 import type { PendingRead, PendingWrite, RequestResult } from './pending-request.js'
 
-/** A bucket's programs wait at most this many ms for a blocked command to claim its offer. */
+/**
+ * When an element is offered to a blocked command, the bucket's other programs wait at most this many ms for the
+ * command to claim it.
+ */
 const OFFER_MS_MAX = 250
 /**
- * Like `OFFER_MS_MAX`, for an offer that follows a late claim. Its origin has just proved to be alive, but slow or far
- * away.
+ * Like `OFFER_MS_MAX`, for the new offer that a blocked command gets if it claimed an element too late. It is longer,
+ * because the command's node has just proved to be alive, but slow or far away.
  */
 const RENEWED_OFFER_MS_MAX = 1000
-/** A command whose wait has ended keeps its queue position for this many ms. Its node may have gone long ago. */
+/**
+ * A blocked command keeps its queue position for this many ms while its node renews the wait. The limit is needed
+ * because that node may be long gone.
+ */
 const RENEWAL_MS_MAX = 1000
 /** Wait timeouts are rounded to multiples of this many ms, so that many expire together. */
 const END_STEP_MS = 10
@@ -23,7 +29,7 @@ const END_STEP_MS = 10
  */
 export const READY: RequestResult = { kind: 'query', result: { kind: 'wait', isReady: true }, ageMsMax: 0 }
 
-/** Makes the origin resend the query. The command regains its queue position. */
+/** The response that makes a blocked command's node resend its wait query. The command regains its queue position. */
 const RESEND_QUERY = failed('misrouted', 'this node has not followed an offer in time')
 
 /** The blocked commands of one key, in the order of their arrival. */
@@ -51,12 +57,21 @@ interface Waiter {
 /** A notification to a blocked command that its key has an element for it. */
 interface Offer {
   readonly bucket: Bucket
-  /** A renewed offer has no queue, and may have no waiter. */
+  /**
+   * The blocked command that the element is offered to. An offer that was renewed after a late claim has no `queue`,
+   * and may have no waiter.
+   */
   readonly waiter: Waiter | undefined
   readonly queue: WaitQueue | undefined
-  /** False if the command was away. A claim that arrives then was sent before this offer. */
+  /**
+   * Whether the offer was sent to the blocked command. False if the command had no query waiting here; a claim that
+   * arrives then predates this offer.
+   */
   readonly isSent: boolean
-  /** A renewed offer travels in a log entry, and does not expire before that is committed. */
+  /**
+   * For an offer that was renewed after a late claim: whether the log entry that carries it is still uncommitted. The
+   * offer does not expire before the commit.
+   */
   readonly isUncommitted?: () => boolean
   untilMs: number
   /** The program with which the command takes the element, once that program has arrived. */
@@ -116,17 +131,20 @@ function orderCandidates(supplies: readonly KeySupply[]): Waiter[] {
 export class BlockedCommandTable {
   /** A lower bound on the time at which the next wait or offer expires. */
   nextDeadlineMs = Infinity
-  /** The programs that have yielded to blocked commands. */
+  /** The programs that were postponed so that blocked commands can take their elements first. */
   readonly deferred = new WeakSet<PendingWrite>()
-  /** The other writes that have yielded to blocked commands, each with the offer that it waits for. */
+  /**
+   * The plain writes and transactions that were postponed so that a blocked command can take its element first, each
+   * with the offer that it waits for.
+   */
   readonly #delayed = new WeakMap<PendingWrite, Offer>()
   readonly #waiters = new Map<string, Waiter>()
   readonly #queues = new Map<string, WaitQueue>()
-  /** The open offers, oldest first. */
+  /** The open offers of elements to blocked commands, oldest first. */
   readonly #offers = new Map<string, Offer>()
   /** The wait queues whose keys may have elements to offer. */
   readonly #due = new Set<WaitQueue>()
-  /** The offer that each of these programs has claimed. */
+  /** For each program with which a blocked command takes an element, the offer that it has claimed. */
   readonly #claimed = new WeakMap<PendingWrite, Offer>()
 
   get count(): number {
@@ -147,7 +165,10 @@ export class BlockedCommandTable {
     this.#enter({ work, bucket, query, arrivedMs: deadlineMs - query.arrivedBeforeMs, endMs, queues: [] })
   }
 
-  /** A claim has found nothing: an earlier one took several elements, or the key was deleted. */
+  /**
+   * Keeps the queue position of a blocked command that did not find its offered element: an earlier command took
+   * several elements, or the key was deleted.
+   */
   foundNothing(claim: PendingWrite): void {
     const waiter = this.#claimed.get(claim)?.waiter
     if (waiter !== undefined) this.#keepPlace(waiter, claim.deadlineMs)
@@ -187,12 +208,18 @@ export class BlockedCommandTable {
     return true
   }
 
-  /** Whether a claim has arrived while its offer was open, so that no push has come between the two. */
+  /**
+   * Whether a blocked command claimed its element while the offer was still open, so that no push has come between
+   * offer and claim.
+   */
   isTimely(claim: PendingWrite): boolean {
     return this.#claimed.get(claim)?.isSent === true
   }
 
-  /** Opens the offer that the output of a late claim carries. */
+  /**
+   * Opens a new offer for a blocked command that claimed an element too late. The command learns of it from the output
+   * of that claim.
+   */
   renewOffer(claim: PendingWrite, ticket: number, isUncommitted: () => boolean, nowMs: number): void {
     this.#openOffer(ticketOf(claim.peer, ticket), {
       bucket: claim.bucket,
@@ -210,7 +237,7 @@ export class BlockedCommandTable {
     this.nextDeadlineMs = Math.min(this.nextDeadlineMs, offer.untilMs)
   }
 
-  /** The buckets whose programs have to wait for a claim. */
+  /** The buckets whose programs have to wait until a blocked command has claimed the element offered to it. */
   get heldBuckets(): ReadonlySet<Bucket> {
     const held = new Set<Bucket>()
     for (const { bucket, claim } of this.#offers.values()) if (claim === undefined) held.add(bucket)
@@ -240,7 +267,10 @@ export class BlockedCommandTable {
     return this.#queues.get(nameOf(database, key))?.waiters.some(({ query }) => query.after === undefined) === true
   }
 
-  /** Whether a plain write or a transaction has to wait, because it would remove an offered element. It waits once. */
+  /**
+   * Whether a plain write or a transaction has to wait because it writes a key whose element is offered to a blocked
+   * command. It waits until that offer ends, but not for later offers.
+   */
   delays(work: PendingWrite): boolean {
     if (this.#offers.size === 0) return false
     const offers = [...this.#offers.values()].filter(({ bucket }) => bucket === work.bucket)
@@ -253,7 +283,10 @@ export class BlockedCommandTable {
     return offers.includes(awaited)
   }
 
-  /** A program has changed a key. @returns whether commands wait for it that had no reason to be woken yet */
+  /**
+   * Notes that a program has changed a key. @returns whether commands are blocked on the key, and were not already due
+   * to be checked
+   */
   changed(database: number, key: Uint8Array): boolean {
     const queue = this.#queues.size === 0 ? undefined : this.#queues.get(nameOf(database, keyText(key)))
     if (queue === undefined || this.#due.has(queue)) return false
@@ -291,7 +324,8 @@ export class BlockedCommandTable {
 
   /** Serves all queues together, because a command takes from the first of its keys that has something. */
   #serve(supplies: ReadonlyMap<WaitQueue, KeySupply>, nowMs: number): void {
-    // The buckets in which the next command in the queue is away. Later commands must wait, or they would claim first.
+    // The buckets whose next blocked command has yet to resend its wait query. Later commands must wait, or they would
+    // overtake it.
     const paused = new Set<Bucket>()
     for (const waiter of orderCandidates([...supplies.values()])) {
       const supply = waiter.queues

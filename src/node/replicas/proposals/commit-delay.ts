@@ -57,7 +57,7 @@ export class CommitDelay {
    */
   #flushWaitEndsMs = Infinity
 
-  /** The waiting writes that their origins have batched already, and these origins. */
+  /** The number of waiting writes that their origin nodes have already batched, and the set of those nodes. */
   #batchedCount = 0
   readonly #batchOrigins = new Set<PeerId>()
 

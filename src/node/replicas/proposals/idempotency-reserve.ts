@@ -34,7 +34,7 @@ export class IdempotencyReserve {
   #proposedBytes = 0
 
   /**
-   * Counts the record of a transaction, if its client may have it.
+   * Whether the client may add an idempotency record for this transaction. If so, the record is counted.
    * @param storedValueBytes the stored values that the transaction returns
    * @param log `storedBytes`: those of all records as of `appliedIndex`
    */

@@ -20,7 +20,10 @@ const slowMs = ({ loggedMs, atMs }: Anchor, nowMs: number): number => loggedMs +
  */
 export class PartitionClock {
   readonly #estimate: TimeEstimate
-  /** Undefined unless the log is ahead. */
+  /**
+   * The reference point from which the clock runs at half speed. Undefined unless the logged time is ahead of the
+   * node's estimate.
+   */
   #anchor: Anchor | undefined
 
   constructor(estimate: TimeEstimate) {
@@ -33,8 +36,8 @@ export class PartitionClock {
   }
 
   /**
-   * Only the master may go at half speed. A clock that had begun before the next master's would be ahead of it, and
-   * expire its keys early.
+   * Stops the half-speed clock, which only a master may run. Otherwise it would be ahead of the next master's clock,
+   * which starts later, and would expire keys early.
    */
   mastershipLost(): void {
     this.#anchor = undefined

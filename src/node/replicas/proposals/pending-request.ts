@@ -93,7 +93,7 @@ export function failed(code: KvFailureCode, reason: string, master?: MemberId): 
   return { kind: 'failed', code, master, reason }
 }
 
-/** The reason is what a client reads if its deadline passes before there is a master. */
+/** Builds a `not_master` failure. The client sees its reason if the deadline passes before there is a master. */
 export function notMaster(master: MemberId | undefined): RequestResult {
   return failed(
     'not_master',

@@ -21,7 +21,8 @@ import type { BlockedCommandTable } from './blocked-command-table.js'
 /** No further program runs once a program batch has this many programs, or logs this many bytes. */
 const BATCH_MAX = { count: 1024, bytes: 512 * 1024 } as const
 /**
- * The most bytes that a program adds to its entry besides its changes and its output if it begins a run of its origin.
+ * An upper bound on the bytes that a program adds to its log entry besides its changes and output. The worst case is a
+ * program with another origin than the one before it.
  */
 const PROGRAM_OVERHEAD_BYTES = 256
 
@@ -55,7 +56,10 @@ export class ProgramBatch {
   readonly work = new WorkMeter()
   /** The blocking commands that have found nothing. */
   readonly unserved = new Set<PendingWrite>()
-  /** The blocking commands that have found an element, but had no open offer. */
+  /**
+   * The blocking commands that have found an element, but may not take it because they had no open offer from the
+   * master.
+   */
   readonly lateClaims = new Set<PendingWrite>()
   readonly #waiters: BlockedCommandTable
   readonly #machine: KvMachine
@@ -162,7 +166,8 @@ export class ProgramBatch {
       this.#waiters.deferred.add(work)
       return 'deferred'
     }
-    // A block that writes nothing may be a retry, which must get its first result.
+    // Decide what may run when the state must shrink. A block that writes nothing may: it could be a retry, which must
+    // get its first result.
     const isExempt = program.block === undefined ? keys.hasOnlyRemoved || isCleanup(program) : slot === undefined
     if (outcome === 'disk-full' || (mustShrink && !isExempt)) {
       keys.undoProgram()

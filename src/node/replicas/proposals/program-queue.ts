@@ -13,7 +13,10 @@ import { isMissingInput, UnknownTimeError, ProgramBatch } from './program-batch.
 import { ADMIT, LOG_FULL, NO_FREE_SPACE, NO_TIME, reject, SHORT_OF_MEMORY } from './write-admission.js'
 import type { Admission, ProposingQueue, WriteAdmission, WriteLimits } from './write-admission.js'
 
-/** A master runs no program of an origin whose session keeps more bytes of outputs than this. */
+/**
+ * The most bytes of program outputs that a session retains for one origin node. Beyond that, the master runs none of
+ * that node's programs.
+ */
 const KEPT_OUTPUT_BYTES_MAX = 512 * 1024
 /**
  * For this many ms after a replica has become master or got other buckets, it wakes no blocked command. Blocked
@@ -146,7 +149,7 @@ export class ProgramQueue {
   checkMastership(nowMs: number): void {
     const { replica, machine } = this.#queue
     const { term } = replica.group
-    // Plain writes may fill the disks again without a program batch in between.
+    // Reset the minimum size here too: plain writes may fill the disks again before the next program batch runs.
     if (this.#leastSizeBytes < Infinity && replica.group.hasReserve) this.#leastSizeBytes = Infinity
     if (!replica.isMaster || (term === this.#mastership.term && machine.sliceVersion === this.#mastership.sliceVersion))
       return
@@ -187,7 +190,7 @@ export class ProgramQueue {
     const held = waiters.count === 0 ? NO_BUCKETS : waiters.heldBuckets
     const waiting = [...waiters.takeClaims(held), ...this.#programs]
     const claimed = new Set<Bucket>()
-    // The buckets in which a claim has moved its element to a key for which others wait.
+    // The buckets in which a woken command has moved its element to a key on which other commands are blocked.
     const chained = new Set<Bucket>()
     this.#programs = []
     for (const work of waiting) {

@@ -43,7 +43,7 @@ export class ProgramSource implements Source {
 
   treeRecord(id: ByteString): TreeRecord | undefined {
     const text = treeRecordText(this.#bucket, this.database, id)
-    // A view of a dirty record would force its next patch to copy it.
+    // Read a dirty record by copying its text: handing out a view would force the next patch to copy the record.
     const write = this.#machine.unflushedWrite(text)
     const sizeBytes = write?.valueBytes
     if (sizeBytes !== undefined) return { sizeBytes, isLost: false, read: () => write?.copyText() as ByteString }
@@ -67,7 +67,7 @@ function recordOf(stored: StoredValue | undefined): SourceRecord | undefined {
   if (stored === undefined) return undefined
   const { revision, expiresAtMs, typeTag } = stored
   const sizeBytes = valueBytesOf(stored)
-  // A small value is only left unloaded if it is a hole.
+  // Small values are always loaded, so one that is unloaded must be lost (a hole).
   const isLost = stored instanceof UnloadedValue && sizeBytes < LARGE_VALUE_BYTES
   return { revision, expiresAtMs, typeTag, sizeBytes, isLost, read: () => keyText(stored.value) }
 }

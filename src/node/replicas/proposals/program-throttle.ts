@@ -1,6 +1,6 @@
 /** In one turn, masters begin no further program after this much work, which takes about as many µs. */
 const TURN_WORK_MAX = 30_000
-/** A turn with more work than this is followed by a pause of the same length. */
+/** A turn whose programs do more work than this (in units of about 1 µs) is followed by a pause of the same length. */
 const LONG_WORK = 60_000
 
 /** Shares this node's event loop between the programs of all its partitions and everything else, such as heartbeats. */
@@ -16,7 +16,7 @@ export class ProgramThrottle {
 
   spend(work: number, nowMs: number): void {
     this.#spent += work
-    // `nowMs` is from before the work.
+    // Twice the duration, for the work itself and an equal pause: `nowMs` was read before the work.
     if (this.#spent > LONG_WORK) this.pausedUntilMs = nowMs + (2 * this.#spent) / 1000
   }
 

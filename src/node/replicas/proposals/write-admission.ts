@@ -29,8 +29,8 @@ import { hasIdempotencyKey, needsFreeSpace, needsTime, repeatableOf } from '../s
  */
 const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
 /**
- * On a full disk, a partition still takes new idempotency slots while its idempotency keys have fewer bytes than this.
- * Every delete of the library has a slot, also one that finds no key.
+ * On a full disk, a partition still accepts new idempotency slots while its idempotency records take fewer bytes than
+ * this. The client library needs a slot for every delete, even one that finds no key.
  */
 const FULL_DISK_SLOT_BYTES_MAX = 1024 * 1024
 /** A key of a block counts as at least this many bytes of its entry, so that the entry's size bounds its work. */
@@ -115,13 +115,16 @@ export class WriteAdmission {
   readonly #queue: ProposingQueue
   readonly #limits: WriteLimits
   readonly #proposed: Pick<ProposalTracker, 'has'>
-  /** Undefined until this master gets an idempotency key. */
+  /**
+   * Limits each client's use of the space for idempotency records. Created when this master gets its first idempotency
+   * key.
+   */
   #reserve: IdempotencyReserve | undefined
   /** Where the log ended when this master first proposed writes. Undefined until then. */
   #inheritedIndex: number | undefined
   /**
-   * The bytes of stored values that the transactions up to this index touch, counted since all earlier ones were last
-   * applied.
+   * The bytes of stored values that the proposed transactions up to log index `index` touch. The count restarts once
+   * all of them are applied.
    */
   #reading = { index: 0, bytes: 0 }
 
@@ -285,7 +288,7 @@ export class WriteAdmission {
     }
   }
 
-  /** Whether a write has to be rejected on a full disk for the record of its idempotency key. */
+  /** Whether a write has to be rejected on a full disk because its idempotency record would take up space. */
   #needsSpaceForKey(work: PendingWrite): boolean {
     const { bucket, operation } = work
     if (operation.op === 'block')
@@ -298,7 +301,10 @@ export class WriteAdmission {
     )
   }
 
-  /** A retry must get the result that its idempotency key has already, even if the log takes no new writes. */
+  /**
+   * Rejects a write unless it is a retry. A retry must get the result stored under its idempotency key, even if the log
+   * takes no new writes.
+   */
   #rejectIfNew(work: PendingWrite, code: KvFailureCode, reason: string): Admission {
     return this.#findDuplicate(work) ?? reject(code, reason)
   }

@@ -108,7 +108,7 @@ export class WriteProposer implements ProgramProposer {
     while (this.#blocks.length > 0 && (openBytes + bytes < OPEN_BLOCK_BYTES_MAX || !isMaster)) {
       const { block } = (this.#blocks[0] as PendingWrite).operation as PendingWrite['operation'] & { op: 'block' }
       const count = blockKeyCount(block) + Math.floor(block.keys.length / BYTES_PER_KEY)
-      // Only a block that cannot fit into any step may exceed the limit.
+      // Stop at the throttle's key limit. Only a block that is too large for any step may exceed it.
       if (keyCount + count > freeCount && (keyCount > 0 || freeCount < backgroundThrottle.keyCountMax)) break
       last = this.#blocks.shift() as PendingWrite
       bytes += block.keys.length
@@ -188,7 +188,8 @@ export class WriteProposer implements ProgramProposer {
       const proposal = replica.propose(
         'commands',
         this.#encode([...origins.values()], entry.stamp, nowMs),
-        // A slave that lags would apply many blocks at once.
+        // `mayLag`: slaves may get the entry late, unless it is watched or has blocks. A lagging slave would apply many
+        // blocks at once.
         !this.#queue.machine.isWatched && !taken.some(({ operation }) => operation.op === 'block')
       )
       if (proposal.kind === 'rejected') {
@@ -229,7 +230,8 @@ export class WriteProposer implements ProgramProposer {
   }
 
   /**
-   * An entry carries the time only if one of its writes needs it, or if something in the partition is going to expire.
+   * Encodes a log entry. It carries the time only if one of its writes needs it, or if something in the partition is
+   * going to expire.
    * @param needed the time with which such a write was accepted. It is not read again, because it may have become
    * unknown since
    */

@@ -6,8 +6,8 @@ import type { Machine } from '../state-machine/machine.js'
 import type { ScheduledReplica } from './replica-schedule.js'
 
 /**
- * The slaves of a node wait for the disk whenever their entries have written this many bytes more than the entries
- * themselves have.
+ * A node's slaves pause for the disk each time that applying entries has written this many bytes beyond the size of the
+ * entries themselves.
  */
 const REWRITTEN_BYTES_MAX = 8 * 1024 * 1024
 /**
@@ -15,11 +15,17 @@ const REWRITTEN_BYTES_MAX = 8 * 1024 * 1024
  * not hold up the others.
  */
 const OWN_BYTES_MIN = 256 * 1024
-/** So many entries are applied between two checks, or one once the node has reached its limit. */
+/**
+ * The number of entries that a slave applies between two checks of the throttle. It falls to one once the node has
+ * reached its limit.
+ */
 const STEP_ENTRIES = 4
 /** Smaller states are not throttled, because they have little to rewrite. */
 const THROTTLED_STATE_BYTES_MIN = 256 * 1024
-/** Entries that wait take memory too. The replicas that wait have at most this many bytes of log in memory together. */
+/**
+ * The most bytes of log that all paused replicas together may hold in memory. Beyond that, entries are applied without
+ * pauses.
+ */
 const WAITING_LOG_BYTES_MAX = 64 * 1024 * 1024
 
 interface ThrottledReplica extends ScheduledReplica {

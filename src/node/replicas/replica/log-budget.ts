@@ -22,8 +22,8 @@ export class LogBudget {
   }
 
   /**
-   * The bytes that are divided into shares. A share may be in memory, so the rest of `logRetainBytes` is only for
-   * entries that slaves need.
+   * The log space that is divided among the replicas, in bytes. It has to fit in memory, so the rest of
+   * `logRetainBytes` is only for entries that slaves need.
    */
   get #sharedBytes(): number {
     return Math.min(this.#tuning.logRetainBytes, this.#tuning.logMemoryBytes)

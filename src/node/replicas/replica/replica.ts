@@ -123,7 +123,7 @@ export class Replica {
    * Normally undefined.
    */
   #heldIndex: LogIndex | undefined
-  /** Whether the buckets have nothing, or only a part of a snapshot. */
+  /** Whether the replica's buckets on the disk are empty, or hold only part of a snapshot. */
   #isBlank: boolean
   readonly #warnings: ReplicaWarningLogger
   /** Effects that have been through `#persistAndSend`, but whose committed entries are not applied yet. */
@@ -237,7 +237,8 @@ export class Replica {
   /** Whether the disk has the replica's state, so that a record of it may be replaced by a good copy. */
   get isRepairable(): boolean {
     if (this.#failure !== undefined) return false
-    // The write buffer no longer tells which keys the last stored state has changed.
+    // A replica that awaits a snapshot is repairable only once its last stored state is durable, because the write
+    // buffer no longer tells which keys that state has changed.
     return !this.#group.isInstalling || (this.hasState && this.#stateBatch <= this.#parts.commit.durable)
   }
 
@@ -546,7 +547,10 @@ export class Replica {
     }
   }
 
-  /** Keeps the log, and the state up to the entry before. A process that can decode the entry continues from there. */
+  /**
+   * Stops the replica at an entry that it cannot decode. The log and the state so far are kept, so that a version that
+   * can decode the entry can continue from there.
+   */
   #stopBefore({ message: reason }: UndecodableEntry): void {
     this.#parts.log.error('a replica has stopped at a log entry that it cannot decode', {
       partition: this.partition,

@@ -25,7 +25,10 @@ export class ResyncBackoff {
   #failedMs = -Infinity
   #repaired = { text: '', atMs: -Infinity }
 
-  /** False if the replica has just resumed after a repair of the same record, which shows that repairs do not help. */
+  /**
+   * Whether the replica may resume after this record was repaired. False if it has just resumed after a repair of the
+   * same record, which shows that repairs do not help.
+   */
   mayResumeAfter({ bucket, key }: RecordName, nowMs: number): boolean {
     const before = this.#repaired
     this.#repaired = { text: recordText(bucket, key), atMs: nowMs }

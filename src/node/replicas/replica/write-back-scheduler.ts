@@ -10,9 +10,9 @@ import type { Machine } from '../state-machine/machine.js'
 const DIRTY_COUNT_MAX = 8192
 /** A node's dirty records fill at most this many disk batches. These are smaller on a small disk, as is its reserve. */
 const DIRTY_BATCHES_MAX = 4
-/** One step encodes the allowance of at most this many ms, however long ago the last one was. */
+/** Caps the elapsed time, in ms, from which a step's byte budget for encoding is computed. */
 const STEP_MS_MAX = 10
-/** A write-back begins with the allowance of this many ms, so a small one is committed at once. */
+/** A new write-back immediately gets this many ms' worth of encoding budget, so a small one is committed at once. */
 const FIRST_STEP_MS = 2
 
 /** A replica, as the scheduler uses it. */

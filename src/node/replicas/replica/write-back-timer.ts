@@ -8,7 +8,10 @@ import type { AppliedPosition } from '../state-machine/machine.js'
 const SHRUNK_SHARE = 3 / 4
 /** The fractional parts of the first n multiples of this number are spread evenly between 0 and 1, for any n. */
 const GOLDEN_RATIO = 0.618034
-/** Successive members store a partition this share of the period apart. */
+/**
+ * Staggers a partition's write-backs across members: the offset between successive members, as a fraction of the
+ * period.
+ */
 const MEMBER_SHARE = 1 / 20
 /** A replica is busy if it has applied this many entries in a period. */
 const BUSY_ENTRY_COUNT = 64

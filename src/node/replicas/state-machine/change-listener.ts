@@ -6,8 +6,8 @@ export interface ChangeListener {
   /** Called before each entry. Changes are only listed if the partition is watched. */
   wantsChanges(range: BucketRange): boolean
   /**
-   * After a crash, the changes since the last stored state are reported again. Those that a snapshot skips are not
-   * reported.
+   * Reports a partition's applied changes. After a crash, the changes since the last stored state are reported again.
+   * Those that a snapshot skips are not reported.
    */
   changed(partition: PartitionId, span: ChangeSpan): void
   /**

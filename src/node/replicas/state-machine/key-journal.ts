@@ -17,7 +17,7 @@ export class KeyJournal implements Journal, WriteBufferObserver {
   /** The tracked databases, each with the position of its latest mark. */
   readonly #tracked = new Map<number, number>()
   readonly #entries: Array<{ readonly database: number; readonly key: ByteString }> = []
-  /** The position of the first entry. Earlier marks are invalid. */
+  /** The position of the journal's oldest entry. Marks (saved positions) before it are invalid. */
   #start = 0
   #sizeBytes = 0
 

@@ -349,7 +349,8 @@ export class KvMachine implements Machine {
   /** See `KvState.evaluate`. @throws {DiskError | DecodeError} */
   evaluate(transaction: Transaction, bucket: Bucket, timeMs?: number): TransactionEvaluation {
     let readBytes = 0
-    // A transaction may name 256 large values, and return 4 MiB of them. Beyond that, their sizes are enough.
+    // Load large values only up to the 4 MiB that a transaction may return. It may name 256 of them, but for the rest
+    // their sizes are enough.
     return this.#state.evaluate(
       transaction,
       bucket,
@@ -550,8 +551,8 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * A merge continues with the higher revision. The other half has no changes up to there, and watches have to know
-   * that.
+   * Tells watches that the half of a merge with the lower revision has no changes up to the higher one, from which the
+   * merged partition continues.
    */
   #skipRevisions(right: KvMachine): void {
     const [behind, ahead] = this.revision < right.revision ? [this, right] : [right, this]
@@ -621,10 +622,10 @@ export class KvMachine implements Machine {
   }
 
   isStoreUrgent(): boolean {
-    // Blocks gain nothing by waiting, and stored together they would hold up clients for longer.
+    // Store blocks at once: they gain nothing by waiting, and stored together they would hold up clients for longer.
     if (this.#unstoredBlocks.length > 0) return true
-    // `origins` has to name a removed session until its deletion is in a batch, and a frozen write-back may never be
-    // committed.
+    // Store session removals at once: `origins` has to list a removed session until its deletion is in a batch, and a
+    // frozen write-back may never be committed.
     return this.#isReslicedUnstored || this.#forgottenSessions.size > 0
   }
 

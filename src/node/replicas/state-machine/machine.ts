@@ -8,7 +8,10 @@ import type { WriteBack } from './write-back.js'
 export interface AppliedPosition {
   readonly index: LogIndex
   readonly term: Term
-  /** Stored with the state. */
+  /**
+   * The log's last index and the Raft configuration. They are stored with the state, so that the replica can start even
+   * if the applied part of its log is damaged.
+   */
   readonly log?: ReplicaStateRecord['log']
 }
 

@@ -29,7 +29,8 @@ export function recoverablePart(
   machine: RecoveringMachine,
   leftOut: Set<Bucket>
 ): LoggedWrite | undefined {
-  // These effects were made for a state that this bucket will never have, so applying them would fabricate data.
+  // Skip a program's effects if an earlier write to the bucket was skipped. They were computed for a state that the
+  // bucket will never have, so applying them would fabricate data.
   if (write.op === 'effects')
     return leftOut.has(write.effects.bucket) ? undefined : { ...write, effects: applicable(write.effects, machine) }
   const bucket = writeBucket(write, bucketOf)
@@ -61,14 +62,15 @@ function applicable(effects: Effects, machine: RecoveringMachine): Effects {
     }
   }
   if (!machine.owns(bucket)) return effects
-  // A batch may replace a lost key, and then patch it.
+  // Track the keys written so far: a batch may replace a lost key and then patch it, and that patch can be applied.
   const written = new Set<string>()
   const keys = effects.keys.filter(({ key, patch }) => {
     const { record, text } = locateKey(machine.counts, bucket, database, key)
     if (!written.has(text) && fits(record, patch)) written.add(text)
     return written.has(text)
   })
-  // After a skipped write, other writes that originally failed may have succeeded and used up revisions.
+  // Raise the revision if needed: after a skipped write, other writes that originally failed may have succeeded and
+  // used up revisions.
   const revision = toRevision(Math.max(effects.result.revision, machine.revision + countRevisions(keys)))
   return {
     ...effects,

@@ -21,7 +21,7 @@ export class ThrottledSocketStream extends Duplex {
   readonly socket: Socket
   readonly #connection: Connection
   readonly #slice: ClientLimiter['slice']
-  /** Ends the write that the kernel has not taken yet. */
+  /** The completion callback of the write that the kernel has not fully taken yet. */
   #finishWrite: Done | undefined
   #isSocketClosed = false
 
@@ -62,7 +62,10 @@ export class ThrottledSocketStream extends Duplex {
 
   override _read(): void {}
 
-  /** Ends at once if the kernel takes everything, so that `writableLength` tells whether the client keeps up. */
+  /**
+   * Writes to the socket. Calls `done` synchronously if the kernel takes everything, so that `writableLength` tells
+   * whether the client keeps up.
+   */
   override _writev(chunks: Array<{ chunk: string | Buffer; encoding: BufferEncoding }>, done: Done): void {
     const { socket } = this
     socket.cork()
@@ -76,7 +79,9 @@ export class ThrottledSocketStream extends Duplex {
     this.socket.end(done)
   }
 
-  /** Closes after the socket. Errors are dropped: a broken connection is simply closed. */
+  /**
+   * Destroys the socket, and completes once it has closed. Errors are dropped: a broken connection is simply closed.
+   */
   override _destroy(_error: Error | null, done: Done): void {
     if (this.#isSocketClosed) return done()
     this.socket.destroy().once('close', () => {
@@ -121,8 +126,8 @@ export class ThrottledSocketStream extends Duplex {
   }
 
   /**
-   * At the end of the input, node:http would close the connection without further responses. So it learns of the end
-   * only when a client that has closed its sending side, as `nc -N` does, has received them.
+   * Passes the end of the input on to node:http, but only after the pending responses. node:http would otherwise close
+   * the connection, and a client that has half-closed it, as `nc -N` does, would miss them.
    */
   readonly #passEnd = (): void => {
     if (this.socket.readableEnded && !hasEarlierPending(this.#connection)) this.push(null)

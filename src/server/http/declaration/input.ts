@@ -91,8 +91,8 @@ export class FieldReader<Given extends Fields> {
   #parseForm(form: Buffer): Unchecked | RequestError {
     const lists: Record<string, Buffer[]> = {}
     let isTooLong = false
-    // Beyond its limit a field is no longer repeatable, which stops the parser. A form can hold half a million short
-    // ones. The list's schema then gives the error.
+    // Collects list fields, and stops the parser once a list is too long, because a form can hold half a million short
+    // fields. The list's schema then reports the error.
     const values = parseForm(form, this.#inForm, (name, value) => {
       const countMax = this.#countsMax.get(name)
       if (countMax === undefined) return false
@@ -131,8 +131,8 @@ function actionOf(schema: object, type: string): { readonly requirement?: number
 }
 
 /**
- * A form has only bytes. This gives a field the type that its schema expects, if it is written as one. Anything else is
- * left for the schema to reject. In JSON, a number may also be a string of digits.
+ * Converts a field to the type that its schema expects, because a form has only bytes. What cannot be converted is left
+ * for the schema to reject. In JSON, a number may also be a string of digits.
  */
 function coerce(given: unknown, schema: Schema): unknown {
   if (Array.isArray(given)) return 'item' in schema ? given.map((each) => coerce(each, schema.item as Schema)) : given
@@ -142,7 +142,7 @@ function coerce(given: unknown, schema: Schema): unknown {
     return schema.type === 'boolean' ? (FLAGS.get(text) ?? text) : coerce(text, schema)
   }
   if (typeof given !== 'string') return given
-  // A number or a word, such as `db=all`, has the number as its first option.
+  // A union of a number and a word (`db=3`, `db=all`) is coerced by its first option, which is the number.
   if (schema.type === 'union') return coerce(given, (schema as v.UnionSchema<[Schema], undefined>).options[0])
   if (schema.type !== 'number') return given
   return (actionOf(schema, 'integer') === undefined ? DECIMAL_NUMBER : INTEGER).test(given) ? Number(given) : given

@@ -54,7 +54,10 @@ const headOf = (get: Operation): Operation => ({
   responses: mapValues(get.responses, ({ content: _content, ...rest }) => rest)
 })
 
-/** A schema as JSON Schema. OpenAPI has the example beside it. */
+/**
+ * Converts a valibot schema to JSON Schema. The example is returned separately, because OpenAPI puts it next to the
+ * schema.
+ */
 function convertSchema(given: Schema): { schema: JsonSchema; example: unknown } {
   const { $schema, examples, ...schema } = toJsonSchema(given, {
     target: 'draft-2020-12',
@@ -64,7 +67,7 @@ function convertSchema(given: Schema): { schema: JsonSchema; example: unknown } 
   return { schema, example: Array.isArray(examples) ? examples[0] : undefined }
 }
 
-/** A parameter or a header has its description beside the schema, too. */
+/** Converts the schema of a parameter or header. OpenAPI puts its description and example next to the schema. */
 function fieldOf(given: Schema): Pick<Parameter, 'description' | 'schema' | 'example'> {
   const {
     schema: { description, ...schema },

@@ -40,7 +40,7 @@ interface Declaration<Given extends Fields> {
    * an error.
    */
   readonly responses: Readonly<Record<number, ResponseShape | Schema>>
-  /** A `GET` is also a `HEAD`, unless this is false. */
+  /** A `GET` route also serves `HEAD`, unless this is false. */
   readonly hasHead?: false
 }
 

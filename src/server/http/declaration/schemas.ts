@@ -42,7 +42,9 @@ export const bytes = describable(expecting(v.custom<Buffer>(Buffer.isBuffer), 'a
 /** A body that is not text. Without a schema, generated clients give the whole response the type "unknown". */
 export const binary = describable(v.pipe(v.string(), v.metadata({ contentMediaType: 'application/octet-stream' })))
 
-/** A text whose error says what is missing, such as "the name of a node". */
+/**
+ * The schema of a required string. If it is absent, the error names what was `expected`, such as "the name of a node".
+ */
 export const requiredString = (expected: string, description: string, example: string): v.GenericSchema<string> =>
   described(expecting(v.string(), expected), description, example)
 

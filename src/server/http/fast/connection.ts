@@ -285,8 +285,8 @@ export class FastPathConnection {
   }
 
   #pause(unread: Buffer): void {
-    // A TLS socket reports the end of its input even while paused, unless it holds bytes. After the end, node:http
-    // could not take the connection.
+    // Unread input is pushed back into a TLS socket, which would otherwise report the end of its input even while
+    // paused. After that, node:http could not take over the connection.
     const givesBack = this.#incoming.usesStream && !this.#isHalfClosed
     this.#unread = givesBack ? NOTHING : unread
     this.#paused = true

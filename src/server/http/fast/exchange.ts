@@ -45,7 +45,7 @@ export class FastPathExchange extends BaseExchange {
     return this.#head.isForwarded
   }
 
-  /** A request with a repeated header is left to node:http. */
+  /** Always false, because a request with a repeated header is left to node:http. */
   override isRepeated(): boolean {
     return false
   }

@@ -6,8 +6,8 @@ import type { CompletedRequest, ArrivingRequest, Middleware } from './hooks.js'
 
 /**
  * The permission that a client needs before a route is run. Which keys it may read and write is checked later, by the
- * API that the route is given. A route that writes and may give an audit line needs only `read` here, or a reader would
- * be rejected before the route has named the action.
+ * API that the route is given. An audited write route requires only `read` here. Otherwise a read-only client would be
+ * rejected before the route has named the action for the audit log.
  */
 export type RequiredPermission = 'nothing' | 'read' | 'write' | 'admin'
 
@@ -50,8 +50,8 @@ export class AccessControl implements Middleware {
     request.principal = principal
     if (need === 'nothing') return undefined
     if (need === 'admin' && method !== 'GET' && method !== 'HEAD') request.act = `${method} ${path}`
-    // An administrator has to get through to revoke a token, even if programs on its machine have used up the rates of
-    // that address.
+    // Administrators bypass rate limits on admin routes: they must be able to revoke a token even if other programs at
+    // their address have used up its rates.
     const excess = request.countAgainstLimits(need !== 'admin' || !principal.isAdmin)
     if (excess !== undefined) return excess
     request.api = this.#apiOf(principal, request.client)
@@ -78,7 +78,10 @@ export class AccessControl implements Middleware {
   }
 }
 
-/** Another scheme than `Bearer` is meant for a proxy, or is a mistake. It counts as no token. */
+/**
+ * Extracts the token from an `Authorization` header. A scheme other than `Bearer` counts as no token: it is meant for a
+ * proxy, or is a mistake.
+ */
 function parseBearerToken(header: string | undefined): string | undefined {
   if (header === undefined) return undefined
   if (header.startsWith('Bearer g')) return header.slice('Bearer '.length)

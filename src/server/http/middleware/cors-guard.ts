@@ -137,7 +137,7 @@ const isLinkToUi = (request: ArrivingRequest, origin: string | undefined): boole
 
 /** The origin of a URL, or undefined if the URL is missing or invalid. */
 function originOf(url: string | undefined): string | undefined {
-  // `URL.canParse` of Node.js 20 misjudges text that is not ASCII once its caller is optimized.
+  // Avoids `URL.canParse`, which in Node.js 20 misjudges non-ASCII text once its caller is optimized.
   try {
     return url === undefined ? undefined : new URL(url).origin
   } catch {

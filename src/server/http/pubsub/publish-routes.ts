@@ -12,7 +12,10 @@ import { withBatchBody } from '../store/batch-route.js'
 import { messageFields, topicName } from './schemas.js'
 
 const BATCH_MESSAGE_COUNT_MAX = 128
-/** Leaves space for any indentation. `JSON.parse` needs seconds for megabytes of brackets. */
+/**
+ * The most bytes of a JSON batch outside its strings, enough for any indentation. Limited because `JSON.parse` needs
+ * seconds for megabytes of brackets.
+ */
 const OUTSIDE_STRINGS_BYTES_MAX = 512 * BATCH_MESSAGE_COUNT_MAX
 const MESSAGE_FIELD_NAMES = Object.keys(messageFields)
 
@@ -89,7 +92,10 @@ export const publishRoutes: Route[] = [
   }
 ]
 
-/** Messages of one connection keep their order, also across channels. */
+/**
+ * Publishes the messages after the connection's earlier requests, so that one connection's messages keep their order,
+ * even across channels.
+ */
 function publishAll(
   exchange: Exchange,
   publications: readonly Publication[],

@@ -15,7 +15,10 @@ import { base64 } from '../store/schemas.js'
 import { messageFields, topicName } from './schemas.js'
 
 const TOPIC_COUNT_MAX = 1000
-/** About 3 MiB: the most names of the greatest length, with every byte escaped. */
+/**
+ * The size limit of a subscription's form, about 3 MiB: enough for the most names of the greatest length, with every
+ * byte escaped.
+ */
 const FORM_BYTES_MAX = TOPIC_COUNT_MAX * ('&channel='.length + 3 * TOPIC_NAME_BYTES_MAX)
 const TOPIC_COUNT = `a subscription has 1 to ${TOPIC_COUNT_MAX} channels and patterns`
 /** The approximate memory overhead of a queued message. */
@@ -78,7 +81,7 @@ export const subscribeRoutes: Route[] = [
 ]
 
 function begin(exchange: Exchange, { channel: channels = [], pattern: patterns = [] }: Input<typeof fields>): void {
-  // Copies, because a view would keep the whole form in memory.
+  // The names are copied, because a view would keep the whole form in memory.
   const topics = [
     ...channels.map((name): Topic => ({ kind: 'channel', name: new Uint8Array(name) })),
     ...patterns.map((name): Topic => ({ kind: 'pattern', name: new Uint8Array(name) }))
@@ -129,7 +132,8 @@ class SubscriptionStream implements Subscriber, StreamOwner {
 
   constructor(exchange: Exchange) {
     this.#exchange = exchange
-    // An `EventSource` that reconnects sends the id of `subscribed`.
+    // A reconnecting `EventSource` sends the id of the `subscribed` event. It may have missed messages, so it gets a
+    // `gap` event.
     this.#hasGap = exchange.request.headers['last-event-id'] !== undefined
   }
 

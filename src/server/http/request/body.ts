@@ -77,7 +77,7 @@ export function readBody(exchange: BodyOwner, routeBytesMax: number, done: (body
     exchange.run(() => {
       done(body === undefined ? Buffer.alloc(0) : body.subarray(0, length))
     })
-    body = undefined // these listeners live as long as the request, and a watch may last for days
+    body = undefined // frees the body: a watch keeps this closure for days
   })
   request.on('close', () => {
     if (!ended) exchange.abandon()

@@ -16,7 +16,10 @@ const PLUS = 0x2b
 const SPACE = 0x20
 /** Up to this many bytes, a plain loop searches faster than one call of `Buffer.indexOf`. */
 const SEARCHED_BYTES_MAX = 32
-/** Like `SEARCHED_BYTES_MAX`, for a loop that saves three such calls. */
+/**
+ * `endOfPlain` scans at most this many bytes. Up to this length, its loop is faster than three calls of
+ * `Buffer.indexOf`.
+ */
 const PLAIN_BYTES_MAX = 256
 
 const NO_DIGIT = 0xff

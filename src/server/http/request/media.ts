@@ -86,7 +86,7 @@ export function validateCharset(
 /** Whether the parameters of a `Content-Type` name a charset whose bytes may differ from UTF-8. */
 export function hasOtherCharset(parameters: readonly string[]): boolean {
   return parameters.some((parameter) => {
-    // One pattern for the quotes and the spaces around them would take cubic time.
+    // Quotes and spaces are stripped separately, because matching them in the same regex would take cubic time.
     const charset = /^\s*charset\s*=(.*)/i.exec(parameter)?.[1]?.trim().replaceAll('"', '').toLowerCase()
     return charset !== undefined && charset !== 'utf-8' && charset !== 'utf8' && charset !== 'us-ascii'
   })

@@ -17,8 +17,8 @@ const PARTS_MAX = 8
  */
 const ENCODED = /^\s*(?:base64|quoted-printable)\s*$/i
 /**
- * The library's `filename` is not used, because it prints a stack trace for each name in a charset that it does not
- * know.
+ * Detects a part that has a file name. The multipart library's `filename` is not used, because it prints a stack trace
+ * for each name in an unknown charset.
  */
 const FILE_NAME = /;\s*filename\*?\s*=/i
 
@@ -45,7 +45,7 @@ export function readMultipart(
   }
 }
 
-/** @param asSent returns the bytes that the client has sent for those of a part */
+/** @param asSent converts a part's bytes back to what the client sent, if the body was transcoded */
 function readParts(
   contentType: string,
   body: Buffer,

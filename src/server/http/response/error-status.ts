@@ -61,7 +61,7 @@ export function retryAfterSeconds(detail: KvErrorDetail): number | undefined {
 }
 
 const keyMissingText = text({ code: 'key_missing' })
-/** A flood of requests is rejected with the same error again and again. */
+/** Caches the JSON of the last error, because a flood of requests is rejected with the same error again and again. */
 let last: { readonly detail: KvErrorDetail; readonly text: string } | undefined
 
 /**

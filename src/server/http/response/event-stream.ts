@@ -26,7 +26,7 @@ export function admitEventStream(exchange: Exchange): boolean {
   const isAdmitted = exchange.shared.longLived.enter(exchange, () => {
     exchange.fail({ code: 'stopping' })
   })
-  // A client that closes its connection in an orderly way looks as if it had only closed its sending side.
+  // A half-close ends the stream too, because a client's orderly disconnect looks the same.
   exchange.whenDisconnected(
     () => {},
     () => {

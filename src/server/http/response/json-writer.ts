@@ -19,15 +19,17 @@ for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt'])
  */
 const LOOPED_BYTES_MAX = 32
 /**
- * A view of a buffer costs as much as a loop over a few hundred bytes, so only buffers of this size or larger get one.
+ * Only buffers of at least this size get a `DataView`, because creating one costs as much as a loop over a few hundred
+ * bytes.
  */
 const VIEWED_BYTES_MIN = 1024
 const LITERAL_BYTES_MAX = 16
 
 /**
- * Sets the high bit of each byte that needs care. The first term finds control characters and quotes, because flipping
- * bit 1 moves the quote below 0x21 and the space above it. The second finds backslashes. Every byte that is not ASCII
- * keeps its high bit in one of them. A borrow only follows a byte that was found.
+ * Sets the high bit of each byte in a 32-bit word that needs a JSON escape or is not ASCII. The first term finds
+ * control characters and quotes, because flipping bit 1 moves the quote below 0x21 and the space above it. The second
+ * finds backslashes. Every byte that is not ASCII keeps its high bit in one of them. A borrow only follows a byte that
+ * was found.
  */
 const specialsOf = (word: number): number => ((word ^ 0x02020202) - 0x21212121) | ((word ^ 0x5c5c5c5c) - 0x01010101)
 
@@ -182,7 +184,10 @@ export class JsonWriter {
     return this
   }
 
-  /** `string` for bytes that are not all plain. There is space for them, and for the quotes. */
+  /**
+   * The slow path of `string`, for bytes that need escapes or are not ASCII. The caller has reserved space for the
+   * bytes and the quotes.
+   */
   #escaped(bytes: Uint8Array, encodingField: string): this {
     const { length } = bytes
     let buffer = this.#buffer

@@ -40,7 +40,7 @@ export const jsonHeaders = new CommonHeaders('Content-Type', 'application/json')
  */
 export const readJsonHeaders = new CommonHeaders('Content-Type', 'application/json', 'Cache-Control', 'no-store')
 export const NDJSON = 'application/x-ndjson'
-/** For a response that may come line by line. nginx would otherwise hold the lines back. */
+/** The headers of a response that may be streamed line by line. They keep nginx from buffering the lines. */
 export const lineHeaders = new CommonHeaders(
   'Content-Type',
   NDJSON,

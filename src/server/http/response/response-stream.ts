@@ -180,8 +180,8 @@ export class ResponseStream {
     if (this.#exchange.settled) return
     this.#exchange.responseBytes += content.length
     this.#exchange.client.countBytes(content.length)
-    // Without this, node:http would write at the next tick, and `writableLength` would not yet tell whether the client
-    // keeps up.
+    // Corks the socket explicitly. Otherwise node:http would write at the next tick, and `writableLength` would not yet
+    // tell whether the client keeps up.
     response.socket?.cork()
     response.write(content, 'latin1', onSent)
     response.socket?.uncork()

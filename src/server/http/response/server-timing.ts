@@ -3,7 +3,8 @@ import type { RequestTrace } from '../../../ports/index.js'
 /** The header `Server-Timing` (W3C), which a client requests with `X-Timing`. */
 
 function metric(name: string, ms: number | undefined, description?: string | number): string {
-  // A reason for a failure may come from another node, and may have any characters.
+  // The description is truncated and sanitized, because a failure reason may come from another node and contain any
+  // characters.
   const text =
     description === undefined
       ? ''

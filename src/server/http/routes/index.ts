@@ -27,7 +27,7 @@ import { scrubRoutes } from './scrub.js'
 import { settingsRoutes } from './settings.js'
 import { statusRoutes } from './status.js'
 
-/** All routes. Every token has `read` for something, so every token may see the reports. */
+/** All routes. Reports require only `read`, which every token has for some key, so every token may see them. */
 export const routes: readonly Route[] = [
   ...uiRoutes(() => paths),
   ...dataRoutes,

@@ -15,7 +15,7 @@ import { readJsonHeaders, withoutCluster } from '../response/reply.js'
 import { toJson } from '../response/to-json.js'
 import { timeMsOf } from './tokens.js'
 
-/** 30 days. */
+/** The longest lifetime of an invite: 30 days. */
 const TTL_MS_MAX = 30 * 86_400_000
 
 const invite = { key: s.string('Its public key.'), expiresAt: s.integer('Unix time in ms.') }
@@ -79,7 +79,7 @@ export const inviteRoutes = [
       exchange.api.changeAdmission({ kind: 'cancel-invites', reopens: !required }, { timeoutMs }, respond)
     }
   }),
-  // The node's replicas are placed on other nodes.
+  // Revoking a node also places its replicas on other nodes.
   changeRoute({
     id: 'revokeNode',
     endpoint: 'POST /v1/cluster/revoke',

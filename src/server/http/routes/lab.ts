@@ -5,7 +5,7 @@ import { type Endpoint, type Route, changeRoute, errorResponse, jsonResponse, ro
 import type { Exchange } from '../exchange.js'
 import { CommonHeaders, readJsonHeaders } from '../response/reply.js'
 
-/** An hour. */
+/** The longest duration of an injected fault: one hour. */
 const FAULT_MS_MAX = 3_600_000
 const scenarioHeaders = new CommonHeaders(
   'Content-Type',

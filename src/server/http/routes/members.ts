@@ -88,7 +88,7 @@ export const memberRoutes: Route[] = [
     serve(exchange) {
       const { api } = exchange
       if (!hasQueryFlag(exchange.query, 'verbose')) return exchange.report('members', () => membersJson(api.members()))
-      // This takes a second if a member does not respond.
+      // Surveying the members takes a second if one does not respond.
       exchange.report('surveyed members', () =>
         new Promise<readonly object[]>((resolve) => {
           api.surveyMembers(resolve)
@@ -98,7 +98,7 @@ export const memberRoutes: Route[] = [
   },
   memberChange('leave', 'Let a member transfer its replicas and leave'),
   memberChange('stay', 'Cancel the leaving of a member'),
-  // Partitions without a quorum continue with the replicas that are left.
+  // Recovery lets partitions that have lost their quorum continue with their remaining replicas.
   changeRoute({
     id: 'recover',
     endpoint: 'POST /v1/cluster/recover',

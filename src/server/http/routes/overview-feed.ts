@@ -13,8 +13,8 @@ import type { ClusterState, NodeApi } from '../../../ports/index.js'
 import { toJson } from '../response/to-json.js'
 
 /**
- * The node's state is read this often, in ms. All three intervals grow with the size of the cluster, so that their cost
- * does not.
+ * The node's state is read this often, in ms. The poll, evaluation and survey intervals grow with the size of the
+ * cluster, so that their cost does not.
  */
 const POLL_MS = 100
 const POLL_MS_PER_PARTITION = 0.1
@@ -182,7 +182,7 @@ class ClusterObserver {
       this.#schedulePoll(this.#isFailover ? FAILOVER_EVERY_MS : POLL_MS + POLL_MS_PER_PARTITION * partitionCount)
       this.#pollPeers(state)
     } catch (error) {
-      // A fault in a report must not stop a node that serves its keys.
+      // Only logged: a bug in a report must not stop a node that is serving keys.
       this.#log.error('the overview cannot be computed', {
         error: error instanceof Error ? error.stack : String(error)
       })
@@ -191,7 +191,10 @@ class ClusterObserver {
     }
   }
 
-  /** A member that has just returned may have found damage at its start, so the evaluation needs its response. */
+  /**
+   * Whether the last survey covered all live members. One that has just returned may have found damage at startup, so
+   * the evaluation needs its response.
+   */
   #isSurveyComplete(state: ClusterState | undefined): boolean {
     return aliveIn(state).every((name) => this.#surveyedAlive.has(name))
   }

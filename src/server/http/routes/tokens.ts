@@ -9,10 +9,13 @@ import { quote } from '../request/request-error.js'
 import { readJsonHeaders, withoutCluster } from '../response/reply.js'
 import { toJson } from '../response/to-json.js'
 
-/** A hundred years. */
+/** The longest lifetime of a token: a hundred years. */
 const TTL_MS_MAX = 36_500 * 86_400_000
 
-/** A lone surrogate would be another key after it was encoded. */
+/**
+ * A key or prefix in a token's permissions. Lone surrogates are rejected, because UTF-8 encoding would turn them into a
+ * different key.
+ */
 const pattern = s.expecting(
   v.pipe(
     v.string(),

@@ -38,8 +38,8 @@ interface UiFile {
 }
 
 /**
- * Read together at the first request, so that they fit each other even if the package is replaced under the running
- * node.
+ * The web UI's files. All are read at the first request, so that they match each other even if the package is replaced
+ * under the running node.
  */
 let files: Readonly<Record<FileName, UiFile>> | undefined
 
@@ -98,7 +98,7 @@ const fileRoute = (id: string, name: FileName, summary: string): Route =>
   })
 
 export const uiRoutes = (allPaths: () => readonly string[]): Route[] => [
-  // Cloud load balancers send their health checks here by default.
+  // `GET /` doubles as a health check, because cloud load balancers probe it by default.
   route({
     id: 'home',
     endpoint: 'GET /',

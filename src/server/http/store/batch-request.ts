@@ -67,7 +67,8 @@ export function parseBatch(body: Buffer): Batch | RequestError {
 }
 
 /**
- * Parses a JSON object that the caller has checked with `isMostlyStrings`.
+ * Parses a JSON object without rounding 64-bit increments (`by`). The caller must have checked it with
+ * `isMostlyStrings`.
  * @param isRounded whether `JSON.parse` may have rounded a `by` in it
  */
 export function parseExactly(

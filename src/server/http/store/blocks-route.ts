@@ -14,7 +14,9 @@ import { revision } from './schemas.js'
 import { SESSION_PATTERN, slotKey } from './transactions-request.js'
 
 const BINARY = 'application/octet-stream'
-/** Blocks with this many bytes are begun in one turn of the client. The node checks each of their keys. */
+/**
+ * How many bytes of blocks are submitted in one turn of the client. Limited because the node checks each of their keys.
+ */
 const STEP_BYTES = 64 * 1024
 /** The minimum size at which a block is counted, to cover its fixed cost. */
 const BLOCK_BYTES_MIN = 1024

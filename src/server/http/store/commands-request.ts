@@ -79,7 +79,7 @@ function parseArgument(field: string, given: unknown): ByteString | RequestError
   return bytes instanceof RequestError ? bytes : bytes.toString('latin1')
 }
 
-/** See `ProgramStep.tag`. */
+/** The hash tag that all keys share (`ProgramStep.tag`), or an error if their tags differ. */
 function commonTag(keys: readonly Uint8Array[]): ByteString | undefined | RequestError {
   const tags = keys.map((key) => keyText(tagOf(key) ?? key))
   const [first, other] = [keys[0], keys[tags.findIndex((tag) => tag !== tags[0])]]

@@ -19,7 +19,10 @@ import { conflict, revision } from './schemas.js'
 
 /** A control character takes this many bytes in JSON. */
 const JSON_GROWTH_MAX = 6
-/** The limits on a write's replies, before it runs without one. The first is too small to count against the budget. */
+/**
+ * The reply size limits for a write's successive attempts. A final attempt has no such limit. The first is too small to
+ * count against the response budget.
+ */
 const REPLY_BYTES_STEPS = [2 * 1024, 64 * 1024]
 
 const argumentSchema = s.named('Argument', s.union(s.string(), s.number(), s.object({ base64: s.string() })))
@@ -81,8 +84,9 @@ export const commandsRoutes: Route[] = [
 ]
 
 /**
- * The replies of a write may have popped elements, so they must not be rejected afterwards. The write is undone unless
- * they fit into the memory that it has, and then runs again with more.
+ * Runs the commands and responds. A write's replies may hold popped elements, so they must not be rejected for lack of
+ * memory after the commit. Instead, a write whose replies exceed their reserved memory is rolled back, and retried with
+ * more.
  * @param attempt the index in `REPLY_BYTES_STEPS`
  */
 function run(exchange: BaseExchange, commands: Commands, timeoutMs: number, attempt = 0): void {
@@ -112,7 +116,10 @@ function run(exchange: BaseExchange, commands: Commands, timeoutMs: number, atte
   )
 }
 
-/** A program does not say which check has failed, but a transaction does. If all hold by now, the commands may run. */
+/**
+ * Finds out which check failed by rerunning the checks as a transaction, because a program does not report that. If all
+ * hold by now, the commands are retried.
+ */
 function explainConflict(exchange: BaseExchange, commands: Commands, timeoutMs: number): void {
   const { checks } = commands.step
   exchange.api.store.transact(

@@ -54,7 +54,7 @@ export const matches = (revisions: Revisions, revision: number): boolean =>
 export const revisionCheck = (key: Uint8Array, revision: number): Check =>
   revision === 0 ? { kind: 'absent', key } : { kind: 'revision', key, revision: toRevision(revision) }
 
-/** The checks that the headers of a write request. */
+/** Converts a write's conditional headers to transaction checks. */
 export function parseConditions(exchange: BaseExchange, key: Uint8Array): Check[] | RequestError {
   const checks: Check[] = []
   const match = parseRevisions(exchange, 'If-Match')

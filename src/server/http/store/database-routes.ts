@@ -81,7 +81,7 @@ export const databaseRoutes = [
 ]
 
 function clear(exchange: Exchange, input: Input<typeof clearFields>): void {
-  if (input.key !== undefined) return serveKey(exchange) // the field's name was percent-encoded
+  if (input.key !== undefined) return serveKey(exchange) // reached if the name `key` was percent-encoded
   const request = rejectConditions(exchange, 'it needs one key') ?? parseClearRequest(input)
   if (request instanceof RequestError) return exchange.fail(request.detail)
   if (exchange.header('idempotency-key') !== undefined)

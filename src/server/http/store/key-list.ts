@@ -119,7 +119,7 @@ function writePage(
     const shift = json.size - from
     for (oldAt = first; at < keys.length && keys[at] === before.keys[oldAt];)
       starts[at++] = (before.starts[oldAt++] as number) + shift
-    // The last key has a bracket in place of its comma.
+    // The final separator is not copied but rewritten, because after the old page's last key it is a bracket.
     json.copy(before.bytes.subarray(from, (before.starts[oldAt] as number) - 1)).ascii(',')
   }
   starts[keys.length] = json.size

@@ -99,8 +99,8 @@ export class LongPollRead {
   }
 
   /**
-   * Only the first read may be local. One after a change might not see that change yet, and nothing would make this
-   * class read again.
+   * Reads the key. Only the first read may be local: a later one might miss the change that triggered it, and nothing
+   * would trigger another.
    */
   #read(options: ReadOptions = { ...this.#wait.options, consistency: 'linearizable' }): void {
     if (this.#exchange.settled) return

@@ -22,8 +22,8 @@ import { consistency, db, entrySchema } from './schemas.js'
 /** The size of a page without `?limit=`, and of the pages that most streams are made of. */
 const LIMIT_DEFAULT = 1000
 /**
- * HTTP/1.0 ends a response of unknown length by closing the connection, which a crash does too. nginx speaks it to
- * upstreams by default.
+ * The error for a streamed scan over HTTP/1.0, which nginx speaks to upstreams by default. There, a response of unknown
+ * length ends by closing the connection, so a crash would look like success.
  */
 const streamNeedsChunks = badRequest(
   'Accept',
@@ -34,8 +34,8 @@ const streamNeedsChunks = badRequest(
 const EXPECTED_LIMIT = `an integer from 1 to ${SCAN_LIMIT_MAX}`
 
 /**
- * `key` is only in the route's description: as a field, it would make generated clients check each page for being a
- * value instead.
+ * The query parameters of a scan. `key` is only mentioned in the route's description: as a field, it would make
+ * generated clients check whether each page is a single value instead.
  */
 const scanFields = {
   timeout,
@@ -120,13 +120,13 @@ function scan(exchange: Exchange, input: Input<typeof scanFields>): void {
   })
 }
 
-/** The `limit` of a stream counts the keys of all its pages. */
+/** Builds a scan request from the query. For a stream, `limit` counts the keys of all pages. */
 function parseScanRequest(input: Input<typeof scanFields>, isStream: boolean): ScanRequest | RequestError {
   const { db: database, prefix, from, after, to, through, reverse, order, values: withValues, cursor } = input
   if (from !== undefined && after !== undefined) return badValue('after', 'absent if there is from', after)
   if (to !== undefined && through !== undefined) return badValue('through', 'absent if there is to', through)
   for (const [field, key] of Object.entries({ after, through })) {
-    // the node would call them `from` and `to`
+    // checked here, because the node's error would call these fields `from` and `to`
     if (key !== undefined && key.length > KEY_BYTES_MAX)
       return badRequest(field, `it has ${key.length} bytes, and no key has more than ${KEY_BYTES_MAX}`)
   }
@@ -151,7 +151,7 @@ function parseScanRequest(input: Input<typeof scanFields>, isStream: boolean): S
   }
 }
 
-/** An empty bound is no bound. */
+/** Builds one end of a scan's range. An absent or empty key leaves that end unbounded. */
 function boundOf(included: Buffer | undefined, excluded: Buffer | undefined): KeyBound | undefined {
   const key = included ?? excluded
   return key === undefined || key.length === 0 ? undefined : { key, isIncluded: included !== undefined }
@@ -197,7 +197,7 @@ class ScanStream implements StreamOwner {
   onDrain(): void {
     const exchange = this.#exchange
     if (exchange.settled) return
-    // A sorted page of database 0 looks into each of 1,024 buckets, whatever its size.
+    // Sorted scans of database 0 use the largest pages, because each page reads all 1,024 buckets, whatever its size.
     const pageLimit = this.#request.database === 0 && this.#request.order === 'bytes' ? SCAN_LIMIT_MAX : LIMIT_DEFAULT
     const request = { ...this.#request, limit: Math.min(this.#leftCount, pageLimit), cursor: this.#cursor }
     exchange.api.store.scan(

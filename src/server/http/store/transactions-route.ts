@@ -25,7 +25,10 @@ import {
   TRANSACTION_COUNT_MAX
 } from './transactions-request.js'
 
-/** Lines wait this many ms for the slower transactions of their request. Then the response becomes a stream. */
+/**
+ * Result lines are buffered for up to this many ms while the request's slower transactions finish. Then the response
+ * becomes a stream.
+ */
 const COLLECT_MS = 50
 /** The response also becomes a stream once the buffered lines reach this size. */
 const COLLECT_BYTES = 64 * 1024
@@ -155,8 +158,8 @@ class TransactionBatchRunner implements StreamOwner {
       }),
       COLLECT_MS
     )
-    // The body has to count until the node is done with it, so a closed connection does not settle the exchange at
-    // once.
+    // The body has to count against the memory budget until the node is done with it, so a closed connection does not
+    // settle the exchange at once.
     const closed = (): void => {
       this.#proceed()
     }
@@ -278,7 +281,8 @@ class TransactionBatchRunner implements StreamOwner {
     this.#lines = new JsonWriter()
     if (this.#exchange.connection.socket.destroyed) return
     this.#stream ??= new ResponseStream(this.#exchange, lineHeaders, this)
-    // Only small lines can be beyond the budget, and the outcome of a write must not be dropped.
+    // Lines that exceed the response budget are sent anyway. They can only be small, and the outcome of a write must
+    // not be dropped.
     if (bytes.length > 0 && !this.#stream.write(new SharedChunk(bytes)))
       this.#stream.writeText(bytes.toString('latin1'))
   }

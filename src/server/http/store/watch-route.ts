@@ -22,15 +22,15 @@ import { encodeChanges } from './event-data.js'
 import { base64, collectionType, expiresAt, keyInJson, optionalValue, revision } from './schemas.js'
 
 /**
- * About 3 MiB: the most targets of the greatest length with every byte escaped, and 64 KiB for the longest position and
- * the other fields.
+ * The size limit of a watch's form, about 3 MiB: enough for the most targets of the greatest length with every byte
+ * escaped, and 64 KiB for the longest position and the other fields.
  */
 const FORM_BYTES_MAX = WATCH_TARGET_COUNT_MAX * ('&prefix='.length + 3 * KEY_BYTES_MAX) + 64 * 1024
 /** The position that requests `reset` and the present state. */
 const START = 'start'
 /**
- * An SSE comment, which clients ignore. Between `reset` and `current` no mark can come, and clients and proxies time
- * out a silent connection.
+ * A keep-alive SSE comment, which clients ignore. It is sent between the `reset` and `current` events, when no progress
+ * mark can come, because clients and proxies time out a silent connection.
  */
 const RESET_KEEP_ALIVE = ': resetting\n'
 
@@ -205,7 +205,8 @@ class WatchEventStream implements WatchReader, StreamOwner {
     const exchange = this.#exchange
     if (exchange.settled) return true
     if (event.kind === 'ended') {
-      // Between `reset` and `current` the client has an incomplete state, and has to begin again.
+      // The position stays `START` if the watch ends between `reset` and `current`: the client's state is incomplete,
+      // so it has to start over.
       if (this.#stream !== undefined && this.#position !== START) this.#position = event.position ?? this.#position
       exchange.fail(event.detail)
       return true

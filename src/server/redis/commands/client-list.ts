@@ -70,7 +70,10 @@ export function listClients(args: Args, command: ExclusiveContext): void {
   })
 }
 
-/** Only for a connection of this node, and with the same token unless the client is an administrator. */
+/**
+ * `CLIENT UNBLOCK`. It works only on a connection of this node, which must have the caller's token unless the caller is
+ * an administrator.
+ */
 export function unblockClient([idArg, how]: Args, { server, session: { principal } }: Context): number {
   const [id, reason] = [Number(integer(idArg)), how === undefined ? 'timeout' : word(how)]
   if (reason !== 'timeout' && reason !== 'error')

@@ -32,13 +32,16 @@ export interface ExclusiveContext extends Context {
   readonly database: number
   /** Counts bytes of a reply that is being gathered. @returns the error, if there is no capacity for them */
   reserve(bytes: number): ErrorReply | undefined
-  /** Only for a listing that a program needs. Called before `done`, if the command succeeds. */
+  /**
+   * Receives the pattern and key range that a successful `SCAN` or `KEYS` has covered, before `done` is called. Set
+   * only if a program needs the listing.
+   */
   readonly listed?: ((scope: Omit<ListingScope, 'mark'>) => void) | undefined
   done(reply: Reply): void
 }
 
 interface Description {
-  /** In lower case. */
+  /** The command's name, in lower case. */
   readonly name: string
   /** The argument count as in Redis: including the name, and negative for "at least". */
   readonly arity: number
@@ -56,7 +59,7 @@ interface Description {
   readonly act?: (args: Args, database: number) => string | undefined
 }
 
-/** Each function may throw a `CommandError`. */
+/** A Redis command's description and its handlers, each of which may throw a `CommandError`. */
 export type Command = Description &
   (
     | {

@@ -18,10 +18,10 @@ const LABEL_BYTES_MAX = 256
 const WRONG_PASSWORD = 'WRONGPASS invalid username-password pair or user is disabled'
 
 /**
- * Takes a token as the password. A client that is admitted without one may still be configured with some password. It
- * gets what Redis does without a password: the user `default` gets in with any, and there is no other. With a client
- * certificate, so does the user that it names. Such a password does not replace a token. If this throws, the dispatcher
- * revokes the connection's permissions.
+ * Authenticates a connection, with a token as the password. A client that needs no token may still be configured with
+ * some other password. As in Redis without a password, the user `default` is then accepted with any password, and so is
+ * the user that a client certificate names. Other users are rejected, and such a password cannot replace a token. If
+ * this throws, the dispatcher revokes the connection's permissions.
  */
 function authenticate(
   user: Buffer | undefined,

@@ -48,9 +48,9 @@ function page(
 }
 
 /**
- * The store's scans show a key for up to two seconds after its expiry. Redis' do not, and keyv's iterator throws if a
- * listed key has no value. So the keys that have expired by this node's time are read, one by one: the master decides,
- * and a wrong clock here hides nothing.
+ * Removes expired keys from a page. The store's scans show a key for up to two seconds after its expiry. Redis' do not,
+ * and keyv's iterator throws if a listed key has no value. So the keys that have expired by this node's time are read,
+ * one by one: the master decides, and a wrong clock here hides nothing.
  */
 function filterExpired(
   command: ExclusiveContext,

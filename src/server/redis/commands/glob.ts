@@ -2,7 +2,7 @@ import { Glob } from '../../../base/index.js'
 import { KEY_BYTES_MAX } from '../../../ports/index.js'
 import { CommandError } from '../errors.js'
 
-/** Enough for the longest key with every byte escaped, and some more. */
+/** The size limit of a glob pattern: more than enough for the longest key with every byte escaped. */
 const PATTERN_BYTES_MAX = 4 * KEY_BYTES_MAX
 
 /** @throws {CommandError} if the pattern is too long */

@@ -81,7 +81,7 @@ const textOf = (name: string, fields: InfoSection): string =>
     .map((field) => `${field.join(':')}\r\n`)
     .join('')}`
 
-/** The keyspace has only the connection's database, and only if the client may read all of it. */
+/** `INFO`. Its `Keyspace` section lists only the connection's database, and only if the client may read all of it. */
 export function info(args: Args, command: ExclusiveContext): void {
   const {
     server,

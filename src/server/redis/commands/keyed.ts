@@ -11,7 +11,7 @@ import { latin1 } from '../resp/reply-writer.js'
 import type { Args, Command } from './command.js'
 import { SCRIPT_CALLS, scriptAction } from './scripts.js'
 
-/** Adds integers, of which some may be encoded. */
+/** Sums integer replies, some of which may already be encoded as RESP. */
 const sum = (replies: readonly Reply[]): number =>
   replies.reduce<number>((total, each) => total + Number(each instanceof EncodedReply ? each.bytes.slice(1) : each), 0)
 

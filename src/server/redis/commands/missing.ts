@@ -31,7 +31,10 @@ const MISSING_WRITES: ReadonlySet<string> = new Set(
   georadiusbymember restore migrate move swapdb`.split(/\s+/)
 )
 
-/** Clients detect features by `ERR unknown command`, but a write that Redis would execute has to raise in phpredis. */
+/**
+ * The error prefix for an unknown command: `ERR`, because clients detect features by `ERR unknown command`. An
+ * unimplemented write gets `UNSUPPORTED` instead, so that phpredis raises an exception.
+ */
 export const unknownCommandPrefix = (name: Buffer | undefined): string =>
   MISSING_WRITES.has(word(name)) ? 'UNSUPPORTED' : 'ERR'
 
@@ -43,7 +46,7 @@ export function missingFeature(name: Buffer | undefined): string {
   return feature === undefined ? '' : `(GoKeyDB has no ${feature})`
 }
 
-/** The error has Redis' words, because clients look for them. */
+/** The error text for an unknown command. It uses Redis' wording, because clients match on it. */
 export function unknownCommand([name, ...args]: Args, isInTransaction: boolean): string {
   if (isInTransaction && ['save', 'shutdown'].includes(word(name)))
     return 'ERR Command not allowed inside a transaction'

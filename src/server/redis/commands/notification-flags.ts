@@ -6,10 +6,10 @@ import { truncateArg, word } from './arguments.js'
 import type { Args, Context } from './command.js'
 
 export const NOTIFICATION_SETTING = 'notify-keyspace-events'
-/** The letters that `A` stands for, and then all letters, in the order in which Redis shows them. */
+/** The keyspace notification flags that `A` stands for, and then all flags, in the order in which Redis shows them. */
 const CLASSES = 'g$lshzxetd'.split('')
 const LETTERS = [...CLASSES, 'n', 'K', 'E', 'm']
-/** The letters that make a difference here. */
+/** The keyspace notification flags that have an effect in GoKeyDB. */
 const EFFECTIVE = 'g$lshzxtKE'.split('')
 
 const expanded = (flags: string): Set<string> => new Set(flags.replace('A', CLASSES.join('')))
@@ -29,8 +29,9 @@ function flagsText(flags: ReadonlySet<string>): string {
 }
 
 /**
- * The setting concerns all subscribers of the node, so only an administrator changes it. Another client gets `OK` if
- * the events that it requests are on already: libraries set it at their start, and fail after an error.
+ * `CONFIG SET notify-keyspace-events`. The setting concerns all subscribers of the node, so only an administrator
+ * changes it. Another client gets `OK` if the events that it requests are on already: libraries set it at their start,
+ * and fail after an error.
  */
 export function configSet(args: Args, { server, session }: Context): Reply {
   if (args.length % 2 !== 0) throw new CommandError(SYNTAX)

@@ -15,7 +15,7 @@ import { compileGlob } from './glob.js'
 import { anyToken } from './permissions.js'
 import type { PermissionCheck } from './permissions.js'
 
-/** A listing may compare this many bytes. The node does nothing else meanwhile, for some 100 ms. */
+/** The most bytes that a listing of channels may compare against its pattern. That blocks the node for some 100 ms. */
 const LISTING_STEPS_MAX = 32_000_000
 const ANY_NAME = Buffer.from('*')
 const NOUNS: Readonly<Record<TopicKind, string>> = { channel: 'channel', pattern: 'pattern', shard: 'shardchannel' }
@@ -108,7 +108,10 @@ const pubsubNeed: PermissionCheck = (principal, [subcommand, ...args], database)
 const SUBSCRIBING = (['channel', 'pattern', 'shard'] as const).flatMap(subscribeCommands)
 const WHILE_SUBSCRIBED = new Set([...SUBSCRIBING.map(({ name }) => name), 'ping', 'quit', 'reset'])
 
-/** In RESP2, a subscriber could not tell the replies of other commands from messages. */
+/**
+ * Returns the error for a command that is not allowed in subscribed mode. In RESP2, a subscriber could not tell its
+ * reply from a message.
+ */
 export const validateSubscriberCommand = (name: string): string | undefined =>
   WHILE_SUBSCRIBED.has(name)
     ? undefined

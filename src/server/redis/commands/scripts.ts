@@ -14,7 +14,10 @@ export const SCRIPT_CALLS: ReadonlySet<string> = new Set(['eval', 'evalsha', 'ev
 const NO_FUNCTIONS = 'UNSUPPORTED GoKeyDB has no functions; send the script with EVAL'
 const NOT_BUSY = errorReply('NOTBUSY No scripts in execution right now.')
 
-/** All four commands become `EVALSHA` or `EVALSHA_RO`, so that the text is sent only to a master that lacks it. */
+/**
+ * Builds the action for `EVAL`, `EVALSHA` or their `_RO` forms. Each becomes `EVALSHA` or `EVALSHA_RO`, so that the
+ * text is sent only to a master that lacks it.
+ */
 export function scriptAction(row: Row, [first, ...args]: Args, { server, session }: Context): Action {
   const { principal, database } = session
   const denial = principal.authorizeScripts()
@@ -32,7 +35,7 @@ export function scriptAction(row: Row, [first, ...args]: Args, { server, session
   }
 }
 
-/** Outside a transaction, a script that does not compile is rejected. */
+/** `SCRIPT LOAD` outside a transaction: caches the script, or rejects it if it does not compile. */
 function load([, given]: Args, command: ExclusiveContext): void {
   const { options, scripts } = command.server
   const text = required(given)

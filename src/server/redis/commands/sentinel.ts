@@ -14,7 +14,7 @@ import { anyToken } from './permissions.js'
 
 /** The most sentinels that are listed. Clients need only a few, and some connect to every one. */
 const SENTINEL_COUNT_MAX = 16
-/** The name in the examples of Redis and of most clients. */
+/** The Sentinel master name that the examples of Redis and of most clients use. */
 const USUAL_NAME = 'mymaster'
 const CHANGES = ['failover', 'monitor', 'remove', 'reset', 'set', 'config', 'flushconfig', 'simulate-failure']
 const NO_MASTER = 'ERR this node cannot reach its cluster, and knows no address of another node; try another sentinel'
@@ -33,7 +33,7 @@ function buildReply(args: Args, context: Context, { self, ready, unseen, place }
     })
   const own = { ...addresses.own, peer: self?.peer ?? '' }
   const sentinels = reachable(ready).slice(0, SENTINEL_COUNT_MAX)
-  // Any unreachable member may be dead, so they are named in rotation and a client that retries gets another.
+  // Picks unreachable members in rotation. Any of them may be dead, so a client that retries gets another.
   const guess = (nodes: NamedNode[]): NamedNode | undefined => nodes[server.guessCount++ % nodes.length]
   const master = (): NamedNode | undefined =>
     place === 'unseen' ? guess(reachable(unseen)) : place === 'ready' ? (sentinels[0] ?? own) : own
@@ -47,7 +47,7 @@ function buildReply(args: Args, context: Context, { self, ready, unseen, place }
       quorum: '1'
     })
 
-  // Without a master, each client gets the reply after which it tries its next sentinel.
+  // If there is no master to name, each subcommand gives the reply that makes clients try their next sentinel.
   return subcommands('sentinel', {
     'get-master-addr-by-name': [
       1,
@@ -66,7 +66,8 @@ function buildReply(args: Args, context: Context, { self, ready, unseen, place }
         return describeMaster(truncateArg(name), node)
       }
     ],
-    // redis-py searches this list for its configured master name, which it never sends.
+    // Lists the master under each likely name, because redis-py searches this list for its configured name, which it
+    // never sends.
     masters: [
       0,
       0,

@@ -18,7 +18,9 @@ import { info } from './info.js'
 import { admin, anyToken } from './permissions.js'
 import { configSet, NOTIFICATION_SETTING } from './notification-flags.js'
 
-/** The settings of Redis that have a counterpart here. Only one can be changed. */
+/**
+ * `CONFIG GET`: returns the Redis settings that have a counterpart here. Only `notify-keyspace-events` can be changed.
+ */
 function configGet(patterns: Args, { options, node }: ServerState): Reply {
   const settings = {
     appendonly: 'yes',

@@ -70,7 +70,10 @@ export const COMMANDS: ReadonlyMap<string, Command> = new Map(
 const named = (names: Args): Array<Command | undefined> =>
   names.length === 0 ? [...COMMANDS.values()] : names.map((name) => COMMANDS.get(word(name)))
 
-/** The last four lists are empty: categories for access control, tips, key specifications and subcommands. */
+/**
+ * A command's entry in `COMMAND INFO`. Its last four lists are empty: categories for access control, tips, key
+ * specifications and subcommands.
+ */
 function infoOf(command: Command): Reply {
   const row = command.kind === 'keyed' ? command.row : undefined
   const flags = PUBSUB_COMMANDS.includes(command)

@@ -21,7 +21,10 @@ const unchanged = (key: Uint8Array, read: OperationResult | undefined, since: Re
     ? { kind: 'revision', key, revision: read.revision, expiresAtMs: read.expiresAtMs ?? 'never', since }
     : { kind: 'absent', key, since }
 
-/** If a `WATCH` fails, the `EXEC` must not succeed: in a pipeline, the client has sent it before it sees the error. */
+/**
+ * Implements `WATCH`. If it fails, the next `EXEC` fails too, because a pipelining client has sent that before it sees
+ * the error.
+ */
 function watch(args: Args, command: ExclusiveContext): void {
   const { session, store } = command
   const watched = session.beginWatching()

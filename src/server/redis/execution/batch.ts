@@ -117,7 +117,10 @@ function collectScripts(jobs: readonly Job[]): ReadonlyArray<NonNullable<Action[
   return scripts === undefined ? NONE : [...scripts.values()]
 }
 
-/** Undefined unless all jobs are plain reads, or all are plain writes. A transaction costs less than a program. */
+/**
+ * The jobs as the operations of a transaction, which costs less than a program. Undefined unless all jobs are plain
+ * reads, or all are plain writes.
+ */
 function plainOperations(jobs: readonly Job[]): Plain[] | undefined {
   const writes = isWrite(jobs[0] as Job)
   const operations: Plain[] = []
@@ -129,7 +132,10 @@ function plainOperations(jobs: readonly Job[]): Plain[] | undefined {
   return writes && deletesOwnKey(operations) ? undefined : operations
 }
 
-/** A transaction that creates a key and deletes it again changes nothing, so `WATCH` would not notice it. */
+/**
+ * Whether the operations set and delete the same key. As one transaction they might change nothing, so `WATCH` would
+ * not notice them.
+ */
 function deletesOwnKey(operations: readonly Plain[]): boolean {
   if (operations.every(({ op }) => op === operations[0]?.op)) return false
   const written = new Set(operations.flatMap(({ op, key }) => (op === 'set' ? keyText(key) : NONE)))
@@ -139,7 +145,7 @@ function deletesOwnKey(operations: readonly Plain[]): boolean {
 function toTransactionOutcome(operations: readonly Plain[], reply: TransactionResponse): Outcome {
   if (reply.kind === 'committed')
     return { kind: 'replies', replies: operations.map((each, at) => plainReply(each, reply.results?.[at])) }
-  if (reply.kind !== 'failed') return { kind: 'fewer', count: Math.max(1, operations.length >> 1) } // too many values
+  if (reply.kind !== 'failed') return { kind: 'fewer', count: Math.max(1, operations.length >> 1) } // too many values: retry with half
   return reply.detail.code === 'wrong_type'
     ? { kind: 'replies', replies: [WRONG_TYPE_REPLY] }
     : toFailureOutcome(operations.length, reply)
@@ -159,7 +165,8 @@ function toProgramOutcome(jobCount: number, reply: ProgramResponse): Outcome {
 }
 
 function toFailureOutcome(jobCount: number, { detail }: Failed): Outcome {
-  // Deletes succeed on a full disk, and a lost value concerns only the commands that read it.
+  // These errors may affect only some jobs, so the batch is halved and retried: deletes succeed on a full disk, and a
+  // lost value concerns only the commands that read it.
   const maySpareSome = detail.code === 'batch_too_large' || detail.code === 'disk_full' || detail.code === 'value_lost'
   return maySpareSome && jobCount > 1
     ? { kind: 'fewer', count: jobCount >> 1 }

@@ -36,7 +36,7 @@ export function fanOutJobs(
     sinceMs: parent.sinceMs,
     keep,
     done: (reply) => {
-      // Only a part of `MGET` can find the wrong type.
+      // `WRONGTYPE` becomes null, as `MGET` requires. No other fanned-out command can get that error.
       replies[at] = keep(isError(reply) && reply.text === WRONG_TYPE_REPLY.text ? null : reply)
       hasFailed ||= isError(replies[at])
       if (--missingCount > 0) return
@@ -56,7 +56,7 @@ export function fanOutJobs(
 }
 
 /**
- * An error may only say that nothing was changed if that holds for all keys.
+ * Combines the per-key replies into one error. It is `UNKNOWN` if any key may have been written.
  * @param replies for the keys that were tried; at least one is an error
  */
 function errorOf(replies: readonly Reply[], keyCount: number, isWrite: boolean): ErrorReply {

@@ -71,8 +71,9 @@ export class GetBurst<Get extends Job> {
   }
 
   /**
-   * Keys of one bucket take effect in their order: once the node leaves one out, it leaves out all later ones of that
-   * partition. And once a value has no capacity, all later keys are read again with it.
+   * Replies to each `GET` separately, and passes those without a result to the lanes. That keeps the order within a
+   * bucket: once the node omits a key, it omits all later ones of that partition. And once a value exceeds the reply
+   * budget, it and all later keys are read again.
    */
   #replyToEach(values: readonly NearbyValue[]): void {
     let fits = true

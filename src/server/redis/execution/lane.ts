@@ -13,13 +13,19 @@ import type { CompositeJob } from './fan-out.js'
 
 /** The size in bytes beyond which no further job is added to a batch. */
 const BATCH_BYTES_MAX = 256 * 1024
-/** With fewer jobs to choose from, reads and writes get batches of their own, so that the replies are not logged. */
+/**
+ * A batch mixes reads with writes only if at least this many jobs are available. Otherwise reads get their own batches,
+ * so that their replies stay out of the Raft log.
+ */
 const MIXED_COUNT_MIN = 8
 /** Reads that bring no more bytes than this let the next batch be larger. */
 const SMALL_REPLIES_BYTES = 8 * 1024
 /** How many commands this node runs for a job's scripts at most. The scripts restart from the beginning for each. */
 const SCRIPT_COMMAND_COUNT_MAX = 64
-/** A job's listings are made again at most this often: after a failover, a clear, or very many writes. */
+/**
+ * The most times that a job's key listings (`KEYS`, `SCAN`) are redone because they became stale: after a failover, a
+ * clear, or very many writes.
+ */
 const RELIST_COUNT_MAX = 8
 const TOO_MANY_CHANGES = tryAgain(
   'the database changes faster than it can be listed; use a pattern with a prefix, or SCAN'
@@ -91,7 +97,8 @@ export class CommandLane {
     if (doneCount > 0) this.#jobs.splice(0, doneCount)
     const jobs = this.#jobs.slice(0, this.#batchCount())
     if (this.#host.holdsBack(this, jobs)) return
-    // A watched key may be about to change by a blocked command that another connection has woken.
+    // A batch with watched keys also runs after woken blocking commands: one that another connection has woken may be
+    // about to change such a key.
     const isOrdered = this.#host.takesOrder(this) || jobs.some(({ watched }) => (watched?.length ?? 0) > 0)
     runBatch(this.database, jobs, isOrdered, (attempt) => {
       this.#onBatchEnded(jobs, attempt)
@@ -119,7 +126,8 @@ export class CommandLane {
     if (jobs.length === 1) return 1
     const first = jobs[0] as Job
     const isFirstWrite = isWrite(first)
-    // A program with writes ends before a large read, which must not be logged in the next batch either.
+    // Only a batch that begins with a write may mix in reads. A program with writes stops before a large read, which
+    // then begins the next batch and must stay out of the Raft log.
     const mixes = isFirstWrite && Math.min(jobs.length, this.#countMax) >= MIXED_COUNT_MIN
     let [count, bytes] = [0, 0]
     for (const job of jobs) {
@@ -147,8 +155,8 @@ export class CommandLane {
   }
 
   /**
-   * Each read needs capacity of its own. The first may have some only because it is sent next, while the others have to
-   * wait for other lanes.
+   * Gives each job its reply. The reply budget is checked for each read separately: the first may fit only because it
+   * is sent next, while the others have to wait for other lanes.
    */
   #deliverReplies(jobs: readonly CompositeJob[], { replies, stop }: Outcome & { readonly kind: 'replies' }): void {
     const canBePutOff = !jobs.some(isWrite)
@@ -190,7 +198,8 @@ export class CommandLane {
     const listingCount = job.actions.filter(({ command }) => !isPlain(command) && isListing(command[0])).length
     if (replies.length === SCRIPT_COMMAND_COUNT_MAX + listingCount) return this.resumeAfter(TOO_MANY_SCRIPT_COMMANDS, 1)
     jobHost.runScriptCommand(job, this.database, stop, (result) => {
-      // Such an error says that nothing was changed. If the script raised it, its earlier writes would stay.
+      // A transient error fails the whole job instead of reaching the script. It says that nothing was changed, but if
+      // the script raised it, its earlier writes would stay.
       const given = programReply(result.reply)
       if (isError(given) && isTransient(given)) return this.resumeAfter(given, 1)
       job.replies = [...replies, result]

@@ -7,8 +7,8 @@ const ALLOWANCE_BYTES = 16 * 1024
 /** A reply of up to this size is always kept. Its command was already charged more than that. */
 const SMALL_REPLY_BYTES = 256
 /**
- * Below this share of the limit, any read may proceed. Below the second share, only each connection's oldest read may,
- * if its client has read all earlier replies.
+ * While replies take less than this share of their budget, any read may proceed. Below `OLDEST_SHARE`, only each
+ * connection's oldest read may, if its client has read all earlier replies.
  */
 const ANY_SHARE = 1 / 2
 const OLDEST_SHARE = 3 / 4
@@ -78,15 +78,15 @@ export class ReplyBudget {
     if (this.#heldBytes + bytes <= ALLOWANCE_BYTES || heldBytes + bytes <= ANY_SHARE * bytesMax || this.#isClosed)
       return true
     if (this.#shared.hasReserve(this.#permit.client, bytes)) return true
-    // A reply of many parts must not wait for bytes that it holds itself. It continues until `canKeep` rejects a part.
-    // A few small replies do not count as such.
+    // The read whose reply is next also proceeds if its connection holds more than a few small replies, because a
+    // multi-part reply must not wait for its own bytes. It continues until `canKeep` rejects a part.
     return (
       this.#replies.isNext(order) &&
       (heldBytes < OLDEST_SHARE * bytesMax || this.#heldBytes > ALLOWANCE_BYTES || order === this.#overdueOrder)
     )
   }
 
-  /** The hard limit, for a read that cannot be put off. */
+  /** Whether this many more bytes fit under the hard limit, which applies to a read that cannot be postponed. */
   canKeep(bytes: number): boolean {
     return (
       bytes <= SMALL_REPLY_BYTES ||

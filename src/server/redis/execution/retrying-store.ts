@@ -88,7 +88,7 @@ export class RetryingStore {
     }
   }
 
-  /** The key must be text. */
+  /** Writes one key through the node's fast path. The key must be text. */
   write(operation: WriteOperation, callback: (reply: KvResponse) => void): void {
     this.#call(this.#write, operation, callback)
   }
@@ -126,7 +126,7 @@ export class RetryingStore {
 
   /**
    * A plain get, set or delete takes the node's fast path, since its reply needs neither the revision nor whether the
-   * key is new. The fast path fails for a collection, so `WATCH` avoids it with `continue`.
+   * key is new. The fast path fails for a collection, so `WATCH` avoids it by setting `onFailure` to `continue`.
    */
   readonly #transact: Send<Transaction, TransactionResponse> = (transaction, options, callback) => {
     if (this.presence.isAbandoned && !isReadOnly(transaction)) return drop(callback)

@@ -56,7 +56,7 @@ export class SetBurst {
     this.#ended = ended
   }
 
-  /** All lists are in the order of the buckets. */
+  /** Starts the `SET`s. All three lists are in the same order as the constructor's `buckets`. */
   begin(keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly Job[]): void {
     const { store } = jobs[0] as Job
     for (let at = 0; at < jobs.length; at++) {

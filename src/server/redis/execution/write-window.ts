@@ -15,8 +15,8 @@ const COST_MIN = 128
 /** This many bytes of values cost as much as a key. */
 const BYTES_PER_COST = 16 * 1024
 /**
- * A write should take this share of the timeout, and at most this many ms. After a second, the gateway would send it
- * again, and add to the load.
+ * The target latency of a write is `TIMEOUT_SHARE` of the timeout, but at most this many ms. After a second, the
+ * gateway would resend it, and add to the load.
  */
 const TARGET_MS_MAX = 500
 const TIMEOUT_SHARE = 1 / 10
@@ -43,8 +43,8 @@ export class WriteBudget {
   }
 
   /**
-   * Whether a connection may begin another write. It may always have one. Below its share it may also exceed the limit,
-   * or a deep pipeline would keep all that it has got.
+   * Whether a connection may begin another write. It may always have one. While it has less than its fair share it may
+   * also exceed the limit, or another connection's deep pipeline would starve it.
    * @param ownCost the cost of its writes in flight
    * @param plannedCost the part of that for which `begin` has not been called yet
    */
@@ -63,8 +63,8 @@ export class WriteBudget {
   }
 
   /**
-   * A slow write lowers the limit to what would have taken the target time. A quick one raises it towards that, to at
-   * most twice what was in flight.
+   * Completes a write, and adapts the limit. A slow write lowers the limit to what would have taken the target time. A
+   * quick one raises it towards that, to at most twice what was in flight.
    */
   end({ cost, totalCost, beganMs }: Write, hasReply: boolean, nowMs: number): void {
     this.#cost -= cost

@@ -62,7 +62,7 @@ export class OutboxManager {
       else joined.push(part)
     }
     this.#lastParts = parts
-    // `Buffer.from` would keep a whole pool alive.
+    // Avoids `Buffer.from`, whose result would keep a whole block of Node's buffer pool alive.
     this.#lastChunks = joined.map((part) =>
       typeof part === 'string' ? Buffer.alloc(part.length, part, 'latin1') : part
     )

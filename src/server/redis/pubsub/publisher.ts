@@ -86,7 +86,10 @@ export class Publisher {
     this.#replies.changed()
   }
 
-  /** Counts a script's message against its client's rates. A failure is logged: the reply may hold a popped element. */
+  /**
+   * Counts a script's message against its client's rates. A failure to publish it is only logged, because an error
+   * would replace the script's reply, which may hold a popped element.
+   */
   admitScriptMessage({ isShard, channel, payload }: ProgramMessage): CommittedMessage {
     this.#session.permit.client.countScriptMessage(channel.length + payload.length)
     return {

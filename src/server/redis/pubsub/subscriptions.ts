@@ -61,14 +61,16 @@ export class SubscriptionManager implements Subscriber {
   }
 
   deliver(publication: Publication, topic: Topic): void {
-    // The node has counted this client as a receiver, so the message is kept. Later ones wait behind it.
+    // A message for an unconfirmed subscription is held back with all later ones. It cannot be dropped, because the
+    // node has counted this client as a receiver.
     if (this.#unconfirmed?.kind === topic.kind && this.#unconfirmed.names.has(latin1(topic.name))) this.outbox.hold()
     this.outbox.add(messageHead(topic, this.#owner.protocol), messageBody(publication))
   }
 
   /**
-   * A disconnect is Redis' only way to report a gap. If each failure of another node caused one, all subscribers of the
-   * cluster would also miss the messages of the healthy nodes.
+   * Handles missed messages by disconnecting the client, Redis' only way to report a gap, but only if the cause is
+   * local. If another node's failure did that too, all subscribers of the cluster would also miss the messages of the
+   * healthy nodes.
    */
   gap(cause: GapCause): void {
     if (cause === 'local') this.ended()

@@ -19,8 +19,8 @@ const HEADER_BYTES_MAX = 21
 /** What each argument is assumed to take in memory besides its bytes. */
 const ARGUMENT_OVERHEAD_BYTES = 100
 /**
- * A command may keep a chunk of this size alive, however small it is itself: that is a slab of `Incoming`. It may also
- * keep four times its own size.
+ * However small it is, a command may retain an input chunk of this size, which is one slab of `SocketReader`. It may
+ * also retain a chunk of four times its own size.
  */
 const SMALL_CHUNK_BYTES_MAX = 16 * 1024
 /** No command has a longer name. */
@@ -127,7 +127,7 @@ export class CommandReader {
     while (this.hasUnread) {
       const from = this.#at
       const found = this.#step()
-      // An idle connection does not call again, and would keep its last chunk alive.
+      // Releases the consumed chunk now. An idle connection does not call again, and would keep it alive.
       if (found !== undefined && !this.hasUnread) this.push(NOTHING)
       if (found !== undefined || this.awaitsBudget) return found
       if (this.#at === from) break
@@ -259,8 +259,8 @@ export class CommandReader {
   }
 
   #checkLimits(argumentBytes: number, commandBytes: number): ReturnType<CommandBudget> {
-    // A name is always kept. Otherwise `EXEC` and `DISCARD` could be skipped, and the connection would stay in its
-    // transaction.
+    // A command's name is kept even beyond the budget. Otherwise `EXEC` and `DISCARD` could be skipped, and the
+    // connection would stay in its transaction.
     if (this.#args.length === 0 && argumentBytes <= NAME_BYTES_MAX) return undefined
     if (argumentBytes > VALUE_BYTES_MAX) return 'argument_too_large'
     return this.#args.length + this.#missingCount - 1 > KEPT_ARGUMENT_COUNT_MAX
@@ -300,7 +300,8 @@ export class CommandReader {
   #readInline(): Input | undefined {
     const bytes = this.#bytes
     const first = bytes[this.#at] as number
-    // A TLS handshake, for one, begins like this, and a web page can influence what follows in it.
+    // Rejects input that begins with a non-text byte. It may be a TLS handshake, whose later bytes a web page can
+    // influence.
     if (this.#line === '' && (first >= DELETE || (first < SPACE && first !== CR && first !== LF && first !== TAB)))
       return broken('this is neither RESP nor an inline command')
     const end = bytes.indexOf(LF, this.#at)

@@ -29,7 +29,10 @@ export const mapReply = (entries: Readonly<Record<string, Reply>>): Reply => ({
   flat: Object.entries(entries).flat(1)
 })
 
-/** A text in UTF-8. All strings in a reply are bytes, so each that may not be ASCII needs this. */
+/**
+ * Encodes text as UTF-8, one character for each byte. Strings in replies are byte strings, so any text that may not be
+ * ASCII needs this.
+ */
 export const utf8 = (text: string): ByteString => Buffer.from(text).toString('latin1')
 
 /** What each element of a reply is assumed to take in memory besides its bytes. */

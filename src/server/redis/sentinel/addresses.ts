@@ -19,7 +19,7 @@ function announced({ http }: MemberReport): (Address & { readonly hasTls: boolea
   return host === undefined ? undefined : { host, port: Number(port), hasTls: secure === 's' }
 }
 
-/** Whether all addresses of `other` outside its machine are also those of `self`. */
+/** Whether two members run on one machine: every externally visible address of `other` is also an address of `self`. */
 function sharesMachine(self: MemberReport, other: MemberReport): boolean {
   const hostOf = (multiaddr: string): string | undefined => multiaddr.split('/')[2]
   const own = new Set(self.multiaddrs.map(hostOf))
@@ -38,16 +38,21 @@ export class NodeAddressResolver {
     this.#self = self
     this.#hasTls = socket instanceof TLSSocket
     this.#isGiven = given !== undefined
-    // A port at `::` shows IPv4 addresses in the form of IPv6. A link-local address has the name of our interface.
+    // Strips the `::ffff:` prefix that IPv4 addresses have on a port bound to `::`, and a link-local address's zone,
+    // which names this machine's interface.
     const ip = (socket.localAddress ?? '').replace(/^::ffff:(?=\d+\.)|%.*/g, '')
-    // The client checks the certificate against the host that it is told.
+    // If the certificate lacks this IP address, the announced host is preferred, because the client checks the
+    // certificate against the host that it is given.
     const isUncertified = socket instanceof TLSSocket && ip !== '' && !isInCertificate(socket, ip)
     const host = isUncertified && self !== undefined ? announced(self)?.host : undefined
     const isUsable = host !== undefined && (isLoopbackHost(ip) || !isLoopbackHost(host))
     this.own = given ?? { host: isUsable ? host : ip, port: socket.localPort ?? 0 }
   }
 
-  /** Undefined if the client could not use the address, or would reach something else there. */
+  /**
+   * Another member's address for this client. Undefined if the client could not use it, or would reach something else
+   * there.
+   */
   of(other: MemberReport): Address | undefined {
     const address = announced(other)
     if (address === undefined || this.#self === undefined) return undefined

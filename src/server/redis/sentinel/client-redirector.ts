@@ -5,7 +5,10 @@ import type { ServerState } from '../server-state.js'
 
 /** How often a node with Redis connections checks whether it should keep them, in ms. */
 export const MOVE_CHECK_MS = 1000
-/** For this many ms, a connection is only closed at the end of a pipeline. */
+/**
+ * For this many ms after clients begin to be moved to another node, a connection is closed only at the end of a
+ * pipeline.
+ */
 const PIPELINE_MS = 500
 /** How often it is checked in that time whether the last replies are sent, in ms. */
 const REPLIES_CHECK_MS = 10
@@ -22,8 +25,8 @@ export class ClientRedirector {
   #wasReady = false
   #isSurveying = false
   /**
-   * How many checks in a row have found a better node for the clients. When a quorum returns, one node is ready before
-   * the others.
+   * How many checks in a row have found a better node for the clients. Unless this node is draining, two are required,
+   * because one node is ready before the others when a quorum returns.
    */
   #elsewhereCount = 0
   /** The connections up to `lastId` are being closed. */
@@ -58,7 +61,8 @@ export class ClientRedirector {
         count: this.#connections.size
       })
     }
-    // Unreachable members may be down. So commands keep waiting here until they begin to time out.
+    // If clients can only move to members that this node cannot reach, which may be down, busy connections stay until
+    // their commands begin to time out.
     const overdueMs = performance.now() - this.#move.sinceMs - (place === 'unseen' ? options.timeoutMs : 0)
     for (const connection of this.#remaining())
       if (overdueMs >= 0 || connection.isIdle || connection.isBlocked)

@@ -26,7 +26,7 @@ export interface ClusterReadiness {
   readonly place: 'here' | 'ready' | 'unseen'
 }
 
-/** @param getFresh undefined if no recent survey has ended. Connected members then count as ready */
+/** @param surveyed undefined if no recent survey has ended. Connected members then count as ready */
 export function computeReadiness(
   isReady: boolean,
   members: readonly MemberReport[],

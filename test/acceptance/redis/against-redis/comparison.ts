@@ -31,11 +31,11 @@ const headOf = (reply: string): string => reply.slice(0, reply.indexOf('\r\n'))
 const sorted = (reply: string, width: number): string =>
   headOf(reply) + elementsOf(decodeReply(reply), width).sort().join('')
 
-/** Cursors differ between the servers, so only complete scans are compared. */
+/** Normalizes the reply to a scan. Cursors differ between the servers, so only complete scans are compared. */
 function normalizeScan(reply: string, [name = '', , cursor]: Words): string {
   const [next, found] = decodeReply(reply) as [string, string[]]
   if (cursor !== '0' || next !== '0') return ''
-  // Here Redis prints a large score in two ways, depending on the size of the set.
+  // Normalize scores: in a scan, Redis prints a large score in two ways, depending on the size of the set.
   const isScore = (at: number): boolean => /^z/i.test(name) && at % 2 === 1
   const plain = found.map((text, at) => (isScore(at) && /\d/.test(text) ? String(Number(text)) : text))
   return sorted(encodeReply(plain, 2), /^s/i.test(name) ? 1 : 2)
@@ -57,12 +57,14 @@ function normalizeSample(reply: string, words: Words, listing: string): string {
 /** @param listing the same server's reply to the command before */
 function normalizeReply(given: string, words: Words, listing: string, keepsOrder: boolean): string {
   const name = words[0]?.toLowerCase() ?? ''
-  // Redis gives this error by mistake for `1-*` if no sequence number is left in that millisecond.
+  // Substitute the correct error: Redis gives this one by mistake for `1-*` if no sequence number is left in that
+  // millisecond.
   if (name === 'xadd' && given === '-ERR Elements are too large to be stored\r\n') return `-${ID_TOO_SMALL}\r\n`
-  // A timeout of more than 2^63 ms overflows in Redis, with a result that depends on the processor.
+  // Treat "is negative" and "is out of range" alike: a timeout of more than 2^63 ms overflows in Redis, with a result
+  // that depends on the processor.
   if (given.startsWith('-'))
     return words.some((word) => /^\d{19}$/.test(word)) ? given.replace('is negative', 'is out of range') : given
-  // Only large sorted sets of Redis tell -0 from 0.
+  // Treat -0 as 0, because Redis tells them apart only in large sorted sets.
   const reply = /^b?z/.test(name) ? given.replaceAll('$2\r\n-0\r\n', '$1\r\n0\r\n').replaceAll(',-0\r', ',0\r') : given
   if (/^s(?:members|inter|union|diff)$/.test(name)) return sorted(reply, 1)
   if (/^h(?:getall|keys|vals)$/.test(name)) return keepsOrder ? reply : sorted(reply, name === 'hgetall' ? 2 : 1)

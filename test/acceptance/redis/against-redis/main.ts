@@ -28,9 +28,12 @@ const KINDS: ReadonlyArray<Elements | 'strings'> = [
 ]
 /** This many rounds run at once, each in a database of its own, so that they share the waits for the disks. */
 const DATABASE_COUNT = 8
-/** After each batch, the whole state is compared. */
+/** The batches per round, and the commands per batch. After each batch, the whole state is compared. */
 const BATCH = { count: 3, commandCount: 400 } as const
-/** In database 0, only keys with a common tag can be in one transaction. */
+/**
+ * The keys of string commands, for database 0 and for the others. In database 0, only keys with a common tag can be in
+ * one transaction.
+ */
 const STRING_KEYS = [
   ['{t}a', '{t}b', '{t}\xff\r\n'],
   ['a', 'b', '\xff\r\n']
@@ -59,7 +62,10 @@ function generateRound(number: number): Round {
   }
 }
 
-/** The replies as bytes. One round in 101 is sent command by command, and the others as pipelines. */
+/**
+ * Sends a round's commands to a server, and returns the raw replies. One round in 101 is sent command by command, and
+ * the others as pipelines.
+ */
 async function collectReplies(port: number, number: number, { batches }: Round): Promise<string[]> {
   const [client, protocol] = [new RespClient(port), 2 + (Math.floor(number / DATABASE_COUNT) % 2)]
   await client.pipeline([['HELLO', protocol], ['SELECT', number % DATABASE_COUNT], ['FLUSHDB']])
@@ -96,7 +102,7 @@ function report(number: number, exchanges: readonly Exchange[], at: number): voi
 
 const [wantedCount = 1_000_000, firstRound = 0] = process.argv.slice(2).map(Number)
 requireProgram('redis-server')
-// Redis checks timeouts `hz` times a second.
+// Raise `hz`, so that blocking commands time out promptly: Redis checks timeouts `hz` times a second.
 const [redis, cluster] = await Promise.all([startRedis('redis-server', () => '--hz 500'), Cluster.start(3, 4, 1)])
 const ports = cluster.urls.map((url) => Number(new URL(url).port))
 const startMs = Date.now()

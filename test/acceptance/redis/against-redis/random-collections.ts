@@ -19,7 +19,7 @@ const LISTINGS = {
 type Type = keyof typeof LISTINGS
 const TYPES = Object.keys(LISTINGS) as Type[]
 const ENDINGS = ['0', '1', '\xff\r\n']
-/** In database 0, the keys of a command need a common tag. */
+/** The hash tag of all keys. In database 0, the keys of a command need a common tag. */
 const TAG = '{t}'
 const TYPED_KEYS = TYPES.flatMap((type) => ENDINGS.map((ending) => TAG + type + ending))
 const [WORDS_KEY, SCRATCH_KEY] = [`${TAG}words`, `${TAG}scratch`]
@@ -177,7 +177,7 @@ export class CollectionCommandGenerator {
   #mutate(words: Words): Words {
     const [name = '', ...args] = words
     const odd = this.#pick(this.#oneIn(3) ? INT64_EDGES : ODD_WORDS)
-    // Redis negates a negative RANK, which overflows for the lowest integer.
+    // Skip this mutation: Redis negates a negative RANK, which overflows for the lowest integer.
     if (name === 'LPOS' && odd === '-9223372036854775808') return words
     if (this.#oneIn(4)) args.length = this.#chance.between(0, args.length)
     else args.splice(this.#chance.between(1, args.length), this.#chance.below(2), odd)

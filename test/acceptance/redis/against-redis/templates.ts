@@ -119,7 +119,7 @@ export const EXACT = [
   // Lexicographic ranges need equal scores.
   'ZADD words 0,member*',
   'ZADD words 0,member*',
-  // The listing comes first, so that the comparison knows what can be drawn.
+  // List the whole collection before each random sample, so that the comparison knows what can be drawn.
   'HGETALL hash ; HRANDFIELD it position|position,WITHVALUES?',
   'SMEMBERS set ; SRANDMEMBER it position?',
   'ZRANGE zset 0 -1 WITHSCORES ; ZRANDMEMBER it position|position,WITHSCORES?',
@@ -127,8 +127,9 @@ export const EXACT = [
   'XADD scratch * member value ; XADD scratch MAXLEN ~ 5 * member value ; XLEN scratch ; DEL scratch',
   'XSETID stream nextId|id ENTRIESADDED count MAXDELETEDID,id?',
   'XTRIM stream MAXLEN ~ 100000 LIMIT,count?',
-  // Redis' SORT fails after it has met a number out of range, even in an earlier command or as it converts a sorted
-  // set, until it reads a valid score. It orders texts by their bytes only with STORE.
+  // The first two commands work around a bug: Redis' SORT fails after it has met a number out of range, even in an
+  // earlier command or as it converts a sorted set, until it reads a valid score. ALPHA is used only with STORE,
+  // because only then does Redis order texts by their bytes.
   'SORT list|set|zset BY nosort LIMIT 0 0 ; ZADD scratch XX 1 a ; SORT|SORT_RO it ASC|DESC? LIMIT,count,position? GET,#|GET,lookup|GET,lookup,GET,#?',
   'SORT list|set|zset BY nosort LIMIT 0 0 ; ZADD scratch XX 1 a ; SORT it BY,lookup|ALPHA DESC? LIMIT,count,position? GET,lookup? STORE list',
   'SORT list|set|zset BY nosort DESC? LIMIT,count,position? STORE list'

@@ -55,7 +55,7 @@ export class TraceRecorder {
     const isLost = isDropped || cluster.network.isCut(node.member, to) || cluster.node(to).group === undefined
     const text = isLost ? `${message} (lost)` : message
     const last = this.#lines.at(-1)
-    // A broadcast takes one line.
+    // Merge the same message to several receivers into one line.
     if (last?.node === node && last.text === text && !last.receivers.includes(`n${to}`)) last.receivers.push(`n${to}`)
     else this.#lines.push({ node, receivers: [`n${to}`], text })
   }

@@ -35,7 +35,7 @@ function* executeBlocks(path: string, text: string): Generator<TraceBlock> {
         throw new Error([`${path}:${lineNumber + offset}: "${line}" failed`, ...output].join('\n'), { cause })
       }
     }
-    // Regenerating would delete a block that follows the previous output without a blank line.
+    // Reject commands that follow output without a blank line: regenerating the trace would delete them.
     const stray = lines.findIndex((line, offset) => offset > input.length && !/^(n\d|\(nothing\)$)/.test(line))
     if (stray >= 0) throw new Error(`${path}:${lineNumber + stray}: this is not output; put a blank line before it`)
     const output = interpreter?.recorder.takeLines() ?? []

@@ -151,7 +151,7 @@ suite('a handshake', ({ test }) => {
       dripping.write(Buffer.from([0x16, 3, 1, 0x40, 0]))
       const timer = setInterval(() => {
         dripping.write('x')
-      }, 20) // five minutes for the whole record
+      }, 20) // at this rate, the TLS record takes five minutes
       const ends = Promise.all([silent, stalled, dripping].map(readAll))
       stalled.write(await clientHello())
       await ends.finally(() => {

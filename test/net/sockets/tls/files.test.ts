@@ -74,7 +74,7 @@ suite('network.tls', ({ test }) => {
   })
 })
 
-/** A watcher that reads its files when `settle` is called, twice, as it needs to accept a change. */
+/** Creates a `CredentialsWatcher`. `settle` makes it read its files twice, which it needs to accept a change. */
 function watch(paths: TlsFiles): {
   watcher: CredentialsWatcher
   used: string[]

@@ -86,7 +86,7 @@ interface Options {
   readonly access?: Authenticator
 }
 
-/** The gate's options with which every client counts as one on another machine. */
+/** Options for the TLS gate that treat every client as remote, so that none may connect without TLS. */
 export const ELSEWHERE = { mayBePlain: () => false }
 
 let sharedNode: Promise<InterceptingNode> | undefined

@@ -17,7 +17,7 @@ import { converse } from '../../redis/fixture.js'
 import { CLOSED, RespClient } from '../../redis/resp-client.js'
 import { until } from '../../../waiting.js'
 
-/** A node with the least memory has 512 connections, and 594 with the spare ones and the reserve. */
+/** The connection limit of a node with the least memory: 512, plus the spare connections and the reserve. */
 const CONNECTIONS_MAX = 594
 const FLOOD_COUNT = 800
 const MEMORY_MIB = 256
@@ -30,7 +30,7 @@ interface Target {
 }
 
 /**
- * The tokens are made while the node trusts its machine. The node is then restarted, and requires a token from every
+ * Starts a node and creates tokens while it trusts its machine. Then restarts it so that it requires a token from every
  * client.
  */
 async function start(environment: Readonly<Record<string, string>> = {}): Promise<Target> {
@@ -97,7 +97,8 @@ async function sendRaw(to: number | Socket, bytes: string): Promise<RawResponse>
 }
 
 /**
- * New connections with a token are served, with each protocol, and the data and tokens are as `start` has left them.
+ * Checks that new connections with a token are served, with each protocol, and the data and tokens are as `start` has
+ * left them.
  */
 async function expectServed({ port, tokens }: Target): Promise<void> {
   for (const open of [
@@ -231,7 +232,7 @@ suite('floods on a real node', ({ test }) => {
       )
       mibs.push(anonymousMib(node.child.pid))
     }
-    // The second half sends 130 MiB.
+    // Memory must level off, although the last 30 rounds send 130 MiB.
     expect.ok(
       Math.min(...mibs.slice(50)) < Math.max(...mibs.slice(0, 30)) + 30 && Math.max(...mibs) < MEMORY_MIB,
       mibs.map(Math.round).join(' ')

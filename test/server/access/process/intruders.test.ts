@@ -21,7 +21,7 @@ interface Cluster {
 let started: Promise<Cluster> | undefined
 const cluster = (): Promise<Cluster> => (started ??= start())
 
-/** The first node trusts its machine. The others require a token from every client. */
+/** Starts three nodes. The first trusts its machine. The others require a token from every client. */
 async function start(): Promise<Cluster> {
   const directories = [temporaryDirectory(), temporaryDirectory(), temporaryDirectory()]
   const node = (index: number, ...more: string[]): NodeProcess =>
@@ -94,7 +94,7 @@ async function create(url: string, fields: object): Promise<string> {
 
 const redisAt = (url: string): RespClient => new RespClient(Number(new URL(url).port))
 
-/** The data and the tokens are as `start` has left them. */
+/** Checks that the data and the tokens are as `start` has left them. */
 async function expectUnchanged({ urls, tokens }: Cluster): Promise<void> {
   const { keys } = JSON.parse((await send(urls[2], 'GET /v1/kv?timeout=30000', tokens['root'])).text) as {
     keys: Array<{ key: string; value: string; expiresAt?: number }>
@@ -113,8 +113,8 @@ async function expectUnchanged({ urls, tokens }: Cluster): Promise<void> {
 }
 
 /**
- * Requests that would succeed for an administrator, and that the token `web` may not make. Those with a star are
- * allowed for `reader`.
+ * Builds a batch request for `BEYOND_WEB`, the list of requests that would succeed for an administrator, and that the
+ * token `web` may not make. Those with a star are allowed for `reader`.
  */
 const batchOf = (batch: object): string => `POST /v1/batch ${JSON.stringify(batch)}`
 const BEYOND_WEB = [

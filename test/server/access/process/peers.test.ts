@@ -27,7 +27,7 @@ interface Cluster {
 let started: Promise<Cluster> | undefined
 const cluster = (): Promise<Cluster> => (started ??= start())
 
-/** The first node has the secret. The three others are given nothing but an invite and a name. */
+/** Starts four nodes. The first has the cluster secret. The three others are given nothing but an invite and a name. */
 async function start(): Promise<Cluster> {
   const first = new NodeProcess(['--name', 'node0', '--data', temporaryDirectory(), '--partitions', '4', ...PORTS], {
     GOKEYDB_CLUSTER_SECRET: SECRET
