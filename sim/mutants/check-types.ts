@@ -7,7 +7,7 @@ import { editsOf } from './mutant.js'
 import type { Mutant } from './mutant.js'
 
 /** A type error that a mutant (a planted bug) causes. */
-export interface TypeError {
+export interface MutantTypeError {
   readonly mutant: Mutant
   readonly text: string
 }
@@ -20,8 +20,8 @@ export async function checkTypes(
   root: string,
   mutants: readonly Mutant[],
   done: (count: number) => void
-): Promise<readonly TypeError[]> {
-  const errors: TypeError[] = []
+): Promise<readonly MutantTypeError[]> {
+  const errors: MutantTypeError[] = []
   let count = 0
   for (const round of groupIntoRounds(mutants)) {
     const directory = mkdtempSync(join(tmpdir(), 'gokeydb-types-'))

@@ -101,8 +101,8 @@ export async function verify(context: VerifyContext): Promise<Linearizations> {
     if (!(await world.until(() => clients.waitingCount === 0, 60_000)))
       context.violate('liveness', `${clients.waitingCount} requests never got a response`)
     await checkReads(context)
-    const findDisagreement = isBrief(scenario) ? undefined : await checkMembershipConvergence(context)
-    if (findDisagreement !== undefined) context.violate('membership', findDisagreement)
+    const disagreement = isBrief(scenario) ? undefined : await checkMembershipConvergence(context)
+    if (disagreement !== undefined) context.violate('membership', disagreement)
     await context.store?.verify(lost)
     addLateClears(context, beginUs)
     const partitions =

@@ -137,7 +137,7 @@ export const codecCases: readonly CodecCase[] = [
     decode: decodeSnapshotFrame,
     plain: snapshotPlain
   }),
-  codecCase('replication', 'SegmentLogSimulation', {
+  codecCase('replication', 'LogRun', {
     arbitrary: logEntries,
     encode: encodeLogEntries,
     decode: decodeLogEntries,

@@ -164,7 +164,7 @@ suite('numbers and texts out of range', ({ test }) => {
       { 'messages.0.append.entries.1.kind': 5 },
       { 'messages.0.append.entries.0.payload': bytes(5 * 1024 * 1024) }
     ])
-    const run = table('replication', 'SegmentLogSimulation', decodeLogEntries)
+    const run = table('replication', 'LogRun', decodeLogEntries)
     const runPlain = { firstIndex: 5, entries: [{ term: 3, kind: 2, payload: bytes(3) }, { kind: 1 }] }
     run.rejected(runPlain, [
       { firstIndex: 0 },

@@ -218,7 +218,7 @@ suite('strictness, at every field of every golden message', ({ test }) => {
 function codecName(golden: string): string {
   switch (golden) {
     case 'log run':
-      return 'replication SegmentLogSimulation'
+      return 'replication LogRun'
     case 'hard state':
       return 'replication HardState'
     case 'origin commands':

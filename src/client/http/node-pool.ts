@@ -348,9 +348,9 @@ export class NodePool {
   }
 }
 
-async function resolveToken(request: () => string | Promise<string>): Promise<string> {
+async function resolveToken(getToken: () => string | Promise<string>): Promise<string> {
   try {
-    return await request()
+    return await getToken()
   } catch (error) {
     throw invalidArgument('options.token', `has thrown an error: ${messageOf(error)}`, error)
   }

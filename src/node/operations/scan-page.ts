@@ -173,15 +173,15 @@ export class ScanPageCollector {
    */
   #load(keys: readonly FoundKey[], next: ScanPosition | undefined): void {
     const loaded: Array<FoundKey | undefined> = [...keys]
-    const scanCursors = keys.flatMap(({ valueBytes }, at) => (valueBytes === undefined ? [] : at))
+    const keyIndexes = keys.flatMap(({ valueBytes }, at) => (valueBytes === undefined ? [] : at))
     let [endAt, grownBytes] = [keys.length, 0]
     inParallel(
-      scanCursors,
+      keyIndexes,
       LOAD_COUNT_MAX,
       (at, done) => {
         const { key, revision, expiresAtMs, valueBytes = 0 } = keys[at] as FoundKey
         const { options, isHalfOver } = this.#deadline
-        if (at !== scanCursors[0] && (isHalfOver || grownBytes > SCAN_BYTES_MAX)) endAt = Math.min(endAt, at)
+        if (at !== keyIndexes[0] && (isHalfOver || grownBytes > SCAN_BYTES_MAX)) endAt = Math.min(endAt, at)
         if (at >= endAt) return done(undefined)
         if (options === undefined) return done({ code: 'read_timeout', reason: 'the deadline passed' })
         const { database } = this.#request.subject

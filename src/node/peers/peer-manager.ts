@@ -577,11 +577,11 @@ export class PeerManager implements PeerHealth {
    */
   #execute(): void {
     const { outbox, transport, effects, commit, cluster, log } = this.#node
-    const lookupCount = this.#membership.takeEffects()
-    if (lookupCount === noMembershipEffects) return
-    for (const { to, message } of lookupCount.sends) outbox.membership(to, this.#withClock(to, message))
+    const output = this.#membership.takeEffects()
+    if (output === noMembershipEffects) return
+    for (const { to, message } of output.sends) outbox.membership(to, this.#withClock(to, message))
     this.#requestedMs.clear()
-    for (const { kind, record, previous } of lookupCount.events) {
+    for (const { kind, record, previous } of output.events) {
       if (kind === 'died')
         this.#hangUpAtMs.set(record.peer, this.#nowMs + DEAD_HANG_UP_PROBES * this.#options.tuning.probeIntervalMs)
       if (record.health === 'dead' || record.health === 'left') this.#unreached.forget(record.peer)
@@ -595,11 +595,11 @@ export class PeerManager implements PeerHealth {
           was: previous?.health
         })
     }
-    for (const record of lookupCount.remember) {
+    for (const record of output.remember) {
       effects.emit({ kind: 'set-addresses', peer: record.peer, multiaddrs: record.multiaddrs })
       this.#store(record)
     }
-    for (const peer of lookupCount.forget) {
+    for (const peer of output.forget) {
       commit.delete(peerKey(peer))
       this.#forget(peer)
     }
@@ -609,7 +609,7 @@ export class PeerManager implements PeerHealth {
       })
       this.#unsignedLogAt = 2 * this.#membership.unsignedCount
     }
-    for (const peer of lookupCount.reachedIndirectly) {
+    for (const peer of output.reachedIndirectly) {
       if (!transport.isConnected(peer)) this.#reachedByOthers.add(peer)
       this.#onReachedIndirectly(peer)
       if (!this.#deadConnections.shouldHangUp(peer, this.#nowMs)) continue
@@ -619,14 +619,14 @@ export class PeerManager implements PeerHealth {
       })
       effects.emit({ kind: 'hang-up', peer })
     }
-    for (const { peer, epoch, durableBatch } of lookupCount.peerReports) {
+    for (const { peer, epoch, durableBatch } of output.peerReports) {
       // Skip an unknown peer that has disconnected since it sent this report. `#forget` has already run for that peer,
       // so whatever `cluster.onProbe` stored about it now would never be deleted.
       if (cluster.isAccepted(peer) || this.#membership.knows(peer) || cluster.isMember(peer))
         cluster.onProbe(peer, epoch, durableBatch)
     }
-    if (lookupCount.conflict !== undefined) {
-      const { kind, record, from } = lookupCount.conflict
+    if (output.conflict !== undefined) {
+      const { kind, record, from } = output.conflict
       const [elsewhere] = record.multiaddrs
       // Another process has announced a newer generation (start count) of this node. If that process used one of this
       // node's addresses, it was an earlier run of this node, whose disk has since been lost. If it used another

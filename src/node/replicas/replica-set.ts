@@ -104,7 +104,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   /** The term in which the system partition has to start again on this node, or undefined if no restart is pending. */
   #mapRestartTerm: Term | undefined
   /**
-   * Whether the next `tick` has to run `start` again (via `ReplicaSetOwner.replicasMayStart`), to retry postponed
+   * Whether the next `tick` has to run `start` again (via `NodeEvents.replicasMayStart`), to retry postponed
    * replica starts and recoveries.
    */
   #isStartDue = false

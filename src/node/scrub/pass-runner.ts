@@ -47,7 +47,7 @@ interface Pass {
  * the master returns a verdict.
  */
 export class ScrubPassRunner implements BucketScanOwner {
-  readonly master: ConsistencyChecker
+  readonly checker: ConsistencyChecker
   readonly #node: ClusterContext
   readonly #calls: RpcDispatcher
   readonly #throttle: ScrubThrottle
@@ -60,9 +60,9 @@ export class ScrubPassRunner implements BucketScanOwner {
     this.#calls = calls
     this.#throttle = throttle
     this.#listener = listener
-    this.master = new ConsistencyChecker(node)
+    this.checker = new ConsistencyChecker(node)
     const memberOf = (peer: PeerId): MemberId | undefined => node.cluster.memberOf(peer)
-    calls.on('compare-wanted', FROM_MEMBERS, (wanted, _from, nowMs) => this.master.onCompareWanted(wanted, nowMs))
+    calls.on('compare-wanted', FROM_MEMBERS, (wanted, _from, nowMs) => this.checker.onCompareWanted(wanted, nowMs))
     calls.on('compare-vote', FROM_MEMBERS, (vote, from) => this.#takeVote(memberOf(from), vote))
     calls.on('compare-verdict', FROM_MEMBERS, (verdict, from) => this.#takeVerdict(memberOf(from), verdict))
   }
@@ -79,7 +79,7 @@ export class ScrubPassRunner implements BucketScanOwner {
   requestComparison({ replica }: RequestQueue, { range, isExpedited }: Comparing): void {
     const { partition, master, group } = replica
     const wanted = { kind: 'compare-wanted', partition, range, appliedIndex: group.appliedIndex, isExpedited } as const
-    if (replica.isMaster) this.master.onCompareWanted(wanted, this.#node.turn.nowMs)
+    if (replica.isMaster) this.checker.onCompareWanted(wanted, this.#node.turn.nowMs)
     else if (master !== undefined) this.#send(master, wanted)
   }
 
@@ -92,7 +92,7 @@ export class ScrubPassRunner implements BucketScanOwner {
     // Skip a comparison from an earlier term: its master may be gone, and the entry may be days old.
     if (term !== group.term || master === undefined || !isComparable(queue, range)) return
     const comparison = { partition, term, index, master }
-    if (isMaster) this.master.begin(comparison, queue, range, this.#node.turn.nowMs)
+    if (isMaster) this.checker.begin(comparison, queue, range, this.#node.turn.nowMs)
     const pass = this.#open.size < PASSES_MAX ? this.#begin(queue, range, isExpedited, { comparison }) : undefined
     if (pass === undefined) this.#vote(comparison, new Array<string>(range.last - range.first + 1).fill(NO_VOTE))
   }
@@ -164,7 +164,7 @@ export class ScrubPassRunner implements BucketScanOwner {
 
   #takeVote(from: MemberId | undefined, vote: CompareVote): void {
     if (from === undefined) return
-    for (const [member, verdict] of this.master.vote(from, vote, this.#node.turn.nowMs)) {
+    for (const [member, verdict] of this.checker.vote(from, vote, this.#node.turn.nowMs)) {
       if (member === this.#node.cluster.selfMember) this.#takeVerdict(member, verdict)
       else this.#send(member, verdict)
     }

@@ -245,7 +245,7 @@ export class Scrubber implements PassListener, MetadataScanOwner {
     this.#lookAtMs = nowMs + LOOK_EVERY_MS
     this.#isPlanDue = true
     this.#updateLedger()
-    this.#passes.master.forgetOld(nowMs)
+    this.#passes.checker.forgetOld(nowMs)
     const { urgentSinceMs } = this.#planner
     if (urgentSinceMs !== undefined) {
       const { leftCount, waitingCount } = this.#left(urgentSinceMs)

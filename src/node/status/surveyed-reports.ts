@@ -89,8 +89,8 @@ export function surveyedMembers(view: NodeView, { conditions, silent }: SurveyRe
   )
   return memberReports(view).map((report) => {
     const member = report.memberId === undefined ? undefined : toMemberId(report.memberId)
-    const replies = member === undefined ? undefined : conditions.get(member)
-    const condition = replies ?? (report.self ? ownCondition(view) : undefined)
+    const received = member === undefined ? undefined : conditions.get(member)
+    const condition = received ?? (report.self ? ownCondition(view) : undefined)
     const isSilent = member !== undefined && silent.has(member)
     return {
       ...report,

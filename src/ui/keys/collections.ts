@@ -54,7 +54,7 @@ const pairs = (flat: Reply): Element[] =>
   (flat as Bytes[]).flatMap((name, at, all) => (at % 2 === 0 ? named(name, all[at + 1] ?? null) : []))
 const ifFound = (isFound: boolean, element: Element): Elements => ({ elements: isFound ? [element] : [] })
 
-const scanQuery =
+const scanParser =
   (elementsOf: (reply: Reply) => Element[]) =>
   (reply: Reply): Elements => {
     const [cursor, found] = reply as [string, Reply]
@@ -87,7 +87,7 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     nameLabel: 'Field',
     findLabel: 'Find a field',
     counter: 'HLEN',
-    page: (key, place, count) => [['HSCAN', key, place, 'COUNT', count], scanQuery(pairs)],
+    page: (key, place, count) => [['HSCAN', key, place, 'COUNT', count], scanParser(pairs)],
     find: (key, field) => [['HGET', key, field], (value) => ifFound(value !== null, named(field, value))],
     add: (key, { name, value }) => ['HSETNX', key, name, value],
     change: (key, { name }, { value }) => [['HSET', key, name, value]],
@@ -129,7 +129,7 @@ export const KINDS: Readonly<Record<CollectionType, Kind>> = {
     counter: 'SCARD',
     page: (key, place, count) => [
       ['SSCAN', key, place, 'COUNT', count],
-      scanQuery((members) => (members as Bytes[]).map((member) => named('', member)))
+      scanParser((members) => (members as Bytes[]).map((member) => named('', member)))
     ],
     find: (key, member) => [['SISMEMBER', key, member], (count) => ifFound(count === 1, named('', member))],
     add: (key, { value }) => ['SADD', key, value],

@@ -1,9 +1,9 @@
-const integer = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
+const integerFormat = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
 const short = new Intl.NumberFormat('en', { maximumSignificantDigits: 2 })
 const clock = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
 
 /** Formats a number as `12,345`, or with decimals below 10: `0.25`. */
-export const formatCount = (count: number): string => (count < 10 ? short : integer).format(count)
+export const formatCount = (count: number): string => (count < 10 ? short : integerFormat).format(count)
 
 /** `1 key`, `2 keys` */
 export const pluralize = (count: number, noun: string): string =>

@@ -168,7 +168,7 @@ suite('a master whose slave has no usable replica', ({ test }) => {
             hasState: true,
             mode: 'snapshot',
             hasOldState: false,
-            isBeingFilled: false,
+            isReceivingSnapshot: false,
             silentSinceMs: Infinity
           }
         ]

@@ -147,10 +147,10 @@ const closingCommands = ({ key, type }: Found, { expiryCommand }: ReadContext): 
 
 async function readSmall(found: readonly Found[], reading: ReadContext): Promise<ImportBatch> {
   const batch = new ImportBatch(reading.options)
-  const queried = found.map((each) => [READERS[each.type].readAll(wordOf(each.key)), ...closingCommands(each, reading)])
-  const replies = await reading.connection.send(queried.flat())
+  const groups = found.map((each) => [READERS[each.type].readAll(wordOf(each.key)), ...closingCommands(each, reading)])
+  const replies = await reading.connection.send(groups.flat())
   for (const [index, each] of found.entries()) {
-    const commands = queried[index] as Command[]
+    const commands = groups[index] as Command[]
     const [items, ...closing] = replies.splice(0, commands.length)
     if (isWrongType(items)) rejectChanged(each.key, batch, reading)
     else
