@@ -24,20 +24,20 @@ import type { ClockReading } from '../membership/types.generated.js'
  * this.
  */
 export interface InviteCertificate {
-  /** As in `MapInvite`, like `expiresAtMs`. */
+  /** The invite's public key. This and `expiresAtMs` are as in `MapInvite`. */
   readonly key: PeerId
   readonly expiresAtMs: number
   /** Maps have the invite from this epoch on. */
   readonly epoch: Epoch
   readonly issuer: PeerId
-  /** By `issuer`, of `certificateStatement`. */
+  /** The signature of `certificateStatement` by `issuer`. */
   readonly signature: Uint8Array
 }
 
 /** The proof that an invited node presents in its handshake. It is of no use to a node with another peer id. */
 export interface InviteProof {
   readonly certificate: InviteCertificate
-  /** By the invite's key, of `proofStatement`. */
+  /** The signature of `proofStatement` by the invite's key. */
   readonly signature: Uint8Array
 }
 
@@ -80,7 +80,7 @@ export interface Hello {
   readonly hasNoReplicas?: true
   /** How many members the map of the sender has, for reports. Absent if the receiver is one of them. */
   readonly memberCount?: number
-  /** As in `MapMember`. */
+  /** The zone that the sender is in, as in `MapMember`. */
   readonly zone?: string
   readonly preferredZone?: string
   /**
@@ -168,8 +168,8 @@ export interface MapRequest {
   readonly kind: 'map-request'
   readonly epoch: Epoch | undefined
   /**
-   * Applies if the receiver no longer has all of these changes. If true, it then does not respond. If false, it sends
-   * the whole map.
+   * What the receiver does if it no longer has all of the requested changes. If true, it does not respond. If false, it
+   * sends the whole map.
    */
   readonly changesOnly: boolean
 }
@@ -385,7 +385,7 @@ export interface MapToken {
   readonly write: readonly string[]
   /** The databases in which `read` and `write` hold. Empty for all. */
   readonly databases: readonly number[]
-  /** Lua scripts, on the keys and channels above. */
+  /** Whether the client may run Lua scripts, on the keys and channels that `read` and `write` allow. */
   readonly mayRunScripts?: true
 }
 
@@ -428,8 +428,8 @@ export interface ClusterMap {
   /** The desired voters of the system partition. */
   readonly systemVoters: readonly MemberId[]
   /**
-   * In the order of their buckets; together they have all buckets. Their number is a power of two, and all have the
-   * same size, except while a plan changes the number.
+   * The partitions, in the order of their buckets; together they have all buckets. Their number is a power of two, and
+   * all have the same size, except while a plan changes the number.
    */
   readonly partitions: readonly MapPartition[]
   /**
@@ -465,7 +465,7 @@ export interface ClusterMap {
   readonly tokens?: readonly MapToken[]
   /** The last epoch in which a token or a node was revoked. Absent if none ever was. */
   readonly revokedEpoch?: Epoch
-  /** Absent until the first invite or revocation of a node. */
+  /** The invites and the revoked nodes. Absent until the first invite or revocation of a node. */
   readonly admission?: MapAdmission
 }
 
@@ -585,7 +585,7 @@ export interface MapBinding {
   readonly peer: PeerId
   /** The key of the invite that this uses up. Absent if the cluster needs none. */
   readonly invite?: PeerId
-  /** As in `MapMember`. */
+  /** The zone that the peer is in, as in `MapMember`. */
   readonly zone?: string
   readonly preferredZone?: string
 }
@@ -694,7 +694,7 @@ export interface RecoveredGroup {
 /** Removes permanently lost members from the map. */
 export interface MapRecovery {
   readonly kind: 'recover'
-  /** Empty if all members run, and damage has stopped the groups. */
+  /** The lost members. Empty if all members are running, and disk damage has stopped the groups. */
   readonly lost: readonly MemberId[]
   /**
    * The groups that have no quorum without these members, and continue from remaining replicas. In a request, the list
@@ -708,7 +708,8 @@ export interface MapRaise {
   readonly kind: 'raise'
   readonly clusterVersion: number
   /**
-   * All members of the map with this epoch have promised the cluster version, so any other map rejects the command.
+   * The epoch of the map whose members have all promised the cluster version. The command is rejected at any other
+   * epoch.
    */
   readonly epoch: Epoch
 }
@@ -730,7 +731,7 @@ export interface MapRevokeToken {
   readonly hash: string
 }
 
-/** Adds an invite and closes the cluster. */
+/** Adds an invite, and closes the cluster to uninvited nodes. */
 export interface MapAddInvite {
   readonly kind: 'add-invite'
   readonly key: PeerId
@@ -755,13 +756,15 @@ export interface MapRevokeNode {
   readonly kind: 'revoke-node'
   readonly peer: PeerId
   /**
-   * In a request, it allows that groups lose their quorum. In the log it says that they do: the member is then not
-   * declared lost, so that a `recover` command can still name it.
+   * In a request: revoke the peer even if Raft groups lose their quorum. In the log: some groups do lose it. The member
+   * is then not declared lost, so that a `recover` command can still name it.
    */
   readonly force: boolean
 }
 
-/** Replaces the zones in the `MapMember` of a peer, which was started with others. Only that peer may request it. */
+/**
+ * Updates the zones in the `MapMember` of a peer that was started with different zones. Only that peer may request it.
+ */
 export interface MapZones {
   readonly kind: 'zone'
   readonly peer: PeerId
@@ -850,7 +853,7 @@ export interface EncodedChangeReply {
 }
 
 /**
- * Requests from the coordinator a preview of a plan for `partitionCount` partitions or, if that is undefined, for the
+ * Requests from the coordinator a preview of a plan for `partitionCount` partitions or, if that is undefined, the
  * progress of the current plan.
  */
 export interface PlanRequest {
@@ -942,7 +945,10 @@ export interface PlanReply {
 export interface MapChanges {
   readonly kind: 'map-changes'
   readonly after: Epoch
-  /** Ends before a change that only a newer version understands, because each change builds on the one before. */
+  /**
+   * The changes, in order. A decoder ends the list before a change that only a newer version understands, because each
+   * change builds on the one before.
+   */
   readonly commands: readonly MapCommand[]
 }
 
@@ -1063,7 +1069,7 @@ export interface ReplicaTransfer {
   readonly idleMs: number
 }
 
-/** As in `IntegrityReport` (src/ports/scrub.ts). */
+/** A summary of a node's scrubs. The fields are as in `IntegrityReport` (src/ports/scrub.ts). */
 export interface ScrubSummary {
   readonly intervalMs: number
   readonly ageMs: number
@@ -1082,7 +1088,7 @@ export interface SurveyReply {
   readonly kind: 'survey-reply'
   readonly id: number
   readonly mastered: readonly MasteredPartition[]
-  /** The list is empty unless it was requested. */
+  /** The masters that have reported to the sender. Empty unless the request had `wantsReported`. */
   readonly reported: readonly ReportedMaster[]
   readonly condition: NodeCondition
 }
@@ -1153,7 +1159,8 @@ export interface SettingsReply {
 export interface ClusterVersionRequest {
   readonly kind: 'cluster-version-request'
   /**
-   * If the member knows this cluster version, it first records on its disk that no release that knows less may start there.
+   * The cluster version that the member should promise. If it knows this version, it records on its disk, before it
+   * replies, that only releases that know the version may start there.
    */
   readonly promise: number
 }
@@ -1162,7 +1169,7 @@ export interface ClusterVersionReply {
   readonly kind: 'cluster-version-reply'
   /** The highest cluster version that the sender's release knows. */
   readonly known: number
-  /** No version that knows less can start on the sender's disk. */
+  /** The cluster version that a release must know to start on the sender's disk. */
   readonly promised: number
 }
 
@@ -1175,7 +1182,7 @@ export interface ActivityRequest {
 export interface HotKey {
   readonly database: number
   readonly key: Uint8Array
-  /** Estimated from a sample. */
+  /** The number of requests for the key, estimated from a sample. */
   readonly count: number
 }
 
@@ -1232,13 +1239,16 @@ export interface CompareWanted {
   readonly range: BucketRange
 }
 
-/** From each replica to the master that logged the comparison, every second until it has a verdict. */
+/**
+ * A replica's hashes for a comparison. Sent to the master that logged the comparison, every second until the replica
+ * has a verdict.
+ */
 export interface CompareVote {
   readonly kind: 'compare-vote'
   readonly partition: PartitionId
   readonly term: Term
   readonly index: LogIndex
-  /** One for each bucket. Absent while the replica is still reading. */
+  /** One hash for each compared bucket. Absent while the replica is still reading. */
   readonly hashes: Uint8Array | undefined
 }
 
@@ -1293,7 +1303,9 @@ export interface ScrubProgress {
   readonly leftBytes: number
   /** Bytes scrubbed since the process started. */
   readonly readBytes: number
-  /** Numbers of buckets. The run is over at this member when none is left. */
+  /**
+   * The number of buckets left to scrub; at 0, the run is over at this member. The next four fields count buckets too.
+   */
   readonly leftCount: number
   /** Remaining buckets that wait for a resync. */
   readonly waitingCount: number
@@ -1433,7 +1445,8 @@ export interface Forward {
 }
 
 /**
- * A node counts towards the cluster that `proposer` proposes in `round`, and towards no other until that is withdrawn.
+ * A node's promise to count towards the cluster that `proposer` proposes in `round`, and towards no other until that
+ * proposal is withdrawn.
  */
 export interface BootstrapPromise {
   readonly proposer: PeerId
@@ -1447,8 +1460,8 @@ export interface BootstrapNeighbour {
 
 /**
  * The status that a node started with `--expect` sends to its bootstrap peers until it has a cluster, on each change
- * and twice a second (src/core/cluster-map/BOOTSTRAP.md, "Bootstrapping with an expected node count"). All that it says of rounds and
- * promises is durable.
+ * and twice a second (src/core/cluster-map/BOOTSTRAP.md, "Bootstrapping with an expected node count"). All that it says
+ * of rounds and promises is durable.
  */
 export interface BootstrapStatus {
   readonly kind: 'bootstrap-status'
@@ -1458,22 +1471,22 @@ export interface BootstrapStatus {
   readonly blocker: string
   /** How many proposals the sender has made. All but the last are withdrawn. */
   readonly round: number
-  /** The first map that the sender proposes in that round. Undefined if that proposal is withdrawn too. */
+  /** The first map that the sender proposes in `round`. Undefined if that proposal is withdrawn. */
   readonly proposal: ClusterMap | undefined
   /** The cluster that all `promises` are for. */
   readonly promised: ClusterId | undefined
   readonly promises: readonly BootstrapPromise[]
-  /** Whether the sender has lost contact with a proposer that it has promised. */
+  /** Whether the sender has lost contact with a proposer to which it has made a promise. */
   readonly isStranded: boolean
   /** Whether the sender has all that it needs to propose. */
   readonly isCandidate: boolean
-  /** The only candidate that it would promise. */
+  /** The only candidate to which the sender would make a promise. */
   readonly favourite: PeerId | undefined
   /** Other waiting nodes that the sender is connected to. */
   readonly neighbours: readonly BootstrapNeighbour[]
 }
 
-/** A `ForwardableMessage` may be passed on by another member. */
+/** One message of the cluster protocol. The kinds in `ForwardableMessage` may be relayed by another member. */
 export type ClusterMessage =
   | Hello
   | ({ readonly kind: 'refuse' } & Rejection)

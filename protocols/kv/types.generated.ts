@@ -25,24 +25,26 @@ export interface PullRequest {
   readonly after: Revision
   /** If there are no changes yet, a replica may wait for some, but only while it has all of `range`. */
   readonly mayWait: boolean
-  /** Contains `bucket`. */
+  /** The buckets that a replica must have in order to wait for changes (`mayWait`). They include `bucket`. */
   readonly range: BucketRange
 }
 
 export interface Pulled {
   readonly kind: 'pulled'
   readonly id: number
-  /** If its `after` equals its `upTo`, nothing has changed, and the replica has a master. */
+  /**
+   * The requested changes. If the span's `after` equals its `upTo`, nothing has changed, and the replica has a master.
+   */
   readonly span: ChangeSpan
 }
 
 /** Why a node has no changes for a pull. */
 export type PullRejection =
-  /** Its replica is beyond the revision, and its history does not go back that far. */
+  /** The node's replica is past the revision, and its history does not go back that far. */
   | 'forgotten'
-  /** Its replica has not heard from a master for some seconds. */
+  /** The node's replica has not heard from a master for some seconds. */
   | 'masterless'
-  /** It has no replica of the bucket. */
+  /** The node has no replica of the bucket. */
   | 'elsewhere'
 
 export interface PullRejected {
@@ -92,15 +94,19 @@ export interface ReplicaRecord {
   readonly bucket: Bucket
   readonly key: Uint8Array
   /**
-   * The newest record, or a hole if only its header is known. Undefined if there is none, or nothing of it is known.
+   * The newest record, or a hole (a placeholder without the value) if only its header is known. Undefined if there is
+   * no record, or nothing of it is known.
    */
   readonly record: Uint8Array | undefined
   readonly isAbsent: boolean
   /**
-   * The record on the disk, if a write has replaced it in memory. Or else its hole, if the sender has found it lost.
+   * The older version on the disk, if a write has replaced the record in memory. Or else a hole (a placeholder without
+   * the value), if the sender has found that version lost.
    */
   readonly older: Uint8Array | undefined
-  /** Undefined unless the record belongs to a usable state. */
+  /**
+   * The last log entry that the sender's replica has applied. Undefined unless the record belongs to a usable state.
+   */
   readonly position: ReplicaPosition | undefined
 }
 
@@ -157,14 +163,17 @@ export interface ReplicaTrace {
   readonly voters: number
 }
 
-/** Addressed like `ScanQuery`. */
+/** Counts a database's keys in a range of buckets. It is routed like `ScanQuery`. */
 export interface CountQuery {
   readonly kind: 'count'
   readonly database: number
   readonly buckets: BucketRange
 }
 
-/** Resolves a numeric cursor to its key, at the node that issued it. Unlike other queries, it needs no replica. */
+/**
+ * Resolves a scan's numeric cursor to its key, at the node that issued the cursor. Unlike other queries, it needs no
+ * replica.
+ */
 export interface PlaceQuery {
   readonly kind: 'place'
   readonly bucket: Bucket
@@ -178,8 +187,8 @@ export interface HeadQuery {
 }
 
 /**
- * A linearizable read with which a backup gets a partition at one point of its log: the serving replica keeps its state
- * of that moment under a number.
+ * Starts a partition's export for a backup. It is a linearizable read: the serving replica keeps its state at that
+ * point of the log, under an export number.
  */
 export interface HoldQuery {
   readonly kind: 'hold'
@@ -204,24 +213,28 @@ export interface AwaitedKey {
 }
 
 /**
- * A blocking command waits at the master until one of its keys has something for it. It replaces an earlier query with
- * the same `peer` and `ticket`.
+ * Makes a blocking Redis command wait at the master until one of its keys has data for it. This query replaces an
+ * earlier one with the same `peer` and `ticket`.
  */
 export interface WaitQuery {
   readonly kind: 'wait'
   readonly database: number
-  /** If there are none, the command has stopped waiting. */
+  /** The keys that the blocking command waits for. An empty list means that it has stopped waiting. */
   readonly keys: readonly AwaitedKey[]
   /** The type that the command reads. */
   readonly typeTag: number
-  /** For a command that removes nothing: it waits for a key with a higher revision. */
+  /**
+   * Only for a blocking command that reads without removing (`XREAD`): it waits until one of its keys has a revision
+   * above this one.
+   */
   readonly after: Revision | undefined
-  /** The node that has the command. */
+  /** The node whose client sent the blocking command. */
   readonly peer: PeerId
   /** See `Program.ticket`. */
   readonly ticket: number
   /**
-   * How many ms before the request's deadline the command arrived at that node, and how many ms before it the wait ends.
+   * When the blocking command arrived at `peer`, in ms before this request's deadline. `endsBeforeMs` gives the end of
+   * the wait in the same way.
    */
   readonly arrivedBeforeMs: number
   readonly endsBeforeMs: number
@@ -232,7 +245,7 @@ export interface WaitQuery {
 /** Some kinds of `Query`. */
 export type InfrequentQuery = CountQuery | PlaceQuery | HeadQuery | HoldQuery | HeldQuery | WaitQuery
 
-/** The keys of the database in the buckets up to `last`, and the bytes of these keys and their values. */
+/** The number of the database's keys in the buckets up to `last`, and the bytes of these keys and their values. */
 export interface CountResult {
   readonly kind: 'count'
   readonly last: Bucket
@@ -242,7 +255,7 @@ export interface CountResult {
 
 export interface PlaceResult {
   readonly kind: 'place'
-  /** Undefined if the node does not have the key any more. */
+  /** The key after which the scan continues. Undefined if the node no longer remembers it. */
   readonly after: Uint8Array | undefined
 }
 
@@ -257,19 +270,19 @@ export interface HoldResult {
   readonly kind: 'hold'
   /** The member id of the node that holds the export. */
   readonly member: number
-  /** The export's number there. */
+  /** Identifies the export on that node. */
   readonly exportNumber: number
   readonly partition: number
   /** The last log entry that the export contains. */
   readonly index: number
   readonly revision: number
-  /** The cluster's time at that moment, as Unix time in ms. */
+  /** The cluster's time when the export was taken, as Unix time in ms. */
   readonly timeMs: number
-  /** The keys in these buckets, including expired ones that are not removed yet. */
+  /** The number of exported keys, including expired ones that are not removed yet. */
   readonly keyCount: number
-  /** The databases that have such keys, in rising order. Each is sent as two bytes, big-endian. */
+  /** The databases that have keys in the export, in rising order. Each is sent as two bytes, big-endian. */
   readonly databases: readonly number[]
-  /** From the bucket of the query to the partition's last one. */
+  /** The exported buckets: from the bucket of the query to the partition's last one. */
   readonly buckets: BucketRange
 }
 
@@ -284,7 +297,7 @@ export interface EncodedHoldResult {
   readonly timeMs: number
   readonly keyCount: number
   readonly databases: Uint8Array
-  /** From the bucket of the query to the partition's last one. */
+  /** The exported buckets: from the bucket of the query to the partition's last one. */
   readonly buckets: BucketRange
 }
 
@@ -292,7 +305,7 @@ export interface HeldResult {
   readonly kind: 'held'
   /** The CRC-32 of `keys`, which the backup command checks. */
   readonly checksum: number
-  /** Encoded by `encodeSavedKeys`. May be empty although more pages follow. */
+  /** The page's keys, encoded by `encodeSavedKeys`. May be empty although more pages follow. */
   readonly keys: Uint8Array
   /** Undefined if this is the last page. */
   readonly cursor: Uint8Array | undefined
@@ -301,7 +314,8 @@ export interface HeldResult {
 export interface WaitResult {
   readonly kind: 'wait'
   /**
-   * Whether the command should be tried now. If not, the wait has ended, and a linearizable read has found nothing.
+   * Whether the blocking command should be retried now. If not, the wait has ended, and a linearizable read has found
+   * nothing.
    */
   readonly isReady: boolean
 }

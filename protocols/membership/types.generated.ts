@@ -2,8 +2,8 @@
 import type { Generation, Incarnation, PeerId } from '../types/index.js'
 
 /**
- * A node's response to a clock request. The request is the field `requestedMs` of a handshake or a ping, and the response
- * comes with the `welcome` or the `ack`, so the clocks cost no frames of their own.
+ * A node's response to a clock request. The request is the field `requestedMs` of a handshake or a ping, and the
+ * response comes with the `welcome` or the `ack`, so the clocks cost no frames of their own.
  */
 export interface ClockReading {
   /**

@@ -30,7 +30,10 @@ export interface GuestChange {
   readonly isConnected: boolean
 }
 
-/** The sender has named all topics and guests that it had when the link came up. Repeated as a heartbeat. */
+/**
+ * Marks the end of the list of topics and guests (members without replicas) that the sender had when the link came up.
+ * Repeated as a heartbeat.
+ */
 export interface TableEnd {
   readonly kind: 'table-end'
 }
@@ -46,15 +49,15 @@ export type LinkItem = ChannelPublication | ShardPublication | TopicChange | Gue
  * One frame of a link between two nodes, at most 1 MiB + 128 KiB. It confirms items, and may carry a batch of them.
  */
 export interface PubSubFrame {
-  /** The number of the sender's end of the link. A later end has a higher one. */
+  /** Identifies the sender's end of the link. An end that is created later has a higher number. */
   readonly session: number
   /** The epoch of the last revocation in the sender's map. */
   readonly revokedEpoch: number
-  /** The number of the receiver's end, or 0 if the sender does not know it yet. */
+  /** The receiver's `session`, or 0 if the sender does not know it yet. */
   readonly peerSession: number
   /** How many items the sender has received on this link. */
   readonly receivedCount: number
-  /** How many items it has sent before this frame. */
+  /** How many items the sender has sent on this link before this frame. */
   readonly sentCount: number
   /** Begins at 1, and grows whenever the sender goes back to retransmit items. */
   readonly round: number

@@ -139,7 +139,7 @@ export const RUN_GUARANTEES = {
    * This check and the next run only if all nodes start with `--expect N` (`Scenario.alike`). Such a scenario has fewer
    * than 2N starts on an empty disk, or no faults.
    */
-  'one-cluster': 'nodes that start alike found one cluster',
+  'one-cluster': 'nodes that start alike bootstrap one cluster',
   'bootstrap-agreed': 'a cluster has the durable promises of as many nodes as expected, and keeps them',
   /** Covers the scenario's `check` steps, the responses that its requests must get, and its `expect` section. */
   expectation: 'the scenario has the result that it expects',
@@ -194,7 +194,7 @@ export const STORE_GUARANTEES = {
    * Keys, revisions, expiry times, counts and the logged time on each disk are compared with the model's at the
    * replica's applied index.
    */
-  'visible-state': 'replicas with the same applied index show the same keys, ending keys included',
+  'visible-state': 'replicas with the same applied index show the same keys, expiring keys included',
   expiry: 'no key expires early, comes back, or is seen too long',
   watch: 'no change is missed, doubled or out of order in a watch',
   scan: 'a scan has every key that stood throughout, once, and no key that was not there',

@@ -53,10 +53,10 @@ export class HeapGrowthTuner {
     this.#forBuffersCount = isForBuffers ? this.#forBuffersCount + 1 : 0
     this.#collectedMs = nowMs
     this.#peakBytes = 0
-    // Buffers are blamed only after several collections in a row, because V8 also runs two or three when a process
-    // becomes idle.
     const busyBytes =
       youngBytes >= DOUBLED_BYTES_MIN ? GROWTH_PER_SEMI_SPACE * Math.min(youngBytes, BUSY_SEMI_SPACE_BYTES) : 0 // capped: a V8 flag may enlarge it
+    // Buffers are blamed only after several collections in a row, because V8 also runs two or three when a process
+    // becomes idle.
     const growthBytes = this.#forBuffersCount >= 3 ? BUFFERS_GROWTH_BYTES : busyBytes
     return Math.max(GROWTH_PERCENT, Math.round((100 * growthBytes) / oldBytes))
   }
