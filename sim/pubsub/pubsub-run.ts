@@ -143,6 +143,7 @@ export class PubSubRun {
     for (const at of present) {
       // Check for pauses separately, because a link still counts as steady just after a pause has begun.
       if (pauseEndUs(at) > this.#world.events.nowUs) return `${at.node.name} is paused`
+      if (!at.node.isOpen) return `${at.node.name} is stopping`
       for (const of of present)
         if (at !== of && links.caughtUpUs(at, of, sampledUs) > sampledUs)
           return `${at.node.name} has no steady connection to ${of.node.name}`
