@@ -33,7 +33,7 @@ export const patchMutants: readonly Mutant[] = [
     about: 'A record is patched in place although a backup or a scrub has a view of it.',
     breaks: 'backup: an export has exactly the keys of one point of its log',
     file: WRITE,
-    find: 'this.#exclusive = undefined // the caller may keep the view',
+    find: 'this.#exclusive = undefined // the caller may keep the view, so the next patch must copy',
     replace: ''
   },
   {

@@ -174,7 +174,7 @@ export const routingMutants: readonly Mutant[] = [
     breaks: 'an idle node keeps no data of finished requests',
     file: 'src/node/requests/gateway.ts',
     find: 'if (request.write !== undefined) this.#writes.close(request.sequence)',
-    replace: "if (request.write !== undefined && callback.kind !== 'failed') this.#writes.close(request.sequence)",
+    replace: "if (request.write !== undefined && response.kind !== 'failed') this.#writes.close(request.sequence)",
     seedsMax: 50
   },
   {
