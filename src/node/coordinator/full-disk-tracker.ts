@@ -185,7 +185,7 @@ export class FullDiskTracker {
     )
   }
 
-  /** The most new replicas that a member can be assigned in one pass over the placement, at least 1. */
+  /** The most new replicas that a member can be assigned in one placement pass, at least 1. */
   newReplicasMax(member: MemberId): number {
     const disk = this.#disks.get(member)
     return disk === undefined ? Infinity : Math.max(1, replicasMax(disk) - disk.count)

@@ -126,11 +126,11 @@ suite('client authentication', ({ test }) => {
     const state = createAuthenticator()
     const principal = state.gate.identify(FAR, { secret }) as Principal
     const ended: string[] = []
-    state.gate.whenInvalidated(principal, () => ended.push('lasting'))
+    state.gate.whenInvalidated(principal, () => ended.push('long-lived'))
     state.gate.whenInvalidated(principal, () => ended.push('finished'))()
     state.list = { members: [] }
     await until('it is ended', () => ended.length > 0)
-    expect.equal(ended, ['lasting'])
+    expect.equal(ended, ['long-lived'])
   })
 
   test('a proof counts for a minute, if a member has signed it', async () => {
