@@ -7,7 +7,7 @@ import type { Row } from './runner.js'
  * The commit that the working tree is compared with. Advance it only after a speedup, so that small regressions
  * accumulate until they are detected.
  */
-export const BASELINE_COMMIT = '94c602bd'
+export const BASELINE_COMMIT = 'e8b7e449'
 
 /**
  * The thresholds at which a round counts as lost, as the ratio of the working tree to the baseline. The p99 is the
