@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { parentPort, workerData } from 'node:worker_threads'
 import { openNodeDisk } from '../../../src/disk/level/index.js'
 import type { NodeDisk } from '../../../src/disk/level/index.js'
@@ -6,31 +7,19 @@ import { DiskError } from '../../../src/ports/index.js'
 /**
  * A worker thread for claim.test.ts. It posts `loaded`, executes each `WorkerCommand`, and responds with `open` or the error.
  */
-export type WorkerCommand = 'open' | 'close' | 'write' | 'work' | 'overflow' | 'exit'
+export type WorkerCommand = 'open' | 'close' | 'fill' | 'overflow' | 'exit'
 
 const { directory, arrivals } = workerData as { directory: string; arrivals?: Int32Array }
-const ALL = { from: Buffer.alloc(0), to: Buffer.alloc(1, 0xff) }
 let disk: NodeDisk | undefined
 
-/** Keeps the disk busy with writes and compactions, and also with iterators if `reads` is set. */
-function work(opened: NodeDisk, reads: boolean): void {
-  const write = (): void => {
-    const key = Buffer.from(String(Math.floor(Math.random() * 500)))
-    opened.write([{ kind: 'put', key, value: Buffer.alloc(300, 1) }], write)
+/** Writes enough that LevelDB is still compacting when the thread ends, so closing it takes a while. */
+async function fill(opened: NodeDisk): Promise<void> {
+  const put = (key: string, size: number) => ({ kind: 'put', key: Buffer.from(key), value: randomBytes(size) }) as const
+  await new Promise((resolve) => opened.write([put('1', 300)], resolve))
+  for (const count of [5000, 1]) {
+    const puts = Array.from({ length: count }, (_, at) => put(`a${at}`, 4000))
+    await new Promise((resolve) => opened.database.write(puts, resolve))
   }
-  const fill = (): void => {
-    const keys = Array.from({ length: 100 }, () => Buffer.from(`a${Math.floor(Math.random() * 5000)}`))
-    opened.database.write(
-      keys.map((key) => ({ kind: 'put', key, value: Buffer.alloc(4000, 1) })),
-      fill
-    )
-  }
-  const read = (): void => {
-    opened.database.readRanges([{ ...ALL, reverse: false, countMax: 1000, bytesMax: 1_000_000 }], read)
-  }
-  write()
-  fill()
-  if (reads) read()
 }
 
 async function execute(order: WorkerCommand): Promise<string> {
@@ -48,7 +37,7 @@ async function execute(order: WorkerCommand): Promise<string> {
   } catch (error) {
     return error instanceof DiskError ? error.message : String(error)
   }
-  if (order !== 'open') work(disk, order === 'work')
+  if (order === 'fill') await fill(disk)
   return 'open'
 }
 

@@ -2,7 +2,6 @@ import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readdirSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
 import { claimDirectory } from '../../../src/disk/level/claim.js'
@@ -13,7 +12,6 @@ import { expect, suite } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
 import type { WorkerCommand } from './claim-worker.js'
 
-const TERMINATION_COUNT = Number(process.env['TERMINATIONS'] ?? 3)
 const REJECTED = /is already open in this process/
 
 const nextResponse = async (worker: Worker): Promise<string> => String((await once(worker, 'message'))[0])
@@ -86,37 +84,25 @@ suite('the claim of a directory among threads', ({ test, afterEach }) => {
     claim.release()
   })
 
-  test(
-    'a thread that ends while it opens or works leaves the directory free, and its files closed',
-    async () => {
-      const directory = temporaryDirectory()
-      for (let round = 0; round < TERMINATION_COUNT; round++) {
-        const worker = await thread(directory)
-        // Only `write` threads are terminated. `work` threads are told to exit, as a node's thread is
-        // (`docs/internals/measurements.md`, "A terminated thread can abort the process").
-        const order = round % 3 === 0 ? 'write' : 'work'
-        if (round % 3 === 2) worker.postMessage(order, [])
-        else expect.is(await send(worker, order), 'open')
-        await delay(Math.random() * (round % 3 === 2 ? 100 : 300)) // end the thread at a random moment
-        const exited = once(worker, 'exit')
-        if (order === 'write') void worker.terminate()
-        else worker.postMessage('exit', [])
-        const [, disk] = await Promise.all([exited, openWhenFree(directory)])
-        if (round === 0) expect.match(inOtherProcess(directory), /^refused locked/)
-        await disk.close()
-        expect.equal(openFilesIn(directory), [])
-      }
+  const endings: Record<string, (worker: Worker) => Promise<unknown>> = {
+    'is terminated': (worker) => worker.terminate(),
+    exits: (worker) => {
+      worker.postMessage('exit', [])
+      return once(worker, 'exit')
     },
-    { limitMs: 120_000 }
-  )
-
-  test('a thread that runs out of memory leaves the directory free', async () => {
-    const directory = temporaryDirectory()
-    const worker = await thread(directory)
-    expect.is(await send(worker, 'work'), 'open')
-    expect.match(await send(worker, 'overflow').catch(String), /memory limit/)
-    await (await openWhenFree(directory)).close()
-  })
+    'runs out of memory': async (worker) => expect.match(await send(worker, 'overflow').catch(String), /memory limit/)
+  }
+  for (const [name, end] of Object.entries(endings)) {
+    test(`a thread that ${name} with an open disk leaves the directory free, and its files closed`, async () => {
+      const directory = temporaryDirectory()
+      const worker = await thread(directory)
+      expect.is(await send(worker, 'fill'), 'open')
+      const [, disk] = await Promise.all([end(worker), openWhenFree(directory)])
+      expect.match(inOtherProcess(directory), /^refused locked/)
+      await disk.close()
+      expect.equal(openFilesIn(directory), [])
+    })
+  }
 
   test('the files of a killed process with the same id claim nothing', async () => {
     const directory = temporaryDirectory()
