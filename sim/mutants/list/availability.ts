@@ -44,7 +44,7 @@ export const availabilityMutants: readonly Mutant[] = [
     file: 'src/node/coordinator/coordinator.ts',
     find: 'return this.#isOutOfReach(placement, member) || placement.unusable?.includes(member) === true',
     replace: 'return this.#isOutOfReach(placement, member)',
-    scenario: 'unreadable-copy-replaced',
+    scenario: 'unreadable-replica-replaced',
     liveness: true,
     scenarioKind: 'moving',
     seedsMax: 20
@@ -58,7 +58,7 @@ export const availabilityMutants: readonly Mutant[] = [
     file: 'src/core/placement/voters.ts',
     find: 'if (able.length % 2 === 0 && able.length < countMax)',
     replace: 'if (able.length % 2 === 0 && able.length < 0)',
-    scenario: 'cut-off-voter-is-needed',
+    scenario: 'isolated-voter-is-needed',
     liveness: true,
     scenarioKind: 'moving',
     seedsMax: 20

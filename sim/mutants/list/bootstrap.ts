@@ -31,7 +31,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     file: CORE,
     find: 'return status === undefined || status.round < round ||',
     replace: 'if (status === undefined) return false\n    return status.round < round ||',
-    scenario: 'alike-founder-loses-its-disk'
+    scenario: 'bootstrap-expect-member-loses-its-disk'
   },
   {
     ...common,
@@ -48,7 +48,7 @@ export const bootstrapMutants: readonly Mutant[] = [
         replace: ''
       }
     ],
-    scenario: 'alike-founder-loses-its-disk'
+    scenario: 'bootstrap-expect-member-loses-its-disk'
   },
   {
     ...common,
@@ -58,7 +58,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     file: 'src/node/cluster/bootstrap-peers.ts',
     find: 'if (unsearched !== undefined) return unsearched',
     replace: "if (unsearched?.includes('no response yet') === true) return unsearched",
-    scenario: 'alike-late-crowd'
+    scenario: 'bootstrap-expect-late-nodes'
   },
   {
     ...common,
@@ -68,7 +68,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     file: CORE,
     find: '(resumed === undefined || hasQuorums(resumed, peersOf(setup, partners)))',
     replace: 'resumed === undefined',
-    scenario: 'alike-founder-loses-its-disk',
+    scenario: 'bootstrap-expect-member-loses-its-disk',
     liveness: true
   }
 ]

@@ -113,7 +113,7 @@ export const damageMutants: readonly Mutant[] = [
     file: 'src/node/coordinator/replica-removal-guard.ts',
     find: 'storedBytes === 0) return true',
     replace: 'storedBytes >= 0) return true',
-    scenario: 'last-copy-is-removed',
+    scenario: 'last-replica-is-removed',
     seedsMax: 40
   },
   {
@@ -124,7 +124,7 @@ export const damageMutants: readonly Mutant[] = [
     file: 'src/node/repair/record-repairer.ts',
     find: 'this.#startedMs = node.turn.nowMs',
     replace: 'this.#startedMs = -Infinity',
-    scenario: 'last-copy-is-unheard-of',
+    scenario: 'last-replica-is-unheard-of',
     seedsMax: 40
   },
   {
@@ -135,7 +135,7 @@ export const damageMutants: readonly Mutant[] = [
     file: 'src/node/replicas/split-merge-handler.ts',
     find: 'const isKept = absorbing.id !== partition && !wasRemoved',
     replace: 'const isKept = absorbing.id !== partition && wasRemoved',
-    scenario: 'last-copy-misses-merges',
+    scenario: 'last-replica-misses-merges',
     seedsMax: 40
   },
   {
@@ -147,7 +147,7 @@ export const damageMutants: readonly Mutant[] = [
     find: '    this.keepSplitOff(partition, range.first, keys)',
     replace:
       "    if (absorbing.id !== partition && absorbing.range.last < range.last) return 'rest'\n    this.keepSplitOff(partition, range.first, keys)",
-    scenario: 'last-copy-misses-splits',
+    scenario: 'last-replica-misses-splits',
     seedsMax: 40
   },
   {
@@ -158,7 +158,7 @@ export const damageMutants: readonly Mutant[] = [
     file: 'src/node/coordinator/reconciler.ts',
     find: 'replicas.retireKeepingOthers(',
     replace: 'replicas.retire(',
-    scenario: 'last-copy-in-a-removed-half',
+    scenario: 'last-replica-in-a-removed-half',
     seedsMax: 40
   },
   {

@@ -74,7 +74,7 @@ export const fitnessMutants: readonly Mutant[] = [
     file: 'src/node/replicas/proposals/commit-delay.ts',
     find: 'const FLUSH_WAIT_MS_MAX = 100',
     replace: 'const FLUSH_WAIT_MS_MAX = 600_000',
-    scenario: 'hanging-disk-without-heirs',
+    scenario: 'hanging-disk-without-successors',
     seedsMax: 1,
     liveness: true
   },

@@ -20,7 +20,7 @@ const mutant = (id: string, scenario: string, about: string, file: string, find:
 export const lastReplicaMutants: readonly Mutant[] = [
   mutant(
     'removal-without-an-intact-replica',
-    'last-copy-is-removed',
+    'last-replica-is-removed',
     'A master removes a member although no new replica was written, and without reading its own.',
     'coordinator/replica-removal-guard',
     '(hasNewReplica && repairs',
@@ -28,7 +28,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
   ),
   mutant(
     'removal-after-an-old-verification',
-    'last-copy-is-removed-next',
+    'last-replica-is-removed-next',
     'A master removes a member because it verified its own replica before that removal became due.',
     'snapshots/replica-verifier',
     'last.isOutdated = true',
@@ -36,7 +36,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
   ),
   mutant(
     'returning-member-counts-as-new',
-    'last-copy-and-a-returning-member',
+    'last-replica-and-a-returning-member',
     'A master takes the old replica of a member that returns to the group for a new one.',
     'coordinator/replica-removal-guard',
     'this.#verified.hasSent(replica, each.member)',
@@ -44,7 +44,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
   ),
   mutant(
     'removal-after-an-old-snapshot',
-    'last-copy-and-an-old-snapshot',
+    'last-replica-and-an-old-snapshot',
     'A master removes a member because it sent a snapshot before that removal became due.',
     'snapshots/replica-verifier',
     'this.#sent.delete(replica)',
@@ -53,7 +53,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
   {
     ...mutant(
       'late-split-deletes-its-half',
-      'last-copy-in-a-late-split',
+      'last-replica-in-a-late-split',
       'A replica applies a split whose right half has been merged back, and deletes that half.',
       'replicas/split-merge-handler',
       'return !isMergedBack && ',
@@ -73,7 +73,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
   },
   mutant(
     'damaged-log-removed-at-once',
-    'last-copy-has-a-damaged-log',
+    'last-replica-has-a-damaged-log',
     'A master removes a replica with a damaged log without reading its own replica.',
     'coordinator/replica-removal-guard',
     'if (leaver.hasLostLog) return this.#verified.ensure(replica)',
@@ -81,7 +81,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
   ),
   mutant(
     'replaced-in-place-unverified',
-    'last-copy-on-a-full-disk',
+    'last-replica-on-a-full-disk',
     'A replica deletes its old state to make space for a snapshot whose sender has not read its own.',
     'snapshots/snapshot-receiver',
     'header.isVerified !== true &&',
@@ -89,7 +89,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
   ),
   mutant(
     'half-placed-elsewhere-deleted',
-    'last-copy-in-a-half-placed-elsewhere',
+    'last-replica-in-a-half-placed-elsewhere',
     'A replica that has missed a split keeps only the halves that the map places on its node.',
     'replicas/split-merge-handler',
     '      .toReversed()',
@@ -97,7 +97,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
   ),
   mutant(
     'half-deleted-for-space',
-    'last-copy-of-a-half-on-a-full-disk',
+    'last-replica-of-a-half-on-a-full-disk',
     'A replica that has missed a split is deleted entirely, to make space for a snapshot of its left half.',
     'snapshots/snapshot-receiver',
     'keepSplitOff(replica, slice.range.last, storedKeys)',
@@ -105,7 +105,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
   ),
   mutant(
     'remains-count-as-nothing',
-    'last-copy-of-a-half-has-a-damaged-log',
+    'last-replica-of-a-half-has-a-damaged-log',
     'A replica with a damaged log is deleted with the keys of a split that it has missed.',
     'replicas/replica/replica',
     "return this.#isBlank && !this.isDamaged ? 'none'",
@@ -113,7 +113,7 @@ export const lastReplicaMutants: readonly Mutant[] = [
   ),
   mutant(
     'damaged-half-deleted-at-once',
-    'last-copy-of-a-merged-half-has-a-damaged-log',
+    'last-replica-of-a-merged-half-has-a-damaged-log',
     'A half with a damaged log is deleted as soon as its node learns of the merge.',
     'replicas/replica-set',
     'if (!absorbing.serves || replica.isDamaged) this.#oldHalves.add(partition)',

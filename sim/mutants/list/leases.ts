@@ -21,7 +21,7 @@ export const leaseMutants: readonly Mutant[] = [
       '    )'
     ),
     replace: 'return options.clockDriftPercentMax > 0 && nowMs < voters.quorumValue(this.#promiseOf)',
-    scenario: 'lease-after-handover',
+    scenario: 'lease-after-leadership-transfer',
     scenarioKind: 'leases',
     seedsMax: 2000
   },
@@ -46,7 +46,7 @@ export const leaseMutants: readonly Mutant[] = [
     file: 'src/core/replication/leader-role.ts',
     find: 'beganMs + leaseMsOf(reply.promiseMs, options)',
     replace: 'nowMs + leaseMsOf(reply.promiseMs, options)',
-    scenario: 'lease-of-late-answers',
+    scenario: 'lease-of-late-replies',
     scenarioKind: 'leases',
     seedsMax: 2000
   },

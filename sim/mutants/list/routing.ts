@@ -163,7 +163,7 @@ export const routingMutants: readonly Mutant[] = [
     file: 'src/node/replicas/proposals/proposal-tracker.ts',
     find: 'earlier?.settle(SUPERSEDED_BY_RETRY)',
     replace: 'if (earlier?.generation !== work.generation) earlier?.settle(SUPERSEDED_BY_RETRY)',
-    scenario: 'forwarded-writes-let-go',
+    scenario: 'forwarded-writes-released',
     seedsMax: 10
   },
   {

@@ -14,7 +14,7 @@ export const scalingMutants: readonly Mutant[] = [
     file: 'src/core/kv/state.ts',
     find: 'sessions: [...this.#sessions.values()].map((session) => session.clone())',
     replace: 'sessions: []',
-    scenario: 'split-answers-lost',
+    scenario: 'split-responses-lost',
     scenarioKind: 'scaling',
     seedsMax: 1000
   },

@@ -30,7 +30,7 @@ export const snapshotMutants: readonly Mutant[] = [
     file: 'src/node/snapshots/snapshot-receiver.ts',
     find: 'this.#clear(install, 0)',
     replace: 'this.#clear(install, Infinity)',
-    scenario: 'newcomer-crashes',
+    scenario: 'new-member-crashes',
     seedsMax: 200
   },
   {
@@ -41,7 +41,7 @@ export const snapshotMutants: readonly Mutant[] = [
     file: 'src/node/snapshots/snapshot-receiver.ts',
     find: 'hasOldState &&',
     replace: lines('hasOldState &&', '      slice.sizeBytes < 0 &&'),
-    scenario: 'old-copy-stays',
+    scenario: 'old-replica-stays',
     seedsMax: 20
   },
   {
@@ -64,7 +64,7 @@ export const snapshotMutants: readonly Mutant[] = [
     file: 'src/node/persistence/boot.ts',
     find: 'drafts.set(meta.partition, draftRange(meta.partition, value))',
     replace: 'draftRange(meta.partition, value)',
-    scenario: 'old-copy-stays',
+    scenario: 'old-replica-stays',
     seedsMax: 100
   },
   {
@@ -116,7 +116,7 @@ export const snapshotMutants: readonly Mutant[] = [
       '        })',
       '      )'
     ),
-    scenario: 'newcomer-crashes',
+    scenario: 'new-member-crashes',
     seedsMax: 500
   },
   {
@@ -181,7 +181,7 @@ export const snapshotMutants: readonly Mutant[] = [
         replace: 'return this.#failure === undefined'
       }
     ],
-    scenario: 'newcomer-crashes',
+    scenario: 'new-member-crashes',
     seedsMax: 1000
   }
 ]

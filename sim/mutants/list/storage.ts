@@ -214,7 +214,7 @@ export const storageMutants: readonly Mutant[] = [
         replace: 'return (this.#unrecognisedSince ?? 0) < 0 ? this.#commit.gathering : this.#commit.durable'
       }
     ],
-    scenario: 'copy-restarted-often',
+    scenario: 'clone-restarted-often',
     seedsMax: 10
   },
   {
@@ -226,7 +226,7 @@ export const storageMutants: readonly Mutant[] = [
     file: 'src/node/cluster/disk-identity.ts',
     find: 'if (this.#isLineageInherited) this.#extendLineage()',
     replace: 'if (this.#isLineageInherited && nowMs < 0) this.#extendLineage()',
-    scenario: 'copy-of-a-lonely-start',
+    scenario: 'clone-of-an-isolated-start',
     seedsMax: 10
   },
   {

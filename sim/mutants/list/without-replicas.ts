@@ -12,7 +12,7 @@ export const withoutReplicasMutants: readonly Mutant[] = [
     file: 'src/node/requests/gateway.ts',
     find: "if (request.uncertain) return this.#finish(request, { kind: 'failed', detail: { code: 'write_unknown', reason } })",
     replace: '',
-    scenario: 'forgotten-while-cut-off',
+    scenario: 'forgotten-while-isolated',
     seedsMax: 100
   },
   {
@@ -23,7 +23,7 @@ export const withoutReplicasMutants: readonly Mutant[] = [
     file: 'src/core/kv/state.ts',
     find: 'counts.forgottenMs = Math.max(counts.forgottenMs, forgetMs)',
     replace: 'this.#sessions.forget(forgetMs, changedSessions)',
-    scenario: 'forgotten-while-cut-off',
+    scenario: 'forgotten-while-isolated',
     seedsMax: 100
   },
   {
@@ -34,7 +34,7 @@ export const withoutReplicasMutants: readonly Mutant[] = [
     file: 'src/core/kv/partition-counters.ts',
     find: 'forgottenMs: this.forgottenMs, databases',
     replace: 'forgottenMs: 0, databases',
-    scenario: 'forgotten-while-cut-off',
+    scenario: 'forgotten-while-isolated',
     seedsMax: 100
   },
   {
