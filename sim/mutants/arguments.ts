@@ -16,12 +16,12 @@ export interface MutantArguments {
   readonly jobs: number
   /** Only check that every mutant can be applied to its source and compiles without type errors. */
   readonly check: boolean
-  /** Do not write the results to sim/README.md. */
+  /** Do not write the results to sim/mutants/README.md. */
   readonly isDry: boolean
 }
 
 const DESCRIPTION = `Plants one fault after the other into a copy of the compiled program and runs the simulator on it until it fails.
-Writes the table in sim/README.md. Fails if a mutant survives, or the unmodified program raises an alarm.`
+Writes the table in sim/mutants/README.md. Fails if a mutant survives, or the unmodified program raises an alarm.`
 
 const createCommand = (): Command =>
   new Command('npm run suite -- mutants')

@@ -22,7 +22,7 @@ const BAD_USAGE = 2
 
 /** The sources are read from the working directory, and the compiled code from the build that this file is part of. */
 const checkout: Checkout = { root: process.cwd(), compiled: fileURLToPath(new URL('../..', import.meta.url)) }
-const README = join(checkout.root, 'sim', 'README.md')
+const README = join(checkout.root, 'sim', 'mutants', 'README.md')
 
 /**
  * `npm run suite -- mutants`: plants one bug (mutant) at a time, and tests whether the simulator finds it.

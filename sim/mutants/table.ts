@@ -6,7 +6,7 @@ const END = '<!-- /mutants -->'
 const HEAD = '| mutant | area | first run that shows it | what fired | seconds |\n| --- | --- | ---: | --- | ---: |'
 
 /**
- * Updates the table of mutation test results, which lies between two markers in a document (sim/README.md). Replaces
+ * Updates the table of mutation test results, which lies between two markers in sim/mutants/README.md. Replaces
  * the rows of the given mutants.
  * @param control the new row of the unmodified program, or undefined to keep its old row
  * @returns undefined if the document has no markers
