@@ -187,7 +187,7 @@ if (has('--packed')) mendArchive()
 else {
   try {
     compile(['src', 'protocols', 'sim', ...(has('--no-tests') ? [] : ['test'])])
-    await bundle('page', 'the web page', pageOptions)
+    await bundle('page', 'the web UI', pageOptions)
     await bundle('sim/report/script', "the simulator's report", reportOptions)
     if (!has('--no-bundle')) await bundle('bundle', 'the program', programOptions)
   } catch (error) {

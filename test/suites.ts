@@ -61,7 +61,7 @@ export const SUITES: Readonly<Record<string, SuiteRow>> = {
     acceptance('queues/main'),
     'BullMQ, Bull and other libraries that need collections and scripts'
   ),
-  page: row('ci', 15, acceptance('page/main'), 'the web page, and gokeydb/client in a browser (needs chromium)'),
+  page: row('ci', 15, acceptance('page/main'), 'the web UI, and gokeydb/client in a browser (needs chromium)'),
   monitoring: row('ci', 7, acceptance('monitoring/main'), 'metrics, alerts and the dashboard (needs prometheus)'),
   package: row(
     'ci',

@@ -95,7 +95,7 @@ const LONG: readonly string[] = [
   'embedded/members.',
   'lua/limits.',
   'lua/process/',
-  'node/snapshots/last-good-copy.',
+  'node/snapshots/last-good-replica.',
   'node/repair/logs.',
   'node/scrub/faults.',
   'embedded/in-memory.',

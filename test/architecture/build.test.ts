@@ -38,7 +38,7 @@ suite('the build, of a small imitation of the project', ({ test, before }) => {
   test('says what it does, and does nothing the second time', () => {
     expect.is(
       node('build.js'),
-      "compiling 7 files\nbundling the web page\nbundling the simulator's report\nbundling the program"
+      "compiling 7 files\nbundling the web UI\nbundling the simulator's report\nbundling the program"
     )
     expect.is(node('build.js'), '')
   })

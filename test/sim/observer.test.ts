@@ -121,13 +121,13 @@ suite('facts', ({ test }) => {
 
   test('report a deposed master because of its new term, its reply to another master, or its status', () => {
     const deposed = (script: ScriptedCluster): number => script.facts.filter(({ kind }) => kind === 'deposed').length
-    for (const how of ['term', 'answer', 'report'] as const) {
+    for (const how of ['term', 'reply', 'report'] as const) {
       const script = new ScriptedCluster()
       script.elect('node1', 'node2', 1)
       script.replicate('node1', ['node2'], entry(1, 1), ORIGIN)
       expect.is(deposed(script), 0)
       if (how === 'term') script.submit('node1', hard(2, 0, 1))
-      else if (how === 'answer') script.send('node1', 'node3', reject(1, 1))
+      else if (how === 'reply') script.send('node1', 'node3', reject(1, 1))
       else script.turn('node1', report('slave', 1, 1, 1))
       expect.is(deposed(script), 1, how)
       script.turn('node1', report('slave', 1, 1, 1))

@@ -295,7 +295,7 @@ class PartitionLoader {
     const failure = this.failure ?? damaged?.damage?.reason ?? validateBoot(group)
     const { revision, sessions } = this
     const remains = this.installing?.hasRemains && { hasRemains: true as const }
-    const leftOut = this.state?.skippedBuckets && { leftOutBuckets: this.state.skippedBuckets }
+    const skipped = this.state?.skippedBuckets && { skippedBuckets: this.state.skippedBuckets }
     const found = {
       group,
       records,
@@ -306,7 +306,7 @@ class PartitionLoader {
       isRetired,
       failure: undefined,
       ...remains,
-      ...leftOut
+      ...skipped
     }
     if (failure === undefined) return { ...found, ...(droppedLog !== undefined && { droppedLog }) }
     // A replica whose records are damaged or contradict each other never runs. Only its term and vote are kept, because

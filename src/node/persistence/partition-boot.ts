@@ -22,7 +22,7 @@ export interface PartitionBoot {
   readonly slice: Slice | undefined
   readonly sessions: readonly Session[]
   /** See `ReplicaStateRecord.skippedBuckets`. */
-  readonly leftOutBuckets?: readonly Bucket[]
+  readonly skippedBuckets?: readonly Bucket[]
   /** The state of the system partition, which replicates the cluster map; undefined for other partitions. */
   readonly map: ClusterMap | undefined
   /**

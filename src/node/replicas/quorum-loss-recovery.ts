@@ -29,7 +29,7 @@ export class QuorumLossRecovery {
   readonly #outdated = new Set<Replica>()
   /** Outdated replicas that have just given up some of their hash buckets to a recovered partition. */
   #donors: Replica[] = []
-  /** The state machines that are skipping writes which need lost values (`KvMachine.leavesOut`). */
+  /** The state machines that are skipping writes which need lost values (`KvMachine.shouldSkip`). */
   readonly #leavingOut = new Map<Replica, KvMachine>()
 
   constructor(parts: SplitAndMergeParts) {
@@ -92,7 +92,7 @@ export class QuorumLossRecovery {
     const machine = this.#parts.replicas.queue(replica.partition)?.machine
     if (machine === undefined) return
     this.#leavingOut.set(replica, machine)
-    machine.leavesOut = ({ bucket, key }, write) => {
+    machine.shouldSkip = ({ bucket, key }, write) => {
       const lost = replica.repairs.lostIn({ first: bucket, last: bucket })
       if (!lost.some((each) => Buffer.compare(each.key, key) === 0)) return false
       const fields = { partition: replica.partition, lost: describeKey(dataKey(bucket, key)) }
@@ -115,7 +115,7 @@ export class QuorumLossRecovery {
   #endLeavingOut(isOver: (replica: Replica) => boolean): void {
     for (const [replica, machine] of this.#leavingOut) {
       if (!isOver(replica)) continue
-      machine.leavesOut = undefined
+      machine.shouldSkip = undefined
       this.#leavingOut.delete(replica)
     }
   }

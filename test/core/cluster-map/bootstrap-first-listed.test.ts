@@ -137,7 +137,7 @@ suite('the first-listed node', ({ test }) => {
     })
   }
 
-  test('asks a node that accepted another id to accept its own instead: once, and again when it repeats its proposals', () => {
+  test('tells a node that accepted another id to accept its own instead: once, and again when it repeats its proposals', () => {
     const node = new BootstrapTestNode(setupOf(1, { wipes: 1, freshClusterId: Y }))
     const supersedes = (): unknown[] =>
       node.effects.flatMap((effect) =>

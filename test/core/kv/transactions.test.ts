@@ -84,7 +84,7 @@ class InMemoryPartition {
         .map((value) => (value instanceof Uint8Array ? Buffer.from(value).toString().slice(0, 20) : String(value)))
         .join(' ')
     return result?.kind === 'committed'
-      ? `r${result.revision}: ${result.results?.map(words).join(', ') ?? 'answer lost'}`
+      ? `r${result.revision}: ${result.results?.map(words).join(', ') ?? 'result lost'}`
       : words(result ?? {})
   }
 
@@ -236,7 +236,7 @@ suite('a transaction', ({ test }) => {
     const run = (sequence: number): string => store.run([add('n', 1n), get('a')], { sequence })
     expect.is(store.run([], { checks: [{ kind: 'absent', key: key('a') }], sequence: 1 }), 'conflict 0 1')
     const first = [2, 3, 4, 5].map(run)
-    expect.equal([2, 3, 4, 5].map(run), ['r2: answer lost', ...first.slice(1)])
+    expect.equal([2, 3, 4, 5].map(run), ['r2: result lost', ...first.slice(1)])
     expect.is(store.run([], { checks: [{ kind: 'absent', key: key('a') }], sequence: 1 }), 'conflict 0 1')
     expect.ok(encodeSession([...store.state.sessions()][0]!).length < 64 * 1024)
   })
@@ -307,7 +307,7 @@ suite('an idempotency slot', ({ test }) => {
     const read = (): string =>
       store.run([add('n', 1n), get('large')], { idempotencyKey: key('s'), idempotencySequence: 3 })
     expect.match(read(), /^r4: add 3, value x/)
-    expect.is(read(), 'r4: answer lost')
+    expect.is(read(), 'r4: result lost')
   })
 })
 

@@ -115,7 +115,7 @@ suite("a leader's lease", ({ test }) => {
       promise(harness, [2, 3])
     }
     expect.equal(harness.ready, [1])
-    expect.is(harness.group.propose('commands', new Uint8Array(1)).kind, 'accepted', 'the handover was given up')
+    expect.is(harness.group.propose('commands', new Uint8Array(1)).kind, 'accepted', 'the transfer was aborted')
     harness.take()
     promise(harness, [2, 3])
     harness.read(2)

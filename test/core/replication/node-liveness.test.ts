@@ -13,7 +13,7 @@ const term = toTerm(3)
  * Seeds for the leader and the follower, chosen so that the leader draws the greater random session number and
  * therefore sends heartbeats first.
  */
-const [BEGINS, REPLIES] = ['begins', 'answers']
+const [BEGINS, REPLIES] = ['begins', 'replies']
 
 const livenessOf = (seed: string): NodeLiveness => new NodeLiveness(tuning, new Prng(seed))
 

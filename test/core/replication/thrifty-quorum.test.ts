@@ -233,7 +233,7 @@ suite('entries that may lag', ({ test }) => {
     'a read at a follower': (harness) => {
       harness.step(3, readRequest(harness.group.term, 1))
     },
-    'a handover': (harness) => {
+    'a leadership transfer': (harness) => {
       harness.group.transferLeadership(toMemberId(3), harness.nowMs)
       harness.take()
     }

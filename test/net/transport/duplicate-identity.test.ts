@@ -32,13 +32,13 @@ suite('two processes with one identity', ({ test, afterEach }) => {
     await until('the copy is notified', () => framesOf(copy).includes('go away'))
     await until('the copy is disconnected', () => copy.of('peer-disconnected').length === 1)
     original.transport.send(member.peer, 'kv', bytes('after'))
-    member.transport.send(original.peer, 'kv', bytes('answer'))
+    member.transport.send(original.peer, 'kv', bytes('response'))
     await until(
       'frames of both sides arrive',
-      () => framesOf(member).includes('after') && framesOf(original).includes('answer')
+      () => framesOf(member).includes('after') && framesOf(original).includes('response')
     )
     expect.not(framesOf(member).includes('by the copy'))
-    expect.not(framesOf(copy).includes('answer'))
+    expect.not(framesOf(copy).includes('response'))
     expect.is(member.of('peer-disconnected').length, 0)
   })
 

@@ -9,7 +9,7 @@ import { expect, suite } from '../../harness.js'
 const allLost: RecoveringMachine = {
   counts: { generation: () => 0 } as unknown as PartitionCounters,
   revision: toRevision(10),
-  leavesOut: () => true,
+  shouldSkip: () => true,
   owns: () => true,
   prepare() {},
   peekRecord(bucket, record) {

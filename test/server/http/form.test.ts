@@ -191,11 +191,11 @@ suite('form parser', ({ test }) => {
   test('a value without escapes is a view of the form, a value with escapes keeps only its own memory', () => {
     const form = Buffer.from(`key=a%62&value=${'v'.repeat(10_000)}`)
     const values = parseForm(form, fields)
-    if (values instanceof RequestError) throw new Error('refused')
+    if (values instanceof RequestError) throw new Error('rejected')
     expect.is(values[1]?.buffer, form.buffer)
     expect.is(values[1]?.byteOffset, form.byteOffset + form.indexOf('v', 8) + 6)
     const escaped = parseForm(Buffer.from(`value=${'%41'.repeat(100_000)}`), fields)
-    if (escaped instanceof RequestError) throw new Error('refused')
+    if (escaped instanceof RequestError) throw new Error('rejected')
     expect.is(escaped[1]?.buffer.byteLength, 100_000)
   })
 

@@ -290,7 +290,7 @@ suite('stopping', ({ test }) => {
     expect.ok(performance.now() - startMs < 10_000, 'the server does not wait for the end of the grace period')
     expect.is(
       await fetch(`http://127.0.0.1:${port}/livez`).then(
-        () => 'answered',
+        () => 'responded',
         () => 'refused'
       ),
       'refused'

@@ -181,9 +181,9 @@ export class KvMachine implements Machine {
    * Set while a recovery waits for this replica. Decides whether a write that needs an unreadable record is skipped.
    * Replicas cannot diverge as a result, because all others get a snapshot of this one.
    */
-  leavesOut: RecoveringMachine['leavesOut']
+  shouldSkip: RecoveringMachine['shouldSkip']
   /** The buckets in which the recovery has skipped an entire write. They are stored with the state. */
-  #leftOut: Set<Bucket>
+  #skippedBuckets: Set<Bucket>
   #state: KvState
   /**
    * Writes since the last `store` or `freeze`. They are put into a disk batch only together with the applied position.
@@ -217,13 +217,13 @@ export class KvMachine implements Machine {
       readonly revision: Revision
       readonly slice: Slice
       readonly sessions: Iterable<Session>
-      readonly leftOutBuckets?: readonly Bucket[]
+      readonly skippedBuckets?: readonly Bucket[]
     }
   ) {
     this.#parts = parts
     this.partition = partition
     this.#state = new KvState({ ...boot, bucketOf })
-    this.#leftOut = new Set(boot.leftOutBuckets)
+    this.#skippedBuckets = new Set(boot.skippedBuckets)
     parts.writeBuffer.forget() // the write buffer may still hold values that an earlier replica on this node had for the same keys
   }
 
@@ -423,7 +423,7 @@ export class KvMachine implements Machine {
     switch (entry.kind) {
       case 'commands': {
         const commands = decodeEntry(entry, decodeCommandEntry)
-        if (this.leavesOut === undefined && this.#leftOut.size === 0) this.#applyCommands(commands)
+        if (this.shouldSkip === undefined && this.#skippedBuckets.size === 0) this.#applyCommands(commands)
         else this.#applyOneByOne(commands)
         if (commands.compare !== undefined) this.#parts.results.compare(this.partition, entry, commands.compare)
         return true
@@ -444,7 +444,7 @@ export class KvMachine implements Machine {
     this.#applyCommands({ ...entry, origins: [] })
     for (const origin of entry.origins)
       for (const command of origin.commands) {
-        const write = recoverablePart(command.write, this, this.#leftOut)
+        const write = recoverablePart(command.write, this, this.#skippedBuckets)
         const commands = write === undefined ? [] : [{ ...command, write }]
         this.#applyCommands({ aheadMs, origins: [{ ...origin, commands }] })
       }
@@ -599,7 +599,7 @@ export class KvMachine implements Machine {
    */
   continueWith(last: Bucket, states: readonly KvState[]): void {
     this.endAt(last)
-    this.#leftOut.clear()
+    this.#skippedBuckets.clear()
     this.#state.seal(undefined)
     for (const peer of this.#state.extend(states, last)) this.#changedSessions.add(peer)
     // As in the constructor: an earlier replica on this node may have had the added buckets.
@@ -663,7 +663,7 @@ export class KvMachine implements Machine {
       revision: this.#state.revision,
       keyCount: this.#state.keyCount,
       slice: this.#state.slice,
-      skippedBuckets: [...this.#leftOut]
+      skippedBuckets: [...this.#skippedBuckets]
     })
     return [...sessions, { kind: 'put', key: replicaStateKey(this.partition), value }]
   }
@@ -729,7 +729,7 @@ export class KvMachine implements Machine {
       return session === undefined ? [] : [decodeSession(peer, verifiedPayload(key, session))]
     })
     this.#state = new KvState({ revision, slice, sessions, bucketOf })
-    this.#leftOut = new Set(skippedBuckets)
+    this.#skippedBuckets = new Set(skippedBuckets)
     writeBuffer.forget()
     this.#onSliceChanged()
     return appliedIndex
@@ -801,8 +801,8 @@ export class KvMachine implements Machine {
     } = this
     this.discard()
     this.#arriving = undefined
-    this.leavesOut = undefined
-    this.#leftOut.clear()
+    this.shouldSkip = undefined
+    this.#skippedBuckets.clear()
     this.#state = state
     // `store` deletes the sessions that only the old state had.
     for (const peer of [...origins, ...this.origins]) this.#changedSessions.add(peer)

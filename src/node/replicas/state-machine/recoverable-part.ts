@@ -1,4 +1,4 @@
-/** Determines which parts of logged writes a recovery can apply when they need lost values (`KvMachine.leavesOut`). */
+/** Determines which parts of logged writes a recovery can apply when they need lost values (`KvMachine.shouldSkip`). */
 import { toRevision } from '../../../base/index.js'
 import type { Bucket, Revision } from '../../../base/index.js'
 import { locateKey, treeRecordKey, writeBucket } from '../../../core/kv/index.js'
@@ -13,7 +13,7 @@ import { repeatableOf } from './write-needs.js'
 export interface RecoveringMachine {
   readonly counts: PartitionCounters
   readonly revision: Revision
-  readonly leavesOut: ((needed: UnreadableRecord, write: RetryableWrite | Effects) => boolean) | undefined
+  readonly shouldSkip: ((needed: UnreadableRecord, write: RetryableWrite | Effects) => boolean) | undefined
   owns(bucket: Bucket): boolean
   prepare(bucket: Bucket, write: LoggedWrite): void
   peekRecord(bucket: Bucket, record: Uint8Array): StoredValue | undefined
@@ -21,18 +21,18 @@ export interface RecoveringMachine {
 
 /**
  * Returns the part of a write that can be applied.
- * @param leftOut the buckets in which an entire write was skipped. This function adds to the set
+ * @param skipped the buckets in which an entire write was skipped. This function adds to the set
  * @returns undefined if the write is skipped
  */
 export function recoverablePart(
   write: LoggedWrite,
   machine: RecoveringMachine,
-  leftOut: Set<Bucket>
+  skipped: Set<Bucket>
 ): LoggedWrite | undefined {
   // Skip a program's effects if an earlier write to the bucket was skipped. They were computed for a state that the
   // bucket will never have, so applying them would fabricate data.
   if (write.op === 'effects')
-    return leftOut.has(write.effects.bucket) ? undefined : { ...write, effects: applicable(write.effects, machine) }
+    return skipped.has(write.effects.bucket) ? undefined : { ...write, effects: applicable(write.effects, machine) }
   const bucket = writeBucket(write, bucketOf)
   const repeatable = repeatableOf(write)
   if (repeatable === undefined || bucket === undefined || !machine.owns(bucket)) return write
@@ -40,8 +40,8 @@ export function recoverablePart(
     machine.prepare(bucket, write)
     return write
   } catch (error) {
-    if (!(error instanceof UnreadableRecord) || machine.leavesOut?.(error, repeatable) !== true) throw error
-    leftOut.add(bucket)
+    if (!(error instanceof UnreadableRecord) || machine.shouldSkip?.(error, repeatable) !== true) throw error
+    skipped.add(bucket)
     return undefined
   }
 }
@@ -57,7 +57,7 @@ function applicable(effects: Effects, machine: RecoveringMachine): Effects {
       if (patch !== undefined && patch.keptStart + patch.keptEnd > 0) void machine.peekRecord(bucket, record)?.value
       return true
     } catch (error) {
-      if (error instanceof UnreadableRecord && machine.leavesOut?.(error, effects) === true) return false
+      if (error instanceof UnreadableRecord && machine.shouldSkip?.(error, effects) === true) return false
       throw error
     }
   }

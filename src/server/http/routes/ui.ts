@@ -70,10 +70,10 @@ function serveUiFile(exchange: Exchange, name: FileName): void {
   try {
     files ??= { 'index.html': read('index.html'), 'page.js': read('page.js'), 'page.css': read('page.css') }
   } catch (error) {
-    exchange.shared.log.warn('the files of the web page cannot be read', { error: String(error) })
+    exchange.shared.log.warn('the files of the web UI cannot be read', { error: String(error) })
     return exchange.fail({
       code: 'internal',
-      reason: 'the files of the web page cannot be read; "npm run build" makes them'
+      reason: 'the files of the web UI cannot be read; "npm run build" makes them'
     })
   }
   const { plain, zipped, tag, headers } = files[name]
@@ -103,7 +103,7 @@ export const uiRoutes = (allPaths: () => readonly string[]): Route[] => [
     id: 'home',
     endpoint: 'GET /',
     need: 'nothing',
-    summary: 'The paths of a node that is ready; with `Accept: text/html`, the web page',
+    summary: 'The paths of a node that is ready; with `Accept: text/html`, the web UI',
     responses: { 200: s.object({ name: s.string(), ready: s.boolean(), paths: s.array(s.string()) }) },
     handle(exchange) {
       exchange.addHeaders('Vary', 'Accept')
@@ -113,6 +113,6 @@ export const uiRoutes = (allPaths: () => readonly string[]): Route[] => [
       else respondWithReadiness(exchange, '')
     }
   }),
-  fileRoute('pageScript', 'page.js', 'The script of the web page'),
-  fileRoute('pageStyles', 'page.css', 'The styles of the web page')
+  fileRoute('pageScript', 'page.js', 'The script of the web UI'),
+  fileRoute('pageStyles', 'page.css', 'The styles of the web UI')
 ]
