@@ -9,7 +9,7 @@ import { loadScenario } from './files.js'
 import { TraceSink } from './trace-sink.js'
 
 /** Default duration of the faults, virtual µs. */
-export const TIME_US_DEFAULT = 10_000_000
+const TIME_US_DEFAULT = 10_000_000
 
 /** The options of one run. */
 export interface Job {

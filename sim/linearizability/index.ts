@@ -2,7 +2,7 @@
 export { checkByKey, checkParts, checkRegister, checkRegisterHistory } from './check.js'
 export type { KeysResult } from './check.js'
 export { DEFAULT_CHECK_LIMITS, REJECTED } from './model.js'
-export type { CheckLimits, CheckResult, Interval, Model, Verdict } from './model.js'
+export type { CheckResult, Interval, Model, Verdict } from './model.js'
 export { appendModel, casRegisterModel } from './other-models.js'
 export type { AppendOperation, CasOperation } from './other-models.js'
 export { registerModel } from './register.js'

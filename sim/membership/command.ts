@@ -3,7 +3,7 @@ import { alignedTable, MARKDOWN_HEAD, markdownRows } from './table.js'
 import type { Workload, WorkloadRequest } from './workload.js'
 import { workloads } from './workloads/index.js'
 
-export const MEMBERSHIP_USAGE = `usage: npm run sim -- membership [options]
+const MEMBERSHIP_USAGE = `usage: npm run sim -- membership [options]
 
   --workload W1,W2…    rows of src/core/membership/SCALE.md, "Figures" (default: all)
   --seed TEXT          (default 1)

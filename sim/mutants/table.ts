@@ -33,7 +33,7 @@ export function updateRows(
 }
 
 /** One line of the table. */
-export function formatRow({ mutant, result, seconds }: Outcome): string {
+function formatRow({ mutant, result, seconds }: Outcome): string {
   return `| \`${mutant.id}\` | ${mutant.area} | ${cellsOf(result)} | ${seconds.toFixed(0)} |`
 }
 

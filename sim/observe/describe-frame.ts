@@ -51,7 +51,7 @@ export function describeMessages(channel: ChannelName, payload: Uint8Array): str
 
 const partitionName = (partition: number): string => (partition === SYSTEM_PARTITION ? 'system' : `p${partition}`)
 
-export function describeReplication(message: ReplicationMessage): string {
+function describeReplication(message: ReplicationMessage): string {
   const place = `${partitionName(message.partition)} t${message.term}`
   switch (message.kind) {
     case 'append': {

@@ -2,5 +2,4 @@
 export { describeFrame, describeMessages } from './describe-frame.js'
 export type { Fact, Violation } from './facts.js'
 export { ClusterObserver } from './observer.js'
-export type { ObserverOptions } from './observer.js'
 export { logRecordSpan } from './record-scan.js'

@@ -11,7 +11,7 @@ const STALL_US_MAX = 100_000
 /** On a steady link, a message or a change of subscriptions arrives within this many µs. */
 export const ARRIVAL_US = 5 * STALL_US_MAX
 /** Once a link has been steady for this many µs, all retransmissions and subscription updates have arrived. */
-export const CATCH_UP_US = 1_000_000 + ARRIVAL_US
+const CATCH_UP_US = 1_000_000 + ARRIVAL_US
 /** How often the links are sampled, in µs. A slow node has had a turn by then. */
 export const SAMPLE_EVERY_US = 20_000
 

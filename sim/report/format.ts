@@ -92,6 +92,6 @@ export function operationText({ number, kind, key, value, calledUs, returnedUs, 
 export const valueText = (value: string | undefined): string =>
   value === undefined ? 'missing' : JSON.stringify(value)
 
-export function violationText({ invariant, partition, text }: Violation): string {
+function violationText({ invariant, partition, text }: Violation): string {
   return `${invariant}${partition === undefined ? '' : ` (${partitionText(partition)})`}: ${text}`
 }

@@ -1,6 +1,6 @@
 import type { Fault, NodeSelector } from './faults.js'
 
-export type { CrashLoss, DiskFault, Fault, NodeSelector } from './faults.js'
+export type { CrashLoss, DiskFault, NodeSelector } from './faults.js'
 
 /** What a step does: a fault, a repair, a request or a check. */
 export type Action =

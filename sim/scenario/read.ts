@@ -32,7 +32,7 @@ import type { Located } from './yaml-tree.js'
 export { formatError } from './scenario-error.js'
 export type { ScenarioError } from './scenario-error.js'
 
-export const NODES_DEFAULT = 3
+const NODES_DEFAULT = 3
 const NODES_MAX = 16
 const SLOWNESS_MAX = 10_000
 const NAME_SIZE_MAX = 200

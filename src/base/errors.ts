@@ -1,6 +1,6 @@
 /**
  * The reasons for which a request can fail. Two reasons have different codes if a client should react to them
- * differently. `KvError.outcome` says whether the request had an effect: `unchanged` means that it had none, and
+ * differently. `outcomeByCode` says whether the request had an effect: `unchanged` means that it had none, and
  * `unknown` means that a change may or may not take effect.
  */
 export type KvErrorDetail =
@@ -111,21 +111,6 @@ export const outcomeByCode = {
   export_gone: 'unchanged',
   internal: 'unknown'
 } as const satisfies Record<KvErrorCode, Outcome>
-
-/** The failure of a request, as it is reported to the client. */
-export class KvError extends Error {
-  override readonly name = 'KvError'
-  readonly detail: KvErrorDetail
-
-  constructor(detail: KvErrorDetail, options?: ErrorOptions) {
-    super(describeKvError(detail), options)
-    this.detail = detail
-  }
-
-  get outcome(): Outcome {
-    return outcomeByCode[this.detail.code]
-  }
-}
 
 /**
  * Describes a failed step of a larger operation. The usual descriptions say that nothing was changed, which may be

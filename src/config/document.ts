@@ -15,7 +15,7 @@ export interface LocatedEntry {
 }
 
 /** Maximum size of a configuration file, in characters. A larger file is rejected without being parsed. */
-export const CONFIG_SIZE_MAX = 1024 * 1024
+const CONFIG_SIZE_MAX = 1024 * 1024
 /** Maximum nesting depth of mappings and lists. The configuration format itself needs five levels. */
 const DEPTH_MAX = 16
 /**

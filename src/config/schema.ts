@@ -18,7 +18,7 @@ export const REPLICAS_MAX = PARTITION_REPLICA_COUNT_MAX
 export const NODES_MAX = MAP_MEMBER_COUNT_MAX
 /** Maximum number of items in one list, such as a node's listen, announce or join addresses. */
 export const LIST_ITEMS_MAX = MULTIADDR_COUNT_MAX
-export const TEXT_SIZE_MAX = 4096
+const TEXT_SIZE_MAX = 4096
 export const SECRET_SIZE_MAX = 1024
 
 export function integerSchema(min: number, max: number): ValueSchema<number> {

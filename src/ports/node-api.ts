@@ -22,8 +22,6 @@ import type { CallOptions } from './requester.js'
 import type { ScrubResponse } from './scrub.js'
 import type { Failed, StoreApi } from './store-api.js'
 
-export type { PlanStage }
-
 /**
  * After leaving its cluster, a node keeps serving requests for at least this many ms, so that the client that requested
  * the leave can see the result.

@@ -1,7 +1,7 @@
 export { oncePerMs } from './clock.js'
 export { descriptorsMax, shareDescriptors } from './descriptors.js'
 export { createLogger, stderrStream } from './logger.js'
-export type { LoggerOptions, LogLevel, LogStream } from './logger.js'
+export type { LogLevel } from './logger.js'
 export { containerMemoryBytes, guardMemory } from './memory-guard.js'
 export { validateRuntime } from './validate-runtime.js'
 export { createScheduler } from './scheduler.js'

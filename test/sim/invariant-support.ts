@@ -1,7 +1,7 @@
 import { expect } from '../harness.js'
 import { entry, ScriptedCluster } from './observer-support.js'
 
-export const ORIGIN = { index: 0, term: 0 }
+const ORIGIN = { index: 0, term: 0 }
 export const ALL = ['node2', 'node3']
 
 /** A scripted cluster in which node1 was elected leader in term 1 and has committed entries 1 and 2 on all nodes. */

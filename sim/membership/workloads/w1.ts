@@ -40,7 +40,7 @@ const ALPHA_4_FIRST_S = 10.34
 const ALPHA_4_FULL_S = 10.89
 
 /** Latencies of one mode, over all parameter combinations. */
-export function measureThreshold(name: ModeName, request: WorkloadRequest): Latencies {
+function measureThreshold(name: ModeName, request: WorkloadRequest): Latencies {
   const mode = createMode(name, request)
   const latencies: Latencies = { firstS: [], fullS: [], virtualS: 0 }
   const seeds = request.seeds ?? (request.isFull === true ? SEEDS_FULL : SEEDS)

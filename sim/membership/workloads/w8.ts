@@ -22,7 +22,7 @@ const CHECK_EVERY_MS = 100
 const SAMPLE_MS = 1000
 
 /** Starts a cluster: one member is running, and then all others start at the same time and know only that member. */
-export function runBootstrap(
+function runBootstrap(
   seed: string,
   size: number,
   mode: Mode

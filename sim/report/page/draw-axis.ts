@@ -11,7 +11,7 @@ const STEPS = [1, 2, 5]
 /**
  * The distance between two ticks of the time axis, in µs: a round number that leaves enough space for the tick labels.
  */
-export function tickUs(view: TimeViewport): number {
+function tickUs(view: TimeViewport): number {
   const leastUs = (view.spanUs * TICK_PX_MIN) / view.width
   for (let power = 1; ; power *= 10) {
     for (const step of STEPS) if (step * power >= leastUs) return step * power
@@ -19,7 +19,7 @@ export function tickUs(view: TimeViewport): number {
 }
 
 /** Formats a time in ms, with enough decimals to tell apart ticks that are `stepUs` apart. */
-export function tickText(us: number, stepUs: number): string {
+function tickText(us: number, stepUs: number): string {
   const digits = stepUs % 1000 === 0 ? 0 : stepUs % 100 === 0 ? 1 : stepUs % 10 === 0 ? 2 : 3
   const [integer = '', fraction] = (us / 1000).toFixed(digits).split('.')
   const grouped = integer.replace(/\B(?=(\d{3})+$)/g, '\u202f')

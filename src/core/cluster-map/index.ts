@@ -8,14 +8,11 @@ export {
   type BootstrapPeer,
   type BootstrapEffect,
   type BootstrapInput,
-  type BootstrapNode,
-  type BootstrapPhase,
   type BootstrapRecord,
   type BootstrapRole,
   type BootstrapSetup,
   type BootstrapState,
   type BootstrapStep,
-  type StoredBootstrapState,
   type ExpectingInput,
   type OwnStatus
 } from './bootstrap-types.js'
@@ -40,8 +37,8 @@ export {
 export { validateClusterMap as findMapError } from '../../../protocols/cluster/index.js'
 export { createInitialMap, type BootstrapPlan } from './map.js'
 export { applyMapCommand, isSystemVoter, placedByFileText } from './map-commands.js'
-export type { MapOutcome, MapStep } from './map-step.js'
-export { stayingMembers, zonesOf, type GivenZones } from './member-steps.js'
+export type { MapOutcome } from './map-step.js'
+export { stayingMembers, zonesOf } from './member-steps.js'
 export { desiredShapeOf, goalOf, isInConfiguredGroup, runningPlan } from './plan-commands.js'
 export { decideOnFile, recordScale } from './setting-decisions.js'
 export {

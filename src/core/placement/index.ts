@@ -4,10 +4,10 @@
  */
 export { balance, type BalanceInput } from './balance.js'
 export { bucketRange, partitionOf } from './buckets.js'
-export { placeGroups, type PlacementGroup } from './groups.js'
+export { placeGroups } from './groups.js'
 export { bucketOf, databaseBucket, tagBucket, tagOf } from './key-bucket.js'
 export { MoveBudget, type MoveLimits } from './move-budget.js'
 export { nextMoves, type Move, type MovesInput } from './moves.js'
 export { murmur3_32 } from './murmur3.js'
 export { chooseVoters, type VotersInput } from './voters.js'
-export { NO_ZONES, othersInZone, pairsInZones, spreadOver, type ZoneOf } from './zones.js'
+export { NO_ZONES, othersInZone, spreadOver, type ZoneOf } from './zones.js'

@@ -16,7 +16,7 @@ import type { Chunks } from './frame-decoder.js'
  */
 export const CHUNK_BYTES = 65_519 - 12
 /** Number of unsent bytes that a stream may hold before a writer waits. */
-export const UNSENT_BYTES_MAX = 64 * 1024
+const UNSENT_BYTES_MAX = 64 * 1024
 /** A reader pauses its stream once it has buffered more than this many bytes. */
 const READ_HIGH_BYTES = 256 * 1024
 /** A reader also pauses at this many chunks, because even a chunk of one byte takes some 300 bytes of memory. */

@@ -64,13 +64,6 @@ export class FrameQueue {
     return count
   }
 
-  /** Removes and returns all frames in full, even a partly sent one. */
-  takeFrames(): Bytes[] {
-    const frames = this.#frames.filter((frame) => frame !== undefined)
-    this.clear()
-    return frames
-  }
-
   /** The stream has ended: its partly sent frame will be sent again from its beginning. */
   rewind(): void {
     this.#bytes += this.#headTaken

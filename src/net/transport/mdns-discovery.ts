@@ -44,7 +44,7 @@ const silent = { forComponent: () => Object.assign(() => {}, { error: noop, trac
  * costs as much as against the handshake. If two secrets collide, the handshake fails.
  * @param machine keeps nodes that only listen at loopback from being found by other machines
  */
-export function serviceTag(prologue: Uint8Array, machine = ''): string {
+function serviceTag(prologue: Uint8Array, machine = ''): string {
   const digest = createHash('sha256').update('gokeydb/mdns/1').update(prologue).update(machine).digest('hex')
   return `_gokeydb-${digest.slice(0, 6)}._udp.local`
 }

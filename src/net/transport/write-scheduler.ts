@@ -18,7 +18,7 @@ export interface Writer {
  * The priorities, highest first. Writers of one priority write everything they can before those of the next priority
  * write anything.
  */
-export const PRIORITIES = ['probes', 'control', 'bulk'] as const
+const PRIORITIES = ['probes', 'control', 'bulk'] as const
 export type Priority = (typeof PRIORITIES)[number]
 
 /** A chunk may have this size even if less of the window is free, because each chunk has a fixed cost. */

@@ -1,7 +1,7 @@
 import { START_AS_NEW_NODE } from '../../ports/index.js'
 
 /** Tells operators how to start nodes from copies of data directories, e.g. to test a backup. */
-export const TRY_COPIES =
+const TRY_COPIES =
   "To use a copy, run it with copies of the other nodes' directories, all made while every node was stopped. Keep the copies from reaching this cluster (use a separate network, or another cluster.secret)"
 
 /**

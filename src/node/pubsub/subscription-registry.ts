@@ -5,7 +5,7 @@ import { GapNotifier } from './gap-notifier.js'
 import { SubscriptionTableSize } from './table-size.js'
 import type { TopicEntry, TopicRegistry } from './topic-registry.js'
 
-export const TOPICS_PER_SUBSCRIBER_MAX = 50_000
+const TOPICS_PER_SUBSCRIBER_MAX = 50_000
 
 const overloaded = (reason: string): KvErrorDetail => ({ code: 'overloaded', reason, retryAfterSeconds: 1 })
 const TOO_MANY_TOPICS: KvErrorDetail = {

@@ -4,7 +4,7 @@ import type { TopicEntry } from './topic-registry.js'
  * The most topics in a node's subscription table. With this limit and `NAME_BYTES_MAX`, the table takes at most some 70
  * MB on each node.
  */
-export const TOPICS_MAX = 100_000
+const TOPICS_MAX = 100_000
 const NAME_BYTES_MAX = 8 * 1024 * 1024
 /**
  * The limit on the total weight of a node's patterns, since each publication is compared with all of them. A pattern

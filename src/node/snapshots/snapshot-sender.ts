@@ -167,7 +167,7 @@ function toReplacement({ key }: DiskEntry, fetched: FetchResult): DiskEntry {
 }
 
 /** Passes the frames of a snapshot on, and counts their bytes in `progress`. */
-export async function* countFrames(frames: SnapshotFrames, progress: SnapshotProgress): SnapshotFrames {
+async function* countFrames(frames: SnapshotFrames, progress: SnapshotProgress): SnapshotFrames {
   for await (const frame of frames) {
     if (typeof frame !== 'function') progress.sentBytes += frame.length
     yield frame

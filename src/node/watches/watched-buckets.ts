@@ -5,7 +5,7 @@ import type { WatchedRange } from '../../../protocols/kv/index.js'
 import type { ClusterContext } from '../peers/cluster-context.js'
 
 /** For how many ms a partition's history is kept and continued after its last watch. */
-export const KEPT_MS = 3_600_000
+const KEPT_MS = 3_600_000
 /**
  * A watch requests retention for this many ms beyond `KEPT_MS`, and renews it at this interval. The remaining times are
  * stored as often.

@@ -1,7 +1,7 @@
 /** How views talk to the node. */
 export { useClusterTime } from './cluster-time.js'
 export { readEvents } from './events.js'
-export { type Action, type Loaded, useAction, useJson, useWhileVisible } from './hooks.js'
+export { type Loaded, useAction, useJson, useWhileVisible } from './hooks.js'
 export { type Live, live } from './live.js'
 export { hashFor, useLocation } from './location.js'
 export { pause } from './pause.js'

@@ -1,6 +1,6 @@
 /** The ring's shapes. The centre is at 0, 0; bucket 0 begins at the top, and the buckets go clockwise. */
 
-export const BUCKET_COUNT = 1024
+const BUCKET_COUNT = 1024
 
 export interface Buckets {
   readonly first: number

@@ -22,7 +22,7 @@ export function readableText(value: Bytes): string | undefined {
 }
 
 /** What is wrong and where, in the words of the browser's parser. Undefined for valid JSON. */
-export function validateJson(text: string): string | undefined {
+function validateJson(text: string): string | undefined {
   try {
     JSON.parse(text)
     return undefined
@@ -40,7 +40,7 @@ export function detectFormats(value: Bytes): [Format, ...Format[]] {
 }
 
 /** The tokens of valid JSON, without the white space between them. */
-export function* jsonTokens(json: string): Generator<string> {
+function* jsonTokens(json: string): Generator<string> {
   const next = /[[\]{}:,"]|[^\s[\]{}:,"]+/g
   for (let found = next.exec(json); found !== null; found = next.exec(json)) {
     // Strings are scanned by hand, because a regular expression can overflow the stack on a long one.

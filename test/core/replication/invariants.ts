@@ -14,7 +14,7 @@ import type { DiskContent, MachineState } from './log-disk.js'
 export const payloadOf = (id: number): Uint8Array => Uint8Array.of(id >>> 24, id >>> 16, id >>> 8, id)
 export const writeOf = (entry: LogEntry): number => entry.payload.reduce((value, byte) => value * 256 + byte, 0)
 
-export const mixHash = (hash: number, entry: LogEntry): number =>
+const mixHash = (hash: number, entry: LogEntry): number =>
   Math.imul(hash ^ (entry.index * 31 + entry.term * 7 + writeOf(entry)), 0x01000193) >>> 0
 
 function check(condition: boolean, message: () => string): asserts condition {
@@ -59,10 +59,6 @@ export class RaftInvariantChecker {
 
   get committedCount(): number {
     return this.#committed.length
-  }
-
-  committedEntry(index: number): LogEntry | undefined {
-    return this.#committed[index - 1]
   }
 
   /** Election safety, and leader completeness for the longest prefix known to be committed. */

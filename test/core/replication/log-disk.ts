@@ -10,7 +10,7 @@ export interface MachineState {
   readonly hash: number
 }
 
-export const emptyMachine: MachineState = { index: toLogIndex(0), term: toTerm(0), hash: 0 }
+const emptyMachine: MachineState = { index: toLogIndex(0), term: toTerm(0), hash: 0 }
 
 /** The durable content of a replica's disk. */
 export class DiskContent {

@@ -8,7 +8,7 @@
 import type { ByteString, Patch } from '../../../../protocols/kv/index.js'
 import { bytesOf, encodeFixedUint, readFixedUint } from './byte-strings.js'
 
-export const ID_BYTES = 10
+const ID_BYTES = 10
 const HEAD_BYTES = 3
 const REFERENCE = 0x80
 const LENGTH_BYTES = 3

@@ -20,7 +20,7 @@ const itemOf = (field: ByteString, value: ByteString): Item => ({
   value: withLengthPrefix(field) + value
 })
 /** The field and the value in an item's value. */
-export const pairOf = (element: ByteString): Pair => splitLengthPrefixed(element, 1) as [ByteString, ByteString]
+const pairOf = (element: ByteString): Pair => splitLengthPrefixed(element, 1) as [ByteString, ByteString]
 
 /** Fields with values, in the first tree of a hash, a set (whose values are empty) or a sorted set. */
 export class HashTable {

@@ -25,7 +25,7 @@ export interface SocketError {
 }
 
 /** The request did not arrive in time. */
-export const tooSlow: SocketError = { status: 408, field: 'request', reason: 'did not arrive in time' }
+const tooSlow: SocketError = { status: 408, field: 'request', reason: 'did not arrive in time' }
 
 /** The client closed its sending side before the request was complete. */
 export const truncatedRequest: SocketError = { status: 400, field: 'request', reason: 'ended before it was complete' }

@@ -120,7 +120,7 @@ function isAt(bytes: Buffer, start: number, end: number, name: Buffer): boolean 
  * Decodes one name or value. Returns `raw` itself if it has no escapes, otherwise a new buffer.
  * @param plus the byte that `+` stands for
  */
-export function unescapeForm(raw: Buffer, field: string, plus = SPACE): Buffer | RequestError {
+function unescapeForm(raw: Buffer, field: string, plus = SPACE): Buffer | RequestError {
   const firstPercent = indexOf(raw, PERCENT, 0)
   if (firstPercent < 0 && indexOf(raw, PLUS, 0) < 0) return raw
   const size = raw.length

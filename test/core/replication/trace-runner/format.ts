@@ -25,7 +25,7 @@ export const REJECTIONS: Record<Exclude<ConfigurationProposal, { kind: 'accepted
 const joinWords = (...words: Array<string | false>): string => words.filter((word) => word !== false).join(' ')
 const formatMembers = (members: readonly number[]): string => members.map((member) => `n${member}`).join()
 
-export const formatPosition = ({ index, term }: Pick<LogEntry, 'index' | 'term'>): string => `${index}@${term}`
+const formatPosition = ({ index, term }: Pick<LogEntry, 'index' | 'term'>): string => `${index}@${term}`
 
 export const formatConfiguration = ({ voters, learners }: Configuration): string =>
   joinWords(`voters=${formatMembers(voters)}`, learners.length > 0 && `learners=${formatMembers(learners)}`)

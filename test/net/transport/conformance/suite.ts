@@ -10,7 +10,7 @@ import { snapshotCases } from './snapshots.js'
 
 const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv', 'values', 'pubsub']
 
-export const numbered = (count: number, from = 0): string[] => Array.from({ length: count }, (_, i) => `${from + i}`)
+const numbered = (count: number, from = 0): string[] => Array.from({ length: count }, (_, i) => `${from + i}`)
 
 /** Connects two endpoints, and makes each trust the other, so that it accepts the other's long frames (over 64 KiB). */
 export async function connect(world: TransportWorld, from: RecordingEndpoint, to: RecordingEndpoint): Promise<void> {
