@@ -8,6 +8,12 @@ export const pause = async (ms: number): Promise<void> => {
   })
 }
 
+/** Waits for the event loop's next `setImmediate` phase. */
+export const nextTurn = (): Promise<void> =>
+  new Promise((resolve) => {
+    setImmediate(resolve)
+  })
+
 /** Waits until a condition holds. @throws {Error} with `what` if that takes longer than `limitMs` */
 export async function until(what: string | (() => string), condition: () => boolean, limitMs = 60_000): Promise<void> {
   const endMs = performance.now() + limitMs

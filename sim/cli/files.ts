@@ -2,7 +2,8 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { readScenario } from '../scenario/index.js'
+import { messageOf } from '../../src/base/index.js'
+import { formatError, readScenario } from '../scenario/index.js'
 import type { Scenario } from '../scenario/index.js'
 
 /**
@@ -36,12 +37,10 @@ export function loadScenario(path: string): { readonly scenario: Scenario } | { 
   try {
     text = readFileSync(path, 'utf8')
   } catch (error) {
-    return { errors: [`${path}: cannot be read: ${error instanceof Error ? error.message : String(error)}`] }
+    return { errors: [`${path}: cannot be read: ${messageOf(error)}`] }
   }
   const result = readScenario(text, path)
-  return 'scenario' in result
-    ? result
-    : { errors: result.errors.map(({ line, column, message }) => `${path}:${line}:${column}: ${message}`) }
+  return 'scenario' in result ? result : { errors: result.errors.map((error) => formatError(path, error)) }
 }
 
 /** The seed of a failing scenario that was saved in `SEEDS`: the file's name without `.yaml`. */

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { messageOf } from '../../src/base/index.js'
 import { parseArguments, USAGE } from './arguments.js'
 import type { MutantArguments } from './arguments.js'
 import { MutantProgressBar } from './bar.js'
@@ -57,7 +58,7 @@ async function check(mutants: readonly Mutant[]): Promise<number> {
       return true
     } catch (error) {
       misfits++
-      process.stdout.write(`${mutant.id}: ${error instanceof Error ? error.message : String(error)}\n`)
+      process.stdout.write(`${mutant.id}: ${messageOf(error)}\n`)
       return false
     }
   })

@@ -4,7 +4,7 @@ import type { Scenario, Step } from '../scenario/scenario.js'
 import { nodeNames } from '../scenario/selector.js'
 import { drawScenario, leasingScenario, movingScenario, scalingScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
-import { losingScenario, pick } from './losses.js'
+import { losingScenario } from './losses.js'
 import { addFaults } from './steps.js'
 
 const US_PER_S = 1_000_000
@@ -30,14 +30,14 @@ export function accessScenario(seed: string, options: DrawOptions): Scenario {
   }
   const change = (atUs: number, action: Action): void => {
     at(atUs, action)
-    if (random.chance(1, 4)) at(atUs + random.below(pick(random, [2000, 20_000, 200_000])), drawFault(random))
+    if (random.chance(1, 4)) at(atUs + random.below(random.pick([2000, 20_000, 200_000])), drawFault(random))
   }
   const through = 'any running'
   const invite = (...nodes: string[]): Action => ({
     do: 'invite',
     nodes,
     through,
-    ttlUs: pick(random, [1, 3, 600, 600, 600]) * US_PER_S
+    ttlUs: random.pick([1, 3, 600, 600, 600]) * US_PER_S
   })
   const revoke = (node: string, replacedUs: number | undefined): Action => ({
     do: 'revoke',
@@ -46,7 +46,7 @@ export function accessScenario(seed: string, options: DrawOptions): Scenario {
     replacedUs
   })
   const join = (node: string): Action =>
-    random.chance(1, 4) ? { do: 'start', node } : invite(...new Set([node, pick(random, joiners)]))
+    random.chance(1, 4) ? { do: 'start', node } : invite(...new Set([node, random.pick(joiners)]))
   change(random.below(Math.ceil(durationUs / 2)), invite())
   for (const { when, action } of base.steps) {
     const atUs = when.kind === 'at' ? when.atUs : 0
@@ -55,13 +55,13 @@ export function accessScenario(seed: string, options: DrawOptions): Scenario {
     else if (action.do !== 'copy') at(atUs, action)
   }
   for (const node of more) change(random.below(durationUs), join(node))
-  change(random.below(durationUs), revoke(pick(random, [through, 'coordinator', 'master of 0']), undefined))
+  change(random.below(durationUs), revoke(random.pick([through, 'coordinator', 'master of 0']), undefined))
   if (random.chance(1, 3)) change(random.below(durationUs), { do: 'cancel-invites', through })
   for (let atUs = random.below(durationUs); atUs < durationUs; atUs += random.between(1, 3 * US_PER_S)) {
-    const name = pick(random, ['a', 'b'])
+    const name = random.pick(['a', 'b'])
     change(atUs, { do: 'add-token', name, through })
     if (random.chance(2, 3))
-      change(atUs + random.below(pick(random, [20_000, US_PER_S])), { do: 'revoke-token', name, through })
+      change(atUs + random.below(random.pick([20_000, US_PER_S])), { do: 'revoke-token', name, through })
   }
   return {
     ...base,
@@ -80,9 +80,9 @@ export function accessScenario(seed: string, options: DrawOptions): Scenario {
  */
 export function revokingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/revocations`)
-  const base = pick(random, [drawScenario, movingScenario, scalingScenario, leasingScenario])(seed, {
+  const base = random.pick([drawScenario, movingScenario, scalingScenario, leasingScenario])(seed, {
     ...options,
-    nodes: options.nodes ?? pick(random, [3, 3, 4, 5, 6])
+    nodes: options.nodes ?? random.pick([3, 3, 4, 5, 6])
   })
   const steps = random.chance(1, 2)
     ? base.steps
@@ -108,14 +108,14 @@ function drawRevocations(random: Prng, base: Scenario): Scenario {
   ) {
     const [name, node] = [
       `t${base.steps.length + steps.length}`,
-      pick(random, [through, through, 'master of 0', 'coordinator'])
+      random.pick([through, through, 'master of 0', 'coordinator'])
     ]
     const [revokeUs, awayUs] = [atUs + random.between(500_000, US_PER_S), random.between(100_000, 2 * US_PER_S)]
-    const faultUs = revokeUs - random.below(pick(random, [1000, 100_000]))
-    const fault = pick<Action>(random, [
-      { do: 'crash', node, loses: pick(random, ['everything', 'nothing']), restartUs: awayUs, effects: 0 },
+    const faultUs = revokeUs - random.below(random.pick([1000, 100_000]))
+    const fault = random.pick<Action>([
+      { do: 'crash', node, loses: random.pick(['everything', 'nothing']), restartUs: awayUs, effects: 0 },
       { do: 'pause', node, forUs: awayUs },
-      { do: 'isolate', node, direction: pick(random, ['both', 'in']) },
+      { do: 'isolate', node, direction: random.pick(['both', 'in']) },
       { do: 'lose-frames', to: node, channel: 'cluster', forUs: awayUs },
       { do: 'bridge', node },
       { do: 'cut', groups: [names.slice(0, base.nodes >> 1), names.slice(base.nodes >> 1)] }
@@ -135,12 +135,12 @@ function drawRevocations(random: Prng, base: Scenario): Scenario {
 
 /** A short fault that may interrupt a change of the map, or make a node retry its request. */
 function drawFault(random: Prng): Action {
-  const [node, forUs] = [pick(random, ['coordinator', 'any running']), random.between(1, 2 * US_PER_S)]
-  return pick<Action>(random, [
+  const [node, forUs] = [random.pick(['coordinator', 'any running']), random.between(1, 2 * US_PER_S)]
+  return random.pick<Action>([
     {
       do: 'crash',
       node,
-      loses: pick(random, ['everything', 'tail', 'nothing']),
+      loses: random.pick(['everything', 'tail', 'nothing']),
       restartUs: forUs,
       effects: random.below(6)
     },

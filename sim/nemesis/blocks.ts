@@ -1,6 +1,6 @@
 import { Prng } from '../../src/base/index.js'
 import type { Scenario, Step, Workload } from '../scenario/index.js'
-import { makeCheap, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
+import { makeCheap, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { onSegments, withWideLinks } from './segments.js'
 import { addWorkloads, withShortHistory } from './store.js'
@@ -17,10 +17,10 @@ const OPERATIONS_PER_SECOND = 12
 export function blocksScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/blocks`)
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
-  const nodes = options.nodes ?? pick(random, [1, 1, 1, 2, 3, 3, 3, 3])
+  const nodes = options.nodes ?? random.pick([1, 1, 1, 2, 3, 3, 3, 3])
   const scaling = makeCheap(scalingScenario(seed, { ...options, durationUs, nodes }))
   const base = random.chance(3, 4) ? withTwoPartitionsAtMost(scaling) : scaling
-  const others = pick<Workload[]>(random, [['scans'], ['scans'], ['backups'], ['clears'], ['clears', 'scans']])
+  const others = random.pick<Workload[]>([['scans'], ['scans'], ['backups'], ['clears'], ['clears', 'scans']])
   const freeze: Step = {
     id: base.steps.length + 1,
     when: { kind: 'at', atUs: random.below(durationUs) },
@@ -37,7 +37,7 @@ export function blocksScenario(seed: string, options: DrawOptions): Scenario {
       workloads: [...WORKLOADS, ...others],
       operationsPerSecond: options.operationsPerSecond ?? OPERATIONS_PER_SECOND,
       timeoutUsMin: 200_000,
-      timeoutUsMax: pick(random, [300_000, 300_000, 1_000_000])
+      timeoutUsMax: random.pick([300_000, 300_000, 1_000_000])
     },
     steps: [...base.steps, freeze]
   }

@@ -5,7 +5,7 @@ import type { Action, Scenario, Step, StoreLoad } from '../scenario/index.js'
 import { calmLink } from '../network/link-options.js'
 import { ORDERLY_ACTIONS } from '../store/index.js'
 import { damagingScenario } from './damage.js'
-import { CHEAP_TIMING, makeCheap, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
+import { CHEAP_TIMING, makeCheap, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { onSegments, withWideLinks } from './segments.js'
 import { at, numberSteps } from './steps.js'
@@ -25,7 +25,7 @@ export function collectionsScenario(seed: string, options: DrawOptions): Scenari
     workloads: [share < 2 ? 'queues' : 'collections'],
     operationsPerSecond: options.operationsPerSecond ?? (share === 2 ? 15 : 30),
     timeoutUsMin: 200_000,
-    timeoutUsMax: pick(random, [300_000, 1_000_000, 4_000_000])
+    timeoutUsMax: random.pick([300_000, 1_000_000, 4_000_000])
   }
   const base = (share < 2 ? drawOrderlyScenario : share === 2 ? drawDamagedScenario : drawFaultyScenario)(
     seed,
@@ -42,10 +42,10 @@ export const addCollections = (_seed: string, base: Scenario, options: DrawOptio
 
 function scaling(seed: string, options: DrawOptions, random: Prng): Scenario {
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
-  const nodes = options.nodes ?? pick(random, [1, 1, 2, 3, 3, 3, 3])
+  const nodes = options.nodes ?? random.pick([1, 1, 2, 3, 3, 3, 3])
   const drawn = makeCheap(scalingScenario(seed, { ...options, durationUs, nodes }))
   const base = random.chance(3, 4) ? withTwoPartitionsAtMost(drawn) : drawn
-  const guests = at(0, { do: 'without-replicas', count: pick(random, [1, 2]), lifeUs: 1_000_000 })
+  const guests = at(0, { do: 'without-replicas', count: random.pick([1, 2]), lifeUs: 1_000_000 })
   return random.chance(1, 4) ? { ...base, steps: numberSteps([...base.steps, guests]) } : base
 }
 
@@ -55,7 +55,7 @@ function drawFaultyScenario(seed: string, options: DrawOptions, random: Prng): S
   const some = (action: Action): Omit<Step, 'id'> => at(random.below(base.durationUs), action)
   const steps = [...base.steps, some({ do: 'pause', node: 'any running', forUs: random.between(100_000, 1_000_000) })]
   if (base.nodes > 1) steps.push(some({ do: 'lose-frames', to: 'any running', channel: 'kv', forUs: 300_000 }))
-  const fault = pick(random, ['full', 'out-of-space'] as const)
+  const fault = random.pick(['full', 'out-of-space'] as const)
   if (random.chance(1, 6))
     for (const node of nodeNames(base.nodes))
       steps.push(some({ do: 'disk', node, fault, forUs: 1_000_000, factor: undefined, ifSpared: false }))
@@ -70,7 +70,7 @@ function drawFaultyScenario(seed: string, options: DrawOptions, random: Prng): S
 function drawOrderlyScenario(seed: string, options: DrawOptions, random: Prng): Scenario {
   const base = scaling(seed, options, random)
   const node = 'master of 0'
-  const failover = pick<Action>(random, [
+  const failover = random.pick<Action>([
     { do: 'stop', node },
     { do: 'crash', node, loses: 'tail', restartUs: random.between(10_000, 1_000_000), effects: random.below(20) }
   ])
@@ -78,7 +78,7 @@ function drawOrderlyScenario(seed: string, options: DrawOptions, random: Prng): 
   return {
     ...base,
     network: calmLink,
-    disk: { flushUsMin: 100, flushUsMax: pick(random, [400, 4000]) },
+    disk: { flushUsMin: 100, flushUsMax: random.pick([400, 4000]) },
     turnUs: 20,
     clocks: {},
     slowness: {},

@@ -2,7 +2,7 @@ import { Prng } from '../../src/base/index.js'
 import { calmLink } from '../network/link-options.js'
 import { DETECTABLE_CORRUPTIONS, FORGERIES } from '../scenario/faults.js'
 import type { Action, Scenario, Step } from '../scenario/index.js'
-import { makeCheap, drawScenario, pick, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
+import { makeCheap, drawScenario, scalingScenario, withTwoPartitionsAtMost } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { onSegments } from './segments.js'
 import { addSteps, at, hasAction, removeActions } from './steps.js'
@@ -32,8 +32,8 @@ const SEGMENTS = { paddedOneIn: 1, checkpointBytes: 1024, tickUs: 500_000 }
 export function damagingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/damage`)
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
-  const flavour = pick(random, ['moving', 'moving', 'moving', 'moving', 'still', 'forging'] as const)
-  const nodes = options.nodes ?? pick(random, flavour === 'moving' ? [3, 3, 4] : [3])
+  const flavour = random.pick(['moving', 'moving', 'moving', 'moving', 'still', 'forging'] as const)
+  const nodes = options.nodes ?? random.pick(flavour === 'moving' ? [3, 3, 4] : [3])
   const base = withTwoPartitionsAtMost(
     makeCheap((flavour === 'moving' ? scalingScenario : drawScenario)(seed, { ...options, durationUs, nodes }))
   )
@@ -42,23 +42,23 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
     action
   })
   const damage = (count: number, kinds: readonly DamageKind[]): Drawn[] =>
-    Array.from({ length: count }, () => later({ do: 'damage', node: 'any', kind: pick(random, kinds), key: undefined }))
+    Array.from({ length: count }, () => later({ do: 'damage', node: 'any', kind: random.pick(kinds), key: undefined }))
   const destroys = random.chance(1, 5)
   const steps: Drawn[] = [
     ...base.steps.filter(({ action }) => flavour === 'moving' || !isLateStart(base, action)),
     { when: { kind: 'at', atUs: 0 }, action: { do: 'cold-keys', count: COLD_KEY_COUNT } },
-    ...damage(pick(random, [6, 12, 20]), DETECTABLE_CORRUPTIONS),
+    ...damage(random.pick([6, 12, 20]), DETECTABLE_CORRUPTIONS),
     ...damage(destroys ? 3 : 0, ['every-replica']),
-    ...damage(flavour === 'forging' ? 3 : 0, random.chance(1, 4) ? ['no-majority'] : [pick(random, FORGERIES)])
+    ...damage(flavour === 'forging' ? 3 : 0, random.chance(1, 4) ? ['no-majority'] : [random.pick(FORGERIES)])
   ]
-  const replicas = flavour === 'moving' ? pick(random, [2, 3, 3, 3]) : 0
+  const replicas = flavour === 'moving' ? random.pick([2, 3, 3, 3]) : 0
   if (replicas > 0 && random.chance(1, 3)) {
     const unchanged = { like: undefined, partitions: undefined, groups: undefined }
     steps.push(later({ do: 'edit', node: 'any running', ...unchanged, replicas: replicas - 1 }))
   }
   // No scans if values are destroyed, because a scan cannot get past a lost key. Neither scans nor backups if values
   // are forged, because both would see the forgery.
-  const reader = destroys ? 'backups' : pick(random, ['backups', 'scans'] as const)
+  const reader = destroys ? 'backups' : random.pick(['backups', 'scans'] as const)
   const hasStore = flavour !== 'forging' && random.chance(2, 5)
   // Members are not replaced early, because a replaced member could hold the last good replica.
   const { replaceAfterMs: _, logRetainBytes, logBytesMin, logBytesMax, ...tuning } = base.tuning
@@ -75,7 +75,7 @@ export function damagingScenario(seed: string, options: DrawOptions): Scenario {
     tuning: {
       ...tuning,
       ...(flavour === 'moving' && random.chance(1, 2) ? Object.fromEntries(shortLogs) : {}),
-      scrubIntervalMs: pick(random, [3500, 5500, 5500]),
+      scrubIntervalMs: random.pick([3500, 5500, 5500]),
       scrubBytesPerSecond: 256 << 20
     },
     clients:
@@ -102,11 +102,11 @@ export function addDamage(seed: string, base: Scenario): Scenario {
   if (hasAction(base, 'damage')) return base
   const random = new Prng(`${seed}/damage`)
   const { durationUs } = base
-  const steps = Array.from({ length: pick(random, [6, 12]) }, () =>
+  const steps = Array.from({ length: random.pick([6, 12]) }, () =>
     at(random.between(Math.min(FIRST_DAMAGE_US, durationUs >> 1), durationUs), {
       do: 'damage',
       node: 'any',
-      kind: pick(random, DETECTABLE_CORRUPTIONS),
+      kind: random.pick(DETECTABLE_CORRUPTIONS),
       key: undefined
     })
   )
@@ -117,7 +117,7 @@ export function addDamage(seed: string, base: Scenario): Scenario {
   return onDamageableSegments(seed, {
     ...addSteps(removeActions(base, 'lose', 'wipe'), steps),
     replicas: base.replicas === 1 ? 2 : base.replicas,
-    tuning: { ...tuning, scrubIntervalMs: pick(random, [3500, 5500]), scrubBytesPerSecond: 256 << 20 }
+    tuning: { ...tuning, scrubIntervalMs: random.pick([3500, 5500]), scrubBytesPerSecond: 256 << 20 }
   })
 }
 

@@ -2,7 +2,7 @@ import { Prng } from '../../src/base/index.js'
 import { DEPLOY_ORDERS, DEPLOY_STOPS } from '../scenario/index.js'
 import type { Action, Scenario } from '../scenario/index.js'
 import { drawFaults } from './draw-faults.js'
-import { CHEAP_TIMING, drawScenario, pick } from './draw-scenario.js'
+import { CHEAP_TIMING, drawScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 
 /**
@@ -16,16 +16,16 @@ const DURATION_US_MIN = 15_000_000
 /** A rolling deploy onto empty disks. Half of the seeds have other faults too. */
 export function deployScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/deploys`)
-  const nodes = options.nodes ?? pick(random, [3, 3, 3, 3, 4, 5])
+  const nodes = options.nodes ?? random.pick([3, 3, 3, 3, 4, 5])
   const durationUs = Math.max(options.durationUs, DURATION_US_MIN)
   const base = drawScenario(seed, { durationUs, nodes, operationsPerSecond: options.operationsPerSecond ?? 10 })
-  const partitions = pick(random, [1, 2, 4])
+  const partitions = random.pick([1, 2, 4])
   const action: Action = {
     do: 'deploy',
-    order: pick(random, DEPLOY_ORDERS),
-    stop: pick(random, ['graceful', ...DEPLOY_STOPS] as const),
-    drainUs: pick(random, [0, 1_500_000, 5_000_000]),
-    generations: nodes === 3 ? pick(random, [1, 1, 1, 2]) : 1
+    order: random.pick(DEPLOY_ORDERS),
+    stop: random.pick(['graceful', ...DEPLOY_STOPS] as const),
+    drainUs: random.pick([0, 1_500_000, 5_000_000]),
+    generations: nodes === 3 ? random.pick([1, 1, 1, 2]) : 1
   }
   const names = Array.from({ length: nodes }, (_, i) => `node${i + 1}`)
   const electionUs = CHEAP_TIMING.electionTimeoutMsMax * 1000
@@ -38,9 +38,9 @@ export function deployScenario(seed: string, options: DrawOptions): Scenario {
     about: 'Every node is replaced by one with a new name and an empty disk.',
     partitions,
     groups: undefined,
-    replicas: nodes >= 5 ? pick(random, [3, 5]) : 3,
+    replicas: nodes >= 5 ? random.pick([3, 5]) : 3,
     late: [],
-    tuning: { ...base.tuning, ...CHEAP_TIMING, replaceAfterMs: pick(random, [3000, 20_000, 20_000, 60_000]) },
+    tuning: { ...base.tuning, ...CHEAP_TIMING, replaceAfterMs: random.pick([3000, 20_000, 20_000, 60_000]) },
     expect: { ...base.expect, lost: [] },
     steps: [{ when: { kind: 'at', atUs: 0 } as const, action }, ...faults].map((step, i) => ({ ...step, id: i + 1 }))
   }

@@ -80,7 +80,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   },
   slow: {
     weight: 1,
-    draw: (random) => ({ do: 'slow', node: 'any running', factor: pick(random, [5, 20, 100]), forUs: drawTime(random) })
+    draw: (random) => ({ do: 'slow', node: 'any running', factor: random.pick([5, 20, 100]), forUs: drawTime(random) })
   },
   'clock-jump': {
     weight: 1,
@@ -103,7 +103,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
     draw: (random, setting) => ({
       do: 'isolate',
       node: masterOf(random, setting),
-      direction: pick(random, ['both', 'in', 'out'])
+      direction: random.pick(['both', 'in', 'out'])
     })
   },
   bridge: { weight: 1, draw: () => ({ do: 'bridge', node: 'any' }) },
@@ -126,7 +126,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
       do: 'link',
       from: 'any',
       to: 'all',
-      set: { delayUs: random.between(1, 300) * US_PER_MS, bandwidth: pick(random, [0, 5000, 50_000]) },
+      set: { delayUs: random.between(1, 300) * US_PER_MS, bandwidth: random.pick([0, 5000, 50_000]) },
       forUs: drawTime(random)
     })
   },
@@ -151,7 +151,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
       do: 'replay',
       from: 'any running',
       to: 'any running',
-      channel: pick(random, ['replication', 'replication', 'membership']),
+      channel: random.pick(['replication', 'replication', 'membership']),
       forUs: drawTime(random),
       delayUs: drawTime(random)
     })
@@ -162,7 +162,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
       do: 'garble',
       from: 'any running',
       to: 'any running',
-      channel: pick(random, ['replication', 'kv', 'membership', 'cluster'])
+      channel: random.pick(['replication', 'kv', 'membership', 'cluster'])
     })
   },
   rumour: { weight: 4, draw: (random) => drawRumour(random) },
@@ -184,7 +184,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
       node: 'any running',
       fault: 'slow',
       forUs: drawTime(random),
-      factor: pick(random, [10, 100, 1000]),
+      factor: random.pick([10, 100, 1000]),
       ifSpared: false
     })
   },
@@ -204,7 +204,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
     draw: (random) => ({
       do: 'disk',
       node: 'any running',
-      fault: pick(random, ['fsync-error', 'fsync-error-lands']),
+      fault: random.pick(['fsync-error', 'fsync-error-lands']),
       forUs: undefined,
       factor: undefined,
       ifSpared: false
@@ -218,7 +218,7 @@ const REACTIONS: ReadonlyArray<
 > = [
   (random) => ({ event: 'voted', action: crashIt(random) }),
   (random) => ({ event: 'won', action: crashIt(random) }),
-  (random) => ({ event: 'won', action: { do: 'isolate', node: 'it', direction: pick(random, ['both', 'in', 'out']) } }),
+  (random) => ({ event: 'won', action: { do: 'isolate', node: 'it', direction: random.pick(['both', 'in', 'out']) } }),
   (random) => ({ event: 'appended', action: crashIt(random) }),
   (random) => ({ event: 'acknowledged', action: crashIt(random) }),
   (random) => ({ event: 'committed', action: crashIt(random) }),
@@ -254,7 +254,7 @@ export function drawFaults(
   )
   const total = kinds.reduce((sum, [, kind]) => sum + kind.weight, 0)
   const steps: Drawn[] = []
-  const gapUs = pick(random, [50, 200, 500, 500, 1000, 2000]) * US_PER_MS
+  const gapUs = random.pick([50, 200, 500, 500, 1000, 2000]) * US_PER_MS
   const uniform = random.chance(5, 6)
   for (
     let atUs = random.between(0, gapUs);
@@ -268,14 +268,14 @@ export function drawFaults(
   const reactions = random.chance(1, 4) ? 0 : random.between(1, 2 + Math.ceil(setting.durationUs / 1_000_000))
   const drawn = random.shuffle([...REACTIONS]).slice(0, random.between(1, 4))
   for (let i = 0; i < reactions; i++) {
-    const { event, action } = pick(random, drawn)(random, setting)
+    const { event, action } = random.pick(drawn)(random, setting)
     steps.push({
       when: {
         kind: 'on',
         event,
         partition: random.chance(1, 2) ? random.below(setting.partitions) : undefined,
         node: undefined,
-        nth: pick(random, [1, 1, 2, 5, 20]),
+        nth: random.pick([1, 1, 2, 5, 20]),
         fromUs: random.below(setting.durationUs),
         delayUs: random.chance(1, 2) ? 0 : random.below(3000)
       },
@@ -360,10 +360,10 @@ export function drawScalingFaults(random: Prng, durationUs: number): Drawn[] {
       (): Drawn => ({
         when: {
           kind: 'on',
-          event: pick(random, events),
+          event: random.pick(events),
           partition: undefined,
           node: undefined,
-          nth: pick(random, [1, 1, 2, 3, 5]),
+          nth: random.pick([1, 1, 2, 3, 5]),
           fromUs: random.below(durationUs),
           delayUs: random.chance(1, 2) ? 0 : random.below(3000)
         },
@@ -380,13 +380,9 @@ function drawHit(random: Prng): Action {
     case 1:
       return { do: 'crash-all', loses: drawLoss(random), restartUs: random.between(1, 300) * US_PER_MS }
     case 2:
-      return {
-        do: 'isolate',
-        node: pick(random, ['it', 'coordinator']),
-        direction: pick(random, ['both', 'in', 'out'])
-      }
+      return { do: 'isolate', node: random.pick(['it', 'coordinator']), direction: random.pick(['both', 'in', 'out']) }
     case 3:
-      return { do: 'pause', node: pick(random, ['it', 'coordinator', 'any running']), forUs: drawTime(random) }
+      return { do: 'pause', node: random.pick(['it', 'coordinator', 'any running']), forUs: drawTime(random) }
     case 4:
       return { do: 'disk', node: 'it', fault: 'stall', forUs: drawTime(random), factor: undefined, ifSpared: false }
     default:
@@ -406,24 +402,24 @@ export const drawRumour = (random: Prng): Action => ({
   do: 'rumour',
   from: 'any running',
   to: 'any running',
-  about: pick(random, ['any', 'any running', 'any stopped', 'coordinator']),
-  says: pick(random, ['left', 'left', 'dead', 'suspect', 'alive'])
+  about: random.pick(['any', 'any running', 'any stopped', 'coordinator']),
+  says: random.pick(['left', 'left', 'dead', 'suspect', 'alive'])
 })
 
 /**
  * Draws which unflushed writes a crash loses: all, only the latest ones, or none. The option `subset` (a random
  * selection of the writes) is left out, because LevelDB writes its log in order.
  */
-const drawLoss = (random: Prng): CrashLoss => pick(random, ['everything', 'tail', 'tail', 'nothing'])
+const drawLoss = (random: Prng): CrashLoss => random.pick(['everything', 'tail', 'tail', 'nothing'])
 
 /**
  * Draws how long a crashed node stays down, in µs: from 100 µs to 9 s. Returns undefined if the restart is left to a
  * later step.
  */
 const drawRestart = (random: Prng): number | undefined =>
-  random.chance(1, 4) ? undefined : pick(random, [100, 1000, 10_000, 100_000, 1_000_000]) * random.between(1, 9)
+  random.chance(1, 4) ? undefined : random.pick([100, 1000, 10_000, 100_000, 1_000_000]) * random.between(1, 9)
 
-const drawTime = (random: Prng): number => pick(random, [10, 100, 1000]) * random.between(1, 5) * US_PER_MS
+const drawTime = (random: Prng): number => random.pick([10, 100, 1000]) * random.between(1, 5) * US_PER_MS
 
 const masterOf = (random: Prng, setting: FaultSetting): string =>
   random.chance(1, 8) ? 'coordinator' : `master of ${random.below(setting.partitions)}`
@@ -433,8 +429,4 @@ function split(random: Prng, names: readonly string[]): string[][] {
   const shuffled = random.shuffle([...names])
   const at = random.between(1, names.length - 1)
   return [shuffled.slice(0, at), shuffled.slice(at)]
-}
-
-function pick<Item>(random: Prng, items: readonly Item[]): Item {
-  return items[random.below(items.length)] as Item
 }

@@ -24,7 +24,7 @@ const US_PER_MS = 1000
  */
 export function drawScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/draw`)
-  const nodes = options.nodes ?? pick(random, [1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 6])
+  const nodes = options.nodes ?? random.pick([1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 6])
   const partitions = 2 ** random.below(4)
   const names = Array.from({ length: nodes }, (_, i) => `node${i + 1}`)
   const tuning = { ...drawTuning(random), ...drawBudgets(new Prng(`${seed}/memory-budgets`)) }
@@ -45,11 +45,11 @@ export function drawScenario(seed: string, options: DrawOptions): Scenario {
     tuning,
     addresses: 1,
     network: drawNetwork(random),
-    disk: { flushUsMin: 50, flushUsMax: pick(random, [200, 500, 500, 2000, 20_000]) },
+    disk: { flushUsMin: 50, flushUsMax: random.pick([200, 500, 500, 2000, 20_000]) },
     segments: undefined,
-    turnUs: pick(random, [5, 20, 20, 100, 500, 1000]),
+    turnUs: random.pick([5, 20, 20, 100, 500, 1000]),
     clocks: random.chance(1, 3) ? Object.fromEntries(names.map((name) => [name, drawClock(random)])) : {},
-    slowness: random.chance(1, 6) ? { [pick(random, names)]: pick(random, [2, 5, 20, 100]) } : {},
+    slowness: random.chance(1, 6) ? { [random.pick(names)]: random.pick([2, 5, 20, 100]) } : {},
     clients: drawClients(random, options.operationsPerSecond),
     store: undefined,
     durationUs: options.durationUs,
@@ -119,14 +119,14 @@ export function addLies(seed: string, base: Scenario): Scenario {
  */
 export function movingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/moving`)
-  const base = drawScenario(seed, { ...options, nodes: options.nodes ?? pick(random, [3, 4, 4, 5, 5, 6]) })
+  const base = drawScenario(seed, { ...options, nodes: options.nodes ?? random.pick([3, 4, 4, 5, 5, 6]) })
   return {
     ...base,
     name: `moving ${seed}`,
     about: 'Replicas are placed by the coordinator, and move.',
     groups: undefined,
-    replicas: pick(random, [1, 2, 3, 3, 3, 5]),
-    tuning: { ...base.tuning, replaceAfterMs: pick(random, [300, 1000, 3000]) }
+    replicas: random.pick([1, 2, 3, 3, 3, 5]),
+    tuning: { ...base.tuning, replaceAfterMs: random.pick([300, 1000, 3000]) }
   }
 }
 
@@ -135,7 +135,7 @@ export const addMoves = (seed: string, base: Scenario): Scenario => ({
   ...base,
   groups: undefined,
   replicas: base.replicas > 0 ? base.replicas : 3,
-  tuning: { ...base.tuning, replaceAfterMs: pick(new Prng(`${seed}/moving`), [300, 1000, 3000]) }
+  tuning: { ...base.tuning, replaceAfterMs: new Prng(`${seed}/moving`).pick([300, 1000, 3000]) }
 })
 
 /**
@@ -152,16 +152,16 @@ const MANY_PARTITIONS = [4, 8, 8, 16]
  */
 export function scalingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/scaling`)
-  const base = drawScenario(seed, { ...options, nodes: options.nodes ?? pick(random, [1, 2, 3, 3, 3, 4, 4, 5, 5, 6]) })
+  const base = drawScenario(seed, { ...options, nodes: options.nodes ?? random.pick([1, 2, 3, 3, 3, 4, 4, 5, 5, 6]) })
   const { durationUs, nodes } = base
-  const replicas = random.chance(1, 4) ? 0 : pick(random, [1, 2, 3, 3, 3])
+  const replicas = random.chance(1, 4) ? 0 : random.pick([1, 2, 3, 3, 3])
   const steps: Array<Omit<Step, 'id'>> = [...base.steps]
-  const partitions = pick(random, [1, 2, 4, 8])
+  const partitions = random.pick([1, 2, 4, 8])
   steps.push(...drawPlans(random, partitions, durationUs))
   if (replicas > 0 && nodes > 2 && random.chance(1, 3)) {
     steps.push({
       when: { kind: 'at', atUs: random.below(durationUs) },
-      action: { do: 'leave', node: pick(random, ['any running', 'any running', 'coordinator']), through: 'any running' }
+      action: { do: 'leave', node: random.pick(['any running', 'any running', 'coordinator']), through: 'any running' }
     })
   }
   steps.push(...drawScalingFaults(random, durationUs))
@@ -174,8 +174,8 @@ export function scalingScenario(seed: string, options: DrawOptions): Scenario {
     groups: replicas > 0 ? undefined : base.groups,
     tuning: {
       ...base.tuning,
-      replaceAfterMs: pick(random, [300, 1000, 3000, 300_000]),
-      planStallMsMax: pick(random, [2000, 10_000, 30_000])
+      replaceAfterMs: random.pick([300, 1000, 3000, 300_000]),
+      planStallMsMax: random.pick([2000, 10_000, 30_000])
     },
     steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
   }
@@ -201,7 +201,7 @@ function drawPlans(random: Prng, partitions: number, durationUs: number): DrawnS
       when: { kind: 'at', atUs },
       action: {
         do: 'scale',
-        partitions: pick(random, isMany ? MANY_PARTITIONS : FEW_PARTITIONS),
+        partitions: random.pick(isMany ? MANY_PARTITIONS : FEW_PARTITIONS),
         through: 'any running'
       }
     })
@@ -222,7 +222,7 @@ function drawPlans(random: Prng, partitions: number, durationUs: number): DrawnS
  */
 export function leasingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/leases`)
-  const base = pick(random, [drawScenario, drawScenario, movingScenario, scalingScenario])(seed, options)
+  const base = random.pick([drawScenario, drawScenario, movingScenario, scalingScenario])(seed, options)
   const leased = drawLeases(random, base)
   return {
     ...leased,
@@ -237,10 +237,10 @@ export const addLeases = (seed: string, base: Scenario): Scenario => drawLeases(
 
 function drawLeases(random: Prng, base: Scenario): Scenario {
   const { durationUs } = base
-  const clockDriftPercentMax = pick(random, [1, 5, 20, 20])
+  const clockDriftPercentMax = random.pick([1, 5, 20, 20])
   const ppmMax = (clockDriftPercentMax * 10_000) / 2
-  const heartbeatMs = pick(random, [50, 100, 300])
-  const electionTimeoutMsMin = heartbeatMs * pick(random, [2, 3, 5])
+  const heartbeatMs = random.pick([50, 100, 300])
+  const electionTimeoutMsMin = heartbeatMs * random.pick([2, 3, 5])
   const kept = base.steps
     .filter(({ action }) => action.do !== 'clock-jump')
     .map((step) =>
@@ -255,7 +255,7 @@ function drawLeases(random: Prng, base: Scenario): Scenario {
       action: {
         do: 'isolate',
         node: `master of ${random.below(base.partitions)}`,
-        direction: pick(random, ['both', 'both', 'in', 'out'])
+        direction: random.pick(['both', 'both', 'in', 'out'])
       }
     })
     steps.push({
@@ -272,17 +272,17 @@ function drawLeases(random: Prng, base: Scenario): Scenario {
       electionTimeoutMsMax: 2 * electionTimeoutMsMin,
       clockDriftPercentMax
     },
-    network: { ...base.network, cutNoticedUs: pick(random, [1000, 20_000, base.network.cutNoticedUs]) },
+    network: { ...base.network, cutNoticedUs: random.pick([1000, 20_000, base.network.cutNoticedUs]) },
     clocks: Object.fromEntries(
       Array.from({ length: base.nodes }, (_, i) => [
         `node${i + 1}`,
         {
           offsetUs: random.below(10_000_000),
-          driftPpm: pick(random, [-ppmMax, ppmMax, random.between(-ppmMax, ppmMax)])
+          driftPpm: random.pick([-ppmMax, ppmMax, random.between(-ppmMax, ppmMax)])
         }
       ])
     ),
-    clients: base.clients && { ...base.clients, keys: pick(random, [1, 1, 3]) }
+    clients: base.clients && { ...base.clients, keys: random.pick([1, 1, 3]) }
   }
 }
 
@@ -390,22 +390,22 @@ function overlappingGroups(names: readonly string[]): string[][] {
 
 /** Draws limits that are so small that they are reached all the time, like FoundationDB's BUGGIFY. */
 function drawTuning(random: Prng): Scenario['tuning'] {
-  const heartbeatMs = pick(random, [20, 50, 100])
-  const electionTimeoutMsMin = heartbeatMs * pick(random, [3, 5, 10])
+  const heartbeatMs = random.pick([20, 50, 100])
+  const electionTimeoutMsMin = heartbeatMs * random.pick([3, 5, 10])
   const drawn = {
     heartbeatMs,
     electionTimeoutMsMin,
     // The maximum is higher than the minimum: with equal timeouts, votes could split for ever, and the cluster would
     // make no progress.
-    electionTimeoutMsMax: electionTimeoutMsMin * pick(random, [2, 2, 3]),
-    ...pick(random, [
+    electionTimeoutMsMax: electionTimeoutMsMin * random.pick([2, 2, 3]),
+    ...random.pick([
       { probeIntervalMs: 400, probeTimeoutMs: 100 },
       { probeIntervalMs: 1000, probeTimeoutMs: 500 }
     ]),
-    ...(random.chance(1, 2) ? { logRetainBytes: 1, logBytesMin: pick(random, [1, 300, 8000]) } : {}),
-    lazyFlushMs: pick(random, [0, 1, 20, 20, 200]),
-    inflightAppendsMax: pick(random, [1, 2, 64]),
-    appendEntriesMax: pick(random, [1, 2, 64])
+    ...(random.chance(1, 2) ? { logRetainBytes: 1, logBytesMin: random.pick([1, 300, 8000]) } : {}),
+    lazyFlushMs: random.pick([0, 1, 20, 20, 200]),
+    inflightAppendsMax: random.pick([1, 2, 64]),
+    appendEntriesMax: random.pick([1, 2, 64])
   }
   // The values added below are derived from `drawn`, because more random draws would change the scenarios of all
   // existing seeds.
@@ -430,11 +430,11 @@ function drawTuning(random: Prng): Scenario['tuning'] {
 function drawBudgets(random: Prng): Scenario['tuning'] {
   if (!random.chance(1, 6)) return {}
   return {
-    turnReadBytesMax: pick(random, [1, 1, 30]),
-    snapshotInstallsMax: pick(random, [1, 2]),
-    logBytesMax: pick(random, [2000, 20_000]),
-    uncommittedBytesMax: pick(random, [300, 5000]),
-    unroutedBytesMax: pick(random, [100, 2000])
+    turnReadBytesMax: random.pick([1, 1, 30]),
+    snapshotInstallsMax: random.pick([1, 2]),
+    logBytesMax: random.pick([2000, 20_000]),
+    uncommittedBytesMax: random.pick([300, 5000]),
+    unroutedBytesMax: random.pick([100, 2000])
   }
 }
 
@@ -443,7 +443,7 @@ function drawNetwork(random: Prng): LinkOptions {
     random.chance(1, 3) ? random.between(oneInMin, oneInMax) : 0
   return {
     delayUs: random.between(20, 500),
-    jitterUs: pick(random, [20, 200, 1000, 5000]),
+    jitterUs: random.pick([20, 200, 1000, 5000]),
     tailOneIn: random.chance(1, 2) ? random.between(20, 300) : 0,
     tailUs: random.between(10, 4000) * US_PER_MS,
     lossOneIn: rare(100, 2000),
@@ -491,8 +491,8 @@ function drawLate(
 
 function drawClients(random: Prng, operationsPerSecond: number | undefined): ClientLoad {
   return {
-    operationsPerSecond: operationsPerSecond ?? pick(random, [20, 100, 200, 200, 400]),
-    keys: pick(random, [1, 3, 12, 50]),
+    operationsPerSecond: operationsPerSecond ?? random.pick([20, 100, 200, 200, 400]),
+    keys: random.pick([1, 3, 12, 50]),
     sets: random.between(1, 6),
     deletes: random.below(3),
     gets: random.between(1, 6),
@@ -500,8 +500,4 @@ function drawClients(random: Prng, operationsPerSecond: number | undefined): Cli
     timeoutUsMax: random.between(300, 5000) * US_PER_MS,
     retries: random.below(3)
   }
-}
-
-export function pick<Item>(random: Prng, items: readonly Item[]): Item {
-  return items[random.below(items.length)] as Item
 }

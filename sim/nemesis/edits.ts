@@ -34,7 +34,7 @@ export function editingScenario(seed: string, { durationUs, operationsPerSecond 
   const at = (atUs: number, action: Action): void => {
     steps.push({ id: steps.length + 1, when: { kind: 'at', atUs: Math.min(durationUs, atUs) }, action })
   }
-  const gapUs = pick(random, [200, 500, 1000]) * US_PER_MS
+  const gapUs = random.pick([200, 500, 1000]) * US_PER_MS
   for (let atUs = random.below(gapUs); atUs < durationUs; atUs += random.between(1, 2 * gapUs)) {
     const action = random.chance(1, 5) ? drawFault(random) : drawRequest(random, hasGroups ? names : undefined)
     at(atUs, action)
@@ -46,7 +46,7 @@ export function editingScenario(seed: string, { durationUs, operationsPerSecond 
     name: `edits ${seed}`,
     about: 'Files and commands disagree, and the cluster follows the newest request.',
     nodes: names.length,
-    partitions: pick(random, [1, 2, 4]),
+    partitions: random.pick([1, 2, 4]),
     groups: undefined,
     replicas: hasGroups && random.chance(1, 2) ? 0 : random.between(1, 3),
     joiners: [],
@@ -62,10 +62,10 @@ export function editingScenario(seed: string, { durationUs, operationsPerSecond 
       reconnectIntervalMs: 2000
     },
     addresses: 1,
-    network: { ...calmLink, delayUs: random.between(20, 500), jitterUs: pick(random, [20, 200, 1000]) },
-    disk: { flushUsMin: 50, flushUsMax: pick(random, [500, 5000]) },
+    network: { ...calmLink, delayUs: random.between(20, 500), jitterUs: random.pick([20, 200, 1000]) },
+    disk: { flushUsMin: 50, flushUsMax: random.pick([500, 5000]) },
     segments: undefined,
-    turnUs: pick(random, [20, 200]),
+    turnUs: random.pick([20, 200]),
     clocks: {},
     slowness: {},
     clients: {
@@ -86,7 +86,7 @@ export function editingScenario(seed: string, { durationUs, operationsPerSecond 
 
 /** @param grouped the nodes that groups may name, or undefined if the run has no groups */
 function drawRequest(random: Prng, grouped: readonly string[] | undefined): Action {
-  const partitions = pick(random, PARTITION_COUNTS)
+  const partitions = random.pick(PARTITION_COUNTS)
   const placement =
     grouped !== undefined && random.chance(2, 3)
       ? { groups: drawGroups(random, grouped) }
@@ -109,12 +109,12 @@ function drawGroups(random: Prng, names: readonly string[]): string[][] {
 }
 
 function drawFault(random: Prng): Action {
-  const node = pick(random, ['any running', 'coordinator'])
-  return pick<Action>(random, [
+  const node = random.pick(['any running', 'coordinator'])
+  return random.pick<Action>([
     {
       do: 'crash',
       node,
-      loses: pick(random, ['everything', 'tail', 'nothing']),
+      loses: random.pick(['everything', 'tail', 'nothing']),
       restartUs: drawTime(random),
       effects: random.below(4)
     },
@@ -125,8 +125,4 @@ function drawFault(random: Prng): Action {
 }
 
 /** Draws a duration in µs, from 10 ms to 3 s. */
-const drawTime = (random: Prng): number => pick(random, [10, 100, 1000]) * random.between(1, 3) * US_PER_MS
-
-function pick<Item>(random: Prng, items: readonly Item[]): Item {
-  return items[random.below(items.length)] as Item
-}
+const drawTime = (random: Prng): number => random.pick([10, 100, 1000]) * random.between(1, 3) * US_PER_MS

@@ -3,7 +3,6 @@ import { calmLink } from '../network/link-options.js'
 import type { Action } from '../scenario/actions.js'
 import type { ExpectBootstrapSetup, Scenario, Step, When } from '../scenario/scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
-import { pick } from './losses.js'
 
 const US_PER_MS = 1000
 /** Maximum duration of a seed's faults, in µs. Shorter than in other scenarios, because bootstrap is quick. */
@@ -18,24 +17,23 @@ export function expectingScenario(seed: string, options: DrawOptions): Scenario 
   const random = new Prng(`${seed}/expect`)
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
   const isCrowd = random.chance(1, 4)
-  const expected = isCrowd ? pick(random, [1, 2, 2, 3]) : pick(random, [2, 3, 3, 3, 3, 4])
+  const expected = isCrowd ? random.pick([1, 2, 2, 3]) : random.pick([2, 3, 3, 3, 3, 4])
   // Lose a disk only if at least three nodes are expected. With fewer, it could be the only voter's disk.
   const losesDisk = !isCrowd && expected >= 3 && random.chance(1, 2)
   const nodes = isCrowd
     ? 2 * expected + random.below(expected < 3 ? 2 : 1)
     : random.between(expected, Math.min(5, 2 * expected - (losesDisk ? 2 : 1)))
-  const finds = pick<ExpectBootstrapSetup['finds']>(
-    random,
+  const finds = random.pick<ExpectBootstrapSetup['finds']>(
     isCrowd ? ['name', 'name', 'list'] : ['name', 'name', 'name', 'list', 'chain', 'first']
   )
   const names = Array.from({ length: nodes }, (_, i) => `node${i + 1}`)
   const steps: Array<Omit<Step, 'id'>> = []
   const at = (atUs: number): When => ({ kind: 'at', atUs: Math.min(atUs, durationUs) })
 
-  const spreadUs = pick(random, [1, 20, 300, 1500]) * US_PER_MS
+  const spreadUs = random.pick([1, 20, 300, 1500]) * US_PER_MS
   const lateCount = random.below(nodes)
   for (const [position, node] of random.shuffle([...names]).entries()) {
-    const atUs = position < lateCount ? spreadUs + random.below(pick(random, [1000, spreadUs])) : random.below(1000)
+    const atUs = position < lateCount ? spreadUs + random.below(random.pick([1000, spreadUs])) : random.below(1000)
     steps.push({ when: at(atUs), action: { do: 'start', node } })
     if (!random.chance(1, isCrowd ? 2 : 6)) continue
     const set = { delayUs: random.between(5, 100) * US_PER_MS }
@@ -44,10 +42,7 @@ export function expectingScenario(seed: string, options: DrawOptions): Scenario 
       action: {
         do: 'link',
         from: node,
-        to: pick(
-          random,
-          names.filter((other) => other !== node)
-        ),
+        to: random.pick(names.filter((other) => other !== node)),
         set,
         forUs: durationUs
       }
@@ -59,14 +54,14 @@ export function expectingScenario(seed: string, options: DrawOptions): Scenario 
       ? at(random.below(spreadUs + 500 * US_PER_MS))
       : {
           kind: 'on',
-          event: pick(random, ['promised', 'promised', 'bootstrapped']),
+          event: random.pick(['promised', 'promised', 'bootstrapped']),
           partition: undefined,
           node: undefined,
-          nth: pick(random, [1, 1, 1, 2, 3]),
+          nth: random.pick([1, 1, 1, 2, 3]),
           fromUs: 0,
-          delayUs: pick(random, [0, 0, random.below(20 * US_PER_MS)])
+          delayUs: random.pick([0, 0, random.below(20 * US_PER_MS)])
         }
-  const victimOf = ({ kind }: When): string => (kind === 'on' && random.chance(2, 3) ? 'it' : pick(random, names))
+  const victimOf = ({ kind }: When): string => (kind === 'on' && random.chance(2, 3) ? 'it' : random.pick(names))
   for (let count = isCrowd ? 0 : random.between(1, 5); count > 0; count--) {
     const when = drawWhen()
     for (const action of drawFault(random, victimOf(when), names, finds)) steps.push({ when, action })
@@ -81,7 +76,7 @@ export function expectingScenario(seed: string, options: DrawOptions): Scenario 
     name: `expect ${seed}`,
     about: 'Nodes that start alike found one cluster.',
     nodes,
-    partitions: pick(random, [1, 1, 2]),
+    partitions: random.pick([1, 1, 2]),
     groups: undefined,
     replicas: 3,
     alike: { expected, finds },
@@ -101,14 +96,14 @@ export function expectingScenario(seed: string, options: DrawOptions): Scenario 
     addresses: 1,
     network: {
       ...calmLink,
-      delayUs: pick(random, [100, 1000, 10_000]),
-      jitterUs: pick(random, [20, 1000, 5000]),
-      dropOneIn: isCrowd ? 0 : pick(random, [0, 0, 10]),
-      cutNoticedUs: pick(random, [1, 100, 2000]) * US_PER_MS
+      delayUs: random.pick([100, 1000, 10_000]),
+      jitterUs: random.pick([20, 1000, 5000]),
+      dropOneIn: isCrowd ? 0 : random.pick([0, 0, 10]),
+      cutNoticedUs: random.pick([1, 100, 2000]) * US_PER_MS
     },
-    disk: { flushUsMin: 50, flushUsMax: pick(random, [500, 5000, 30_000]) },
+    disk: { flushUsMin: 50, flushUsMax: random.pick([500, 5000, 30_000]) },
     segments: undefined,
-    turnUs: pick(random, [20, 200]),
+    turnUs: random.pick([20, 200]),
     clocks: {},
     slowness: {},
     clients: {
@@ -133,12 +128,12 @@ function drawFault(
   names: readonly string[],
   finds: ExpectBootstrapSetup['finds']
 ): Action[] {
-  const forUs = pick(random, [1, 30, 500]) * random.between(1, 4) * US_PER_MS
-  const loses = pick(random, ['everything', 'tail', 'nothing'] as const)
+  const forUs = random.pick([1, 30, 500]) * random.between(1, 4) * US_PER_MS
+  const loses = random.pick(['everything', 'tail', 'nothing'] as const)
   const crash: Action = { do: 'crash', node, loses, restartUs: forUs, effects: random.below(6) }
   const shuffled = random.shuffle([...names])
   const half = random.between(1, names.length - 1)
-  return pick<Action[]>(random, [
+  return random.pick<Action[]>([
     [crash],
     [crash],
     // Peers can discover a changed address only through a DNS name.
@@ -149,10 +144,10 @@ function drawFault(
         ]
       : [crash],
     [{ do: 'crash-all', loses, restartUs: forUs }],
-    [{ do: 'isolate', node, direction: pick(random, ['both', 'in', 'out']) }],
+    [{ do: 'isolate', node, direction: random.pick(['both', 'in', 'out']) }],
     [{ do: 'cut', groups: [shuffled.slice(0, half), shuffled.slice(half)] }],
     [{ do: 'bridge', node }],
-    [{ do: 'reset', from: node, to: pick(random, names) }],
+    [{ do: 'reset', from: node, to: random.pick(names) }],
     [{ do: 'pause', node, forUs }],
     [{ do: 'disk', node, fault: 'stall', forUs, factor: undefined, ifSpared: false }]
   ])

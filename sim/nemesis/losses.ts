@@ -52,7 +52,7 @@ const BEGINNINGS: readonly InitialCluster[] = [
  */
 const KINDS: readonly Kind[] = [
   { weight: 6, draw: (random) => [drawLoss(random)] },
-  { weight: 2, draw: (random) => [{ do: 'scale', partitions: pick(random, [1, 2, 4]), through: 'any running' }] },
+  { weight: 2, draw: (random) => [{ do: 'scale', partitions: random.pick([1, 2, 4]), through: 'any running' }] },
   { weight: 1, draw: () => [{ do: 'cancel-plan', through: 'any running' }] },
   { weight: 2, draw: () => [{ do: 'leave', node: 'any running', through: 'any running' }] },
   {
@@ -61,7 +61,7 @@ const KINDS: readonly Kind[] = [
       {
         do: 'crash',
         node: 'any running',
-        loses: pick(random, ['everything', 'tail', 'nothing']),
+        loses: random.pick(['everything', 'tail', 'nothing']),
         restartUs: drawTime(random),
         effects: random.below(4)
       }
@@ -76,14 +76,14 @@ const KINDS: readonly Kind[] = [
     draw: (random) => [
       {
         do: 'isolate',
-        node: pick(random, ['any running', 'coordinator', 'master of 0']),
-        direction: pick(random, ['both', 'both', 'in', 'out'])
+        node: random.pick(['any running', 'coordinator', 'master of 0']),
+        direction: random.pick(['both', 'both', 'in', 'out'])
       }
     ]
   },
   {
     weight: 1,
-    draw: (random) => [{ do: 'slow', node: 'any running', factor: pick(random, [5, 20]), forUs: drawTime(random) }]
+    draw: (random) => [{ do: 'slow', node: 'any running', factor: random.pick([5, 20]), forUs: drawTime(random) }]
   },
   { weight: 1, draw: (random) => [{ do: 'pause', node: 'any running', forUs: drawTime(random) }] },
   {
@@ -93,7 +93,7 @@ const KINDS: readonly Kind[] = [
         do: 'link',
         from: 'any running',
         to: 'all',
-        set: { delayUs: random.between(1, 100) * US_PER_MS, bandwidth: pick(random, [0, 50_000]) },
+        set: { delayUs: random.between(1, 100) * US_PER_MS, bandwidth: random.pick([0, 50_000]) },
         forUs: drawTime(random)
       }
     ]
@@ -112,7 +112,7 @@ const KINDS: readonly Kind[] = [
         node: 'any running',
         fault: 'slow',
         forUs: drawTime(random),
-        factor: pick(random, [10, 100]),
+        factor: random.pick([10, 100]),
         ifSpared: false
       }
     ]
@@ -143,7 +143,7 @@ const KINDS: readonly Kind[] = [
  */
 export function losingScenario(seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
   const random = new Prng(`${seed}/losses`)
-  const { named, joiners, replicas } = pick(random, BEGINNINGS)
+  const { named, joiners, replicas } = random.pick(BEGINNINGS)
   const nodes = named + joiners
   const joining = Array.from({ length: joiners }, (_, i) => `node${named + 1 + i}`)
   const steps: Drawn[] = []
@@ -163,7 +163,7 @@ export function losingScenario(seed: string, { durationUs, operationsPerSecond }
   const fromUs = isCopied ? Math.min(COPY_NOTICED_US, durationUs / 2) : 0
   at(fromUs + random.below(durationUs - fromUs), drawLoss(random))
   const total = KINDS.reduce((sum, { weight }) => sum + weight, 0)
-  const gapUs = pick(random, [500, 1000, 2000]) * US_PER_MS
+  const gapUs = random.pick([500, 1000, 2000]) * US_PER_MS
   for (let atUs = fromUs + random.below(2 * gapUs); atUs < durationUs; atUs += random.between(1, 2 * gapUs)) {
     let dice = random.below(total)
     const kind = KINDS.find(({ weight }) => (dice -= weight) < 0) as Kind
@@ -174,7 +174,7 @@ export function losingScenario(seed: string, { durationUs, operationsPerSecond }
   const sizes = new Prng(`${seed}/sizes`) // a separate generator, so that these draws do not change the other draws of a seed
   const isLarge = sizes.chance(1, 2)
   if (isLarge && sizes.chance(2, 3)) {
-    const fault = pick(sizes, ['full', 'out-of-space'] as const)
+    const fault = sizes.pick(['full', 'out-of-space'] as const)
     at(fromUs + sizes.below(durationUs - fromUs), {
       do: 'disk',
       node: 'any running',
@@ -188,7 +188,7 @@ export function losingScenario(seed: string, { durationUs, operationsPerSecond }
     name: `losses ${seed}`,
     about: 'Machines are permanently lost, and replaced or not.',
     nodes,
-    partitions: pick(random, [1, 1, 2, 4]),
+    partitions: random.pick([1, 1, 2, 4]),
     groups: undefined,
     replicas,
     joiners: joining,
@@ -202,32 +202,32 @@ export function losingScenario(seed: string, { durationUs, operationsPerSecond }
       probeIntervalMs: 500,
       probeTimeoutMs: 200,
       reconnectIntervalMs: 2000,
-      replaceAfterMs: pick(random, [300, 1000, 3000]),
-      planStallMsMax: pick(random, [2000, 5000]),
-      lazyFlushMs: pick(random, [20, 200, 2000]),
-      ...(random.chance(1, 3) ? { logRetainBytes: 1, logBytesMin: pick(random, [1, 300]) } : {}),
+      replaceAfterMs: random.pick([300, 1000, 3000]),
+      planStallMsMax: random.pick([2000, 5000]),
+      lazyFlushMs: random.pick([20, 200, 2000]),
+      ...(random.chance(1, 3) ? { logRetainBytes: 1, logBytesMin: random.pick([1, 300]) } : {}),
       ...(isLarge ? { smallPartitionBytes: 1 } : {})
     },
     addresses: 1,
     network: {
       ...calmLink,
       delayUs: random.between(20, 500),
-      jitterUs: pick(random, [20, 200, 1000]),
-      cutNoticedUs: pick(random, [1, 100, 2000]) * US_PER_MS
+      jitterUs: random.pick([20, 200, 1000]),
+      cutNoticedUs: random.pick([1, 100, 2000]) * US_PER_MS
     },
-    disk: { flushUsMin: 50, flushUsMax: pick(random, [500, 5000]) },
+    disk: { flushUsMin: 50, flushUsMax: random.pick([500, 5000]) },
     segments: undefined,
-    turnUs: pick(random, [20, 200]),
+    turnUs: random.pick([20, 200]),
     clocks: {},
     slowness: {},
     clients: {
-      operationsPerSecond: operationsPerSecond ?? pick(random, [10, 20, 40]),
-      keys: pick(random, [3, 12, 40]),
+      operationsPerSecond: operationsPerSecond ?? random.pick([10, 20, 40]),
+      keys: random.pick([3, 12, 40]),
       sets: 4,
       deletes: 1,
       gets: 3,
       timeoutUsMin: 200 * US_PER_MS,
-      timeoutUsMax: pick(random, [500, 3000]) * US_PER_MS,
+      timeoutUsMax: random.pick([500, 3000]) * US_PER_MS,
       retries: random.below(2)
     },
     durationUs,
@@ -244,15 +244,11 @@ function drawLoss(random: Prng): Action {
   const isReplaced = random.chance(1, 2)
   return {
     do: 'lose',
-    node: pick(random, ['any running', 'any running', 'any running', 'coordinator', 'master of 0']),
+    node: random.pick(['any running', 'any running', 'any running', 'coordinator', 'master of 0']),
     replacedUs: isReplaced ? random.below(5 * US_PER_S) : undefined,
     declaredUs: random.chance(isReplaced ? 3 : 1, 4) ? random.below(5 * US_PER_S) : undefined
   }
 }
 
 /** Draws a duration in µs, from 10 ms to 4 s. */
-const drawTime = (random: Prng): number => pick(random, [10, 100, 1000]) * random.between(1, 4) * US_PER_MS
-
-export function pick<Item>(random: Prng, items: readonly Item[]): Item {
-  return items[random.below(items.length)] as Item
-}
+const drawTime = (random: Prng): number => random.pick([10, 100, 1000]) * random.between(1, 4) * US_PER_MS

@@ -3,7 +3,6 @@ import { calmLink } from '../network/link-options.js'
 import type { Action } from '../scenario/actions.js'
 import type { Scenario, Step } from '../scenario/scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
-import { pick } from './losses.js'
 
 const US_PER_MS = 1000
 /**
@@ -20,15 +19,15 @@ const DURATION_US_MAX = 4000 * US_PER_MS
 export function namingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/names`)
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
-  const names = Array.from({ length: pick(random, [3, 3, 3, 4, 5]) }, (_, i) => `node${i + 1}`)
+  const names = Array.from({ length: random.pick([3, 3, 3, 4, 5]) }, (_, i) => `node${i + 1}`)
   const some = (): string[] => random.shuffle([...names]).slice(0, random.between(1, names.length))
-  const drawTime = (): number => pick(random, [100, 1000]) * random.between(1, 3) * US_PER_MS
+  const drawTime = (): number => random.pick([100, 1000]) * random.between(1, 3) * US_PER_MS
   const steps: Step[] = []
   const at = (atUs: number, action: Action): void => {
     steps.push({ id: steps.length + 1, when: { kind: 'at', atUs: Math.min(durationUs, atUs) }, action })
   }
   const disturb = (atUs: number): void => {
-    at(atUs, { do: 'name-server', fault: pick(random, ['stale', 'stale', 'failing', 'slow']), forUs: drawTime() })
+    at(atUs, { do: 'name-server', fault: random.pick(['stale', 'stale', 'failing', 'slow']), forUs: drawTime() })
   }
 
   at(0, { do: 'name', lists: random.chance(1, 2) ? [] : some(), deadCount: random.below(4) })
@@ -36,9 +35,9 @@ export function namingScenario(seed: string, options: DrawOptions): Scenario {
   for (const [position, node] of random.shuffle([...names]).entries())
     at(random.below(position < 3 ? 50 * US_PER_MS : durationUs), { do: 'start', node })
   for (let count = random.below(3); count > 0; count--) {
-    const node = pick(random, names)
+    const node = random.pick(names)
     const pause: Action = { do: 'pause', node, forUs: drawTime() }
-    at(random.below(durationUs), pick(random, [pause, pause, { do: 'isolate', node, direction: 'both' }]))
+    at(random.below(durationUs), random.pick([pause, pause, { do: 'isolate', node, direction: 'both' }]))
   }
   for (let count = random.between(1, 2); count > 0; count--) {
     const atUs = random.between(Math.floor(durationUs / 4), durationUs)
@@ -52,7 +51,7 @@ export function namingScenario(seed: string, options: DrawOptions): Scenario {
     name: `names ${seed}`,
     about: 'Nodes find each other by one name, also after all their addresses have changed.',
     nodes: names.length,
-    partitions: pick(random, [1, 2]),
+    partitions: random.pick([1, 2]),
     groups: undefined,
     replicas: 3,
     alike: { expected: 3, finds: 'name' },
@@ -61,8 +60,8 @@ export function namingScenario(seed: string, options: DrawOptions): Scenario {
     late: [],
     store: undefined,
     tuning: { heartbeatMs: 100, electionTimeoutMsMin: 500, electionTimeoutMsMax: 1000 },
-    addresses: pick(random, [1, 1, 3]),
-    network: { ...calmLink, delayUs: random.between(20, 500), jitterUs: pick(random, [20, 1000]) },
+    addresses: random.pick([1, 1, 3]),
+    network: { ...calmLink, delayUs: random.between(20, 500), jitterUs: random.pick([20, 1000]) },
     disk: { flushUsMin: 50, flushUsMax: 500 },
     segments: undefined,
     turnUs: 20,

@@ -3,7 +3,7 @@ import { calmLink } from '../network/link-options.js'
 import type { LinkOptions } from '../network/link-options.js'
 import type { Action, Scenario, Step } from '../scenario/index.js'
 import { drawFaults, drawForgottenFlows } from './draw-faults.js'
-import { makeCheap, drawScenario, pick } from './draw-scenario.js'
+import { makeCheap, drawScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { addSteps, at, removeActions } from './steps.js'
 
@@ -27,7 +27,7 @@ const LINK_KINDS = ['slow-link', 'lossy-link', 'reset', 'half-open']
 export function pubSubScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/pubsub`)
   const durationUs = Math.min(options.durationUs, DURATION_US_MAX)
-  const nodes = options.nodes ?? pick(random, [2, 2, 2, 2, 3, 3, 3, 4])
+  const nodes = options.nodes ?? random.pick([2, 2, 2, 2, 3, 3, 3, 4])
   const base = makeCheap(drawScenario(seed, { durationUs, nodes }))
   const names = Array.from({ length: nodes }, (_, i) => `node${i + 1}`)
   const kinds = [...KINDS, ...LINK_KINDS].filter(() => random.chance(1, 3))
@@ -38,9 +38,9 @@ export function pubSubScenario(seed: string, options: DrawOptions): Scenario {
     ...Array.from({ length: random.below(4) }, () => at(random.below(durationUs), drawFrameFault(random)))
   ]
   const steps = [
-    at(0, { do: 'pubsub', operationsPerSecond: options.operationsPerSecond ?? pick(random, [20, 30, 50]) }),
+    at(0, { do: 'pubsub', operationsPerSecond: options.operationsPerSecond ?? random.pick([20, 30, 50]) }),
     ...(random.chance(1, 4)
-      ? [at(0, { do: 'without-replicas', count: pick(random, [1, 2, 2]), lifeUs: 5_000_000 })]
+      ? [at(0, { do: 'without-replicas', count: random.pick([1, 2, 2]), lifeUs: 5_000_000 })]
       : []),
     ...faults.flatMap(({ when, action }) => (when.kind === 'at' ? [at(CALM_US + when.atUs, action)] : []))
   ]
@@ -69,10 +69,10 @@ export function addPubSub(_seed: string, base: Scenario, { operationsPerSecond =
 
 /** A fault that leaves the connection open. */
 function drawFrameFault(random: Prng): Action {
-  const forUs = pick(random, [50_000, 300_000, 2_500_000])
+  const forUs = random.pick([50_000, 300_000, 2_500_000])
   const often = random.between(2, 10)
   const link = (set: Partial<LinkOptions>): Action => ({ do: 'link', from: 'any', to: 'all', set, forUs })
-  return pick<Action>(random, [
+  return random.pick<Action>([
     link({ dropOneIn: often }),
     link({ duplicateOneIn: often }),
     link({ reorderOneIn: often }),

@@ -5,7 +5,6 @@ import { nodeNames } from '../scenario/selector.js'
 import { drawFaults } from './draw-faults.js'
 import { drawScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
-import { pick } from './losses.js'
 
 const US_PER_S = 1_000_000
 /** Slow timers keep a seed cheap: most of its time passes while dials wait for their timeouts. */
@@ -26,7 +25,7 @@ export function relayingScenario(seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/relays`)
   const base = drawScenario(seed, {
     ...options,
-    nodes: options.nodes ?? pick(random, [3, 3, 4, 4, 4, 5]),
+    nodes: options.nodes ?? random.pick([3, 3, 4, 4, 4, 5]),
     operationsPerSecond: options.operationsPerSecond ?? 5
   })
   const { durationUs, nodes } = base
@@ -36,7 +35,7 @@ export function relayingScenario(seed: string, options: DrawOptions): Scenario {
   const homes = hidden.slice(0, 2).map((name) => [name])
   for (const name of hidden.slice(2)) {
     if (random.chance(1, 2)) homes.push([name])
-    else pick(random, homes).push(name)
+    else random.pick(homes).push(name)
   }
   const steps: Array<Omit<Step, 'id'>> = []
   const at = (atUs: number, action: Action): void => {
@@ -49,13 +48,13 @@ export function relayingScenario(seed: string, options: DrawOptions): Scenario {
   // Keeps only half of the faults, or few connections would last long enough to be relayed.
   steps.push(...faults.steps.filter(({ action }) => action.do === 'heal' || random.chance(1, 2)))
   for (let atUs = random.below(durationUs); atUs < durationUs; atUs += random.between(US_PER_S, 6 * US_PER_S)) {
-    const node = pick(random, open)
+    const node = random.pick(open)
     at(
       atUs,
-      pick<Action>(random, [
+      random.pick<Action>([
         { do: 'crash', node, loses: 'tail', restartUs: random.between(1, 2 * US_PER_S), effects: 0 },
         { do: 'stop', node },
-        { do: 'forget-flows', from: node, to: pick(random, names) },
+        { do: 'forget-flows', from: node, to: random.pick(names) },
         { do: 'homes', groups: homes.filter(() => random.chance(1, 2)) },
         { do: 'homes', groups: homes }
       ])
@@ -73,7 +72,7 @@ export function relayingScenario(seed: string, options: DrawOptions): Scenario {
     // Only a node behind NAT may start late. A public node cannot relay until it is a member, yet the quorum that has
     // to admit it could need it as a relay.
     late: nodes > 3 ? base.late.filter((name) => hidden.includes(name)).slice(0, 1) : [],
-    tuning: { ...base.tuning, ...TIMERS, replaceAfterMs: pick(random, [3000, 300_000]) },
+    tuning: { ...base.tuning, ...TIMERS, replaceAfterMs: random.pick([3000, 300_000]) },
     steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
   }
 }

@@ -35,7 +35,7 @@ const WALL_ERRORS_US = [300_000, 5_000_000, 3_600_000_000, 30 * 86_400_000_000]
  */
 export function storeScenario(seed: string, options: DrawOptions, kind: Workload | undefined): Scenario {
   const random = new Prng(`${seed}/store`)
-  const base = pick(random, [drawScenario, movingScenario, scalingScenario, scalingScenario])(seed, options)
+  const base = random.pick([drawScenario, movingScenario, scalingScenario, scalingScenario])(seed, options)
   const about = `${base.about} Clients use the store.`
   return drawStore(seed, random, { ...base, name: `store ${seed}`, about }, options, kind)
 }
@@ -71,7 +71,7 @@ function drawStore(
     'counters',
     'locks',
     'slots',
-    ...pick<Workload[]>(random, [[], ['upgrade'], ['clears']])
+    ...random.pick<Workload[]>([[], ['upgrade'], ['clears']])
   ]
   const workloads = kind === undefined ? mixed : WORKLOADS_BY_KIND[kind]
   const upgradeUs = kind === 'upgrade' ? durationUs : Math.ceil(durationUs / 3)
@@ -97,9 +97,9 @@ function drawStore(
     tuning: withShortHistory(seed, base.tuning),
     store: {
       workloads,
-      operationsPerSecond: options.operationsPerSecond ?? pick(random, [30, 60, 100]),
+      operationsPerSecond: options.operationsPerSecond ?? random.pick([30, 60, 100]),
       timeoutUsMin: 200_000,
-      timeoutUsMax: pick(random, [300_000, 1_000_000, 3_000_000])
+      timeoutUsMax: random.pick([300_000, 1_000_000, 3_000_000])
     }
   }
   return addFaults(scenario, [...upgrades, ...wrong.flatMap((node) => drawWallClock(random, node, durationUs))])
@@ -111,8 +111,8 @@ export const withShortHistory = (seed: string, tuning: Scenario['tuning']): Scen
 
 function drawWallClock(random: Prng, node: string, durationUs: number): Drawn[] {
   return Array.from({ length: random.between(1, 4) }, (): Drawn => {
-    const errorUs = pick(random, WALL_ERRORS_US)
-    const [aheadUs = 0, behindUs = 0] = pick(random, [
+    const errorUs = random.pick(WALL_ERRORS_US)
+    const [aheadUs = 0, behindUs = 0] = random.pick([
       [errorUs, 0],
       [errorUs, 0],
       [0, errorUs],
@@ -124,8 +124,4 @@ function drawWallClock(random: Prng, node: string, durationUs: number): Drawn[] 
       action: { do: 'wall-clock', node, aheadUs, behindUs }
     }
   })
-}
-
-function pick<Item>(random: Prng, items: readonly Item[]): Item {
-  return items[random.below(items.length)] as Item
 }

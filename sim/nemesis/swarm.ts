@@ -1,7 +1,6 @@
 /** Combines the rows of `profiles.ts`, as in Groce et al., "Swarm Testing", ISSTA 2012. */
 import { assert, Prng } from '../../src/base/index.js'
 import type { Scenario } from '../scenario/index.js'
-import { pick } from './draw-scenario.js'
 import { PROFILES } from './profiles.js'
 import type { Profile, ProfileName, ProfileOptions } from './profiles.js'
 import { retargetSteps } from './steps.js'
@@ -54,7 +53,7 @@ export function drawProfiles(seed: string, required: readonly ProfileName[], ove
     const weighted = PROFILES.flatMap(({ name, seeds = 0 }) =>
       fits(name) ? Array.from({ length: seeds }, () => name) : []
     )
-    names.push(pick(new Prng(`${seed}/swarm`), weighted))
+    names.push(new Prng(`${seed}/swarm`).pick(weighted))
   }
   for (const { name, streamName = name, percent = 0 } of PROFILES.slice(PROFILES.findIndex(isGenerator) + 1))
     if (new Prng(`${seed}/swarm/${streamName}`).chance(percent, 100) && fits(name)) names.push(name)

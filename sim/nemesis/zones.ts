@@ -4,7 +4,7 @@ import type { Action } from '../scenario/actions.js'
 import type { Scenario, Step } from '../scenario/scenario.js'
 import { nodeNames } from '../scenario/selector.js'
 import type { DrawOptions } from './draw-scenario.js'
-import { losingScenario, pick } from './losses.js'
+import { losingScenario } from './losses.js'
 import { addFaults } from './steps.js'
 
 const US_PER_S = 1_000_000
@@ -30,14 +30,14 @@ const TIMERS = {
 export function zonedScenario(seed: string, { durationUs: wantedUs, operationsPerSecond = 3 }: DrawOptions): Scenario {
   const durationUs = Math.min(wantedUs, DURATION_US_MAX)
   const random = new Prng(`${seed}/zones`)
-  const letters = random.shuffle(pick(random, LAYOUTS).split(''))
+  const letters = random.shuffle(random.pick(LAYOUTS).split(''))
   const names = nodeNames(letters.length)
   const zoneNames = [...new Set(letters)].filter((letter) => letter !== '-')
-  const preferred = random.chance(2, 3) ? pick(random, zoneNames) : undefined
+  const preferred = random.chance(2, 3) ? random.pick(zoneNames) : undefined
   const drawPreferred = (): string | undefined =>
-    random.chance(1, 8) ? pick(random, [...zoneNames, undefined]) : preferred
-  const replicas = pick(random, [0, 0, 2, 3, 3, 3, 3, 3, 3, 3, 4, 5])
-  const named = names.slice(0, Math.max(3, names.length - pick(random, [0, 0, 1, 2])))
+    random.chance(1, 8) ? random.pick([...zoneNames, undefined]) : preferred
+  const replicas = random.pick([0, 0, 2, 3, 3, 3, 3, 3, 3, 3, 4, 5])
+  const named = names.slice(0, Math.max(3, names.length - random.pick([0, 0, 1, 2])))
   const joiners = names.slice(named.length)
   const steps: Array<Omit<Step, 'id'>> = []
   const at = (atUs: number, ...actions: readonly Action[]): void => {
@@ -54,25 +54,25 @@ export function zonedScenario(seed: string, { durationUs: wantedUs, operationsPe
   }
   for (const node of joiners) at(random.below(durationUs), { do: 'start', node })
   for (let left = random.between(2, 4); left > 0; left--) {
-    const [atUs, forUs, zone] = [random.below(durationUs), time(), pick(random, zoneNames)]
+    const [atUs, forUs, zone] = [random.below(durationUs), time(), random.pick(zoneNames)]
     const inZone = names.filter((_, position) => letters[position] === zone)
-    const actions = pick<readonly Action[]>(random, [
+    const actions = random.pick<readonly Action[]>([
       inZone.map((node) => crash(node, forUs)),
       inZone.map((node) => crash(node, forUs)),
       inZone.map(lose),
       [{ do: 'cut', groups: [inZone, names.filter((name) => !inZone.includes(name))] }],
-      [crash(pick(random, ['any running', 'coordinator', 'master of 0']), forUs)],
+      [crash(random.pick(['any running', 'coordinator', 'master of 0']), forUs)],
       [lose('any running')],
       [{ do: 'leave', node: 'any running', through: 'any running' }],
       [
         {
           do: 'rezone',
           node: 'any running',
-          zone: pick(random, [...zoneNames, 'e', undefined]),
+          zone: random.pick([...zoneNames, 'e', undefined]),
           preferredZone: drawPreferred()
         }
       ],
-      [{ do: 'scale', partitions: pick(random, [1, 1, 2, 4]), through: 'any running' }]
+      [{ do: 'scale', partitions: random.pick([1, 1, 2, 4]), through: 'any running' }]
     ])
     at(atUs, ...actions)
     if (actions[0]?.do === 'cut') at(atUs + forUs, { do: 'heal' })
@@ -83,7 +83,7 @@ export function zonedScenario(seed: string, { durationUs: wantedUs, operationsPe
     name: `zones ${seed}`,
     about: 'Replicas are spread over zones, which fail and return.',
     nodes: names.length,
-    partitions: pick(random, [1, 1, 2, 2, 4]),
+    partitions: random.pick([1, 1, 2, 2, 4]),
     groups: replicas === 0 ? [named.slice(0, 3), named.slice(-3)] : undefined,
     replicas,
     joiners,
@@ -93,8 +93,8 @@ export function zonedScenario(seed: string, { durationUs: wantedUs, operationsPe
         { zone: letters[position] === '-' ? undefined : letters[position], preferredZone: drawPreferred() }
       ])
     ),
-    tuning: { ...TIMERS, replaceAfterMs: pick(random, [300, 1000, 3000]), planStallMsMax: 5000 },
-    network: { ...calmLink, delayUs: pick(random, [100, 1000, 10_000]), cutNoticedUs: base.network.cutNoticedUs },
+    tuning: { ...TIMERS, replaceAfterMs: random.pick([300, 1000, 3000]), planStallMsMax: 5000 },
+    network: { ...calmLink, delayUs: random.pick([100, 1000, 10_000]), cutNoticedUs: base.network.cutNoticedUs },
     clients: base.clients && { ...base.clients, keys: 4 },
     steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
   }
@@ -103,8 +103,8 @@ export function zonedScenario(seed: string, { durationUs: wantedUs, operationsPe
 /** Puts the nodes into two or three zones, one of which is down for a while. */
 export function addZones(seed: string, base: Scenario): Scenario {
   const random = new Prng(`${seed}/zones`)
-  const zoneNames = ['a', 'b', 'c'].slice(0, pick(random, [2, 3, 3]))
-  const preferredZone = pick(random, ['a', 'b', undefined])
+  const zoneNames = ['a', 'b', 'c'].slice(0, random.pick([2, 3, 3]))
+  const preferredZone = random.pick(['a', 'b', undefined])
   const names = random.shuffle(nodeNames(base.nodes))
   const zones = Object.fromEntries(
     names.map((name, i) => [name, { zone: zoneNames[i % zoneNames.length], preferredZone }])

@@ -1,4 +1,5 @@
 import { SNAPSHOT_FRAME_SIZE_BYTES_MAX } from '../../protocols/snapshot/index.js'
+import { messageOf } from '../../src/base/index.js'
 import { snapshotLimits } from '../../src/ports/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import type { SnapshotFrames } from '../../src/ports/index.js'
@@ -82,7 +83,7 @@ export class SnapshotStream implements EndStream {
         }
       },
       (error) => {
-        this.#fail(error instanceof Error ? error.message : String(error))
+        this.#fail(messageOf(error))
       }
     )
   }

@@ -1,6 +1,5 @@
 import type { Prng } from '../../src/base/index.js'
 import type { PubSubApi, Subscriber, Topic } from '../../src/ports/index.js'
-import { pick } from '../nemesis/draw-scenario.js'
 import type { EventCounters } from '../store/index.js'
 import type { World } from '../world/world.js'
 import type { Violate } from './delivery-checker.js'
@@ -59,31 +58,28 @@ export class PubSubWorkload {
   /** Makes one random call. As soon as a subscription has begun or ended, another node is queried for it. */
   act(processes: () => readonly Process[]): void {
     const random = this.#random
-    const process = pick(this.#random, processes())
+    const process = this.#random.pick(processes())
     const dice = random.below(10)
     if (dice < 5) {
       const count = random.chance(1, 4) ? random.between(2, 6) : 1
-      for (let i = 0; i < count; i++) this.publish(process, pick(this.#random, CHANNELS))
+      for (let i = 0; i < count; i++) this.publish(process, this.#random.pick(CHANNELS))
       return
     }
-    if (dice < 6) return this.count(process, pick(this.#random, TOPICS))
-    const client = pick(this.#random, this.#clientsOf(process))
+    if (dice < 6) return this.count(process, this.#random.pick(TOPICS))
+    const client = this.#random.pick(this.#clientsOf(process))
     const isLeaving = random.below(4) < client.active.size
     const topics = Array.from({ length: random.between(1, 2) }, () =>
-      pick(this.#random, isLeaving && random.chance(3, 4) ? [...client.active.keys()] : TOPICS)
+      this.#random.pick(isLeaving && random.chance(3, 4) ? [...client.active.keys()] : TOPICS)
     )
     const probe = (): void => {
       this.#world.events.after(0, () => {
         const [topic] = topics as [Name]
         const others = processes()
         if (others.length === 0) return
-        this.count(pick(this.#random, others), topic)
+        this.count(this.#random.pick(others), topic)
         this.publish(
-          pick(this.#random, others),
-          pick(
-            this.#random,
-            CHANNELS.filter((channel) => matches(topic, channel))
-          )
+          this.#random.pick(others),
+          this.#random.pick(CHANNELS.filter((channel) => matches(topic, channel)))
         )
       })
     }
@@ -202,8 +198,8 @@ export class PubSubWorkload {
   /** Gives the process a subscriber of a few more topics. */
   subscribeSome(process: Process): void {
     this.#subscribe(
-      pick(this.#random, this.#clientsOf(process)),
-      [pick(this.#random, TOPICS), pick(this.#random, TOPICS)],
+      this.#random.pick(this.#clientsOf(process)),
+      [this.#random.pick(TOPICS), this.#random.pick(TOPICS)],
       () => {}
     )
   }
@@ -212,7 +208,7 @@ export class PubSubWorkload {
   addPermanentSubscriber(process: Process): void {
     const client = this.#newClient(process)
     this.#permanentClients.push(client)
-    this.#subscribe(client, [pick(this.#random, TOPICS), pick(this.#random, TOPICS)], () => {})
+    this.#subscribe(client, [this.#random.pick(TOPICS), this.#random.pick(TOPICS)], () => {})
   }
 
   unsubscribeAll(process: Process): void {

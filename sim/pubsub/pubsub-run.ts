@@ -1,6 +1,5 @@
 import type { Prng } from '../../src/base/index.js'
 import { decodePubSubFrame } from '../../protocols/pubsub/index.js'
-import { pick } from '../nemesis/draw-scenario.js'
 import { EventCounters } from '../store/index.js'
 import type { World } from '../world/world.js'
 import { DeliveryChecker } from './delivery-checker.js'
@@ -89,12 +88,9 @@ export class PubSubRun {
     const paused = running.find((each) => pauseEndUs(each) > this.#world.events.nowUs + ARRIVAL_US)
     const isFlood = random.chance(1, paused === undefined ? FLOOD_ONE_IN : FLOOD_IN_PAUSE_ONE_IN)
     if (!isFlood || this.#hasFlooded) return this.#clients.act(this.#running)
-    const [process = pick(random, running)] = random.shuffle(running.filter((each) => each !== paused))
+    const [process = random.pick(running)] = random.shuffle(running.filter((each) => each !== paused))
     const target = this.#clients.history.subscriptions.find((each) => each.process === paused && each.end === undefined)
-    const channel = pick(
-      random,
-      CHANNELS.filter((each) => target === undefined || matches(target.topic, each))
-    )
+    const channel = random.pick(CHANNELS.filter((each) => target === undefined || matches(target.topic, each)))
     this.#hasFlooded = true
     for (let i = 0; i < 3; i++) this.#clients.publish(process, channel, FLOOD_BYTES / 3)
   }

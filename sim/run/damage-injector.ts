@@ -167,7 +167,7 @@ export class DamageInjector {
         })
       }
       if (running.length === 0) return again()
-      this.#send(pick(random, running), 'set', key, `${key}.${attempt}`, (response) => {
+      this.#send(random.pick(running), 'set', key, `${key}.${attempt}`, (response) => {
         if (response?.kind !== 'set') again()
         else if (attempt === 0) this.#cold.add(key)
       })
@@ -272,7 +272,7 @@ export class DamageInjector {
   #destroy(replicas: readonly DiskState[], record: DiskEntry, random: Prng): boolean {
     const harms: CorruptionKind[] = ['value-bit', 'value-zeros', 'record-bit']
     const isDone = this.#corruptEach(replicas, record, random, (disk, key) =>
-      disk.isInSegment(key) ? pick(random, harms) : 'record-bit'
+      disk.isInSegment(key) ? random.pick(harms) : 'record-bit'
     )
     if (isDone) this.#destroyed.set(keyOf(record.key), record.value)
     return isDone
@@ -482,5 +482,3 @@ function findFalseTolerance(nodes: readonly VirtualNode[], keys: readonly string
     ? undefined
     : `${node.name} counts the bad replicas of ${key} as intact`
 }
-
-const pick = <Item>(random: Prng, items: readonly Item[]): Item => items[random.below(items.length)] as Item

@@ -94,14 +94,14 @@ export class NonMemberTrafficInjector {
     else if (role === 'impostor' && random.chance(1, 4)) nonMember.greet()
     else if (random.chance(1, 10))
       nonMember.send(
-        pick(random, CHANNELS),
+        random.pick(CHANNELS),
         Uint8Array.from({ length: random.between(1, RANDOM_BYTES_MAX) }, () => random.below(256))
       )
     else {
-      const channel = pick(random, REPLAYED[role])
+      const channel = random.pick(REPLAYED[role])
       const frames = this.#recorded.get(channel)
       if (frames !== undefined)
-        nonMember.send(channel, random.chance(1, 3) ? corruptFrame(pick(random, frames), random) : pick(random, frames))
+        nonMember.send(channel, random.chance(1, 3) ? corruptFrame(random.pick(frames), random) : random.pick(frames))
     }
   }
 }
@@ -114,5 +114,3 @@ function corruptFrame(frame: Uint8Array, random: Prng): Uint8Array {
   copy.writeUInt8(copy.readUInt8(at) ^ (1 << random.below(8)), at)
   return copy
 }
-
-const pick = <Item>(random: Prng, items: readonly Item[]): Item => items[random.below(items.length)] as Item

@@ -43,6 +43,11 @@ export class Prng {
     return this.below(denominator) < numerator
   }
 
+  /** Returns a random one of `items`, which must not be empty. */
+  pick<Item>(items: readonly Item[]): Item {
+    return items[this.below(items.length)] as Item
+  }
+
   /** Shuffles `items` in place (Fisher–Yates). */
   shuffle<Item>(items: Item[]): Item[] {
     for (let i = items.length - 1; i > 0; i--) {

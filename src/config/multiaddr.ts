@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import { multiaddr } from '@multiformats/multiaddr'
-import { isPeerId } from '../base/index.js'
+import { isPeerId, messageOf } from '../base/index.js'
 import type { Multiaddr } from '../base/index.js'
 import { MULTIADDR_SIZE_BYTES_MAX } from '../../protocols/index.js'
 import { isSafeToQuote, show } from './quoting.js'
@@ -31,7 +31,7 @@ export function parseTcpAddress(text: string): TcpAddressResult {
     components = multiaddr(text).getComponents()
   } catch (error) {
     if (!isSafeToQuote(text)) return { ok: false, reason: 'is malformed' } // the library's message quotes a part of the text
-    return { ok: false, reason: `is malformed (${error instanceof Error ? error.message : String(error)})` }
+    return { ok: false, reason: `is malformed (${messageOf(error)})` }
   }
   const [host, tcp, p2p, ...rest] = components
   const protocol = PROTOCOLS.find((known) => known === host?.name)

@@ -1,3 +1,4 @@
+import { MIB } from '../../src/base/index.js'
 import { scaleCluster } from '../../src/cli/commands/scale.js'
 import { Terminal } from '../../src/cli/output/terminal.js'
 import type { ScaleAction } from '../../src/cli/commands/scale.js'
@@ -7,7 +8,6 @@ import { expect, suite } from '../harness.js'
 import { withStubServer } from './stub-server.js'
 import type { StubResponse } from './stub-server.js'
 
-const MIB = 1024 * 1024
 const NONE: Plan = {
   state: 'none',
   partitions: { from: 4, to: 4, now: 4 },

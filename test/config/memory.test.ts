@@ -1,11 +1,10 @@
+import { MIB } from '../../src/base/index.js'
 import { parseCommandLine } from '../../src/cli/index.js'
 import { resolveLocal } from '../../src/cli/local/resolve-local.js'
 import { chooseMemory, formatConfigError, parseConfig } from '../../src/config/index.js'
 import { oneFile } from '../cli/one-file.js'
 import { expect, suite } from '../harness.js'
 import { SAMPLE } from './sample.js'
-
-const MIB = 1024 * 1024
 
 function read(text: string): number | string | undefined {
   const parsed = parseConfig(`cluster: {nodes: 1}\nstorage: {memory: ${text}}`, 'c.yaml')

@@ -1,7 +1,7 @@
 import { RecordRepairer } from '../../src/node/repair/record-repairer.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { waitUntilReady, mapOn } from '../node/scaling-world.js'
+import { addMember, mapOn } from '../node/scaling-world.js'
 import { startFilledCluster, forge, nodeWith, recordOn, scrub } from '../node/scrub/scrub-world.js'
 import { checkAt } from './watcher.js'
 
@@ -59,9 +59,7 @@ suite('the health of a damaged cluster', ({ test }) => {
     world.crash('b', 'nothing')
     world.start('b')
     expect.ok(await world.until(() => isCaughtUp(world, 'b'), 20_000))
-    world.add('d', { kind: 'joiner' }, [world.node('a').address])
-    world.start('d')
-    await waitUntilReady(world, 'd')
+    await addMember(world, 'd', ['a'])
     world.node('a').driver?.changeMember('c', 'leave', { timeoutMs: 10_000 }, () => {})
     expect.ok(await world.until(() => mapOn(world, 'a').members.length === 3, 60_000))
     world.stop('c')

@@ -11,7 +11,7 @@ import { bucketOf } from '../../src/core/placement/index.js'
 import type { MasterNews } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { requestScaling, waitForPlanEnd, writeKeys, startGrownCluster } from '../node/scaling-world.js'
+import { actualMasters, requestScaling, startGrownCluster, waitForPlanEnd, writeKeys } from '../node/scaling-world.js'
 import { factsOf } from './states.js'
 
 const SURVEY_MS = 100
@@ -41,13 +41,6 @@ async function overviewAt(
 }
 
 const codesOf = ({ health }: Overview): string => [health.status, ...health.findings.map(({ code }) => code)].join(' ')
-const trueMasters = (world: World): Array<string | undefined> => {
-  const reports = world.running().map(({ name, driver }) => ({ name, partitions: driver?.partitions() ?? [] }))
-  return (
-    reports[0]?.partitions.map((_, at) => reports.find(({ partitions }) => partitions[at]?.role === 'master')?.name) ??
-    []
-  )
-}
 
 /**
  * Splits the one partition of four nodes, which gives d its first replica.
@@ -194,14 +187,14 @@ suite('the overview of simulated nodes', ({ test }) => {
       'running'
     ])
     await waitForPlanEnd(world)
-    const victim = trueMasters(world).find((name) => name !== viewer) as string
+    const victim = actualMasters(world).find((name) => name !== viewer) as string
     world.crash(victim)
-    expect.ok(await world.until(() => !trueMasters(world).includes(undefined), 10_000))
+    expect.ok(await world.until(() => !actualMasters(world).includes(undefined), 10_000))
     await world.run(20)
     await overviewAt(world, viewer, heard)
     expect.equal(
       (await overviewAt(world, viewer, heard)).partitions.map(({ master }) => master),
-      trueMasters(world)
+      actualMasters(world)
     )
   })
 })

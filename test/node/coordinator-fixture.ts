@@ -1,9 +1,9 @@
 import { SYSTEM_PARTITION, toGeneration, toLogIndex, toMemberId, toTerm } from '../../src/base/index.js'
-import type { Generation, MemberId, NodeName, PeerId } from '../../src/base/index.js'
-import { applyMapCommand, createInitialMap, rolesOf } from '../../src/core/cluster-map/index.js'
+import type { Generation, MemberId } from '../../src/base/index.js'
+import { applyMapCommand, rolesOf } from '../../src/core/cluster-map/index.js'
 import { Coordinator } from '../../src/node/coordinator/coordinator.js'
 import type { ClusterMap, MapCommand } from '../../protocols/cluster/index.js'
-import { clusterIdOf, nodeName, peerOf } from '../core/cluster-map/harness.js'
+import { createTestMap } from '../core/cluster-map/harness.js'
 import { expect } from '../harness.js'
 import { fakeContext } from './fake-context.js'
 
@@ -42,12 +42,8 @@ export class CoordinatorFixture {
   #index = 1
 
   constructor(members: number, partitions: number, { placed = false, replicaCount = 3 } = {}) {
-    const numbers = Array.from({ length: members }, (_, i) => i + 1)
-    this.map = createInitialMap({
-      clusterId: clusterIdOf(1),
-      clusterName: 'test',
-      names: numbers.map(nodeName),
-      bound: new Map(numbers.map((number): [NodeName, PeerId] => [nodeName(number), peerOf(number)])),
+    this.map = createTestMap({
+      nodeCount: members,
       partitionCount: partitions,
       replicaSets: placed ? Array.from({ length: partitions }, () => [0]) : undefined,
       replicaCount

@@ -2,7 +2,7 @@ import { Prng } from '../../src/base/index.js'
 import type { KvErrorDetail } from '../../src/base/index.js'
 import type { World, WorldOptions } from '../../sim/world/world.js'
 import { expect } from '../harness.js'
-import { requestScaling, startGrownCluster, waitUntilReady, mapOn } from './scaling-world.js'
+import { addMember, mapOn, requestScaling, startGrownCluster, waitUntilReady } from './scaling-world.js'
 
 const KEY_COUNT = 24
 const NAMES = 'abcdefgh'
@@ -84,16 +84,6 @@ function writeOn(world: World, at: string): { readonly acknowledged: ReadonlySet
   }
 }
 
-async function joins(world: World, name: string, through: readonly string[]): Promise<void> {
-  world.add(
-    name,
-    { kind: 'joiner' },
-    through.map((each) => world.node(each).address)
-  )
-  world.start(name)
-  await waitUntilReady(world, name)
-}
-
 /**
  * Nodes `a`, `b` and `d`. Node `d` joined after `c` was lost and the others had restarted, so it knows `c` only from
  * the cluster map.
@@ -107,7 +97,7 @@ export async function joinedAfterLoss(seed: string): Promise<World> {
     world.start(name)
     await waitUntilReady(world, name)
   }
-  await joins(world, 'd', ['a'])
+  await addMember(world, 'd', ['a'])
   return world
 }
 
@@ -163,7 +153,7 @@ export async function runRecoveryScenario(seed: string, options: Partial<WorldOp
   if (late !== undefined) {
     // `late` is down while a new member joins, so its replicas and its map fall behind those of the others
     world.crash(late, 'nothing')
-    await joins(
+    await addMember(
       world,
       'new',
       names.filter((name) => name !== late)
@@ -247,7 +237,7 @@ export async function runRecoveryScenario(seed: string, options: Partial<WorldOp
   for (const name of names.filter((each) => !staying.includes(each))) {
     if (lost.includes(name) && world.node(name).isUp) world.crash(name)
     const successor = `${name}${name}`
-    await joins(world, successor, staying)
+    await addMember(world, successor, staying)
     all.push(successor)
   }
   const tolerance = names.length < 3 ? 0 : 1

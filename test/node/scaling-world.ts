@@ -33,8 +33,9 @@ export async function startGrownCluster(
   return world
 }
 
-export async function waitUntilReady(world: World, name: string): Promise<void> {
-  expect.ok(await world.until(() => world.node(name).driver?.readiness().ready === true, 20_000), `${name} is admitted`)
+export async function waitUntilReady(world: World, name: string, limitMs = 20_000): Promise<void> {
+  const isReady = await world.until(() => world.node(name).driver?.readiness().ready === true, limitMs)
+  if (!isReady) throw new Error(`${name} is not ready: ${JSON.stringify(world.node(name).driver?.readiness())}`)
 }
 
 /** Tells a node to scale to another number of partitions, or to cancel such a change, which is called a plan. */
@@ -128,4 +129,29 @@ export async function crashInTurn(world: World, names: string): Promise<void> {
   await world.run(20_000)
   isOver = true
   for (const name of names) world.startIfStopped(name)
+}
+
+/** The distinct failure tolerances that the running nodes report, separated by commas. */
+export const tolerances = (world: World): string =>
+  [...new Set(world.running().map(({ driver }) => driver?.status().failureTolerance))].join()
+
+/**
+ * The actual master of each partition, in partition order, taken from the roles that the running nodes'
+ * replicas report.
+ */
+export function actualMasters(world: World): Array<string | undefined> {
+  const reports = world.running().map(({ name, driver }) => ({ name, partitions: driver?.partitions() ?? [] }))
+  return (
+    reports[0]?.partitions.map(
+      (_, place) => reports.find(({ partitions }) => partitions[place]?.role === 'master')?.name
+    ) ?? []
+  )
+}
+
+/** Starts a new node that joins through the members named in `through`, and waits until it is ready. */
+export async function addMember(world: World, name: string, through: readonly string[]): Promise<void> {
+  const addresses = through.map((each) => world.node(each).address)
+  world.add(name, { kind: 'joiner' }, addresses)
+  world.start(name)
+  await waitUntilReady(world, name)
 }

@@ -12,8 +12,6 @@ import { oneKey, prefix, text, WatchClient } from './watch-client.js'
 const NAMES = [...'abcd']
 const KEYS = Array.from({ length: 40 }, (_, i) => `${i % 2 === 0 ? 'even' : 'odd'} ${i}`)
 
-const pick = <Item>(random: Prng, items: readonly Item[]): Item => items[random.below(items.length)] as Item
-
 interface Watcher {
   readonly client: WatchClient
   readonly keys: readonly string[]
@@ -22,7 +20,7 @@ interface Watcher {
 }
 
 function disturb(world: World, random: Prng): void {
-  const name = pick(random, NAMES)
+  const name = random.pick(NAMES)
   const chance = random.between(0, 9)
   if (chance < 2 && world.running().length === NAMES.length) {
     if (chance === 0) world.crash(name)
@@ -46,7 +44,7 @@ function stir(world: World, { client }: Watcher, random: Prng): void {
   else if (chance < 10 && client.isOpen) client.resume()
   else if (chance < 15 && !client.isOpen) {
     client.capacity = Infinity
-    client.connect(pick(random, world.running()).name)
+    client.connect(random.pick(world.running()).name)
   }
 }
 
@@ -56,7 +54,7 @@ export async function runWatchScenario(
   steps = 600
 ): Promise<{ replicas: number; isHistoryShort: boolean; changeCount: number; resetCount: number }> {
   const random = new Prng(`watch life ${seed}`)
-  const [replicas, isHistoryShort] = [pick(random, [1, 3, 3]), random.between(0, 3) === 0]
+  const [replicas, isHistoryShort] = [random.pick([1, 3, 3]), random.between(0, 3) === 0]
   const world = await startGrownCluster(`watch life ${seed}`, NAMES.join(''), 2, {
     replicas,
     tuning: isHistoryShort ? { historyBytes: 24 * 1024, logRetainBytes: 0, logBytesMin: 0 } : {}
@@ -78,20 +76,20 @@ export async function runWatchScenario(
     },
     { client: new WatchClient(world, [prefix('')], { latestOnly: true }), keys: KEYS, wantsAll: false }
   ]
-  for (const { client } of watchers) await client.open(pick(random, NAMES))
+  for (const { client } of watchers) await client.open(random.pick(NAMES))
   const acknowledged: Array<{ readonly key: string; readonly value: string }> = []
   for (let step = 0; step < steps; step++) {
-    const [key, value] = [pick(random, KEYS), `${step}`]
+    const [key, value] = [random.pick(KEYS), `${step}`]
     const write =
       random.between(0, 4) === 0
         ? ({ op: 'delete', key: Buffer.from(key) } as const)
         : ({ op: 'set', key: Buffer.from(key), value: Buffer.from(value) } as const)
-    pick(random, world.running()).write(write, { timeoutMs: 3000 }, ({ kind }) => {
+    random.pick(world.running()).write(write, { timeoutMs: 3000 }, ({ kind }) => {
       if (kind === 'set') acknowledged.push({ key, value })
     })
     if (step % 25 === 0) disturb(world, random)
     for (const watcher of watchers) stir(world, watcher, random)
-    await world.run(pick(random, [1, 20, 150]))
+    await world.run(random.pick([1, 20, 150]))
   }
   world.network.heal()
   await world.run(10_000)

@@ -1,4 +1,5 @@
 import { LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX } from '../../protocols/replication/index.js'
+import { MIB } from '../../src/base/index.js'
 import { setBodyBytesMax } from '../../src/server/http/request/body.js'
 import { httpOptionsDefault } from '../../src/server/http/index.js'
 import {
@@ -16,7 +17,6 @@ import { defaultLevelDiskOptions, toLevelDiskOptions } from '../../src/disk/leve
 import { transportLimits } from '../../src/net/transport/options.js'
 import { expect, suite } from '../harness.js'
 
-const MIB = 1024 * 1024
 const LARGE_DISK_BYTES = 2 ** 40
 const NAMES = Object.keys(MEMORY_BUDGETS) as MemoryBudgetName[]
 const LIMITS = Array.from({ length: 64 }, (_, step) => MEMORY_BYTES_MIN + step * 32 * MIB)

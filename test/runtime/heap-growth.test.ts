@@ -1,7 +1,6 @@
+import { MIB } from '../../src/base/index.js'
 import { HeapGrowthTuner } from '../../src/runtime/heap-growth.js'
 import { expect, suite } from '../harness.js'
-
-const MIB = 1024 * 1024
 
 /**
  * The heap growth percentage that the tuner chooses after each full collection. Collections come every `everyMs`, and

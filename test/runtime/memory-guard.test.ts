@@ -1,8 +1,8 @@
+import { MIB } from '../../src/base/index.js'
 import { MemoryGuard } from '../../src/runtime/memory-guard.js'
 import type { Heap } from '../../src/runtime/memory-guard.js'
 import { expect, suite } from '../harness.js'
 
-const MIB = 1024 * 1024
 const LIMITS = { budgetBytes: 100 * MIB, liveBytesMax: 100 * MIB }
 
 /** A heap with the given amounts of live objects, old-generation garbage and young-generation garbage, in MiB. */

@@ -1,10 +1,6 @@
 import { createScheduler, nowMs } from '../../src/runtime/index.js'
 import { expect, suite } from '../harness.js'
-
-const loop = (): Promise<void> =>
-  new Promise((resolve) => {
-    setImmediate(resolve)
-  })
+import { nextTurn, pause } from '../waiting.js'
 
 /** The delays of the timers that `action` sets. */
 function timersSet(action: () => void): number[] {
@@ -58,11 +54,11 @@ suite('scheduler', ({ test }) => {
     scheduler.requestTurn()
     scheduler.requestTurn()
     expect.is(turnsMs.length, 0)
-    await loop()
-    await loop()
+    await nextTurn()
+    await nextTurn()
     expect.is(turnsMs.length, 1)
     scheduler.requestTurn()
-    await loop()
+    await nextTurn()
     expect.is(turnsMs.length, 2)
     scheduler.stop()
   })
@@ -78,7 +74,7 @@ suite('scheduler', ({ test }) => {
     setImmediate(() => {
       order.push('input')
     })
-    while (turns < 3) await loop()
+    while (turns < 3) await nextTurn()
     expect.equal(order, ['turn', 'input', 'turn', 'turn'])
     scheduler.stop()
   })
@@ -92,9 +88,9 @@ suite('scheduler', ({ test }) => {
       () => 1
     )
     scheduler.requestTurn()
-    await loop()
+    await nextTurn()
     expect.is(turns, 0)
-    await loop()
+    await nextTurn()
     expect.is(turns, 1)
     scheduler.stop()
   })
@@ -107,7 +103,7 @@ suite('scheduler', ({ test }) => {
     expect.ok(wokenMs >= deadlineMs, `${deadlineMs - wokenMs} ms too early`)
     scheduler.wakeAt(nowMs() + 15)
     await until(2)
-    await loop()
+    await nextTurn()
     expect.is(turnsMs.length, 2)
     scheduler.stop()
   })
@@ -164,9 +160,9 @@ suite('scheduler', ({ test }) => {
       }),
       [2 ** 31 - 1]
     )
-    await loop()
+    await nextTurn()
     scheduler.wakeAt(Infinity)
-    await loop()
+    await nextTurn()
     expect.is(turnsMs.length, 0)
     scheduler.wakeAt(nowMs() + 1)
     await until(1)
@@ -177,13 +173,13 @@ suite('scheduler', ({ test }) => {
     const { scheduler, turnsMs, until } = counting()
     scheduler.hold(true)
     scheduler.requestTurn()
-    await loop()
+    await nextTurn()
     scheduler.requestTurn()
-    await loop()
+    await nextTurn()
     expect.is(turnsMs.length, 0)
     scheduler.hold(false)
     await until(1)
-    await loop()
+    await nextTurn()
     expect.is(turnsMs.length, 1)
     scheduler.stop()
   })
@@ -201,9 +197,7 @@ suite('scheduler', ({ test }) => {
       }),
       []
     )
-    await new Promise((resolve) => {
-      setTimeout(resolve, 5)
-    }) // there is no event that the test could wait for
+    await pause(5) // there is no event that the test could wait for
     expect.is(turnsMs.length, 0)
   })
 })

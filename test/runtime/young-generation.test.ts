@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process'
+import { MIB } from '../../src/base/index.js'
 import { YoungGenerationSizer } from '../../src/runtime/young-generation.js'
 import { expect, skipped, suite } from '../harness.js'
 
@@ -39,8 +40,6 @@ const afterBusyTime = (hasAmpleMemory: boolean, limitMs: number): number[] =>
   })
     .split(' ')
     .map(Number)
-
-const MIB = 1024 * 1024
 
 /** One second of collections: how long each takes, and how many KiB it moves to the old generation. */
 type Second = readonly [count: number, pauseMs: number, promotedKib: number]

@@ -7,6 +7,7 @@ import type { LinkOptions } from '../../sim/network/link-options.js'
 import { VirtualNetwork, VirtualTransport } from '../../sim/network/virtual-network.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { expect } from '../harness.js'
+import { nextTurn } from '../waiting.js'
 
 export { peerOf }
 
@@ -84,9 +85,7 @@ export class NetworkHarness {
     for (;;) {
       while (this.network.unsettledCount > 0) {
         yields++
-        await new Promise((resolve) => {
-          setImmediate(resolve)
-        })
+        await nextTurn()
       }
       if (!this.events.step(endUs)) return yields
     }

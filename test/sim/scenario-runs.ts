@@ -1,7 +1,7 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { loadScenario } from '../../sim/cli/files.js'
 import { runScenario } from '../../sim/run/index.js'
-import { readScenario } from '../../sim/scenario/index.js'
 import { expect, suite } from '../harness.js'
 
 /**
@@ -19,10 +19,8 @@ export function filesOf(directory: string): string[] {
 }
 
 export function load(directory: string, name: string) {
-  const path = join(root, 'sim', directory, name)
-  const read = readScenario(readFileSync(path, 'utf8'), path)
-  if (!('scenario' in read))
-    throw new Error(read.errors.map(({ line, column, message }) => `${path}:${line}:${column}: ${message}`).join('\n'))
+  const read = loadScenario(join(root, 'sim', directory, name))
+  if ('errors' in read) throw new Error(read.errors.join('\n'))
   return read.scenario
 }
 

@@ -49,3 +49,8 @@ export const corruptDatabaseError = (directory: string, thrown: unknown): DiskEr
     `the database in ${directory} is damaged (${describeCause(thrown)}), and this node must not continue with only a part of it. ${START_AS_NEW_NODE}`,
     { cause: thrown }
   )
+
+/** A `catch` callback that rethrows every error except "no such file or directory". */
+export function ignoreMissing(error: unknown): undefined {
+  if (!hasCode(error, 'ENOENT')) throw error
+}

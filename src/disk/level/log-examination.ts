@@ -1,7 +1,7 @@
 import { open, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beginsSegment, HEADER_BYTES } from '../log/index.js'
-import { hasCode } from './disk-errors.js'
+import { ignoreMissing } from './disk-errors.js'
 import { logDirectory } from './marker.js'
 
 /** The time limit in ms for checking the log's files, which are checked from newest to oldest. */
@@ -54,8 +54,4 @@ async function readHeader(path: string): Promise<Buffer> {
   } finally {
     await file.close()
   }
-}
-
-function ignoreMissing(error: unknown): undefined {
-  if (!hasCode(error, 'ENOENT')) throw error
 }

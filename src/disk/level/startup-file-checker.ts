@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { DecodeError } from '../../base/index.js'
 import type { Logger } from '../../base/index.js'
-import { describeCause, hasCode } from './disk-errors.js'
+import { describeCause, ignoreMissing } from './disk-errors.js'
 import { writeFileDurably } from './durable-file.js'
 import { fileName, readManifest } from './manifest.js'
 import { databaseDirectory, inspectDirectory, writeFormat } from './marker.js'
@@ -21,10 +21,6 @@ const PAUSE_MS = 200
 interface CheckedDisk {
   readonly database: { rotateLog(): Promise<void> }
   findReplayError(): string | undefined
-}
-
-const ignoreMissing = (error: unknown): undefined => {
-  if (!hasCode(error, 'ENOENT')) throw error
 }
 
 /**

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { KEY_SIZE_BYTES_MAX, TREE_RECORD_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { CollectionType } from '../../../protocols/kv/index.js'
+import { KIB } from '../../../src/base/index.js'
 import { collidingTexts } from '../../core/redis/colliding-texts.js'
 import { expect, suite } from '../../harness.js'
 import { temporaryDirectory } from '../../process/processes.js'
@@ -16,7 +17,6 @@ import { EXPIRES_AT_MS } from './collections.js'
 import { run, start } from './test-node.js'
 import type { BackupTestNode } from './test-node.js'
 
-const KIB = 1024
 const RUN_COUNT = Number(process.env['ROUND_TRIP_RUNS'] ?? 6)
 /** The limit on the total size of a generated group of elements. It is more than one step of a program may change. */
 const GROUP_BYTES_MAX = 5 * KIB * KIB

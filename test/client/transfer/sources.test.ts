@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import fc from 'fast-check'
 import { Level } from 'level'
+import { MIB } from '../../../src/base/index.js'
 import type { Entry } from '../../../src/client/transfer/import-batch.js'
 import { parseSource } from '../../../src/client/transfer/index.js'
 import type { Source } from '../../../src/client/transfer/index.js'
@@ -14,8 +15,6 @@ import { ErrorReply, ReplyReader } from '../../../src/client/transfer/sources/re
 import { runInProcess } from '../../cli/in-process.js'
 import { expect, suite } from '../../harness.js'
 import { endWithTests, temporaryDirectory } from '../../process/processes.js'
-
-const MIB = 1024 * 1024
 
 const cut = (bytes: Buffer, size: number): Buffer[] =>
   Array.from({ length: Math.ceil(bytes.length / size) }, (_, index) => bytes.subarray(index * size, (index + 1) * size))

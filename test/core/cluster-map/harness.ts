@@ -6,6 +6,8 @@ import {
   type NodeName,
   type PeerId
 } from '../../../src/base/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import { createInitialMap } from '../../../src/core/cluster-map/index.js'
 import type {
   BootstrapEffect,
   BootstrapRecord,
@@ -60,5 +62,29 @@ export function summarizeEffects(effects: readonly BootstrapEffect[]): string[] 
       default:
         return effect.kind
     }
+  })
+}
+
+/** The initial map of a cluster whose members are `node1` to `node<nodeCount>`, each bound to its peer id. */
+export function createTestMap({
+  nodeCount,
+  partitionCount,
+  replicaCount,
+  replicaSets
+}: {
+  readonly nodeCount: number
+  readonly partitionCount: number
+  readonly replicaCount: number
+  readonly replicaSets?: BootstrapSetup['replicaSets']
+}): ClusterMap {
+  const names = Array.from({ length: nodeCount }, (_, position) => nodeName(position + 1))
+  return createInitialMap({
+    clusterId: clusterIdOf(1),
+    clusterName: 'test',
+    names,
+    bound: new Map(names.map((name, position) => [name, peerOf(position + 1)])),
+    partitionCount,
+    replicaSets,
+    replicaCount
   })
 }

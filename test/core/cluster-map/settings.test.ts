@@ -2,7 +2,6 @@ import {
   applyMapCommand,
   decideOnFile,
   followedRequest,
-  createInitialMap,
   placementOf,
   recordScale,
   requestsOf,
@@ -18,18 +17,10 @@ import {
 } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, FileSettings } from '../../../protocols/cluster/index.js'
 import { expect, suite } from '../../harness.js'
-import { clusterIdOf, nodeName, peerOf } from './harness.js'
+import { createTestMap, nodeName } from './harness.js'
 
 const NODE = nodeName(1)
-const bootstrapped = createInitialMap({
-  clusterId: clusterIdOf(1),
-  clusterName: 'test',
-  names: [NODE],
-  bound: new Map([[NODE, peerOf(1)]]),
-  partitionCount: 1,
-  replicaSets: undefined,
-  replicaCount: 1
-})
+const bootstrapped = createTestMap({ nodeCount: 1, partitionCount: 1, replicaCount: 1 })
 const scale = (partitionCount: number) =>
   ({ kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 }) as const
 const edit = (from: number, to: number): FileSettings => ({

@@ -7,6 +7,7 @@ import { createScheduler, nowMs } from '../../../src/runtime/index.js'
 import { decodeMembershipFrame } from '../../../protocols/membership/index.js'
 import { World } from '../../../sim/world/world.js'
 import { suite, expect } from '../../harness.js'
+import { pause } from '../../waiting.js'
 import { addressOf, peerOf, probe, record, signaturesOf } from './records.js'
 
 /**
@@ -58,10 +59,7 @@ class EventLoopNode {
   /** Waits in real time until the condition holds, for at most a minute. */
   async until(condition: () => boolean): Promise<void> {
     const endMs = nowMs() + 60_000
-    while (!condition() && nowMs() < endMs)
-      await new Promise((resolve) => {
-        setTimeout(resolve, 5)
-      })
+    while (!condition() && nowMs() < endMs) await pause(5)
     expect.ok(condition(), 'the condition held in time')
   }
 

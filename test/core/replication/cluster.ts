@@ -453,3 +453,7 @@ export class SimulatedRaftCluster implements SnapshotCluster {
     this.hooks.sent?.(node, to, message)
   }
 }
+
+/** The cluster's nodes except the given ones. */
+export const others = (cluster: SimulatedRaftCluster, ...nodes: VirtualRaftNode[]): VirtualRaftNode[] =>
+  cluster.nodes.filter((node) => !nodes.includes(node))

@@ -1,13 +1,11 @@
 import { toLogIndex, toMemberId } from '../../../src/base/index.js'
 import type { ConfigurationChange } from '../../../src/core/replication/index.js'
 import { expect, suite } from '../../harness.js'
-import { SimulatedRaftCluster } from './cluster.js'
+import { others, SimulatedRaftCluster } from './cluster.js'
 import type { ClusterOptions, VirtualRaftNode } from './virtual-node.js'
 
 type Kind = ConfigurationChange['kind']
 
-const others = (cluster: SimulatedRaftCluster, ...nodes: VirtualRaftNode[]): VirtualRaftNode[] =>
-  cluster.nodes.filter((node) => !nodes.includes(node))
 const votersOf = (node: VirtualRaftNode): number[] => [...node.up.configuration.voters].sort((a, b) => a - b)
 const learnersOf = (node: VirtualRaftNode): number[] => [...node.up.configuration.learners]
 

@@ -1,14 +1,11 @@
 import { toMemberId } from '../../../src/base/index.js'
 import type { ReplicationMessage } from '../../../protocols/replication/index.js'
 import { expect, suite } from '../../harness.js'
-import { SimulatedRaftCluster } from './cluster.js'
+import { others, SimulatedRaftCluster } from './cluster.js'
 import type { VirtualRaftNode } from './virtual-node.js'
 
 /** The default maximum election timeout. */
 const TIMEOUT_MS = 2000
-
-const others = (cluster: SimulatedRaftCluster, ...nodes: VirtualRaftNode[]): VirtualRaftNode[] =>
-  cluster.nodes.filter((node) => !nodes.includes(node))
 
 /** Makes node `number` the leader, by a leadership transfer if necessary. */
 function lead(cluster: SimulatedRaftCluster, number: number): VirtualRaftNode {

@@ -2,11 +2,8 @@ import type { MemberId } from '../../../src/base/index.js'
 import type { ReplicationMessage } from '../../../protocols/replication/index.js'
 import { toMemberId } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
-import { SimulatedRaftCluster } from './cluster.js'
+import { others, SimulatedRaftCluster } from './cluster.js'
 import type { VirtualRaftNode } from './virtual-node.js'
-
-const others = (cluster: SimulatedRaftCluster, ...nodes: VirtualRaftNode[]): VirtualRaftNode[] =>
-  cluster.nodes.filter((node) => !nodes.includes(node))
 
 suite('scenarios of the log', ({ test }) => {
   for (const voters of [1, 2, 3, 5]) {

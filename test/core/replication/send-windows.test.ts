@@ -1,10 +1,9 @@
-import { toMemberId, toPartitionId } from '../../../src/base/index.js'
+import { MIB, toMemberId, toPartitionId } from '../../../src/base/index.js'
 import { defaultGroupOptions } from '../../../src/core/replication/index.js'
 import { SendWindow, SendWindowTable } from '../../../src/core/replication/send-windows.js'
 import { expect, suite } from '../../harness.js'
 import { accepted, ReplicaHarness, member } from './replica-harness.js'
 
-const MIB = 1024 * 1024
 const LARGE = 300_000
 const [a, b, c] = [toPartitionId(0), toPartitionId(1), toPartitionId(2)]
 

@@ -10,6 +10,7 @@ import type {
   RangeResult
 } from '../../../src/ports/index.js'
 import { expect, skipped, suite } from '../../harness.js'
+import { nextTurn } from '../../waiting.js'
 
 /** A disk, and the functions that the suite needs in addition to the `Disk` interface. */
 export interface DiskUnderTest {
@@ -216,9 +217,7 @@ export function conformsToDisk(name: string, open: () => Promise<DiskUnderTest>)
           const seen = new Set(keys.map((key) => text(readView.get(Buffer.from(key)))))
           readView.close()
           expect.is(seen.size, 1, `a part of batch ${generation}: ${[...seen].join(', ')}`)
-          await new Promise((resolve) => {
-            setImmediate(resolve)
-          })
+          await nextTurn()
         }
       }
     })

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { chmodSync, cpSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { MIB } from '../../../src/base/index.js'
 import { KEY_PREFIX } from '../../../src/core/disk-format/index.js'
 import { attempt } from '../../../src/disk/log/errors.js'
 import { REFERRERS_RANGE } from '../../../src/disk/log/index.js'
@@ -13,8 +14,6 @@ import { eventually, temporaryDirectory } from '../../process/processes.js'
 import { mount, takeSpace, unmount } from '../../process/small-disks.js'
 import { ALL, conformsToDisk, outcome, put, remove, text, thrown, write } from './conformance.js'
 import type { DiskUnderTest } from './conformance.js'
-
-const MIB = 1024 * 1024
 
 const open = (directory: string): Promise<NodeDisk> => openNodeDisk(directory, { segmentBytes: 512 * 1024 })
 

@@ -20,17 +20,7 @@ function underTest(disk: VirtualDisk): DiskUnderTest {
   }
 }
 
-conformsToDisk('VirtualDisk', () =>
-  Promise.resolve(
-    underTest(
-      new VirtualDisk({
-        defer: (step) => {
-          setImmediate(step)
-        }
-      })
-    )
-  )
-)
+conformsToDisk('VirtualDisk', () => Promise.resolve(underTest(createDisk())))
 
 const value = (disk: VirtualDisk, key: string): string | undefined => text(disk.get(Buffer.from(key)))
 const ignore = (): void => {}
@@ -185,11 +175,7 @@ suite('VirtualDisk', ({ test }) => {
   })
 
   test('all reads fail while `failReads` is set, including those of read views and scans', async () => {
-    const disk = new VirtualDisk({
-      defer: (step) => {
-        setImmediate(step)
-      }
-    })
+    const disk = createDisk()
     await write(disk, put('a', '1'))
     const readView = disk.readView()
     disk.failReads(new DiskError('read_failed', 'planted'))
@@ -202,11 +188,7 @@ suite('VirtualDisk', ({ test }) => {
   })
 
   test('a read view ends with the process that took it', async () => {
-    const disk = new VirtualDisk({
-      defer: (step) => {
-        setImmediate(step)
-      }
-    })
+    const disk = createDisk()
     await write(disk, put('a', '1'))
     const readView = disk.readView()
     disk.crash()
@@ -214,11 +196,7 @@ suite('VirtualDisk', ({ test }) => {
   })
 
   test('corruption flips one bit of the stored value and of nothing else', async () => {
-    const disk = new VirtualDisk({
-      defer: (step) => {
-        setImmediate(step)
-      }
-    })
+    const disk = createDisk()
     const handed = Buffer.from([0, 0])
     await write(disk, put('a', ''), { kind: 'put', key: Buffer.from('b'), value: handed })
     expect.ok(disk.corrupt(Buffer.from('b'), 9))
@@ -229,11 +207,7 @@ suite('VirtualDisk', ({ test }) => {
   })
 
   test('a wiped disk is empty and an image brings an old state back', async () => {
-    const disk = new VirtualDisk({
-      defer: (step) => {
-        setImmediate(step)
-      }
-    })
+    const disk = createDisk()
     await write(disk, put('a', 'old'))
     const image = disk.image()
     await write(disk, put('a', 'new'), put('b', 'new'))
@@ -265,14 +239,18 @@ suite('VirtualDisk', ({ test }) => {
   })
 
   test('the disk is full if the simulation says so', async () => {
-    const disk = new VirtualDisk({
-      defer: (step) => {
-        setImmediate(step)
-      }
-    })
+    const disk = createDisk()
     disk.availableBytes = 0
     expect.is(disk.freeBytes(), 0)
     disk.failNextWrite(new DiskError('full', 'planted'))
     expect.is((await outcome(disk, [put('a', '1')]))?.code, 'full')
   })
 })
+
+function createDisk(): VirtualDisk {
+  return new VirtualDisk({
+    defer: (step) => {
+      setImmediate(step)
+    }
+  })
+}

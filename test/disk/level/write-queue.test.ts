@@ -3,6 +3,7 @@ import type { DiskOperation, KeyRange } from '../../../src/ports/index.js'
 import { WriteQueue } from '../../../src/disk/level/write-queue.js'
 import type { WriteTarget } from '../../../src/disk/level/write-queue.js'
 import { expect, suite } from '../../harness.js'
+import { nextTurn, pause } from '../../waiting.js'
 import { put, range } from './conformance.js'
 
 /**
@@ -44,9 +45,7 @@ suite('WriteQueue', ({ test }) => {
     for (const name of names) queue.write([put(name, '')], tellInto(told, name))
   }
   const idle = async (queue: WriteQueue): Promise<void> => {
-    await new Promise((resolve) => {
-      setImmediate(resolve)
-    })
+    await nextTurn()
     await queue.close(new DiskError('write_failed', 'closed'))
   }
 
@@ -65,9 +64,7 @@ suite('WriteQueue', ({ test }) => {
     const told: string[] = []
     call(queue, told, 'a', 'b', 'c')
     queue.clear(range('k', 'l'), tellInto(told, 'clear'))
-    await new Promise((resolve) => {
-      setImmediate(resolve)
-    })
+    await nextTurn()
     call(queue, told, 'd')
     expect.equal(told, ['a durable', 'b full', 'c full', 'clear full'], 'no callback is called during the call')
     await idle(queue)
@@ -113,9 +110,7 @@ suite('WriteQueue', ({ test }) => {
     override async write(operations: readonly DiskOperation[]): Promise<void> {
       // After each step, a clear (the deletion of a key range) pauses for eight times this delay, so three writes fit
       // into one pause.
-      await new Promise((resolve) => {
-        setTimeout(resolve, 20)
-      })
+      await pause(20)
       await super.write(operations)
     }
   }

@@ -5,6 +5,7 @@ import { PassThrough } from 'node:stream'
 import { SocketReader } from '../../../src/net/sockets/index.js'
 import { expect, suite } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
+import { nextTurn } from '../../waiting.js'
 
 suite('data from sockets', ({ test, before, after }) => {
   let server: Server
@@ -60,9 +61,7 @@ suite('data from sockets', ({ test, before, after }) => {
     expect.ok(incoming.isShared)
     client.write('a'.repeat(1_000_000))
     await eventually('the first is there', () => size > 0)
-    await new Promise((resolve) => {
-      setImmediate(resolve)
-    })
+    await nextTurn()
     const first = size
     expect.ok(first <= 64 * 1024, `${first} bytes`)
     await eventually('the rest is there', () => {

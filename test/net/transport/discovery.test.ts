@@ -5,6 +5,7 @@ import { createIdentity, transportLimits } from '../../../src/net/transport/inde
 import type { Node } from '../../../src/net/transport/libp2p-node.js'
 import { expect, suite } from '../../harness.js'
 import { heldMb } from '../../memory.js'
+import { nextTurn, pause } from '../../waiting.js'
 import { addressOf, bytes, connect, framesOf, startTestNode, stopTestNodes, until } from './transport-helpers.js'
 
 const RENDEZVOUS = 'gokeydb/cluster/0123456789abcdef0123456789abcdef'
@@ -48,9 +49,7 @@ suite('transport discovery', ({ test, afterEach }) => {
     b.transport.discover(`${RENDEZVOUS} of others`)
     await connect(a, b)
     a.transport.discover(RENDEZVOUS)
-    await new Promise((resolve) => {
-      setTimeout(resolve, 800)
-    })
+    await pause(800)
     expect.is(a.of('peer-found').length + b.of('peer-found').length, 0)
   })
 
@@ -93,9 +92,7 @@ suite('transport discovery', ({ test, afterEach }) => {
     const b = await startTestNode({ limits })
     await connect(a, b)
     a.transport.findAddresses(peer)
-    await new Promise((resolve) => {
-      setTimeout(resolve, 300)
-    })
+    await pause(300)
     expect.is(a.of('peer-found').filter((input) => input.peer === peer).length, 0)
   })
 
@@ -135,13 +132,7 @@ suite('transport discovery', ({ test, afterEach }) => {
       storedAddresses: async () => []
     })
     const search = async (count: number): Promise<void> => {
-      for (
-        const until = searches + count;
-        searches < until;
-        await new Promise((resolve) => {
-          setImmediate(resolve)
-        })
-      ) {
+      for (const until = searches + count; searches < until; await nextTurn()) {
         for (let i = 0; i < transportLimits.lookupsMax; i++) discovery.findAddresses(peer)
       }
     }

@@ -1,5 +1,6 @@
 import { EventLoopIdleWaiter } from '../../../src/net/transport/idle-waiter.js'
 import { expect, suite } from '../../harness.js'
+import { nextTurn } from '../../waiting.js'
 
 /** An event loop with turns whose duration the test determines. */
 class FakeEventLoop {
@@ -22,9 +23,7 @@ class FakeEventLoop {
   async turn(ms: number): Promise<void> {
     this.#nowMs += ms
     for (const call of this.#calls.splice(0)) call()
-    await new Promise((resolve) => {
-      setImmediate(resolve)
-    })
+    await nextTurn()
   }
 }
 

@@ -7,7 +7,7 @@ import { TRUE_TIME_START_MS } from '../../../sim/world/node-clock.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 import { peerId } from '../../core/kv/harness.js'
-import { startGrownCluster, waitUntilReady } from '../scaling-world.js'
+import { addMember, startGrownCluster, waitUntilReady } from '../scaling-world.js'
 
 const HOUR_MS = 3_600_000
 
@@ -68,9 +68,7 @@ suite('the estimate of the time', ({ test }) => {
         ['own', 3600]
       ]
     )
-    world.add('c', { kind: 'joiner' }, [world.node('a').address])
-    world.start('c')
-    await waitUntilReady(world, 'c')
+    await addMember(world, 'c', ['a'])
     await staysRight(world, 3000)
     expect.ok(allKnow(world))
   })

@@ -1,5 +1,5 @@
 import { toBatchNumber, toEpoch, toMemberId, toPartitionId } from '../../../src/base/index.js'
-import { applyMapCommand, createInitialMap } from '../../../src/core/cluster-map/index.js'
+import { applyMapCommand } from '../../../src/core/cluster-map/index.js'
 import { mapKey, verifiedPayload } from '../../../src/core/disk-format/index.js'
 import { GroupCommit } from '../../../src/node/index.js'
 import { LocalMapStore } from '../../../src/node/cluster/local-map-store.js'
@@ -12,24 +12,13 @@ import {
   MAP_CHANGES_SIZE_BYTES_MAX
 } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, ClusterMessage, MapCommand } from '../../../protocols/cluster/index.js'
-import { clusterIdOf, nodeName, peerOf } from '../../core/cluster-map/harness.js'
+import { createTestMap, nodeName } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { RecordingDisk } from '../recording-disk.js'
 import { requestScaling, waitForPlanEnd, startGrownCluster, mapOn } from '../scaling-world.js'
 import { diskEffects } from '../disk-effects.js'
 
-const first = createInitialMap({
-  clusterId: clusterIdOf(1),
-  clusterName: 'test',
-  names: [nodeName(1), nodeName(2)],
-  bound: new Map([
-    [nodeName(1), peerOf(1)],
-    [nodeName(2), peerOf(2)]
-  ]),
-  partitionCount: 2,
-  replicaSets: undefined,
-  replicaCount: 1
-})
+const first = createTestMap({ nodeCount: 2, partitionCount: 2, replicaCount: 1 })
 const leave: MapCommand = { kind: 'leave', member: toMemberId(2) }
 const stay: MapCommand = { kind: 'stay', member: toMemberId(2) }
 const apply = (map: ClusterMap, command: MapCommand): ClusterMap => applyMapCommand(map, command).map

@@ -2,7 +2,7 @@ import { silentLogger } from '../../../src/base/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 import { leave, recover, expectWritable } from '../recovery-scenario.js'
-import { expectAllKeys, writeKeys, startGrownCluster, waitUntilReady } from '../scaling-world.js'
+import { addMember, expectAllKeys, startGrownCluster, waitUntilReady, writeKeys } from '../scaling-world.js'
 
 const KEY_COUNT = 10
 /**
@@ -21,16 +21,6 @@ async function withTwoAway(seed: string): Promise<World> {
   return world
 }
 
-async function joins(world: World, name: string): Promise<void> {
-  world.add(
-    name,
-    { kind: 'joiner' },
-    [...'abc'].map((other) => world.node(other).address)
-  )
-  world.start(name)
-  await waitUntilReady(world, name)
-}
-
 suite('two members that return together with the same old map', ({ test }) => {
   test(
     'accept the map of the present members, although all other members on their own map were replaced',
@@ -41,7 +31,7 @@ suite('two members that return together with the same old map', ({ test }) => {
           world.crash(name)
         })
       }
-      for (const name of 'fgh') await joins(world, name)
+      for (const name of 'fgh') await addMember(world, name, [...'abc'])
       for (const name of 'abc') {
         expect.is(await leave(world, 'f', name), undefined)
         expect.ok(await world.until(() => !world.node(name).isUp, 60_000), `${name} leaves`)
@@ -62,7 +52,7 @@ suite('two members that return together with the same old map', ({ test }) => {
     'do not prevent a recovery in which a member that joined during their absence takes part',
     async () => {
       const world = await withTwoAway('recovered together')
-      await joins(world, 'f')
+      await addMember(world, 'f', [...'abc'])
       for (const name of 'abc') world.lose(name)
       for (const name of 'de') world.start(name)
       await world.run(10_000)
@@ -107,9 +97,7 @@ suite(
         world.crash('a', 'nothing')
         await world.run(10_000)
         expect.is(await recover(world, 'b', ['a']), undefined)
-        world.add('c', { kind: 'joiner' }, [world.node('b').address])
-        world.start('c')
-        await waitUntilReady(world, 'c')
+        await addMember(world, 'c', ['b'])
         world.lose('b')
         await world.run(10_000)
         expect.is(await recover(world, 'c', ['b']), undefined)

@@ -11,7 +11,7 @@ import {
 import type { ClusterMap, MapCommand, MapToken } from '../../../protocols/cluster/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
-import { startGrownCluster, waitUntilReady, mapOn } from '../scaling-world.js'
+import { addMember, mapOn, startGrownCluster } from '../scaling-world.js'
 
 /** More seeds: `TOKEN_SEEDS=1000 node dist/test/run.js node/cluster/tokens`. */
 const SEED_COUNT = Number(process.env['TOKEN_SEEDS'] ?? 4)
@@ -57,9 +57,7 @@ suite('tokens in the cluster map', ({ test }) => {
     world.start('g')
     expect.ok(await world.until(() => namesAt(world, 'g') === 'web', 1000), 'without any other node')
     for (const name of 'abcdef') world.start(name)
-    world.add('h', { kind: 'joiner' }, [world.node('a').address])
-    world.start('h')
-    await waitUntilReady(world, 'h')
+    await addMember(world, 'h', ['a'])
     expect.equal([await change(world, 'h', { kind: 'revoke', name: 'web' }), namesAt(world, 'h')], ['done', ''])
     expect.ok(await world.until(() => everywhere(world, ''), 2000))
     expect.is(await change(world, 'a', { kind: 'revoke', name: 'web' }), 'token_unknown')

@@ -1,23 +1,12 @@
 import { toGeneration, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../../src/base/index.js'
-import type { NodeName, PeerId } from '../../../src/base/index.js'
-import { createInitialMap } from '../../../src/core/cluster-map/index.js'
 import { Coordinator } from '../../../src/node/coordinator/coordinator.js'
-import { clusterIdOf, nodeName, peerOf } from '../../core/cluster-map/harness.js'
+import { createTestMap } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { fakeContext } from '../fake-context.js'
 
 suite('the report of a deposed master', ({ test }) => {
   test('that arrives after the first one of its successor does not bar a member from leaving', () => {
-    const numbers = [1, 2, 3, 4]
-    const map = createInitialMap({
-      clusterId: clusterIdOf(1),
-      clusterName: 'test',
-      names: numbers.map(nodeName),
-      bound: new Map(numbers.map((number): [NodeName, PeerId] => [nodeName(number), peerOf(number)])),
-      partitionCount: 1,
-      replicaSets: undefined,
-      replicaCount: 3
-    })
+    const map = createTestMap({ nodeCount: 4, partitionCount: 1, replicaCount: 3 })
     const coordinator = new Coordinator(
       fakeContext({
         replicas: {

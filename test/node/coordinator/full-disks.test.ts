@@ -1,20 +1,19 @@
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 import {
-  requestScaling,
   expectAllKeys,
-  waitForPlanEnd,
-  writeKeys,
-  startGrownCluster,
-  waitUntilReady,
   mapOn,
-  planAt
+  planAt,
+  requestScaling,
+  startGrownCluster,
+  tolerances,
+  waitForPlanEnd,
+  waitUntilReady,
+  writeKeys
 } from '../scaling-world.js'
 
 const KEYS = 24
 const tuning = { replaceAfterMs: 20_000, planStallMsMax: 60_000 }
-const tolerances = (world: World): string =>
-  [...new Set(world.running().map(({ driver }) => driver?.status().failureTolerance))].join()
 
 /** A cluster of three with keys, in which the disk of c has been full for some seconds. */
 async function withFullDisk(seed: string, partitions: number): Promise<World> {

@@ -1,11 +1,12 @@
 import { SYSTEM_PARTITION, toMemberId } from '../../../src/base/index.js'
-import type { KvErrorDetail, MemberId } from '../../../src/base/index.js'
+import type { MemberId } from '../../../src/base/index.js'
 import { mapKey } from '../../../src/core/disk-format/index.js'
 import { countUnderReplicated } from '../../../src/node/coordinator/under-replication.js'
 import { addressAt, namedOrigin } from '../../../sim/world/identities.js'
 import { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
-import { startGrownCluster, mapOn } from '../scaling-world.js'
+import { leave } from '../recovery-scenario.js'
+import { mapOn, startGrownCluster, waitUntilReady } from '../scaling-world.js'
 
 const KEY_COUNT = 40
 const isReady = (world: World, name: string): boolean => world.node(name).driver?.readiness().ready === true
@@ -25,10 +26,7 @@ suite('a new machine is ready when it has the replicas that the cluster is missi
         if (name === lost) world.wipe(name)
         else world.add(name, { kind: 'joiner' }, [world.node('b').address]) // not as 'a' again: that node is the bootstrap member, and would bootstrap a new cluster on its empty disk
         world.start(name)
-        expect.ok(
-          await world.until(() => isReady(world, name), 60_000),
-          JSON.stringify(world.node(name).driver?.readiness())
-        )
+        await waitUntilReady(world, name, 60_000)
       }
       for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.get('d', `key ${i}`)).kind, 'value', `key ${i}`)
     },
@@ -41,31 +39,13 @@ suite('a new machine is ready when it has the replicas that the cluster is missi
       const world = await startGrownCluster('two copies', 'ab', 2, { replicas: 2 })
       for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set('a', `key ${i}`, 'x'.repeat(20_000))).kind, 'set')
       world.crash('b', 'nothing')
-      expect.ok(
-        await world.until(
-          () =>
-            world
-              .node('a')
-              .driver?.members()
-              .find(({ name }) => name === 'b')?.health === 'dead',
-          60_000
-        )
-      )
-      expect.is(await leave(world, 'b'), undefined)
+      await waitUntilDead(world, 'a', 'b')
+      expect.is(await leave(world, 'a', 'b'), undefined)
       world.add('d', { kind: 'joiner' }, [world.node('a').address])
       world.network.setLink(world.node('a').address, world.node('d').address, { bandwidth: 200_000 })
       world.start('d')
-      expect.ok(
-        await world.until(() => isReady(world, 'd'), 60_000),
-        JSON.stringify(world.node('d').driver?.readiness())
-      )
-      expect.is(
-        world
-          .node('d')
-          .driver?.partitions()
-          .reduce((sum, { keyCount = 0 }) => sum + keyCount, 0),
-        KEY_COUNT
-      )
+      await waitUntilReady(world, 'd', 60_000)
+      expect.is(countKeys(world, 'd'), KEY_COUNT)
     },
     { limitMs: 60_000 }
   )
@@ -98,29 +78,11 @@ suite('a new machine is ready when it has the replicas that the cluster is missi
       )
       expect.not.ok(isReady(world, 'b'))
       world.crash('b')
-      expect.ok(
-        await world.until(
-          () =>
-            world
-              .node('c')
-              .driver?.members()
-              .find(({ name }) => name === 'b')?.health === 'dead',
-          60_000
-        )
-      )
+      await waitUntilDead(world, 'c', 'b')
       await world.run(5000)
       world.start('b')
-      expect.ok(
-        await world.until(() => isReady(world, 'b'), 60_000),
-        JSON.stringify(world.node('b').driver?.readiness())
-      )
-      expect.is(
-        world
-          .node('b')
-          .driver?.partitions()
-          .reduce((sum, { keyCount = 0 }) => sum + keyCount, 0),
-        KEY_COUNT
-      )
+      await waitUntilReady(world, 'b', 60_000)
+      expect.is(countKeys(world, 'b'), KEY_COUNT)
     },
     { limitMs: 60_000 }
   )
@@ -138,34 +100,16 @@ suite('a new machine is ready when it has the replicas that the cluster is missi
       for (const name of names) expect.ok(await world.until(() => isReady(world, name), 20_000))
       for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set('a', `key ${i}`, 'x'.repeat(20_000))).kind, 'set')
       world.crash('b', 'nothing')
-      expect.ok(
-        await world.until(
-          () =>
-            world
-              .node('a')
-              .driver?.members()
-              .find(({ name }) => name === 'b')?.health === 'dead',
-          60_000
-        )
-      )
-      expect.is(await leave(world, 'b'), undefined)
+      await waitUntilDead(world, 'a', 'b')
+      expect.is(await leave(world, 'a', 'b'), undefined)
       await world.run(20_000)
       world.wipe('b')
       world.network.setLink(world.node('c').address, world.node('b').address, { bandwidth: 200_000 })
       // The coordinator hears from the master later than from the new node.
       world.network.setLink(world.node('a').address, world.node('c').address, { delayUs: 50_000 })
       world.start('b')
-      expect.ok(
-        await world.until(() => isReady(world, 'b'), 60_000),
-        JSON.stringify(world.node('b').driver?.readiness())
-      )
-      expect.is(
-        world
-          .node('b')
-          .driver?.partitions()
-          .reduce((sum, { keyCount = 0 }) => sum + keyCount, 0),
-        KEY_COUNT
-      )
+      await waitUntilReady(world, 'b', 60_000)
+      expect.is(countKeys(world, 'b'), KEY_COUNT)
     },
     { limitMs: 60_000 }
   )
@@ -176,17 +120,8 @@ suite('a new machine is ready when it has the replicas that the cluster is missi
       const world = await startGrownCluster('declared gone', 'abc', 4)
       for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set('a', `key ${i}`, 'x'.repeat(20_000))).kind, 'set')
       world.crash('c', 'nothing')
-      expect.ok(
-        await world.until(
-          () =>
-            world
-              .node('a')
-              .driver?.members()
-              .find(({ name }) => name === 'c')?.health === 'dead',
-          60_000
-        )
-      )
-      expect.is(await leave(world, 'c'), undefined)
+      await waitUntilDead(world, 'a', 'c')
+      expect.is(await leave(world, 'a', 'c'), undefined)
       world.add('d', { kind: 'joiner' }, [world.node('a').address])
       for (let i = 0; i < 2; i++) {
         world.start('d')
@@ -259,13 +194,19 @@ suite('a new machine is ready when it has the replicas that the cluster is missi
   })
 })
 
-async function leave(world: World, name: string): Promise<KvErrorDetail | undefined> {
-  let responded = false
-  let failure: KvErrorDetail | undefined
-  world.node('a').driver?.changeMember(name, 'leave', { timeoutMs: 10_000 }, (given) => {
-    responded = true
-    failure = given
-  })
-  expect.ok(await world.until(() => responded, 15_000))
-  return failure
+/** Waits until node `at` considers `member` dead. */
+async function waitUntilDead(world: World, at: string, member: string): Promise<void> {
+  const isDead = (): boolean =>
+    world
+      .node(at)
+      .driver?.members()
+      .find(({ name }) => name === member)?.health === 'dead'
+  expect.ok(await world.until(isDead, 60_000))
+}
+
+function countKeys(world: World, name: string): number | undefined {
+  return world
+    .node(name)
+    .driver?.partitions()
+    .reduce((sum, { keyCount = 0 }) => sum + keyCount, 0)
 }

@@ -1,12 +1,12 @@
 import { silentLogger, toGeneration, toMemberId } from '../../../src/base/index.js'
 import type { KvErrorDetail } from '../../../src/base/index.js'
-import { applyMapCommand, createInitialMap } from '../../../src/core/cluster-map/index.js'
+import { applyMapCommand } from '../../../src/core/cluster-map/index.js'
 import type { MemberHealth } from '../../../src/node/peers/member-health.js'
 import type { Coordinator } from '../../../src/node/coordinator/coordinator.js'
 import { LeaveCanceller } from '../../../src/node/coordinator/leave-canceller.js'
 import { calmLink } from '../../../sim/network/link-options.js'
 import type { World } from '../../../sim/world/world.js'
-import { clusterIdOf, nodeName, peerOf } from '../../core/cluster-map/harness.js'
+import { createTestMap } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { leave } from '../recovery-scenario.js'
 import { expectAllKeys, writeKeys, startGrownCluster, mapOn } from '../scaling-world.js'
@@ -101,16 +101,7 @@ suite('a process that leaves the cluster when it is stopped', ({ test }) => {
   })
 
   test('is not considered ended by a new coordinator that has not heard from the process yet', () => {
-    const four = [1, 2, 3, 4]
-    const initialMap = createInitialMap({
-      clusterId: clusterIdOf(1),
-      clusterName: 'test',
-      names: four.map(nodeName),
-      bound: new Map(four.map((each) => [nodeName(each), peerOf(each)])),
-      partitionCount: 1,
-      replicaSets: undefined,
-      replicaCount: 3
-    })
+    const initialMap = createTestMap({ nodeCount: 4, partitionCount: 1, replicaCount: 3 })
     const map = applyMapCommand(initialMap, { kind: 'leave', member: toMemberId(4), generation: toGeneration(1) }).map
     let isCoordinating = false
     const cancelledMs: number[] = []

@@ -1,26 +1,17 @@
 import { Prng, toMemberId } from '../../../src/base/index.js'
-import type { NodeName, PeerId } from '../../../src/base/index.js'
-import { applyMapCommand, createInitialMap } from '../../../src/core/cluster-map/index.js'
+import type { PeerId } from '../../../src/base/index.js'
+import { applyMapCommand } from '../../../src/core/cluster-map/index.js'
 import type { RpcDispatcher } from '../../../src/node/calls/rpc-dispatcher.js'
 import { MapChangeProposer } from '../../../src/node/coordinator/map-change-proposer.js'
 import type { ChangeResult } from '../../../src/node/coordinator/map-change-proposer.js'
 import type { ClusterMap, ForwardableMessage, MapCommand } from '../../../protocols/cluster/index.js'
-import { clusterIdOf, nodeName, peerOf } from '../../core/cluster-map/harness.js'
+import { createTestMap, nodeName, peerOf } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { fakeCalls, fakeContext } from '../fake-context.js'
 
 const COUNT = 4
 
-const initialMap = (): ClusterMap =>
-  createInitialMap({
-    clusterId: clusterIdOf(1),
-    clusterName: 'test',
-    names: Array.from({ length: COUNT }, (_, i) => nodeName(i + 1)),
-    bound: new Map(Array.from({ length: COUNT }, (_, i): [NodeName, PeerId] => [nodeName(i + 1), peerOf(i + 1)])),
-    partitionCount: 2,
-    replicaSets: undefined,
-    replicaCount: 3
-  })
+const initialMap = (): ClusterMap => createTestMap({ nodeCount: COUNT, partitionCount: 2, replicaCount: 3 })
 
 /**
  * Nodes 1 … 4. At most one is the coordinator, which decides on changes of the cluster map. Messages arrive when

@@ -3,6 +3,7 @@ import type { NodeOrigin, StatusReport } from '../../../src/ports/index.js'
 import { namedOrigin } from '../../../sim/world/identities.js'
 import { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
+import { leave } from '../recovery-scenario.js'
 import { expectAllKeys, writeKeys, mapOn } from '../scaling-world.js'
 
 const REPLACE_AFTER_MS = 20_000
@@ -39,15 +40,6 @@ async function bootstrapCluster(seed: string, names: string, placement: Placemen
   return world
 }
 
-async function declareGone(world: World, name: string, through = 'a'): Promise<KvErrorDetail | undefined> {
-  let response: readonly [KvErrorDetail | undefined] | undefined
-  world.node(through).driver?.changeMember(name, 'leave', { timeoutMs: 10_000 }, (given) => {
-    response = [given]
-  })
-  expect.ok(await world.until(() => response !== undefined, 15_000), 'there is a response')
-  return response?.[0]
-}
-
 /**
  * Waits until a machine that began with an empty disk is ready and has `replicaCount` replicas, and until no member is
  * leaving.
@@ -75,7 +67,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
           const world = await bootstrapCluster(`before ${placement} ${victim}`, 'abc', placement)
           world.wipe(victim)
           await world.run(10_000)
-          expect.is(await declareGone(world, victim, through), undefined)
+          expect.is(await leave(world, through, victim), undefined)
           await world.run(5000)
           world.start(victim)
           await isReplaced(world, victim, 4, 60_000)
@@ -94,7 +86,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
             world.node(victim).driver?.status().reasons.join() ?? '',
             new RegExp(`cannot be reached; .* declared gone: gokeydb leave HOST:PORT -node=${victim}`)
           )
-          expect.is(await declareGone(world, victim, through), undefined)
+          expect.is(await leave(world, through, victim), undefined)
           await isReplaced(world, victim, 4, 60_000)
         },
         { limitMs: 60_000 }
@@ -127,14 +119,14 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
           const world = await bootstrapCluster(`new name ${placement} ${victim} ${isDeclaredFirst}`, 'abc', placement)
           const changed = fileOf(names, placement, placement === 'the file' ? 'two' : 'one')
           world.crash(victim)
-          if (isDeclaredFirst) expect.is(await declareGone(world, victim, 'b'), undefined)
+          if (isDeclaredFirst) expect.is(await leave(world, 'b', victim), undefined)
           world.add('d', changed)
           world.start('d')
           const status = (): StatusReport | undefined => world.node('d').driver?.status()
           expect.ok(await world.until(() => status()?.admitted === true, 20_000), 'it is a member')
           if (placement === 'the file' && isDeclaredFirst)
             expect.match(status()?.reasons.join() ?? '', /the cluster follows an older file/)
-          if (!isDeclaredFirst) expect.is(await declareGone(world, victim, 'b'), undefined)
+          if (!isDeclaredFirst) expect.is(await leave(world, 'b', victim), undefined)
           if (placement === 'the file') {
             world.node('b').origin = changed
             world.crash('b')
@@ -143,7 +135,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
               await world.until(() => mapOn(world, 'd').plan?.state === 'done', 60_000),
               'the cluster follows the file'
             )
-            expect.is(await declareGone(world, victim, 'd'), undefined, 'the old name can be removed')
+            expect.is(await leave(world, 'd', victim), undefined, 'the old name can be removed')
           }
           const isHealthy = (): boolean =>
             status()?.ready === true && status()?.failureTolerance === 1 && mapOn(world, 'd').members.length === 3
@@ -162,7 +154,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       world.wipe('c')
       world.start('c')
       await world.run(10_000)
-      expect.is(await declareGone(world, 'c', 'c'), undefined)
+      expect.is(await leave(world, 'c', 'c'), undefined)
       await isReplaced(world, 'c', 4, 60_000)
     },
     { limitMs: 60_000 }
@@ -201,7 +193,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       const world = await bootstrapCluster('join', 'abc', 'the coordinator')
       world.crash('c')
       await world.run(10_000)
-      expect.is(await declareGone(world, 'c'), undefined)
+      expect.is(await leave(world, 'a', 'c'), undefined)
       world.add('x', { kind: 'joiner' }, [world.node('b').address])
       world.start('x')
       await isReplaced(world, 'x', 4, 30_000)
@@ -240,7 +232,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       world.crash('a')
       world.start('a')
       expect.ok(await world.until(() => replicaCountOf(world, 'd') === 4, 60_000), 'it has its replicas')
-      expect.is(await declareGone(world, 'c'), undefined)
+      expect.is(await leave(world, 'a', 'c'), undefined)
       await isReplaced(world, 'd', 4, 30_000)
     },
     { limitMs: 60_000 }
@@ -276,8 +268,8 @@ suite('a member that was declared lost', ({ test }) => {
         const world = await bootstrapCluster(`at once ${placement}`, 'abc', placement)
         world.crash('c')
         await world.run(100)
-        expect.is(await declareGone(world, 'c'), undefined)
-        expect.is(await declareGone(world, 'c'), undefined, 'repeating it does no harm')
+        expect.is(await leave(world, 'a', 'c'), undefined)
+        expect.is(await leave(world, 'a', 'c'), undefined, 'repeating it does no harm')
       },
       { limitMs: 60_000 }
     )
@@ -290,13 +282,13 @@ suite('a member that was declared lost', ({ test }) => {
       world.crash('b')
       world.crash('c')
       await world.run(10_000)
-      const response = await declareGone(world, 'c')
+      const response = await leave(world, 'a', 'c')
       expect.match(
         response?.code === 'change_rejected' ? response.reason : '',
         /^b, c cannot be reached, .* start one again, with the disk it had, or if none of their disks can be read any more: gokeydb recover HOST:PORT --lost b,c$/
       )
       world.start('b')
-      expect.is(await declareGone(world, 'c'), undefined)
+      expect.is(await leave(world, 'a', 'c'), undefined)
     },
     { limitMs: 60_000 }
   )
@@ -307,7 +299,7 @@ suite('a member that was declared lost', ({ test }) => {
       const world = await bootstrapCluster('back', 'abc', 'the file')
       world.crash('c')
       await world.run(10_000)
-      expect.is(await declareGone(world, 'c'), undefined)
+      expect.is(await leave(world, 'a', 'c'), undefined)
       await world.run(10_000)
       expect.is(mapOn(world, 'a').members[2]?.peer, undefined, 'its name is free')
       world.start('c')
@@ -328,7 +320,7 @@ suite('a member that was declared lost', ({ test }) => {
         for (const name of 'abc') world.start(name)
         expect.ok(await world.until(() => replicaCountOf(world, 'c') === 4, 60_000))
         await writeKeys(world, 20)
-        expect.is(await declareGone(world, 'd'), undefined)
+        expect.is(await leave(world, 'a', 'd'), undefined)
         await world.run(waitMs)
         world.start('d')
         expect.ok(

@@ -7,23 +7,14 @@ import {
   toPartitionId,
   toTerm
 } from '../../../src/base/index.js'
-import type { NodeName, PeerId } from '../../../src/base/index.js'
-import { applyMapCommand, createInitialMap } from '../../../src/core/cluster-map/index.js'
+import { applyMapCommand } from '../../../src/core/cluster-map/index.js'
 import { nextSliceCommand } from '../../../src/node/coordinator/range-steps.js'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
-import { clusterIdOf, nodeName, peerOf } from '../../core/cluster-map/harness.js'
+import { createTestMap } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 
 const self = toMemberId(1)
-const initialMap = createInitialMap({
-  clusterId: clusterIdOf(1),
-  clusterName: 'test',
-  names: [nodeName(1)],
-  bound: new Map([[nodeName(1), peerOf(1)] as [NodeName, PeerId]]),
-  partitionCount: 2,
-  replicaSets: undefined,
-  replicaCount: 1
-})
+const initialMap = createTestMap({ nodeCount: 1, partitionCount: 2, replicaCount: 1 })
 
 function after(map: ClusterMap, ...commands: MapCommand[]): ClusterMap {
   return commands.reduce((before, command) => {

@@ -3,6 +3,7 @@ import type { KvErrorDetail } from '../../../src/base/index.js'
 import { World } from '../../../sim/world/world.js'
 import type { WorldOptions } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
+import { expectAllKeys, writeKeys } from '../scaling-world.js'
 
 /** Starts the nodes one after another. The first bootstraps a cluster on its own, and the others join it. */
 async function startGrownCluster(
@@ -36,21 +37,6 @@ const mastered = (world: World): number[] =>
 async function waitUntilSettled(world: World, expected: Record<string, number>, limitMs = 60_000): Promise<void> {
   const isSettled = (): boolean => Object.entries(expected).every(([name, count]) => held(world)[name] === count)
   expect.ok(await world.until(isSettled, limitMs), `${JSON.stringify(held(world))}, not ${JSON.stringify(expected)}`)
-}
-
-async function writeKeys(world: World, count: number): Promise<void> {
-  for (let i = 0; i < count; i++) expect.is((await world.set('a', `key ${i}`, `value ${i}`, 20_000)).kind, 'set')
-}
-
-async function expectAllKeys(world: World, at: string, count: number): Promise<void> {
-  for (let i = 0; i < count; i++) {
-    const response = await world.get(at, `key ${i}`, { timeoutMs: 20_000 })
-    expect.is(
-      response.kind === 'value' ? Buffer.from(response.value).toString() : JSON.stringify(response),
-      `value ${i}`,
-      `key ${i} at ${at}`
-    )
-  }
 }
 
 function requestChange(

@@ -1,6 +1,4 @@
 import { toLogIndex, toMemberId, toPartitionId } from '../../../src/base/index.js'
-import type { NodeName, PeerId } from '../../../src/base/index.js'
-import { createInitialMap } from '../../../src/core/cluster-map/index.js'
 import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/index.js'
 import { ReplicaPlacer } from '../../../src/node/coordinator/replica-placer.js'
 import type { ReplicaPlacerParts } from '../../../src/node/coordinator/replica-placer.js'
@@ -8,7 +6,7 @@ import { MasterReportStore } from '../../../src/node/coordinator/master-report-s
 import { countUnderReplicated } from '../../../src/node/coordinator/under-replication.js'
 import { PlacementReconciler } from '../../../src/node/coordinator/reconciler.js'
 import type { Replica } from '../../../src/node/replicas/replica/replica.js'
-import { clusterIdOf, nodeName, peerOf } from '../../core/cluster-map/harness.js'
+import { createTestMap } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { fake, fakeContext } from '../fake-context.js'
 
@@ -17,15 +15,7 @@ import { fake, fakeContext } from '../fake-context.js'
  * @param replicas the members that hold the partition, as indexes from 0
  */
 const mapWith = (replicas: readonly number[]): ClusterMap =>
-  createInitialMap({
-    clusterId: clusterIdOf(1),
-    clusterName: 'test',
-    names: [1, 2, 3].map(nodeName),
-    bound: new Map([1, 2, 3].map((number): [NodeName, PeerId] => [nodeName(number), peerOf(number)])),
-    partitionCount: 1,
-    replicaSets: [replicas],
-    replicaCount: 1
-  })
+  createTestMap({ nodeCount: 3, partitionCount: 1, replicaSets: [replicas], replicaCount: 1 })
 const map = mapWith([0])
 
 /** A replica on member 2, although the cluster map assigns no replica to that member. */

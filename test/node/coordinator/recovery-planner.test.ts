@@ -9,23 +9,14 @@ import {
   toTerm
 } from '../../../src/base/index.js'
 import type { BucketRange, MemberId } from '../../../src/base/index.js'
-import { createInitialMap, partitionById } from '../../../src/core/cluster-map/index.js'
+import { partitionById } from '../../../src/core/cluster-map/index.js'
 import { QuorumRecovery } from '../../../src/node/coordinator/recovery.js'
 import type { ClusterMap, GroupReplica, MapCommand } from '../../../protocols/cluster/index.js'
-import { clusterIdOf, nodeName, peerOf } from '../../core/cluster-map/harness.js'
+import { createTestMap, peerOf } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { fakeCalls, fakeContext } from '../fake-context.js'
 
-const mapOf = (partitionCount: number): ClusterMap =>
-  createInitialMap({
-    clusterId: clusterIdOf(1),
-    clusterName: 'test',
-    names: [1, 2, 3, 4].map(nodeName),
-    bound: new Map([1, 2, 3, 4].map((each) => [nodeName(each), peerOf(each)])),
-    partitionCount,
-    replicaSets: undefined,
-    replicaCount: 3
-  })
+const mapOf = (partitionCount: number): ClusterMap => createTestMap({ nodeCount: 4, partitionCount, replicaCount: 3 })
 const MAP = mapOf(4)
 const ALL: BucketRange = { first: toBucket(0), last: toBucket(1023) }
 const LOST = [toMemberId(3), toMemberId(4)]

@@ -10,7 +10,15 @@ import { World } from '../../../sim/world/world.js'
 import { peerOf } from '../../core/cluster-map/harness.js'
 import { fakeCalls, fakeContext } from '../fake-context.js'
 import { agree, leave, recover, runRecoveryScenario, expectWritable } from '../recovery-scenario.js'
-import { requestScaling, expectAllKeys, writeKeys, startGrownCluster, waitUntilReady, mapOn } from '../scaling-world.js'
+import {
+  addMember,
+  expectAllKeys,
+  mapOn,
+  requestScaling,
+  startGrownCluster,
+  waitUntilReady,
+  writeKeys
+} from '../scaling-world.js'
 
 /** The number of random runs. Their seeds are 0, 1, 2 and so on. `runRecoveryScenario` accepts any other seed, too. */
 const RUN_COUNT = 12
@@ -351,9 +359,7 @@ suite('a cluster that has permanently lost its quorums', ({ test }) => {
     async () => {
       const world = await startGrownCluster('older log', 'abcde', 4)
       world.crash('e', 'nothing')
-      world.add('f', { kind: 'joiner' }, [world.node('a').address])
-      world.start('f')
-      await waitUntilReady(world, 'f')
+      await addMember(world, 'f', ['a'])
       await world.run(3000)
       for (const name of 'abcd') world.crash(name)
       world.start('e')

@@ -3,7 +3,7 @@ import type { PartitionId } from '../../../src/base/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 import { recover } from '../recovery-scenario.js'
-import { expectAllKeys, writeKeys, startGrownCluster, waitUntilReady, mapOn } from '../scaling-world.js'
+import { addMember, expectAllKeys, mapOn, startGrownCluster, waitUntilReady, writeKeys } from '../scaling-world.js'
 
 const KEY_COUNT = 40
 
@@ -17,11 +17,7 @@ async function survivedBy(seed: string): Promise<World> {
   for (const name of 'bcd') world.lose(name)
   await world.run(8000)
   expect.is(await recover(world, 'a', [...'bcd']), undefined)
-  for (const name of 'xy') {
-    world.add(name, { kind: 'joiner' }, [world.node('a').address])
-    world.start(name)
-    await waitUntilReady(world, name)
-  }
+  for (const name of 'xy') await addMember(world, name, ['a'])
   await world.run(30_000)
   await writeKeys(world, KEY_COUNT)
   return world
@@ -89,9 +85,7 @@ suite('a cluster map that is recovered twice, each time without a copy of its lo
   test('gets a coordinator whose reports count, so that new nodes become ready', async () => {
     const world = await startGrownCluster('map recovered twice', 'ab', 1)
     const join = async (name: string, through: string): Promise<void> => {
-      world.add(name, { kind: 'joiner' }, [world.node(through).address])
-      world.start(name)
-      await waitUntilReady(world, name)
+      await addMember(world, name, [through])
     }
     world.lose('a')
     expect.is(await recover(world, 'b', ['a']), undefined)

@@ -8,7 +8,7 @@ import {
   toTerm
 } from '../../../src/base/index.js'
 import type { MemberId } from '../../../src/base/index.js'
-import { applyMapCommand, createInitialMap } from '../../../src/core/cluster-map/index.js'
+import { applyMapCommand } from '../../../src/core/cluster-map/index.js'
 import { planSteps } from '../../../src/node/coordinator/plan-steps.js'
 import type { PlannedPartition } from '../../../src/node/coordinator/plan-steps.js'
 import { ScalePlanExecutor } from '../../../src/node/coordinator/scaling.js'
@@ -20,7 +20,7 @@ import type {
   PlanStep,
   ScalePlan
 } from '../../../protocols/cluster/index.js'
-import { clusterIdOf, nodeName, peerOf } from '../../core/cluster-map/harness.js'
+import { createTestMap } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { scalingMap } from '../../protocols/samples.js'
 import { fake } from '../fake-context.js'
@@ -105,16 +105,7 @@ suite('the steps of a plan', ({ test }) => {
 suite('a plan that waits', ({ test }) => {
   test('for a partition that lost its quorum while it was being copied, says so, and is cancelled', () => {
     const [lost, ...others] = members(1, 2, 3, 4) as [MemberId, ...MemberId[]]
-    const names = [1, 2, 3, 4].map(nodeName)
-    const initialMap = createInitialMap({
-      clusterId: clusterIdOf(1),
-      clusterName: 'test',
-      names,
-      bound: new Map(names.map((name, at) => [name, peerOf(at + 1)])),
-      partitionCount: 1,
-      replicaSets: undefined,
-      replicaCount: 2
-    })
+    const initialMap = createTestMap({ nodeCount: 4, partitionCount: 1, replicaCount: 2 })
     const placed = applyMapCommand(initialMap, {
       kind: 'place',
       partition: toPartitionId(0),
@@ -172,16 +163,7 @@ suite('a plan that waits', ({ test }) => {
  */
 function mergingPair(): { readonly first: MemberId; readonly second: MemberId; readonly begun: ClusterMap } {
   const [first, second] = members(1, 2) as [MemberId, MemberId]
-  const names = [1, 2].map(nodeName)
-  let map = createInitialMap({
-    clusterId: clusterIdOf(1),
-    clusterName: 'test',
-    names,
-    bound: new Map(names.map((name, at) => [name, peerOf(at + 1)])),
-    partitionCount: 2,
-    replicaSets: undefined,
-    replicaCount: 2
-  })
+  let map = createTestMap({ nodeCount: 2, partitionCount: 2, replicaCount: 2 })
   for (const { id, replicas } of map.partitions)
     map = applyMapCommand(map, { kind: 'place', partition: id, from: replicas, to: [first, second] }).map
   map = applyMapCommand(map, { kind: 'scale', partitionCount: 1, placement: undefined, stepCount: 0, sizeBytes: 0 }).map

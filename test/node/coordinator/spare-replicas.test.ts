@@ -1,14 +1,14 @@
 import { expect, suite } from '../../harness.js'
 import { recover, expectWritable } from '../recovery-scenario.js'
 import {
-  requestScaling,
-  expectAllKeys,
+  addMember,
   crashInTurn,
-  waitForPlanEnd,
-  writeKeys,
+  expectAllKeys,
+  placedOn,
+  requestScaling,
   startGrownCluster,
-  waitUntilReady,
-  placedOn
+  waitForPlanEnd,
+  writeKeys
 } from '../scaling-world.js'
 
 const tuning = { replaceAfterMs: 20_000 }
@@ -135,11 +135,7 @@ suite('replicas of members that were replaced', ({ test }) => {
         expect.is(await requestScaling(world, 'b', partitions), undefined)
         await waitForPlanEnd(world)
       }
-      for (const name of 'de') {
-        world.add(name, { kind: 'joiner' }, [world.node('b').address])
-        world.start(name)
-        await waitUntilReady(world, name)
-      }
+      for (const name of 'de') await addMember(world, name, ['b'])
       expect.ok(
         await world.until(
           () =>

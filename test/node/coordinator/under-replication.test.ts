@@ -1,21 +1,12 @@
 import { SYSTEM_PARTITION, toMemberId } from '../../../src/base/index.js'
 import type { MemberId } from '../../../src/base/index.js'
-import { createInitialMap } from '../../../src/core/cluster-map/index.js'
 import { countUnderReplicated } from '../../../src/node/coordinator/under-replication.js'
-import { clusterIdOf, nodeName, peerOf } from '../../core/cluster-map/harness.js'
+import { createTestMap } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 
 const ids = (...members: readonly number[]): MemberId[] => members.map(toMemberId)
 /** One partition with four desired replicas: three voters and a learner. */
-const MAP = createInitialMap({
-  clusterId: clusterIdOf(1),
-  clusterName: 'test',
-  names: [1, 2, 3, 4, 5].map(nodeName),
-  bound: new Map([1, 2, 3, 4, 5].map((each) => [nodeName(each), peerOf(each)])),
-  partitionCount: 1,
-  replicaSets: [[0, 1, 2, 3]],
-  replicaCount: 0
-})
+const MAP = createTestMap({ nodeCount: 5, partitionCount: 1, replicaSets: [[0, 1, 2, 3]], replicaCount: 0 })
 /** Like `MAP`, but the node of the learner has never joined. */
 const MAP_WITHOUT_LEARNER = {
   ...MAP,

@@ -3,19 +3,17 @@ import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 import { leave } from '../recovery-scenario.js'
 import {
-  requestScaling,
   expectAllKeys,
-  waitForPlanEnd,
-  writeKeys,
-  startGrownCluster,
   mapOn,
-  planAt
+  planAt,
+  requestScaling,
+  startGrownCluster,
+  tolerances,
+  waitForPlanEnd,
+  writeKeys
 } from '../scaling-world.js'
 
 const KEY_COUNT = 20
-
-const tolerances = (world: World): string =>
-  [...new Set(world.running().map(({ driver }) => driver?.status().failureTolerance))].join()
 
 /** The names of the members on which the map places a partition. */
 const placedOn = (world: World, partition: number): string => {

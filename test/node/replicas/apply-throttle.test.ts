@@ -1,3 +1,4 @@
+import { MIB } from '../../../src/base/index.js'
 import { ApplyThrottle } from '../../../src/node/replicas/replica/apply-throttle.js'
 import { QuorumLossRecovery } from '../../../src/node/replicas/quorum-loss-recovery.js'
 import { expect, suite } from '../../harness.js'
@@ -70,7 +71,6 @@ suite('a slave that has missed new expiries of large values', ({ test }) => {
 })
 
 suite('a slave that has paused', ({ test }) => {
-  const MIB = 1024 * 1024
   const slaveWith = (logBytes: number): never =>
     ({
       serves: true,

@@ -1,23 +1,14 @@
 import { silentLogger, toBucket, toLogIndex, toPartitionId, toTerm } from '../../../src/base/index.js'
-import { createInitialMap } from '../../../src/core/cluster-map/index.js'
 import type { GroupCommit } from '../../../src/node/persistence/group-commit.js'
 import { BucketOwnerTable } from '../../../src/node/replicas/bucket-owner-table.js'
 import { RetiredReplicaCleaner } from '../../../src/node/replicas/retired-replica-cleaner.js'
 import { SplitMergeHandler } from '../../../src/node/replicas/split-merge-handler.js'
 import type { ReplicaRegistry } from '../../../src/node/replicas/split-merge-handler.js'
-import { clusterIdOf, nodeName, peerOf } from '../../core/cluster-map/harness.js'
+import { createTestMap } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { fake, fakeContext } from '../fake-context.js'
 
-const MAP = createInitialMap({
-  clusterId: clusterIdOf(1),
-  clusterName: 'test',
-  names: [nodeName(1)],
-  bound: new Map([[nodeName(1), peerOf(1)]]),
-  partitionCount: 4,
-  replicaSets: undefined,
-  replicaCount: 1
-})
+const MAP = createTestMap({ nodeCount: 1, partitionCount: 4, replicaCount: 1 })
 
 suite('buckets that a recovered replica does not keep', ({ test }) => {
   test('belong to their partitions at once, and the earlier votes and terms of these partitions on this node are not forgotten', () => {

@@ -1,6 +1,5 @@
 import { emptySlice, silentLogger, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../../src/base/index.js'
 import type { MemberId } from '../../../src/base/index.js'
-import { createInitialMap } from '../../../src/core/cluster-map/index.js'
 import type { KvState } from '../../../src/core/kv/index.js'
 import type { MapPartition } from '../../../protocols/cluster/index.js'
 import type { KeysBoot } from '../../../src/node/persistence/boot.js'
@@ -10,19 +9,11 @@ import type { SplitCommand } from '../../../src/node/replicas/state-machine/kv-m
 import { RetiredReplicaCleaner } from '../../../src/node/replicas/retired-replica-cleaner.js'
 import { SplitMergeHandler } from '../../../src/node/replicas/split-merge-handler.js'
 import type { ReplicaRegistry } from '../../../src/node/replicas/split-merge-handler.js'
-import { clusterIdOf, nodeName, peerOf } from '../../core/cluster-map/harness.js'
+import { createTestMap } from '../../core/cluster-map/harness.js'
 import { expect, suite } from '../../harness.js'
 import { fake, fakeContext } from '../fake-context.js'
 
-const MAP = createInitialMap({
-  clusterId: clusterIdOf(1),
-  clusterName: 'test',
-  names: [nodeName(1)],
-  bound: new Map([[nodeName(1), peerOf(1)]]),
-  partitionCount: 2,
-  replicaSets: undefined,
-  replicaCount: 1
-})
+const MAP = createTestMap({ nodeCount: 1, partitionCount: 2, replicaCount: 1 })
 const RIGHT = MAP.partitions[1] as MapPartition
 
 /**

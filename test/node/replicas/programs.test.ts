@@ -6,7 +6,7 @@ import { ownHolder } from '../../../src/ports/index.js'
 import type { ProgramResponse, StoreOptions } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import { masterOf, OPTIONS, partsOf, queuesOf, replyOf, run, stepOf } from '../program-world.js'
-import { requestScaling, startGrownCluster, waitUntilReady, mapOn } from '../scaling-world.js'
+import { addMember, mapOn, requestScaling, startGrownCluster, waitUntilReady } from '../scaling-world.js'
 import { callStore, transact } from '../store-world.js'
 
 interface Pop {
@@ -44,11 +44,7 @@ suite('programs in a cluster', ({ test }) => {
     })
     expect.is(await run(world, 'a', 'rpush', 'q', ...elements(3000, 100), ...elements(3, 9000)), 3003)
     await world.run(2000) // the log has been compacted by now
-    for (const name of 'bcd') {
-      world.add(name, { kind: 'joiner' }, [world.node('a').address])
-      world.start(name)
-      await waitUntilReady(world, name)
-    }
+    for (const name of 'bcd') await addMember(world, name, ['a'])
     const key = Buffer.from('q')
     await transact(world, 'b', [{ op: 'expire', key, expiry: { kind: 'after', ms: 999_000 } }], { database: 1 })
     expect.ok(await world.until(() => recordCounts(world).filter((count) => count > 100).length >= 3, 60_000))

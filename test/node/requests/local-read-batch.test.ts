@@ -1,16 +1,11 @@
-import type { Operation } from '../../../protocols/kv/index.js'
 import type { World } from '../../../sim/world/world.js'
 import type { NearbyRequest, NearbyValue } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import { startGrownCluster } from '../scaling-world.js'
 import { callStore, transact } from '../store-world.js'
+import { setOf } from '../watch-client.js'
 
 const LEFT_OUT = 'left out'
-const set = (key: string, value: string): Operation & { op: 'set' } => ({
-  op: 'set',
-  key: Buffer.from(key),
-  value: Buffer.from(value)
-})
 
 async function nearby(
   world: World,
@@ -36,7 +31,7 @@ suite('reads of many keys from the replicas of one node', ({ test }) => {
     const world = await startGrownCluster('nearby', 'abcd', 1)
     const seen: string[] = []
     for (const at of 'abcd') {
-      await transact(world, 'a', [set('x', at)], { database: 3 })
+      await transact(world, 'a', [setOf('x', at)], { database: 3 })
       seen.push(JSON.stringify(await nearby(world, at, ['x', 'y'], { database: 3 })).replace(`"${at}"`, 'new'))
     }
     expect.equal(seen.sort(), [`["${LEFT_OUT}","${LEFT_OUT}"]`, '[new,null]', '[new,null]', '[new,null]'])
@@ -45,7 +40,7 @@ suite('reads of many keys from the replicas of one node', ({ test }) => {
   test('come in the order of the keys, from all partitions, until they have enough bytes', async () => {
     const world = await startGrownCluster('nearby order', 'a', 4)
     const keys = Array.from({ length: 20 }, (_, i) => `key ${i + 10}`)
-    for (const key of keys) await transact(world, 'a', [set(key, key)])
+    for (const key of keys) await transact(world, 'a', [setOf(key, key)])
     expect.equal(await nearby(world, 'a', keys), keys)
     expect.is((await nearby(world, 'a', keys, { bytesMax: 13 })).filter((value) => value !== LEFT_OUT).length, 3)
   })
@@ -55,7 +50,7 @@ suite('reads of many keys from the replicas of one node', ({ test }) => {
     await transact(
       world,
       'a',
-      [set('first', '1'), { ...set('ends', '2'), expiry: { kind: 'after', ms: 50 } }, set('last', '3')],
+      [setOf('first', '1'), { ...setOf('ends', '2'), expiry: { kind: 'after', ms: 50 } }, setOf('last', '3')],
       { database: 1 }
     )
     expect.equal(await nearby(world, 'a', ['first', 'ends', 'last'], { database: 1 }), ['1', '2', '3'])

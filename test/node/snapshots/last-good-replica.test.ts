@@ -17,7 +17,7 @@ import { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
 import { OPTIONS, run, stepOf } from '../program-world.js'
 import { leave, recover, expectWritable } from '../recovery-scenario.js'
-import { expectAllKeys, writeKeys, waitUntilReady, mapOn } from '../scaling-world.js'
+import { addMember, expectAllKeys, mapOn, waitUntilReady, writeKeys } from '../scaling-world.js'
 import { callStore, transact, valueAt } from '../store-world.js'
 
 const NAMES = ['n1', 'n2', 'n3']
@@ -111,9 +111,7 @@ class DamageTestCluster {
   /** Moves the replica of a member to the new member n4. */
   async replace(name: string): Promise<void> {
     const { world } = this
-    world.add('n4', { kind: 'joiner' }, [world.node('n1').address])
-    world.start('n4')
-    await waitUntilReady(world, 'n4')
+    await addMember(world, 'n4', ['n1'])
     expect.is(await leave(world, 'n4', name), undefined)
     await this.until(() => this.record(name, 0) === undefined && this.record('n4', 0) !== undefined)
   }
@@ -188,9 +186,7 @@ suite('the last good copy of a value', ({ test }) => {
   test('is awaited if its node is down while it leaves', async () => {
     const nodes = await new DamageTestCluster('leaver').bootstrap()
     const { world } = nodes
-    world.add('n4', { kind: 'joiner' }, [world.node('n1').address])
-    world.start('n4')
-    await waitUntilReady(world, 'n4')
+    await addMember(world, 'n4', ['n1'])
     world.crash('n3', 'nothing')
     nodes.damage(2, 'n1', 'n2')
     await expectWritable(world, ['n1', 'n2'])

@@ -8,26 +8,13 @@ import { namedOrigin } from '../../../sim/world/identities.js'
 import { World } from '../../../sim/world/world.js'
 import type { WorldOptions } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
-import { writeKeys, waitUntilReady } from '../scaling-world.js'
+import { actualMasters, waitUntilReady, writeKeys } from '../scaling-world.js'
 
 /**
  * How long a survey (a node's round of requests to the other members) may take, in ms. The margin is for timers, which
  * are rounded up to 10 ms.
  */
 const RESPONSE_MS_MAX = SURVEY_MS_MAX + 20
-
-/**
- * The actual master of each partition, in partition order, taken from the roles that the running nodes'
- * replicas report.
- */
-function mastersOf(world: World): Array<string | undefined> {
-  const reports = world.running().map(({ name, driver }) => ({ name, partitions: driver?.partitions() ?? [] }))
-  return (
-    reports[0]?.partitions.map(
-      (_, place) => reports.find(({ partitions }) => partitions[place]?.role === 'master')?.name
-    ) ?? []
-  )
-}
 
 /**
  * The groups a, b, c and d, e, f hold two partitions each, with a and d as their masters. The other nodes j1, j2, …
@@ -53,9 +40,9 @@ async function cluster(seed: string, joinerCount = 1, options: Partial<WorldOpti
           driver?.members().filter(({ memberId, health }) => memberId !== undefined && health === 'alive').length ===
           6 + joinerCount
       )
-  for (let round = 0; round < 120 && !(mastersOf(world).join('') === 'adad' && knowsAll()); round++)
+  for (let round = 0; round < 120 && !(actualMasters(world).join('') === 'adad' && knowsAll()); round++)
     await world.run(500)
-  expect.ok(mastersOf(world).join('') === 'adad' && knowsAll(), 'the cluster has settled')
+  expect.ok(actualMasters(world).join('') === 'adad' && knowsAll(), 'the cluster has settled')
   return world
 }
 
@@ -78,7 +65,7 @@ const membersAt = (world: World, name: string, withinMs = RESPONSE_MS_MAX): Prom
   awaitResponse(world, (callback) => world.node(name).driver?.surveyMembers(callback), withinMs)
 const mastersIn = (partitions: readonly SurveyedPartition[]): string[] =>
   partitions.map(({ master, masterState }) => `${master ?? '-'} ${masterState}`)
-const confirmed = (world: World): string[] => mastersOf(world).map((name) => `${name} confirmed`)
+const confirmed = (world: World): string[] => actualMasters(world).map((name) => `${name} confirmed`)
 const isSurvey = (payload: Uint8Array): boolean =>
   decodeClusterFrame(payload).some(({ kind }) => kind.startsWith('survey'))
 
@@ -125,7 +112,7 @@ suite('a survey of the partitions', ({ test }) => {
     world.crash('a')
     const first = await partitionsAt(world, 'j1')
     expect.not.ok(mastersIn(first).includes('a confirmed'))
-    expect.ok(await world.until(() => !mastersOf(world).includes(undefined), 10_000))
+    expect.ok(await world.until(() => !actualMasters(world).includes(undefined), 10_000))
     for (const name of ['j1', 'b', 'f'])
       expect.equal(mastersIn(await partitionsAt(world, name)), confirmed(world), name)
   })
@@ -191,7 +178,7 @@ suite('a survey of the partitions', ({ test }) => {
   test('says that there is no master if all replicas respond and none is the master', async () => {
     const world = await cluster('none')
     world.partition(['a'], ['b'], ['c'])
-    expect.ok(await world.until(() => mastersOf(world).join() === ',d,,d', 30_000))
+    expect.ok(await world.until(() => actualMasters(world).join() === ',d,,d', 30_000))
     expect.equal(mastersIn(await partitionsAt(world, 'j1')), ['- none', 'd confirmed', '- none', 'd confirmed'])
   })
 

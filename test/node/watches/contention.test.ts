@@ -1,4 +1,4 @@
-import { toBucket, toGeneration, toRevision } from '../../../src/base/index.js'
+import { MIB, toBucket, toGeneration, toRevision } from '../../../src/base/index.js'
 import type { Change } from '../../../protocols/kv/index.js'
 import { ScanCursorTable, parseNumericCursor } from '../../../src/node/operations/scans/scan-cursor-table.js'
 import { ALL_BUCKETS } from '../../../src/core/disk-format/index.js'
@@ -9,8 +9,6 @@ import { expect, suite } from '../../harness.js'
 import { fake, fakeCalls, fakeContext } from '../fake-context.js'
 import { startGrownCluster, mapOn } from '../scaling-world.js'
 import { oneKey, prefix, setOf, transact, WatchClient } from '../watch-client.js'
-
-const MIB = 1024 * 1024
 
 /**
  * Starts a cluster in which database 1 has a change that is in no replica's change history, and a replica is down. So a

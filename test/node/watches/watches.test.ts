@@ -1,3 +1,4 @@
+import { KIB } from '../../../src/base/index.js'
 import { historyChangesRange } from '../../../src/core/disk-format/index.js'
 import type { World } from '../../../sim/world/world.js'
 import { expect, suite } from '../../harness.js'
@@ -11,7 +12,6 @@ import {
 } from '../scaling-world.js'
 import { oneKey, prefix, setOf, text, transact, WatchClient } from '../watch-client.js'
 
-const KIB = 1024
 const historyOn = (world: World, name: string): number =>
   world
     .node(name)

@@ -1,10 +1,9 @@
+import { MIB } from '../../../src/base/index.js'
 import { crc32 } from '../../../src/core/disk-format/index.js'
 import { encodeSavedKeys, encodeSentBlocks, type SentBlock } from '../../../protocols/kv/index.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
 import { withAuth } from './fixture.js'
-
-const MIB = 1024 * 1024
 
 const get = (path: string, token?: string): string =>
   `GET ${path} HTTP/1.1\r\nHost: x\r\n${token === undefined ? '' : `Authorization: Bearer ${token}\r\n`}\r\n`

@@ -15,6 +15,7 @@ import { RawHttpClient } from '../http/fixture.js'
 import { converse, startInterceptingNode } from '../redis/fixture.js'
 import { InterceptingNode } from '../redis/intercepting-node.js'
 import { until } from '../../waiting.js'
+import { times } from '../times.js'
 import { withAuth } from './fixture.js'
 import type { AuthFixture } from './fixture.js'
 import { commandsOf } from './fuzz-mutants.js'
@@ -30,8 +31,6 @@ const PER_TURN_MAX = 24
 /** The most turns that the other client's write may take: one to arrive, and two to be served. */
 const WRITE_TURNS_MAX = 3
 
-const times = <Item>(count: number, item: (at: number) => Item): Item[] =>
-  Array.from({ length: count }, (_, at) => item(at))
 const KEYS = times(128, (at) => `k${at}`)
 const FORM = 'Content-Type: application/x-www-form-urlencoded'
 

@@ -2,6 +2,7 @@ import { Socket } from 'node:net'
 import { ConnectionRegistry, keepOpen } from '../../../src/server/http/connection/connections.js'
 import type { Connection } from '../../../src/server/http/connection/connections.js'
 import { expect, suite } from '../../harness.js'
+import { nextTurn } from '../../waiting.js'
 
 /** Opens a connection that needs no network, and that has been idle since `activeAtMs`. */
 function idle(
@@ -30,11 +31,6 @@ class RecordingSocket extends Socket {
     return this
   }
 }
-
-const nextTurn = (): Promise<void> =>
-  new Promise((resolve) => {
-    setImmediate(resolve)
-  })
 
 suite('kept-alive connections', ({ test }) => {
   test('send each response at once, and get their socket options only once', () => {

@@ -1,4 +1,5 @@
 import { expect, suite } from '../../harness.js'
+import { nextTurn } from '../../waiting.js'
 import { type Fixture, RawHttpClient, errorOf, post, startFixture } from './fixture.js'
 
 suite('set, get and delete', ({ test, before, after, beforeEach }) => {
@@ -170,9 +171,7 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     const bytes = post('/set', 'key=pieces&value=0123456789')
     for (const byte of bytes) {
       client.send(Buffer.from([byte]))
-      await new Promise((resolve) => {
-        setImmediate(resolve)
-      })
+      await nextTurn()
     }
     expect.is((await client.readResponse()).status, 200)
     const chunks = [...'key=chunks&value=abc'].map((character) => `1\r\n${character}\r\n`).join('')

@@ -1,11 +1,11 @@
 import { once } from 'node:events'
 import fc from 'fast-check'
+import { MIB } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
 import { RawHttpClient, errorOf, post, withFixture } from './fixture.js'
-import { until } from '../../waiting.js'
+import { pause, until } from '../../waiting.js'
 
 const SEED = 20261102
-const MIB = 1024 * 1024
 const livez = 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n'
 
 /** Expects one JSON error and then the end of the connection. */
@@ -173,9 +173,7 @@ suite('a malformed request', ({ test }) => {
           client.send(Buffer.concat([post('/set', 'key=a&value=b'), Buffer.from(malformed)]))
           if (malformed === 'GE') client.socket.end()
           await until('the set is with the node', () => node.pending.length === 1)
-          await new Promise((resolve) => {
-            setTimeout(resolve, 20)
-          })
+          await pause(20)
           node.respondToAll()
           expect.is((await client.readResponse()).status, 200)
           await expectRejected(client, 400)
@@ -221,9 +219,7 @@ suite('a malformed request', ({ test }) => {
       client.send(requests.subarray(0, requests.length - 1500))
       await until('many wait', () => node.pending.length === 128)
       client.send(requests.subarray(requests.length - 1500))
-      await new Promise((resolve) => {
-        setTimeout(resolve, 200)
-      })
+      await pause(200)
       node.mode = { kind: 'at-once' }
       node.respondToAll()
       for (let responses = 0; responses < 200; responses++) expect.is((await client.readResponse()).status, 200)
@@ -298,9 +294,7 @@ suite('request bodies that are too large', ({ test }) => {
       for (let chunk = 0; chunk < chunks; chunk++) {
         expect.ok(!isOver, `the connection ended before chunk ${chunk} of ${chunks}`)
         client.send(Buffer.alloc(MIB, 'x'))
-        await new Promise((resolve) => {
-          setTimeout(resolve, 20)
-        })
+        await pause(20)
       }
       await expectRejected(client, 413, 'body_too_large')
     }))
@@ -375,9 +369,7 @@ suite('a long pipeline of requests through node:http', ({ test }) => {
       const client = new RawHttpClient(port)
       client.send('GET /v1/cluster/map?after=7 HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(20_000))
       await until('some wait', () => node.watchers.size >= 128)
-      await new Promise((resolve) => {
-        setTimeout(resolve, 300)
-      })
+      await pause(300)
       expect.ok(node.watchers.size < 3000, `${node.watchers.size} are waiting`)
       client.close()
     }))

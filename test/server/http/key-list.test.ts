@@ -1,12 +1,11 @@
 import { isUtf8 } from 'node:buffer'
 import fc from 'fast-check'
-import { toRevision } from '../../../src/base/index.js'
+import { MIB, toRevision } from '../../../src/base/index.js'
 import { keyLines, ScanPageWriter } from '../../../src/server/http/store/key-list.js'
 import type { ScannedKey } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 
 const SEED = 20261226
-const MIB = 1024 * 1024
 const anyBytes = fc.oneof(
   fc.string({ unit: 'binary', size: 'medium' }).map((text) => Buffer.from(text)),
   fc.uint8Array()

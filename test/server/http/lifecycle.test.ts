@@ -7,7 +7,7 @@ import { ListenError } from '../../../src/net/sockets/index.js'
 import { expect, skipped, suite } from '../../harness.js'
 import { FakeNode } from './fake-node.js'
 import { RawHttpClient, errorOf, post, startFixture, withFixture } from './fixture.js'
-import { until } from '../../waiting.js'
+import { pause, until } from '../../waiting.js'
 
 const COUNT = 1000
 /** The code of a thread that opens connections, counts them and keeps them open. */
@@ -139,9 +139,7 @@ suite('connections', ({ test }) => {
         const client = new RawHttpClient(port).send(first, get('a'), get('b'))
         client.socket.end()
         await until('both wait', () => node.pending.length === 2)
-        await new Promise((resolve) => {
-          setTimeout(resolve, 20)
-        })
+        await pause(20)
         for (const respond of node.pending.splice(0)) respond()
         if (first !== '') await client.readResponse()
         expect.equal([(await client.readResponse()).status, (await client.readResponse()).status], [404, 404])
@@ -161,9 +159,7 @@ suite('connections', ({ test }) => {
         client.send(get('a'), 'GET /get?key=b')
         client.socket.end()
         await until('the first waits', () => node.pending.length === 1)
-        await new Promise((resolve) => {
-          setTimeout(resolve, 50)
-        })
+        await pause(50)
         node.respondToAll()
         expect.equal([(await client.readResponse()).status, (await client.readResponse()).status], [404, 400])
         await client.closed
@@ -221,9 +217,7 @@ suite('connections', ({ test }) => {
       const clients = [new RawHttpClient(port), new RawHttpClient(port), new RawHttpClient(port)]
       for (const index of [0, 1, 2, 0, 1]) {
         await clients[index]?.send(get('a')).readResponse()
-        await new Promise((resolve) => {
-          setTimeout(resolve, 30)
-        })
+        await pause(30)
       }
       const next = new RawHttpClient(port).send(get('a'))
       await next.readResponse()
@@ -267,15 +261,11 @@ suite('stopping', ({ test }) => {
     await client.readResponse()
     server.drainFor(20)
     expect.is((await client.send(get('a')).readResponse()).headers.get('connection'), 'close')
-    await new Promise((resolve) => {
-      setTimeout(resolve, 50)
-    })
+    await pause(50)
     const back = [get('a'), livez].map((request) => new RawHttpClient(port).send(request))
     for (const each of back) expect.is((await each.readResponse()).headers.get('connection'), 'keep-alive')
     const stopped = server.stop(10_000, 5000)
-    await new Promise((resolve) => {
-      setTimeout(resolve, 200)
-    })
+    await pause(200)
     for (const each of back) expect.is((await each.send(get('a')).readResponse()).headers.get('connection'), 'close')
     await stopped
   })
@@ -301,9 +291,7 @@ suite('stopping', ({ test }) => {
     withFixture({}, async ({ server, port }) => {
       server.drainFor(20)
       server.drain()
-      await new Promise((resolve) => {
-        setTimeout(resolve, 60)
-      })
+      await pause(60)
       expect.is((await new RawHttpClient(port).send(get('a')).readResponse()).headers.get('connection'), 'close')
     }))
 
@@ -312,9 +300,7 @@ suite('stopping', ({ test }) => {
     const client = new RawHttpClient(port)
     await client.send(post('/delete', 'key=a')).readResponse()
     client.send('\r\n')
-    await new Promise((resolve) => {
-      setTimeout(resolve, 20)
-    })
+    await pause(20)
     const startMs = performance.now()
     await server.stop(60_000)
     expect.ok(performance.now() - startMs < 60_000, 'the server does not wait for the end of the grace period')
@@ -339,9 +325,7 @@ suite('stopping', ({ test }) => {
     const half = post('/set', 'key=half&value=1')
     const sending = new RawHttpClient(port).send(half.subarray(0, half.length - 1))
     await until('two requests wait', () => node.calls.length === 2)
-    await new Promise((resolve) => {
-      setTimeout(resolve, 20)
-    })
+    await pause(20)
     const stopped = server.stop(10_000)
     sending.send(half.subarray(half.length - 1))
     await until('three requests wait', () => node.calls.length === 3)
@@ -381,9 +365,7 @@ suite('stopping', ({ test }) => {
     await until('all wait', () => node.pending.length === 16)
     node.respondToAll()
     const stopped = server.stop(60_000)
-    await new Promise((resolve) => {
-      setTimeout(resolve, 200)
-    })
+    await pause(200)
     const startMs = performance.now()
     for (const reader of readers) {
       reader.socket.resume()

@@ -6,7 +6,7 @@ import { httpOptionsDefault } from '../../../src/server/http/index.js'
 import { awaitLargeResponse } from '../../../src/server/http/response/large-response.js'
 import { expect, suite } from '../../harness.js'
 import { type Fixture, RawHttpClient, errorOf, post, withFixture } from './fixture.js'
-import { until } from '../../waiting.js'
+import { nextTurn, pause, until } from '../../waiting.js'
 
 const get = 'GET /get?key=a HTTP/1.1\r\nHost: x\r\n\r\n'
 /** A `/set` request with a body of `size` bytes. */
@@ -105,10 +105,7 @@ suite('the memory of request bodies', ({ test }) => {
         fixture.node.mode = { kind: (['at-once', 'later', 'never'] as const)[round % 3] ?? 'later' }
         const client = new RawHttpClient(fixture.port)
         client.send(request, request, request.subarray(0, 1 + ((round * 53) % (request.length - 1))))
-        if (round % 2 === 0)
-          await new Promise((resolve) => {
-            setImmediate(resolve)
-          })
+        if (round % 2 === 0) await nextTurn()
         if (round % 5 === 0) client.socket.resetAndDestroy()
         else client.close()
         await client.closed
@@ -192,9 +189,7 @@ suite('the memory of large responses', ({ test }) => {
         await until('both wait', () => node.pending.length === 2)
         const [slow, large] = node.pending.splice(0)
         large?.()
-        await new Promise((resolve) => {
-          setTimeout(resolve, 250)
-        })
+        await pause(250)
         slow?.()
         expect.is((await client.readResponse()).status, 404)
         client.close()
@@ -233,9 +228,7 @@ suite('the memory of large responses', ({ test }) => {
       const stalled = new RawHttpClient(port)
       stalled.socket.pause()
       stalled.send(...Array.from({ length: 16 }, () => get))
-      await new Promise((resolve) => {
-        setTimeout(resolve, 400)
-      })
+      await pause(400)
       stalled.socket.resume()
       await stalled.closed
       expect.ok(stalled.rest.length < SIZE * 16)
@@ -257,9 +250,7 @@ suite('the memory of small responses', ({ test }) => {
         await client.send(setOf(10_000)).readResponse()
         client.socket.pause()
         client.send(get.repeat(2000))
-        await new Promise((resolve) => {
-          setTimeout(resolve, 1000)
-        })
+        await pause(1000)
         client.socket.resume()
         await client.closed
       }))

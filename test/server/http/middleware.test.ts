@@ -6,7 +6,7 @@ import type { CompletedRequest, ArrivingRequest, Middleware } from '../../../src
 import { expect, suite } from '../../harness.js'
 import { FakeNode } from './fake-node.js'
 import { RawHttpClient, post } from './fixture.js'
-import { until } from '../../waiting.js'
+import { pause, until } from '../../waiting.js'
 
 /**
  * A stand-in for future middlewares (access tokens, quotas, metrics). It rejects requests without the right token, and
@@ -135,9 +135,7 @@ suite('a middleware', ({ test }) => {
         client.send(get('GET /get?key=a', RIGHT))
         await until('the node receives the request', () => node.pending.length === 1)
         client.socket.resetAndDestroy()
-        await new Promise((resolve) => {
-          setTimeout(resolve, 50)
-        })
+        await pause(50)
         node.respondToAll()
       }
       expect.equal(planted.responded, ['GET /get 499', 'GET /livez 200', 'GET /get 499'])
@@ -150,9 +148,7 @@ suite('a middleware', ({ test }) => {
       for (const request of [get('GET /get?key=a', RIGHT), get('HEAD /get?key=a', RIGHT)]) {
         client.send(request)
         await until('the node receives the request', () => node.pending.length === 1)
-        await new Promise((resolve) => {
-          setTimeout(resolve, 30)
-        })
+        await pause(30)
         node.respondToAll()
         await client.readResponse({ head: request.startsWith('HEAD') })
       }

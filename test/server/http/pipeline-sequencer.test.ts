@@ -2,7 +2,7 @@ import { PipelineSequencer } from '../../../src/server/http/connection/pipeline-
 import type { OrderedRequest } from '../../../src/server/http/connection/pipeline-sequencer.js'
 import { expect, suite } from '../../harness.js'
 import { RawHttpClient, post, withFixture } from './fixture.js'
-import { until } from '../../waiting.js'
+import { pause, until } from '../../waiting.js'
 
 const get = (key: string): string => `GET /get?key=${key} HTTP/1.1\r\nHost: x\r\n\r\n`
 
@@ -170,9 +170,7 @@ suite('pipelined requests on one connection', ({ test }) => {
       node.mode = { kind: 'never' }
       client.send(Buffer.concat([post('/set', 'key=a&value=1'), post('/v1/cluster/scale', 'partitions=8')]))
       await until('the first waits', () => node.calls.length > 0)
-      await new Promise((resolve) => {
-        setTimeout(resolve, 20)
-      })
+      await pause(20)
       expect.equal(
         node.calls.map(({ kind }) => kind),
         ['set']

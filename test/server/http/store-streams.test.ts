@@ -1,4 +1,4 @@
-import { toBucket, toRevision } from '../../../src/base/index.js'
+import { MIB, toBucket, toRevision } from '../../../src/base/index.js'
 import { encodeChanges } from '../../../src/server/http/store/event-data.js'
 import type { KeyChange, ScanResponse, WatchEvent } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
@@ -6,7 +6,6 @@ import { pause, until } from '../../waiting.js'
 import { RawHttpClient, errorOf, withFixture } from './fixture.js'
 import { EventReader } from './server-events.js'
 
-const MIB = 1024 * 1024
 const NDJSON = { headers: { accept: 'application/x-ndjson' } }
 const FORM = { 'content-type': 'application/x-www-form-urlencoded' }
 const page = (cursor: string | undefined, value: Buffer, ...keys: string[]): ScanResponse => ({

@@ -2,12 +2,11 @@ import { WriteBudget } from '../../../src/server/redis/execution/write-window.js
 import type { Write } from '../../../src/server/redis/execution/write-window.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
+import { times } from '../times.js'
 import { withRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
 import type { StoreCall } from './intercepting-node.js'
 
-const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
-  Array.from({ length: count }, (_each, at) => make(at))
 const keyCount = (calls: readonly StoreCall[]): number =>
   calls.reduce((count, { transaction }) => count + (transaction?.operations.length ?? 0), 0)
 

@@ -1,11 +1,10 @@
 import { expect, suite } from '../../harness.js'
 import { pause, until } from '../../waiting.js'
+import { times } from '../times.js'
 import { converse, withRedis } from './fixture.js'
 import { CLOSED, encodeCommands } from './resp-client.js'
 
 const [KIB, MIB] = [1024, 1024 * 1024]
-const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
-  Array.from({ length: count }, (_, at) => make(at))
 
 /** Waits until a count has reached `least`, and then has stayed the same for some turns of the event loop. */
 async function settled(count: () => number, least: number): Promise<number> {

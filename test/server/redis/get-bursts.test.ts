@@ -1,5 +1,5 @@
 /** Runs of `GET` take a fast path (`src/server/redis/execution/get-burst.ts`). Clients must not be able to tell. */
-import { toRevision } from '../../../src/base/index.js'
+import { MIB, toRevision } from '../../../src/base/index.js'
 import type { NearbyValue } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
@@ -7,7 +7,6 @@ import { converse, withRedis } from './fixture.js'
 import { CLOSED } from './resp-client.js'
 import type { RespClient } from './resp-client.js'
 
-const MIB = 1024 * 1024
 const found = (value: string): NearbyValue => ({ value: Buffer.from(value), revision: toRevision(1) })
 
 /**

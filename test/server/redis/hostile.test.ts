@@ -7,14 +7,13 @@ import { RedisServer, redisOptionsDefault } from '../../../src/server/redis/inde
 import { CommandReader } from '../../../src/server/redis/resp/command-reader.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
+import { times } from '../times.js'
 import { converse, withRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
 import { CLOSED, encodeCommands } from './resp-client.js'
 import type { RespClient } from './resp-client.js'
 
 const [KIB, MIB] = [1024, 1024 * 1024]
-const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
-  Array.from({ length: count }, (_each, at) => make(at))
 
 /** A client that has begun to send a value of this size, and so holds capacity for it. */
 async function hog({ connect, redis }: RedisFixture, bytes: number): Promise<RespClient> {

@@ -1,13 +1,12 @@
+import { KIB } from '../../../src/base/index.js'
 import { hasWrites } from '../../../src/core/redis/index.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
+import { times } from '../times.js'
 import { withRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
 import type { Words } from './resp-client.js'
 
-const KIB = 1024
-const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
-  Array.from({ length: count }, (_each, at) => make(at))
 const short = (replies: readonly string[]): string[] =>
   replies.map((reply) => (reply.length > 200 ? `${reply.length - 2} bytes` : reply))
 

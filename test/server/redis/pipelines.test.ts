@@ -1,6 +1,7 @@
 /** `REDIS_SEEDS=1000` runs more seeds. */
 import { Prng } from '../../../src/base/index.js'
 import { expect, suite } from '../../harness.js'
+import { nextTurn } from '../../waiting.js'
 import { startRedis } from './fixture.js'
 import type { RedisFixture } from './fixture.js'
 import { isSameReply, RandomCommandGenerator, formatCommand } from './random-commands.js'
@@ -23,10 +24,6 @@ const MIXES = [
  * read them.
  */
 const withoutHint = (reply: string): string => reply.replace(/^(-CROSSSLOT) .*/, '$1')
-const nextTurn = (): Promise<void> =>
-  new Promise((resolve) => {
-    setImmediate(resolve)
-  })
 
 suite('random pipelines', ({ test, before, after }) => {
   let fixture: RedisFixture

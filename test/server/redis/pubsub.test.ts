@@ -1,3 +1,4 @@
+import { MIB } from '../../../src/base/index.js'
 import type { PubSubApi, Subscriber } from '../../../src/ports/index.js'
 import { expect, suite } from '../../harness.js'
 import { until } from '../../waiting.js'
@@ -47,7 +48,6 @@ class DelayedReplyNode extends InterceptingNode {
   }
 }
 
-const MIB = 1024 * 1024
 let shared: DelayedReplyNode | undefined
 
 async function withNode(body: (guarded: AuthFixture, node: DelayedReplyNode) => Promise<void>): Promise<void> {

@@ -3,6 +3,7 @@ import { EventQueue } from '../../../../sim/kernel/event-queue.js'
 import { calmLink } from '../../../../sim/network/link-options.js'
 import { VirtualNetwork, VirtualTransport } from '../../../../sim/network/virtual-network.js'
 import { addressAt, peerOf } from '../../../../sim/world/identities.js'
+import { nextTurn } from '../../../waiting.js'
 import { RecordingEndpoint } from './harness.js'
 import type { TransportWorld } from './harness.js'
 
@@ -65,10 +66,7 @@ export class VirtualTransportWorld implements TransportWorld {
     const endUs = this.#events.nowUs + LIMIT_US
     while (!condition()) {
       // waits for the promises of snapshot streams, which take no virtual time
-      while (this.#network.unsettledCount > 0)
-        await new Promise((resolve) => {
-          setImmediate(resolve)
-        })
+      while (this.#network.unsettledCount > 0) await nextTurn()
       if (!this.#events.step(endUs)) throw new Error(`never: ${what}`)
     }
   }
