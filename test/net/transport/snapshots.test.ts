@@ -241,7 +241,7 @@ suite('transport snapshots', ({ test, afterEach }) => {
     const outcome = send(a, b, sourceOf(['never requested']))
     await opened(b)
     await until(
-      'both sides give up',
+      'both sides abort',
       () => outcome.ok === false && b.of('snapshot-closed').length === 1,
       2000 * slowness()
     )

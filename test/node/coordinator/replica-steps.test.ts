@@ -236,19 +236,23 @@ suite('one safe step towards the desired replicas', ({ test }) => {
       { voters: [1, 2, 3], desired: [1, 2], gone: [3] },
       'remove 3'
     ],
-    ['lets an undesired master hand over last', { voters: [1, 2, 3, 4], desired: [2, 3, 4] }, 'transfer-leadership 2'],
     [
-      'hands over to a member that has caught up',
+      'lets an undesired master transfer leadership last',
+      { voters: [1, 2, 3, 4], desired: [2, 3, 4] },
+      'transfer-leadership 2'
+    ],
+    [
+      'transfers leadership to a member that has caught up',
       { voters: [1, 2, 3, 4], desired: [2, 3, 4], behind: [2] },
       'transfer-leadership 3'
     ],
     [
-      'hands over to a member whose node keeps up',
+      'transfers leadership to a member whose node keeps up',
       { voters: [1, 2, 3, 4], desired: [2, 3, 4], unfit: [2, 3] },
       'transfer-leadership 4'
     ],
     [
-      'hands over to a slow node if there is no other',
+      'transfers leadership to a slow node if there is no other',
       { voters: [1, 2, 3, 4], desired: [2, 3, 4], unfit: [2, 3, 4] },
       'transfer-leadership 2'
     ],

@@ -362,7 +362,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['GET a b', /wrong number/],
     ['SET a', /wrong number/]
   ],
-  'a transaction sees its own writes, and goes on after an impossible operation': [
+  'a transaction sees its own writes, and continues after an impossible operation': [
     ['MULTI', OK],
     ['SET a 1', QUEUED],
     ['SETNX a 2', QUEUED],

@@ -41,7 +41,7 @@ suite('where the clients of a node belong', ({ test }) => {
     ['no node is ready', false, { ready: false }, SILENT, 'here '],
     ['the others were killed or stopped', false, KILLED, { health: 'left' }, 'here '],
     ['the one silent member has no quorum', false, KILLED, SILENT, 'here '],
-    ['it is cut off', false, SILENT, { ready: undefined }, 'unseen ']
+    ['it is isolated', false, SILENT, { ready: undefined }, 'unseen ']
   ]
   for (const [when, isReady, b, c, expected] of cases)
     test(`if ${when}`, () => {
