@@ -19,57 +19,37 @@ async function runScript(script: string, path = temporaryDirectory()): Promise<s
 }
 
 suite('the process around an embedded node', ({ test }) => {
-  test(
-    'exits without close, prints nothing, and finds its writes again',
-    async () => {
-      const path = temporaryDirectory()
-      expect.is(await runScript("const db = await open({ path }); void db.set('a', 'kept')", path), '')
-      expect.is(await runScript("console.log(await (await open({ path })).get('a'))", path), 'kept')
-    },
-    { limitMs: 120_000 }
-  )
+  test('exits without close, prints nothing, and finds its writes again', async () => {
+    const path = temporaryDirectory()
+    expect.is(await runScript("const db = await open({ path }); void db.set('a', 'kept')", path), '')
+    expect.is(await runScript("console.log(await (await open({ path })).get('a'))", path), 'kept')
+  })
 
-  test(
-    'stays alive for a port and for a watch',
-    async () => {
-      const later = "setTimeout(() => { console.log('alive'); void db.close() }, 200).unref()"
-      expect.is(await runScript(`const db = await open({ port: 0 }); ${later}`), 'alive')
-      expect.is(await runScript(`const db = await open(); ${later}; for await (const _ of db.watch());`), 'alive')
-    },
-    { limitMs: 120_000 }
-  )
+  test('stays alive for a port and for a watch', async () => {
+    const later = "setTimeout(() => { console.log('alive'); void db.close() }, 200).unref()"
+    expect.is(await runScript(`const db = await open({ port: 0 }); ${later}`), 'alive')
+    expect.is(await runScript(`const db = await open(); ${later}; for await (const _ of db.watch());`), 'alive')
+  })
 
-  test(
-    'can call process.exit in the midst of writes',
-    async () => {
-      const script = `const db = await open({ path, listen: '127.0.0.1:0' })
+  test('can call process.exit in the midst of writes', async () => {
+    const script = `const db = await open({ path, listen: '127.0.0.1:0' })
       await Array.from({ length: 5000 }, (_, index) => db.set('k' + index, 'v'))[1500]
       process.exit(0)`
-      expect.is(await runScript(script), '')
-    },
-    { limitMs: 60_000 }
-  )
+    expect.is(await runScript(script), '')
+  })
 
-  test(
-    'can make 100,000 calls at once',
-    async () => {
-      const script = `const db = await open({ path })
+  test('can make 100,000 calls at once', async () => {
+    const script = `const db = await open({ path })
       await Promise.all(Array.from({ length: 100_000 }, (_, index) => db.set('k' + index, 'v')))
       console.log(await db.count())`
-      expect.is(await runScript(script), '100000')
-    },
-    { limitMs: 60_000 }
-  )
+    expect.is(await runScript(script), '100000')
+  })
 
-  test(
-    'lives on when the node runs out of memory',
-    async () => {
-      const script = `try {
+  test('lives on when the node runs out of memory', async () => {
+    const script = `try {
         const db = await open({ memory: Infinity, resourceLimits: { maxOldGenerationSizeMb: 32 } })
         for (let round = 0; ; round++) await db.setMany(Array.from({ length: 5000 }, (_, i) => [round + ':' + i, 'v']))
       } catch (error) { console.log(error.code, error.message) }`
-      expect.match(await runScript(script), /^crashed .*memory/)
-    },
-    { limitMs: 60_000 }
-  )
+    expect.match(await runScript(script), /^crashed .*memory/)
+  })
 })

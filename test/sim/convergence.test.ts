@@ -53,30 +53,26 @@ suite('what the membership layer must achieve after everything is healed', ({ te
     expect.is(await checkMembershipConvergence({ world, lost: NOBODY }), undefined)
   })
 
-  test(
-    'a run that ends with an unreachable node violates an invariant that is in the list',
-    async () => {
-      const world = await three('verified')
-      world.partition(['a', 'b'], ['c'])
-      const read = readScenario('nodes: 3', 'three.yaml')
-      if ('errors' in read) throw new Error(JSON.stringify(read.errors))
-      const broken: string[] = []
-      await verify({
-        world,
-        scenario: read.scenario,
-        clients: new ClientWorkload(world, 'verified', { acknowledged() {}, broken() {} }),
-        observer: new ClusterObserver({ onViolation() {} }),
-        commands: new AdminCommandRunner(world, 'verified'),
-        lost: NOBODY,
-        masterChanges: 0,
-        violate: (invariant) => {
-          broken.push(invariant)
-        }
-      })
-      expect.ok(broken.includes('membership' satisfies keyof typeof RUN_GUARANTEES), broken.join(' '))
-    },
-    { limitMs: 60_000 }
-  )
+  test('a run that ends with an unreachable node violates an invariant that is in the list', async () => {
+    const world = await three('verified')
+    world.partition(['a', 'b'], ['c'])
+    const read = readScenario('nodes: 3', 'three.yaml')
+    if ('errors' in read) throw new Error(JSON.stringify(read.errors))
+    const broken: string[] = []
+    await verify({
+      world,
+      scenario: read.scenario,
+      clients: new ClientWorkload(world, 'verified', { acknowledged() {}, broken() {} }),
+      observer: new ClusterObserver({ onViolation() {} }),
+      commands: new AdminCommandRunner(world, 'verified'),
+      lost: NOBODY,
+      masterChanges: 0,
+      violate: (invariant) => {
+        broken.push(invariant)
+      }
+    })
+    expect.ok(broken.includes('membership' satisfies keyof typeof RUN_GUARANTEES), broken.join(' '))
+  })
 })
 
 suite('whether all nodes have the newest map', ({ test }) => {

@@ -5,13 +5,9 @@ import { filesOf, load } from './scenario-runs.js'
 suite('earlier failures that are kept as scenarios', ({ test }) => {
   for (const name of filesOf('seeds')) {
     const seed = name.replace(/\.yaml$/, '')
-    test(
-      `${seed} passes now`,
-      async () => {
-        const result = await runScenario(load('seeds', name), { seed })
-        expect.equal(result.violations, [], `npm run sim -- --scenario sim/seeds/${name} --seed ${seed}`)
-      },
-      { limitMs: 60_000 }
-    )
+    test(`${seed} passes now`, async () => {
+      const result = await runScenario(load('seeds', name), { seed })
+      expect.equal(result.violations, [], `npm run sim -- --scenario sim/seeds/${name} --seed ${seed}`)
+    })
   }
 })

@@ -51,18 +51,14 @@ suite('nodes that start late', ({ test }) => {
     expect.equal(starts, ['node1 at warm-up', 'node2 at warm-up', 'node3 at warm-up', 'node4 at 2000 ms'])
   })
 
-  test(
-    'are started by the healing if no step starts them, and then receive everything',
-    async () => {
-      const { starts, violations, healedMs } = await startsOf(
-        read('nodes: 6\nlate: [node3, node5]\nclients: 50/s\nduration: 3s\n'),
-        'late 2'
-      )
-      expect.equal(violations, [])
-      expect.equal(starts.slice(4), [`node3 at ${healedMs} ms`, `node5 at ${healedMs} ms`])
-    },
-    { limitMs: 60_000 }
-  )
+  test('are started by the healing if no step starts them, and then receive everything', async () => {
+    const { starts, violations, healedMs } = await startsOf(
+      read('nodes: 6\nlate: [node3, node5]\nclients: 50/s\nduration: 3s\n'),
+      'late 2'
+    )
+    expect.equal(violations, [])
+    expect.equal(starts.slice(4), [`node3 at ${healedMs} ms`, `node5 at ${healedMs} ms`])
+  })
 
   test('are never so many that the others could not bootstrap the cluster', () => {
     expect.equal([1, 2, 3, 4, 5, 6, 7, 16].map(lateMax), [0, 0, 0, 1, 1, 2, 2, 7])
@@ -83,27 +79,23 @@ suite('nodes that start late', ({ test }) => {
     expect.ok(started > late / 3 && started < late, `${started} of ${late}`)
   })
 
-  test(
-    'a voter that starts after the map has changed begins with a snapshot of the map, not with the newer map that it was sent',
-    async () => {
-      const installed: string[] = []
-      const sink: RunSink = {
-        fact: (fact) => {
-          if (fact.kind === 'installed' && fact.partition === SYSTEM_PARTITION) installed.push(fact.node)
-        },
-        sent() {},
-        delivered() {},
-        fault() {},
-        operation() {},
-        violation() {}
-      }
-      const scenario = read(
-        'nodes: 5\nlate: [node5]\ntuning: {lazy-flush: 0s, inflight-appends-max: 1, append-entries-max: 1}\nduration: 4s\nsteps:\n  - {at: 1s, start: node5}\n'
-      )
-      const { violations } = await runScenario(scenario, { seed: 'late voter', sink })
-      expect.equal(violations, [])
-      expect.ok(installed.includes('node5'), installed.join())
-    },
-    { limitMs: 60_000 }
-  )
+  test('a voter that starts after the map has changed begins with a snapshot of the map, not with the newer map that it was sent', async () => {
+    const installed: string[] = []
+    const sink: RunSink = {
+      fact: (fact) => {
+        if (fact.kind === 'installed' && fact.partition === SYSTEM_PARTITION) installed.push(fact.node)
+      },
+      sent() {},
+      delivered() {},
+      fault() {},
+      operation() {},
+      violation() {}
+    }
+    const scenario = read(
+      'nodes: 5\nlate: [node5]\ntuning: {lazy-flush: 0s, inflight-appends-max: 1, append-entries-max: 1}\nduration: 4s\nsteps:\n  - {at: 1s, start: node5}\n'
+    )
+    const { violations } = await runScenario(scenario, { seed: 'late voter', sink })
+    expect.equal(violations, [])
+    expect.ok(installed.includes('node5'), installed.join())
+  })
 })

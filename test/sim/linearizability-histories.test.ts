@@ -153,23 +153,19 @@ suite('histories of other systems with known verdicts', ({ test }) => {
     }
   })
 
-  test(
-    'longer intervals never make a linearizable history illegal',
-    () => {
-      let decided = 0
-      for (const { known, events } of legal) {
-        const random = new Prng(`widen ${known.file}`)
-        const { verdict } =
-          known.model === 'cas-register'
-            ? checkCas(widen(random, toCasOperations(events)))
-            : checkAppend(widen(random, toAppendOperations(events)))
-        expect.is.not(verdict, 'illegal', known.file)
-        if (verdict === 'ok') decided++
-      }
-      expect.ok(decided > 20, String(decided))
-    },
-    { limitMs: 60_000 }
-  )
+  test('longer intervals never make a linearizable history illegal', () => {
+    let decided = 0
+    for (const { known, events } of legal) {
+      const random = new Prng(`widen ${known.file}`)
+      const { verdict } =
+        known.model === 'cas-register'
+          ? checkCas(widen(random, toCasOperations(events)))
+          : checkAppend(widen(random, toAppendOperations(events)))
+      expect.is.not(verdict, 'illegal', known.file)
+      if (verdict === 'ok') decided++
+    }
+    expect.ok(decided > 20, String(decided))
+  })
 
   for (const name of ['c01-ok', 'c01-bad', 'c10-ok', 'c10-bad']) {
     test(`${name} has the same verdict if all keys are checked as one object`, () => {

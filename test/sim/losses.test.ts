@@ -60,35 +60,31 @@ suite('machines that are permanently lost', ({ test }) => {
     expect.equal(notes, ['node2 is permanently lost', 'start all'])
   })
 
-  test(
-    'make a cluster weaker than its members allow, until they are replaced',
-    async () => {
-      const { world, observer } = await four('weaker', 10_000)
-      const isThere = ({ driver }: { readonly driver: unknown }): boolean => driver !== undefined
-      const system = 0xffff
-      expect.is(findWeakGroup({ world, observer }, 3, isThere), undefined)
-      const holder = world.running().find(({ driver }) => driver?.partitions()[0]?.role === 'slave')
-      if (holder === undefined) throw new Error('no node is a slave')
-      expect.ok(canSpare({ world, observer }, holder))
-      world.lose(holder.name)
-      expect.is(computeTolerance({ world, observer }, 0, isThere), 0)
-      expect.match(
-        findWeakGroup({ world, observer }, 3, isThere) ?? '',
-        /^partition 0 tolerates the loss of 0 more nodes/
-      )
-      const others = world.running().filter(({ driver }) => driver?.partitions()[0]?.role !== 'none')
-      expect.ok(
-        others.every((other) => !canSpare({ world, observer }, other)),
-        'of two replicas with three votes none can be lost'
-      )
-      expect.ok(
-        await world.until(() => findWeakGroup({ world, observer }, 3, isThere) === undefined, 60_000),
-        findWeakGroup({ world, observer }, 3, isThere)
-      )
-      expect.is(computeTolerance({ world, observer }, system, isThere), 1)
-    },
-    { limitMs: 60_000 }
-  )
+  test('make a cluster weaker than its members allow, until they are replaced', async () => {
+    const { world, observer } = await four('weaker', 10_000)
+    const isThere = ({ driver }: { readonly driver: unknown }): boolean => driver !== undefined
+    const system = 0xffff
+    expect.is(findWeakGroup({ world, observer }, 3, isThere), undefined)
+    const holder = world.running().find(({ driver }) => driver?.partitions()[0]?.role === 'slave')
+    if (holder === undefined) throw new Error('no node is a slave')
+    expect.ok(canSpare({ world, observer }, holder))
+    world.lose(holder.name)
+    expect.is(computeTolerance({ world, observer }, 0, isThere), 0)
+    expect.match(
+      findWeakGroup({ world, observer }, 3, isThere) ?? '',
+      /^partition 0 tolerates the loss of 0 more nodes/
+    )
+    const others = world.running().filter(({ driver }) => driver?.partitions()[0]?.role !== 'none')
+    expect.ok(
+      others.every((other) => !canSpare({ world, observer }, other)),
+      'of two replicas with three votes none can be lost'
+    )
+    expect.ok(
+      await world.until(() => findWeakGroup({ world, observer }, 3, isThere) === undefined, 60_000),
+      findWeakGroup({ world, observer }, 3, isThere)
+    )
+    expect.is(computeTolerance({ world, observer }, system, isThere), 1)
+  })
 
   test('a false "done" is detected if the member stays', async () => {
     const { world } = await four('liar', 1000)
@@ -106,10 +102,8 @@ suite('machines that are permanently lost', ({ test }) => {
     )
   })
 
-  test(
-    'a cluster of one node grows by joining nodes, and a lost node is replaced by its empty successor',
-    async () => {
-      const { violations, notes } = await outcome(`nodes: 4
+  test('a cluster of one node grows by joining nodes, and a lost node is replaced by its empty successor', async () => {
+    const { violations, notes } = await outcome(`nodes: 4
 joiners: [node2, node3, node4]
 replicas: 3
 tuning: {replace-after: 1s, probe-interval: 500ms, probe-timeout: 200ms}
@@ -121,11 +115,9 @@ steps:
   - {at: 2s, start: node4}
   - {at: 6s, lose: {node: node1, replaced: 2s, declared: 1s}}
 `)
-      expect.equal(violations, [])
-      expect.ok(notes.includes('an empty machine takes the place of node1'), notes.join('\n'))
-    },
-    { limitMs: 60_000 }
-  )
+    expect.equal(violations, [])
+    expect.ok(notes.includes('an empty machine takes the place of node1'), notes.join('\n'))
+  })
 
   test('are part of every random scenario, and half of them are replaced', () => {
     const lives = Array.from({ length: 300 }, (_, i) =>

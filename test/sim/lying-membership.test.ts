@@ -7,23 +7,19 @@ import { expect, suite } from '../harness.js'
 const SEEDS = 8
 
 suite('a membership layer that lies', ({ test }) => {
-  test(
-    `[M25] the membership layer never decides mastership: five voters, any of them falsely reported dead or alive, with pauses and cuts, ${SEEDS} seeds`,
-    async () => {
-      for (let seed = 1; seed <= SEEDS; seed++) {
-        const { violations, faults, acknowledged } = await runScenario(
-          lyingScenario(`M25 ${seed}`, { durationUs: 5_000_000 }),
-          { seed: `M25 ${seed}` }
-        )
-        // checked: at most one master per term, quorums consist of the cluster map's voters, no acknowledged
-        // write is lost, linearizability
-        expect.equal(violations, [], `seed M25 ${seed}`)
-        expect.ok((faults.get('rumour') ?? 0) > 40, `seed M25 ${seed} lied ${faults.get('rumour')} times`)
-        expect.ok(acknowledged > 0, `seed M25 ${seed}`)
-      }
-    },
-    { limitMs: 110_000 }
-  )
+  test(`[M25] the membership layer never decides mastership: five voters, any of them falsely reported dead or alive, with pauses and cuts, ${SEEDS} seeds`, async () => {
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const { violations, faults, acknowledged } = await runScenario(
+        lyingScenario(`M25 ${seed}`, { durationUs: 5_000_000 }),
+        { seed: `M25 ${seed}` }
+      )
+      // checked: at most one master per term, quorums consist of the cluster map's voters, no acknowledged
+      // write is lost, linearizability
+      expect.equal(violations, [], `seed M25 ${seed}`)
+      expect.ok((faults.get('rumour') ?? 0) > 40, `seed M25 ${seed} lied ${faults.get('rumour')} times`)
+      expect.ok(acknowledged > 0, `seed M25 ${seed}`)
+    }
+  })
 
   test('a master remains master even if all others are told that it has left', async () => {
     const lies = Array.from({ length: 20 }, (_, i) =>

@@ -22,16 +22,12 @@ const isWithin = (value: number, of: number): boolean => Math.abs(value / of - 1
 
 suite('sim: membership threshold workload', ({ test }) => {
   for (const name of ['swim', 'lifeguard'] as const) {
-    test(
-      `[M18] threshold workload at alpha 5, ${name}: median first detection 12.44 s ±3 %, median full dissemination 12.90 s ±3 %`,
-      () => {
-        const { firstS, fullS } = latencies(name, 'M18')
-        expect.ok(firstS.length > 150, `${firstS.length} members detected, seed M18`)
-        expect.ok(isWithin(median(firstS), 12.44), `first ${median(firstS)} s, seed M18`)
-        expect.ok(isWithin(median(fullS), 12.9), `full ${median(fullS)} s, seed M18`)
-      },
-      { limitMs: 60_000 }
-    )
+    test(`[M18] threshold workload at alpha 5, ${name}: median first detection 12.44 s ±3 %, median full dissemination 12.90 s ±3 %`, () => {
+      const { firstS, fullS } = latencies(name, 'M18')
+      expect.ok(firstS.length > 150, `${firstS.length} members detected, seed M18`)
+      expect.ok(isWithin(median(firstS), 12.44), `first ${median(firstS)} s, seed M18`)
+      expect.ok(isWithin(median(fullS), 12.9), `full ${median(fullS)} s, seed M18`)
+    })
   }
 
   test('[M18] an anomaly shorter than the shortest suspicion time declares no member dead', () => {

@@ -69,21 +69,17 @@ suite("the simulator's profiles", ({ test }) => {
     }
   })
 
-  test(
-    'damage records in zones with --zones --damage, and count both',
-    async () => {
-      const job = parseJobs('--only --damage --zones --seed 1 --time 4s')[0]!
-      const { violations, totals } = await runJob(job, { trace: false })
-      expect.equal(violations, [], formatReplayCommand(job))
-      expect.ok(Object.keys(buildScenario(job).zones).length >= 3)
-      expect.ok(totals['damage: records hit']! > 0)
-      expect.equal(
-        ['zones', 'damage', 'segments'].map((name) => totals[`seeds by profile: ${name}`]),
-        [1, 1, 1]
-      )
-    },
-    { limitMs: 60_000 }
-  )
+  test('damage records in zones with --zones --damage, and count both', async () => {
+    const job = parseJobs('--only --damage --zones --seed 1 --time 4s')[0]!
+    const { violations, totals } = await runJob(job, { trace: false })
+    expect.equal(violations, [], formatReplayCommand(job))
+    expect.ok(Object.keys(buildScenario(job).zones).length >= 3)
+    expect.ok(totals['damage: records hit']! > 0)
+    expect.equal(
+      ['zones', 'damage', 'segments'].map((name) => totals[`seeds by profile: ${name}`]),
+      [1, 1, 1]
+    )
+  })
 
   test('reject what is impossible, with the reason', () => {
     expect.throws(() => parseJobs('--damage --losses'), /--losses cannot be combined with --damage: .* last good/)

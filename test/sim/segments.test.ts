@@ -37,24 +37,20 @@ function jobsFor(args: string): ReturnType<typeof createJobs> {
 }
 
 suite('simulated clusters on the real log', ({ test }) => {
-  test(
-    'send a snapshot, recycle files and lose power, twice in the same way',
-    async () => {
-      const [first, second] = [
-        await runScenario(read(SCENARIO), { seed: '1' }),
-        await runScenario(read(SCENARIO), { seed: '1' })
-      ]
-      expect.equal(first.violations, [])
-      expect.equal(
-        ['read views', 'files recycled', 'heads of values read'].filter(
-          (thing) => (first.totals[`segments: ${thing}`] ?? 0) === 0
-        ),
-        []
-      )
-      expect.equal([second.traceHash, second.totals], [first.traceHash, first.totals])
-    },
-    { limitMs: 60_000 }
-  )
+  test('send a snapshot, recycle files and lose power, twice in the same way', async () => {
+    const [first, second] = [
+      await runScenario(read(SCENARIO), { seed: '1' }),
+      await runScenario(read(SCENARIO), { seed: '1' })
+    ]
+    expect.equal(first.violations, [])
+    expect.equal(
+      ['read views', 'files recycled', 'heads of values read'].filter(
+        (thing) => (first.totals[`segments: ${thing}`] ?? 0) === 0
+      ),
+      []
+    )
+    expect.equal([second.traceHash, second.totals], [first.traceHash, first.totals])
+  })
 
   test('notice memory that is changed after it was given to the disk', () => {
     const [events, key, value, broken] = [

@@ -55,26 +55,22 @@ const LOSING: Scenario = {
 }
 
 suite('the shrinker', ({ test }) => {
-  test(
-    'reduces a failure to at most a fifth of its events, and the smaller scenario still fails when read from its file',
-    async () => {
-      const seed = 'shrink'
-      const first = await runScenario(LOSING, { seed, stopAtFirst: true })
-      expect.ok(first.violations.length > 0, 'lying disks should have lost a write')
-      const shrunk = await shrink(LOSING, first, { seed, runsMax: 400 })
-      expect.ok(
-        shrunk.eventsAfter * 5 <= shrunk.eventsBefore,
-        `${shrunk.eventsBefore} events became ${shrunk.eventsAfter}`
-      )
-      const read = readScenario(writeScenario(shrunk.scenario), 'shrunk.yaml')
-      if (!('scenario' in read)) throw new Error(JSON.stringify(read.errors))
-      expect.is(read.scenario.seed, seed)
-      const again = await runScenario(read.scenario, { seed })
-      expect.ok(
-        again.violations.some(({ invariant }) => invariant === shrunk.invariant),
-        `${shrunk.invariant} is no longer violated`
-      )
-    },
-    { limitMs: 120_000 }
-  )
+  test('reduces a failure to at most a fifth of its events, and the smaller scenario still fails when read from its file', async () => {
+    const seed = 'shrink'
+    const first = await runScenario(LOSING, { seed, stopAtFirst: true })
+    expect.ok(first.violations.length > 0, 'lying disks should have lost a write')
+    const shrunk = await shrink(LOSING, first, { seed, runsMax: 400 })
+    expect.ok(
+      shrunk.eventsAfter * 5 <= shrunk.eventsBefore,
+      `${shrunk.eventsBefore} events became ${shrunk.eventsAfter}`
+    )
+    const read = readScenario(writeScenario(shrunk.scenario), 'shrunk.yaml')
+    if (!('scenario' in read)) throw new Error(JSON.stringify(read.errors))
+    expect.is(read.scenario.seed, seed)
+    const again = await runScenario(read.scenario, { seed })
+    expect.ok(
+      again.violations.some(({ invariant }) => invariant === shrunk.invariant),
+      `${shrunk.invariant} is no longer violated`
+    )
+  })
 })

@@ -27,26 +27,18 @@ const MUST_HAPPEN = [
 ]
 
 suite('seeds of the store', ({ test }) => {
-  test(
-    'violate no guarantee, and keep every workload busy',
-    async () => {
-      const totals = new EventCounters()
-      for (const seed of ['1', '2']) {
-        const result = await runScenario(storeScenario(seed, OPTIONS, undefined), { seed })
-        expect.equal(
-          result.violations,
-          [],
-          `npm run sim -- --only --store --seed ${seed} --time 3s --nodes 3 --ops 100`
-        )
-        totals.addAll(result.totals)
-      }
-      expect.equal(
-        MUST_HAPPEN.filter((name) => (totals.counts[name] ?? 0) === 0),
-        []
-      )
-    },
-    { limitMs: 120_000 }
-  )
+  test('violate no guarantee, and keep every workload busy', async () => {
+    const totals = new EventCounters()
+    for (const seed of ['1', '2']) {
+      const result = await runScenario(storeScenario(seed, OPTIONS, undefined), { seed })
+      expect.equal(result.violations, [], `npm run sim -- --only --store --seed ${seed} --time 3s --nodes 3 --ops 100`)
+      totals.addAll(result.totals)
+    }
+    expect.equal(
+      MUST_HAPPEN.filter((name) => (totals.counts[name] ?? 0) === 0),
+      []
+    )
+  })
 
   test('restore backups with collections of several parts', async () => {
     const options = { ...OPTIONS, durationUs: 1_000_000, nodes: 1, operationsPerSecond: 20 }
@@ -66,17 +58,13 @@ suite('seeds of the store', ({ test }) => {
     }
   })
 
-  test(
-    'run the same from a kept file',
-    async () => {
-      const drawn = storeScenario('1', { ...OPTIONS, durationUs: 1_000_000, nodes: 1 }, 'clears')
-      const read = readScenario(writeScenario(drawn), 'kept.yaml')
-      if (!('scenario' in read)) throw new Error(JSON.stringify(read.errors))
-      const [first, second] = [await runScenario(drawn, { seed: '1' }), await runScenario(read.scenario, { seed: '1' })]
-      expect.equal([second.traceHash, second.totals], [first.traceHash, first.totals])
-    },
-    { limitMs: 60_000 }
-  )
+  test('run the same from a kept file', async () => {
+    const drawn = storeScenario('1', { ...OPTIONS, durationUs: 1_000_000, nodes: 1 }, 'clears')
+    const read = readScenario(writeScenario(drawn), 'kept.yaml')
+    if (!('scenario' in read)) throw new Error(JSON.stringify(read.errors))
+    const [first, second] = [await runScenario(drawn, { seed: '1' }), await runScenario(read.scenario, { seed: '1' })]
+    expect.equal([second.traceHash, second.totals], [first.traceHash, first.totals])
+  })
 
   test('are selected with --store, with or without a kind', () => {
     const kindOf = (...args: string[]): string => {

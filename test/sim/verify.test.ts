@@ -14,31 +14,27 @@ suite('the description of a linearizability violation', ({ test }) => {
     expect.is(history.text(1), '#1 get k through node2 at 2 ms, returned ok "v1"')
   })
 
-  test(
-    'names the first operation that no order explains',
-    async () => {
-      const read = readScenario(
-        [
-          'nodes: 3',
-          'tuning: {lazy-flush: 1ms}',
-          'duration: 3s',
-          'steps:',
-          '  - {at: 0s, disk: {node: node1, fault: lies}}',
-          '  - {at: 0s, disk: {node: node2, fault: lies}}',
-          '  - {at: 0s, disk: {node: node3, fault: lies}}',
-          '  - {at: 1s, set: {key: k, value: kept, through: node1, answer: ok}}',
-          '  - {at: 2s, crash-all: {loses: everything, restart: 50ms}}'
-        ].join('\n'),
-        'lying.yaml'
-      )
-      if ('errors' in read) throw new Error(JSON.stringify(read.errors))
-      const { violations } = await runScenario(read.scenario, { seed: 'lying' })
-      const broken = violations.find(({ invariant }) => invariant === 'linearizability')
-      expect.ok(
-        /no order explains #\d+ get k through node\d at [\d.]+ ms, returned missing$/.test(broken?.text ?? ''),
-        broken?.text
-      )
-    },
-    { limitMs: 60_000 }
-  )
+  test('names the first operation that no order explains', async () => {
+    const read = readScenario(
+      [
+        'nodes: 3',
+        'tuning: {lazy-flush: 1ms}',
+        'duration: 3s',
+        'steps:',
+        '  - {at: 0s, disk: {node: node1, fault: lies}}',
+        '  - {at: 0s, disk: {node: node2, fault: lies}}',
+        '  - {at: 0s, disk: {node: node3, fault: lies}}',
+        '  - {at: 1s, set: {key: k, value: kept, through: node1, answer: ok}}',
+        '  - {at: 2s, crash-all: {loses: everything, restart: 50ms}}'
+      ].join('\n'),
+      'lying.yaml'
+    )
+    if ('errors' in read) throw new Error(JSON.stringify(read.errors))
+    const { violations } = await runScenario(read.scenario, { seed: 'lying' })
+    const broken = violations.find(({ invariant }) => invariant === 'linearizability')
+    expect.ok(
+      /no order explains #\d+ get k through node\d at [\d.]+ ms, returned missing$/.test(broken?.text ?? ''),
+      broken?.text
+    )
+  })
 })

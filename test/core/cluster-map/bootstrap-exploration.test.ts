@@ -14,15 +14,11 @@ function expectOneCluster({ split, deadEnd, worldCount }: Exploration, worldCoun
 
 suite('bootstrapping, with every order of lost, repeated and late messages and restarts', ({ test }) => {
   for (const nodeCount of [2, 3, 4]) {
-    test(
-      `with ${nodeCount} nodes makes one cluster, and can be completed from every state`,
-      () => {
-        const exploration = explore({ nodeCount, bootstrapMemberWipesMax: 0, otherWipesMax: 0 })
-        expectOneCluster(exploration, 8)
-        expect.equal([...exploration.bootstrappedSets].sort(), ['', clusterIdOf(1)])
-      },
-      { limitMs: 60_000 }
-    )
+    test(`with ${nodeCount} nodes makes one cluster, and can be completed from every state`, () => {
+      const exploration = explore({ nodeCount, bootstrapMemberWipesMax: 0, otherWipesMax: 0 })
+      expectOneCluster(exploration, 8)
+      expect.equal([...exploration.bootstrappedSets].sort(), ['', clusterIdOf(1)])
+    })
   }
 
   test('with 4 nodes binds a majority or all of them in the first map', () => {
@@ -41,20 +37,16 @@ suite('bootstrapping, with every order of lost, repeated and late messages and r
     { limitMs: 240_000 }
   )
 
-  test(
-    'makes one cluster even if the bootstrap member loses its disk repeatedly',
-    () => {
-      for (const nodeCount of [3, 4]) {
-        const { split, completed } = randomWalk(
-          listedNodesModel({ nodeCount, bootstrapMemberWipesMax: 2, otherWipesMax: 0 }),
-          { lives: 2000, steps: 60 }
-        )
-        expect.is(split, undefined, `two clusters: ${split?.join(', ')}`)
-        expect.ok(completed > 500, `only ${completed} lives ended with a cluster of all nodes`)
-      }
-    },
-    { limitMs: 60_000 }
-  )
+  test('makes one cluster even if the bootstrap member loses its disk repeatedly', () => {
+    for (const nodeCount of [3, 4]) {
+      const { split, completed } = randomWalk(
+        listedNodesModel({ nodeCount, bootstrapMemberWipesMax: 2, otherWipesMax: 0 }),
+        { lives: 2000, steps: 60 }
+      )
+      expect.is(split, undefined, `two clusters: ${split?.join(', ')}`)
+      expect.ok(completed > 500, `only ${completed} lives ended with a cluster of all nodes`)
+    }
+  })
 })
 
 suite('the exploration', ({ test }) => {

@@ -29,85 +29,73 @@ suite('the data that a transport keeps about disconnected peers', ({ test, after
     await stopTestNodes()
   })
 
-  test(
-    'are deleted if their addresses were never learned',
-    async () => {
-      const node = await startTestNode()
-      const friend = await startTestNode()
-      await connect(friend, node)
-      node.transport.setAddresses(friend.peer, [addressOf(friend)])
-      for (let count = 0; count < NON_MEMBERS; count++) {
-        const nonMember = await startTestNode({ listen: [] })
-        await connect(nonMember, node)
-        await stopTestNodes(nonMember)
-      }
-      await until(
-        'every unauthenticated peer has disconnected',
-        () => node.of('peer-disconnected').length === NON_MEMBERS
-      )
-      let remembered = await node.transport.remembered()
-      for (
-        const limitMs = Date.now() + 20_000;
-        remembered.stored > 1 && Date.now() < limitMs;
-        remembered = await node.transport.remembered()
-      )
-        await pause(100)
-      expect.equal(remembered, { peers: 1, stored: 1 })
-    },
-    { limitMs: 60_000 }
-  )
-
-  test(
-    'are deleted too if the peer id is invalid, since other nodes may request a probe of any id',
-    async () => {
-      const node = await startTestNode()
-      node.transport.send('2'.repeat(52) as PeerId, 'membership', Buffer.from('ping'))
+  test('are deleted if their addresses were never learned', async () => {
+    const node = await startTestNode()
+    const friend = await startTestNode()
+    await connect(friend, node)
+    node.transport.setAddresses(friend.peer, [addressOf(friend)])
+    for (let count = 0; count < NON_MEMBERS; count++) {
       const nonMember = await startTestNode({ listen: [] })
       await connect(nonMember, node)
       await stopTestNodes(nonMember)
-      let remembered = await node.transport.remembered()
-      for (
-        const limitMs = Date.now() + 20_000;
-        remembered.stored > 0 && Date.now() < limitMs;
-        remembered = await node.transport.remembered()
-      )
-        await pause(100)
-      expect.equal(remembered, { peers: 0, stored: 0 })
-    },
-    { limitMs: 60_000 }
-  )
+    }
+    await until(
+      'every unauthenticated peer has disconnected',
+      () => node.of('peer-disconnected').length === NON_MEMBERS
+    )
+    let remembered = await node.transport.remembered()
+    for (
+      const limitMs = Date.now() + 20_000;
+      remembered.stored > 1 && Date.now() < limitMs;
+      remembered = await node.transport.remembered()
+    )
+      await pause(100)
+    expect.equal(remembered, { peers: 1, stored: 1 })
+  })
 
-  test(
-    'include their provider records, so that other providers are still found',
-    async () => {
-      const node = await startTestNode()
-      const cid = CID.createV1(raw.code, await sha256.digest(Buffer.from('a cluster')))
-      const peers = await Promise.all([createDhtNode(), createDhtNode(), createDhtNode()])
-      const [leaving, staying, searching] = peers
-      const findProviders = async (): Promise<string[]> => {
-        const found = []
-        for await (const event of searching.services.dht.findProviders(cid))
-          if (event.name === 'PROVIDER') found.push(...event.providers.map(({ id }) => id.toString()))
-        return found
+  test('are deleted too if the peer id is invalid, since other nodes may request a probe of any id', async () => {
+    const node = await startTestNode()
+    node.transport.send('2'.repeat(52) as PeerId, 'membership', Buffer.from('ping'))
+    const nonMember = await startTestNode({ listen: [] })
+    await connect(nonMember, node)
+    await stopTestNodes(nonMember)
+    let remembered = await node.transport.remembered()
+    for (
+      const limitMs = Date.now() + 20_000;
+      remembered.stored > 0 && Date.now() < limitMs;
+      remembered = await node.transport.remembered()
+    )
+      await pause(100)
+    expect.equal(remembered, { peers: 0, stored: 0 })
+  })
+
+  test('include their provider records, so that other providers are still found', async () => {
+    const node = await startTestNode()
+    const cid = CID.createV1(raw.code, await sha256.digest(Buffer.from('a cluster')))
+    const peers = await Promise.all([createDhtNode(), createDhtNode(), createDhtNode()])
+    const [leaving, staying, searching] = peers
+    const findProviders = async (): Promise<string[]> => {
+      const found = []
+      for await (const event of searching.services.dht.findProviders(cid))
+        if (event.name === 'PROVIDER') found.push(...event.providers.map(({ id }) => id.toString()))
+      return found
+    }
+    try {
+      for (const peer of peers) {
+        await peer.start()
+        await peer.dial(multiaddr(addressOf(node)))
       }
-      try {
-        for (const peer of peers) {
-          await peer.start()
-          await peer.dial(multiaddr(addressOf(node)))
-        }
-        await eventually('the node has both records', async () => {
-          await Promise.all([leaving, staying].map((peer) => peer.contentRouting.provide(cid)))
-          return (await findProviders()).length === 2
-        })
-        await leaving.stop()
-        await eventually('one peer is forgotten', async () => (await node.transport.remembered()).stored === 2, 30_000)
-        expect.equal(await findProviders(), [staying.peerId.toString()])
-      } finally {
-        for (const peer of peers) await peer.stop()
-      }
-    },
-    { limitMs: 60_000 }
-  )
+      await eventually('the node has both records', async () => {
+        await Promise.all([leaving, staying].map((peer) => peer.contentRouting.provide(cid)))
+        return (await findProviders()).length === 2
+      })
+      await leaving.stop()
+      await eventually('one peer is forgotten', async () => (await node.transport.remembered()).stored === 2, 30_000)
+      expect.equal(await findProviders(), [staying.peerId.toString()])
+    } finally {
+      for (const peer of peers) await peer.stop()
+    }
+  })
 
   test('are replaced by those of a new peer if there are too many', async () => {
     const node = await startTestNode({ limits: { peersMax: 8 } })

@@ -159,42 +159,38 @@ suite('a watcher of the cluster map', ({ test }) => {
   })
 
   for (let seed = 0; seed < 6; seed++) {
-    test(
-      `misses no epoch and sees none twice, whatever happens: seed ${seed}`,
-      async () => {
-        const world = await startGrownCluster(`watch ${seed}`, 'abcdefg', 2, { tuning: { replaceAfterMs: 60_000 } })
-        const random = new Prng(`watch ${seed}`)
-        const names = [...'abcdefg']
-        const bystander = names.find((name) => !isVoter(world, name)) ?? ''
-        const voter = names.find((name) => isVoter(world, name)) ?? ''
-        const clients = [new MapWatchClient(world, voter), new MapWatchClient(world, bystander)]
-        world.network.isLost = (_from, _to, channel) => channel === 'cluster' && random.chance(1, 10)
-        for (let step = 0; step < 16; step++) {
-          const at = names[random.below(names.length)] ?? 'a'
-          if (random.chance(1, 3)) {
-            world.crash(at)
-            await runWhileWatching(world, clients, random.between(1, 3000))
-            world.start(at)
-          } else world.node(at).driver?.scale([1, 2, 4, 8][random.below(4)] ?? 1, { timeoutMs: 5000 }, () => {})
-          await runWhileWatching(world, clients, random.between(1, 4000))
-        }
-        world.network.isLost = () => false
-        await runWhileWatching(world, clients, 20_000)
-        const newest = Math.max(...names.map((name) => mapOn(world, name).epoch))
-        for (const { at, since, seen, maps } of clients) {
-          expect.ok(newest > since, `${at}: there are changes to see`)
-          expect.equal(maps, [], `${at}: no changes were left out`)
-          expect.equal(
-            seen.map(({ epoch }) => epoch),
-            Array.from({ length: newest - since }, (_, place) => since + 1 + place),
-            at
-          )
-        }
-        const [some, others] = clients.map(({ seen }) => new Map(seen.map((change) => [change.epoch, change])))
-        for (const [epoch, change] of some ?? [])
-          if (others?.has(epoch) === true) expect.equal(change, others.get(epoch), 'all nodes report the same change')
-      },
-      { limitMs: 60_000 }
-    )
+    test(`misses no epoch and sees none twice, whatever happens: seed ${seed}`, async () => {
+      const world = await startGrownCluster(`watch ${seed}`, 'abcdefg', 2, { tuning: { replaceAfterMs: 60_000 } })
+      const random = new Prng(`watch ${seed}`)
+      const names = [...'abcdefg']
+      const bystander = names.find((name) => !isVoter(world, name)) ?? ''
+      const voter = names.find((name) => isVoter(world, name)) ?? ''
+      const clients = [new MapWatchClient(world, voter), new MapWatchClient(world, bystander)]
+      world.network.isLost = (_from, _to, channel) => channel === 'cluster' && random.chance(1, 10)
+      for (let step = 0; step < 16; step++) {
+        const at = names[random.below(names.length)] ?? 'a'
+        if (random.chance(1, 3)) {
+          world.crash(at)
+          await runWhileWatching(world, clients, random.between(1, 3000))
+          world.start(at)
+        } else world.node(at).driver?.scale([1, 2, 4, 8][random.below(4)] ?? 1, { timeoutMs: 5000 }, () => {})
+        await runWhileWatching(world, clients, random.between(1, 4000))
+      }
+      world.network.isLost = () => false
+      await runWhileWatching(world, clients, 20_000)
+      const newest = Math.max(...names.map((name) => mapOn(world, name).epoch))
+      for (const { at, since, seen, maps } of clients) {
+        expect.ok(newest > since, `${at}: there are changes to see`)
+        expect.equal(maps, [], `${at}: no changes were left out`)
+        expect.equal(
+          seen.map(({ epoch }) => epoch),
+          Array.from({ length: newest - since }, (_, place) => since + 1 + place),
+          at
+        )
+      }
+      const [some, others] = clients.map(({ seen }) => new Map(seen.map((change) => [change.epoch, change])))
+      for (const [epoch, change] of some ?? [])
+        if (others?.has(epoch) === true) expect.equal(change, others.get(epoch), 'all nodes report the same change')
+    })
   }
 })

@@ -71,42 +71,38 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
     await expectUnharmed(world)
   })
 
-  test(
-    'cannot forward a message that no member has sent',
-    async () => {
-      const world = await startGrownCluster('forward', 'abcd', 1)
-      const map = mapOn(world, 'a')
-      const [first, ...others] = map.partitions[0]?.replicas ?? []
-      const victim = map.members.find(({ id }) => first !== id && !others.includes(id))
-      const liar = others[0]
-      if (victim === undefined || liar === undefined) throw new Error('every member has a replica')
-      const master = (): string | undefined => world.node(victim.name).driver?.partitions()[0]?.master
-      expect.ok(await world.until(() => master() !== undefined, 60_000))
-      const before = master()
-      const nonMember = new NonMemberPeer(world, victim.name)
-      expect.ok(await world.until(() => nonMember.hello?.clusterId !== undefined, 20_000))
-      nonMember.greet()
-      await world.run(1000)
-      const placement = {
-        partition: toPartitionId(0),
-        term: toTerm(1e6),
-        index: toLogIndex(1),
-        voters: [liar],
-        learners: [],
-        mapEpoch: map.epoch,
-        slice: undefined
-      }
-      nonMember.say({
-        kind: 'forward',
-        to: [victim.id],
-        from: liar,
-        message: { kind: 'placement-report', placements: [placement] }
-      })
-      await world.run(1000)
-      expect.is(master(), before)
-    },
-    { limitMs: 60_000 }
-  )
+  test('cannot forward a message that no member has sent', async () => {
+    const world = await startGrownCluster('forward', 'abcd', 1)
+    const map = mapOn(world, 'a')
+    const [first, ...others] = map.partitions[0]?.replicas ?? []
+    const victim = map.members.find(({ id }) => first !== id && !others.includes(id))
+    const liar = others[0]
+    if (victim === undefined || liar === undefined) throw new Error('every member has a replica')
+    const master = (): string | undefined => world.node(victim.name).driver?.partitions()[0]?.master
+    expect.ok(await world.until(() => master() !== undefined, 60_000))
+    const before = master()
+    const nonMember = new NonMemberPeer(world, victim.name)
+    expect.ok(await world.until(() => nonMember.hello?.clusterId !== undefined, 20_000))
+    nonMember.greet()
+    await world.run(1000)
+    const placement = {
+      partition: toPartitionId(0),
+      term: toTerm(1e6),
+      index: toLogIndex(1),
+      voters: [liar],
+      learners: [],
+      mapEpoch: map.epoch,
+      slice: undefined
+    }
+    nonMember.say({
+      kind: 'forward',
+      to: [victim.id],
+      from: liar,
+      message: { kind: 'placement-report', placements: [placement] }
+    })
+    await world.run(1000)
+    expect.is(master(), before)
+  })
 
   test('cannot write in the name of a member, whose own writes would then count as those of an earlier process', async () => {
     const { world, nonMember } = await visited('origin')
@@ -155,27 +151,23 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
     expect.is(world.node('a').driver?.status().admitted, true)
   })
 
-  test(
-    'cannot prevent a recovery by claiming to have a newer map',
-    async () => {
-      const world = await startGrownCluster('no recovery', 'abc', 2, { replicas: 1 })
-      const { members, partitions } = mapOn(world, 'a')
-      const holders = new Set(partitions.flatMap(({ replicas }) => replicas))
-      const lost = members.find(({ id }) => holders.has(id))?.name ?? ''
-      const others = [...'abc'].filter((name) => name !== lost)
-      world.lose(lost)
-      await world.run(10_000)
-      const nonMembers = others.map((name) => new NonMemberPeer(world, name))
-      expect.ok(await world.until(() => nonMembers.every(({ hello }) => hello?.clusterId !== undefined), 20_000))
-      const claim = (): void => {
-        for (const nonMember of nonMembers) nonMember.greet({ epoch: toEpoch(1e6) })
-        world.events.after(1_000_000, claim)
-      }
-      claim()
-      expect.is(await recover(world, others[0] ?? '', [lost]), undefined)
-    },
-    { limitMs: 60_000 }
-  )
+  test('cannot prevent a recovery by claiming to have a newer map', async () => {
+    const world = await startGrownCluster('no recovery', 'abc', 2, { replicas: 1 })
+    const { members, partitions } = mapOn(world, 'a')
+    const holders = new Set(partitions.flatMap(({ replicas }) => replicas))
+    const lost = members.find(({ id }) => holders.has(id))?.name ?? ''
+    const others = [...'abc'].filter((name) => name !== lost)
+    world.lose(lost)
+    await world.run(10_000)
+    const nonMembers = others.map((name) => new NonMemberPeer(world, name))
+    expect.ok(await world.until(() => nonMembers.every(({ hello }) => hello?.clusterId !== undefined), 20_000))
+    const claim = (): void => {
+      for (const nonMember of nonMembers) nonMember.greet({ epoch: toEpoch(1e6) })
+      world.events.after(1_000_000, claim)
+    }
+    claim()
+    expect.is(await recover(world, others[0] ?? '', [lost]), undefined)
+  })
 
   test('cannot make the node read a snapshot, neither before its handshake nor after it', async () => {
     const { world, nonMember } = await visited('snapshot')
@@ -244,27 +236,21 @@ suite("a peer that is not a member of a node's cluster", ({ test }) => {
 })
 
 suite("a member's rejection of a disk", ({ test }) => {
-  test(
-    "is repeated each time a copy of a lost member's disk connects, also by a node that knows the member only from the map",
-    async () => {
-      const world = await joinedAfterLoss('copy of a lost disk')
-      const copy = new NonMemberPeer(world, 'd', { peer: world.node('c').peer })
-      for (const count of [1, 2]) {
-        copy.hello = undefined
-        copy.dial(world.node('d').address)
-        expect.ok(await world.until(() => copy.hello !== undefined, 5000))
-        copy.greet({ name: toNodeName('c'), lineage: { length: 1, marks: [7] } })
-        await world.run(2000)
-        expect.equal(
-          copy.heard.flatMap((message) =>
-            message.kind === 'welcome' || message.kind === 'refuse' ? message.kind : []
-          ),
-          Array.from({ length: count }).fill('refuse')
-        )
-      }
-    },
-    { limitMs: 60_000 }
-  )
+  test("is repeated each time a copy of a lost member's disk connects, also by a node that knows the member only from the map", async () => {
+    const world = await joinedAfterLoss('copy of a lost disk')
+    const copy = new NonMemberPeer(world, 'd', { peer: world.node('c').peer })
+    for (const count of [1, 2]) {
+      copy.hello = undefined
+      copy.dial(world.node('d').address)
+      expect.ok(await world.until(() => copy.hello !== undefined, 5000))
+      copy.greet({ name: toNodeName('c'), lineage: { length: 1, marks: [7] } })
+      await world.run(2000)
+      expect.equal(
+        copy.heard.flatMap((message) => (message.kind === 'welcome' || message.kind === 'refuse' ? message.kind : [])),
+        Array.from({ length: count }).fill('refuse')
+      )
+    }
+  })
 
   test('applies only to the process that it was sent to, not to another process with the same identity', async () => {
     const world = new World({ seed: 'verdict' })

@@ -22,91 +22,79 @@ async function withTwoAway(seed: string): Promise<World> {
 }
 
 suite('two members that return together with the same old map', ({ test }) => {
-  test(
-    'accept the map of the present members, although all other members on their own map were replaced',
-    async () => {
-      const world = await withTwoAway('all replaced')
-      world.onDeparted = ({ name }) => {
-        world.events.after(0, () => {
-          world.crash(name)
-        })
-      }
-      for (const name of 'fgh') await addMember(world, name, [...'abc'])
-      for (const name of 'abc') {
-        expect.is(await leave(world, 'f', name), undefined)
-        expect.ok(await world.until(() => !world.node(name).isUp, 60_000), `${name} leaves`)
-      }
-      for (const name of 'de') world.start(name)
-      await world.run(OUTDATED_MS)
-      // d and e learn from the newer map that they were replaced too. They join as new members at their next start.
-      expect.ok(await world.until(() => world.node('d').hasDeparted && world.node('e').hasDeparted, 20_000))
-      await world.run(1000)
-      for (const name of 'de') world.start(name)
-      for (const name of 'de') await waitUntilReady(world, name)
-      await expectAllKeys(world, 'd', KEY_COUNT)
-    },
-    { limitMs: 60_000 }
-  )
+  test('accept the map of the present members, although all other members on their own map were replaced', async () => {
+    const world = await withTwoAway('all replaced')
+    world.onDeparted = ({ name }) => {
+      world.events.after(0, () => {
+        world.crash(name)
+      })
+    }
+    for (const name of 'fgh') await addMember(world, name, [...'abc'])
+    for (const name of 'abc') {
+      expect.is(await leave(world, 'f', name), undefined)
+      expect.ok(await world.until(() => !world.node(name).isUp, 60_000), `${name} leaves`)
+    }
+    for (const name of 'de') world.start(name)
+    await world.run(OUTDATED_MS)
+    // d and e learn from the newer map that they were replaced too. They join as new members at their next start.
+    expect.ok(await world.until(() => world.node('d').hasDeparted && world.node('e').hasDeparted, 20_000))
+    await world.run(1000)
+    for (const name of 'de') world.start(name)
+    for (const name of 'de') await waitUntilReady(world, name)
+    await expectAllKeys(world, 'd', KEY_COUNT)
+  })
 
-  test(
-    'do not prevent a recovery in which a member that joined during their absence takes part',
-    async () => {
-      const world = await withTwoAway('recovered together')
-      await addMember(world, 'f', [...'abc'])
-      for (const name of 'abc') world.lose(name)
-      for (const name of 'de') world.start(name)
-      await world.run(10_000)
-      expect.match(
-        JSON.stringify(await recover(world, 'd', [...'abc'])),
-        /which this node accepts after a minute: try again then/
-      )
-      await world.run(OUTDATED_MS)
-      expect.is(await recover(world, 'd', [...'abc']), undefined)
-      expect.ok(
-        await world.until(
-          () => [...'def'].every((name) => world.node(name).driver?.status().failureTolerance === 1),
-          60_000
-        ),
-        'the three are as safe as three can be'
-      )
-      await expectWritable(world, [...'def'])
-    },
-    { limitMs: 60_000 }
-  )
+  test('do not prevent a recovery in which a member that joined during their absence takes part', async () => {
+    const world = await withTwoAway('recovered together')
+    await addMember(world, 'f', [...'abc'])
+    for (const name of 'abc') world.lose(name)
+    for (const name of 'de') world.start(name)
+    await world.run(10_000)
+    expect.match(
+      JSON.stringify(await recover(world, 'd', [...'abc'])),
+      /which this node accepts after a minute: try again then/
+    )
+    await world.run(OUTDATED_MS)
+    expect.is(await recover(world, 'd', [...'abc']), undefined)
+    expect.ok(
+      await world.until(
+        () => [...'def'].every((name) => world.node(name).driver?.status().failureTolerance === 1),
+        60_000
+      ),
+      'the three are as safe as three can be'
+    )
+    await expectWritable(world, [...'def'])
+  })
 })
 
 suite(
   'a member that had the only vote, was declared lost, and returns after all other members were replaced',
   ({ test }) => {
-    test(
-      'logs that its data may be outdated',
-      async () => {
-        const warnings: string[] = []
-        const world = await startGrownCluster('the only vote', 'ab', 1, {
-          replicas: 2,
-          tuning: { replaceAfterMs: 5000 },
-          log: (name) => ({
-            ...silentLogger,
-            warn: (message) => {
-              if (name === 'a') warnings.push(message)
-            }
-          })
+    test('logs that its data may be outdated', async () => {
+      const warnings: string[] = []
+      const world = await startGrownCluster('the only vote', 'ab', 1, {
+        replicas: 2,
+        tuning: { replaceAfterMs: 5000 },
+        log: (name) => ({
+          ...silentLogger,
+          warn: (message) => {
+            if (name === 'a') warnings.push(message)
+          }
         })
-        await writeKeys(world, KEY_COUNT)
-        await world.run(3000)
-        world.crash('a', 'nothing')
-        await world.run(10_000)
-        expect.is(await recover(world, 'b', ['a']), undefined)
-        await addMember(world, 'c', ['b'])
-        world.lose('b')
-        await world.run(10_000)
-        expect.is(await recover(world, 'c', ['b']), undefined)
-        world.start('a')
-        const isWarned = (): boolean =>
-          warnings.some((message) => /If this node was declared lost, its own data is outdated/.test(message))
-        expect.ok(await world.until(isWarned, 30_000), warnings.join('\n'))
-      },
-      { limitMs: 60_000 }
-    )
+      })
+      await writeKeys(world, KEY_COUNT)
+      await world.run(3000)
+      world.crash('a', 'nothing')
+      await world.run(10_000)
+      expect.is(await recover(world, 'b', ['a']), undefined)
+      await addMember(world, 'c', ['b'])
+      world.lose('b')
+      await world.run(10_000)
+      expect.is(await recover(world, 'c', ['b']), undefined)
+      world.start('a')
+      const isWarned = (): boolean =>
+        warnings.some((message) => /If this node was declared lost, its own data is outdated/.test(message))
+      expect.ok(await world.until(isWarned, 30_000), warnings.join('\n'))
+    })
   }
 )

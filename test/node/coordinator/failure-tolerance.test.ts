@@ -219,32 +219,28 @@ suite('the number of nodes that may be lost', ({ test }) => {
     expect.ok(await world.until(() => world.node('d').driver?.status().failureTolerance === 1, 3000))
   })
 
-  test(
-    'is known after a failure of all nodes, as are the partitions without a master, even if no master has reported since',
-    async () => {
-      const world = await startGrownCluster('power failure', 'abcde', 16)
-      const names = ['a', 'b', 'c', 'd', 'e']
-      expect.ok(
-        await world.until(() => world.running().every(({ driver }) => driver?.status().failureTolerance === 1), 60_000)
-      )
-      const dead = mapOn(world, 'a').partitions.filter(
-        ({ replicas }) => replicas.filter((member) => member > 3).length === 2
-      ).length
-      expect.ok(dead > 0)
-      for (const name of names) world.crash(name, 'nothing')
-      for (const name of ['a', 'b', 'c']) world.start(name)
-      await world.run(30_000)
-      expect.equal(
-        world.running().map(({ driver }) => driver?.status().partitions.masterless),
-        [dead, dead, dead]
-      )
-      let response: readonly [KvErrorDetail | undefined] | undefined
-      world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 10_000 }, (given) => {
-        response = [given]
-      })
-      expect.ok(await world.until(() => response !== undefined, 15_000), 'there is a response')
-      expect.match(JSON.stringify(response), /cannot be declared lost/)
-    },
-    { limitMs: 60_000 }
-  )
+  test('is known after a failure of all nodes, as are the partitions without a master, even if no master has reported since', async () => {
+    const world = await startGrownCluster('power failure', 'abcde', 16)
+    const names = ['a', 'b', 'c', 'd', 'e']
+    expect.ok(
+      await world.until(() => world.running().every(({ driver }) => driver?.status().failureTolerance === 1), 60_000)
+    )
+    const dead = mapOn(world, 'a').partitions.filter(
+      ({ replicas }) => replicas.filter((member) => member > 3).length === 2
+    ).length
+    expect.ok(dead > 0)
+    for (const name of names) world.crash(name, 'nothing')
+    for (const name of ['a', 'b', 'c']) world.start(name)
+    await world.run(30_000)
+    expect.equal(
+      world.running().map(({ driver }) => driver?.status().partitions.masterless),
+      [dead, dead, dead]
+    )
+    let response: readonly [KvErrorDetail | undefined] | undefined
+    world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 10_000 }, (given) => {
+      response = [given]
+    })
+    expect.ok(await world.until(() => response !== undefined, 15_000), 'there is a response')
+    expect.match(JSON.stringify(response), /cannot be declared lost/)
+  })
 })

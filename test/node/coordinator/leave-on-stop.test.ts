@@ -24,68 +24,56 @@ const isLeaving = (world: World, name: string, seenBy = 'a'): boolean | undefine
   mapOn(world, seenBy).members.find((member) => member.name === name)?.leaving
 
 suite('a process that leaves the cluster when it is stopped', ({ test }) => {
-  test(
-    'remains a member if it ends before it has left, whether it stays down or is started again',
-    async () => {
-      for (const isStarted of [false, true]) {
-        const world = await startGrownCluster(`ended ${isStarted}`, 'abcd', 16)
-        await writeKeys(world, 50)
-        const responses = requestLeave(world, 'd')
-        expect.ok(await world.until(() => responses.length > 0, 10_000))
-        expect.equal([responses[0], isLeaving(world, 'd')], [undefined, true])
-        world.crash('d')
-        if (isStarted) world.start('d')
-        expect.ok(await world.until(() => isLeaving(world, 'd') === false, 10_000), 'the leave is cancelled')
-        await world.run(20_000)
-        expect.is(isLeaving(world, 'd'), false)
-        if (isStarted) expect.not(world.node('d').hasDeparted)
-      }
-    },
-    { limitMs: 60_000 }
-  )
-
-  test(
-    'can be started again after all processes were stopped at once: all nodes are members and have all their data',
-    async () => {
-      const world = await startGrownCluster('all', 'abcde', 4)
+  test('remains a member if it ends before it has left, whether it stays down or is started again', async () => {
+    for (const isStarted of [false, true]) {
+      const world = await startGrownCluster(`ended ${isStarted}`, 'abcd', 16)
       await writeKeys(world, 50)
-      for (const name of 'abcde') requestLeave(world, name)
-      await world.run(300)
-      expect.ok(
-        [...'abcde'].some((name) => isLeaving(world, name)),
-        'some leave requests were accepted'
-      )
-      for (const name of 'abcde') world.crash(name)
-      await world.run(5000)
-      for (const name of 'abcde') world.start(name)
-      await world.run(90_000)
-      expect.equal(
-        [...'abcde'].filter((name) => isLeaving(world, name) !== false || world.node(name).hasDeparted),
-        []
-      )
-      await expectAllKeys(world, 'e', 50)
-    },
-    { limitMs: 60_000 }
-  )
-
-  test(
-    'leaves if the cluster allows it; if an operator also requested the leave, it is completed even after the process has ended',
-    async () => {
-      const world = await startGrownCluster('goes', 'abcde', 4)
-      await writeKeys(world, 20)
-      requestLeave(world, 'e')
-      expect.ok(await world.until(() => world.node('e').hasDeparted, 60_000), 'it has left')
-      const responses: unknown[] = []
-      requestLeave(world, 'd')
-      world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 10_000 }, (failure) => {
-        responses.push(failure)
-      })
+      const responses = requestLeave(world, 'd')
       expect.ok(await world.until(() => responses.length > 0, 10_000))
+      expect.equal([responses[0], isLeaving(world, 'd')], [undefined, true])
       world.crash('d')
-      expect.ok(await world.until(() => isLeaving(world, 'd') === undefined, 60_000), 'it is no longer a member')
-    },
-    { limitMs: 60_000 }
-  )
+      if (isStarted) world.start('d')
+      expect.ok(await world.until(() => isLeaving(world, 'd') === false, 10_000), 'the leave is cancelled')
+      await world.run(20_000)
+      expect.is(isLeaving(world, 'd'), false)
+      if (isStarted) expect.not(world.node('d').hasDeparted)
+    }
+  })
+
+  test('can be started again after all processes were stopped at once: all nodes are members and have all their data', async () => {
+    const world = await startGrownCluster('all', 'abcde', 4)
+    await writeKeys(world, 50)
+    for (const name of 'abcde') requestLeave(world, name)
+    await world.run(300)
+    expect.ok(
+      [...'abcde'].some((name) => isLeaving(world, name)),
+      'some leave requests were accepted'
+    )
+    for (const name of 'abcde') world.crash(name)
+    await world.run(5000)
+    for (const name of 'abcde') world.start(name)
+    await world.run(90_000)
+    expect.equal(
+      [...'abcde'].filter((name) => isLeaving(world, name) !== false || world.node(name).hasDeparted),
+      []
+    )
+    await expectAllKeys(world, 'e', 50)
+  })
+
+  test('leaves if the cluster allows it; if an operator also requested the leave, it is completed even after the process has ended', async () => {
+    const world = await startGrownCluster('goes', 'abcde', 4)
+    await writeKeys(world, 20)
+    requestLeave(world, 'e')
+    expect.ok(await world.until(() => world.node('e').hasDeparted, 60_000), 'it has left')
+    const responses: unknown[] = []
+    requestLeave(world, 'd')
+    world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 10_000 }, (failure) => {
+      responses.push(failure)
+    })
+    expect.ok(await world.until(() => responses.length > 0, 10_000))
+    world.crash('d')
+    expect.ok(await world.until(() => isLeaving(world, 'd') === undefined, 60_000), 'it is no longer a member')
+  })
 
   test('remains a member if its disk hangs, and is not declared lost', async () => {
     const world = await startGrownCluster('hangs', 'abcd', 4)

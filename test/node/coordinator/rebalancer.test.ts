@@ -55,55 +55,47 @@ function requestChange(
 }
 
 suite('replicas that are placed by the coordinator', ({ test }) => {
-  test(
-    'three nodes that joined by multiaddr alone hold three replicas, and any one of the nodes may be lost',
-    async () => {
-      for (const victim of ['a', 'b', 'c']) {
-        const world = await startGrownCluster(`three ${victim}`, ['a', 'b', 'c'])
-        await writeKeys(world, 20)
-        await waitUntilSettled(world, { a: 4, b: 4, c: 4 })
-        expect.ok(
-          await world.until(
-            () =>
-              Math.max(...mastered(world)) - Math.min(...mastered(world)) <= 1 &&
-              mastered(world).reduce((sum, each) => sum + each) === 4,
-            30_000
-          ),
-          `masters: ${mastered(world).join()}`
-        )
-        world.crash(victim)
-        const other = victim === 'c' ? 'b' : 'c'
-        await expectAllKeys(world, other, 20)
-        expect.is((await world.set(other, 'after', victim, 20_000)).kind, 'set')
-      }
-    },
-    { limitMs: 60_000 }
-  )
+  test('three nodes that joined by multiaddr alone hold three replicas, and any one of the nodes may be lost', async () => {
+    for (const victim of ['a', 'b', 'c']) {
+      const world = await startGrownCluster(`three ${victim}`, ['a', 'b', 'c'])
+      await writeKeys(world, 20)
+      await waitUntilSettled(world, { a: 4, b: 4, c: 4 })
+      expect.ok(
+        await world.until(
+          () =>
+            Math.max(...mastered(world)) - Math.min(...mastered(world)) <= 1 &&
+            mastered(world).reduce((sum, each) => sum + each) === 4,
+          30_000
+        ),
+        `masters: ${mastered(world).join()}`
+      )
+      world.crash(victim)
+      const other = victim === 'c' ? 'b' : 'c'
+      await expectAllKeys(world, other, 20)
+      expect.is((await world.set(other, 'after', victim, 20_000)).kind, 'set')
+    }
+  })
 
-  test(
-    'as soon as a node reports that one node may be lost, any one node may be lost, but not a second one',
-    async () => {
-      for (const [i, victim] of ['a', 'b', 'c', 'a', 'b', 'c'].entries()) {
-        const world = await startGrownCluster(`tolerance ${i}`, ['a'])
-        const tolerance = (name: string): number | undefined => world.node(name).driver?.status().failureTolerance
-        await writeKeys(world, 20)
-        for (const name of ['b', 'c']) {
-          expect.is(tolerance('a'), 0, 'two nodes are no safer than one')
-          world.add(name, { kind: 'joiner' }, [world.node('a').address])
-          world.start(name)
-          if (name === 'b')
-            expect.ok(await world.until(() => world.node(name).driver?.status().partitions.replicas === 4, 20_000))
-        }
-        expect.ok(await world.until(() => tolerance('a') === 1, 20_000))
-        world.crash(victim)
-        const other = victim === 'c' ? 'b' : 'c'
-        await expectAllKeys(world, other, 20)
-        expect.is((await world.set(other, 'after', victim, 20_000)).kind, 'set')
-        expect.ok(await world.until(() => tolerance(other) === 0, 20_000), 'no further loss can be tolerated')
+  test('as soon as a node reports that one node may be lost, any one node may be lost, but not a second one', async () => {
+    for (const [i, victim] of ['a', 'b', 'c', 'a', 'b', 'c'].entries()) {
+      const world = await startGrownCluster(`tolerance ${i}`, ['a'])
+      const tolerance = (name: string): number | undefined => world.node(name).driver?.status().failureTolerance
+      await writeKeys(world, 20)
+      for (const name of ['b', 'c']) {
+        expect.is(tolerance('a'), 0, 'two nodes are no safer than one')
+        world.add(name, { kind: 'joiner' }, [world.node('a').address])
+        world.start(name)
+        if (name === 'b')
+          expect.ok(await world.until(() => world.node(name).driver?.status().partitions.replicas === 4, 20_000))
       }
-    },
-    { limitMs: 60_000 }
-  )
+      expect.ok(await world.until(() => tolerance('a') === 1, 20_000))
+      world.crash(victim)
+      const other = victim === 'c' ? 'b' : 'c'
+      await expectAllKeys(world, other, 20)
+      expect.is((await world.set(other, 'after', victim, 20_000)).kind, 'set')
+      expect.ok(await world.until(() => tolerance(other) === 0, 20_000), 'no further loss can be tolerated')
+    }
+  })
 
   test('a node without replicas also knows how many nodes may be lost', async () => {
     const world = await startGrownCluster('no copies', ['a', 'b', 'c', 'd', 'e', 'f'], { partitions: 1 })
@@ -121,160 +113,136 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
     expect.ok(await world.until(() => tolerances() === '0 0 0 0 0', 60_000), tolerances())
   })
 
-  test(
-    'a fourth node takes its share, as state and not only as log entries',
-    async () => {
-      const world = await startGrownCluster('fourth', ['a', 'b', 'c'], {
-        tuning: { logRetainBytes: 1, logBytesMin: 1000 }
-      })
-      await writeKeys(world, 200)
-      await waitUntilSettled(world, { a: 4, b: 4, c: 4 })
-      world.add('d', { kind: 'joiner' }, [world.node('b').address])
-      world.start('d')
-      await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 })
-      await expectAllKeys(world, 'd', 200)
-      // data that has moved is deleted from its old node
-      for (const node of world.running()) {
-        const data = node.disk
-          .entries({ from: Buffer.of(0), to: Buffer.of(0xff) })
-          .filter(({ key }) => isDataKey(key)).length
-        expect.ok(data < 200, `${node.name} holds ${data} keys`)
-      }
-    },
-    { limitMs: 60_000 }
-  )
+  test('a fourth node takes its share, as state and not only as log entries', async () => {
+    const world = await startGrownCluster('fourth', ['a', 'b', 'c'], {
+      tuning: { logRetainBytes: 1, logBytesMin: 1000 }
+    })
+    await writeKeys(world, 200)
+    await waitUntilSettled(world, { a: 4, b: 4, c: 4 })
+    world.add('d', { kind: 'joiner' }, [world.node('b').address])
+    world.start('d')
+    await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 })
+    await expectAllKeys(world, 'd', 200)
+    // data that has moved is deleted from its old node
+    for (const node of world.running()) {
+      const data = node.disk
+        .entries({ from: Buffer.of(0), to: Buffer.of(0xff) })
+        .filter(({ key }) => isDataKey(key)).length
+      expect.ok(data < 200, `${node.name} holds ${data} keys`)
+    }
+  })
 
-  test(
-    'a member that leaves transfers its replicas first, and holds nothing afterwards',
-    async () => {
-      const world = await startGrownCluster('leave', ['a', 'b', 'c', 'd'])
-      await writeKeys(world, 50)
-      await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 })
-      expect.is(await requestChange(world, 'b', 'a'), undefined)
-      expect.ok(
-        await world.until(() => world.node('a').hasDeparted, 60_000),
-        `a has left: ${JSON.stringify(held(world))} ${JSON.stringify(world.node('a').driver?.members()[0])}`
-      )
-      await waitUntilSettled(world, { a: 0, b: 4, c: 4, d: 4 })
-      world.crash('a')
-      await expectAllKeys(world, 'c', 50)
-      expect.not.ok(
-        world
-          .node('b')
-          .driver?.members()
-          .some(({ name, memberId }) => name === 'a' && memberId !== undefined)
-      )
-      const data = world
-        .node('a')
-        .disk.entries({ from: Buffer.of(0), to: Buffer.of(0xff) })
-        .filter(({ key }) => isDataKey(key))
-      expect.is(data.length, 0)
-    },
-    { limitMs: 60_000 }
-  )
+  test('a member that leaves transfers its replicas first, and holds nothing afterwards', async () => {
+    const world = await startGrownCluster('leave', ['a', 'b', 'c', 'd'])
+    await writeKeys(world, 50)
+    await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 })
+    expect.is(await requestChange(world, 'b', 'a'), undefined)
+    expect.ok(
+      await world.until(() => world.node('a').hasDeparted, 60_000),
+      `a has left: ${JSON.stringify(held(world))} ${JSON.stringify(world.node('a').driver?.members()[0])}`
+    )
+    await waitUntilSettled(world, { a: 0, b: 4, c: 4, d: 4 })
+    world.crash('a')
+    await expectAllKeys(world, 'c', 50)
+    expect.not.ok(
+      world
+        .node('b')
+        .driver?.members()
+        .some(({ name, memberId }) => name === 'a' && memberId !== undefined)
+    )
+    const data = world
+      .node('a')
+      .disk.entries({ from: Buffer.of(0), to: Buffer.of(0xff) })
+      .filter(({ key }) => isDataKey(key))
+    expect.is(data.length, 0)
+  })
 
-  test(
-    'if there are too many members for masters to report to all, no node uses outdated reports',
-    async () => {
-      const names = Array.from({ length: 32 }, (_, i) => `n${i}`)
-      const world = await startGrownCluster('many', names, { partitions: 64 })
-      await world.until(() => false, 60_000)
-      world.add('n32', { kind: 'joiner' }, [world.node('n0').address])
-      world.start('n32')
-      expect.ok(
-        await world.until(() => (world.node('n32').driver?.status().partitions.masters ?? 0) > 0, 60_000),
-        'the new node becomes a master'
-      )
-      await world.until(() => false, 5000)
-      const masters = new Map(
-        world
-          .running()
-          .flatMap(
-            ({ name, driver }) =>
-              driver
-                ?.partitions()
-                .flatMap(({ partition, role }) => (role === 'master' ? [[partition, name] as const] : [])) ?? []
-          )
-      )
-      for (const { name, driver } of world.running()) {
-        for (const { partition, master } of driver?.partitions() ?? [])
-          if (master !== undefined) expect.is(master, masters.get(partition), `partition ${partition} at ${name}`)
-      }
-    },
-    { limitMs: 120_000 }
-  )
-
-  test(
-    'leaving is rejected with the reason if the replicas could not be placed',
-    async () => {
-      const world = await startGrownCluster('refused', ['a', 'b', 'c'])
-      await waitUntilSettled(world, { a: 4, b: 4, c: 4 })
-      const failure = await requestChange(world, 'b', 'a')
-      expect.is(failure?.code, 'change_rejected')
-      expect.match(
-        failure?.code === 'change_rejected' ? failure.reason : '',
-        /every partition should have 3 replicas, each on another member, and without a there would be only 2/
-      )
-      expect.is((await requestChange(world, 'b', 'nobody'))?.code, 'member_unknown')
-      world.add('d', { kind: 'joiner' }, [world.node('b').address])
-      world.start('d')
-      await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 })
-      world.crash('d')
-      // Wait for the nodes to notice the crash, because the coordinator decides by its own failure detector.
-      expect.ok(
-        await world.until(
-          () =>
-            ['a', 'b', 'c'].every(
-              (each) =>
-                world
-                  .node(each)
-                  .driver?.members()
-                  .some(({ name, health }) => name === 'd' && health === 'dead') === true
-            ),
-          60_000
+  test('if there are too many members for masters to report to all, no node uses outdated reports', async () => {
+    const names = Array.from({ length: 32 }, (_, i) => `n${i}`)
+    const world = await startGrownCluster('many', names, { partitions: 64 })
+    await world.until(() => false, 60_000)
+    world.add('n32', { kind: 'joiner' }, [world.node('n0').address])
+    world.start('n32')
+    expect.ok(
+      await world.until(() => (world.node('n32').driver?.status().partitions.masters ?? 0) > 0, 60_000),
+      'the new node becomes a master'
+    )
+    await world.until(() => false, 5000)
+    const masters = new Map(
+      world
+        .running()
+        .flatMap(
+          ({ name, driver }) =>
+            driver
+              ?.partitions()
+              .flatMap(({ partition, role }) => (role === 'master' ? [[partition, name] as const] : [])) ?? []
         )
-      )
-      const gone = await requestChange(world, 'b', 'a')
-      expect.match(
-        gone?.code === 'change_rejected' ? gone.reason : '',
-        /only 2 of 3 replicas of each partition could be placed, since d cannot be reached/
-      )
-    },
-    { limitMs: 60_000 }
-  )
+    )
+    for (const { name, driver } of world.running()) {
+      for (const { partition, master } of driver?.partitions() ?? [])
+        if (master !== undefined) expect.is(master, masters.get(partition), `partition ${partition} at ${name}`)
+    }
+  })
 
-  test(
-    'a member that is unreachable for long is replaced, and gets its share again when it returns',
-    async () => {
-      const world = await startGrownCluster('replace', ['a', 'b', 'c', 'd'], { tuning: { replaceAfterMs: 20_000 } })
-      await writeKeys(world, 50)
-      await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 })
-      world.crash('c')
-      await waitUntilSettled(world, { a: 4, b: 4, d: 4 }, 120_000)
-      await expectAllKeys(world, 'd', 50)
-      world.start('c')
-      await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 }, 60_000)
-      await expectAllKeys(world, 'c', 50)
-    },
-    { limitMs: 60_000 }
-  )
-
-  test(
-    'the system partition has as many voters as the number of members allows, and survives the loss of its bootstrap member',
-    async () => {
-      const world = await startGrownCluster('voters', ['a', 'b', 'c', 'd', 'e'])
-      const voters = (): number =>
-        world.running().filter((node) => node.disk.entries({ from: Buffer.of(0x06), to: Buffer.of(0x07) }).length > 0)
-          .length
-      expect.ok(await world.until(() => voters() === 5, 60_000), `${voters()} voters`)
-      world.crash('a')
-      world.add('f', { kind: 'joiner' }, [world.node('b').address])
-      world.start('f')
-      expect.ok(
-        await world.until(() => world.node('f').driver?.readiness().ready === true, 30_000),
-        'another node coordinates'
+  test('leaving is rejected with the reason if the replicas could not be placed', async () => {
+    const world = await startGrownCluster('refused', ['a', 'b', 'c'])
+    await waitUntilSettled(world, { a: 4, b: 4, c: 4 })
+    const failure = await requestChange(world, 'b', 'a')
+    expect.is(failure?.code, 'change_rejected')
+    expect.match(
+      failure?.code === 'change_rejected' ? failure.reason : '',
+      /every partition should have 3 replicas, each on another member, and without a there would be only 2/
+    )
+    expect.is((await requestChange(world, 'b', 'nobody'))?.code, 'member_unknown')
+    world.add('d', { kind: 'joiner' }, [world.node('b').address])
+    world.start('d')
+    await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 })
+    world.crash('d')
+    // Wait for the nodes to notice the crash, because the coordinator decides by its own failure detector.
+    expect.ok(
+      await world.until(
+        () =>
+          ['a', 'b', 'c'].every(
+            (each) =>
+              world
+                .node(each)
+                .driver?.members()
+                .some(({ name, health }) => name === 'd' && health === 'dead') === true
+          ),
+        60_000
       )
-    },
-    { limitMs: 60_000 }
-  )
+    )
+    const gone = await requestChange(world, 'b', 'a')
+    expect.match(
+      gone?.code === 'change_rejected' ? gone.reason : '',
+      /only 2 of 3 replicas of each partition could be placed, since d cannot be reached/
+    )
+  })
+
+  test('a member that is unreachable for long is replaced, and gets its share again when it returns', async () => {
+    const world = await startGrownCluster('replace', ['a', 'b', 'c', 'd'], { tuning: { replaceAfterMs: 20_000 } })
+    await writeKeys(world, 50)
+    await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 })
+    world.crash('c')
+    await waitUntilSettled(world, { a: 4, b: 4, d: 4 }, 120_000)
+    await expectAllKeys(world, 'd', 50)
+    world.start('c')
+    await waitUntilSettled(world, { a: 3, b: 3, c: 3, d: 3 }, 60_000)
+    await expectAllKeys(world, 'c', 50)
+  })
+
+  test('the system partition has as many voters as the number of members allows, and survives the loss of its bootstrap member', async () => {
+    const world = await startGrownCluster('voters', ['a', 'b', 'c', 'd', 'e'])
+    const voters = (): number =>
+      world.running().filter((node) => node.disk.entries({ from: Buffer.of(0x06), to: Buffer.of(0x07) }).length > 0)
+        .length
+    expect.ok(await world.until(() => voters() === 5, 60_000), `${voters()} voters`)
+    world.crash('a')
+    world.add('f', { kind: 'joiner' }, [world.node('b').address])
+    world.start('f')
+    expect.ok(
+      await world.until(() => world.node('f').driver?.readiness().ready === true, 30_000),
+      'another node coordinates'
+    )
+  })
 })

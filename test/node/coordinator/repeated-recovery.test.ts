@@ -39,46 +39,38 @@ function continuedEmpty(world: World, isPlaced: boolean): readonly PartitionId[]
 }
 
 suite('a partition that was recovered without any replica', ({ test }) => {
-  test(
-    'does not start empty again on the same node if the vote record of its replica there is damaged',
-    async () => {
-      const world = await survivedBy('recovered twice')
-      const found = continuedEmpty(world, true)
-      for (const name of 'axy') world.crash(name, 'nothing')
-      for (const id of found) expect.ok(world.node('a').disk.corrupt(hardStateKey(id)))
-      world.start('a')
-      await world.run(3000)
-      for (let i = 0; i < KEY_COUNT; i++)
-        expect.is.not((await world.get('a', `key ${i}`, { timeoutMs: 20 })).kind, 'missing', `key ${i}`)
-      for (const name of 'xy') world.start(name)
-      for (let i = 0; i < KEY_COUNT; i++)
-        expect.is((await world.get('a', `key ${i}`, { timeoutMs: 20_000 })).kind, 'value', `key ${i}`)
-    },
-    { limitMs: 60_000 }
-  )
+  test('does not start empty again on the same node if the vote record of its replica there is damaged', async () => {
+    const world = await survivedBy('recovered twice')
+    const found = continuedEmpty(world, true)
+    for (const name of 'axy') world.crash(name, 'nothing')
+    for (const id of found) expect.ok(world.node('a').disk.corrupt(hardStateKey(id)))
+    world.start('a')
+    await world.run(3000)
+    for (let i = 0; i < KEY_COUNT; i++)
+      expect.is.not((await world.get('a', `key ${i}`, { timeoutMs: 20 })).kind, 'missing', `key ${i}`)
+    for (const name of 'xy') world.start(name)
+    for (let i = 0; i < KEY_COUNT; i++)
+      expect.is((await world.get('a', `key ${i}`, { timeoutMs: 20_000 })).kind, 'value', `key ${i}`)
+  })
 
-  test(
-    'does not start empty again on the node where it was recovered, if its replica has since moved away and left a damaged vote record there',
-    async () => {
-      const world = await survivedBy('recovered and moved')
-      const found = continuedEmpty(world, false)
-      world.crash('a', 'nothing')
-      for (const id of found) expect.ok(world.node('a').disk.corrupt(hardStateKey(id)))
-      world.start('a')
-      let hasBegunAgain = false
-      await world.until(() => {
-        hasBegunAgain ||=
-          world
-            .node('a')
-            .driver?.partitions()
-            .some(({ id, role }) => found.includes(id) && role !== 'none') === true
-        return false
-      }, 3000)
-      expect.is(hasBegunAgain, false)
-      await expectAllKeys(world, 'a', KEY_COUNT)
-    },
-    { limitMs: 60_000 }
-  )
+  test('does not start empty again on the node where it was recovered, if its replica has since moved away and left a damaged vote record there', async () => {
+    const world = await survivedBy('recovered and moved')
+    const found = continuedEmpty(world, false)
+    world.crash('a', 'nothing')
+    for (const id of found) expect.ok(world.node('a').disk.corrupt(hardStateKey(id)))
+    world.start('a')
+    let hasBegunAgain = false
+    await world.until(() => {
+      hasBegunAgain ||=
+        world
+          .node('a')
+          .driver?.partitions()
+          .some(({ id, role }) => found.includes(id) && role !== 'none') === true
+      return false
+    }, 3000)
+    expect.is(hasBegunAgain, false)
+    await expectAllKeys(world, 'a', KEY_COUNT)
+  })
 })
 
 suite('a cluster map that is recovered twice, each time without a copy of its log', ({ test }) => {

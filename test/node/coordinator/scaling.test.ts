@@ -17,51 +17,43 @@ const replicas = (world: Awaited<ReturnType<typeof startGrownCluster>>): number[
   world.running().map((node) => node.driver?.status().partitions.replicas ?? 0)
 
 suite('scaling', ({ test }) => {
-  test(
-    'one node alone: 1 → 8 → 1 partitions, without losing a key',
-    async () => {
-      const world = await startGrownCluster('alone', 'a', 1)
-      await writeKeys(world, 40)
-      expect.is(await requestScaling(world, 'a', 8), undefined)
-      await waitForPlanEnd(world)
-      expect.equal(
-        world
-          .node('a')
-          .driver?.partitions()
-          .map(({ partition, role }) => [partition, role]),
-        Array.from({ length: 8 }, (_, i) => [i, 'master'])
-      )
-      await expectAllKeys(world, 'a', 40)
-      expect.is(await requestScaling(world, 'a', 1), undefined)
-      await waitForPlanEnd(world)
-      expect.equal(
-        world
-          .node('a')
-          .driver?.partitions()
-          .map(({ keyCount }) => keyCount),
-        [40]
-      )
-      await expectAllKeys(world, 'a', 40)
-    },
-    { limitMs: 60_000 }
-  )
+  test('one node alone: 1 → 8 → 1 partitions, without losing a key', async () => {
+    const world = await startGrownCluster('alone', 'a', 1)
+    await writeKeys(world, 40)
+    expect.is(await requestScaling(world, 'a', 8), undefined)
+    await waitForPlanEnd(world)
+    expect.equal(
+      world
+        .node('a')
+        .driver?.partitions()
+        .map(({ partition, role }) => [partition, role]),
+      Array.from({ length: 8 }, (_, i) => [i, 'master'])
+    )
+    await expectAllKeys(world, 'a', 40)
+    expect.is(await requestScaling(world, 'a', 1), undefined)
+    await waitForPlanEnd(world)
+    expect.equal(
+      world
+        .node('a')
+        .driver?.partitions()
+        .map(({ keyCount }) => keyCount),
+      [40]
+    )
+    await expectAllKeys(world, 'a', 40)
+  })
 
-  test(
-    'four nodes: 2 → 8 → 2 partitions, evenly placed, every key readable everywhere',
-    async () => {
-      const world = await startGrownCluster('four', 'abcd', 2)
-      await writeKeys(world, 60)
-      expect.is(await requestScaling(world, 'c', 8), undefined)
-      await waitForPlanEnd(world)
-      expect.equal(replicas(world), [6, 6, 6, 6])
-      for (const name of 'abcd') await expectAllKeys(world, name, 60)
-      expect.is(await requestScaling(world, 'b', 2), undefined)
-      await waitForPlanEnd(world)
-      for (const name of 'abcd') await expectAllKeys(world, name, 60)
-      expect.is(world.node('b').driver?.status().partitions.count, 2)
-    },
-    { limitMs: 60_000 }
-  )
+  test('four nodes: 2 → 8 → 2 partitions, evenly placed, every key readable everywhere', async () => {
+    const world = await startGrownCluster('four', 'abcd', 2)
+    await writeKeys(world, 60)
+    expect.is(await requestScaling(world, 'c', 8), undefined)
+    await waitForPlanEnd(world)
+    expect.equal(replicas(world), [6, 6, 6, 6])
+    for (const name of 'abcd') await expectAllKeys(world, name, 60)
+    expect.is(await requestScaling(world, 'b', 2), undefined)
+    await waitForPlanEnd(world)
+    for (const name of 'abcd') await expectAllKeys(world, name, 60)
+    expect.is(world.node('b').driver?.status().partitions.count, 2)
+  })
 
   // A plan is a change to another number of partitions. The plan in this test once changed the cluster map 30 times a
   // second: to prepare a merge, it dropped a replica of a partition whose left neighbour had fewer replicas, and the
@@ -132,27 +124,23 @@ suite('scaling', ({ test }) => {
     expect.is(mapOn(world, 'a').plan, undefined)
   })
 
-  test(
-    'a second plan is rejected while one is running; the first one can be cancelled, and then all is as before',
-    async () => {
-      const world = await startGrownCluster('cancelled', 'abcd', 2)
-      await writeKeys(world, 40)
-      expect.is(await requestScaling(world, 'a', 16), undefined)
-      const failure = await requestScaling(world, 'b', 4)
-      expect.match(
-        failure?.code === 'change_rejected' ? failure.reason : '',
-        /already scaling to 16 partitions; let that end, or cancel it first/
-      )
-      expect.is(await requestScaling(world, 'c', 16), undefined, 'the same plan again is accepted')
-      expect.ok(await world.until(() => mapOn(world, 'a').partitions.length > 2, 20_000))
-      expect.is(await requestScaling(world, 'd', 'cancel'), undefined)
-      await waitForPlanEnd(world, 'cancelled')
-      expect.is(mapOn(world, 'c').partitions.length, 2)
-      await expectAllKeys(world, 'd', 40)
-      expect.match((await planAt(world, 'b')).reason, /an operator cancelled it/)
-    },
-    { limitMs: 60_000 }
-  )
+  test('a second plan is rejected while one is running; the first one can be cancelled, and then all is as before', async () => {
+    const world = await startGrownCluster('cancelled', 'abcd', 2)
+    await writeKeys(world, 40)
+    expect.is(await requestScaling(world, 'a', 16), undefined)
+    const failure = await requestScaling(world, 'b', 4)
+    expect.match(
+      failure?.code === 'change_rejected' ? failure.reason : '',
+      /already scaling to 16 partitions; let that end, or cancel it first/
+    )
+    expect.is(await requestScaling(world, 'c', 16), undefined, 'the same plan again is accepted')
+    expect.ok(await world.until(() => mapOn(world, 'a').partitions.length > 2, 20_000))
+    expect.is(await requestScaling(world, 'd', 'cancel'), undefined)
+    await waitForPlanEnd(world, 'cancelled')
+    expect.is(mapOn(world, 'c').partitions.length, 2)
+    await expectAllKeys(world, 'd', 40)
+    expect.match((await planAt(world, 'b')).reason, /an operator cancelled it/)
+  })
 
   test('a plan that cannot be undone because machines were permanently lost says which members it waits for', async () => {
     const world = await startGrownCluster('lost beside a split', 'abcdef', 8, {
@@ -196,29 +184,25 @@ const STEPS: ReadonlyArray<readonly [name: string, from: number, to: number, isR
 
 suite('the coordinator is killed when', ({ test }) => {
   for (const [name, from, to, isReached] of STEPS) {
-    test(
-      `${name}: the plan ends, and no key is lost`,
-      async () => {
-        const world = await startGrownCluster(`killed when ${name}`, 'abcd', from, { tuning: { replaceAfterMs: 5000 } })
-        await writeKeys(world, 30)
-        const coordinator = world.node('a').driver?.status().coordinator ?? ''
-        expect.ok(world.nodes.has(coordinator), `${coordinator} coordinates`)
-        world.node('b').driver?.scale(to, { timeoutMs: 10_000 }, (failure) => {
-          expect.is(failure, undefined)
-        }) // without waiting for the response: the plan may have ended by then
-        for (let steps = 0; !isReached(mapOn(world, coordinator)) && steps < 200_000; steps++) await world.run(0.2)
-        expect.ok(isReached(mapOn(world, coordinator)), 'the stage is reached')
-        world.crash(coordinator)
-        const other = coordinator === 'b' ? 'c' : 'b'
-        for (let i = 0; i < 30; i++) expect.is((await world.set(other, `key ${i}`, `value ${i}`, 20_000)).kind, 'set')
-        world.start(coordinator)
-        await waitUntilReady(world, coordinator)
-        await waitForPlanEnd(world)
-        const map = mapOn(world, other)
-        expect.is(map.partitions.length, map.plan === undefined ? -1 : goalOf(map.plan).partitionCount)
-        await expectAllKeys(world, coordinator, 30)
-      },
-      { limitMs: 60_000 }
-    )
+    test(`${name}: the plan ends, and no key is lost`, async () => {
+      const world = await startGrownCluster(`killed when ${name}`, 'abcd', from, { tuning: { replaceAfterMs: 5000 } })
+      await writeKeys(world, 30)
+      const coordinator = world.node('a').driver?.status().coordinator ?? ''
+      expect.ok(world.nodes.has(coordinator), `${coordinator} coordinates`)
+      world.node('b').driver?.scale(to, { timeoutMs: 10_000 }, (failure) => {
+        expect.is(failure, undefined)
+      }) // without waiting for the response: the plan may have ended by then
+      for (let steps = 0; !isReached(mapOn(world, coordinator)) && steps < 200_000; steps++) await world.run(0.2)
+      expect.ok(isReached(mapOn(world, coordinator)), 'the stage is reached')
+      world.crash(coordinator)
+      const other = coordinator === 'b' ? 'c' : 'b'
+      for (let i = 0; i < 30; i++) expect.is((await world.set(other, `key ${i}`, `value ${i}`, 20_000)).kind, 'set')
+      world.start(coordinator)
+      await waitUntilReady(world, coordinator)
+      await waitForPlanEnd(world)
+      const map = mapOn(world, other)
+      expect.is(map.partitions.length, map.plan === undefined ? -1 : goalOf(map.plan).partitionCount)
+      await expectAllKeys(world, coordinator, 30)
+    })
   }
 })

@@ -25,30 +25,26 @@ const placedOn = (world: World, partition: number): string => {
 }
 
 suite('a node that runs, but cannot use its replica', ({ test }) => {
-  test(
-    'loses the replica to another node if its disk cannot be read for long',
-    async () => {
-      const world = await startGrownCluster('unreadable', 'abcd', 1, { tuning: { replaceAfterMs: 15_000 } })
-      await writeKeys(world, KEY_COUNT)
-      await world.run(5000)
-      expect.is(placedOn(world, 0), 'abc')
-      world.node('c').disk.failReads(new DiskError('read_failed', 'a simulated read error'))
-      const reading = async (ms: number, isEnough = (): boolean => false): Promise<boolean> => {
-        for (const endMs = world.nowMs + ms; world.nowMs < endMs && !isEnough(); await world.run(1000))
-          await world.get('c', `key ${world.nowMs % KEY_COUNT}`, { consistency: 'local', timeoutMs: 50 })
-        return isEnough()
-      }
-      expect.ok(
-        await reading(120_000, () => placedOn(world, 0) === 'abd' && tolerances(world) === '1'),
-        `${placedOn(world, 0)} ${tolerances(world)}`
-      )
-      const { epoch } = mapOn(world, 'a')
-      await reading(120_000)
-      expect.is(mapOn(world, 'a').epoch, epoch, 'nothing moves back')
-      await expectAllKeys(world, 'c', KEY_COUNT)
-    },
-    { limitMs: 60_000 }
-  )
+  test('loses the replica to another node if its disk cannot be read for long', async () => {
+    const world = await startGrownCluster('unreadable', 'abcd', 1, { tuning: { replaceAfterMs: 15_000 } })
+    await writeKeys(world, KEY_COUNT)
+    await world.run(5000)
+    expect.is(placedOn(world, 0), 'abc')
+    world.node('c').disk.failReads(new DiskError('read_failed', 'a simulated read error'))
+    const reading = async (ms: number, isEnough = (): boolean => false): Promise<boolean> => {
+      for (const endMs = world.nowMs + ms; world.nowMs < endMs && !isEnough(); await world.run(1000))
+        await world.get('c', `key ${world.nowMs % KEY_COUNT}`, { consistency: 'local', timeoutMs: 50 })
+      return isEnough()
+    }
+    expect.ok(
+      await reading(120_000, () => placedOn(world, 0) === 'abd' && tolerances(world) === '1'),
+      `${placedOn(world, 0)} ${tolerances(world)}`
+    )
+    const { epoch } = mapOn(world, 'a')
+    await reading(120_000)
+    expect.is(mapOn(world, 'a').epoch, epoch, 'nothing moves back')
+    await expectAllKeys(world, 'c', KEY_COUNT)
+  })
 
   /**
    * Four partitions, with all disks restored from images taken at different times under load, so some replicas have
@@ -89,55 +85,43 @@ suite('a node that runs, but cannot use its replica', ({ test }) => {
   const keptReplicas = (world: World): number =>
     world.running().filter(({ driver }) => driver?.readiness().checks.some(({ name }) => name === 'history')).length
 
-  test(
-    'gets no further replicas of that partition, so that plans end, and keeps data that no other member has',
-    async () => {
-      const world = await restored('abcd')
-      const keptCount = keptReplicas(world)
-      expect.is(await requestScaling(world, 'a', 2), undefined)
-      await waitForPlanEnd(world)
-      expect.ok(await world.until(() => tolerances(world) === '1', 60_000), tolerances(world))
-      expect.is(keptReplicas(world), keptCount)
-      for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set('b', `after ${i}`, 'x')).kind, 'set')
-    },
-    { limitMs: 60_000 }
-  )
+  test('gets no further replicas of that partition, so that plans end, and keeps data that no other member has', async () => {
+    const world = await restored('abcd')
+    const keptCount = keptReplicas(world)
+    expect.is(await requestScaling(world, 'a', 2), undefined)
+    await waitForPlanEnd(world)
+    expect.ok(await world.until(() => tolerances(world) === '1', 60_000), tolerances(world))
+    expect.is(keptReplicas(world), keptCount)
+    for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set('b', `after ${i}`, 'x')).kind, 'set')
+  })
 
-  test(
-    'takes no replica from a member that wants to leave; if no other member can take the replica either, the leave is rejected',
-    async () => {
-      const world = await restored('abcd')
-      const { members, partitions } = mapOn(world, 'a')
-      const isBarred = (partition: number, name: string): boolean =>
-        world.node(name).driver?.partitions()[partition]?.role === 'failed'
-      const place = partitions.findIndex((_, partition) => [...'abcd'].some((name) => isBarred(partition, name)))
-      const leaver = members.find(
-        ({ id, name }) => partitions[place]?.replicas.includes(id) === true && !isBarred(place, name)
-      )?.name as string
-      const through = [...'abcd'].find((name) => name !== leaver) as string
-      expect.match(
-        JSON.stringify(await leave(world, through, leaver)),
-        /cannot be moved, since too few other members can use one/
-      )
-      expect.not(world.node(leaver).hasDeparted)
-      expect.ok(await world.until(() => tolerances(world) === '1', 60_000), tolerances(world))
-    },
-    { limitMs: 60_000 }
-  )
+  test('takes no replica from a member that wants to leave; if no other member can take the replica either, the leave is rejected', async () => {
+    const world = await restored('abcd')
+    const { members, partitions } = mapOn(world, 'a')
+    const isBarred = (partition: number, name: string): boolean =>
+      world.node(name).driver?.partitions()[partition]?.role === 'failed'
+    const place = partitions.findIndex((_, partition) => [...'abcd'].some((name) => isBarred(partition, name)))
+    const leaver = members.find(
+      ({ id, name }) => partitions[place]?.replicas.includes(id) === true && !isBarred(place, name)
+    )?.name as string
+    const through = [...'abcd'].find((name) => name !== leaver) as string
+    expect.match(
+      JSON.stringify(await leave(world, through, leaver)),
+      /cannot be moved, since too few other members can use one/
+    )
+    expect.not(world.node(leaver).hasDeparted)
+    expect.ok(await world.until(() => tolerances(world) === '1', 60_000), tolerances(world))
+  })
 
-  test(
-    'is named by a plan that has to wait for it, and no plan waits for ever',
-    async () => {
-      const world = await restored('abc')
-      expect.is(await requestScaling(world, 'a', 1), undefined)
-      await world.run(20_000)
-      expect.match(
-        (await planAt(world, 'a')).waitingFor,
-        /^. (does not respond to the master|has no usable replica) of partition/
-      )
-      await waitForPlanEnd(world, 'cancelled')
-      expect.match((await planAt(world, 'a')).reason, /^it waited too long: . has no usable replica of partition/)
-    },
-    { limitMs: 60_000 }
-  )
+  test('is named by a plan that has to wait for it, and no plan waits for ever', async () => {
+    const world = await restored('abc')
+    expect.is(await requestScaling(world, 'a', 1), undefined)
+    await world.run(20_000)
+    expect.match(
+      (await planAt(world, 'a')).waitingFor,
+      /^. (does not respond to the master|has no usable replica) of partition/
+    )
+    await waitForPlanEnd(world, 'cancelled')
+    expect.match((await planAt(world, 'a')).reason, /^it waited too long: . has no usable replica of partition/)
+  })
 })

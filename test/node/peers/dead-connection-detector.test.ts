@@ -59,34 +59,30 @@ suite('a connected peer that does not respond', ({ test }) => {
     }
   })
 
-  test(
-    'is connected again in a large cluster too, even if this node does not watch it',
-    async () => {
-      const world = await startGrownCluster('unwatched', 'abcdefghijkmnopqrstuvwxyz', 8, {
-        tuning: { meshMembersMax: 10 }
-      })
-      const nodes = world.running()
-      const watches = (node: VirtualNode, other: VirtualNode): boolean => {
-        const rings = new NeighbourRings(node.peer)
-        for (const { peer } of nodes) if (peer !== node.peer) rings.insert(peer)
-        return rings.has(other.peer)
-      }
-      const isConnected = (node: VirtualNode, other: VirtualNode): boolean =>
-        node.transport?.peer(other.peer).ends.some(({ isHealthy }) => isHealthy) === true
-      const { members, partitions } = mapOn(world, 'a')
-      const together = partitions.flatMap(({ replicas }) => {
-        const [one, other] = replicas.map((id) => world.node(members.find((member) => member.id === id)?.name ?? ''))
-        return one !== undefined && other !== undefined && !watches(one, other) && isConnected(one, other)
-          ? [[one, other] as const]
-          : []
-      })
-      const [pair] = together
-      expect.ok(pair, 'two nodes hold the same partition, and do not watch each other')
-      if (pair === undefined) return
-      world.network.forgetFlows(pair[0].address, pair[1].address)
-      expect.not(isConnected(...pair))
-      expect.ok(await world.until(() => isConnected(...pair), 5000))
-    },
-    { limitMs: 60_000 }
-  )
+  test('is connected again in a large cluster too, even if this node does not watch it', async () => {
+    const world = await startGrownCluster('unwatched', 'abcdefghijkmnopqrstuvwxyz', 8, {
+      tuning: { meshMembersMax: 10 }
+    })
+    const nodes = world.running()
+    const watches = (node: VirtualNode, other: VirtualNode): boolean => {
+      const rings = new NeighbourRings(node.peer)
+      for (const { peer } of nodes) if (peer !== node.peer) rings.insert(peer)
+      return rings.has(other.peer)
+    }
+    const isConnected = (node: VirtualNode, other: VirtualNode): boolean =>
+      node.transport?.peer(other.peer).ends.some(({ isHealthy }) => isHealthy) === true
+    const { members, partitions } = mapOn(world, 'a')
+    const together = partitions.flatMap(({ replicas }) => {
+      const [one, other] = replicas.map((id) => world.node(members.find((member) => member.id === id)?.name ?? ''))
+      return one !== undefined && other !== undefined && !watches(one, other) && isConnected(one, other)
+        ? [[one, other] as const]
+        : []
+    })
+    const [pair] = together
+    expect.ok(pair, 'two nodes hold the same partition, and do not watch each other')
+    if (pair === undefined) return
+    world.network.forgetFlows(pair[0].address, pair[1].address)
+    expect.not(isConnected(...pair))
+    expect.ok(await world.until(() => isConnected(...pair), 5000))
+  })
 })

@@ -82,17 +82,13 @@ suite('a peer that was connected and never became a member', ({ test }) => {
 })
 
 suite('a lost member that a new node knows only from the map', ({ test }) => {
-  test(
-    'is forgotten when it is removed from the map',
-    async () => {
-      const world = await joinedAfterLoss('known from the map')
-      const knownDisks = (): number | undefined => world.node('d').driver?.counts().perPeer['knownDisks']
-      expect.is(knownDisks(), 3)
-      expect.is(await leave(world, 'a', 'c'), undefined)
-      expect.ok(await world.until(() => mapOn(world, 'd').members.every(({ name }) => name !== 'c'), 20_000))
-      await world.run(1000)
-      expect.is(knownDisks(), 2)
-    },
-    { limitMs: 60_000 }
-  )
+  test('is forgotten when it is removed from the map', async () => {
+    const world = await joinedAfterLoss('known from the map')
+    const knownDisks = (): number | undefined => world.node('d').driver?.counts().perPeer['knownDisks']
+    expect.is(knownDisks(), 3)
+    expect.is(await leave(world, 'a', 'c'), undefined)
+    expect.ok(await world.until(() => mapOn(world, 'd').members.every(({ name }) => name !== 'c'), 20_000))
+    await world.run(1000)
+    expect.is(knownDisks(), 2)
+  })
 })

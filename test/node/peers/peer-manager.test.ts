@@ -14,27 +14,23 @@ suite('the search for other nodes in the DHT', ({ test, after }) => {
     VirtualTransport.prototype.discover = discover
   })
 
-  test(
-    'is not used while all members are reachable, except for one record per node',
-    async () => {
-      const world = new World({ seed: 'peerManager' })
-      for (const name of ['a', 'b', 'c']) {
-        if (name === 'a') world.add(name, { kind: 'lone', partitions: 1, replicas: 3 })
-        else world.add(name, { kind: 'joiner' }, [world.node('a').address])
-        world.start(name)
-        expect.ok(await world.until(() => world.node(name).driver?.readiness().ready === true, 20_000))
-      }
-      searches = 0
-      await world.run(4 * 60_000)
-      expect.is(searches, 0)
-      await world.run(8 * 60_000)
-      expect.is(searches, 3)
-      world.crash('c')
-      await world.run(60_000)
-      expect.ok(searches > 3, 'a node that cannot be reached may be found there')
-    },
-    { limitMs: 60_000 }
-  )
+  test('is not used while all members are reachable, except for one record per node', async () => {
+    const world = new World({ seed: 'peerManager' })
+    for (const name of ['a', 'b', 'c']) {
+      if (name === 'a') world.add(name, { kind: 'lone', partitions: 1, replicas: 3 })
+      else world.add(name, { kind: 'joiner' }, [world.node('a').address])
+      world.start(name)
+      expect.ok(await world.until(() => world.node(name).driver?.readiness().ready === true, 20_000))
+    }
+    searches = 0
+    await world.run(4 * 60_000)
+    expect.is(searches, 0)
+    await world.run(8 * 60_000)
+    expect.is(searches, 3)
+    world.crash('c')
+    await world.run(60_000)
+    expect.ok(searches > 3, 'a node that cannot be reached may be found there')
+  })
 })
 
 suite('nodes that have swapped addresses while all were stopped', ({ test }) => {

@@ -59,36 +59,32 @@ suite('large values over slow links', ({ test }) => {
     expect.is(world.node('a').driver?.partitions()[0]?.term, term)
   })
 
-  test(
-    'a slower slave keeps its replica, as long as the logs of other partitions leave room',
-    async () => {
-      const world = new World({ seed: 'slower slave', tuning: { logRetainBytes: 64_000_000, logBytesMin: 1000 } })
-      for (const name of NAMES) world.add(name, originOf(PARTITIONS))
-      for (const name of NAMES) world.start(name)
-      const place = (): number =>
-        world
-          .node('a')
-          .driver?.partitions()
-          .findIndex(({ keyCount = 0 }) => keyCount > 0) ?? 0
-      const slave = (): Partial<PartitionReport> => world.node('c').driver?.partitions()[place()] ?? {}
-      expect.ok(await world.until(() => world.node('c').driver?.readiness().ready === true, 30_000))
-      await world.run(2000)
-      world.network.setLink(world.node('a').address, world.node('c').address, { bandwidth: 1_000_000 })
-      const roles = new Set<string | undefined>()
-      for (let i = 0; i < SLOWER_VALUES; i++) {
-        expect.is((await world.set('a', `{one}${i}`, 'v'.repeat(900_000), 10_000)).kind, 'set')
-        await world.run(200)
+  test('a slower slave keeps its replica, as long as the logs of other partitions leave room', async () => {
+    const world = new World({ seed: 'slower slave', tuning: { logRetainBytes: 64_000_000, logBytesMin: 1000 } })
+    for (const name of NAMES) world.add(name, originOf(PARTITIONS))
+    for (const name of NAMES) world.start(name)
+    const place = (): number =>
+      world
+        .node('a')
+        .driver?.partitions()
+        .findIndex(({ keyCount = 0 }) => keyCount > 0) ?? 0
+    const slave = (): Partial<PartitionReport> => world.node('c').driver?.partitions()[place()] ?? {}
+    expect.ok(await world.until(() => world.node('c').driver?.readiness().ready === true, 30_000))
+    await world.run(2000)
+    world.network.setLink(world.node('a').address, world.node('c').address, { bandwidth: 1_000_000 })
+    const roles = new Set<string | undefined>()
+    for (let i = 0; i < SLOWER_VALUES; i++) {
+      expect.is((await world.set('a', `{one}${i}`, 'v'.repeat(900_000), 10_000)).kind, 'set')
+      await world.run(200)
+      roles.add(slave().role)
+    }
+    expect.ok(
+      await world.until(() => {
         roles.add(slave().role)
-      }
-      expect.ok(
-        await world.until(() => {
-          roles.add(slave().role)
-          return slave().keyCount === SLOWER_VALUES
-        }, 60_000),
-        JSON.stringify(slave())
-      )
-      expect.equal([...roles], ['slave'])
-    },
-    { limitMs: 60_000 }
-  )
+        return slave().keyCount === SLOWER_VALUES
+      }, 60_000),
+      JSON.stringify(slave())
+    )
+    expect.equal([...roles], ['slave'])
+  })
 })

@@ -71,112 +71,88 @@ async function continuesAt(world: World, name: string, lost: readonly string[]):
 }
 
 suite('an old replica that a snapshot replaces', ({ test }) => {
-  test(
-    'can be used if the only other member is lost before the new replica is complete',
-    async () => {
-      const world = await withResyncingReplica('two copies')
-      world.lose('a')
-      await continuesAt(world, 'b', ['a'])
-    },
-    { limitMs: 60_000 }
-  )
+  test('can be used if the only other member is lost before the new replica is complete', async () => {
+    const world = await withResyncingReplica('two copies')
+    world.lose('a')
+    await continuesAt(world, 'b', ['a'])
+  })
 
-  test(
-    'remains after a restart, and the incomplete snapshot is deleted',
-    async () => {
-      const world = await withResyncingReplica('restart')
-      const { disk } = world.node('b')
-      expect.ok(disk.contents(dataRange(ALL, true)).length > 0, 'a part of the snapshot has arrived')
-      world.lose('a')
-      world.crash('b', 'nothing')
-      world.start('b')
-      await continuesAt(world, 'b', ['a'])
-      expect.is(disk.contents(dataRange(ALL, true)).length, 0)
-    },
-    { limitMs: 60_000 }
-  )
+  test('remains after a restart, and the incomplete snapshot is deleted', async () => {
+    const world = await withResyncingReplica('restart')
+    const { disk } = world.node('b')
+    expect.ok(disk.contents(dataRange(ALL, true)).length > 0, 'a part of the snapshot has arrived')
+    world.lose('a')
+    world.crash('b', 'nothing')
+    world.start('b')
+    await continuesAt(world, 'b', ['a'])
+    expect.is(disk.contents(dataRange(ALL, true)).length, 0)
+  })
 
-  test(
-    'is deleted when the new replica is complete, and the next snapshot is written in its place',
-    async () => {
-      const world = await withResyncingReplica('twice')
-      for (const isBack of [true, false]) {
-        await isComplete(world)
-        expect.equal(
-          [sizeOf(world, isBack) > 0, sizeOf(world, !isBack), world.node('b').disk.get(sidesKey()) !== undefined],
-          [true, 0, isBack]
-        )
-        await expectAllKeys(world, 'b', KEY_COUNT)
-        await outdated(world)
-      }
-    },
-    { limitMs: 60_000 }
-  )
-
-  test(
-    'has the keys of both halves after a split that it missed, until each half has its new replica',
-    async () => {
-      const world = await startGrownCluster('halves', 'ab', 1, { replicas: 2, tuning })
-      await writeKeys(world, KEY_COUNT)
-      await world.run(3000)
-      world.crash('b', 'nothing')
-      expect.is(await requestScaling(world, 'a', 2), undefined)
-      await waitForPlanEnd(world)
-      await outdate(world, 'a', 'b')
-      world.start('b')
-      const roles = (): string => `${roleOf(world, 'b')} ${roleOf(world, 'b', 1)}`
-      expect.ok(await world.until(() => roles() === 'slave installing', 60_000), roles())
-      await world.run(3000)
-      expect.is(roles(), 'slave installing')
-      world.crash('b', 'nothing')
-      world.start('b')
-      await world.run(3000)
-      world.lose('a')
-      await continuesAt(world, 'b', ['a'])
-    },
-    { limitMs: 60_000 }
-  )
-
-  test(
-    'is deleted first if the disk has no free space for both replicas',
-    async () => {
-      const world = await withResyncingReplica('no room')
+  test('is deleted when the new replica is complete, and the next snapshot is written in its place', async () => {
+    const world = await withResyncingReplica('twice')
+    for (const isBack of [true, false]) {
       await isComplete(world)
-      await outdated(world, (MISSED * VALUE.length) / 2)
-      await world.run(5000)
-      expect.is(sizeOf(world, false), 0)
-      expect.ok(sizeOf(world, true) < MISSED, 'the new state is written where the old one was')
-    },
-    { limitMs: 60_000 }
-  )
-
-  test(
-    'is deleted after a failed first attempt, if the disk seemed to have free space for both replicas but did not',
-    async () => {
-      const world = await withResyncingReplica('nearly room')
-      await isComplete(world)
-      const { disk } = world.node('b')
-      const usedBytes = (): number =>
-        [false, true]
-          .flatMap((isBack) => disk.contents(dataRange(ALL, isBack)))
-          .reduce((sum, { value }) => sum + value.length, 0)
-      const sizeBytes = usedBytes()
-      const measure = (): void => {
-        // the database needs more space than the values
-        disk.availableBytes = 1.1 * sizeBytes - 1.3 * (usedBytes() - sizeBytes)
-        world.events.after(20_000, measure)
-      }
-      await outdated(world, 1.1 * sizeBytes)
-      measure()
-      const appliedAt = (name: string): number => world.node(name).driver?.partitions()[0]?.appliedIndex ?? 0
-      expect.ok(
-        await world.until(() => appliedAt('b') === appliedAt('a'), 300_000),
-        'it is complete at the second attempt'
+      expect.equal(
+        [sizeOf(world, isBack) > 0, sizeOf(world, !isBack), world.node('b').disk.get(sidesKey()) !== undefined],
+        [true, 0, isBack]
       )
       await expectAllKeys(world, 'b', KEY_COUNT)
-    },
-    { limitMs: 60_000 }
-  )
+      await outdated(world)
+    }
+  })
+
+  test('has the keys of both halves after a split that it missed, until each half has its new replica', async () => {
+    const world = await startGrownCluster('halves', 'ab', 1, { replicas: 2, tuning })
+    await writeKeys(world, KEY_COUNT)
+    await world.run(3000)
+    world.crash('b', 'nothing')
+    expect.is(await requestScaling(world, 'a', 2), undefined)
+    await waitForPlanEnd(world)
+    await outdate(world, 'a', 'b')
+    world.start('b')
+    const roles = (): string => `${roleOf(world, 'b')} ${roleOf(world, 'b', 1)}`
+    expect.ok(await world.until(() => roles() === 'slave installing', 60_000), roles())
+    await world.run(3000)
+    expect.is(roles(), 'slave installing')
+    world.crash('b', 'nothing')
+    world.start('b')
+    await world.run(3000)
+    world.lose('a')
+    await continuesAt(world, 'b', ['a'])
+  })
+
+  test('is deleted first if the disk has no free space for both replicas', async () => {
+    const world = await withResyncingReplica('no room')
+    await isComplete(world)
+    await outdated(world, (MISSED * VALUE.length) / 2)
+    await world.run(5000)
+    expect.is(sizeOf(world, false), 0)
+    expect.ok(sizeOf(world, true) < MISSED, 'the new state is written where the old one was')
+  })
+
+  test('is deleted after a failed first attempt, if the disk seemed to have free space for both replicas but did not', async () => {
+    const world = await withResyncingReplica('nearly room')
+    await isComplete(world)
+    const { disk } = world.node('b')
+    const usedBytes = (): number =>
+      [false, true]
+        .flatMap((isBack) => disk.contents(dataRange(ALL, isBack)))
+        .reduce((sum, { value }) => sum + value.length, 0)
+    const sizeBytes = usedBytes()
+    const measure = (): void => {
+      // the database needs more space than the values
+      disk.availableBytes = 1.1 * sizeBytes - 1.3 * (usedBytes() - sizeBytes)
+      world.events.after(20_000, measure)
+    }
+    await outdated(world, 1.1 * sizeBytes)
+    measure()
+    const appliedAt = (name: string): number => world.node(name).driver?.partitions()[0]?.appliedIndex ?? 0
+    expect.ok(
+      await world.until(() => appliedAt('b') === appliedAt('a'), 300_000),
+      'it is complete at the second attempt'
+    )
+    await expectAllKeys(world, 'b', KEY_COUNT)
+  })
 
   async function isComplete(world: World): Promise<void> {
     expect.ok(await world.until(() => roleOf(world, 'b') === 'slave', 60_000))
@@ -189,44 +165,36 @@ suite('an old replica that a snapshot replaces', ({ test }) => {
    */
   const sizeOf = (world: World, isBack: boolean): number => world.node('b').disk.contents(dataRange(ALL, isBack)).length
 
-  test(
-    "remains if the replacement of another member's old replica was interrupted before",
-    async () => {
-      const world = await alone('one after another', 1, tuning)
-      await outdate(world, 'b', 'ac')
-      for (const name of 'ac') {
-        world.start(name)
-        expect.ok(await world.until(() => isInstalling(world, name), 20_000))
-        await world.run(3000)
-        world.crash(name, 'nothing')
-      }
-      world.lose('b')
-      for (const name of 'ac') world.start(name)
-      await continuesAt(world, 'a', ['b'])
-    },
-    { limitMs: 60_000 }
-  )
+  test("remains if the replacement of another member's old replica was interrupted before", async () => {
+    const world = await alone('one after another', 1, tuning)
+    await outdate(world, 'b', 'ac')
+    for (const name of 'ac') {
+      world.start(name)
+      expect.ok(await world.until(() => isInstalling(world, name), 20_000))
+      await world.run(3000)
+      world.crash(name, 'nothing')
+    }
+    world.lose('b')
+    for (const name of 'ac') world.start(name)
+    await continuesAt(world, 'a', ['b'])
+  })
 })
 
 suite('old replicas whose logs reach a merge', ({ test }) => {
-  test(
-    'remain until snapshots replace them, so both halves still exist if the master is lost in the meantime',
-    async () => {
-      const world = await alone('merge', 2, { replaceAfterMs: 20_000 })
-      for (let i = 0; i < 8; i++) expect.is((await world.set('b', `later ${i}`, 'x')).kind, 'set')
-      expect.is(await requestScaling(world, 'b', 1), undefined)
-      await waitForPlanEnd(world)
-      for (const name of 'ac') {
-        world.network.setLink(world.node('b').address, world.node(name).address, { bandwidth: BANDWIDTH })
-        world.start(name)
-      }
-      expect.ok(await world.until(() => [...'ac'].every((name) => isInstalling(world, name)), 60_000))
-      await world.run(3000)
-      world.lose('b')
-      await continuesAt(world, 'a', ['b'])
-    },
-    { limitMs: 60_000 }
-  )
+  test('remain until snapshots replace them, so both halves still exist if the master is lost in the meantime', async () => {
+    const world = await alone('merge', 2, { replaceAfterMs: 20_000 })
+    for (let i = 0; i < 8; i++) expect.is((await world.set('b', `later ${i}`, 'x')).kind, 'set')
+    expect.is(await requestScaling(world, 'b', 1), undefined)
+    await waitForPlanEnd(world)
+    for (const name of 'ac') {
+      world.network.setLink(world.node('b').address, world.node(name).address, { bandwidth: BANDWIDTH })
+      world.start(name)
+    }
+    expect.ok(await world.until(() => [...'ac'].every((name) => isInstalling(world, name)), 60_000))
+    await world.run(3000)
+    world.lose('b')
+    await continuesAt(world, 'a', ['b'])
+  })
 })
 
 /** A cluster in which `b` is the only voter. `a` and `c` are down, and their replicas lack the last writes of `b`. */

@@ -21,13 +21,9 @@ const BANDWIDTH = 1_000_000
 const WRITES_EVERY_MS = [250, 20]
 
 suite('a slave that needs a snapshot', ({ test }) => {
-  test(
-    'catches up while clients write: writes are slowed down before its replica is dropped',
-    async () => {
-      for (const everyMs of WRITES_EVERY_MS) await expectCatchUp(everyMs)
-    },
-    { limitMs: 120_000 }
-  )
+  test('catches up while clients write: writes are slowed down before its replica is dropped', async () => {
+    for (const everyMs of WRITES_EVERY_MS) await expectCatchUp(everyMs)
+  })
 
   async function expectCatchUp(everyMs: number): Promise<void> {
     const world = new World({ seed: 'refilled slave', tuning: { logRetainBytes: LOG_BYTES, logBytesMin: 1000 } })
