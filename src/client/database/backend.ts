@@ -191,6 +191,8 @@ export interface Addresses {
 export interface Backend {
   /** Undefined unless the node runs in this process. */
   readonly addresses?: Addresses | undefined
+  /** The timeout of calls that have none, in ms. Default: `TIMEOUT_MS_DEFAULT`. */
+  readonly timeoutMs?: number
   /** Executes a transaction, at most once. An impossible operation, such as adding to a text, is an error. */
   transact(transaction: Transaction, options: RequestOptions): Promise<TransactionResponse>
   scan(request: ScanRequest, options: RequestOptions): Promise<Page>

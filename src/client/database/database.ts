@@ -316,7 +316,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
       const checked = checkKey('key', key)
       checkFunction('change', change)
       const given = checkOptions(options, [...CALL, ...EXPIRY, 'fence'])
-      const { signal, timeoutMs = TIMEOUT_MS_DEFAULT } = parseRequestOptions(given)
+      const { signal, timeoutMs = handle.backend.timeoutMs ?? TIMEOUT_MS_DEFAULT } = parseRequestOptions(given)
       // Local updates of one key are serialised, so that they do not conflict. Each blocks the next only until its
       // timeout, because `change` may hang, or wait for another update of this key.
       const name = `${database} ${identityOf(checked)}`
@@ -563,7 +563,7 @@ export class Database<Value = string, Input = Value, Key = string> implements As
     const { signal, timeout } = given
     const options = parseRequestOptions(given)
     const expiry = parseSetExpiry(given) ?? 'keep'
-    const { timeoutMs = TIMEOUT_MS_DEFAULT } = options
+    const { timeoutMs = handle.backend.timeoutMs ?? TIMEOUT_MS_DEFAULT } = options
     const endMs = nowMs() + timeoutMs
     for (let conflicts = 1; ; conflicts++) {
       const found = await this.#read(key, options)

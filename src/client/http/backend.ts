@@ -73,11 +73,13 @@ const browserStreams = new Set<Request>()
 export class HttpBackend implements Backend {
   /** Exposed for requests that the `Backend` interface does not cover. */
   readonly nodes: NodePool
+  readonly timeoutMs: number
   readonly #batcher: RequestBatcher
 
   /** @throws {GoKeyDbError} if an option is wrong */
   constructor(options: NodePoolOptions) {
     this.nodes = new NodePool(options)
+    this.timeoutMs = this.nodes.timeoutMs
     this.#batcher = new RequestBatcher(this.nodes)
   }
 

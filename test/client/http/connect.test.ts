@@ -3,6 +3,7 @@ import type { ConnectOptions, Database, GoKeyDbError } from '../../../src/client
 import { learnedUrls } from '../../../src/client/http/discovery.js'
 import { expect, suite } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
+import { pause } from '../../waiting.js'
 
 interface Sent {
   readonly slot?: number
@@ -68,6 +69,13 @@ suite('connect', ({ test }) => {
       ['http://a', { ca: '', fetch }, 'options.ca and options.fetch']
     ] as const)
       expect.match(await connect(urls, options).then(String, String), name)
+  })
+
+  test('gives its timeout to the retries of update', async () => {
+    const conflict = { ...failed('condition_failed'), check: 0, revision: 8 }
+    const serve: Serve = (_, count) => new Response(line(0, count === 2 ? conflict : DONE))
+    const { db } = await fakeCluster(serve, { timeout: 200 })
+    expect.is(await outcomeOf(db.update('a', () => pause(250).then(() => 'late'))), 'contended unchanged')
   })
 
   test('rejects with the reason, follows no redirect, and can be aborted', async () => {
