@@ -58,7 +58,7 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
   readonly #running = new Set<Promise<unknown>>()
 
   /**
-   * @throws {TypeError} if `database` is not an integer from 1 to 65,535
+   * @throws {TypeError} if `database` is not an integer from 1 to 65,535, or `largeBatches` is invalid
    * @throws {GoKeyDbError} if `urls`, `token`, `certificate` or `ca` is invalid
    */
   constructor({
@@ -73,6 +73,8 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
   }: GoKeyDbLevelOptions<K, V>) {
     if (!Number.isInteger(database) || database < 1 || database > DATABASE_MAX)
       throw new TypeError(`database must be an integer from 1 to ${DATABASE_MAX}`)
+    if (![undefined, 'reject', 'split'].includes(largeBatches))
+      throw new TypeError("largeBatches must be 'reject' or 'split'")
     const backend = new HttpBackend({ urls, token, certificate, ca, timeoutMs })
     super(MANIFEST, options)
     this.database = database

@@ -26,6 +26,11 @@ function withLevel(
 }
 
 suite('a level database', ({ test }) => {
+  test('rejects an unknown value of largeBatches', () => {
+    const options = { urls: ['http://a'], database: 1, largeBatches: 'splits' as 'split' }
+    expect.throws(() => new GoKeyDbLevel(options), /largeBatches must be 'reject' or 'split'/)
+  })
+
   test('says that a split batch has changed nothing only if its first part was rejected', () =>
     withLevel([DISK_FULL, COMMITTED, DISK_FULL], async (db) => {
       const write = (): Promise<unknown> =>
