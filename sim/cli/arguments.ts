@@ -2,6 +2,7 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 import { PROFILES, validateProfiles } from '../nemesis/index.js'
 import type { ProfileName } from '../nemesis/index.js'
 import type { Workload } from '../scenario/index.js'
+import { integerParser } from './parse-options.js'
 
 /** The options of the command line. */
 export interface SimArguments {
@@ -135,15 +136,6 @@ function validateForFiles({ nodes, operationsPerSecond, profiles }: SimArguments
   const profile = profiles.find((name) => name !== 'segments')
   return profile && `--${profile}: the only profile that applies to a scenario file is --segments`
 }
-
-/** A commander parser for integers from `min` to `max`, inclusive. */
-export const integerParser =
-  (min: number, max: number) =>
-  (text: string): number => {
-    const number = /^\d+$/.test(text) ? Number(text) : NaN
-    if (number >= min && number <= max) return number
-    throw new InvalidArgumentError(`Give an integer from ${min} to ${max}.`)
-  }
 
 /** Parses a duration into µs. A number without a unit means seconds. */
 function parseDuration(text: string): number {

@@ -49,5 +49,3 @@ export function createMode(
     }
   }
 }
-
-export const isModeName = (text: string): text is ModeName => MODES.some((name) => name === text)

@@ -2,6 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { messageOf } from '../../src/base/index.js'
+import { createProgressBar } from '../cli/progress-bar.js'
 import { parseArguments, USAGE } from './arguments.js'
 import type { MutantArguments } from './arguments.js'
 import { MutantProgressBar } from './bar.js'
@@ -62,10 +63,9 @@ async function check(mutants: readonly Mutant[]): Promise<number> {
       return false
     }
   })
-  const errors = await checkTypes(checkout.root, fitting, (count) => {
-    if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${count}/${fitting.length} checked`)
-  })
-  if (process.stderr.isTTY) process.stderr.write('\r\u001b[K')
+  const bar = process.stderr.isTTY ? createProgressBar('mutants') : undefined
+  bar?.start(fitting.length, 0, { status: 'checking types' })
+  const errors = await checkTypes(checkout.root, fitting, (count) => bar?.update(count)).finally(() => bar?.stop())
   for (const { mutant, text } of errors) process.stdout.write(`${mutant.id}: ${text}\n`)
   process.stdout.write(
     `${mutants.length} mutants, ${misfits} do not fit, ${new Set(errors.map(({ mutant }) => mutant)).size} have wrong types\n`

@@ -1,32 +1,20 @@
-import { parseArgs } from 'node:util'
+import { Command } from 'commander'
+import { integerParser, parseOptions } from '../cli/parse-options.js'
 import { TraceHash } from '../kernel/trace-hash.js'
 import { runLog } from './run.js'
-
-const USAGE =
-  'npm run sim -- segment-log [--seeds 100] [--from 1]    one disk through crashes and faults; ends at the first seed that fails\n'
-
-function parseSeeds(args: readonly string[]): readonly [from: number, count: number] | undefined {
-  const {
-    values: { from = '1', seeds = '100', ...unknown },
-    positionals
-  } = parseArgs({ args: [...args], strict: false, options: { seeds: { type: 'string' }, from: { type: 'string' } } })
-  const isValid =
-    positionals.length + Object.keys(unknown).length === 0 &&
-    [from, seeds].every((text) => /^[1-9]\d{0,14}$/.test(String(text)))
-  return isValid ? [Number(from), Number(seeds)] : undefined
-}
 
 /** Runs `npm run sim -- segment-log`. @returns the exit code */
 export function runLogCommand(
   args: readonly string[],
   { out, log }: Readonly<Record<'out' | 'log', (text: string) => void>>
 ): number {
-  const seeds = parseSeeds(args)
-  if (seeds === undefined) {
-    log(USAGE)
-    return args.includes('--help') ? 0 : 2
-  }
-  const [from, count] = seeds
+  const command = new Command('npm run sim -- segment-log')
+    .description('Runs one disk through crashes and faults, and ends at the first seed that fails.')
+    .option('--seeds <N>', 'the number of seeds', integerParser(1, 1e15), 100)
+    .option('--from <K>', 'the first seed', integerParser(1, 1e15), 1)
+  const exitCode = parseOptions(command, args, log)
+  if (exitCode !== undefined) return exitCode
+  const { from, seeds: count } = command.opts<{ from: number; seeds: number }>()
   const hash = new TraceHash()
   const totals = new Map<string, number>()
   for (let seed = from; seed < from + count; seed++) {

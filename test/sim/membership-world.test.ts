@@ -238,7 +238,7 @@ suite('sim: membership figures', ({ test }) => {
       const { code, text, log } = run(...wrong)
       expect.is(code, 2, wrong.join(' '))
       expect.is(text, '')
-      expect.match(log, /usage: /)
+      expect.match(log, /Usage: /)
     }
   })
 })

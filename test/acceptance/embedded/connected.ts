@@ -1,6 +1,7 @@
 /** Tests `connect` against three standalone node processes. */
 import { subscribe } from 'node:diagnostics_channel'
 import type { Socket } from 'node:net'
+import { createProgressBar } from '../../../sim/cli/progress-bar.js'
 import { connect } from '../../../src/index.js'
 import { expect } from '../../harness.js'
 import { eventually } from '../../process/processes.js'
@@ -14,7 +15,6 @@ const WRITES_PER_SECOND = 2000
 const SOAK_KEY_COUNT = 100_000
 /** The limit on pending writes: five seconds' worth. If more are pending, the cluster does not keep up. */
 const PENDING_COUNT_MAX = 5 * WRITES_PER_SECOND
-const BAR_WIDTH = 24
 
 /**
  * Increments counters while a node is killed, and then frozen. Each fault hits a new client, which was given only that
@@ -82,7 +82,7 @@ export const writeSteadily = (minutes: number): Promise<string> =>
     const [rejectionsBefore, memoryBefore] = [await rejections(), await memory()]
     const total = Math.round(minutes * 60 * WRITES_PER_SECOND)
     const value = 'v'.repeat(100)
-    let [sent, responded, slowestMs, drawnMs] = [0, 0, 0, 0]
+    let [sent, responded, slowestMs] = [0, 0, 0]
     const beganMs = performance.now()
     const rate = (): number => Math.round((1000 * responded) / (performance.now() - beganMs))
     const write = async (index: number): Promise<void> => {
@@ -90,16 +90,15 @@ export const writeSteadily = (minutes: number): Promise<string> =>
       responded++
       slowestMs = Math.max(slowestMs, performance.now() - beganMs - (1000 * index) / WRITES_PER_SECOND)
     }
+    const bar = createProgressBar('writes')
+    bar.start(total, 0, { status: 'starting' })
     while (sent < total && failures.length === 0 && sent - responded <= PENDING_COUNT_MAX) {
       await pause(1)
       const elapsedMs = performance.now() - beganMs
       while (sent < Math.min(total, (elapsedMs * WRITES_PER_SECOND) / 1000)) void write(sent++)
-      if (elapsedMs - drawnMs < (process.stderr.isTTY ? 500 : 30_000)) continue
-      drawnMs = elapsedMs
-      const bar = '█'.repeat(Math.round((BAR_WIDTH * responded) / total)).padEnd(BAR_WIDTH, '·')
-      const line = `[${bar}] ${responded}/${total} writes, ${rate()} a second`
-      process.stderr.write(process.stderr.isTTY ? `\u001b[K${line}\r` : `${line}\n`)
+      bar.update(responded, { status: `${rate()} a second` })
     }
+    bar.stop()
     await db.close()
     const report = `${responded} writes, ${rate()} a second, the slowest ${Math.round(slowestMs)} ms; the nodes' memory went from ${memoryBefore} to ${await memory()}`
     expect.is(failures.length, 0, `${failures.length} rejections or failures, first ${failures[0]}; ${report}`)
