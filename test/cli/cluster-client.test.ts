@@ -1,21 +1,54 @@
-import { otherUrls } from '../../src/cli/requests/cluster-client.js'
+import { ClusterClient } from '../../src/cli/requests/cluster-client.js'
 import { expect, suite } from '../harness.js'
+import { withStubServer } from './stub-server.js'
 
-const member = (number: number, fields: object = {}): { http: string; health: string } => ({
-  http: `http://10.0.0.${number}:8080`,
-  health: 'alive',
-  ...fields
-})
+const MEMBERS = 'GET /v1/members'
 
-suite('the nodes to which a command fails over', ({ test }) => {
-  test('are only members, since they get the token: none that is revoked, has left or was never admitted', () => {
-    const members = [
-      member(1),
-      member(2, { health: 'dead' }),
-      member(3, { health: 'dead', revoked: true }),
-      member(4, { health: 'left' }),
-      member(5, { memberId: null })
-    ]
-    expect.equal(otherUrls(members, 'http://10.0.0.1:8080'), ['http://10.0.0.1:8080', 'http://10.0.0.2:8080'])
+/**
+ * Sends a request to a node that drops the first try, and lists one other member with the fields `listed`. That member
+ * identifies itself as `peer`, and responds with `status`.
+ * @returns the final status, and the requests that the other member has received
+ */
+async function failOver({ listed = {}, peer = 'b', status = 202, credentials = {} }): Promise<unknown[]> {
+  const seen: unknown[] = []
+  let [tries, nowMs] = [0, 0]
+  const io = { say: () => {}, nowMs: () => (nowMs += 1000), wait: async () => {}, ...credentials }
+  await withStubServer(
+    (request) => {
+      seen.push(request)
+      return request === MEMBERS ? [200, { members: [{ peer, self: true, http: '' }] }] : [status, {}]
+    },
+    (other) => {
+      // The other member announces TLS, which a command that began in plaintext skips on this machine.
+      const members = [
+        { peer: 'a', self: true, http: '' },
+        { peer: 'b', http: other.replace('http', 'https'), ...listed }
+      ]
+      return withStubServer(
+        (request) => (request === MEMBERS ? [200, { members }] : ++tries === 1 ? undefined : [200, {}]),
+        async (url) => void seen.unshift((await new ClusterClient(url, 'scale', [], io).request('/x', 'POST')).status)
+      )
+    }
+  )
+  return seen
+}
+
+suite('a long-running command', ({ test }) => {
+  test('fails over to another member', async () => {
+    expect.equal(await failOver({}), [202, MEMBERS, 'POST /x'])
+  })
+
+  test('sends no token to a node that is revoked, has left or was never admitted', async () => {
+    for (const listed of [{ revoked: true }, { health: 'left' }, { memberId: null }])
+      expect.equal(await failOver({ listed }), [200])
+  })
+
+  test("sends no change to a node of another cluster that has taken a member's address", async () => {
+    expect.equal(await failOver({ peer: 'foreign' }), [200, MEMBERS])
+  })
+
+  test('returns to the given node if another denies access, unless it has credentials', async () => {
+    expect.is((await failOver({ status: 403 }))[0], 200)
+    expect.is((await failOver({ status: 403, credentials: { token: () => 'gkdb_a' } }))[0], 403)
   })
 })

@@ -60,7 +60,6 @@ class ScaleCommandFixture {
   readonly requests: string[] = []
   readonly lines: string[] = []
   drawn: string[] | undefined
-  others: string[] = []
   #nowMs = 0
 
   async run(
@@ -71,8 +70,7 @@ class ScaleCommandFixture {
     let responseCount = 0
     await withStubServer(
       (request, url) => {
-        if (request === 'GET /v1/members')
-          return [200, { members: [url, ...this.others].map((http) => ({ http, health: 'alive' })) }]
+        if (request === 'GET /v1/members') return [200, { members: [{ http: url, health: 'alive' }] }]
         this.requests.push(request)
         if (request.startsWith('POST')) return callback(request)
         return [200, request.includes('?') ? PROPOSED : plans[Math.min(responseCount++, plans.length - 1)]]
@@ -239,57 +237,8 @@ suite('gokeydb scale', ({ test }) => {
       [NONE, RUNNING, RUNNING, DONE],
       () => (++tries === 1 ? undefined : [409, { error: { message: 'a plan runs' } }])
     )
-    expect.match(lines[1] ?? '', /^http:\S+ no longer responds; retrying$/)
+    expect.match(lines[1] ?? '', /^no response from http:.*; retrying$/)
     expect.equal(lines.slice(2), [PROGRESS, END])
-  })
-
-  test('fails over to another member once the given node stops responding', async () => {
-    const told = new ScaleCommandFixture()
-    await withStubServer(
-      (request) => (request === 'GET /v1/members' ? [200, { members: [] }] : [200, DONE]),
-      async (other) => {
-        told.others = [other]
-        let responseCount = 0
-        await withStubServer(
-          (request, url) => {
-            if (request === 'GET /v1/members')
-              return [
-                200,
-                {
-                  members: [
-                    { http: url, health: 'alive' },
-                    { http: other, health: 'alive' }
-                  ]
-                }
-              ]
-            return ++responseCount > 2 ? undefined : [200, RUNNING]
-          },
-          (url) => told.runAt(url, { kind: 'begin', partitions: 8 })
-        )
-      }
-    )
-    expect.match(told.lines[2] ?? '', /no longer responds; retrying, also at the other nodes$/)
-    expect.equal([told.lines.length, told.lines[3]], [4, END])
-  })
-
-  test('does not fail over to a non-member, which would get the token', async () => {
-    const requests: string[] = []
-    await withStubServer(
-      (request) => void requests.push(request),
-      async (nonMember) => {
-        let responseCount = 0
-        await withStubServer(
-          (request) => {
-            if (request === 'GET /v1/members')
-              return [200, { members: [{ http: nonMember, health: 'alive', memberId: null }] }]
-            return ++responseCount === 2 ? undefined : [200, responseCount === 1 ? RUNNING : DONE]
-          },
-          (url) => new ScaleCommandFixture().runAt(url, { kind: 'begin', partitions: 8 })
-        )
-        expect.ok(responseCount > 2)
-      }
-    )
-    expect.equal(requests, [])
   })
 
   test('fails after a minute without a response, and at once if there never was one', async () => {
@@ -300,7 +249,7 @@ suite('gokeydb scale', ({ test }) => {
         request === 'GET /v1/members'
           ? [200, { members: [{ http: url, health: 'alive' }] }]
           : ++responseCount > 1
-            ? [503, { error: { message: 'no quorum' } }]
+            ? [503, { error: { code: 'no_quorum', message: 'no quorum' } }]
             : [200, RUNNING],
       (url) => told.runAt(url, { kind: 'begin', partitions: 8 })
     )

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { messageOf } from '../../base/index.js'
-import { parseError, isObject, parseObject, ServerEventParser } from '../../client/http/index.js'
+import { parseError, isObject, learnedUrls, parseObject, ServerEventParser } from '../../client/http/index.js'
 import type { Activity, Json, Overview } from '../../health/index.js'
-import { otherUrls } from '../requests/cluster-client.js'
+import { failoverUrl } from '../requests/cluster-client.js'
 import { readResponse, NodeClient, parseRejection } from '../requests/node-client.js'
 import type { NodeResponse, ClientCredentials } from '../requests/node-client.js'
 import { isHealth } from '../commands/check.js'
@@ -65,7 +65,8 @@ export class ClusterMonitor {
       const reason = await this.#readEvents().catch(messageOf)
       if (reason === undefined) continue
       this.#update({ staleReason: `${url}: ${reason.replace(`${url}: `, '')}`, activity: 'no node responds' })
-      const urls = [...new Set([this.#firstUrl, ...otherUrls(this.dashboard.overview?.members ?? [], this.#firstUrl)])]
+      const learned = learnedUrls(this.dashboard.overview?.members ?? [], this.#firstUrl, [])
+      const urls = [...new Set([this.#firstUrl, ...learned.map((each) => failoverUrl(each, this.#firstUrl))])]
       this.#node = new NodeClient(urls[(urls.indexOf(url) + 1) % urls.length] as string, 'top', [], this.#credentials)
       await sleep(RETRY_MS)
     }

@@ -52,6 +52,11 @@ export class HttpExchange {
     }
   }
 
+  /** The response's HTTP status, once `send` has resolved. */
+  get status(): number {
+    return (this.#incoming as Incoming).status
+  }
+
   abort(reason: string): void {
     this.#release()
     this.#ended.abort(new Error(reason))

@@ -49,6 +49,8 @@ export interface NodePoolOptions extends SenderOptions {
   readonly timeoutMs?: number | undefined
   /** Whether the addresses of the other members are learned. Default: false. */
   readonly discover?: boolean | undefined
+  /** Maps each learned address to the one that requests are sent to. */
+  readonly rewriteUrl?: (url: string) => string
 }
 
 export interface Request extends Outgoing {
@@ -97,6 +99,7 @@ export class NodePool {
   readonly #given: readonly string[]
   readonly #token: NodePoolOptions['token']
   readonly #discovers: boolean
+  readonly #rewriteUrl: (url: string) => string
   readonly #sender: Sender
   /** The configured nodes, then the discovered ones. */
   #nodes: readonly Node[]
@@ -124,6 +127,7 @@ export class NodePool {
     this.#token = token === undefined || typeof token === 'function' ? token : checkToken(token)
     this.timeoutMs = timeoutMs
     this.#discovers = discover
+    this.#rewriteUrl = options.rewriteUrl ?? ((url) => url)
     this.#sender = createSender(options)
   }
 
@@ -334,7 +338,7 @@ export class NodePool {
         throw new Error('another node has this address, which is no member of this cluster')
       node.learnedAtMs = nowMs()
       if (this.#discovers && self !== undefined) {
-        const urls = new Set([...this.#given, ...learnedUrls(members, node.url, this.#given)])
+        const urls = new Set([...this.#given, ...learnedUrls(members, node.url, this.#given).map(this.#rewriteUrl)])
         const known = new Map(this.#nodes.map((each) => [each.url, each]))
         this.#nodes = [...urls].map((url) => known.get(url) ?? nodeAt(url))
         this.#peers = new Set(members.filter(isAdmitted).map(({ peer }) => peer))

@@ -2,8 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { toRevision } from '../../../../src/base/index.js'
-import { ClusterClient } from '../../../../src/cli/requests/cluster-client.js'
-import { NodeClient } from '../../../../src/cli/requests/node-client.js'
+import { failoverUrl } from '../../../../src/cli/requests/cluster-client.js'
 import { fetchMembersText } from '../../../../src/cli/commands/members.js'
 import { parseCommandLine, writeSelfSigned } from '../../../../src/cli/index.js'
 import { parseConfig } from '../../../../src/config/index.js'
@@ -140,30 +139,9 @@ suite('the command line', ({ test }) => {
       expect.ok(node.calls.length + node.scripted.calls.length > 0)
     }))
 
-  test('fails over to other members with TLS if it began with it, and without on this machine if it did not', async () => {
-    const members = ['http://10.0.0.1:1', 'https://10.0.0.2:1', 'https://127.0.0.1:2'].map((http) => ({
-      http,
-      health: 'alive'
-    }))
-    const original = Object.getOwnPropertyDescriptors(NodeClient.prototype)
-    for (const [first, ...others] of [
-      ['https://localhost:1', 'https://10.0.0.2:1', 'https://127.0.0.1:2'],
-      ['http://localhost:1', 'http://10.0.0.1:1', 'https://10.0.0.2:1', 'http://127.0.0.1:2']
-    ] as const) {
-      const requests: string[] = []
-      NodeClient.prototype.request = function (path) {
-        if (path === '/x') requests.push(this.url)
-        return Promise.resolve({
-          body: { members },
-          status: path === '/x' && requests.length <= others.length ? 503 : 200
-        })
-      }
-      await new ClusterClient(first, 'scale', [], { say: () => {}, nowMs: () => 0, wait: () => Promise.resolve() })
-        .request('/x')
-        .finally(() => {
-          Object.defineProperties(NodeClient.prototype, original)
-        })
-      expect.equal(requests, [first, ...others])
-    }
+  test('fails over to other members with TLS if it began with it, and without on this machine if it did not', () => {
+    expect.is(failoverUrl('https://127.0.0.1:2', 'https://localhost:1'), 'https://127.0.0.1:2')
+    expect.is(failoverUrl('https://127.0.0.1:2', 'http://localhost:1'), 'http://127.0.0.1:2')
+    expect.is(failoverUrl('https://10.0.0.2:1', 'http://localhost:1'), 'https://10.0.0.2:1')
   })
 })
