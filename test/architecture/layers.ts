@@ -129,6 +129,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
       'server/access',
       'server/metrics',
       'health',
+      'ports',
       'client/lab',
       'core/placement',
       'core/redis'
@@ -189,6 +190,7 @@ export const RULES: Readonly<Record<string, ModuleRules>> = {
       'client/database',
       'client/http',
       'health',
+      'ports',
       'client/lab'
     ],
     packages: ['node:', 'commander'],

@@ -4,7 +4,7 @@ import { joiningText } from '../../src/node/status/readiness.js'
 import { WRONG_SECRET } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 
-const members = (...healths: string[]): AdvisedMember[] =>
+const members = (...healths: Array<AdvisedMember['health'] | 'awaited'>): AdvisedMember[] =>
   healths.map((health, at) => ({
     name: 'abcde'[at] as string,
     health: health === 'awaited' ? 'unknown' : health,
@@ -105,7 +105,7 @@ suite('advice below the table of members', ({ test }) => {
       /^if no disk can be read any more, the data is lost/,
       'a node that was never admitted has no replicas'
     )
-    const leaver = { name: 'e', health: 'dead', peer: 'P', memberId: 5, leaving: true }
+    const leaver: AdvisedMember = { name: 'e', health: 'dead', peer: 'P', memberId: 5, leaving: true }
     expect.match(
       advice([...members('alive', 'dead', 'awaited'), leaver], { partitions: { count: 4, masterless: 3 } }).at(-1) ??
         '',
@@ -130,7 +130,7 @@ suite('advice below the table of members', ({ test }) => {
   })
 
   test('ignores nodes that are not members, and members that are leaving', () => {
-    const all = [
+    const all: AdvisedMember[] = [
       ...members('alive', 'alive', 'alive'),
       { name: 'c', health: 'dead', peer: 'P', memberId: null },
       { name: 'e', health: 'dead', peer: 'P', memberId: 5, leaving: true }

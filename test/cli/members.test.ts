@@ -20,10 +20,22 @@ const MEMBER = {
   version: '0.1.0',
   ready: true,
   freeSpace: 'ample',
-  freeBytes: 3 * 2 ** 29
-}
+  freeBytes: 3 * 2 ** 29,
+  reached: true,
+  relayed: [],
+  leaving: false,
+  revoked: false,
+  replicas: null
+} as const
 
-const UNTOLD = { response: 'silent', version: null, ready: null, freeSpace: null, freeBytes: null, localHealth: null }
+const UNTOLD = {
+  response: 'silent',
+  version: null,
+  ready: null,
+  freeSpace: null,
+  freeBytes: null,
+  localHealth: null
+} as const
 
 const withResponse = (status: number, body: string, use: (url: string) => Promise<void>): Promise<void> =>
   withStubServer(() => [status, body], use)
@@ -64,7 +76,7 @@ suite('gokeydb members', ({ test }) => {
       self: false,
       rttMs: 0.25,
       ...UNTOLD
-    }
+    } as const
     expect.equal(renderMembers([MEMBER, other]).split('\n'), [
       'NAME           STATE    SINCE  VERSION  READY    DISK FREE  CLIENT ADDRESS  PEER ADDRESS',
       'node1 *        alive    1m5s   0.1.0    yes      1.5 GiB    127.0.0.1:8080  127.0.0.1:9080',

@@ -10,8 +10,11 @@ const CONFIRMED = {
   preferred: 'a',
   term: 2,
   revision: 40,
-  keyCount: 0
-}
+  keyCount: 0,
+  role: 'none',
+  commitIndex: null,
+  appliedIndex: null
+} as const
 const UNTOLD = { ...CONFIRMED, master: null, term: null, revision: null, keyCount: null }
 
 suite('gokeydb partitions', ({ test }) => {
@@ -21,7 +24,7 @@ suite('gokeydb partitions', ({ test }) => {
       { ...UNTOLD, partition: 1, master: 'a', masterState: 'unconfirmed' },
       { ...UNTOLD, partition: 2, masterState: 'none' },
       { ...UNTOLD, partition: 3, masterState: 'unknown' }
-    ]
+    ] as const
     expect.equal(renderPartitions(partitions, 'host:1').split('\n'), [
       'PARTITION  MASTER   SLAVES  PREFERRED MASTER  REVISION  KEYS',
       '0          a        b,c     a                 40        0',

@@ -6,6 +6,7 @@ import { EXIT } from '../data/exit-codes.js'
 import { INVITE_ADVICE, isUnreachable, MEMBERS_TO_LOSE_ONE, OTHER_NAME_ADVICE } from '../output/advice.js'
 import { Terminal } from '../output/terminal.js'
 import { defineCommand } from '../parsing/command.js'
+import type { Member } from '../requests/responses.js'
 
 /** Milliseconds between two checks of a leaving member's progress. */
 const POLL_INTERVAL_MS = 500
@@ -27,17 +28,6 @@ const DECISION_MS_MAX = 20_000
 
 const REPLACEMENT_ADVICE =
   'to replace it, start a node on an empty disk: with a configuration file that lists the new node, or with --join'
-
-interface Member {
-  readonly name: string
-  readonly memberId?: number | null
-  /** Empty if no node with this name has joined yet. */
-  readonly peer?: string
-  readonly self?: boolean
-  readonly health?: string
-  readonly replicas?: number | null
-  readonly leaving?: boolean
-}
 
 /** Output and clock of `gokeydb leave`, so that tests need no real time. */
 export interface LeaveIo extends ClientCredentials {
@@ -81,11 +71,11 @@ export const leaveCommand = defineCommand({
  */
 export async function leaveCluster(url: string, name: string | undefined, io: LeaveIo): Promise<void> {
   let node = clientFor(url, name ?? 'NAME', io)
-  const listed = await node.members<Member>()
+  const listed = await node.members()
   if (name === undefined) checkAdmitted(listed, url.replace('http://', ''))
   const leavingMemberId = listed
     .filter(isAdmitted)
-    .find((each) => (name === undefined ? each.self === true : each.name === name))?.memberId
+    .find((each) => (name === undefined ? each.self : each.name === name))?.memberId
   const query = name === undefined ? '' : `&member=${encodeURIComponent(name)}`
   const { status, body } = await node.request(
     `/v1/cluster/leave?timeout=${DECISION_MS_MAX}${query}`,
@@ -100,7 +90,7 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
   let explained: string | undefined
   let before: number | undefined
   for (let staysCount = 0, idleCount = 0; ;) {
-    const peers = await node.members<Member>()
+    const peers = await node.members()
     const members = peers.filter(isAdmitted)
     // Looks the member up by id, because a new node may take over its name at any moment.
     const found = members.find(({ memberId }) => memberId === leavingMemberId)
@@ -118,9 +108,9 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
     // If the leaving member never joined and has no replicas, the cluster removes its name from the map, so that name
     // must not be reported as free. The queried node may still list the member for a while.
     const isUnused = named === found && named?.replicas === 0
-    if (named?.peer === '' && named.leaving === false && !isUnused) {
+    if (named?.peer === '' && !named.leaving && !isUnused) {
       for (const line of freeNameLines(member, peers)) io.say(line)
-      if (await needsInvites(node)) io.say(INVITE_ADVICE)
+      if ((await node.status()).needsInvites === true) io.say(INVITE_ADVICE)
       return
     }
     if (found === undefined) {
@@ -128,10 +118,10 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
         `${member} ${named !== undefined ? 'is lost, and another node has its name and its place' : isLost ? 'is no longer a member' : 'has left: it no longer holds any data, and its process stops by itself'}`
       )
       if (named === undefined && isLost && members.length < MEMBERS_TO_LOSE_ONE)
-        io.say((await needsInvites(node)) ? INVITE_ADVICE : REPLACEMENT_ADVICE)
+        io.say((await node.status()).needsInvites === true ? INVITE_ADVICE : REPLACEMENT_ADVICE)
       return
     }
-    staysCount = found.leaving === true ? 0 : staysCount + 1
+    staysCount = found.leaving ? 0 : staysCount + 1
     if (staysCount > STAYS_COUNT_MAX)
       throw new Error(
         `${member} stays a member: either the leave was cancelled, or its data cannot be moved any more, because too few other nodes are left or the configuration places replicas on this member`
@@ -143,7 +133,7 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
           ? `${member}: its last replicas are being removed`
           : `${member}: ${replicas} partitions still list it as a replica`
       )
-    idleCount = replicas === before && found.leaving === true ? idleCount + 1 : 0
+    idleCount = replicas === before && found.leaving ? idleCount + 1 : 0
     if (idleCount > 0 && idleCount % IDLE_COUNT_MAX === 0) {
       await checkCoordinator(node, member)
       const reason =
@@ -157,11 +147,6 @@ export async function leaveCluster(url: string, name: string | undefined, io: Le
     before = replicas
     await io.wait(POLL_INTERVAL_MS)
   }
-}
-
-async function needsInvites(node: NodeClient): Promise<boolean> {
-  const { body } = await node.request('/status')
-  return isObject(body) && body['needsInvites'] === true
 }
 
 /**
@@ -227,7 +212,7 @@ async function checkCoordinator(node: NodeClient, member: string): Promise<void>
  * @throws {Error} if it is not a member; the message names the next command
  */
 function checkAdmitted(peers: readonly Member[], address: string): void {
-  const self = peers.find((each) => each.self === true)
+  const self = peers.find((each) => each.self)
   if (self?.memberId !== null) return
   const { name } = self
   const isSuccessor = peers.some(

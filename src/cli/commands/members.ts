@@ -8,28 +8,7 @@ import type { AdvisedStatus } from '../output/advice.js'
 import { formatDuration, jsonText, formatSize, formatTable, UNKNOWN } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
-
-/** One member in `GET /v1/members`; a field that the queried node does not know is null. */
-interface Member {
-  readonly name: string
-  readonly peer: string
-  /** Null if the cluster map does not list this member. */
-  readonly memberId?: number | null
-  readonly leaving?: boolean
-  readonly revoked?: boolean
-  readonly hasNoReplicas?: boolean
-  readonly zone?: string
-  readonly health: string
-  readonly sinceMs: number
-  readonly multiaddrs: readonly string[]
-  readonly http: string
-  readonly self: boolean
-  readonly response?: string
-  readonly version?: string | null
-  readonly ready?: boolean | null
-  readonly freeSpace?: string | null
-  readonly freeBytes?: number | null
-}
+import type { Member } from '../requests/responses.js'
 
 const COLUMN_NAMES = [
   'NAME',
@@ -67,20 +46,14 @@ export async function fetchMembersText(
   { json, ...credentials }: ClientCredentials & { readonly json: boolean } = { json: false }
 ): Promise<string> {
   const node = new NodeClient(url, 'members', json ? ['--json'] : [], credentials)
-  const members = await node.members<Member>('?verbose')
-  const { body } = await node.request('/status')
-  const status = isObject(body) ? body : {}
+  const members = await node.members('?verbose')
+  const status = await node.status()
   const advice = [
     ...collectNotes(members),
     ...buildAdvice(members, status, url.replace('http://', '')),
     ...(await olderFileAdvice(node, status))
   ]
-  if (json)
-    return jsonText({
-      members,
-      ...('clusterVersion' in status ? { clusterVersion: status['clusterVersion'] } : {}),
-      advice
-    })
+  if (json) return jsonText({ members, clusterVersion: status.clusterVersion, advice })
   return `${renderMembers(members)}${advice.length === 0 ? '' : `\n${advice.join('\n')}\n`}`
 }
 
@@ -144,7 +117,7 @@ export function renderMembers(members: readonly Member[]): string {
   const rows = members.map((member) => [
     `${member.name}${member.self ? ' *' : ''}`,
     ...(hasZones ? [member.zone ?? '-'] : []),
-    member.revoked === true
+    member.revoked
       ? 'revoked'
       : isMapKnown && member.memberId === null && isUnreachable(member.health)
         ? 'gone'

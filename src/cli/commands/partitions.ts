@@ -4,17 +4,7 @@ import type { ClientCredentials } from '../requests/node-client.js'
 import { jsonText, formatTable, UNKNOWN } from '../output/text.js'
 import { defineCommand } from '../parsing/command.js'
 import { JSON_FLAG } from '../parsing/flag.js'
-
-/** One partition in `GET /v1/partitions`. A field is null if the queried node does not know its value. */
-interface Partition {
-  readonly partition: number
-  readonly master: string | null
-  readonly masterState: string
-  readonly slaves: readonly string[]
-  readonly preferred: string | null
-  readonly revision: number | null
-  readonly keyCount: number | null
-}
+import type { Partition } from '../requests/responses.js'
 
 const COLUMN_NAMES = ['PARTITION', 'MASTER', 'SLAVES', 'PREFERRED MASTER', 'REVISION', 'KEYS'] as const
 
@@ -37,9 +27,7 @@ export async function fetchPartitionsText(
   { json, ...credentials }: ClientCredentials & { readonly json: boolean }
 ): Promise<string> {
   const node = new NodeClient(url, 'partitions', json ? ['--json'] : [], credentials)
-  const body = await node.call('/v1/partitions')
-  if (!Array.isArray(body['partitions'])) throw node.unexpectedResponse(200)
-  const partitions = body['partitions'] as readonly Partition[]
+  const partitions = await node.partitions()
   return json ? jsonText({ partitions }) : renderPartitions(partitions, url.replace('http://', ''))
 }
 

@@ -11,37 +11,15 @@ import type { Area, Diagnosis } from './diagnosis.js'
 import type { Machine } from './machine.js'
 import { dial, DIALS_MAX, abbreviateList } from './network.js'
 import { countText, formatSize } from '../output/text.js'
+import type { Member, Status } from '../requests/responses.js'
 
 const REQUEST_TIMEOUT_MS = 6000
-
-/** The fields of `GET /status` that the doctor reads. */
-export interface Status {
-  readonly name: string
-  readonly peer: string
-  readonly version: string
-  readonly multiaddrs: readonly string[]
-  readonly time?: { readonly estimateMs: number }
-  readonly storage?: { readonly freeBytes: number | null; readonly freeSpace: string }
-}
 
 /** A node's status, and by how much this machine's clock is ahead of the cluster's time. */
 export interface Contact {
   readonly node: NodeClient
   readonly status: Status
   readonly clock: { readonly aheadMs: number; readonly errorMs: number } | undefined
-}
-
-/** One member in `GET /v1/members?verbose`. */
-interface Member {
-  readonly name: string
-  readonly self: boolean
-  readonly health: string
-  readonly memberId: number | null
-  readonly hasNoReplicas?: boolean
-  readonly multiaddrs: readonly string[]
-  readonly response?: string
-  readonly version?: string | null
-  readonly cannotReach?: readonly string[] | null
 }
 
 /** Findings of `/v1/health` that belong to an area of their own. */
@@ -100,7 +78,7 @@ export async function diagnoseRunningNode(reached: Contact, machine: Machine): P
       })
       .catch(failed),
     node
-      .members<Member>('?verbose')
+      .members('?verbose')
       .then(async (members) => [
         ...(await diagnoseReachability(reached, members)),
         ...diagnoseVersions(status, members, machine)

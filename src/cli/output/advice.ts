@@ -1,28 +1,7 @@
-/** The fields of a member in `GET /v1/members` that the advice uses. */
-export interface AdvisedMember {
-  readonly name: string
-  readonly health: string
-  /** Empty if no node with this name has joined yet. */
-  readonly peer: string
-  readonly memberId?: number | null
-  readonly hasNoReplicas?: boolean
-  readonly leaving?: boolean
-  readonly revoked?: boolean
-  /** The number of partitions that the cluster map places on this member. */
-  readonly replicas?: number | null
-  /**
-   * Whether the queried node is connected to this member. Null if that is unknown: in a large cluster, a node does not
-   * connect to all members.
-   */
-  readonly reached?: boolean | null
-  /** Milliseconds since the member's health last changed. */
-  readonly sinceMs?: number
-  readonly multiaddrs?: readonly string[]
-  /** The members to which this member has no direct connection, each with the member that relays. */
-  readonly relayed?: ReadonlyArray<{ readonly to: string; readonly through: string | null }>
-  /** The running members that this member cannot connect to. Null if it has not responded. */
-  readonly cannotReach?: readonly string[] | null
-}
+import type { Member } from '../requests/responses.js'
+
+/** The fields of a member that the advice needs. */
+export type AdvisedMember = Pick<Member, 'name' | 'health' | 'peer'> & Partial<Member>
 
 /** The fields of `GET /status` that the advice uses. */
 export interface AdvisedStatus {

@@ -1,38 +1,10 @@
 import { isObject } from '../../client/http/index.js'
+import type { Json } from '../../health/index.js'
+import type { PlanReport } from '../../ports/index.js'
 import { barText, countText, formatDuration, formatSize, formatTable } from './text.js'
 
-/**
- * One step in `GET /v1/cluster/plan`. A plan changes the number of partitions by splitting, moving and merging them.
- */
-interface Step {
-  readonly kind: 'split' | 'move' | 'merge'
-  readonly partition: number
-  readonly from: readonly string[]
-  readonly to: readonly string[]
-  readonly bytes: number
-}
-
-interface Amount {
-  readonly done: number
-  readonly total: number
-}
-
 /** A scaling plan in `GET /v1/cluster/plan`; fields that do not apply are null. */
-export interface Plan {
-  readonly state: 'none' | 'proposed' | 'running' | 'cancelling' | 'done' | 'cancelled'
-  readonly partitions: { readonly from: number; readonly to: number; readonly now: number }
-  readonly stages: ReadonlyArray<{
-    readonly kind: Step['kind']
-    readonly state: 'waiting' | 'running' | 'done'
-    readonly deadlineMs?: number | null
-    readonly retries: number
-  }>
-  readonly steps: Amount
-  readonly bytes: Amount
-  readonly waitingFor: string
-  readonly reason: string
-  readonly left: readonly Step[]
-}
+export type Plan = Json<PlanReport>
 
 /** Whether a response has the fields that identify it as a plan. */
 export const isPlan = (body: unknown): body is Plan =>

@@ -3,6 +3,7 @@ import { GoKeyDbError } from '../../client/database/index.js'
 import { isObject, NodePool, parseObject } from '../../client/http/index.js'
 import type { ClientCertificate, Incoming, JsonObject } from '../../client/http/index.js'
 import { isLoopbackHost } from '../../net/sockets/index.js'
+import type { Member, Partition, Status } from './responses.js'
 
 /** The timeout of one request, in ms. */
 const TIMEOUT_MS = 10_000
@@ -112,11 +113,24 @@ export class NodeClient {
    * @param query with `?verbose`, the node also queries each member for its own status
    * @throws {Error} if there is no response, or the response does not come from a GoKeyDB node
    */
-  async members<Member>(query: '' | '?verbose' = ''): Promise<readonly Member[]> {
+  async members(query: '' | '?verbose' = ''): Promise<readonly Member[]> {
     const { status, body } = await this.request(`/v1/members${query}`)
     if (status !== 200 || !isObject(body) || !Array.isArray(body['members']))
       throw (status === 400 ? parseRejection(body) : undefined) ?? this.unexpectedResponse(status)
     return body['members'] as readonly Member[]
+  }
+
+  /** `GET /v1/partitions`. @throws {Error} like `call` */
+  async partitions(): Promise<readonly Partition[]> {
+    const { partitions } = await this.call('/v1/partitions')
+    if (!Array.isArray(partitions)) throw this.unexpectedResponse(200)
+    return partitions as readonly Partition[]
+  }
+
+  /** `GET /status`. Its fields are missing if the node responds with an error. @throws {Error} like `request` */
+  async status(): Promise<Partial<Status>> {
+    const { body } = await this.request('/status')
+    return isObject(body) ? body : {}
   }
 
   /** The error for a response that does not come from a GoKeyDB node. */
